@@ -1,6 +1,6 @@
-"""A simulation of a queue on a manual clock: producers, workers that crash, and a record of all events.
+"""A simulation of a queue on a manual clock, with producers, workers that crash, and a record of all events.
 
-A story goes this way: scenario -> world -> events -> animation, narration or drawing.
+The data flows this way: scenario -> world -> events -> animation, narration or drawing.
 
     scenarios/      the stories; each is one block, with its scenario, question, captions and answer
     captions/       what a story's question, captions and answer are made of

@@ -1,4 +1,7 @@
-"""The record of a simulation: queue events and outside events in time order, and why polls got nothing.
+"""The record of a simulation, called its *chronicle*.
+
+It holds the queue's events and the outside events (*notes*) in time order. Both are called *entries*. It also
+records why polls got no job.
 
 A simulation's `World`, or the `Play` of a learner's puzzle, writes it. The narration, the timeline and the
 animation are all made from it. Instants are in milliseconds.
@@ -32,11 +35,14 @@ class Note:
 
 @dataclass(slots=True)
 class EmptyPolls:
-    """A series of one worker's polls that got nothing. They change nothing, so they aren't entries."""
+    """A series of one worker's polls that got no job.
+
+    Such polls change nothing, so the chronicle keeps them apart from its entries.
+    """
 
     worker: str
-    at: int  # the first poll
-    until: int  # the latest one; the chronicle moves it on while the series lasts
+    at: int  # the instant of the first poll
+    until: int  # the instant of the latest poll, updated while the series lasts
     every_millis: int
     entries_before: int  # how many entries the chronicle had at the first poll
     why: str  # the reason that the first poll got nothing
@@ -47,9 +53,10 @@ Entry = Event | Note
 
 
 class Chronicle:
-    """Events and notes, oldest first; of one instant, in the order in which they came in.
+    """A simulation's queue events and outside events (notes), oldest first.
 
-    An expiry that is noticed late is filed at the instant of the lease's end, where it belongs.
+    Entries with the same instant keep the order in which they were added. An expiry that is noticed late is
+    sorted by the lease's expiry time.
     """
 
     def __init__(self) -> None:
@@ -63,7 +70,7 @@ class Chronicle:
 
     @property
     def entries(self) -> tuple[Entry, ...]:
-        """All entries so far."""
+        """All queue events and notes so far, oldest first."""
         return tuple(self._by_instant)
 
     @property
@@ -72,7 +79,7 @@ class Chronicle:
         return tuple(entry for entry in self._by_instant if isinstance(entry, Event))
 
     def since(self, number: int) -> list[Entry]:
-        """Return the entries after the first `number`, in the order in which they were added."""
+        """Return all entries except the first `number`, in the order in which they were added."""
         return self._by_arrival[number:]
 
     def add(self, entry: Entry) -> None:
@@ -83,13 +90,13 @@ class Chronicle:
     def add_empty_poll(
         self, worker: str, at: int, every_millis: int, why: Callable[[], str], *, is_held: bool = False
     ) -> None:
-        """Record a poll that got no job. Consecutive ones are merged into one `EmptyPolls`.
+        """Record a poll that got no job, merging a worker's consecutive polls into one `EmptyPolls`.
 
         Args:
-            worker: who polled.
-            at: when.
-            every_millis: how long until its next poll.
-            why: says why, and is asked only for the first poll of a series.
+            worker: the name of the worker that polled.
+            at: the instant of the poll.
+            every_millis: the time until the worker's next poll.
+            why: returns why the poll got no job. It's called only for the first poll of a series.
             is_held: whether a ready job was held back.
         """
         series = self._latest_series.get(worker)
@@ -110,12 +117,12 @@ class Chronicle:
 
 
 def why_nothing(queue: JobQueue, jobs: Iterable[JobView], now: int) -> str:
-    """Return why a poll at this instant gets nothing.
+    """Return a phrase that explains why a poll at the instant `now` got no job.
 
     Args:
         queue: the queue, right after the poll.
-        jobs: its jobs.
-        now: the instant.
+        jobs: the queue's jobs.
+        now: the instant of the poll.
     """
     pending = [job for job in jobs if job.status is JobStatus.PENDING]
     if not pending:
@@ -123,6 +130,6 @@ def why_nothing(queue: JobQueue, jobs: Iterable[JobView], now: int) -> str:
     first = min(pending, key=lambda job: job.next_run_at)
     if first.next_run_at > now:
         return f"{first.id} isn't due until {seconds(first.next_run_at)}"
-    # A learner's queue can stand in for the kit's, and gives no reasons. The kit's are in milliseconds.
+    # A learner's queue can replace the kit's, but gives no reasons. The kit's reasons use milliseconds.
     why = in_seconds(queue.why_not(first.id)) if isinstance(queue, JobQueue) else "poll didn't return it"
     return f"{first.id} is ready, but {why}"

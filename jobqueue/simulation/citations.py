@@ -1,7 +1,7 @@
-"""Finds the rule that the narration cites for an event: its text, and the `Lifecycle` method that keeps it.
+"""Finds the rule that the narration cites for an event, and the `Lifecycle` method that enforces it.
 
-Where an arrow of the state diagram applies, the text is quoted from the table in `transitions.py`. A flawed
-queue cites no rule that its flaw breaks. `narration.py` is the caller.
+Where an arrow of the state diagram applies, the rule's text is quoted from the table in `transitions.py`. No
+rule is cited for a flawed queue if the flaw breaks that rule. `narration.py` is the caller.
 """
 
 from collections.abc import Callable
@@ -19,7 +19,7 @@ SUBMIT_OPERATIONS = frozenset({"submit", "submit_once"})
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """A promise of the queue, and the function that keeps it."""
+    """A rule of the queue, as text, and the function that enforces it."""
 
     text: str
     source: Callable[..., Any]
@@ -67,7 +67,10 @@ A rule is named by its `source`, a method of `Lifecycle`. The overridden method'
 
 
 def rule_behind(entry: Entry, flaw: Flaw | None) -> Rule | None:
-    """Return the rule to cite for an event or a note; None if there is none, or if the flaw breaks it."""
+    """Return the queue rule that explains an event or a note.
+
+    Return None if no rule applies, or if the queue's flaw breaks the rule.
+    """
     rule = _rule_of_a_right_queue(entry)
     if rule is None or flaw is None:
         return rule
@@ -81,7 +84,7 @@ def _rule_of_a_right_queue(entry: Entry) -> Rule | None:
         return _OUTSIDE if entry.kind == "effect" else None
     if entry.kind is EventKind.REFUSED:
         if entry.detail["operation"] in SUBMIT_OPERATIONS:
-            return None  # neither a token nor a job's state was in the way
+            return None  # a submit isn't rejected because of a token or a job's state
         return _STATE_FORBIDS if entry.detail["token"] is None else _ONLY_THE_CURRENT_TOKEN
     # No worker: the job died while it was waiting, and not at the end of an attempt.
     if entry.kind is EventKind.DEAD_LETTERED and entry.worker_id is None:

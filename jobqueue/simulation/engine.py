@@ -1,6 +1,6 @@
-"""The event loop: actions in the order of their instants, on a clock that it moves by hand.
+"""The simulation's event loop, which runs scheduled actions in time order and advances a manual clock.
 
-It knows nothing of queues or workers.
+It doesn't depend on queues or workers.
 """
 
 from collections.abc import Callable
@@ -14,9 +14,10 @@ Action = Callable[[], object]
 
 @dataclass(order=True, slots=True)
 class Planned:
-    """An action at an instant; those of one instant happen in the order in which they were planned.
+    """An action that is scheduled for an instant.
 
-    `over` says that it has run or was cancelled. A cancelled one stays in the heap, and is skipped there.
+    Actions with the same instant run in the order in which they were scheduled. `over` is true once the action
+    has run or was cancelled. A cancelled action stays in the heap, and is skipped when its time comes.
     """
 
     at: int
@@ -31,7 +32,7 @@ class Planned:
 
 
 class Engine:
-    """A discrete-event loop: it runs planned actions in time order, and advances a manual clock.
+    """A discrete-event loop that runs scheduled actions in time order and advances a manual clock.
 
     >>> engine = Engine(ManualClock())
     >>> _ = engine.plan(2000, lambda: print("two"))
@@ -44,15 +45,15 @@ class Engine:
     def __init__(self, clock: ManualClock) -> None:
         self._clock = clock
         self._heap: list[Planned] = []
-        self.total_planned = 0  # including the actions that are over
+        self.total_planned = 0  # including the actions that have run or were cancelled
 
     def plan(self, at: int, action: Action, *, background: bool = False) -> Planned:
         """Schedule an action and return its `Planned` record, with which it can be cancelled.
 
         Args:
-            at: the instant; one that is past already means now.
-            action: what to do then.
-            background: the action alone changes nothing worth stopping for, such as a poll while idle.
+            at: when the action runs. An instant in the past means now.
+            action: the function to call.
+            background: whether the action is too minor to stop a step for, such as an idle worker's poll.
         """
         planned = Planned(max(at, self._clock.now()), self.total_planned, action, background)
         self.total_planned += 1
@@ -60,7 +61,10 @@ class Engine:
         return planned
 
     def next_at(self, *, background: bool) -> int | None:
-        """Return the instant of the next background action, or of the next other one; None if there is none."""
+        """Return the instant of the next scheduled action, or None if there is none.
+
+        Only actions whose `background` flag equals the argument count.
+        """
         instants = (
             planned.at for planned in self._heap if planned.background is background and not planned.over
         )

@@ -1,10 +1,13 @@
-"""The field's terms and the kit's own. The glossary, the lessons' links and missions' "Words" use these."""
+"""The definitions of general job queue terms and of the kit's own terms.
+
+The glossary, the lessons' links and the missions' "Words" section use them.
+"""
 
 from typing import NamedTuple
 
 
 class Term(NamedTuple):
-    """What a term means, and the number of the lesson that teaches it; None if no lesson does."""
+    """A term's definition, and the number of the lesson that teaches it, if any."""
 
     meaning: str
     lesson: str | None = None

@@ -1,7 +1,9 @@
 """A journal of what a notebook's cells do with one queue, including what the queue's events leave out.
 
 No event says that the clock advanced, that a poll got nothing, or that a worker froze or crashed. A lesson's
-pictures need all three. The journal only listens: the queue behaves the same without it.
+pictures need all three. The journal only listens, so the queue behaves the same without it.
+
+A *page* of the journal holds what one cell did.
 """
 
 from collections import deque
@@ -32,7 +34,7 @@ _NOT_LISTED = {EventKind.RETRY_SCHEDULED, EventKind.DROPPED}
 
 
 class Note(NamedTuple):
-    """Something that happened to a worker, and that has no event."""
+    """Something that happened to a worker and that the queue has no event for, such as a crash."""
 
     kind: NoteKind
     worker_id: str
@@ -40,7 +42,7 @@ class Note(NamedTuple):
 
 
 class Advance(NamedTuple):
-    """The clock moved."""
+    """A journal entry for the clock moving from `start` to `end`."""
 
     start: int
     end: int
@@ -48,7 +50,7 @@ class Advance(NamedTuple):
 
 
 class Page(NamedTuple):
-    """What one cell did, and the state in which it left the workers.
+    """The journal entries of one notebook cell, and the state in which the cell left the workers.
 
     Args:
         entries: the last entries, oldest first.
@@ -66,7 +68,10 @@ class Page(NamedTuple):
 
 
 class Journal:
-    """Records what happens to a queue on a manual clock. `past` has the events that it has missed."""
+    """Records what happens to a queue on a manual clock.
+
+    `past` holds the queue's events from before the journal was created.
+    """
 
     def __init__(self, queue: JobQueue, clock: ManualClock, past: Iterable[Event]) -> None:
         self.queue = queue
@@ -76,7 +81,7 @@ class Journal:
         self._total = 0
         self._news: Event | Note | None = None
         self._workers: dict[str, WorkerStatus] = {}
-        self._holders: dict[str, str] = {}  # by token, the worker of each lease that was given
+        self._holders: dict[str, str] = {}  # the worker that got each token
         self._forgotten: set[str] = set()
 
         for event in past:
@@ -103,20 +108,23 @@ class Journal:
         vars(self.queue).pop("poll", None)
 
     def note(self, kind: NoteKind, worker_id: str) -> None:
-        """Record what has just happened to a worker. That is its status until it calls the queue again."""
+        """Record that a worker has just crashed, frozen, hung or polled without getting a job.
+
+        `kind` remains the worker's status until the worker calls the queue again.
+        """
         self._workers[worker_id] = kind
         if kind == "crashed":
             self._forgotten.update(token for token, holder in self._holders.items() if holder == worker_id)
         self._add(Note(kind, worker_id, self._clock.now()), self._clock.now())
 
     def page(self) -> Page:
-        """Return what has happened since `turn_page`."""
+        """Return the entries since the last call of `turn_page`, and the workers' current state."""
         self._advance_to(self._clock.now())
         workers = dict(self._workers)
         return Page(tuple(self._entries), self._total, self._news, workers, frozenset(self._forgotten))
 
     def turn_page(self) -> Page:
-        """Return the current page, and begin an empty one."""
+        """Return the entries recorded so far as a `Page`, and start an empty page."""
         page = self.page()
         self._entries.clear()
         self._total = 0

@@ -1,8 +1,8 @@
-"""Narrates a simulation: one sentence for each event of the queue, and for each `Note` of what it can't see.
+"""Narrates a simulation, with one sentence for each queue event and each outside event (`Note`).
 
 A LEASED event becomes "A" and "polls and gets J1: attempt 1 of 3, token J1:1, lease until 30.0 s". The sentence
 also has the rule behind it, from `citations.py`. The board, the lessons and `trace.py` show these sentences.
-For a new kind of event, add a function to `_TEXTS` at the end, and see whether `_speaker` needs it.
+For a new kind of event, add a function to `_DESCRIBERS` at the end, and check `_get_actor`.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -23,7 +23,7 @@ OPERATOR = "operator"
 
 @dataclass(frozen=True, slots=True)
 class Sentence:
-    """One entry of the chronicle as people read it.
+    """The readable description of one queue event or note.
 
     `text` follows `who`, as in "A" "polls and gets J1". If `who` is the queue, `text` has its own subject.
     """
@@ -37,7 +37,7 @@ class Sentence:
 
     @property
     def spoken(self) -> str:
-        """The whole sentence, subject first, as a narrator says it."""
+        """The complete sentence, with its subject and a final period."""
         if self.who == QUEUE:
             return f"{self.text}."
         if self.who in {PRODUCER, OPERATOR}:
@@ -46,10 +46,10 @@ class Sentence:
 
 
 def breaks(entry: Entry, violations: Iterable[Violation]) -> str:
-    """Return the title of the guarantee that an event breaks; empty if it breaks none.
+    """Return the title of the guarantee that an event breaks, or "" if it breaks none.
 
-    Such an event cites no rule, since its queue didn't keep one. What only a later look at every job reveals
-    isn't blamed on any event.
+    No rule is cited for such an event, since the queue didn't follow the rule. A violation that only a later
+    check of all jobs' statuses finds isn't attributed to any event.
     """
     if isinstance(entry, Note):
         return ""
@@ -59,7 +59,7 @@ def breaks(entry: Entry, violations: Iterable[Violation]) -> str:
     return ""
 
 
-# For each operation that can be refused, the words after "tries to".
+# For each operation that can be rejected, the words after "tries to".
 _TRIES = {
     "complete": "complete",
     "fail": "report a failure of",
@@ -79,12 +79,12 @@ _DONE_BY_AN_OPERATOR = {EventKind.PAUSED, EventKind.RESUMED, EventKind.REDRIVEN,
 
 
 def narrate(entry: Entry, max_attempts: int | None, flaw: Flaw | None = None) -> Sentence:
-    """Return an entry of the chronicle as a sentence.
+    """Return the `Sentence` that describes a queue event or a note.
 
     Args:
         entry: an event of the queue, or a note.
         max_attempts: how many attempts the policy allows, for "attempt 2 of 3"; None if that is unknown.
-        flaw: what is wrong with the queue: it cites no rule that it doesn't keep.
+        flaw: the queue's deliberate mistake, if any. A rule that the flaw breaks isn't cited.
     """
     if isinstance(entry, Note):
         who = entry.worker
@@ -96,7 +96,7 @@ def narrate(entry: Entry, max_attempts: int | None, flaw: Flaw | None = None) ->
 
 
 def _speaker(event: Event) -> str:
-    """Return who acts in an event: the producer, the queue, the operator, or a worker's name."""
+    """Return the subject of an event's sentence: "producer", "queue", "operator" or a worker's name."""
     if event.kind is EventKind.SUBMITTED:
         return PRODUCER
     if event.kind in _DONE_BY_THE_QUEUE:
@@ -124,7 +124,7 @@ def _note_text(note: Note) -> str:
 
 
 def _duplicate_clause(note: Note) -> str:
-    """Return the clause to append when a job's effect is a duplicate; "" for the first effect."""
+    """Return a clause saying that a job's side effect is a duplicate, or "" the first time."""
     if note.times == 1:
         return ""
     once_more = "a second time" if note.times == 2 else "yet again"  # noqa: PLR2004 - the words say it
@@ -132,7 +132,7 @@ def _duplicate_clause(note: Note) -> str:
 
 
 def listed(names: Sequence[str]) -> str:
-    """Return names as people list them.
+    """Join names into an English list, such as "A, B and C".
 
     >>> listed(["A"]), listed(["A", "B", "C"])
     ('A', 'A, B and C')
@@ -141,7 +141,7 @@ def listed(names: Sequence[str]) -> str:
 
 
 def due(job_ids: Sequence[str]) -> str:
-    """Return the sentence which says that these waiting jobs have become ready.
+    """Return a sentence saying that these delayed jobs have become ready.
 
     >>> due(["J1"])
     'J1 is due: ready for the next worker that polls.'
@@ -151,11 +151,11 @@ def due(job_ids: Sequence[str]) -> str:
 
 
 def _attempt_of(event: Event, max_attempts: int | None) -> str:
-    """Return "2 of 3" for an event of the second attempt; only "2" if the maximum is unknown."""
+    """Return an event's attempt number as "2 of 3", or as "2" if the maximum is unknown."""
     return str(event.attempt) if max_attempts is None else f"{event.attempt} of {max_attempts}"
 
 
-# One function for each kind of event. It takes the event and the policy's attempts, and returns the text.
+# One function for each kind of event. It takes the event and `max_attempts`, and returns the text.
 
 
 def _submitted(event: Event, _: int | None) -> str:
@@ -258,7 +258,7 @@ def _refused(event: Event, _: int | None) -> str:
 
 
 def _refused_call(event: Event) -> str:
-    """Return the phrase for what a refused call attempted, such as "tries to complete J1"."""
+    """Return a phrase for what a rejected call attempted, such as "tries to complete J1"."""
     detail = event.detail
     if detail["operation"] in SUBMIT_OPERATIONS:
         return "tries to submit another job"
@@ -267,7 +267,7 @@ def _refused_call(event: Event) -> str:
 
 
 def _refusal_reason(event: Event) -> str:
-    """Return the phrase for why the queue refused the call in a REFUSED event."""
+    """Return a phrase for why the queue rejected the call in a REFUSED event."""
     detail = event.detail
     if detail["reason"] == "admission":
         return "the limit on waiting jobs has been reached"

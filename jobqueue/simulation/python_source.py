@@ -13,9 +13,10 @@ _ROOM_FOR_A_KEYWORD = 12  # a value can follow "workers=" on its line
 
 
 def code_of(value: Any, depth: int = 0) -> str:
-    """Return Python source for a value; a dataclass becomes a constructor call with its non-default fields.
+    """Return Python source code that recreates a value.
 
-    If it needs several lines, its items are indented `depth` levels, and its closing bracket one level less.
+    A dataclass becomes a constructor call with its non-default fields. If the code needs several lines, its
+    items are indented `depth` levels, and its closing bracket one level less.
 
     >>> from jobqueue.simulation.scenario import Task
     >>> code_of(Task(0, "mail", times=3))
@@ -37,7 +38,7 @@ def code_of(value: Any, depth: int = 0) -> str:
 
 
 def _changed_fields(record: Any) -> dict[str, object]:
-    """Return the fields of a dataclass that have no default, or another value."""
+    """Return the fields of a dataclass instance that have no default or differ from their default."""
     changed = {}
     for field in fields(record):
         value = getattr(record, field.name)
@@ -48,7 +49,7 @@ def _changed_fields(record: Any) -> dict[str, object]:
 
 
 def _call(name: str, arguments: list[str], depth: int, trailing: str = "") -> str:
-    """Return a call on one line if it fits, or else with one argument a line."""
+    """Return the source code of a call, on one line if it fits, or else with one argument per line."""
     indent = _INDENT * depth
     line = f"{name}({', '.join(arguments)}{trailing})"
     fits = len(indent + line) <= LINE_WIDTH - _ROOM_FOR_A_KEYWORD and "\n" not in line
@@ -59,7 +60,10 @@ def _call(name: str, arguments: list[str], depth: int, trailing: str = "") -> st
 
 
 def literal(value: object) -> str:
-    """Return a string, a number or None as a Python literal. Unlike `repr`, it always uses double quotes."""
+    """Return a string, a number or None as a Python literal.
+
+    Unlike `repr`, this always uses double quotes.
+    """
     if not isinstance(value, str):
         return repr(value)
     # This escapes backslashes and all that isn't printable ASCII, but no quotes.

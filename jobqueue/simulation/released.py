@@ -1,4 +1,6 @@
-"""Names that a release offered and that have changed since. Saved tests use them; nothing in the kit does.
+"""Keeps names working that a release offered and that have changed since.
+
+Saved tests use these names, but nothing in the kit does.
 
     Rules                          is now  ScenarioOptions
     Scenario(rules=...), .rules    is now  Scenario(options=...), .options
@@ -29,7 +31,7 @@ _work_millis_of = World.work_millis_of
 
 @wraps(_scenario_init)
 def _init_with_rules(self: Scenario, *args: Any, rules: ScenarioOptions | None = None, **fields: Any) -> None:
-    # `replace(scenario, rules=...)` passes the old options as well, so the rules must win.
+    # `replace(scenario, rules=...)` passes the old options as well, so `rules` must take precedence.
     if rules is not None:
         fields["options"] = rules
     _scenario_init(self, *args, **fields)
@@ -43,7 +45,7 @@ def _work_millis_of_lease(self: World, type: str | Lease = "", *, lease: Lease |
 
 
 def _add(owner: object, name: str, value: object) -> None:
-    """Set an attribute out of the type checker's sight, so that the kit's own code can't come to use it."""
+    """Set an attribute in a way that mypy can't see, so that the kit's own code can't start using it."""
     setattr(owner, name, value)
 
 

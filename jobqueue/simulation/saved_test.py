@@ -6,10 +6,10 @@ the story themselves, in the free lab.
 
 The board offers the file as a download. Its test looks like this:
 
-    world = World(SCENARIOS["zombie"])                                 # from `_setup`
-    world.advance_to(1000)                                             # from `_steps`
+    world = World(SCENARIOS["zombie"])                                 # the setup
+    world.advance_to(1000)                                             # the user's actions
     do(world.crash, worker="A")
-    assert {job.id: fate(world, job.id) for job in world.jobs()} == {  # from `_expectations`
+    assert {job.id: fate(world, job.id) for job in world.jobs()} == {  # the expected results
         "J1": ("RUNNING", [("A", 0, None, None)]),
     }
 
@@ -27,7 +27,7 @@ from jobqueue.simulation.saved_runs.playback import Playback
 from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
 from jobqueue.simulation.world import World
 
-# Two functions that the saved file carries with it.
+# The source of two helper functions for the exported file.
 _DO_HELPER = '''
 def do(operation, **arguments) -> None:
     """Repeat an action from the board. If the queue rejects it, continue, as the board did."""
@@ -62,7 +62,10 @@ def as_test(recipe: Recipe) -> str:
 
 
 def _scenario_code(recipe: Recipe) -> str:
-    """Return a Python expression for the recipe's scenario: built-in, with changed rules, or a free lab."""
+    """Return a Python expression that builds the recipe's scenario.
+
+    The scenario is a built-in one, a built-in one with changed rules, or a free lab.
+    """
     if recipe.free is not None:
         return code_of(recipe.scenario(), depth=2)
     if recipe.name in simulation.SCENARIOS:
@@ -118,9 +121,9 @@ def _attempt(attempt: Attempt) -> str:
 
 def _docstring(recipe: Recipe) -> Iterator[str]:
     scenario = recipe.scenario()
-    # Neither a quote nor a backslash may end the text early.
-    words = f"{scenario.title}: {scenario.question}".replace("\\", "/").replace('"', "'")
-    yield fill(f'"""{words}', LINE_WIDTH)
+    # A quote or a backslash could end the generated docstring early.
+    summary = f"{scenario.title}: {scenario.question}".replace("\\", "/").replace('"', "'")
+    yield fill(f'"""{summary}', LINE_WIDTH)
     yield ""
     yield "Saved from the board. Run it with pytest; it only needs jobkit. Times are in milliseconds."
     yield '"""'

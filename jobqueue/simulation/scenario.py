@@ -1,4 +1,4 @@
-"""What a scenario is made of: its queue and its promises, who works how, what is submitted, what goes wrong.
+"""The records that define a scenario: its queue, workers, jobs and planned failures.
 
 These records only describe. `scenarios/` has the built-in ones, and `world.py` plays them. All instants and
 durations are integer milliseconds. Saved tests construct these classes, so their fields can't be renamed.
@@ -18,7 +18,10 @@ from jobqueue.simulation.captions.model import Guide
 
 
 class FlawedQueue(JobQueue):
-    """A queue with the lifecycle of its class; each flaw is a `Lifecycle` with one method overridden."""
+    """The base class for queues with a deliberate mistake.
+
+    A subclass sets `lifecycle` to a `Lifecycle` subclass that overrides one method.
+    """
 
     lifecycle: type[Lifecycle]
 
@@ -27,7 +30,7 @@ class FlawedQueue(JobQueue):
 
 
 class MishapKind(StrEnum):
-    """What can happen to a worker."""
+    """The kinds of failure that a simulated worker can have."""
 
     CRASH = "crash"
     FREEZE = "freeze"
@@ -37,11 +40,11 @@ class MishapKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Mishap:
-    """What goes wrong on a worker's first jobs.
+    """A planned failure of a simulated worker, such as a crash during its first job.
 
     Args:
-        kind: a crashed worker has forgotten everything; a frozen one later carries on as if nothing had
-            happened; a report can get lost without the worker knowing.
+        kind: the type of failure. A crashed worker loses all its state. A frozen worker later continues as if
+            nothing had happened. A report can get lost without the worker knowing.
         after_millis: how far into the job it happens; ignored for the two kinds that happen at the job's end.
         lasts_millis: how long until the worker is restarted, or wakes up; None for never.
         times: how many jobs it happens on.
@@ -60,15 +63,15 @@ class Habits:
     """The settings of a simulated worker: its speed, lease, polling, and planned failure.
 
     Args:
-        name: who it is, in polls and on the board.
-        work_millis: how long one job takes it.
+        name: the worker's name, in polls and on the board.
+        work_millis: how long the worker needs for one job.
         spread_millis: how much longer a job may take, drawn from the seed.
         lease_millis: the lease that it asks for.
         poll_millis: how long it waits after a poll that gave nothing.
         first_poll_at: when it starts.
         renew_millis: how long after taking or renewing a lease it renews it; None for never.
-        mishap: what goes wrong.
-        batch: how many jobs it asks for at once; it works them off one after another.
+        mishap: its planned failure, if any.
+        batch: how many jobs it asks for in one poll. It runs them one after another.
     """
 
     name: str
@@ -84,19 +87,19 @@ class Habits:
 
 @dataclass(frozen=True, slots=True)
 class Task:
-    """A job that a producer submits at an instant, or several, one after another.
+    """One or more identical jobs that a scenario's producer submits.
 
     Args:
-        at: when, for the first.
-        type: what kind of work.
+        at: when the first job is submitted.
+        type: the job type.
         payload: the text for the worker.
         priority: higher goes first.
         delay_millis: how long after its submit it is due.
-        tenant: on whose behalf.
+        tenant: the customer that the job belongs to.
         cost: how much of a worker's time it is worth.
-        deadline_millis: how long after its submit it is given up; None for never.
-        times: how many such jobs.
-        every_millis: how long after one the next is submitted; 0 for all at once.
+        deadline_millis: how long after its submit the job's deadline is; None for no deadline.
+        times: how many jobs to submit.
+        every_millis: the time between two submits; 0 submits all jobs together.
     """
 
     at: int
@@ -113,7 +116,7 @@ class Task:
 
 @dataclass(frozen=True, slots=True)
 class Outage:
-    """A time in which all work of one type fails, because what it needs is down."""
+    """A period in which all jobs of one type fail, because a service that they need is down."""
 
     type: str
     begins_at: int
@@ -127,7 +130,7 @@ class Outage:
 
 @dataclass(frozen=True, slots=True)
 class Poke:
-    """A scripted user action: at `at`, call the `World` method named `verb` with `target`."""
+    """A scripted user action, which calls the `World` method named `verb` with `target` at `at`."""
 
     at: int
     verb: str
@@ -136,7 +139,10 @@ class Poke:
 
 @dataclass(frozen=True, slots=True)
 class ScenarioOptions:
-    """The `JobQueue` options of a scenario, apart from its retry policy; by default all are off."""
+    """The `JobQueue` options of a scenario, apart from its retry policy.
+
+    By default, all options are off.
+    """
 
     scheduler: StrictPriority | WeightedBands = field(default_factory=StrictPriority)
     limits: Limits | None = None
@@ -152,14 +158,14 @@ class ScenarioOptions:
 
 @dataclass(frozen=True, slots=True)
 class Flaw:
-    """Describes a flawed queue: a common mistake, built in by overriding a single method.
+    """A common mistake that is built into a queue by overriding a single method.
 
     Args:
         queue: the flawed queue.
-        changed: the class that overrides the method, such as the rules of the queue.
+        changed: the class that overrides the method, such as a `Lifecycle` subclass.
         breaks: what the mistake breaks, in one sentence.
-        lamp: the guarantee that it breaks, by its name in `guarantees/invariants.py`; empty where it breaks
-            none and only differs.
+        lamp: the guarantee that it breaks, by its name in `guarantees/invariants.py`; empty if the queue
+            only behaves differently and breaks no guarantee.
         method: the overridden method's name; by default the first method that `changed` defines.
     """
 
@@ -171,7 +177,7 @@ class Flaw:
 
     @property
     def wrong(self) -> Callable[..., Any]:
-        """The method that is wrong."""
+        """The overriding method that contains the mistake."""
         defined = {name: value for name, value in vars(self.changed).items() if inspect.isfunction(value)}
         first_name = next(iter(defined))
         method: Callable[..., Any] = defined[self.method or first_name]
@@ -188,7 +194,7 @@ class Flaw:
 
 @dataclass(frozen=True, slots=True)
 class Scenario:
-    """A small story about one idea, with everything that decides its outcome.
+    """The complete input of a simulation that illustrates one idea.
 
     Args:
         name: its name on the command line and in URLs.
@@ -197,17 +203,17 @@ class Scenario:
         story: what goes on, in two or three sentences.
         watch: what to look at, one line each.
         policy: the queue's retry policy.
-        options: what else the queue is asked to do.
+        options: the queue's other options.
         work_millis: how long jobs of some types take, whichever worker does them.
-        workers: who works.
-        tasks: what is submitted.
-        outages: what is down when.
-        pokes: what people do.
-        seed: where the spread of working times is drawn from.
-        teaser_at: an instant that shows what it is about and does not give away the end.
+        workers: the settings of each worker.
+        tasks: the jobs to submit.
+        outages: the periods in which jobs of a type fail.
+        pokes: the scripted user actions.
+        seed: the random seed for the spread of working times.
+        teaser_at: an instant that shows what the story is about, without giving away the end.
         lesson: the notebook about the same idea.
         exercise: the exercise about the same idea.
-        flaw: what is wrong with the queue in this story; None for the right one.
+        flaw: what is wrong with the queue in this story; None for the correct queue.
         guide: the question, captions and answer of a story on the board; None for any other scenario.
     """
 
@@ -233,14 +239,16 @@ class Scenario:
 
 @dataclass(frozen=True, slots=True)
 class Promises:
-    """What a queue promises. A checker judges a queue only by its promises.
+    """The settings that determine which guarantees a queue must keep.
+
+    A checker judges a queue only by these settings.
 
     Args:
         policy: the retry policy; None promises nothing about backoff and the number of attempts.
-        jitter: what spreads the backoff.
-        scheduler: who is next.
+        jitter: the random variation in the backoff.
+        scheduler: decides which job is delivered next.
         limits: how many jobs can run at once.
-        has_limits: whether something other than a pause can hold ready jobs back; then no turn is certain.
+        has_limits: whether something other than a pause can hold ready jobs back. If so, no turn is certain.
         longest_lease_millis: the longest lease that any worker asks for; None if unknown.
         leases_end: whether leases expire; if not, a worker keeps its job until it reports.
     """
@@ -255,7 +263,7 @@ class Promises:
 
     @classmethod
     def of(cls, scenario: Scenario) -> "Promises":
-        """Return what the queue of a scenario promises."""
+        """Build the `Promises` for a scenario's queue."""
         options = scenario.options
         limits = options.limits or Limits()
         limiting = (options.retry_budget, options.dispatch_limit, limits.max_running_per_tenant)
@@ -270,7 +278,10 @@ class Promises:
 
     @property
     def bands(self) -> WeightedBands | None:
-        """The `WeightedBands` scheduler if fairness can be checked (no limits, no aging); otherwise None."""
+        """The `WeightedBands` scheduler if its fairness can be checked, or else None.
+
+        Fairness can be checked only if the queue has no limits and no aging.
+        """
         if self.has_limits or not isinstance(self.scheduler, WeightedBands):
             return None
         return self.scheduler if self.scheduler.aging_millis is None else None

@@ -1,20 +1,28 @@
-"""Turns a simulation's events into a timeline: which worker held which job when, and what each job waited for.
+"""Turns a simulation's events into a timeline of each worker's attempts and each job's waiting periods.
 
     worker A   [ Bar: J1, attempt 1 ]  Mark: crashed ··· Rest: dead ···
     worker B                                  [ Bar: J1, attempt 2 ]
     Life of J1                       Gap: backoff
 
-`timeline` builds it, `drawing/` draws it, and `timeline_text.py` prints it. The events can come from a flawed
-queue, so nothing here assumes that they follow the rules.
+A *lane* is one worker's or job's row. A *bar* is an attempt, a *mark* is a single event, a *rest* is a worker's
+downtime, a *life* is a job's history, and a *gap* is a period in which no worker holds the job.
+
+`timeline` builds the timeline, `drawing/` draws it, and `timeline_text.py` prints it. The events can come from
+a flawed queue, so nothing here assumes that they follow the rules.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from jobqueue.events import Event, EventKind
 from jobqueue.model import band_of
 from jobqueue.simulation.chronicle import Entry, Note
+
+RestKind = Literal["dead", "frozen"]
+GapKind = Literal["scheduled", "backoff", "ready", "dead"]
+JobEnding = Literal["done", "dead", "cancelled", ""]
+ReportOutcome = Literal["accepted", "refused", "lost", "crashed"]
 
 # The events that end an attempt, each with its `Bar.outcome`.
 _OUTCOMES = {
@@ -23,30 +31,34 @@ _OUTCOMES = {
     EventKind.LEASE_EXPIRED: "expired",
     EventKind.RELEASED: "released",
 }
-# Those that end a job, each with its `Life.ending`.
-_ENDINGS = {EventKind.COMPLETED: "done", EventKind.DEAD_LETTERED: "dead", EventKind.CANCELLED: "cancelled"}
-# Those that make a job pending, each with the `Gap.kind` until it's due.
-_DELAYS = {
+# The events that end a job, each with its `Life.ending`.
+_ENDINGS: dict[EventKind, JobEnding] = {
+    EventKind.COMPLETED: "done",
+    EventKind.DEAD_LETTERED: "dead",
+    EventKind.CANCELLED: "cancelled",
+}
+# The events that make a job pending, each with the `Gap.kind` until the job is due.
+_DELAYS: dict[EventKind, GapKind] = {
     EventKind.SUBMITTED: "scheduled",
     EventKind.RETRY_SCHEDULED: "backoff",
     EventKind.REDRIVEN: "scheduled",
     EventKind.RELEASED: "scheduled",
 }
 # The events and notes that can follow a side effect, each with its `Effect.fate`.
-_FATES = {
+_FATES: dict[str, ReportOutcome] = {
     EventKind.COMPLETED: "accepted",
     EventKind.REFUSED: "refused",
     "report_lost": "lost",
     "crashed": "crashed",
 }
 # The notes that begin a rest, each with its `Rest.kind`.
-_REST_KINDS = {"crashed": "dead", "froze": "frozen"}
+_REST_KINDS: dict[str, RestKind] = {"crashed": "dead", "froze": "frozen"}
 _ENDS_A_WAIT = {EventKind.LEASED, EventKind.CANCELLED, EventKind.DEAD_LETTERED}
 
 
 @dataclass(frozen=True, slots=True)
 class Bar:
-    """One attempt on its worker's lane.
+    """One attempt at a job, drawn as a bar on its worker's lane.
 
     `end` is the instant at which the attempt ended, None while it runs. `ghost_until` is when the worker
     learned that it had lost the job, or `now` if it doesn't know yet; None if it never lost the job. `renewed`
@@ -63,21 +75,22 @@ class Bar:
     outcome: str = "running"
     ghost_until: int | None = None
     renewed: tuple[int, ...] = ()
-    entry_index: int = field(default=0, compare=False, repr=False)  # where the chronicle has its hand-out
+    entry_index: int = field(default=0, compare=False, repr=False)  # the delivery's index in the chronicle
 
 
 @dataclass(frozen=True, slots=True)
 class Mark:
     """An event to mark on a worker's lane of the timeline.
 
-    `kind` is refused, crashed, restarted, effect, or believed: the queue accepted a zombie's report.
+    `kind` is "refused", "crashed", "restarted", "effect" or "believed". The last means that the queue accepted
+    a zombie's report.
     """
 
     worker: str
     at: int
     kind: str
     job_id: str | None
-    entry_index: int = field(default=0, compare=False, repr=False)  # where the chronicle has it
+    entry_index: int = field(default=0, compare=False, repr=False)  # the event's index in the chronicle
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,13 +100,16 @@ class Rest:
     worker: str
     start: int
     end: int
-    kind: str
-    entry_index: int = field(default=0, compare=False, repr=False)  # where the chronicle has its start
+    kind: RestKind
+    entry_index: int = field(default=0, compare=False, repr=False)  # the start's index in the chronicle
 
 
 @dataclass(frozen=True, slots=True)
 class Cap:
-    """A job's band or tenant label on its bars. `look` is its colour: "H", "N", "L", "followed" or "other"."""
+    """The label on a job's bars that names its band or tenant.
+
+    `look` selects the color: "H", "N", "L", "followed" or "other".
+    """
 
     word: str
     look: str
@@ -101,7 +117,10 @@ class Cap:
 
 @dataclass(frozen=True, slots=True)
 class Wait:
-    """The time from a job's submit to its first attempt; `end` is None while it still waits."""
+    """The time from a job's submit to its first attempt.
+
+    `end` is None while the job is still waiting.
+    """
 
     job_id: str
     start: int
@@ -110,38 +129,47 @@ class Wait:
 
 @dataclass(frozen=True, slots=True)
 class Gap:
-    """A time in which no worker holds a job. `kind` is scheduled, backoff, ready, or dead until a redrive."""
+    """A period in which no worker holds a job.
 
-    kind: str
+    The kind "dead" is the time that a dead letter spent before its redrive.
+    """
+
+    kind: GapKind
     start: int
     end: int
 
 
 @dataclass(frozen=True, slots=True)
 class Life:
-    """A job's waiting periods and its end. `ending` is "done", "dead", "cancelled", or "" if there is none."""
+    """One job's history, with its waiting periods and how it ended.
+
+    `ending` is "" if the job hasn't ended.
+    """
 
     job_id: str
     type: str
     deadline: int | None
     gaps: tuple[Gap, ...]
-    ending: str
+    ending: JobEnding
     ended_at: int
 
 
 @dataclass(frozen=True, slots=True)
 class Effect:
-    """A job's side effect. `fate` says what became of the report after it: accepted, refused, lost, crashed."""
+    """A job's side effect in the outside world.
+
+    `fate` says what happened to the worker's report after the side effect.
+    """
 
     worker: str
     at: int
     job_id: str
-    fate: str
+    fate: ReportOutcome
 
 
 @dataclass(frozen=True, slots=True)
 class Timeline:
-    """Everything that the picture shows, from `begin` to `end`, seen at `now`."""
+    """The data for a picture of a run from `begin` to `end`, as of the instant `now`."""
 
     workers: tuple[str, ...]
     bars: tuple[Bar, ...]
@@ -160,9 +188,9 @@ def timeline(
     """Build a `Timeline` from a chronicle's events and notes.
 
     Args:
-        entries: the chronicle, oldest first.
-        workers: the lanes, top to bottom.
-        now: the instant at which it is looked at.
+        entries: the events and notes, oldest first.
+        workers: the workers' names, in the order of their lanes from top to bottom.
+        now: the current instant.
         zombies: the tokens of expired leases whose workers are still working on the job.
     """
     entries = list(entries)
@@ -188,7 +216,10 @@ def timeline(
 
 
 class _AttemptKey(NamedTuple):
-    """Identifies the attempt that an event is about. It has no token, since a flawed queue's can be wrong."""
+    """Identifies the attempt that an event is about.
+
+    The key doesn't include the token, since a flawed queue's tokens can be wrong.
+    """
 
     job_id: str | None
     generation: int
@@ -197,9 +228,9 @@ class _AttemptKey(NamedTuple):
 
 
 def _bars_and_marks(entries: Sequence[Entry]) -> tuple[list[Bar], list[Mark]]:
-    """Return the attempts in the order of their hand-outs, and the marks in the order of their events.
+    """Return a `Bar` for each attempt and a `Mark` for each notable event, both oldest first.
 
-    An attempt whose key is used again is out of order: it comes right before the one that reuses the key.
+    An attempt whose key is used again is out of order. It comes right before the attempt that reuses the key.
     """
     bars: dict[_AttemptKey, Bar] = {}
     marks: list[Mark] = []
@@ -223,20 +254,20 @@ def _bars_and_marks(entries: Sequence[Entry]) -> tuple[list[Bar], list[Mark]]:
     return list(bars.values()), marks
 
 
-def _new_bar(hand_out: Event, entry_index: int) -> Bar:
+def _new_bar(delivery: Event, entry_index: int) -> Bar:
     return Bar(
-        worker=str(hand_out.worker_id),
-        job_id=str(hand_out.job_id),
-        attempt=hand_out.attempt,
-        token=str(hand_out.detail["token"]),
-        start=hand_out.at,
-        lease_until=hand_out.detail["lease_until"],
+        worker=str(delivery.worker_id),
+        job_id=str(delivery.job_id),
+        attempt=delivery.attempt,
+        token=str(delivery.detail["token"]),
+        start=delivery.at,
+        lease_until=delivery.detail["lease_until"],
         entry_index=entry_index,
     )
 
 
 def _mark_for(event: Event, bar: Bar, entry_index: int) -> Mark | None:
-    """Return a mark if an event is a refused report, or an accepted one about an attempt that had ended."""
+    """Return a `Mark` if the queue rejected a report, or accepted one after the attempt had ended."""
     if event.kind is EventKind.REFUSED:
         return Mark(bar.worker, event.at, "refused", event.job_id, entry_index)
     if event.kind in _OUTCOMES and bar.end is not None:
@@ -245,7 +276,7 @@ def _mark_for(event: Event, bar: Bar, entry_index: int) -> Mark | None:
 
 
 def _bar_after(event: Event, bar: Bar) -> Bar:
-    """Return the bar of an attempt after one more event about it."""
+    """Return an attempt's bar, updated with one more event about that attempt."""
     if event.kind is EventKind.RENEWED:
         until = event.detail["lease_until"]
         # This reopens the bar if a flawed queue renews a lease that had expired.
@@ -257,19 +288,22 @@ def _bar_after(event: Event, bar: Bar) -> Bar:
     if event.kind is EventKind.REFUSED:
         if bar.outcome == "expired":
             return replace(bar, ghost_until=event.at)
-        if bar.end is None:  # a flawed queue refuses the one that holds the lease
+        if bar.end is None:  # a flawed queue rejects the worker that holds the lease
             return replace(bar, end=event.at, outcome="refused")
     return bar
 
 
 def _rests(entries: Sequence[Entry], now: int) -> tuple[Rest, ...]:
-    """Return the periods in which workers were frozen or dead. One that hasn't ended lasts until `now`."""
+    """Return the periods in which workers were frozen or crashed.
+
+    A period that hasn't ended lasts until `now`.
+    """
     ended = []
     ongoing: dict[str, Rest] = {}  # by worker
     for index, entry in enumerate(entries):
         if not isinstance(entry, Note) or entry.kind not in {"crashed", "restarted", "froze", "thawed"}:
             continue
-        # Each of these ends the rest before it: a frozen worker may still be killed.
+        # Each of these notes ends the worker's current downtime, since a frozen worker can still crash.
         if rest := ongoing.pop(entry.worker, None):
             ended.append(replace(rest, end=entry.at))
         if entry.kind in _REST_KINDS:
@@ -280,7 +314,7 @@ def _rests(entries: Sequence[Entry], now: int) -> tuple[Rest, ...]:
 
 
 def _lives(entries: Sequence[Entry], now: int) -> tuple[Life, ...]:
-    """Return the `Life` of each job whose submit is among the entries."""
+    """Return the history (`Life`) of each job whose submit is among the entries."""
     by_job: dict[str | None, list[Event]] = {}
     for entry in entries:
         if isinstance(entry, Event) and (entry.kind is EventKind.SUBMITTED or entry.job_id in by_job):
@@ -289,10 +323,10 @@ def _lives(entries: Sequence[Entry], now: int) -> tuple[Life, ...]:
 
 
 def _life(events: Sequence[Event], now: int) -> Life:
-    """Build a job's `Life` from its events, the first of which is its submit."""
+    """Build a job's history from its events, the first of which is its submit."""
     gaps: list[Gap] = []
     delay: Gap | None = None  # while the job is pending: from when it became so until it's due
-    ending = ""
+    ending: JobEnding = ""
     ended_at = 0
     for event in events:
         if event.kind is EventKind.REDRIVEN:
@@ -324,7 +358,10 @@ def _life(events: Sequence[Event], now: int) -> Life:
 
 
 def _due_at(event: Event) -> int:
-    """Return when the job that an event makes pending can be handed out; never earlier than the event."""
+    """Return when a job becomes ready, given the event that made it pending.
+
+    The result is never earlier than the event.
+    """
     # A submit calls it "run_at_millis", and has None there for "now".
     run_at: int | None = event.detail.get("run_at", event.detail.get("run_at_millis"))
     return max(run_at or event.at, event.at)
@@ -341,12 +378,15 @@ def _effects(entries: Sequence[Entry]) -> Iterator[Effect]:
 
 
 def outcome_word(outcome: str) -> str:
-    """Return the word that pictures show for a `Bar.outcome` or an `Effect.fate`."""
+    """Return the word to display for a `Bar.outcome` or an `Effect.fate`."""
     return "rejected" if outcome == "refused" else outcome
 
 
-def _fate_of_report(entries: Sequence[Entry], effect_index: int) -> str:
-    """Return what became of the report after the effect at this index; "lost" if no entry says."""
+def _fate_of_report(entries: Sequence[Entry], effect_index: int) -> ReportOutcome:
+    """Return what happened to the worker's report after the side effect at `effect_index`.
+
+    Return "lost" if no later entry shows the outcome.
+    """
     job_id = entries[effect_index].job_id
     for index in range(effect_index + 1, len(entries)):
         entry = entries[index]
@@ -359,9 +399,9 @@ def caps_of(events: Iterable[Event], by: str, follow: Collection[str] = ()) -> d
     """Return each job's band or tenant label, as a `Cap` by job id.
 
     Args:
-        events: the log.
+        events: the queue's events.
         by: "band" or "tenant".
-        follow: the ids of the jobs that the picture is about; their tenant stands out.
+        follow: the ids of the jobs that the picture is about. Their tenants are highlighted.
     """
     if by not in {"band", "tenant"}:
         raise ValueError(f"by: expected 'band' or 'tenant', found {by!r}")
@@ -375,7 +415,7 @@ def caps_of(events: Iterable[Event], by: str, follow: Collection[str] = ()) -> d
 
 
 def waits_of(events: Iterable[Event], follow: Collection[str]) -> tuple[Wait, ...]:
-    """Return how long each of these jobs waited for its first attempt."""
+    """Return how long each job whose id is in `follow` waited for its first attempt."""
     waits: dict[str, Wait] = {}
     for event in events:
         job_id = str(event.job_id)

@@ -22,7 +22,7 @@ _MARK_VERBS = {
 
 
 def timeline_text(timeline: Timeline) -> str:
-    """Return a heading, and one paragraph for each worker."""
+    """Return a timeline as plain text, with a heading and one paragraph for each worker."""
     lines = [
         f"Timeline from {seconds(timeline.begin)} to {seconds(timeline.end)}, seen at {seconds(timeline.now)}"
     ]
@@ -32,20 +32,20 @@ def timeline_text(timeline: Timeline) -> str:
 
 
 def _worker_lines(timeline: Timeline, worker: str) -> list[str]:
-    """Return a line for each attempt, incident and time of rest of a worker, oldest first."""
-    parts: list[Bar | Mark | Rest] = [*timeline.bars, *timeline.marks, *timeline.rests]
+    """Return a line for each of a worker's attempts, marked events and downtimes, oldest first."""
+    items: list[Bar | Mark | Rest] = [*timeline.bars, *timeline.marks, *timeline.rests]
     # A crash is both a mark and the start of a rest. The sort is stable, so the mark stays first.
-    parts.sort(key=lambda part: part.entry_index)
-    lines = [_line_of(part) for part in parts if part.worker == worker]
+    items.sort(key=lambda item: item.entry_index)
+    lines = [_line_of(item) for item in items if item.worker == worker]
     return lines or [_line("", "nothing yet")]
 
 
-def _line_of(part: Bar | Mark | Rest) -> str:
-    if isinstance(part, Bar):
-        return _line(seconds(part.start), _bar_text(part))
-    if isinstance(part, Mark):
-        return _line(seconds(part.at), _mark_text(part))
-    return _line(seconds(part.start), f"is {part.kind} until {seconds(part.end)}")
+def _line_of(item: Bar | Mark | Rest) -> str:
+    if isinstance(item, Bar):
+        return _line(seconds(item.start), _bar_text(item))
+    if isinstance(item, Mark):
+        return _line(seconds(item.at), _mark_text(item))
+    return _line(seconds(item.start), f"is {item.kind} until {seconds(item.end)}")
 
 
 def _line(time: str, text: str) -> str:

@@ -1,4 +1,4 @@
-"""Prints a played scenario as text, for the command line: each event's time, actor, sentence and rule.
+"""Formats a played scenario as text for the command line, with each event's time, actor, sentence and rule.
 
         0.0 s  A  polls and gets J1: attempt 1 of 3, token J1:1, lease until 30.0 s  [1]
 
@@ -27,7 +27,7 @@ _ABSENT = "not submitted"
 
 
 def trace(world: World) -> str:
-    """Return the chronicle of a world as lines, the rules numbered and written out below."""
+    """Return a world's events as text, one per line, with the cited rules as numbered footnotes."""
     scenario = world.scenario
     lines = [f"{scenario.title} (seed {world.seed})", fill(scenario.story, _WIDTH), scenario.question, ""]
 
@@ -71,13 +71,14 @@ def _violation_lines(world: World) -> list[str]:
     if not world.watch.violations:
         return ["All guarantees hold."]
     lines = [
-        f"{seconds(found.at):>9}  {found.invariant.title}: {found.sentence}" for found in world.watch.violations
+        f"{seconds(violation.at):>9}  {violation.invariant.title}: {violation.sentence}"
+        for violation in world.watch.violations
     ]
     return ["Broken", *lines]
 
 
-def _divergence_lines(flawed: World, right: World) -> list[str]:
-    first_difference = parting(flawed, right)
+def _divergence_lines(flawed: World, correct: World) -> list[str]:
+    first_difference = parting(flawed, correct)
     if first_difference is None:
         return []
     return [
@@ -85,7 +86,7 @@ def _divergence_lines(flawed: World, right: World) -> list[str]:
         "Where it diverges from the correct queue",
         f"  here   {first_difference.here}",
         f"  there  {first_difference.there}",
-        *(f"  {sentence}" for sentence in differences(flawed, right)),
+        *(f"  {sentence}" for sentence in differences(flawed, correct)),
     ]
 
 
@@ -104,7 +105,10 @@ def differences(here: World, there: World) -> list[str]:
 
 @dataclass(frozen=True, slots=True)
 class Parting:
-    """The first point at which two queues' logs differ; `here` and `there` describe each queue's event."""
+    """The first point at which two queues' event logs differ.
+
+    `here` and `there` describe each queue's event at that point.
+    """
 
     at: int
     seq: int
@@ -113,7 +117,7 @@ class Parting:
 
 
 def parting(here: World, there: World) -> Parting | None:
-    """Return the first difference between the event logs of two worlds; None if they are the same."""
+    """Return the first difference between two worlds' event logs, or None if the logs match."""
     now = min(here.now(), there.now())
     events_here = [event for event in here.log.events if event.at <= now]
     events_there = [event for event in there.log.events if event.at <= now]
@@ -127,7 +131,10 @@ def parting(here: World, there: World) -> Parting | None:
 
 
 def _content(event: Event) -> tuple[object, ...]:
-    """Return an event's content for comparing logs, without its sequence number, which can be shifted."""
+    """Return the fields of an event that matter when two logs are compared.
+
+    The sequence number is left out, since it can be shifted.
+    """
     detail = {name: value for name, value in event.detail.items() if name != "message"}
     attempt = (event.worker_id, event.attempt, event.generation) if event.worker_id else None
     return event.at, event.kind, event.job_id, attempt, detail

@@ -1,4 +1,4 @@
-"""Formats instants and durations for people: in seconds, with the unit."""
+"""Formats instants and durations as seconds, with the unit."""
 
 import re
 from collections.abc import Callable
@@ -14,7 +14,7 @@ _BARE_DURATION = re.compile(rf"\b({DUE_IN})(\d+) ms\b")
 
 
 def seconds(millis: int) -> str:
-    """Return a duration or an instant in seconds, with one digit or as many as it needs.
+    """Format milliseconds as seconds, with at least one decimal place.
 
     >>> seconds(31_000), seconds(1234), seconds(250)
     ('31.0 s', '1.234 s', '0.25 s')
@@ -26,7 +26,7 @@ def seconds(millis: int) -> str:
 
 
 def brief(millis: int) -> str:
-    """Return a duration or an instant as a picture's label has it: in seconds, without a trailing zero.
+    """Format milliseconds as seconds without a trailing ".0", for a label in a picture.
 
     >>> brief(31_000), brief(1250)
     ('31 s', '1.25 s')
@@ -35,7 +35,7 @@ def brief(millis: int) -> str:
 
 
 def brief_rounded(millis: int) -> str:
-    """Return a time like `brief`, but rounded to a tenth of a second, unless that would make it 0.
+    """Format milliseconds like `brief`, rounded to a tenth of a second unless that would give 0.
 
     >>> brief_rounded(1234), brief_rounded(20)
     ('1.2 s', '0.02 s')
@@ -44,14 +44,14 @@ def brief_rounded(millis: int) -> str:
 
 
 def in_seconds(text: str, instant: Callable[[int], str] = seconds) -> str:
-    """Return a message of the queue with its bare milliseconds turned into seconds.
+    """Return a queue's message with its times converted from milliseconds to seconds.
 
     Args:
-        text: a reason of `why_not`, or the message of a refusal.
+        text: a reason of `why_not`, or the message of a rejected call.
         instant: formats an instant; durable queues show dates.
 
     >>> in_seconds("it is RUNNING: held by B until 61000"), in_seconds("due in 3000 ms")
     ('it is RUNNING: held by B until 61.0 s', 'due in 3.0 s')
     """
-    text = _BARE_INSTANT.sub(lambda found: found[1] + instant(int(found[2])), text)
-    return _BARE_DURATION.sub(lambda found: found[1] + seconds(int(found[2])), text)
+    text = _BARE_INSTANT.sub(lambda match: match[1] + instant(int(match[2])), text)
+    return _BARE_DURATION.sub(lambda match: match[1] + seconds(int(match[2])), text)

@@ -1,10 +1,11 @@
-"""A simulated worker: it polls, works and reports, and it can crash, restart, freeze and wake up.
+"""A simulated worker that polls, works and reports, and that can crash, restart, freeze and wake up.
 
-It talks to the queue through the same operations as any real worker, and knows only what a real one would:
-a frozen worker does not notice that its lease ran out.
+It calls the same queue operations as a real worker, and has only the information that a real worker has. For
+example, a frozen worker doesn't notice that its lease has expired.
 
-It has no thread and no loop. Each action plans the next in the world's `Engine`: `_poll` plans `_finish` (and
-perhaps `_renew` and `_break_down`), and `_finish` plans `_poll` again.
+It has no thread and no loop. Each action schedules the next one in the world's `Engine`. `_poll` schedules
+`_finish_job`, and perhaps `_renew_lease` and `_crash_or_freeze`. `_finish_job` schedules `_poll` again. A
+*mishap* is a failure that the scenario plans for the worker.
 """
 
 import random
@@ -29,22 +30,22 @@ class WorkerState(StrEnum):
 
 
 class Surroundings(Protocol):
-    """What a worker needs of the world around it."""
+    """The part of the simulated `World` that a worker uses."""
 
     queue: JobQueue
     engine: Engine
     seed: int
 
     def now(self) -> int:
-        """Return the present instant."""
+        """Return the current simulated time, in milliseconds."""
         ...
 
     def outcome_of(self, lease: Lease) -> str | None:
-        """Return the error if the work on this job would fail now, as in an outage; otherwise None."""
+        """Return the error that the leased job would fail with now, or None if it would succeed."""
         ...
 
     def work_millis_of(self, type: str) -> int | None:
-        """Return how long work of a type takes; None if it depends on the worker."""
+        """Return how long a job of this type takes, or None if that depends on the worker."""
         ...
 
     def note(self, kind: str, worker: str, job_id: str | None = None) -> None:
@@ -64,14 +65,14 @@ class _Postponed(NamedTuple):
 
 
 class SimulatedWorker:
-    """A simulated worker that behaves as its `Habits` say.
+    """A simulated worker whose behavior is set by its `Habits`.
 
     Its future actions are scheduled in the engine. A crash cancels them all; a freeze postpones them until the
     worker wakes up.
 
     Attributes:
         lease: the job that it's working on, as far as it knows; None if it has none.
-        refusal: why the queue refused its last report; None again once it gets a job or restarts.
+        refusal: why the queue rejected its last report; None again once it gets a job or restarts.
     """
 
     def __init__(self, habits: Habits, world: Surroundings) -> None:
@@ -83,7 +84,7 @@ class SimulatedWorker:
         self._jobs_taken = 0
         self._batch: list[Lease] = []  # the leases of its last poll that it hasn't started yet
         self._plans: list[Planned] = []
-        self._postponed: list[_Postponed] = []  # its plans, while it's frozen
+        self._postponed: list[_Postponed] = []  # its scheduled actions, while it's frozen
         self._recovery: Planned | None = None  # the restart or wake-up that ends a mishap
         self._plan(habits.first_poll_at - world.now(), self._poll, background=True)
 
@@ -100,10 +101,13 @@ class SimulatedWorker:
         job = self._world.queue.view(self.lease.job_id)
         return job.worker_id != self.name or job.generation != self.lease.generation
 
-    # -- what happens to it; each returns whether it changed anything ------------------------------------
+    # -- failures and recoveries; each method returns whether it changed anything ------------------------
 
     def crash(self) -> bool:
-        """Crash the worker: it forgets its jobs, and the queue isn't informed. False if it already had."""
+        """Crash the worker, so that it forgets its jobs without informing the queue.
+
+        Return False if the worker had already crashed.
+        """
         if self.state is WorkerState.CRASHED:
             return False
         self._cancel_recovery()
@@ -116,7 +120,7 @@ class SimulatedWorker:
         return True
 
     def restart(self) -> bool:
-        """Restart after a crash, with no job."""
+        """Restart a crashed worker without a job, or return False if it hadn't crashed."""
         if self.state is not WorkerState.CRASHED:
             return False
         self._cancel_recovery()
@@ -127,7 +131,10 @@ class SimulatedWorker:
         return True
 
     def freeze(self) -> bool:
-        """Freeze the worker, as in a long VM pause, while time goes on; return False if it isn't active."""
+        """Freeze the worker while time goes on, as in a long VM pause.
+
+        Return False if the worker is already frozen or has crashed.
+        """
         if self.state not in {WorkerState.IDLE, WorkerState.WORKING}:
             return False
         self._cancel_recovery()
@@ -139,7 +146,10 @@ class SimulatedWorker:
         return True
 
     def thaw(self) -> bool:
-        """Wake a frozen worker, which resumes where it stopped; return False if it wasn't frozen."""
+        """Wake a frozen worker, which resumes where it stopped.
+
+        Return False if the worker wasn't frozen.
+        """
         if self.state is not WorkerState.FROZEN:
             return False
         self._cancel_recovery()
@@ -151,7 +161,10 @@ class SimulatedWorker:
         return True
 
     def give_up(self, error: str) -> bool:
-        """Stop the current job and report it as failed; return False if the worker isn't working."""
+        """Stop the current job and report it as failed.
+
+        Return False if the worker isn't working.
+        """
         if self.state is not WorkerState.WORKING:
             return False
         lease = self._held_lease()
@@ -176,7 +189,10 @@ class SimulatedWorker:
         self._plan_mishap()
 
     def _next_lease(self) -> Lease | None:
-        """Return the next lease of the worker's current batch, or else poll the queue; None if no job."""
+        """Return the next lease of the worker's batch, polling the queue if the batch is empty.
+
+        Return None if the queue has no job for the worker.
+        """
         queue = self._world.queue
         habits = self.habits
         if habits.batch == 1:
@@ -186,7 +202,10 @@ class SimulatedWorker:
         return self._batch.pop(0) if self._batch else None
 
     def _finish(self) -> None:
-        """Finish the current job: complete or fail it with its token, then poll for the next."""
+        """Report the current job as completed or failed, and then poll for the next job.
+
+        A planned failure can lose the report, or crash the worker before it reports.
+        """
         lease = self._held_lease()
         queue = self._world.queue
         error = self._world.outcome_of(lease)
@@ -208,11 +227,14 @@ class SimulatedWorker:
         self._drop_job()
 
     def _report(self, call: Callable[[], object]) -> bool:
-        """Make a call to the queue; return False, and keep the message, if the token is refused as stale."""
+        """Make a call to the queue, and return whether the queue accepted the token.
+
+        If the token is stale, the error message is stored in `error`.
+        """
         try:
             call()
-        except StaleTokenError as refusal:
-            self.refusal = str(refusal)
+        except StaleTokenError as error:
+            self.refusal = str(error)
             return False
         return True
 
@@ -222,11 +244,11 @@ class SimulatedWorker:
         if self._report(lambda: queue.renew(lease.job_id, lease.token, self.habits.lease_millis)):
             self._plan_renewal()
         else:
-            # The job is somebody else's now: working on would be for nothing, and the effect a repetition.
+            # The worker has lost the job, so continuing would waste time and repeat the side effect.
             self._drop_job()
 
     def _drop_job(self) -> None:
-        """Drop the current job, become idle, and poll again at once."""
+        """Drop the current job, become idle, and poll again immediately."""
         self._cancel_plans()
         self.lease = None
         self.state = WorkerState.IDLE
@@ -249,7 +271,7 @@ class SimulatedWorker:
             self._plan(mishap.after_millis, lambda: self._break_down(mishap))
 
     def _current_mishap(self) -> Mishap | None:
-        """Return the planned failure that applies to the current job; None if there is none."""
+        """Return the planned failure that applies to the current job, or None."""
         mishap = self.habits.mishap
         if mishap is None or self.lease is None:
             return None
@@ -258,7 +280,7 @@ class SimulatedWorker:
         return mishap if self._jobs_taken <= mishap.times else None
 
     def _break_down(self, mishap: Mishap) -> None:
-        """Freeze or crash now, and plan the recovery if the mishap has an end."""
+        """Freeze or crash the worker now, and schedule its recovery if the failure is temporary."""
         if mishap.kind is MishapKind.FREEZE:
             recover: Action = self.thaw
             self.freeze()
@@ -282,12 +304,15 @@ class SimulatedWorker:
         self._plans.clear()
 
     def work_millis(self, job_id: str, type: str, generation: int) -> int:
-        """Return how many milliseconds an attempt takes; any spread depends on seed, job and generation."""
+        """Return how many milliseconds an attempt at a job takes this worker.
+
+        Any random extra time depends only on the seed, the job and the generation.
+        """
         fixed = self._world.work_millis_of(type)
         if fixed is not None:
             return fixed
-        draw = random.Random(f"{self._world.seed}:{job_id}:{generation}")  # noqa: S311 - a story's dice
-        return self.habits.work_millis + draw.randint(0, self.habits.spread_millis)
+        rng = random.Random(f"{self._world.seed}:{job_id}:{generation}")  # noqa: S311 - a simulation
+        return self.habits.work_millis + rng.randint(0, self.habits.spread_millis)
 
     def _note(self, kind: str) -> None:
         self._world.note(kind, self.name, self.lease.job_id if self.lease else None)

@@ -1,4 +1,4 @@
-"""A world in which a scenario plays: a queue, its clock, workers and producers, and users who interfere.
+"""Runs a scenario in a `World`, which holds a queue, its clock, workers and producers.
 
 >>> from jobqueue.simulation import find_scenario
 >>> world = World(find_scenario("zombie"))
@@ -6,9 +6,9 @@
 >>> world.crash("A")
 True
 
-Producers and workers plan their actions in an `Engine`, which runs them when a caller moves time. Nothing is
-random but what the seed decides. The board, the lessons and the tests all play stories through `World`. It's
-also its workers' `Surroundings`.
+Producers and workers schedule their actions in an `Engine`, which runs them when a caller advances the time.
+All randomness comes from the seed. The board, the lessons and the tests all play stories through `World`, which
+also implements its workers' `Surroundings`.
 """
 
 from collections import Counter
@@ -39,18 +39,18 @@ P = ParamSpec("P")
 R = TypeVar("R")
 
 
-def _also_in_twin(act: Callable[Concatenate["World", P], R]) -> Callable[Concatenate["World", P], R]:
+def _also_in_twin(method: Callable[Concatenate["World", P], R]) -> Callable[Concatenate["World", P], R]:
     """Decorate a `World` method so that a user's action is also applied to the correct comparison queue.
 
     The scenario's own scripted actions aren't repeated, since both worlds play those themselves.
     """
 
-    @wraps(act)
+    @wraps(method)
     def in_both_worlds(world: "World", /, *args: P.args, **options: P.kwargs) -> R:
         if world.twin is not None and not world.is_running_script:
-            with suppress(JobQueueError, LookupError):  # the right queue may refuse what a flawed one takes
-                act(world.twin, *args, **options)
-        return act(world, *args, **options)
+            with suppress(JobQueueError, LookupError):  # it may reject what the flawed queue accepts
+                method(world.twin, *args, **options)
+        return method(world, *args, **options)
 
     return in_both_worlds
 
@@ -68,19 +68,19 @@ class _Cache(Generic[R]):
 
 
 class World:
-    """One run of a scenario.
+    """One running simulation of a scenario.
 
     A world with a flawed queue has a `twin`: the same scenario on the correct queue, which gets the same user
     actions at the same instants.
 
     Args:
-        scenario: what happens.
-        seed: where working times are drawn from; the scenario's own by default.
+        scenario: the scenario to play.
+        seed: the random seed for working times; the scenario's own by default.
 
     Attributes:
         log: the queue's own events.
         chronicle: those events, and what the queue can't see, such as crashes.
-        effects: by job id, how often its work was done.
+        effects: how many times each job's side effect has happened, by job id.
         watch: checks the queue's guarantees.
     """
 
@@ -102,11 +102,11 @@ class World:
         self.is_running_script = False  # whether the scenario itself is acting; see `_also_in_twin`
         self._is_down_by_user: dict[str, bool] = {}  # by job type; overrides the scenario's outages
         self._jobs_submitted = 0
-        # Each step asks for these several times.
+        # Cached because each step needs these values several times.
         self._next_at_cache = _Cache[int | None]()
         self._jobs_cache = _Cache[list[JobView]]()
 
-        # Producers are planned before workers: at one instant a job is there before somebody asks for it.
+        # Producers are scheduled first, so that a submit comes before a poll at the same instant.
         for task in scenario.tasks:
             for number in range(task.times):
                 at = task.at + number * task.every_millis
@@ -116,14 +116,16 @@ class World:
         self.workers = {habits.name: SimulatedWorker(habits, self) for habits in scenario.workers}
 
     def _open_queue(self) -> JobQueue:
-        """Return the queue that the story is about: the right one, or one with a flaw."""
-        kind = self.scenario.flaw.queue if self.scenario.flaw else JobQueue
-        return kind(self.clock, self.scenario.policy, log=self.log, **self.scenario.options.as_keywords())
+        """Create the scenario's queue, which is a flawed queue if the scenario has a flaw."""
+        queue_class = self.scenario.flaw.queue if self.scenario.flaw else JobQueue
+        return queue_class(
+            self.clock, self.scenario.policy, log=self.log, **self.scenario.options.as_keywords()
+        )
 
     # -- state -------------------------------------------------------------------------------------------
 
     def now(self) -> int:
-        """Return the present instant."""
+        """Return the current simulated time, in milliseconds."""
         return self.clock.now()
 
     def jobs(self) -> list[JobView]:
@@ -134,11 +136,11 @@ class World:
         return [self.queue.view(id_of(number)) for number in range(1, self._jobs_submitted + 1)]
 
     def outcome_of(self, lease: Lease) -> str | None:
-        """Return the error if the work on this job would fail now, as in an outage; otherwise None."""
+        """Return the error that the leased job would fail with now, or None if it would succeed."""
         return self._outage_error(lease.type)
 
     def _outage_error(self, type: str) -> str | None:
-        """Return the error of the outage that a job type is in; None if it isn't in one."""
+        """Return the error message of a job type's current outage, or None if there is no outage."""
         if type in self._is_down_by_user:
             return DOWN if self._is_down_by_user[type] else None
         for outage in self.scenario.outages:
@@ -147,14 +149,14 @@ class World:
         return None
 
     def work_millis_of(self, type: str) -> int | None:
-        """Return how long work of a type takes; None if it depends on the worker."""
+        """Return how long a job of this type takes, or None if that depends on the worker."""
         return self.scenario.work_millis.get(type)
 
     def next_at(self) -> int | None:
-        """Return the next instant at which something can be seen to happen; None if nothing ever will.
+        """Return the instant of the next visible event, or None if nothing more will happen.
 
-        A poll that gets nothing cannot be seen, so an idle worker's polls count only while there is a job for
-        it: with every ready job paused, or held back by a limit, the steps would never come to an end.
+        A poll that gets no job isn't visible, so an idle worker's polls count only while there is a job for it.
+        Otherwise, the steps would never end while every ready job is paused or held back by a limit.
         """
         return self._next_at_cache.get(self.state(), self._find_next_at)
 
@@ -169,7 +171,7 @@ class World:
         if self.twin is not None:
             instants.append(self.twin.next_at())
         for job in self.jobs():
-            # Only future instants count: a flawed queue can leave a job as it was, for good.
+            # Only future instants count: a flawed queue can leave an overdue job unchanged forever.
             instants += [at for at in _timers_of(job) if at is not None and at > now]
         # Idle workers' polls are background actions. They matter only if a poll would change something.
         if self.queue.next_up(1) or self._has_overdue_timer():
@@ -177,8 +179,11 @@ class World:
         return min((instant for instant in instants if instant is not None), default=None)
 
     def _has_overdue_timer(self) -> bool:
-        """Return whether an expiry or other timed change is overdue: some queues sweep only in polls."""
-        # A learner's queue can be of any kind, and has no timers to be asked for.
+        """Return whether a lease expiry or another timed change to a job is overdue.
+
+        Some queues apply such changes only during a poll.
+        """
+        # A learner's queue can be of any class, so its timers can't be read.
         due = self.queue._store.next_due if isinstance(self.queue, JobQueue) else None  # noqa: SLF001
         return due is not None and due <= self.now()
 
@@ -196,7 +201,10 @@ class World:
         self._run_until(instant)
 
     def step(self) -> bool:
-        """Go on to the next instant at which something happens; False, and no step, if nothing ever will."""
+        """Advance to the next instant at which something happens.
+
+        Return False, without advancing, if nothing more will happen.
+        """
         at = self.next_at()
         if at is None:
             return False
@@ -208,7 +216,10 @@ class World:
         self._run_until(self.now())
 
     def _run_until(self, instant: int) -> None:
-        """Run everything up to an instant, in the twin too. Then expire what's due, and check all jobs."""
+        """Run all scheduled actions up to an instant, in this world and in its twin.
+
+        Afterward, sweep the queue and check the jobs' statuses against the guarantees.
+        """
         if self.twin is not None:
             self.twin.advance_to(instant)
         self.is_running_script = True
@@ -231,7 +242,10 @@ class World:
         cost: int = 1,
         deadline_millis: int | None = None,
     ) -> str:
-        """Submit a job and return its id; its delay and its deadline are milliseconds from now."""
+        """Submit a job and return its id.
+
+        The delay and the deadline are in milliseconds from now.
+        """
         run_at = self.now() + delay_millis if delay_millis else None
         deadline = None if deadline_millis is None else self.now() + deadline_millis
         job_id = self.queue.submit(
@@ -252,7 +266,7 @@ class World:
 
     @_also_in_twin
     def pause_type(self, type: str) -> None:
-        """Pause a job type: none of its jobs is handed out."""
+        """Pause a job type, so that none of its jobs is delivered."""
         self.queue.pause(type)
 
     @_also_in_twin
@@ -262,7 +276,7 @@ class World:
 
     @_also_in_twin
     def crash(self, worker: str) -> bool:
-        """Crash a worker; return False if it had already crashed."""
+        """Crash a worker, or return False if it had already crashed."""
         return self._worker(worker).crash()
 
     @_also_in_twin
@@ -272,17 +286,20 @@ class World:
 
     @_also_in_twin
     def freeze(self, worker: str) -> bool:
-        """Freeze a worker; return False if it's already frozen or has crashed."""
+        """Freeze a worker, or return False if it's already frozen or has crashed."""
         return self._worker(worker).freeze()
 
     @_also_in_twin
     def thaw(self, worker: str) -> bool:
-        """Wake a frozen worker; return False if it wasn't frozen."""
+        """Wake a frozen worker, or return False if it wasn't frozen."""
         return self._worker(worker).thaw()
 
     @_also_in_twin
     def fail(self, job_id: str) -> bool:
-        """Make the worker that holds a job report it as failed now; return whether a worker did."""
+        """Make the worker that holds a job report the job as failed now.
+
+        Return whether any worker did.
+        """
         self.queue.view(job_id)  # raises if there is no such job
         has_failed = False
         for worker in self.workers.values():
@@ -292,17 +309,23 @@ class World:
         return has_failed
 
     def is_down(self, type: str) -> bool:
-        """Return whether all work of a type fails now."""
+        """Return whether a job type is in an outage, in which all its jobs fail."""
         return self._outage_error(type) is not None
 
     @_also_in_twin
     def take_down(self, type: str) -> bool:
-        """Start an outage: all jobs of this type fail until `bring_up`. Return False if one is already on."""
+        """Start an outage, in which all jobs of this type fail until `bring_up` is called.
+
+        Return False if the type is already in an outage.
+        """
         return self._set_down(type, down=True)
 
     @_also_in_twin
     def bring_up(self, type: str) -> bool:
-        """End a type's outage and override its scripted ones from now on; return False if it wasn't down."""
+        """End a job type's outage, or return False if the type isn't in one.
+
+        Once an outage is ended this way, the scenario's scripted outages for that type are ignored.
+        """
         return self._set_down(type, down=False)
 
     def _set_down(self, type: str, *, down: bool) -> bool:
@@ -335,12 +358,15 @@ class World:
         )
 
     def _poke(self, poke: Poke) -> None:
-        """Run a scripted action; if the queue refuses it, as after a user's change, carry on without it."""
+        """Run one of the scenario's scripted user actions.
+
+        If the queue rejects the action, as it can after a user's change, the simulation continues without it.
+        """
         with suppress(JobQueueError):
             getattr(self, poke.verb)(poke.target)
 
     def _submit_task(self, task: Task) -> None:
-        with suppress(AdmissionError):  # the refusal is in the log; the producer of a story does not try again
+        with suppress(AdmissionError):  # the rejection is logged, and a story's producer doesn't retry
             self.submit(
                 task.type,
                 task.payload,
@@ -358,7 +384,7 @@ class World:
 
 
 def _timers_of(job: JobView) -> list[int | None]:
-    """Return the instants at which a job changes by itself: it expires, becomes due or misses its deadline."""
+    """Return the instants at which a job's lease expires, its delay ends or its deadline passes."""
     if job.status is JobStatus.RUNNING:
         return [job.lease_until]
     if job.status is JobStatus.PENDING:

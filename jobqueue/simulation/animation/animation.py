@@ -1,4 +1,4 @@
-"""The animation of a simulation: all its steps, for one queue or for two side by side.
+"""The animation of a simulation, as a list of steps for one queue or for two side by side.
 
 `animation_of` plays a recipe (a story and the user's actions) to its end. `beats.py` turns what happens into
 *beats*, the moments that the board shows one at a time. With two queues, matching beats share a step, and a
@@ -42,7 +42,7 @@ class Animation:
         questions: the prediction questions, keyed by the index of the step that answers each.
         ending: a sentence that says why nothing more happens.
         log: the events of the first queue, from which it can be rebuilt as it was at any step.
-        is_of_recipe: whether it plays a scenario by itself, unlike a mission or the recording of an answer.
+        is_of_recipe: whether it was made from a `Recipe`, unlike a mission or the recording of an answer.
         compares_forks: whether the second queue is another fork of the simulation.
     """
 
@@ -60,17 +60,20 @@ class Animation:
     def of_one_queue(
         cls, scenario: Scenario, beats: Sequence[Beat], *, queue_name: str, ending: str, log: EventLog
     ) -> "Animation":
-        """Return the animation of beats that no recipe has made: a step for each, and no questions."""
+        """Build an animation directly from one queue's beats, with one step per beat and no questions."""
         steps = tuple((beat,) for beat in beats)
         return cls(scenario, (queue_name,), steps, diverging_step=None, questions={}, ending=ending, log=log)
 
     @property
     def is_flawed(self) -> bool:
-        """Whether it shows a flawed queue with the right one beside it."""
+        """Whether the animation shows a flawed queue beside the correct queue."""
         return len(self.names) > 1 and not self.compares_forks
 
     def is_quiet(self, step_index: int) -> bool:
-        """Return whether a step has only polls that get nothing; stepping passes over it."""
+        """Return whether a step contains only polls that get no job.
+
+        Stepping through the animation skips such steps.
+        """
         if not self.is_of_recipe:
             return False
         return all(beat.kinds == {"empty"} and not beat.broken for beat in self.steps[step_index] if beat)
@@ -86,7 +89,7 @@ class Animation:
         return self.at(len(self.steps))
 
     def at(self, position: int) -> int:
-        """Return the instant reached after `position` steps; 0 before the first step."""
+        """Return the simulated time after `position` steps, or 0 before the first step."""
         return 0 if position == 0 else max(beat.at for beat in self.steps[position - 1] if beat)
 
     def applied(self, position: int) -> int:
@@ -94,16 +97,16 @@ class Animation:
         return 0 if position == 0 else max(beat.user_actions for beat in self.steps[position - 1] if beat)
 
     def beats(self, position: int | None = None, queue_index: int = 0) -> list[Beat]:
-        """Return the beats of one queue in the first `position` steps; by default in all."""
+        """Return one queue's beats from the first `position` steps, or by default from all steps."""
         beats = (step[queue_index] for step in self.steps[:position])
         return [beat for beat in beats if beat is not None]
 
     def first_queue_beats(self) -> dict[int, Beat]:
-        """Return the first queue's beats in order, each by the position at which it has just been played."""
+        """Return the first queue's beats in order, keyed by their step's number, counted from 1."""
         return {position: beat for position, (beat, *_) in enumerate(self.steps, 1) if beat}
 
     def first_broken_step(self) -> int | None:
-        """Return the index of the first step in which a queue breaks a guarantee; None if none does."""
+        """Return the index of the first step in which a queue breaks a guarantee, or None."""
         for index, step in enumerate(self.steps):
             if any(beat and beat.broken for beat in step):
                 return index
@@ -120,12 +123,15 @@ class Animation:
         return queue
 
     def outages(self, position: int, now: int) -> set[str]:
-        """Return the job types that are down after `position` steps; manual switches override the plan."""
+        """Return the job types that are in an outage after `position` steps.
+
+        An outage that the user started or ended overrides the scenario's planned outages.
+        """
         moves = chain.from_iterable(beat.moves for beat in self.beats(position))
         return types_down(self.scenario.outages, moves, now)
 
     def scene(self, position: int, queue_index: int = 0) -> Scene:
-        """Return the `Scene` of one queue after `position` steps."""
+        """Return the state of one queue's jobs and workers after `position` steps."""
         return Scene.after(self.workers, self.beats(position, queue_index))
 
 
@@ -171,7 +177,7 @@ def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
 
 
 def _played(playback: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
-    """Play a story to its end, and return the beats of each of its worlds."""
+    """Play a story to its end, and return a list of animation beats for each world."""
     writers = [
         BeatWriter(WorldSource(world), [SlotTracker(world).with_slots, CreditTracker(world).with_credit])
         for world in worlds
@@ -184,7 +190,7 @@ def _played(playback: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
 
 
 def _questions(scenario: Scenario, steps: Sequence[Step]) -> dict[int, Question]:
-    """Return the questions about the first queue, by the index of the step that answers each."""
+    """Return the prediction questions about the first queue, keyed by the answering step's index."""
     # The other queue can have steps of its own, so a beat's index isn't its step's.
     beat_by_step = {index: step[0] for index, step in enumerate(steps) if step[0] is not None}
     step_indexes = list(beat_by_step)
@@ -193,7 +199,10 @@ def _questions(scenario: Scenario, steps: Sequence[Step]) -> dict[int, Question]
 
 
 def _paired(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
-    """Align two queues' beats into steps. Within an instant, beats with like moves share a step."""
+    """Merge two queues' beats into steps that play side by side.
+
+    Beats with the same instant and similar moves share a step.
+    """
     own_at = _by_instant(own)
     other_at = _by_instant(other)
     steps: list[Step] = []
@@ -216,7 +225,7 @@ def _by_instant(beats: Sequence[Beat]) -> dict[int, list[Beat]]:
 
 
 def _first_difference(steps: Sequence[Step]) -> int | None:
-    """Return the index of the first step in which two queues differ; None if none does."""
+    """Return the index of the first step in which the two queues differ, or None."""
     for index, (here, there) in enumerate(steps):
         if here is None or there is None or _comparable_moves(here) != _comparable_moves(there):
             return index
@@ -228,12 +237,12 @@ def _comparable_moves(beat: Beat) -> list[Move]:
 
 
 def _alignment_key(beat: Beat) -> tuple[object, ...]:
-    """Return (kind, job, worker) for each move of a beat: the key by which two queues' beats are aligned."""
+    """Return the key by which two queues' beats are matched, a (kind, job, worker) for each move."""
     return tuple((move["kind"], move.get("job"), move.get("worker")) for move in beat.moves)
 
 
 def _ending(world: World) -> str:
-    """Return the sentence that tells the user why a finished story goes no further."""
+    """Return a message for the user that explains why the story has stopped."""
     if not has_room(world):
         return f"This simulation has reached its limit of {MOST_ENTRIES} events. Start again to continue."
     if world.next_at() is not None:
@@ -244,7 +253,7 @@ def _ending(world: World) -> str:
     if next_up := world.queue.next_up(1):
         return f"{next_up[0]} is next, but no worker is awake to poll. Wake or restart one."
     if all(worker.state in {WorkerState.CRASHED, WorkerState.FROZEN} for worker in world.workers.values()):
-        # Not why_not: a flawed queue that looks only in polls has no reason for a job that it hasn't noticed.
+        # `why_not` can't be used: a flawed queue that sweeps only in polls may not have noticed this job.
         return f"{ready[0]} is ready, but no worker is awake to poll. Wake or restart one."
     return (
         f"{ready[0]} is ready, but the queue is holding it back: {in_seconds(world.queue.why_not(ready[0]))}."

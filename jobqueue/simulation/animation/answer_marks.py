@@ -26,7 +26,7 @@ from jobqueue.simulation.units import brief
 
 
 class MarkedAnswer(NamedTuple):
-    """The mark's words, such as "3 crashes", and the events that are still to be numbered."""
+    """The label of the answer's mark, such as "3 crashes", and the events that still need numbers."""
 
     words: str
     counted: list[Happening]
@@ -34,14 +34,20 @@ class MarkedAnswer(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class AnswerMarker:
-    """Adds the marks to `story.row`. `run` has both queues' events, and `is_twin` says whose row it is."""
+    """Marks a story's answer in one queue's row of the final picture.
+
+    `run` has both queues' events. `is_twin` is true if the row belongs to the comparison queue.
+    """
 
     story: StoryRow
     run: Run
     is_twin: bool
 
     def mark(self) -> MarkedAnswer:
-        """Draw the answer's flags and lines. The result is empty if this row doesn't show the answer."""
+        """Draw the answer's flags and lines, and return its label and the events that it counts.
+
+        The result is empty if this row doesn't show the answer.
+        """
         self._add_reference_line()
 
         answer = self.story.guide.answer
@@ -56,11 +62,11 @@ class AnswerMarker:
             value = as_read(measure.of(self.run))
         except LookupError:  # the measured event doesn't happen in this queue
             return MarkedAnswer("", [])
-        words = filled(answer.mark, value)
-        counted = self._draw(measure, (words, value))
+        label = filled(answer.mark, value)
+        counted = self._draw(measure, (label, value))
 
         self._mark_compared_values()
-        return MarkedAnswer(words, counted)
+        return MarkedAnswer(label, counted)
 
     def _add_reference_line(self) -> None:
         if reference := self.story.guide.reference:
@@ -69,7 +75,7 @@ class AnswerMarker:
             self.story.row.lines.append(Line(at, (reference.words, short)))
 
     def _mark_compared_values(self) -> None:
-        """If the question compares the answer with another value, mark that one too."""
+        """Mark each value that the story's question compares the answer with."""
         answer = self.story.guide.answer
         for measure in answer.decided_by:
             if isinstance(measure, measures.Compared) and answer.compared_mark:
@@ -78,7 +84,7 @@ class AnswerMarker:
                 self._draw(other, (filled(answer.compared_mark, value), value))
 
     def _draw(self, measure: Measure, label: Words) -> list[Happening]:
-        """Draw one measure's mark, and return the events that are still to be numbered."""
+        """Draw one measure in the picture, and return the counted events that still need numbers."""
         match measure:
             case measures.When(on):
                 self._add_flag(self._instant(on), label)
@@ -97,7 +103,10 @@ class AnswerMarker:
         return []
 
     def _add_flag(self, at: int, label: Words) -> None:
-        """Mark an instant. In the story's own row, also add a line for each wrong guess of it."""
+        """Mark an instant with a labeled flag.
+
+        In the row of the story's own queue, also add a vertical line at each instant that a wrong option names.
+        """
         row = self.story.row
         row.flags.append(Flag(at, at, label))
         for lane in row.lanes:  # no bar repeats the flag's text
@@ -111,7 +120,10 @@ class AnswerMarker:
                 row.lines.append(Line(option.value, wordings, look="quiet", guess=index))
 
     def _add_bracket(self, between: measures.Between, label: Words) -> None:
-        """Mark a duration, and highlight it on the job's lane if both of its ends belong to one job."""
+        """Mark the time between two events with a labeled bracket.
+
+        If both events belong to the same job, also highlight that time on the job's lane.
+        """
         start = self._instant(between.first)
         end = self._instant(between.second)
         self.story.row.flags.append(Flag(start, end, label))
@@ -121,7 +133,7 @@ class AnswerMarker:
             lane.spans.append(Span("marked", start, end))
 
     def _add_line(self, at: int) -> None:
-        """Add a vertical line, unless the instant has one."""
+        """Add a vertical line at an instant, unless there already is a line there."""
         lines = self.story.row.lines
         if not any(line.at == at for line in lines):
             text = self.story.guide.answer.line
@@ -130,7 +142,7 @@ class AnswerMarker:
     def _counting_instants(
         self, measure: measures.Count | measures.InLine | measures.AtOnce | measures.Overlap
     ) -> list[int]:
-        """Return the instants at which, or between which, a measure counts."""
+        """Return the instant at which a measure takes its count, or the bounds of its counting period."""
         if isinstance(measure, measures.Count):
             return [self._instant(bound) for bound in (measure.after, measure.by) if bound]
         if isinstance(measure, measures.InLine):
@@ -152,7 +164,10 @@ class AnswerMarker:
 
 
 def _for_twin(measure: Any) -> Any:
-    """Return a copy of a measure, which is a dataclass, whose `On` filters select the twin's events."""
+    """Return a copy of a measure that selects events from the comparison queue (the twin).
+
+    The measure must be a dataclass. Each of its `On` fields is changed.
+    """
     values = {field.name: getattr(measure, field.name) for field in fields(measure)}
     filters = {name: replace(value, twin=True) for name, value in values.items() if isinstance(value, On)}
     return replace(measure, **filters)

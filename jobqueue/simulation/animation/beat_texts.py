@@ -1,4 +1,4 @@
-"""The texts of an animation's beats: what the board's stage says about each move, and its short label.
+"""The sentences and short labels that the board shows for an animation's moves.
 
 `narration.py` has a sentence for each event. The stage says it with its subject first and with plain words for
 a job's status. The other texts here are for beats that have several events, or none. `beats.py` uses them all.
@@ -24,20 +24,20 @@ _STATE = re.compile(rf"(?<=\b[ia]s )({'|'.join(_STATES)})\b")
 
 
 def in_stage_words(text: str) -> str:
-    """Return a sentence of the queue with the stage's words for a job's status.
+    """Return a queue's message with status names such as PENDING replaced by plain words.
 
     >>> in_stage_words("no worker holds it: it is PENDING")
     'no worker held it: it was in line'
     """
-    text = _STATE.sub(lambda found: _STATES[found[0]], text).replace("is done: done at", "is done, since")
+    text = _STATE.sub(lambda match: _STATES[match[0]], text).replace("is done: done at", "is done, since")
     # The stage already shows what came after that report.
     return text.replace("no worker holds it: it is", "no worker held it: it was")
 
 
 def move_text(move: Move, sentence: Sentence) -> str:
-    """Return the stage's text for a move, given the narration of its event."""
+    """Return the sentence to display for an animated event, given the event's narration."""
     text = sentence.text
-    if move["kind"] == "expire" and "at" in move:  # it's noticed late; the words are `narration.py`'s
+    if move["kind"] == "expire" and "at" in move:  # noticed late; " expires:" comes from `narration.py`
         text = text.replace(" expires:", f" expired at {seconds(move['at'])}:")
     text = in_stage_words(text)
 
@@ -50,13 +50,13 @@ def move_text(move: Move, sentence: Sentence) -> str:
 
 
 def submits_text(submits: Sequence[Move]) -> str:
-    """Return several submits in one sentence, which names the first and the last job."""
+    """Return one sentence about several submits, which names the first and the last job."""
     types = ", ".join(dict.fromkeys(move["type"] for move in submits))
     return f"The producer submits {len(submits)} jobs, {submits[0]['job']} to {submits[-1]['job']} ({types})."
 
 
 def empty_polls_text(polls: Sequence[EmptyPolls], why: str) -> str:
-    """Return the empty polls of one or several workers in a sentence or two."""
+    """Return a sentence or two saying that workers polled and got no job, and why."""
     is_one = len(polls) == 1
     workers = listed([series.worker for series in polls])
     text = f"{workers} {'polls and gets' if is_one else 'poll and get'} nothing: {why}."
@@ -68,7 +68,7 @@ def empty_polls_text(polls: Sequence[EmptyPolls], why: str) -> str:
 
 
 def aging_text(job_id: str, band: str, ready_millis: int) -> str:
-    """Return the sentence for a job that has moved up a band."""
+    """Return a sentence saying that a waiting job has moved up to a higher priority band."""
     return f"{job_id} has been ready for {seconds(ready_millis)}, so it moves up to band {band}."
 
 
@@ -87,7 +87,7 @@ _MARKS = {
 
 
 def mark_of(move: Move) -> str:
-    """Return the label of a move that is worth finding again; "" for any other."""
+    """Return a short label for a notable move, such as "A crashes", or "" for an ordinary move."""
     if move["kind"] == "effect" and "times" in move:
         return "done again"
     if move["kind"] == "expire" and "at" in move:
@@ -96,5 +96,8 @@ def mark_of(move: Move) -> str:
 
 
 def capitalised(text: str) -> str:
-    """Return a text with a capital first letter. Unlike `str.capitalize`, it leaves the rest alone."""
+    """Return a text with its first letter in uppercase.
+
+    Unlike `str.capitalize`, this leaves the other letters unchanged.
+    """
     return text[:1].upper() + text[1:]

@@ -1,4 +1,4 @@
-"""Turns what happens in a run into *beats*: the steps in which the board's stage shows it, one at a time.
+"""Turns the events of a run into *beats*, the steps that the board's stage shows one at a time.
 
 A beat is what people see as one thing: eight jobs submitted together, or a lease that expires and the backoff
 that follows. It has one or more *moves* (`moves.py`) and a text (`beat_texts.py`). Most beats come from the
@@ -36,19 +36,19 @@ class BrokenGuarantee(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Beat:
-    """One step of one queue's animation: the moves that are shown together, and their narration.
+    """One step of one queue's animation, with the moves that are shown together and their narration.
 
     Args:
         at: the instant.
         user_actions: how often the user had acted by then.
-        moves: what moves, all at once.
+        moves: the events that are animated together.
         text: what happened and why, in a sentence or two.
         rule: the rule behind it; None where none applies, or the queue has broken one.
-        mark: the label of a moment worth finding again; empty for any other.
+        mark: a short label for a notable beat, such as "A crashes"; empty for any other.
         broken: the guarantees that it breaks.
         line: the ready jobs after it that polls would get, in that order.
         last_seq: the number of the queue's latest event by then.
-        slots: the slots of the band cycle that a hand-out passes; it takes the last one and lends the others.
+        slots: the slots of the band cycle that a delivery passes. It uses the last slot and skips the others.
         credit: each tenant's credit after it, where turns are paid for by cost; None if that hasn't changed.
     """
 
@@ -66,7 +66,7 @@ class Beat:
 
     @property
     def kinds(self) -> set[str]:
-        """The kinds of its moves."""
+        """The kinds of event in this beat, such as "lease" or "submit"."""
         return {move["kind"] for move in self.moves}
 
 
@@ -75,7 +75,10 @@ Annotator = Callable[[Sequence[Beat]], list[Beat]]
 
 
 class BeatWriter:
-    """Builds `beats` step by step: each `update` appends those for what has happened since the last one."""
+    """Builds the beats of an animation while a run is in progress.
+
+    Each call of `update` appends the beats for what has happened since the previous call.
+    """
 
     def __init__(self, source: Source, annotators: Sequence[Annotator] = ()) -> None:
         self._source = source
@@ -87,19 +90,22 @@ class BeatWriter:
         self._entries_read = 0
         self._violations_read = 0
         self._polls_read: list[tuple[EmptyPolls, Move]] = []  # each series with its move
-        # What is needed to notice the changes that have no event, by job id.
+        # By job id, for detecting that a job became ready or aged, since no event records that.
         self._due_at: dict[str, int] = {}
         self._band: dict[str, str] = {}
 
     @property
     def beats(self) -> Sequence[Beat]:
-        """The beats so far."""
+        """The animation steps (beats) that have been built so far."""
         return self._beats
 
     def update(self, user_actions: int = 0) -> list[Beat]:
-        """Append the new beats, and return them. `user_actions` is how often the user has acted by now."""
+        """Append and return the beats for everything that has happened since the last update.
+
+        `user_actions` is the number of actions that the user has taken so far.
+        """
         first_new = len(self._beats)
-        self._add_due_jobs()  # first, since a job must be ready before an event can hand it out
+        self._add_due_jobs()  # first, since a job must be ready before it can be delivered
         self._add_entries_and_polls(user_actions)
         self._add_aged_jobs(user_actions)
         # Last, since they are attached to the beats above.
@@ -117,7 +123,7 @@ class BeatWriter:
         return new_beats
 
     def add_extra(self, beat: Beat) -> None:
-        """Append a beat as it is, for something of which the source has no record."""
+        """Append a ready-made beat, for something that the source didn't record."""
         self._beats.append(beat)
 
     def extend_last_text(self, sentence: str) -> None:
@@ -126,7 +132,10 @@ class BeatWriter:
         self._beats[-1] = replace(last, text=f"{last.text} {sentence}")
 
     def finish(self) -> list[Beat]:
-        """Return all beats, once the run is over. Only then is it known how long each series of polls lasts."""
+        """Fill in when each series of empty polls ended, and return all beats.
+
+        Call this once the run is over, since those end times aren't known earlier.
+        """
         for series, move in self._polls_read:
             move["until"] = series.until
         return self._beats
@@ -142,7 +151,7 @@ class BeatWriter:
             for job_id in ready:
                 del self._due_at[job_id]
             moves = tuple({"kind": "due", "job": job_id} for job_id in ready)
-            shown_at = max(at, self._beats[-1].at)  # a recording may learn of a wait when it is over
+            shown_at = max(at, self._beats[-1].at)  # a recording may report a delay only after it's over
             # It has the old count of actions: at one instant, jobs become due before the user acts.
             self._append(Beat(shown_at, self._previous_actions, moves, due(ready)))
 
@@ -190,7 +199,10 @@ class BeatWriter:
             self._append(Beat(now, user_actions, (move,), text, sentence.rule, beat_texts.mark_of(move)))
 
     def _move_for(self, entry: Entry, previous: Beat | None) -> Move:
-        """Return an entry's move, with what the entry alone doesn't say. `previous` is of the same instant."""
+        """Convert an event or a note to a move, adding details that the entry itself lacks.
+
+        `previous` is the latest beat if it has the same instant, or else None.
+        """
         move = move_of(entry)
         if move["kind"] == "lease":
             work = self._source.work_millis(move["worker"], move["job"], move.pop("generation"))
@@ -199,7 +211,7 @@ class BeatWriter:
             if band := self._source.aged_band(move["job"]):
                 move["aged"] = band
 
-        # A mission's move can be a whole job, and an expiry happens on time but can show only later.
+        # An entry can be older than its beat: a mission's move can span a job, and an expiry can show late.
         if move["kind"] in {"lease", "expire"} and entry.at < self._source.now():
             move["at"] = entry.at
 
@@ -209,7 +221,7 @@ class BeatWriter:
         return move
 
     def _add_aged_jobs(self, user_actions: int) -> None:
-        """Add a beat for each ready job that aging has moved up a band."""
+        """Add a beat for each ready job that aging has moved to a higher priority band."""
         for job_id, band, ready_millis in self._source.aging_jobs():
             band_before = self._band.get(job_id, band)
             self._band[job_id] = band
@@ -233,7 +245,7 @@ class BeatWriter:
 
 
 def _who_worked_on(report: Move, beat: Beat) -> str | None:
-    """Return the worker that does the work of a report's job in this beat; None if none does."""
+    """Return the worker that performed the reported job's side effect in this beat, or None."""
     for move in beat.moves:
         if move["kind"] == "effect" and move["job"] == report.get("job"):
             return str(move["worker"])
@@ -241,7 +253,10 @@ def _who_worked_on(report: Move, beat: Beat) -> str | None:
 
 
 def _belongs_to(move: Move, beat: Beat) -> bool:
-    """Return whether a move joins a beat: as one more submit, or as what becomes of an ended attempt's job."""
+    """Return whether a move should be shown as part of an existing beat.
+
+    A submit joins other submits. A retry or a dead letter joins the end of the same job's attempt.
+    """
     if not beat.moves:
         return False
     last = beat.moves[-1]
@@ -252,16 +267,17 @@ def _belongs_to(move: Move, beat: Beat) -> bool:
 
 
 def _joined(beat: Beat, move: Move, text: str) -> Beat:
-    """Return a beat with one more move, whose own text is `text`."""
+    """Return a copy of a beat with one more move, and with its text updated to cover that move."""
     moves = (*beat.moves, move)
     joined_text = beat_texts.submits_text(moves) if move["kind"] == "submit" else f"{beat.text} {text}"
     return replace(beat, moves=moves, text=joined_text, mark=beat_texts.mark_of(move) or beat.mark)
 
 
 def _with_lines(beats: Sequence[Beat], line: list[str]) -> list[Beat]:
-    """Return beats with `Beat.line` filled in, given the line of ready jobs after the last one.
+    """Return the beats with `Beat.line` set to the jobs that are ready after each beat.
 
-    The queue knows only its present line, so this undoes one beat after another to get the earlier ones.
+    `line` lists the ready jobs after the last beat. The queue knows only that current list, so this undoes one
+    beat after another to get the earlier lists.
     """
     result: list[Beat] = []
     for beat in reversed(beats):

@@ -1,7 +1,7 @@
 """Adds to an animation's beats the two parts of a scheduler's state that no event records.
 
 One is its position in the *band cycle*. With the cycle "HHHNNL", six slots take turns: three for high jobs, two
-for normal ones and one for low ones. A hand-out skips the slots whose band has no ready job. The other is each
+for normal ones and one for low ones. A delivery skips the slots whose band has no ready job. The other is each
 tenant's *credit*, with which it pays for its jobs under deficit round robin.
 
 After each step of a world, its `BeatWriter` passes that step's new beats through both trackers. The board uses
@@ -24,9 +24,9 @@ LONGEST_DRAWN = 8
 
 
 def cycle_of(scenario: Scenario) -> str:
-    """Return a scenario's band cycle to draw, such as "HHHNNL".
+    """Return the scheduler's cycle of priority bands, such as "HHHNNL", if it should be drawn.
 
-    It's empty if there is no cycle, if the cycle has only one band or is too long, or if jobs age.
+    Return "" if there is no cycle, if the cycle has only one band or is too long, or if jobs age.
     """
     scheduler = scenario.options.scheduler
     if not isinstance(scheduler, WeightedBands) or scheduler.aging_millis is not None:
@@ -42,7 +42,7 @@ def has_credit(scenario: Scenario) -> bool:
 
 
 class SlotTracker:
-    """Follows a world's position in its band cycle."""
+    """Tracks the scheduler's position in its cycle of priority bands, such as "HHHNNL"."""
 
     def __init__(self, world: World) -> None:
         self._world = world
@@ -50,7 +50,7 @@ class SlotTracker:
         self._next_slot = 0  # where the scheduler stood after the previous step
 
     def with_slots(self, new_beats: Sequence[Beat]) -> list[Beat]:
-        """Return one step's beats, with `Beat.slots` filled in for each hand-out."""
+        """Return the beats with `Beat.slots` set to the band cycle's slots that each delivery passed."""
         beats = list(new_beats)
         if not self._cycle:
             return beats
@@ -60,7 +60,7 @@ class SlotTracker:
         bands = self._bands_handed_out(beats)
         for index, band in bands.items():
             ahead = [(slot + step) % len(self._cycle) for step in range(len(self._cycle))]
-            # The scheduler shows only where the step's last hand-out was. Each earlier one is taken to have
+            # The scheduler shows only the slot of the step's last delivery. Each earlier one is assumed to have
             # used the first slot of its band.
             if index == max(bands):
                 taken = (self._next_slot - 1) % len(self._cycle)
@@ -73,41 +73,47 @@ class SlotTracker:
         return beats
 
     def _bands_handed_out(self, beats: Sequence[Beat]) -> dict[int, str]:
-        """Return the band of each job that is handed out, by its beat's index, if the cycle has that band."""
+        """Return the priority band of each delivered job, keyed by the index of its beat.
+
+        Jobs whose band isn't in the cycle are left out.
+        """
         bands = {}
         for index, beat in enumerate(beats):
             if "lease" in beat.kinds:
-                (hand_out,) = beat.moves  # it never shares its beat
-                band = band_of(self._world.queue.view(hand_out["job"]).priority)
+                (delivery,) = beat.moves  # a delivery is always its beat's only move
+                band = band_of(self._world.queue.view(delivery["job"]).priority)
                 if band in self._cycle:
                     bands[index] = band
         return bands
 
 
 class CreditTracker:
-    """Follows the credit of a world's tenants."""
+    """Tracks each tenant's credit under deficit round robin scheduling."""
 
     def __init__(self, world: World) -> None:
         self._world = world
-        self._shown: Credit = ()  # as the latest beat with a credit has it
+        self._shown: Credit = ()  # the credit that was last stored in a beat
 
     def with_credit(self, new_beats: Sequence[Beat]) -> list[Beat]:
-        """Return one step's beats. A changed credit goes to the last hand-out, or else to the last beat."""
+        """Return the beats with the tenants' scheduling credit stored in one beat, if it has changed.
+
+        The credit is stored in the last beat with a delivery, or else in the last beat.
+        """
         beats = list(new_beats)
         if not beats or not has_credit(self._world.scenario):
             return beats
 
         credit = _read_scheduler(self._world).credit
         if credit != self._shown:
-            hand_outs = [index for index, beat in enumerate(beats) if "lease" in beat.kinds]
-            last = max(hand_outs, default=len(beats) - 1)
+            deliveries = [index for index, beat in enumerate(beats) if "lease" in beat.kinds]
+            last = max(deliveries, default=len(beats) - 1)
             beats[last] = replace(beats[last], credit=credit)
             self._shown = credit
         return beats
 
 
 class _SchedulerState(NamedTuple):
-    next_slot: int  # where the next hand-out starts looking
+    next_slot: int  # where the next delivery starts looking
     credit: Credit  # summed over the bands
 
 

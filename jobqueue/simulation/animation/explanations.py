@@ -1,4 +1,4 @@
-"""Adds to a story's last picture what explains its run: deadlines, outages, and what would look like a mistake.
+"""Adds explanations to a story's last picture, for deadlines, outages and anything that looks like a mistake.
 
 `whole_run.py` calls `add_explanations` on the lanes from `story_row.py`. Each function below adds one kind of
 explanation, and does nothing if the run has no use for it. A label is a tuple of wordings, longest first;
@@ -19,7 +19,7 @@ from jobqueue.simulation.world import World
 
 
 def add_explanations(story: StoryRow, world: World) -> None:
-    """Add every explanation that applies to the run of this world."""
+    """Add labels for outages, deadlines, duplicates and the like to a story's final picture."""
     _add_late_polls(story, world)
     _add_deadlines_and_redrives(story)
     _add_outages(story, world)
@@ -30,19 +30,22 @@ def add_explanations(story: StoryRow, world: World) -> None:
 
 
 def _add_late_polls(story: StoryRow, world: World) -> None:
-    """If the answer is an instant in one job's life, show the first poll of each worker that starts late."""
+    """Mark the first poll of each worker that starts after time 0.
+
+    This applies only if the picture shows one job and the story's answer is an instant.
+    """
     outside = story.row.lanes[-1]
     is_about_one_instant = len(story.lane_by_job) == 1 and isinstance(story.guide.answer.number, When)
     if not is_about_one_instant or not outside.is_outside:
         return
 
-    hand_outs = {(bar.worker, bar.start) for bar in story.timeline.bars}
+    deliveries = {(bar.worker, bar.start) for bar in story.timeline.bars}
     for worker in world.scenario.workers:
         at = worker.first_poll_at
         if at == 0:
             continue
         polls = f"{worker.name} polls"
-        if (worker.name, at) in hand_outs:
+        if (worker.name, at) in deliveries:
             outside.pins.append(Pin(at, "run", "face-working", (polls,)))
         else:
             outside.pins.append(Pin(at, "wait", "face-idle", (f"{polls}, gets nothing", polls)))
@@ -60,7 +63,10 @@ def _add_deadlines_and_redrives(story: StoryRow) -> None:
 
 
 def _add_outages(story: StoryRow, world: World) -> None:
-    """Shade each outage. If an attempt starts during one and still succeeds, the label says why."""
+    """Shade and label each outage in the picture.
+
+    If an attempt starts during an outage and still succeeds, the label explains why.
+    """
     job_types = {job.job_id: job.type for job in story.timeline.jobs}
     succeeded = [bar for bar in story.lane_by_bar if bar.outcome == "succeeded"]
     is_down = f"{story.guide.outside} is down"
@@ -84,7 +90,9 @@ def _explain_early_deaths(story: StoryRow, world: World) -> None:
 
 
 def _explain_unaccepted_effects(story: StoryRow) -> None:
-    """Label a side effect with what the worker did, such as "A sends the mail", if its report didn't count.
+    """Label each side effect whose report was lost or rejected with what the worker did.
+
+    An example is "A sends the mail".
 
     `drawing/outside_lane.py` labels an effect with its report, and leaves it "plain" if none arrived.
     "Rejected" alone would read as if the mail hadn't gone out.
@@ -131,7 +139,10 @@ def _show_duplicates_as_harm(story: StoryRow) -> None:
 
 
 def _show_spare_leases(story: StoryRow) -> None:
-    """Outline the rest of each lease that outlasted a freeze: that margin is why the job succeeded."""
+    """Outline the unused lease time of each attempt that succeeded although its worker froze.
+
+    That margin explains why the job succeeded.
+    """
     freezes = [rest for rest in story.timeline.rests if rest.kind == "frozen"]
     for bar, lane in story.lane_by_bar.items():
         if bar.outcome != "succeeded" or bar.end is None or bar.lease_until <= bar.end:

@@ -1,4 +1,4 @@
-"""Converts what happens in a simulation into *moves*: the JSON objects that the board's stage animates.
+"""Converts a simulation's events into *moves*, the JSON objects that the board's stage animates.
 
     {"kind": "lease", "job": "J1", "worker": "A", "token": "J1:1", "until": 30000, "attempt": 1}
 
@@ -51,7 +51,7 @@ KINDS = frozenset({*_KINDS.values(), "due", "age", "empty"})
 
 
 def move_of(entry: Entry) -> Move:
-    """Convert a queue event or a `Note` to a move.
+    """Convert a queue event or a `Note` to a move, the JSON object that the board animates.
 
     >>> move_of(Note(2000, "froze", "A", "J1"))
     {'kind': 'freeze', 'worker': 'A', 'job': 'J1'}
@@ -78,22 +78,28 @@ def one_empty_poll(worker: str, at: int) -> list[Move]:
 
 
 def forgotten_job(job_id: str) -> list[Move]:
-    """Return the moves that take a job off the stage."""
+    """Return the animation moves that remove a job from the picture."""
     return [{"kind": "drop", "job": job_id}]
 
 
 def forgotten_lease(job_id: str) -> list[Move]:
-    """Return the moves that end a job's lease and make it ready at once: a backoff without "until"."""
+    """Return the animation moves that end a job's lease and make the job ready immediately.
+
+    They are an expiry, and a backoff without "until".
+    """
     return [{"kind": "expire", "job": job_id}, {"kind": "rest", "job": job_id}]
 
 
 def begins_delay(move: Move) -> bool:
-    """Return whether a move makes its job wait, until the instant `move["until"]`."""
+    """Return whether a move delays its job until the instant `move["until"]`."""
     return move["kind"] in {"submit", "rest", "redrive"} and "until" in move
 
 
 def types_down(planned: Iterable[Outage], moves_so_far: Iterable[Move], now: int) -> set[str]:
-    """Return the job types that are down. The user's latest switch of a type overrides the plan."""
+    """Return the job types that are in an outage at the instant `now`.
+
+    If the user has started or ended a type's outage, the latest such action overrides the planned outages.
+    """
     down = {outage.type for outage in planned if outage.is_on(now)}
     for move in moves_so_far:
         if move["kind"] == "down":
@@ -104,15 +110,15 @@ def types_down(planned: Iterable[Outage], moves_so_far: Iterable[Move], now: int
 
 
 def comparable(move: Move) -> Move:
-    """Return a move in a form for comparing two runs, in which it doesn't matter how long polls stay empty."""
+    """Return a move without the end time of any empty polls, so that two runs can be compared."""
     return move | {"until": None} if move["kind"] == "empty" else move
 
 
 def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for each kind of move
-    """Return a move's keys beside its job and worker. `move_of` drops those that are None.
+    """Return the fields that are specific to this kind of move, such as a lease's token.
 
-    "until" is the end of the lease in "lease" and "renew". Elsewhere it's when a job that has to wait becomes
-    ready.
+    `move_of` drops the fields that are None. In "lease" and "renew", "until" is the lease's expiry time.
+    Elsewhere it's the instant at which a delayed job becomes ready.
     """
     detail = event.detail
     match kind:
@@ -151,5 +157,5 @@ def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for
 
 
 def _if_later(at: int | None, event: Event) -> int | None:
-    """Return an instant if it's after the event, so that the job has to wait for it; else None."""
+    """Return the instant `at` if it's later than the event, or else None."""
     return at if at is not None and at > event.at else None

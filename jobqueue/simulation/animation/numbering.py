@@ -1,4 +1,6 @@
-"""Numbers the events that a story's answer counts, in its last picture: for "3 crashes", they get 1, 2 and 3.
+"""Numbers the events that a story's answer counts, in its last picture.
+
+For the answer "3 crashes", the crashes get the numbers 1, 2 and 3.
 
 `whole_run.py` first tries `add_lane_for`, which gives two kinds of answer a lane of their own. Otherwise it
 calls `number_events`, which puts each number where the event is already drawn: on its attempt's bar, or on its
@@ -17,14 +19,17 @@ from jobqueue.simulation.timeline import Bar
 
 _TOP_LANE_HEIGHT = 24
 _MOST_DISCS = 12
-"""If an answer counts more attempts than this on shared lanes, their bars are coloured instead of numbered."""
+"""If an answer counts more attempts than this on shared lanes, their bars are colored instead of numbered."""
 
 
 # -- on a lane of their own ------------------------------------------------------------------------------
 
 
 def add_lane_for(story: StoryRow, run: Run, counted: Sequence[Happening]) -> bool:
-    """Show the counted events on a new top lane if they need one, and return whether they did."""
+    """Give the counted events their own lane at the top of the picture, if they need one.
+
+    Return whether a lane was added.
+    """
     kinds = {event.move["kind"] for event in counted}
     if kinds == {"lease"} and _asks_for_a_token(story.guide):
         _add_token_lane(story, run, counted)
@@ -37,7 +42,7 @@ def add_lane_for(story: StoryRow, run: Run, counted: Sequence[Happening]) -> boo
 
 
 def add_disc_lane(row: Row, instants: Sequence[int], name: str) -> None:
-    """Add a top lane with a numbered disc at each instant."""
+    """Add a lane at the top of the picture, with a numbered circle at each instant."""
     discs = [Pin(at, "mark", number=number) for number, at in enumerate(instants, 1)]
     row.lanes.insert(0, Lane((name, ""), pins=discs, height=_TOP_LANE_HEIGHT))
 
@@ -51,15 +56,18 @@ def _asks_for_a_token(guide: Guide) -> bool:
     return any(isinstance(measure, Which) and measure.field == "token" for measure in asked)
 
 
-def _add_token_lane(story: StoryRow, run: Run, hand_outs: Sequence[Happening]) -> None:
-    """Add a top lane with each hand-out's token above its attempt. Those of the answer are highlighted."""
+def _add_token_lane(story: StoryRow, run: Run, deliveries: Sequence[Happening]) -> None:
+    """Add a lane at the top of the picture that shows each delivery's token above its attempt.
+
+    The tokens that the story's answer refers to are highlighted.
+    """
     measure = story.guide.answer.number
-    highlighted = [measure.on.one(run)] if isinstance(measure, Which) else hand_outs
+    highlighted = [measure.on.one(run)] if isinstance(measure, Which) else deliveries
 
     tokens = []
-    for hand_out in hand_outs:
-        look = "mark" if hand_out in highlighted else "wait"
-        tokens.append(Pin(hand_out.beat.at, look, sign=_attempt_of(story, hand_out).token, side=AFTER))
+    for delivery in deliveries:
+        look = "mark" if delivery in highlighted else "wait"
+        tokens.append(Pin(delivery.beat.at, look, sign=_attempt_of(story, delivery).token, side=AFTER))
     story.row.lanes.insert(0, Lane(("token", ""), pins=tokens, height=_TOP_LANE_HEIGHT))
 
 
@@ -67,8 +75,11 @@ def _add_token_lane(story: StoryRow, run: Run, hand_outs: Sequence[Happening]) -
 
 
 def number_events(story: StoryRow, counted: Sequence[Happening]) -> set[Bar]:
-    """Number the counted events from 1. Return the attempts that had no room for a number, and got a colour."""
-    coloured = set()
+    """Number the counted events in the picture, from 1.
+
+    Return the attempts that had no room for a number and were colored instead.
+    """
+    colored = set()
     for number, event in enumerate(counted, 1):
         if story.lane_by_job and event.move["job"] not in story.lane_by_job:
             continue  # the picture doesn't show this job
@@ -79,21 +90,21 @@ def number_events(story: StoryRow, counted: Sequence[Happening]) -> set[Bar]:
         bar = _attempt_of(story, event)
         lane = story.lane_by_bar[bar]
         end = story.end_of(bar)
-        # The number or the colour replaces the bar's text.
+        # The number or the color replaces the bar's text.
         lane.spans = [replace(span, words=()) if span.start == bar.start else span for span in lane.spans]
         if _has_room_for_a_disc(story, bar, discs=len(counted)):
             lane.pins.append(Pin((bar.start + end) // 2, "mark", number=number))
         else:
             lane.spans.append(Span("mark", bar.start, end))
-            coloured.add(bar)
+            colored.add(bar)
 
     if counted:
         _always_show(story.row, number=len(counted))  # the last number is the answer
-    return coloured
+    return colored
 
 
 def _is_shown_by_its_bar(story: StoryRow, event: Happening) -> bool:
-    """Return whether an event's number belongs on its attempt's bar, and not on a pin."""
+    """Return whether an event's number is drawn on its attempt's bar rather than on a marker."""
     if event.move["kind"] == "done" and not story.lane_by_job:
         return story.is_sliver(_attempt_of(story, event))
     return bool(event.move["kind"] == "lease")
@@ -108,7 +119,7 @@ def _has_room_for_a_disc(story: StoryRow, bar: Bar, discs: int) -> bool:
 
 
 def _number_pin(story: StoryRow, event: Happening, number: int) -> None:
-    """Put a number on an event's pin, or add a bare number at its instant if it has none."""
+    """Put a number on an event's marker (pin), or on a new marker if the event has none."""
     at = event.beat.at
     kind = event.move["kind"]
     if kind in {"effect", "crash"}:  # the queue can't see these, so they're on the outside lane, the last
@@ -125,20 +136,23 @@ def _number_pin(story: StoryRow, event: Happening, number: int) -> None:
 
 
 def _stands_for(sign: str, kind: str) -> bool:
-    """Return whether this kind of event has this sign in `drawing/lanes.py` or `outside_lane.py`."""
+    """Return whether `sign` is the symbol that is drawn for this kind of event.
+
+    `drawing/lanes.py` and `drawing/outside_lane.py` choose the symbols.
+    """
     if kind == "effect":
         return sign.startswith("icon-") and sign != "icon-lost"
     return sign == {"crash": "face-crashed", "done": "✓", "dead": "dead", "fail": "dead"}.get(kind)
 
 
 def _always_show(row: Row, number: int) -> None:
-    """Keep the pin with this number in the picture even where it touches others, unlike a minor pin."""
+    """Make the marker (pin) with this number stay visible even if it overlaps other markers."""
     for lane in row.lanes:
         lane.pins = [replace(pin, is_minor=False) if pin.number == number else pin for pin in lane.pins]
 
 
 def _attempt_of(story: StoryRow, event: Happening) -> Bar:
-    """Return the latest attempt of an event's job that has started by then."""
+    """Return the bar of the latest attempt that the event's job had started by the time of the event."""
     bars = [
         bar for bar in story.timeline.bars if bar.job_id == event.move["job"] and bar.start <= event.beat.at
     ]

@@ -5,8 +5,8 @@ with its count, and if they are too short even for that, a pile of squares repla
 calls this last, for pictures whose lanes are workers, bands or tenants.
 
 A `Bar` is one attempt. A *lane* is one horizontal track of the picture, with `spans` (its bars and lines) and
-`pins` (markers at one instant). A *look* names a colour, and a *sliver* is a bar too thin to see well. The
-*answer* is the number that the story's question asks for, and the attempts that it counts are coloured.
+`pins` (markers at one instant). A *look* names a color, and a *sliver* is a bar too thin to see well. The
+*answer* is the number that the story's question asks for, and the attempts that it counts are colored.
 """
 
 from collections.abc import Collection
@@ -22,7 +22,7 @@ _MOST_BARS_IN_A_RUN = 1000
 
 
 class _Series(NamedTuple):
-    """What consecutive attempts must share to be counted together."""
+    """The properties that consecutive attempts must share to be counted as one series."""
 
     job_type: str
     is_coloured: bool
@@ -30,7 +30,10 @@ class _Series(NamedTuple):
 
 
 def add_piles(story: StoryRow, coloured: Collection[Bar]) -> None:
-    """Add the badges and the piles. `coloured` has the attempts that the answer counts, but doesn't number."""
+    """Add a count to each series of attempts whose bars are too thin to count in the picture.
+
+    `coloured` has the attempts that the answer counts but that have no number. Their series get a count too.
+    """
     job_types = {job.job_id: job.type for job in story.timeline.jobs}
 
     def series_of(bar: Bar) -> _Series:
@@ -41,7 +44,10 @@ def add_piles(story: StoryRow, coloured: Collection[Bar]) -> None:
 
 
 def _show_count(story: StoryRow, series: _Series, bars: list[Bar]) -> None:
-    """Replace a series' bars with a pile, or put a badge on their middle, or leave them as they are."""
+    """Show how many attempts a series has, as a pile of squares or as a badge on its bars.
+
+    A pile replaces bars that are far too short to draw. A series that needs no count is left unchanged.
+    """
     lane = story.lane_by_bar[bars[0]]
     start = bars[0].start
     end = story.end_of(bars[-1])

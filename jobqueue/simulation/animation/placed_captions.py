@@ -28,7 +28,10 @@ _ABOUT_THE_WORKER = frozenset({"freeze", "wake", "crash", "restart", "expire", "
 
 
 class Moment(NamedTuple):
-    """A point in an animation. Moments compare in the order in which the board plays them."""
+    """A point in an animation, as a step count and an instant.
+
+    Moments sort in the order in which the board plays them.
+    """
 
     position: int  # how many steps have been played
     at: int
@@ -62,8 +65,8 @@ class PlacedGuide:
         guide: the texts.
         pins: its captions.
         end: the moment of the answer: the run's end, and always later than the last caption.
-        number: the answer's number, as people read it: "2" or "10.5 s".
-        right_option: the index of the right option; -1 if the guide asks for no guess.
+        number: the answer's number, formatted for display, such as "2" or "10.5 s".
+        right_option: the index of the correct option; -1 if the guide asks for no guess.
     """
 
     guide: Guide
@@ -74,9 +77,10 @@ class PlacedGuide:
 
 
 def place_guide(story: animation.Animation) -> PlacedGuide | None:
-    """Return an animation's question, captions and answer; None unless it plays an unchanged story.
+    """Return a story's question, captions and answer, with their positions in this animation.
 
-    Interventions, another seed and other rules can all change a run.
+    Return None unless the animation plays an unchanged story. Interventions, another seed and other rules can
+    all change a run.
     """
     if story.scenario.guide is None or not story.is_of_recipe or story.compares_forks:
         return None
@@ -87,7 +91,10 @@ def place_guide(story: animation.Animation) -> PlacedGuide | None:
 
 @cache
 def placed_guide_of(name: str) -> PlacedGuide:
-    """Return the `PlacedGuide` of a scenario or of a knob's variant, played without interventions."""
+    """Return the question, positioned captions and answer of the named story, played unchanged.
+
+    `name` can also be the name of a knob's variant of a story.
+    """
     guide = guide_of(name)
     run = original_run(name)
     story = animation.animation_of(Recipe(name))
@@ -105,7 +112,7 @@ def placed_guide_of(name: str) -> PlacedGuide:
 
 
 def _right_option(guide: Guide, run: Run) -> int:
-    """Return the index of the option that the run bears out; -1 if there are no options."""
+    """Return the index of the option that matches the run's result, or -1 if there are no options."""
     if not guide.options:
         return -1
     deciding = guide.answer.decided_by or (guide.answer.number,)
@@ -115,19 +122,19 @@ def _right_option(guide: Guide, run: Run) -> int:
 
 
 def as_read(value: int | str) -> str:
-    """Return a measured value as people read it: "2" or "10.5 s"."""
+    """Format a measured value for display, such as "2" or "10.5 s"."""
     return f"{round(value / 1000, 1):g} s" if isinstance(value, Millis) else str(value)
 
 
 def _pin(name: str, caption: Caption) -> Pin:
-    """Locate a caption: find its event, and convert that to a position in the story's own animation."""
+    """Return a caption together with the step and instant at which it appears in the named story."""
     found = caption.on.one(original_run(name))
     at = found.beat.at - caption.before_millis
 
     steps = _animation_with_twin(name).steps[: found.position]
     if guide_of(name).beside:  # the twin is another story, whose steps don't count in this one's positions
         beats = [own_beat for own_beat, _ in steps]
-    else:  # every step counts, also one in which only the right queue acts, below a flawed one
+    else:  # every step counts, also one in which only the correct queue acts
         beats = [step[0] or step[1] for step in steps]
     # A caption that appears before its event leaves out the steps in between.
     position = len([beat for beat in beats if beat is not None and beat.at <= at])
@@ -136,18 +143,18 @@ def _pin(name: str, caption: Caption) -> Pin:
     return Pin(caption, position, at, about)
 
 
-def _subjects(found: Happening, run: Run) -> tuple[str, ...]:
-    """Return what an event's caption highlights by default: its job and its worker.
+def _subjects(event: Happening, run: Run) -> tuple[str, ...]:
+    """Return the job and the worker that an event's caption highlights by default.
 
     "outside", the receiver, is added if the job's work takes effect or fails at the same instant.
     """
-    job = found.move.get("job", "")
-    worker = found.move.get("worker", "")
-    names = (worker, job) if found.move["kind"] in _ABOUT_THE_WORKER else (job, worker)
+    job = event.move.get("job", "")
+    worker = event.move.get("worker", "")
+    names = (worker, job) if event.move["kind"] in _ABOUT_THE_WORKER else (job, worker)
     subjects = [name for name in names if name]
 
-    at_once = (happening.move for happening in run.own if happening.beat.at == found.beat.at)
-    if any(move["kind"] in {"effect", "fail"} and move["job"] == job for move in at_once):
+    simultaneous_moves = (happening.move for happening in run.own if happening.beat.at == event.beat.at)
+    if any(move["kind"] in {"effect", "fail"} and move["job"] == job for move in simultaneous_moves):
         subjects.append("outside")
     return tuple(subjects)
 
@@ -159,13 +166,13 @@ def original_run(name: str) -> Run:
 
 
 def _animation_with_twin(name: str) -> animation.Animation:
-    """Return a story's animation with its twin as the second queue, if it has one."""
+    """Return the named story's animation, including the queue that it's compared with, if any."""
     beside = guide_of(name).beside
     return animation.animation_of(Recipe(name), Recipe(beside) if beside else None)
 
 
 def guide_of(name: str) -> Guide:
-    """Return the guide of a scenario that is known to have one."""
+    """Return the question, captions and answer of the named scenario, which must have a `Guide`."""
     guide = find_scenario(name).guide
     assert guide is not None, "only a story has a guide to place"  # noqa: S101 - for the type checker
     return guide

@@ -1,7 +1,7 @@
 """Generates the prediction questions of an animation, such as "A polls. Which job does it get?".
 
-The board asks each right before the beat (see `beats.py`) that answers it. Only what can be reasoned out is
-asked. No question repeats, and `_MOST_BY_TOPIC` limits how many there are.
+The board asks each right before the beat (see `beats.py`) that answers it. Every answer can be worked out by
+reasoning. No question repeats, and `_MAX_QUESTIONS_BY_TOPIC` limits how many there are.
 """
 
 from collections import Counter
@@ -21,7 +21,10 @@ _MOST_OPTIONS = 4
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """One question; `right` is the index of the right option."""
+    """A multiple-choice question about what happens next in an animation.
+
+    `right` is the index of the correct option.
+    """
 
     text: str
     options: tuple[str, ...]
@@ -35,7 +38,7 @@ class _Candidate(NamedTuple):
 
 
 def questions_about(scenario: Scenario, beats: Sequence[Beat]) -> dict[int, Question]:
-    """Return the questions about one queue's beats, by the index of the beat that answers each."""
+    """Return prediction questions about one queue's beats, keyed by the answering beat's index."""
     questions: dict[int, Question] = {}
     asked = Counter[str]()
     for beat_index, topic, question in _candidates(scenario, beats):
@@ -46,9 +49,9 @@ def questions_about(scenario: Scenario, beats: Sequence[Beat]) -> dict[int, Ques
 
 
 def _candidates(scenario: Scenario, beats: Sequence[Beat]) -> Iterator[_Candidate]:
-    """Yield every question that could be asked, in order."""
+    """Yield every prediction question that could be asked about the beats, in order."""
     workers = [worker.name for worker in scenario.workers]
-    notable_hand_outs = _notable_hand_outs(workers, beats)
+    deliveries_with_choice = _notable_hand_outs(workers, beats)
     has_jitter = scenario.options.jitter is not None  # then nobody can predict when a retry is due
 
     for index, (scene, beat) in enumerate(_with_scene_before(workers, beats)):
@@ -56,7 +59,7 @@ def _candidates(scenario: Scenario, beats: Sequence[Beat]) -> Iterator[_Candidat
             # After a failure, the beat's last move says what becomes of the job.
             move, last = beat.moves[0], beat.moves[-1]
             match move["kind"]:
-                case "lease" if index in notable_hand_outs:
+                case "lease" if index in deliveries_with_choice:
                     yield _Candidate(index, "next job", _ask_which_job(scene, move))
                 case "done" | "refuse" if _is_late_report(scene, move, beat.at):
                     yield _Candidate(index, "late report", _ask_if_accepted(move))
@@ -70,7 +73,7 @@ def _candidates(scenario: Scenario, beats: Sequence[Beat]) -> Iterator[_Candidat
 
 
 class _JobClass(NamedTuple):
-    """What a scheduler can tell jobs apart by."""
+    """The attributes by which a scheduler can distinguish jobs."""
 
     band: str
     tenant: str
@@ -78,7 +81,10 @@ class _JobClass(NamedTuple):
 
 
 def _notable_hand_outs(workers: Sequence[str], beats: Sequence[Beat]) -> set[int]:
-    """Return the indexes of the hand-outs at which the scheduler had a choice, and didn't repeat itself."""
+    """Return the indexes of the beats in which the scheduler chose between different kinds of job.
+
+    A delivery is left out if it repeats the previous choice, from a set of kinds that was seen before.
+    """
     notable = set()
     last_chosen: _JobClass | None = None
     choices_seen: set[frozenset[_JobClass]] = set()
@@ -87,7 +93,7 @@ def _notable_hand_outs(workers: Sequence[str], beats: Sequence[Beat]) -> set[int
             continue
         classes = {job.id: _JobClass(job.band, job.tenant, is_retry=job.attempts > 0) for job in _ready(scene)}
         chosen = classes.get(beat.moves[0]["job"])
-        if chosen is None:  # a flawed queue hands out a job that isn't ready
+        if chosen is None:  # a flawed queue delivers a job that isn't ready
             continue
 
         available = frozenset(classes.values())
@@ -100,7 +106,10 @@ def _notable_hand_outs(workers: Sequence[str], beats: Sequence[Beat]) -> set[int
 
 
 def _with_scene_before(workers: Sequence[str], beats: Sequence[Beat]) -> Iterator[tuple[Scene, Beat]]:
-    """Yield the scene right before each beat, and that beat. It's one `Scene`, which changes in place."""
+    """Yield each beat together with the state of the jobs and workers right before it.
+
+    Every pair has the same `Scene` object, which changes in place.
+    """
     scene = Scene.after(workers, beats=())
     for beat in beats:
         yield scene, beat
@@ -112,28 +121,28 @@ def _ready(scene: Scene) -> list[StagedJob]:
     return [job for job in scene.jobs.values() if job.state == READY]
 
 
-def _ask_which_job(scene: Scene, hand_out: Move) -> Question:
+def _ask_which_job(scene: Scene, delivery: Move) -> Question:
     ready = [job.id for job in _ready(scene)]
-    # After the right answer come the most tempting: the oldest job, the next two in line, and the newest.
-    by_appeal = dict.fromkeys([hand_out["job"], ready[0], *scene.line[1:3], ready[-1], *ready])
+    # After the correct option come the most tempting: the oldest job, the next two in line, and the newest.
+    by_appeal = dict.fromkeys([delivery["job"], ready[0], *scene.line[1:3], ready[-1], *ready])
     offered = [job_id for job_id in by_appeal if job_id in ready][:_MOST_OPTIONS]
     offered.sort(key=ready.index)
 
     options = tuple(_option_text(scene.jobs[job_id]) for job_id in offered)
     return Question(
-        f"{hand_out['worker']} polls. Which job does it get?", options, offered.index(hand_out["job"])
+        f"{delivery['worker']} polls. Which job does it get?", options, offered.index(delivery["job"])
     )
 
 
 def _option_text(job: StagedJob) -> str:
-    """Return a job's id with what matters to a scheduler, such as "J3 (high, acme, retry)"."""
+    """Return a job's id with the attributes that affect scheduling, such as "J3 (high, acme, retry)"."""
     traits = [{"H": "high", "L": "low"}.get(job.band, ""), job.tenant, "retry" if job.attempts else ""]
     listed = ", ".join(trait for trait in traits if trait)
     return f"{job.id} ({listed})" if listed else job.id
 
 
 def _is_late_report(scene: Scene, report: Move, at: int) -> bool:
-    """Return whether a worker reports on its job after its lease has ended."""
+    """Return whether a worker reports on its job after its lease has expired."""
     worker = scene.workers.get(report.get("worker", ""))
     job = scene.jobs.get(report.get("job", ""))
     if worker is None or job is None or worker.task.job != job.id:
@@ -148,22 +157,27 @@ def _ask_if_accepted(report: Move) -> Question:
 
 
 def _ask_when_retried(beat: Beat, later: Sequence[Beat]) -> Question:
-    """Return a question on when a backoff ends. The beat has an attempt's end, and then the backoff."""
+    """Return a question about when a job can be retried.
+
+    The beat's first move ends an attempt, and its last move starts the backoff.
+    """
     ending = beat.moves[0]
     job_id = ending["job"]
     due_at = beat.moves[-1]["until"]
     backoff = due_at - beat.at
 
-    # The wrong options leave the backoff out, start it at the next hand-out, or double it.
+    # The wrong options leave the backoff out, start it at the next delivery, or double it.
     doubled = beat.at + 2 * backoff
-    next_hand_out = next((other.at for other in later if _hands_out(other, job_id)), doubled)
-    distinct = list(dict.fromkeys([due_at, beat.at, next_hand_out, next_hand_out + backoff, doubled]))
+    next_delivery = next((other.at for other in later if _hands_out(other, job_id)), doubled)
+    distinct = list(dict.fromkeys([due_at, beat.at, next_delivery, next_delivery + backoff, doubled]))
     instants = sorted(distinct[:_MOST_OPTIONS])
 
-    what = (
+    failure = (
         f"{ending['worker']}'s lease on {job_id} expires" if ending["kind"] == "expire" else f"{job_id} fails"
     )
-    text = f"{what} at {seconds(beat.at)}, and the backoff is {seconds(backoff)}. When can {job_id} be retried?"
+    text = (
+        f"{failure} at {seconds(beat.at)}, and the backoff is {seconds(backoff)}. When can {job_id} be retried?"
+    )
     return Question(text, tuple(seconds(at) for at in instants), instants.index(due_at))
 
 
@@ -177,7 +191,10 @@ def _ask_if_retried(job: StagedJob, max_attempts: int) -> Question:
 
 
 def _ask_how_often(effect: Move) -> Question:
-    """Return a question on how often a job's work was done. A move has "times" from the second time on."""
+    """Return a question about how many times a job's work was done.
+
+    The move must have the key "times", which it has from the job's second side effect on.
+    """
     counts = (effect["times"] - 1, effect["times"], effect["times"] + 1)
     text = (
         f"{effect['worker']} finishes the work for {effect['job']}. How many times has that work been done in "

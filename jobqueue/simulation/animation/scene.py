@@ -6,6 +6,7 @@ to draw them. This version serves pages without JavaScript, the text for screen 
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
+from typing import Final, Literal
 
 from jobqueue.model import BANDS
 from jobqueue.simulation.animation.beats import Beat
@@ -13,30 +14,32 @@ from jobqueue.simulation.animation.moves import Move
 from jobqueue.simulation.units import seconds
 
 # The states of a job on the stage.
-WAITING = "waiting"
-READY = "ready"
-RUNNING = "running"
-SUCCEEDED = "succeeded"
-DEAD = "dead"
-CANCELLED = "cancelled"
+StagedJobState = Literal["waiting", "ready", "running", "succeeded", "dead", "cancelled"]
+WAITING: Final = "waiting"
+READY: Final = "ready"
+RUNNING: Final = "running"
+SUCCEEDED: Final = "succeeded"
+DEAD: Final = "dead"
+CANCELLED: Final = "cancelled"
 
 # The states of a worker.
-IDLE = "idle"
-WORKING = "working"
-FROZEN = "frozen"
-CRASHED = "crashed"
-ZOMBIE = "zombie"
+StagedWorkerState = Literal["idle", "working", "frozen", "crashed", "zombie"]
+IDLE: Final = "idle"
+WORKING: Final = "working"
+FROZEN: Final = "frozen"
+CRASHED: Final = "crashed"
+ZOMBIE: Final = "zombie"
 
 
 @dataclass(frozen=True, slots=True)
 class StagedJob:
-    """A job on the stage: its state, and the worker, token and expiry of its latest lease."""
+    """A job as the animation shows it, with its state and its latest lease."""
 
     id: str
     type: str
     band: str
     tenant: str = ""
-    state: str = READY
+    state: StagedJobState = READY
     due: int = 0
     attempts: int = 0
     worker: str = ""
@@ -46,7 +49,10 @@ class StagedJob:
 
 @dataclass(frozen=True, slots=True)
 class StagedTask:
-    """A job as a worker sees it; `lost` if the queue has taken it away, which the worker doesn't know."""
+    """A job that a worker is holding, as far as the worker knows.
+
+    `lost` is true if the queue has taken the job away without the worker knowing.
+    """
 
     job: str
     token: str
@@ -58,21 +64,24 @@ _NO_TASK = StagedTask("", "")
 
 @dataclass(frozen=True, slots=True)
 class StagedWorker:
-    """One worker. `tasks` are the jobs that it holds as far as it knows; it works on the first."""
+    """A worker as the animation shows it.
+
+    `tasks` are the jobs that the worker holds, as far as it knows. It works on the first of them.
+    """
 
     name: str
     tasks: tuple[StagedTask, ...] = ()
     frozen: bool = False
     crashed: bool = False
-    refused: str = ""  # the token that the queue last refused, until the worker gets another job
+    refused: str = ""  # the token that the queue last rejected, until the worker gets another job
 
     @property
     def task(self) -> StagedTask:
-        """The task that the worker is working on; a task with an empty job id if it has none."""
+        """The job that the worker is working on, or a placeholder with an empty job id."""
         return self.tasks[0] if self.tasks else _NO_TASK
 
     @property
-    def state(self) -> str:
+    def state(self) -> StagedWorkerState:
         """The worker's state: idle, working, frozen, crashed or zombie."""
         if self.crashed:
             return CRASHED
@@ -85,7 +94,10 @@ class StagedWorker:
 
 @dataclass(slots=True)
 class Scene:
-    """Everything on the stage. `effects` counts how often the work of each job was done."""
+    """The state of all jobs and workers at one point in an animation.
+
+    `effects` counts how many times each job's side effect has happened.
+    """
 
     jobs: dict[str, StagedJob] = field(default_factory=dict)
     workers: dict[str, StagedWorker] = field(default_factory=dict)
@@ -94,7 +106,7 @@ class Scene:
 
     @classmethod
     def after(cls, workers: Iterable[str], beats: Iterable[Beat]) -> "Scene":
-        """Return the scene after these beats; after none, an empty stage with idle workers."""
+        """Build the scene that results from playing these beats, starting with idle workers and no jobs."""
         scene = cls(workers={name: StagedWorker(name) for name in workers})
         for beat in beats:
             scene.play(beat)
@@ -110,7 +122,10 @@ class Scene:
         self.line = beat.line
 
     def in_state(self, state: str) -> list[StagedJob]:
-        """Return the jobs in a state: ready ones in the order of hand-out, others in submission order."""
+        """Return the jobs that are in a state.
+
+        Ready jobs are in delivery order, and others in submission order.
+        """
         jobs = [job for job in self.jobs.values() if job.state == state]
         if state != READY:
             return jobs
@@ -119,7 +134,10 @@ class Scene:
         return sorted(jobs, key=lambda job: (places.get(job.id, len(places)), BANDS.index(job.band), job.due))
 
     def words(self) -> str:
-        """Return the scene as text: what the queue says of its jobs, and what the workers believe."""
+        """Describe the state of all jobs and workers in sentences.
+
+        Jobs are described as the queue sees them, and workers with the jobs that they believe they hold.
+        """
         running = ", ".join(f"{job.id} on {job.worker}" for job in self.in_state(RUNNING)) or "none"
         sentences = [
             f"Waiting: {_ids(self.in_state(WAITING))}.",
@@ -133,7 +151,7 @@ class Scene:
         return " ".join(sentences)
 
     def _update_job(self, move: Move, at: int) -> None:
-        """Apply a move to its job, if it has one."""
+        """Update the job that a move is about, if there is one."""
         job_id = move.get("job", "")
         if move["kind"] == "submit":
             job = StagedJob(job_id, move["type"], move["band"], move.get("tenant", ""))
@@ -144,7 +162,7 @@ class Scene:
             self.jobs[job_id] = _job_after(self.jobs[job_id], move, at)
 
     def _update_workers(self, move: Move) -> None:
-        """Apply a move to its worker, if it has one, and to all workers that lose their job through it."""
+        """Update the worker that a move is about, and every worker that loses its job through the move."""
         if self._ends_other_leases(move):
             for name, worker in self.workers.items():
                 self.workers[name] = _with_lost(worker, move["job"], lost=True)
@@ -163,11 +181,11 @@ class Scene:
 
 # -- what the queue knows --------------------------------------------------------------------------------
 
-_STATE_AFTER = {"due": READY, "done": SUCCEEDED, "dead": DEAD, "cancel": CANCELLED}
+_STATE_AFTER: dict[str, StagedJobState] = {"due": READY, "done": SUCCEEDED, "dead": DEAD, "cancel": CANCELLED}
 
 
 def _job_after(job: StagedJob, move: Move, at: int) -> StagedJob:
-    """Return a job after a move at the instant `at`."""
+    """Return a job's new state after a move at the instant `at`."""
     unheld = replace(job, worker="", token="")
     match move["kind"]:
         case "lease":
@@ -200,7 +218,7 @@ def _pending(job: StagedJob, move: Move, at: int) -> StagedJob:
 
 
 def _worker_after(worker: StagedWorker, move: Move) -> StagedWorker:
-    """Return a worker after a move of its own."""
+    """Return a worker's new state after a move that is about this worker."""
     job_id = move.get("job", "")
     other_tasks = tuple(task for task in worker.tasks if task.job != job_id)
     match move["kind"]:
@@ -224,7 +242,7 @@ def _with_lost(worker: StagedWorker, job_id: str, *, lost: bool) -> StagedWorker
     return replace(worker, tasks=tasks)
 
 
-# -- words -----------------------------------------------------------------------------------------------
+# -- texts -----------------------------------------------------------------------------------------------
 
 
 def _worker_sentence(worker: StagedWorker) -> str:

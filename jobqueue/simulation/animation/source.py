@@ -1,7 +1,7 @@
-"""What a `BeatWriter` needs to know about a run in order to animate it.
+"""The interface through which a `BeatWriter` reads a run in order to animate it.
 
-`WorldSource` answers for a simulated world. `missions/staged.py` and `webui/answers/recording.py` have the
-other two sources.
+`WorldSource` implements it for a simulated world. `missions/staged.py` and `webui/answers/recording.py` have
+the other two sources.
 """
 
 from abc import ABC, abstractmethod
@@ -17,23 +17,23 @@ from jobqueue.simulation.narration import Sentence, narrate
 from jobqueue.simulation.world import World
 
 MOST_IN_LINE = 120
-"""The most ready jobs that a beat lists in hand-out order. A simulation has fewer jobs than this."""
+"""The most ready jobs that a beat lists in delivery order. A simulation has fewer jobs than this."""
 
 
 class AgingJob(NamedTuple):
     """A ready job under a scheduler with aging, which moves it up one priority band after each wait."""
 
     id: str
-    band: str  # the one that it has reached
+    band: str  # the band that the job has reached
     ready_millis: int
 
 
 class Source(ABC):
-    """What a `BeatWriter` reads from a run, such as a world or a mission."""
+    """The interface through which a `BeatWriter` reads a run, such as a world or a mission."""
 
     @abstractmethod
     def now(self) -> int:
-        """Return the present instant."""
+        """Return the current simulated time, in milliseconds."""
 
     @abstractmethod
     def entries_after(self, count: int) -> Sequence[Entry]:
@@ -47,27 +47,27 @@ class Source(ABC):
     def sentence(self, entry: Entry) -> Sentence:
         """Return the sentence that narrates an event or a note."""
 
-    # Not every run knows the rest. With these defaults, the animation leaves it out.
+    # Not every run has the following information. With these defaults, the animation leaves it out.
 
     def empty_polls(self) -> Sequence[EmptyPolls]:
         """Return each series of consecutive polls that got no job."""
         return ()
 
     def work_millis(self, worker: str, job_id: str, generation: int) -> int | None:
-        """Return how long an attempt takes; None if that isn't known."""
+        """Return how long an attempt takes, or None if that isn't known."""
         del worker, job_id, generation
         return None
 
     def next_up(self) -> list[str]:
-        """Return the first ready jobs in the order of hand-out."""
+        """Return the ids of the next ready jobs, in delivery order."""
         return []
 
     def aging_jobs(self) -> Iterable[AgingJob]:
-        """Return each ready job; nothing without aging."""
+        """Return each ready job with its current priority band, or nothing if aging is off."""
         return ()
 
     def aged_band(self, job_id: str) -> str | None:
-        """Return the band that aging has moved a job to; None if the job is in its original band."""
+        """Return the priority band that aging has moved a job to, or None if the job hasn't moved."""
         del job_id
         return None
 
@@ -79,11 +79,11 @@ class WorldSource(Source):
     world: World
 
     def now(self) -> int:
-        """Return the present instant."""
+        """Return the current simulated time, in milliseconds."""
         return self.world.now()
 
     def entries_after(self, count: int) -> Sequence[Entry]:
-        """Return the events and notes after the first `count`."""
+        """Return the world's recorded events and notes, skipping the first `count`."""
         return self.world.chronicle.since(count)
 
     def empty_polls(self) -> Sequence[EmptyPolls]:
@@ -107,11 +107,11 @@ class WorldSource(Source):
         return simulated_worker.work_millis(job_id, job_type, generation)
 
     def next_up(self) -> list[str]:
-        """Return the first ready jobs in the order of hand-out, as the queue says."""
+        """Return the ids of the queue's next ready jobs, in delivery order."""
         return self.world.queue.next_up(MOST_IN_LINE)
 
     def aging_jobs(self) -> Iterable[AgingJob]:
-        """Yield each ready job; nothing without aging."""
+        """Yield each ready job with its current priority band, or nothing if aging is off."""
         scheduler = self.world.scenario.options.scheduler
         now = self.world.now()
         if isinstance(scheduler, StrictPriority) or scheduler.aging_millis is None:
@@ -121,7 +121,7 @@ class WorldSource(Source):
             yield AgingJob(job.id, band, ready_millis=now - job.ready_since)
 
     def aged_band(self, job_id: str) -> str | None:
-        """Return the band that aging has moved a job to by now; None if the job is in its original band."""
+        """Return the priority band that aging has moved a job to, or None if the job hasn't moved."""
         job = self.world.watch.ledger.jobs[job_id]
         aging = self.world.scenario.options.scheduler.aging_millis
         band = band_at(job.band, job.ready_since, self.world.now(), aging)

@@ -36,7 +36,7 @@ _SLIVERS_IN_A_RUN = 150
 
 @dataclass(frozen=True, slots=True)
 class StoryRow:
-    """One queue's picture, with what is needed to add marks to it.
+    """One queue's row in a story's final picture, with the data needed to mark the answer in it.
 
     Args:
         guide: the story's question and answer.
@@ -57,15 +57,18 @@ class StoryRow:
         return [job for job in self.timeline.jobs if job.job_id in self.lane_by_job]
 
     def end_of(self, bar: Bar) -> int:
-        """Return when an attempt ends; the run's end if it never does."""
+        """Return when an attempt ends, or the run's end if the attempt never ends."""
         return bar.end or self.timeline.now
 
     def is_sliver(self, bar: Bar) -> bool:
-        """Return whether an attempt is so short, beside the whole run, that its bar is hard to see."""
+        """Return whether an attempt is so short, relative to the whole run, that its bar is hard to see."""
         return (self.end_of(bar) - bar.start) * _SLIVERS_IN_A_RUN < self.timeline.now
 
     def share_one_job_name(self) -> None:
-        """Replace the names of the jobs' lanes with one name in their middle, such as "8 new payments"."""
+        """Replace the labels of the jobs' lanes with one shared label, such as "8 new payments".
+
+        The label is put on the middle lane.
+        """
         lanes = list(self.lane_by_job.values())
         if not lanes:
             return
@@ -75,7 +78,7 @@ class StoryRow:
 
 
 class _Lanes(NamedTuple):
-    """The lanes of what the queue knows, from top to bottom, and the two indexes of a `StoryRow`."""
+    """A row's job or worker lanes, from top to bottom, and the lookup tables for its `StoryRow`."""
 
     lanes: list[Lane]
     by_job: dict[str, Lane]
@@ -83,7 +86,10 @@ class _Lanes(NamedTuple):
 
 
 def story_row(world: World, guide: Guide, *, is_cramped: bool) -> StoryRow:
-    """Return the picture of a world that has played a story. If it `is_cramped`, the crowd gets less room."""
+    """Build one queue's row of the final picture, from a world that has played the story.
+
+    If `is_cramped` is true, the jobs that the story isn't about get less room.
+    """
     timeline = world.timeline()
     is_shared_by_default = not guide.lanes and guide.subject in _SHARED_BY
     if guide.lanes == WORKERS or is_shared_by_default:
@@ -102,7 +108,7 @@ def story_row(world: World, guide: Guide, *, is_cramped: bool) -> StoryRow:
 
 
 def _job_lanes(timeline: Timeline, guide: Guide) -> _Lanes:
-    """Return a lane for each job that the guide wants shown."""
+    """Return a lane for each job that the story's guide selects for the picture."""
     shown = guide.lanes or guide.follow
     jobs = [job for job in timeline.jobs if job.job_id in shown]
     by_job = job_lanes(timeline, jobs)
@@ -117,7 +123,10 @@ def _job_lanes(timeline: Timeline, guide: Guide) -> _Lanes:
 
 
 def _crowd_lanes(timeline: Timeline, guide: Guide, *, is_cramped: bool) -> list[Lane]:
-    """Return a thin lane for each worker with the crowd's attempts, and an empty one that sets them apart."""
+    """Return a thin lane for each worker, with its attempts at the jobs that the story isn't about.
+
+    An empty lane at the end separates these lanes from the others.
+    """
     shrink = 2 if is_cramped else 1
     lanes = {worker: Lane(height=_CROWD_LANE_HEIGHT // shrink) for worker in timeline.workers}
     for bar in timeline.bars:
@@ -126,7 +135,7 @@ def _crowd_lanes(timeline: Timeline, guide: Guide, *, is_cramped: bool) -> list[
         lane = lanes[bar.worker]
         end = bar.end or timeline.now
         has_failed = bar.outcome == "failed"
-        look = "dead" if has_failed else "run"  # it names the colour
+        look = "dead" if has_failed else "run"  # selects the color
         lane.spans.append(Span(look, bar.start, end, title=bar_words(bar)))
         if has_failed and not is_cramped:
             lane.pins.append(Pin(at=(bar.start + end) // 2, look="dead", sign=FAILED))
@@ -137,7 +146,10 @@ def _crowd_lanes(timeline: Timeline, guide: Guide, *, is_cramped: bool) -> list[
 
 
 def _shared_lanes(timeline: Timeline, caps: dict[str, Cap]) -> _Lanes:
-    """Return a lane for each tenant or band; for each worker if there are none, or if attempts overlap."""
+    """Return one lane for each tenant or band, which its jobs share.
+
+    If the jobs have no such labels, or if attempts overlap, the lanes are the workers' instead.
+    """
     has_overlap = any(later.start < (bar.end or timeline.now) for bar, later in pairwise(timeline.bars))
     if caps and not has_overlap:
         by_cap = cap_lanes(timeline, caps)
@@ -150,7 +162,10 @@ def _shared_lanes(timeline: Timeline, caps: dict[str, Cap]) -> _Lanes:
 
 
 def _caps(world: World, guide: Guide) -> dict[str, Cap]:
-    """Return the label of each job's bars: its band, or its tenant (with the band, if bands differ)."""
+    """Return the band or tenant label for each job's bars, by job id.
+
+    A tenant's label also names the band if the jobs' bands differ.
+    """
     if guide.subject not in _SHARED_BY:
         return {}
     bands = caps_of(world.log, "band")
@@ -161,7 +176,10 @@ def _caps(world: World, guide: Guide) -> dict[str, Cap]:
 
 
 def _group_name(jobs: list[Life], adjective: str) -> str:
-    """Return a name for several jobs, such as "8 new payments". The adjective can be empty."""
+    """Return a label for several jobs, such as "8 new payments".
+
+    The adjective can be empty.
+    """
     types = {job.type for job in jobs}
     noun = kind_of(jobs[0].type if len(types) == 1 else "job").noun
     return f"{len(jobs)} {adjective} {noun}s" if adjective else f"{len(jobs)} {noun}s"

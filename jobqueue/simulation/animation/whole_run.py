@@ -1,4 +1,4 @@
-"""Builds a story's last picture: its whole run on a time axis, with the answer marked.
+"""Builds a story's last picture, which shows the whole run on a time axis with the answer marked.
 
 `webui/board/knob.py` calls `runs_of`, and draws the rows that it returns. A story that is compared with a
 second queue, its *twin*, has two rows. Each row is made in four steps:
@@ -26,7 +26,7 @@ from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
 from jobqueue.simulation.scenarios import find_scenario
 from jobqueue.simulation.world import run as play
 
-# The least heights in pixels of a picture that is alone, and of several together. The page stretches both.
+# The minimum heights in pixels of a picture that is alone, and of several together. The page stretches both.
 _HEIGHT_ALONE = 210
 _HEIGHT_TOGETHER = 300
 _MOST_NAMED_LANES = 5
@@ -35,7 +35,7 @@ _MOST_NAMED_LANES = 5
 
 @dataclass(frozen=True, slots=True)
 class MarkedRun:
-    """One row of the picture.
+    """One queue's row in a story's last picture, with the answer marked.
 
     Args:
         label: what its queue is called; empty if the story has only one.
@@ -51,12 +51,12 @@ class MarkedRun:
 
 
 def runs_of(name: str, stops: int = 1) -> list[MarkedRun]:
-    """Return the final picture's rows for a scenario: its own, and its twin's if it has one.
+    """Return the rows of a story's final picture, for its own queue and for any comparison queue.
 
     Args:
         name: the scenario.
         stops: how many such pictures share the height. The board shows one for each value (stop) of the setting
-            that a reader can vary. A picture that is shown alone is drawn more generously.
+            that a reader can vary. A picture that is shown alone gets more room.
     """
     guide = guide_of(name)
     world = play(find_scenario(name))
@@ -70,34 +70,34 @@ def runs_of(name: str, stops: int = 1) -> list[MarkedRun]:
     is_cramped = not is_alone and bool(guide.crowd_as)  # the other jobs' lanes take room too
 
     runs = []
-    for shown, label in zip(worlds, guide.labels or default_labels, strict=True):
-        is_twin = shown is twin
-        story = story_row(shown, guide, is_cramped=is_cramped)
-        add_explanations(story, shown)
+    for row_world, label in zip(worlds, guide.labels or default_labels, strict=True):
+        is_twin = row_world is twin
+        story = story_row(row_world, guide, is_cramped=is_cramped)
+        add_explanations(story, row_world)
         if is_twin or is_cramped:  # another row or picture names the outages
             story.row.outages = [replace(outage, words=()) for outage in story.row.outages]
 
-        words = _mark_and_fit(story, original_run(name), row_height, is_twin=is_twin, is_alone=is_alone)
-        sentences = [label, words, TimelinePicture(story.timeline).summary()]
+        mark_label = _mark_and_fit(story, original_run(name), row_height, is_twin=is_twin, is_alone=is_alone)
+        sentences = [label, mark_label, TimelinePicture(story.timeline).summary()]
         description = ". ".join(sentence for sentence in sentences if sentence)
-        runs.append(MarkedRun(label, story.row, words, description))
+        runs.append(MarkedRun(label, story.row, mark_label, description))
     return runs
 
 
 def _mark_and_fit(story: StoryRow, run: Run, height: int, *, is_twin: bool, is_alone: bool) -> str:
-    """Mark the answer in a row, fit the row to about `height` pixels, and return the mark's words."""
-    words, counted = AnswerMarker(story, run, is_twin=is_twin).mark()
+    """Mark the answer in a row, fit the row to about `height` pixels, and return the mark's label."""
+    mark_label, counted = AnswerMarker(story, run, is_twin=is_twin).mark()
     has_own_lane = add_lane_for(story, run, counted)
 
     # Fit after the last lane is added, and before numbering: a thin lane has no room for numbers.
     _fit(story.row, height, is_alone=is_alone)
-    coloured = set() if has_own_lane else number_events(story, counted)
+    colored = set() if has_own_lane else number_events(story, counted)
 
     if story.row.lane_height < THIN:
         story.share_one_job_name()
     if not story.lane_by_job:
-        add_piles(story, coloured)
-    return words
+        add_piles(story, colored)
+    return mark_label
 
 
 def _fit(row: Row, height: int, *, is_alone: bool) -> None:

@@ -1,6 +1,6 @@
-"""Finds events in the run of a story, and measures it: instants, durations, counts, and who did what.
+"""Finds events in the run of a story, and computes values from them, such as instants, durations and counts.
 
-A story's guide uses these in place of fixed numbers. `On("lease", "J2")` selects J2's first hand-out, and
+A story's guide uses these in place of fixed numbers. `On("lease", "J2")` selects J2's first delivery, and
 `When(On("lease", "J2")).of(run)` is its instant. A *move* is one thing that happens, as `animation/moves.py`
 writes it, and a *beat* is the moves that are shown together.
 
@@ -17,7 +17,10 @@ Move = dict[str, Any]
 
 
 class Beat(Protocol):
-    """The attributes of `animation.beats.Beat` that measures read; importing it would make a cycle."""
+    """The attributes of `animation.beats.Beat` that measures read.
+
+    Importing that class would create an import cycle.
+    """
 
     @property
     def at(self) -> int:
@@ -25,11 +28,11 @@ class Beat(Protocol):
 
     @property
     def moves(self) -> Sequence[Move]:
-        """The moves that happen in the beat."""
+        """The events (moves) that are animated together in this beat."""
 
     @property
     def line(self) -> Sequence[str]:
-        """The ids of the ready jobs after the beat, in hand-out order."""
+        """The ids of the ready jobs after the beat, in delivery order."""
 
 
 Steps = Sequence[Sequence[Beat | None]]
@@ -42,7 +45,7 @@ class Millis(int):
 
 @dataclass(frozen=True, slots=True)
 class Happening:
-    """One move of a run, with the step and the beat in which it happens.
+    """One event of a run, as its move together with the step and the beat that contain it.
 
     Args:
         position: how many steps have been played once it has happened.
@@ -56,7 +59,10 @@ class Happening:
 
 
 class Run:
-    """All events of a story in order: `own` for its queue, and `twin` for the comparison queue."""
+    """All events of a story's run, in order.
+
+    `own` has the events of the story's queue, and `twin` those of the queue that it's compared with.
+    """
 
     def __init__(self, steps: Steps) -> None:
         self.own = list(_happenings([step[0] for step in steps]))
@@ -64,10 +70,12 @@ class Run:
 
 
 def _happenings(beats: Sequence[Beat | None]) -> Iterator[Happening]:
-    """Yield the moves of one queue's beats, each with its job's band and tenant, and its attempt."""
+    """Yield each event in one queue's beats, adding its job's band, tenant and attempt number."""
     labels: dict[str, Move] = {}  # by job: its band and its tenant
-    hand_outs = Counter[str]()  # by job
-    held: dict[tuple[str, str], int] = {}  # by job and worker: the attempt that this worker got last
+    deliveries = Counter[str]()  # by job
+    attempt_by_holder: dict[
+        tuple[str, str], int
+    ] = {}  # by job and worker: the attempt that this worker got last
     for position, beat in enumerate(beats, 1):
         if beat is None:
             continue
@@ -77,27 +85,29 @@ def _happenings(beats: Sequence[Beat | None]) -> Iterator[Happening]:
             if move["kind"] == "submit":
                 labels[job] = {"band": move["band"], "tenant": move.get("tenant", "")}
             elif move["kind"] == "lease":
-                hand_outs[job] += 1
-                held[job, worker] = hand_outs[job]
+                deliveries[job] += 1
+                attempt_by_holder[job, worker] = deliveries[job]
             # A zombie's move belongs to its own attempt, and any other to the job's latest.
-            attempt = held.get((job, worker), hand_outs[job])
+            attempt = attempt_by_holder.get((job, worker), deliveries[job])
             yield Happening(position, beat, labels.get(job, {}) | move | {"attempt": attempt})
 
 
 @dataclass(frozen=True, slots=True)
 class On:
-    """A filter that selects events of a run. An omitted field matches anything; a tuple matches any item.
+    """A filter that selects events of a run.
+
+    An omitted field matches anything, and a tuple matches any of its items.
 
     Args:
         kind: the kind of move (`animation.moves.KINDS`), or "broken" for a broken guarantee that no move shows.
         job: the job's id.
-        attempt: the job's hand-out that it belongs to, counted through redrives.
-        worker: who does it.
+        attempt: the number of the job's delivery that the event belongs to, counted across redrives.
+        worker: the worker's name.
         band: the job's band.
         tenant: the job's tenant.
-        token: the token that is handed out or shown.
+        token: the token that the worker gets or passes.
         nth: which of the matching events is meant, from 1; -1 for the last.
-        twin: whether it happens in the queue beside the story's own.
+        twin: whether to search the comparison queue's events instead of the story's own.
     """
 
     kind: str | tuple[str, ...]
@@ -123,7 +133,7 @@ class On:
         """Return the `nth` matching event.
 
         Raises:
-            LookupError: it doesn't happen in this run.
+            LookupError: the event doesn't happen in this run.
         """
         found = self.all(run)
         if len(found) < abs(self.nth):
@@ -164,13 +174,13 @@ class Between:
 
 
 def wait(job: str, *, twin: bool = False) -> Between:
-    """Return a measure of the time from a job's submit to its first hand-out."""
+    """Return a measure of the time from a job's submit to its first delivery."""
     return Between(On("submit", job, twin=twin), On("lease", job, twin=twin))
 
 
 @dataclass(frozen=True, slots=True)
 class Until:
-    """The instant at which the lease or the backoff that an event sets will end."""
+    """A measure whose value is the end time of the lease or the backoff that an event starts."""
 
     on: On
 
@@ -180,7 +190,10 @@ class Until:
 
 
 class _Counting:
-    """A measure that counts events. A picture numbers the same events."""
+    """The base class for measures that count events.
+
+    The story's final picture numbers the same events.
+    """
 
     __slots__ = ()
 
@@ -195,7 +208,11 @@ class _Counting:
 
 @dataclass(frozen=True, slots=True)
 class Count(_Counting):
-    """How many events match: in the whole run, or in the steps `after` one event and up to and with `by`."""
+    """A measure whose value is the number of matching events.
+
+    It counts in the whole run, or only in the steps after the event `after` and up to and including the event
+    `by`.
+    """
 
     on: On
     by: On | None = None
@@ -218,7 +235,10 @@ class AtOnce(_Counting):
     on: On
 
     def events(self, run: Run) -> list[Happening]:
-        """Return the matching events of the instant that has the most; the earliest if there is a tie."""
+        """Return the largest group of matching events that share an instant.
+
+        In a tie, the earliest group wins.
+        """
         by_instant = defaultdict[int, list[Happening]](list)
         for event in self.on.all(run):
             by_instant[event.beat.at].append(event)
@@ -227,18 +247,21 @@ class AtOnce(_Counting):
 
 @dataclass(frozen=True, slots=True)
 class Overlap(_Counting):
-    """The largest number of matching hand-outs whose work is in progress at the same time."""
+    """The largest number of matching deliveries whose work is in progress at the same time."""
 
     on: On
 
     def events(self, run: Run) -> list[Happening]:
-        """Return the largest set of matching hand-outs in progress at once; the earliest if there is a tie."""
+        """Return the largest group of matching deliveries whose work is in progress at the same time.
+
+        In a tie, the earliest group wins.
+        """
         found = self.on.all(run)
 
         def at_work(at: int) -> list[Happening]:
             return [event for event in found if event.beat.at <= at < event.beat.at + event.move["work"]]
 
-        # The number at work only rises at a hand-out.
+        # The number of running attempts only rises at a delivery.
         return max((at_work(event.beat.at) for event in found), key=len)
 
 
@@ -272,13 +295,13 @@ class Ahead:
 
 @dataclass(frozen=True, slots=True)
 class InLine(_Counting):
-    """How many of some jobs are ready and waiting, right after an event."""
+    """A measure of how many of the given jobs are ready and waiting right after an event."""
 
     jobs: tuple[str, ...]
     on: On
 
     def events(self, run: Run) -> list[Happening]:
-        """Return the last hand-out of each of the waiting jobs, in the order of the line."""
+        """Return the last delivery of each job that is waiting right after the event, in queue order."""
         waiting = (job for job in self.on.one(run).beat.line if job in self.jobs)
         return [On("lease", job, nth=-1, twin=self.on.twin).one(run) for job in waiting]
 
@@ -297,13 +320,13 @@ class Which:
 
 @dataclass(frozen=True, slots=True)
 class Compared:
-    """Whether one number is "less" than another, the "same", or "more"."""
+    """A measure that compares two other measures, giving "less", "same" or "more"."""
 
     one: Measure
     other: Measure
 
     def of(self, run: Run) -> str:
-        """Return "less", "same" or "more": how `one` compares with `other` in this run."""
+        """Return whether `one` is "less" than, the "same" as, or "more" than `other` in this run."""
         difference = int(self.one.of(run)) - int(self.other.of(run))
         if difference == 0:
             return "same"

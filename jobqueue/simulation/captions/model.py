@@ -1,4 +1,4 @@
-"""What a guide is made of: a question with its options, captions, an answer, and a knob.
+"""The records that make up a story's guide: its question, options, captions, answer and knob.
 
 A guide is the text around one story of `scenarios/`. A *knob* is the one setting that a reader can vary at the
 story's end, and a *stop* is one of its values. `animation/placed_captions.py` finds the captions in a run.
@@ -14,7 +14,7 @@ from jobqueue.simulation.captions.measures import Measure, On
 
 
 class Subject(StrEnum):
-    """What a story is about, and so what the stage draws."""
+    """The topic of a story, which determines what the board's picture of it shows."""
 
     LEASES = "leases"
     EFFECTS = "effects"
@@ -30,7 +30,9 @@ WORKERS = ("workers",)
 
 
 def filled(words: str, value: str) -> str:
-    """Return words with a value in place of {}. An ending in square brackets is for the plural.
+    """Return the template `words` with `value` in place of {}.
+
+    An ending in square brackets is a plural ending, which is dropped if the value is "1".
 
     >>> filled("{} crash[es]", "1"), filled("{} crash[es]", "3")
     ('1 crash', '3 crashes')
@@ -50,7 +52,7 @@ class Caption:
         numbers: the measures that compute the numbers in the text, other than the scenario's own settings.
         is_crack: whether a flawed queue diverges from the correct one here; the text says what is wrong.
         about: its subjects, with spaces between; the stage dims the rest. Each is a job, a worker, a tenant,
-            a band, or one of `GROUPS`. The first gives the caption its colour. The default is the event's job
+            a band, or one of `GROUPS`. The first gives the caption its color. The default is the event's job
             and worker, and the outside world if the event touches it. "J4 A H" is job J4, worker A and band H.
         before_millis: how long before its event it appears.
     """
@@ -66,7 +68,10 @@ class Caption:
 
 @dataclass(frozen=True, slots=True)
 class Option:
-    """One option of a story's question. It's correct if the result measured in the run equals `value`."""
+    """One possible answer to a story's multiple-choice question.
+
+    The option is correct if the result measured in the run equals `value`.
+    """
 
     text: str
     value: object
@@ -84,8 +89,8 @@ class Answer:
         decided_by: what the values of the options stand for, if it isn't `number`. Several give a tuple.
         mark: the label of the answer's mark in the final picture, as a template for `filled`. A knob's stop
             defaults to its story's.
-        line: the words at the event up to which, or after which, the number counts. It defaults likewise.
-        compared_mark: like `mark`, for the number that a `Compared` in `decided_by` holds the answer against.
+        line: the label of the vertical line where counting starts or ends. Its default is like that of `mark`.
+        compared_mark: like `mark`, for the number that a `Compared` in `decided_by` compares the answer with.
         lead: the headline's first words, which are shown large; by default the number.
     """
 
@@ -102,7 +107,10 @@ class Answer:
 
 @dataclass(frozen=True, slots=True)
 class Reference:
-    """A reference line in the final picture, `millis` after an event. A short label ends at its colon."""
+    """A vertical reference line in a story's final picture, `millis` after an event.
+
+    `words` is the line's label. The text before its colon serves as the short label.
+    """
 
     words: str
     after: On
@@ -113,11 +121,11 @@ class Reference:
 class Stop:
     """One value of the setting that a reader can vary (the knob), with its captions and its answer.
 
-    The value that the story itself uses needs neither.
+    The value that the story itself uses needs no captions and no answer.
 
     Args:
         value: what the knob sets.
-        captions: those of the run with this value.
+        captions: the captions for the run with this value.
         answer: how that run ends.
     """
 
@@ -128,19 +136,21 @@ class Stop:
 
 @dataclass(frozen=True, slots=True)
 class Knob:
-    """The one setting that a reader can change at a story's end. Each stop is a run of its own.
+    """The one setting that a reader can change at a story's end.
+
+    Each of its values (stops) has a separate run.
 
     Args:
-        name: one word for the addresses of its stops.
+        name: one word that identifies the knob in its stops' URLs.
         setting: what a stop is called, with {} for its value: "With a lease of {}".
         invitation: what to try, with {} for a stop's value: "Make the lease {}".
         suggested: the value of the stop that teaches most.
-        question: what trying it finds out.
+        question: the question that trying the other values answers.
         turn: takes a scenario and a value, and returns the scenario with that value (`scenarios/knobs.py`).
         stops: two to four, from top to bottom.
         unit: "s" or "ms" if the values are milliseconds.
         shares_axis: whether the stops' pictures have one axis. If not, even the shortest run fills the width.
-        title: what stands before a stop's value in the picture, if `name` wouldn't be understood there.
+        title: the text before a stop's value in the picture, if `name` wouldn't be understood there.
     """
 
     name: str
@@ -155,7 +165,7 @@ class Knob:
     title: str = ""
 
     def label(self, value: int | str) -> str:
-        """Return a value as people read it."""
+        """Format one of the knob's values for display, with its unit."""
         if self.unit == "s":
             return f"{int(value) / 1000:g} s"
         return f"{value} {self.unit}".strip()
@@ -170,7 +180,7 @@ class Knob:
 
 @dataclass(frozen=True, slots=True)
 class Guide:
-    """What the board says about one story: its question, its captions and its answer.
+    """The question, captions and answer that the board shows with one story.
 
     Args:
         subject: what it's about.
@@ -185,15 +195,15 @@ class Guide:
         outside: who receives the work, or the service that it needs; empty if the story isn't about that.
         follow_as: a word for the followed jobs, such as "new"; empty where their ids say enough.
         numbers: the measures that compute the numbers in the setup and the question.
-        teaser: the words on its card in the catalogue; empty if it stands under another story.
-        under: the name of the story that it stands under.
+        teaser: the words on its card in the catalog; empty if it's listed under another story.
+        under: the name of the story that it's listed under.
         switch: for a flawed queue, what its switch at the end of that story says.
         knob: what a reader can change at its end.
         lanes: the jobs that the last picture shows, or `WORKERS`. By default the followed jobs; or the
             tenants or bands, if the story is about those.
         reference: a further line in that picture.
         crowd_as: a word for the jobs that aren't followed, such as "old", if that picture shows them too.
-        premise: the number of the caption, from 1, whose picture stands behind the question. It must show the
+        premise: the number of the caption, from 1, whose picture is shown behind the question. It must show the
             setup, and not the answer. With 0, that picture is the story's start.
     """
 
@@ -220,5 +230,5 @@ class Guide:
 
 
 def jobs(first: int, last: int) -> tuple[str, ...]:
-    """Return the ids of the jobs from one number to another, both included."""
+    """Return the job ids from J`first` to J`last`, inclusive."""
     return tuple(f"J{number}" for number in range(first, last + 1))

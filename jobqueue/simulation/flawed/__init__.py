@@ -1,9 +1,9 @@
-"""Queues with one common mistake each, a few lines long, to be watched beside the right one.
+"""Queues with one common mistake each, a few lines long, to be watched beside the correct queue.
 
-expiry.py   mistakes about the end of a lease
+expiry.py   mistakes about lease expiry
 tokens.py   mistakes about tokens, and a race between two polls
 retries.py  mistakes about backoff and redrives, and logs that lose something in a restart
-turns.py    mistakes about who is next
+turns.py    mistakes about which job is next
 """
 
 from jobqueue.simulation.flawed.expiry import (

@@ -1,10 +1,10 @@
-"""Queues with a deliberate mistake about the end of a lease.
+"""Queues with a deliberate mistake about lease expiry.
 
 Each flaw is two classes. A private `Lifecycle` overrides the one rule that is wrong, and a public `FlawedQueue`
 uses it. The board shows the overriding method beside the right one, so its source is text for learners. Stories
 and missions refer to these classes in a `Flaw`.
 
-`Lifecycle.due_at` says when the queue next has to look at a job: for a running one, when its lease ends.
+`Lifecycle.due_at` says when the queue next has to look at a job: for a running job, when its lease expires.
 """
 
 from typing import Any
@@ -24,22 +24,22 @@ class _LateByOne(Lifecycle):
 
 
 class LateByOne(FlawedQueue):
-    """A flawed queue whose leases are still valid at the instant of their end: `>` where `>=` belongs."""
+    """A flawed queue whose leases are still valid at their expiry time, as with `>` in place of `>=`."""
 
     lifecycle = _LateByOne
 
 
 class SweepsOnlyInPoll(FlawedQueue):
-    """Only a poll expires leases; until then, all other calls still find them valid.
+    """A flawed queue in which only a poll expires leases, so other calls still find them valid until then.
 
-    The flaw is in the machinery, not in a rule: here not every operation expires what is due first.
+    The flaw is in the queue class, not in its `Lifecycle`: its other operations skip the sweep.
     """
 
     lifecycle = Lifecycle
     _polls = False
 
     def poll(self, worker_id: str, lease_millis: int = DEFAULT_LEASE_MILLIS, **options: Any) -> Lease | None:
-        """Expire what is due, then hand out."""
+        """Expire any overdue leases, and then deliver the next job."""
         self._polls = True
         try:
             return super().poll(worker_id, lease_millis, **options)
@@ -58,7 +58,7 @@ class _DatesByTheSweep(Lifecycle):
 
 
 class DatesByTheSweep(SweepsOnlyInPoll):
-    """A flawed queue that dates an expiry to the poll that notices it, not to the lease's end."""
+    """A flawed queue that dates an expiry to the poll that notices it, not to the lease's expiry time."""
 
     lifecycle = _DatesByTheSweep
 
@@ -99,7 +99,7 @@ class _RenewalsAddUp(Lifecycle):
 
 
 class RenewalsAddUp(FlawedQueue):
-    """A flawed queue that adds a renewal to the lease's old end instead of to now, so renewals pile up."""
+    """A flawed queue that adds a renewal to the old expiry time instead of to now, so renewals add up."""
 
     lifecycle = _RenewalsAddUp
 

@@ -75,10 +75,10 @@ class WritesLater(EventLog):
 
 
 class ForgetsLeases(EventLog):
-    """A flawed log that omits running leases, so after a restart their jobs can be handed out again."""
+    """A flawed log that omits running leases, so after a restart their jobs can be delivered again."""
 
     def since(self, seq: int) -> tuple[Event, ...]:
-        """Return the events after `seq`, without the hand-outs and renewals of unfinished attempts."""
+        """Return the events after `seq`, without the deliveries and renewals of unfinished attempts."""
         events = super().since(seq)
         ended = {(event.job_id, event.generation) for event in events if event.kind in ENDINGS}
         of_leases = {EventKind.LEASED, EventKind.RENEWED}

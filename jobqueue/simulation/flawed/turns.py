@@ -1,4 +1,4 @@
-"""Queues with a deliberate mistake about who is next: band slots, tenants' turns, credit and limits.
+"""Queues with a deliberate mistake in scheduling: band slots, tenants' turns, credit or limits.
 
 A scheduler such as `WeightedBands` is only settings. Its `begin` returns the object that keeps the state and
 makes the choices, such as `BandTurns` (see `scheduling/`). So most flaws here are three classes:
@@ -8,8 +8,8 @@ makes the choices, such as `BandTurns` (see `scheduling/`). So most flaws here a
     LendsToTheHighest   a queue that swaps the settings that it's given for those
 
 A *band* is a priority class: H, N or L. The bands share a *cycle* of *slots*: with "HHHNNL", H gets three of
-six hand-outs. `_slot` is the index of the next one, and `_take_slot` returns the band to serve, or None. A slot
-whose band has no work should pass to the next slot.
+six deliveries. `_slot` is the index of the next one, and `_take_slot` returns the band to serve, or None. A
+slot whose band has no work should pass to the next slot.
 
 Within each band, the *tenants* (customers) take turns. Under `DeficitRoundRobin`, each turn adds a `quantum` to
 a tenant's *credit*, which pays for its jobs. A tenant that runs out of jobs should lose it.
@@ -57,7 +57,7 @@ class LendingTurns(BandTurns):
 
 class _Lending(WeightedBands):
     def begin(self) -> BandTurns:
-        """Return a new `LendingTurns`."""
+        """Return scheduler state that wrongly gives unused slots to the highest band with work."""
         return LendingTurns(self)
 
 
@@ -79,7 +79,7 @@ class RestlessTurns(BandTurns):
 
 class _Restless(WeightedBands):
     def begin(self) -> BandTurns:
-        """Return a new `RestlessTurns`."""
+        """Return scheduler state that wrongly advances the band cycle on empty polls."""
         return RestlessTurns(self)
 
 
@@ -93,14 +93,14 @@ class NoTurns(RoundRobinTurns):
     """Flawed tenant turns: the band's best job is always next, whichever tenant owns it."""
 
     def pick(self, band: str, lanes: Lanes, groups: Sequence[Group]) -> Ticket:  # noqa: ARG002
-        """Return the best job of all tenants."""
+        """Return the band's first job in line, whichever tenant owns it."""
         return lanes.best(groups)
 
 
 @dataclass(frozen=True, slots=True)
 class _WithoutTurns:
     def begin(self) -> RoundRobinTurns:
-        """Return a new `NoTurns`."""
+        """Return scheduler state that wrongly ignores tenants' turns."""
         return NoTurns()
 
 
@@ -122,7 +122,7 @@ class SavingTurns(DeficitTurns):
 
 class _Saving(DeficitRoundRobin):
     def begin(self) -> DeficitTurns:
-        """Return a new `SavingTurns`."""
+        """Return scheduler state that wrongly lets idle tenants keep their credit."""
         return SavingTurns(self.quantum)
 
 
@@ -145,7 +145,7 @@ class OneTurn(BandTurns):
 
 class _OneForAll(WeightedBands):
     def begin(self) -> BandTurns:
-        """Return a new `OneTurn`."""
+        """Return scheduler state that wrongly uses one tenant rotation for all bands."""
         return OneTurn(self)
 
 
@@ -156,10 +156,10 @@ class OneTurnForAllBands(_QueueWithFlawedBands):
 
 
 class LimitOncePerBatch(JobQueue):
-    """A flawed queue that doesn't apply its limits to the jobs that it hands out within one batch."""
+    """A flawed queue that doesn't apply its limits to the jobs that it delivers within one batch."""
 
     def poll_many(self, worker_id: str, lease_millis: int, limit: int, **options: Any) -> list[Lease]:
-        """Hand out several jobs at once."""
+        """Deliver several jobs in one call, wrongly ignoring the limits on running jobs."""
         store = self._store
         if not isinstance(store, MemoryStore) or not isinstance(schedule := store.schedule, LaneSchedule):
             return super().poll_many(worker_id, lease_millis, limit, **options)

@@ -18,7 +18,11 @@ MOST_VIOLATIONS = 200
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """One violation of a guarantee, at the instant `at`: by the event `seq`, or in job states after it."""
+    """One violation of a guarantee, at the instant `at`.
+
+    `seq` is the number of the event that broke the guarantee. If the violation was found in the jobs' statuses,
+    `seq` is the number of the latest event.
+    """
 
     invariant: Invariant
     seq: int
@@ -28,7 +32,10 @@ class Violation:
 
 @dataclass(frozen=True, slots=True)
 class Guarantee:
-    """A guarantee's status: whether it applies to this queue, its first violation, and how many it has."""
+    """The status of one guarantee for one queue.
+
+    It says whether the guarantee applies, and holds its first violation and the number of violations.
+    """
 
     invariant: Invariant
     is_promised: bool
@@ -48,7 +55,7 @@ class GuaranteeChecker:
         self.ledger = Ledger()
         self._invariants = [invariant for invariant in INVARIANTS if invariant.applies_to(promises)]
         self._violations: list[Violation] = []
-        self._reported: set[tuple[str, str]] = set()  # the invariant and sentence of each finding in statuses
+        self._reported: set[tuple[str, str]] = set()  # (invariant, sentence) of each status violation so far
 
     @property
     def violations(self) -> tuple[Violation, ...]:
@@ -63,7 +70,10 @@ class GuaranteeChecker:
         self.ledger.apply(event)
 
     def look(self, now: int, statuses: Mapping[str, str]) -> None:
-        """Check the statuses of all jobs, by id, at the instant `now`; a repeated finding is recorded once."""
+        """Check all jobs' statuses, given by job id, against the guarantees at the instant `now`.
+
+        A violation that is found repeatedly is recorded only once.
+        """
         self._check_statuses(self.ledger, now, statuses)
 
     def glance(self, now: int, job_id: str, status: str) -> None:
@@ -93,10 +103,10 @@ class GuaranteeChecker:
 
 def guarantees_after(promises: Promises, violations: Iterable[Violation]) -> list[Guarantee]:
     """Return the status of every guarantee, given a queue's promises and its violations, oldest first."""
-    found = list(violations)
+    all_violations = list(violations)
     guarantees = []
     for invariant in INVARIANTS:
-        broken = [violation for violation in found if violation.invariant is invariant]
+        broken = [violation for violation in all_violations if violation.invariant is invariant]
         first = broken[0] if broken else None
         guarantees.append(Guarantee(invariant, invariant.applies_to(promises), first, len(broken)))
     return guarantees

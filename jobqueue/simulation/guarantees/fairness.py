@@ -1,4 +1,4 @@
-"""The guarantees about who is next: band slots, tenant turns and limits, judged by hand-outs alone.
+"""Checks the guarantees about band slots, tenant turns and limits, from deliveries alone.
 
 Each check is an `EventCheck` of `invariants.py`. `promises.bands` is the scheduler with the band cycle,
 or None if fairness can't be checked. The `Ledger` counts who was passed over, up to the previous event.
@@ -12,21 +12,24 @@ from jobqueue.simulation.scenario import Promises
 
 
 def bands_get_slots(ledger: Ledger, event: Event, promises: Promises) -> str | None:
-    """Return a message if this hand-out makes a band with ready jobs wait longer than one cycle."""
+    """Return a message if this delivery makes a band with ready jobs wait longer than one cycle."""
     job = _job_handed_out(ledger, event)
     if job is None or promises.bands is None:
         return None
     cycle = promises.bands.cycle
     ready_bands = {other.band for other in ledger.ready(event.at)}
     for band in (ready_bands & set(cycle)) - {job.band}:
-        passed = ledger.times_passed_over[band] + 1  # the ledger doesn't have this hand-out yet
+        passed = ledger.times_passed_over[band] + 1  # the ledger doesn't have this delivery yet
         if passed >= len(cycle):
             return f"band {band} has ready jobs, but the last {passed} deliveries went to other bands"
     return None
 
 
 def tenants_take_turns(ledger: Ledger, event: Event, promises: Promises) -> str | None:
-    """Return a message if this hand-out exceeds a tenant's share while another waits in the same band."""
+    """Return a message if this delivery exceeds a tenant's share while another tenant is waiting.
+
+    Only tenants that wait in the same priority band count.
+    """
     job = _job_handed_out(ledger, event)
     if job is None or promises.bands is None:
         return None
@@ -38,27 +41,31 @@ def tenants_take_turns(ledger: Ledger, event: Event, promises: Promises) -> str 
 
     for tenant, highest_cost in sorted(highest_costs.items()):
         jobs, cost = ledger.share_during_wait(Waiter(job.band, tenant), job.tenant)
-        words = f"while tenant {tenant} waits, {job.tenant} gets"
+        prefix = f"while tenant {tenant} waits, {job.tenant} gets"
         if isinstance(order, RoundRobin) and jobs >= 1:
-            return f"{words} {jobs + 1} jobs"
+            return f"{prefix} {jobs + 1} jobs"
         if isinstance(order, DeficitRoundRobin):
-            most = _most_cost_meanwhile(ledger, order.quantum, highest_cost)
-            if cost + job.cost > most:
+            max_cost = _most_cost_meanwhile(ledger, order.quantum, highest_cost)
+            if cost + job.cost > max_cost:
                 return (
-                    f"{words} jobs that cost {cost + job.cost} in total, but its turns pay for at most {most}"
+                    f"{prefix} jobs that cost {cost + job.cost} in total, "
+                    f"but its turns pay for at most {max_cost}"
                 )
     return None
 
 
 def _job_handed_out(ledger: Ledger, event: Event) -> JobRecord | None:
-    """Return the job of a hand-out that counts for fairness; None for any other event."""
+    """Return the delivered job if the event is a delivery that counts for fairness, or else None."""
     if event.kind is EventKind.LEASED and ledger.counts_for_fairness(event):
         return ledger.job_of(event)
     return None
 
 
 def _most_cost_meanwhile(ledger: Ledger, quantum: int, waiting_cost: int) -> int:
-    """Return the most work that one tenant can get while another saves up for a job of `waiting_cost`."""
+    """Return the highest total job cost that one tenant may get while another tenant waits.
+
+    The other tenant is saving up credit for a job that costs `waiting_cost`.
+    """
     turns_to_save_up = (waiting_cost + quantum - 1) // quantum  # rounded up
     # Credit left over from earlier turns is less than the cost of the job that it couldn't pay for.
     left_over = max(job.cost for job in ledger.jobs.values()) - 1
@@ -67,7 +74,7 @@ def _most_cost_meanwhile(ledger: Ledger, quantum: int, waiting_cost: int) -> int
 
 
 def limits_hold(ledger: Ledger, event: Event, promises: Promises) -> str | None:
-    """Return a message if this hand-out makes more jobs run at once than a limit allows."""
+    """Return a message if this delivery makes more jobs run at the same time than a limit allows."""
     job = ledger.job_of(event)
     if event.kind is not EventKind.LEASED or job is None:
         return None
@@ -79,7 +86,7 @@ def limits_hold(ledger: Ledger, event: Event, promises: Promises) -> str | None:
         return f"tenant {job.tenant} has {of_tenant} jobs running; its limit is {tenant_limit}"
 
     if promises.scheduler.aging_millis is not None:
-        return None  # no event records in which band an aged job was counted when it was handed out
+        return None  # no event records in which band an aged job was counted when it was delivered
     band_limit = (promises.limits.max_running_per_band or {}).get(job.band)
     of_band = sum(other.band == job.band for other in running)
     if band_limit is not None and of_band > band_limit:

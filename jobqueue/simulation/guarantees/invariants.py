@@ -47,7 +47,7 @@ StatusCheck = Callable[[Ledger, int, Mapping[str, str]], str | None]
 
 @dataclass(frozen=True, slots=True)
 class Invariant:
-    """One guarantee.
+    """One guarantee of the queue, with the functions that check it.
 
     Args:
         name: its name in tests and in the table of flaws.
@@ -70,7 +70,7 @@ class Invariant:
 
 
 def one_worker(ledger: Ledger, event: Event, _: Promises) -> str | None:
-    """Return a message if a job is handed out while another lease on it is still valid."""
+    """Return a message if a job is delivered while another lease on it is still valid."""
     job = ledger.job_of(event)
     if (
         event.kind is not EventKind.LEASED
@@ -86,7 +86,7 @@ def one_worker(ledger: Ledger, event: Event, _: Promises) -> str | None:
 
 
 def current_lease(ledger: Ledger, event: Event, promises: Promises) -> str | None:
-    """Return a message if the queue accepts a report without the current lease, or refuses one with it."""
+    """Return a message if the queue accepts a report without the current lease, or rejects one with it."""
     job = ledger.job_of(event)
     if job is None:
         return None
@@ -113,7 +113,7 @@ def current_lease(ledger: Ledger, event: Event, promises: Promises) -> str | Non
 
 
 def new_tokens(ledger: Ledger, event: Event, _: Promises) -> str | None:
-    """Return a message if a token is handed out twice, or a job's generation doesn't rise."""
+    """Return a message if a token is issued twice, or a job's generation doesn't rise."""
     job = ledger.job_of(event)
     if event.kind is not EventKind.LEASED or job is None:
         return None
@@ -138,12 +138,15 @@ def one_ending(ledger: Ledger, event: Event, _: Promises) -> str | None:
 
 
 def ends_in_time(ledger: Ledger, event: Event, _: Promises) -> str | None:
-    """Return a message if an expiry is recorded at an instant other than the lease's end."""
+    """Return a message if an expiry is recorded at an instant other than the lease's expiry time."""
     job = ledger.job_of(event)
     if event.kind is not EventKind.LEASE_EXPIRED or job is None or event.at == job.lease_until:
         return None
-    ended, found = seconds(job.lease_until), seconds(event.at)
-    return f"{job.worker}'s lease on {job.id} expired at {ended}, but the queue recorded the expiry at {found}"
+    expired_at, recorded_at = seconds(job.lease_until), seconds(event.at)
+    return (
+        f"{job.worker}'s lease on {job.id} expired at {expired_at}, "
+        f"but the queue recorded the expiry at {recorded_at}"
+    )
 
 
 def none_runs_past_its_end(ledger: Ledger, now: int, statuses: Mapping[str, str]) -> str | None:
@@ -163,7 +166,7 @@ def lease_length(ledger: Ledger, event: Event, promises: Promises) -> str | None
     until = event.detail["lease_until"]
     if event.kind is EventKind.RENEWED and until < job.lease_until:
         return f"a renewal shortens the lease on {job.id} from {seconds(job.lease_until)} to {seconds(until)}"
-    # A renewal that asks for less than is left keeps the old end, which can be further away than it asked.
+    # A renewal that asks for less than is left keeps the old expiry time, which can be later than requested.
     is_as_before = event.kind is EventKind.RENEWED and until == job.lease_until
     if longest is None or until - event.at <= longest or is_as_before:
         return None
@@ -177,7 +180,7 @@ def lease_length(ledger: Ledger, event: Event, promises: Promises) -> str | None
 
 
 def attempts_count(ledger: Ledger, event: Event, promises: Promises) -> str | None:
-    """Return a message if a hand-out isn't counted, or a job gets too many or too few attempts."""
+    """Return a message if a delivery isn't counted, or a job gets too many or too few attempts."""
     job = ledger.job_of(event)
     if job is None:
         return None
@@ -186,14 +189,16 @@ def attempts_count(ledger: Ledger, event: Event, promises: Promises) -> str | No
     return None if promises.policy is None else _number_of_attempts(job, event, promises.policy.max_attempts)
 
 
-def _number_of_attempts(job: JobRecord, event: Event, most: int) -> str | None:
-    if event.kind is EventKind.LEASED and event.attempt > most:
-        return f"{job.id} is delivered as attempt {event.attempt} of {most}"
-    if event.kind is EventKind.RETRY_SCHEDULED and job.attempts >= most:
-        return f"{job.id} will be retried after attempt {job.attempts} of {most}"
+def _number_of_attempts(job: JobRecord, event: Event, max_attempts: int) -> str | None:
+    if event.kind is EventKind.LEASED and event.attempt > max_attempts:
+        return f"{job.id} is delivered as attempt {event.attempt} of {max_attempts}"
+    if event.kind is EventKind.RETRY_SCHEDULED and job.attempts >= max_attempts:
+        return f"{job.id} will be retried after attempt {job.attempts} of {max_attempts}"
     exhausted = event.kind is EventKind.DEAD_LETTERED and event.detail["reason"] == "attempts_exhausted"
-    if exhausted and job.attempts < most:
-        return f"{job.id} becomes a dead letter with {most - job.attempts} of {most} attempts left"
+    if exhausted and job.attempts < max_attempts:
+        return (
+            f"{job.id} becomes a dead letter with {max_attempts - job.attempts} of {max_attempts} attempts left"
+        )
     return None
 
 
@@ -223,9 +228,9 @@ def nothing_lost(ledger: Ledger, _: int, statuses: Mapping[str, str]) -> str | N
         is_in_an_attempt = job.has_open_attempt and statuses[job.id] == JobStatus.RUNNING
         if statuses[job.id] != job.status and not is_in_an_attempt:
             return f"{job.id} is {statuses[job.id]}, but according to its events, it should be {job.status}"
-    kept = ledger.submitted - ledger.dropped
-    if len(statuses) != kept:
-        return f"jobs in the queue: {len(statuses)}, expected: {kept}"
+    expected_count = ledger.submitted - ledger.dropped
+    if len(statuses) != expected_count:
+        return f"jobs in the queue: {len(statuses)}, expected: {expected_count}"
     return None
 
 

@@ -1,4 +1,4 @@
-"""A ledger of jobs, kept from events alone: each job as the queue's events describe it so far.
+"""A ledger that holds each job's state, reconstructed from the queue's events alone.
 
 It applies no rule of the queue and believes every event, so it works for flawed queues too. `checker.py` keeps
 one up to date, and the checks in `invariants.py` and `fairness.py` compare each new event with it.
@@ -21,7 +21,7 @@ class JobRecord:
     """One job according to the events so far.
 
     Attributes:
-        token: that of the latest hand-out. Like `worker` and `lease_until`, it stays after the attempt has
+        token: the token of the latest delivery. Like `worker` and `lease_until`, it stays after the attempt has
             ended.
         has_open_attempt: whether an attempt has begun and not ended. `status` can't tell: after a failure,
             it stays RUNNING until the next event says whether the job is retried or dead.
@@ -47,7 +47,7 @@ class JobRecord:
 
     @property
     def band(self) -> str:
-        """The band of its priority."""
+        """The job's priority band: "H", "N" or "L"."""
         return band_of(self.priority)
 
 
@@ -59,7 +59,7 @@ class Waiter(NamedTuple):
 
 
 class Share(NamedTuple):
-    """How many jobs a tenant has got, and their total cost."""
+    """How many jobs were delivered for a tenant, and their total cost."""
 
     jobs: int = 0
     cost: int = 0
@@ -70,8 +70,8 @@ class Ledger:
 
     Attributes:
         jobs: by id, without those that retention has dropped.
-        tokens: every token that was ever handed out.
-        times_passed_over: for each band, the hand-outs to others in a row while it had a ready job.
+        tokens: every token that was ever issued.
+        times_passed_over: for each band, the consecutive deliveries to other bands while it had a ready job.
         paused: the job types that are paused.
         submitted: how many jobs were ever submitted; `dropped` counts those that retention has deleted.
         last_seq: the number of the latest event.
@@ -85,26 +85,32 @@ class Ledger:
         self.submitted = 0
         self.dropped = 0
         self.last_seq = 0
-        self._shares: dict[Waiter, dict[str, Share]] = {}  # what each other tenant has got during that wait
+        self._shares: dict[Waiter, dict[str, Share]] = {}  # each other tenant's deliveries during the wait
 
     def job_of(self, event: Event) -> JobRecord | None:
         """Return the job that an event is about, as it was before this event."""
         return self.jobs.get(str(event.job_id))
 
     def ready(self, at: int) -> Iterator[JobRecord]:
-        """Yield the jobs that wait and are due at an instant."""
+        """Yield the pending jobs that are due at the instant `at`."""
         return (job for job in self.jobs.values() if job.status is JobStatus.PENDING and job.run_at <= at)
 
     def share_during_wait(self, waiter: Waiter, tenant: str) -> Share:
-        """Return what a tenant has got in the waiter's band, for as long as the waiter has been waiting."""
+        """Return the number and cost of the jobs delivered for `tenant` while `waiter` has been waiting.
+
+        Only deliveries in the waiter's priority band count.
+        """
         return self._shares.get(waiter, {}).get(tenant, Share())
 
     def counts_for_fairness(self, event: Event) -> bool:
-        """Return whether a hand-out counts for fairness checks: no type filter, and no type is paused."""
+        """Return whether the fairness checks apply to a delivery.
+
+        They apply only if the poll had no type filter and no job type is paused.
+        """
         return event.detail.get("types") is None and not self.paused
 
     def apply(self, event: Event) -> None:
-        """Update the job that an event is about."""
+        """Update the ledger with one queue event."""
         self.last_seq = event.seq
         match event.kind:
             case EventKind.SUBMITTED:
@@ -117,7 +123,7 @@ class Ledger:
                 if self.jobs.pop(str(event.job_id), None) is not None:
                     self.dropped += 1
             case EventKind.REFUSED:
-                pass  # a refused call has changed nothing
+                pass  # a rejected call has changed nothing
             case _ if (job := self.job_of(event)) is not None:
                 self._update_job(job, event)
 
@@ -163,7 +169,7 @@ class Ledger:
                 job.last_backoff_millis = None
 
     def _note_hand_out(self, job: JobRecord, event: Event) -> None:
-        # A hand-out that doesn't count for fairness passes over nobody, which resets every counter.
+        # A delivery that doesn't count for fairness passes over nobody, which resets every counter.
         waiting = []
         if self.counts_for_fairness(event):
             waiting = [other for other in self.ready(event.at) if other is not job]
@@ -180,13 +186,16 @@ class Ledger:
         self.tokens.add(job.token)
 
     def _count_for_bands(self, served: JobRecord, waiting: list[JobRecord]) -> None:
-        """Count a hand-out against each band that it passed over, and reset the others."""
+        """Increase the skip count of each waiting band that a delivery passed over, and reset the others."""
         passed_over = {job.band for job in waiting} - {served.band}
         for band in BANDS:
             self.times_passed_over[band] = self.times_passed_over[band] + 1 if band in passed_over else 0
 
     def _count_for_tenants(self, served: JobRecord, waiting: list[JobRecord]) -> None:
-        """Count a hand-out against each tenant of its band that waits. Forget those that wait no more."""
+        """Record a delivery against each other tenant that is waiting in the same band.
+
+        Tenants that have stopped waiting are removed from the record.
+        """
         waiters = {Waiter(job.band, job.tenant) for job in waiting} - {Waiter(served.band, served.tenant)}
         self._shares = {waiter: self._shares.get(waiter, {}) for waiter in waiters}
         for waiter in waiters:

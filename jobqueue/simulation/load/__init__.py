@@ -1,4 +1,4 @@
-"""The load lab: thousands of jobs on the real queue, in front of a bank that slows down under load.
+"""The load lab, which runs thousands of jobs on the real queue against a bank that slows down under load.
 
     run = simulate(replace(PRESETS["storm"].settings, budget=True))
     verdict_of(run)   # Recovers: The backlog is gone ...

@@ -17,12 +17,12 @@ _SMOOTHING_SECONDS = 2
 
 
 def backlog(run: LoadRun) -> Curves:
-    """Return how many jobs wait."""
+    """Return the curve of how many jobs are waiting at each second of a run."""
     return {"plain": [sample.backlog for sample in run.samples]}
 
 
 def attempts(run: LoadRun) -> Curves:
-    """Return the useful attempts per second, and the wasted ones stacked on top of them."""
+    """Return the curves of successful and failed attempts per second, for a stacked chart."""
     useful, total = [], []
     for second in range(SECONDS + 1):
         until = max(1, second)  # at 0 s there is no rate yet
@@ -33,7 +33,7 @@ def attempts(run: LoadRun) -> Curves:
 
 
 def waits(run: LoadRun) -> Curves:
-    """Return the slowest and the typical wait, in seconds."""
+    """Return the curves of the 99th percentile and the median of the jobs' waiting time, in seconds."""
     return {
         "slowest": [sample.slowest_wait_millis / 1000 for sample in run.samples],
         "typical": [sample.typical_wait_millis / 1000 for sample in run.samples],
@@ -61,7 +61,7 @@ def draw(run: LoadRun, curves: Curves, summary: str, *, unit: str = "", full: in
 
 
 def time_axis(run: LoadRun) -> str:
-    """Return the strip of seconds that stands below the curves. A second line names the outage."""
+    """Return the HTML for the time axis below the charts, with a label for the outage, if any."""
     html = plot.axis(plot.label(f"{second} s", second / SECONDS) for second in range(0, SECONDS + 1, 30))
     if outage := run.settings.outage:
         middle = (outage.start + outage.stop) / 2
@@ -70,5 +70,5 @@ def time_axis(run: LoadRun) -> str:
 
 
 def _share_of_run(millis: float) -> float:
-    """Return where an instant is in the run, from 0 to 1."""
+    """Convert an instant to a fraction of the run's length, from 0 to 1."""
     return millis / 1000 / SECONDS

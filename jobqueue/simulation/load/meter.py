@@ -1,4 +1,4 @@
-"""Measures a load run from the queue's events alone: how many jobs wait, for how long, and how many are done.
+"""Measures a load run's backlog, waiting times and finished jobs, from the queue's events alone.
 
 `run.py` subscribes `Meter.count` to the queue, and takes a `Sample` once a second. Only the waits of the tenant
 bo are measured, whose jobs arrive steadily. The *trouble* is the outage or the burst.
@@ -15,7 +15,7 @@ WINDOW_SECONDS = 4
 
 
 class Sample(NamedTuple):
-    """The queue at a full second.
+    """The queue's job counts and waiting times at one whole second of a load run.
 
     Attributes:
         new: ready jobs that have had no attempt.
@@ -25,10 +25,10 @@ class Sample(NamedTuple):
         done: completed jobs so far.
         wasted: failed attempts so far.
         dead: dead letters so far.
-        typical_wait_millis: the median time from submit to hand-out, among the window's hand-outs. If
+        typical_wait_millis: the median time from submit to delivery, among the window's deliveries. If
             there was none, it's the median age of the new jobs.
         slowest_wait_millis: the 99th percentile of that time.
-        bo_early: those of the new jobs that are bo's, from before the trouble began.
+        bo_early: the new jobs of the tenant bo that were submitted before the trouble began.
         bo_late: the rest of bo's new jobs.
     """
 
@@ -46,7 +46,7 @@ class Sample(NamedTuple):
 
     @property
     def backlog(self) -> int:
-        """The jobs that wait."""
+        """The number of waiting jobs, including those that are backing off."""
         return self.new + self.retries + self.backing_off
 
 
@@ -82,13 +82,13 @@ class Meter:
             self._hand_outs.append(_HandOut(event.at, waited_millis=event.at - self._submitted_at[job]))
 
     def sample(self, now: int, running: int) -> Sample:
-        """Return the counts at this instant."""
+        """Return the queue's job counts and waiting times at the instant `now`."""
         while self._hand_outs and self._hand_outs[0].at <= now - WINDOW_SECONDS * 1000:
             self._hand_outs.popleft()
-        waits = sorted(hand_out.waited_millis for hand_out in self._hand_outs)
+        waits = sorted(delivery.waited_millis for delivery in self._hand_outs)
 
         new_since = [self._submitted_at[job] for job in self._new if job in self._submitted_at]
-        if not waits:  # starving jobs get no hand-out, and must not look as if they didn't wait
+        if not waits:  # starving jobs get no delivery, and must not look as if they didn't wait
             waits = sorted(now - at for at in new_since) or [0]
 
         early = sum(1 for at in new_since if at < TROUBLE_SECOND * 1000)

@@ -32,7 +32,10 @@ LEASE_MILLIS = 30_000
 
 @dataclass(frozen=True, slots=True)
 class LoadRun:
-    """A run's settings, and its samples: `samples[40]` is the queue at 40 s."""
+    """The settings and the per-second samples of one load simulation.
+
+    For example, `samples[40]` is the queue's state at 40 s.
+    """
 
     settings: LoadSettings
     samples: tuple[Sample, ...]
@@ -45,7 +48,10 @@ class LoadRun:
 
 
 def simulate(settings: LoadSettings, seed: int = 1) -> LoadRun:
-    """Run two minutes of load. The same settings and seed give the same run."""
+    """Simulate two minutes of load on a queue, and return the samples.
+
+    The same settings and seed give the same run.
+    """
     clock = ManualClock()
     queue = JobQueue(
         clock,
@@ -78,7 +84,7 @@ def simulate(settings: LoadSettings, seed: int = 1) -> LoadRun:
                 bank.call(lease, now)
 
         if now % 1000 == 0:
-            queue.sweep()  # while every worker is busy, no poll settles the deadlines
+            queue.sweep()  # while every worker is busy, no poll checks the deadlines
             samples.append(meter.sample(now, running=len(bank.calls)))
     return LoadRun(settings, tuple(samples))
 
@@ -89,13 +95,16 @@ class _Arrival(NamedTuple):
 
 
 def _arrivals(settings: LoadSettings, seed: int) -> deque[_Arrival]:
-    """Return each job's instant and tenant, in order: Poisson arrivals, and the burst."""
-    chance = random.Random(seed)  # noqa: S311 - a simulation
+    """Return the submit time and the tenant of every job, in time order.
+
+    The steady jobs arrive as a Poisson process, and the burst's jobs all arrive together.
+    """
+    rng = random.Random(seed)  # noqa: S311 - a simulation
     burst_tenant = "acme" if settings.neighbour else "bo"
     arrivals = [_Arrival(TROUBLE_SECOND * 1000, burst_tenant)] * settings.burst
 
-    second = chance.expovariate(settings.arrivals)
+    second = rng.expovariate(settings.arrivals)
     while second < SECONDS:
         arrivals.append(_Arrival(round(second * 1000), "bo"))
-        second += chance.expovariate(settings.arrivals)
+        second += rng.expovariate(settings.arrivals)
     return deque(sorted(arrivals))

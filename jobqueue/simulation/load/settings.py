@@ -1,4 +1,4 @@
-"""What a learner can set in the load lab, its bounds, and the presets.
+"""The load lab's settings, with their bounds and presets.
 
 The load lab simulates a busy queue whose jobs all call one service, the *bank* (`bank.py`).
 """
@@ -16,7 +16,7 @@ BANK_CAPACITY = 20
 TIMEOUT_MILLIS = 1000
 """How long a worker waits for the bank before it reports a failure."""
 DEADLINE_MILLIS = 5000
-"""How long after its submit a job is given up, if deadlines are on."""
+"""How long after its submit a job's deadline is, if deadlines are on."""
 
 BOUNDS = {
     "arrivals": range(5, 81),
@@ -32,11 +32,11 @@ BOUNDS = {
 
 @dataclass(frozen=True, slots=True)
 class LoadSettings:
-    """Everything that decides a run.
+    """The settings of one load simulation.
 
     Args:
         arrivals: new jobs per second, at random instants.
-        workers: how many jobs can run at once.
+        workers: how many jobs can run at the same time.
         work_millis: how long the bank takes for a call when it isn't overloaded, give or take a quarter.
         outage_millis: how long the bank is down.
         attempts: a job's maximum attempts.
@@ -45,7 +45,7 @@ class LoadSettings:
         budget: whether the queue has a retry budget.
         deadline: whether each job has a deadline.
         turns: whether tenants take turns.
-        burst: how many more jobs arrive at once.
+        burst: how many extra jobs arrive together.
         neighbour: whether the burst is tenant acme's. The steady jobs are bo's, and only their waits count.
     """
 

@@ -1,8 +1,9 @@
-"""Says in one sentence how a load run went, and what its samples show as the cause.
+"""Describes in one sentence how a load run went, and the cause that its samples show.
 
     Recovers. The backlog is gone 12 s after the outage, and no job dies: spare capacity clears a peak of ...
 
-The *backlog* is the jobs that wait, and the *trouble* is the outage or the burst.
+The *backlog* is the jobs that wait, and the *trouble* is the outage or the burst. A job *dies* when it becomes
+a dead letter. The steady jobs belong to the tenant bo, and a burst can belong to a second tenant, acme.
 """
 
 from statistics import mean
@@ -39,12 +40,12 @@ class Verdict(NamedTuple):
 def verdict_of(run: LoadRun) -> Verdict:
     """Judge whether the queue kept up with the load, recovered, was unfair or got stuck.
 
-    The verdict also counts the dead letters, since a cure can cause some.
+    The verdict also counts the dead letters, since a fix can cause some.
     """
     if _is_stuck(run):
         return _stuck(run)
     last = run.samples[-1]
-    # If the backlog is gone, that's because it has died. A deadline is meant to do that.
+    # A backlog that cleared because most jobs died counts as stuck, unless a deadline dropped them on purpose.
     if last.dead > last.done and not _deadline_kills_most(run):
         claim = f"The backlog clears, but {last.dead:,} jobs die and only {last.done:,} succeed"
         return Verdict(STUCK, claim, _why_jobs_die(run))
@@ -52,7 +53,7 @@ def verdict_of(run: LoadRun) -> Verdict:
 
 
 def _not_stuck(run: LoadRun) -> Verdict:
-    """Return the verdict on a run that gets most of its jobs through."""
+    """Return the verdict on a run that isn't stuck: "Keeps up", "Recovers" or "Unfair"."""
     settings = run.settings
     last = run.samples[-1]
     deaths = _deaths(last.dead)
@@ -68,7 +69,7 @@ def _not_stuck(run: LoadRun) -> Verdict:
             )
         return Verdict(KEEPS_UP, f"The backlog stays small, and {deaths}", f"the slowest jobs wait {longest}")
 
-    # The neighbour isn't the cause of a long wait if tenants take turns, or if an outage explains most of it.
+    # acme's burst isn't the cause of a long wait if tenants take turns, or if an outage explains most of it.
     waits_long = slowest_millis > _FAIR_WAIT_MILLIS
     has_another_cause = settings.turns or 2 * settings.outage_millis > slowest_millis
     if _backlog_is_acmes(run) and not (waits_long and has_another_cause):
@@ -78,14 +79,14 @@ def _not_stuck(run: LoadRun) -> Verdict:
         word = UNFAIR if waits_long else RECOVERS
         return Verdict(word, f"bo waits up to {longest} during acme's burst, and {deaths}", order)
 
-    gone = _backlog_gone_at(run)
-    if gone is None:
+    cleared_second = _backlog_gone_at(run)
+    if cleared_second is None:
         shrinking = -run.rate("backlog", SECONDS, _LAST_SECONDS)
         left = f"{last.backlog:,} jobs are still waiting at {SECONDS} s"
         pace = f"{shrinking:.0f}" if shrinking >= 1 else "less than 1"
         return Verdict(RECOVERS, f"The backlog shrinks by {pace} a second, and {deaths}", left)
 
-    claim = f"The backlog is gone {_recovery_time(settings, gone)}, and {deaths}"
+    claim = f"The backlog is gone {_recovery_time(settings, cleared_second)}, and {deaths}"
     return Verdict(RECOVERS, claim, _why_it_recovers(run, longest))
 
 
@@ -99,21 +100,24 @@ def _is_stuck(run: LoadRun) -> bool:
 
 
 def _seconds_with_backlog(run: LoadRun) -> list[int]:
-    """Return the seconds at which more jobs wait than arrive in one. Fewer wait by chance."""
+    """Return the seconds at which the backlog is larger than one second's worth of new jobs.
+
+    A smaller backlog can occur by chance.
+    """
     return [second for second, sample in enumerate(run.samples) if sample.backlog > run.settings.arrivals]
 
 
 def _backlog_gone_at(run: LoadRun) -> int | None:
-    """Return the first second after the last backlog at which no job waits; None if there is no such second."""
+    """Return the first second after the last large backlog at which no job is waiting, or None."""
     last_backlog = max(_seconds_with_backlog(run), default=0)
     later = range(last_backlog, len(run.samples))
     return next((second for second in later if run.samples[second].backlog == 0), None)
 
 
 def _backlog_is_acmes(run: LoadRun) -> bool:
-    """Return whether acme's burst has more jobs than bo ever has waiting."""
-    most_of_bo = max(sample.bo_early + sample.bo_late for sample in run.samples)
-    return run.settings.neighbour and run.settings.burst > most_of_bo
+    """Return whether the second tenant's burst is larger than the steady tenant's peak backlog."""
+    bo_peak_backlog = max(sample.bo_early + sample.bo_late for sample in run.samples)
+    return run.settings.neighbour and run.settings.burst > bo_peak_backlog
 
 
 def _deaths(dead: int) -> str:
@@ -122,14 +126,17 @@ def _deaths(dead: int) -> str:
     return "1 job dies" if dead == 1 else f"{dead:,} jobs die"
 
 
-def _recovery_time(settings: LoadSettings, gone: int) -> str:
-    """Return the second `gone` in words, counted from the end of the trouble if that came before it."""
+def _recovery_time(settings: LoadSettings, cleared_second: int) -> str:
+    """Return a phrase for when the backlog cleared, such as "12 s after the outage".
+
+    The time is counted from the end of the outage or from the burst, if that came earlier.
+    """
     bank_back = settings.outage.stop // 1000
-    if settings.outage and gone > bank_back:
-        return f"{gone - bank_back} s after the outage"
-    if settings.burst and gone > TROUBLE_SECOND:
-        return f"{gone - TROUBLE_SECOND} s after the burst"
-    return f"at {gone} s"
+    if settings.outage and cleared_second > bank_back:
+        return f"{cleared_second - bank_back} s after the outage"
+    if settings.burst and cleared_second > TROUBLE_SECOND:
+        return f"{cleared_second - TROUBLE_SECOND} s after the burst"
+    return f"at {cleared_second} s"
 
 
 def _why_it_recovers(run: LoadRun, longest_wait: str) -> str:
@@ -145,7 +152,10 @@ def _why_it_recovers(run: LoadRun, longest_wait: str) -> str:
 
 
 def _deadline_kills_most(run: LoadRun) -> bool:
-    """Return whether failed attempts can explain fewer than half of the deaths."""
+    """Return whether most dead letters must have been caused by the deadline.
+
+    That is the case if failed attempts can explain fewer than half of the dead letters.
+    """
     last = run.samples[-1]
     return last.dead > 2 * (last.wasted // run.settings.attempts)
 
@@ -163,7 +173,10 @@ def _why_jobs_die(run: LoadRun) -> str:
 
 
 def _budget_holds_retries_back(run: LoadRun) -> bool:
-    """Return whether the budget kept retries from workers that were idle, and enough to overload the bank."""
+    """Return whether the retry budget kept ready retries waiting while workers were idle.
+
+    This counts only if there are enough workers to overload the bank.
+    """
     settings = run.settings
     if not settings.budget or settings.workers <= BANK_CAPACITY:
         return False
@@ -196,7 +209,10 @@ def _stuck(run: LoadRun) -> Verdict:
 
 
 def _why_it_is_stuck(run: LoadRun, *, was_healthy: bool) -> str:
-    """Return the cause. `was_healthy` says that no attempt failed before the trouble began."""
+    """Return a phrase that explains why the run is stuck.
+
+    `was_healthy` is true if no attempt failed before the outage or the burst began.
+    """
     settings = run.settings
     calls = [sample.running for sample in run.samples[-_LAST_SECONDS:]]
     has_timeouts = run.rate("wasted", SECONDS, _LAST_SECONDS) > 0
@@ -227,7 +243,10 @@ def _limit_of_the_bank(settings: LoadSettings) -> str:
 
 
 def _limits_reached(settings: LoadSettings, calls: float) -> list[str]:
-    """Return what limits the throughput, with this many calls at once: the workers, the bank, both or none."""
+    """Return a phrase for each limit on throughput, given the number of simultaneous calls.
+
+    The limit can be the workers, the bank, both or neither.
+    """
     bank = _limit_of_the_bank(settings)
     if calls >= _BUSY * BANK_CAPACITY and settings.workers >= BANK_CAPACITY:
         return [bank]

@@ -1,8 +1,8 @@
-"""A run that somebody changed, kept as the few values that reproduce it.
+"""Stores a simulation that a user has changed, as the few values that reproduce it.
 
 recipe.py         `Recipe`: which story, and what somebody did in it
 playback.py       plays a recipe forward and backward
-link.py           recipes as an address or a file
+link.py           recipes as a URL or a file
 free_lab.py       a scenario that the learner sets up
 rule_settings.py  the queue's rules as plain numbers
 parameters.py     every value that a learner can set, with its range

@@ -1,4 +1,4 @@
-"""The free lab: a simulation that you set up yourself, with your own jobs, workers and outages.
+"""The free lab, a simulation that you set up with your own jobs, workers and outages.
 
 Each table below describes one kind of row in the lab's form (`webui/board/free_form.py`), and validates that
 row when it comes from a link. `FreeLab` holds the values, and turns them into a `Scenario`.
@@ -91,7 +91,7 @@ class FreeLab:
     durations: tuple[tuple[str, int], ...] = ()
 
     def __post_init__(self) -> None:
-        """Refuse contradictory settings, and those that exceed a simulation's size limits.
+        """Reject contradictory settings, and settings that exceed a simulation's size limits.
 
         Each message starts with a setting's name, by which `webui/board/free_parser.py` finds the form's field.
         """
@@ -110,7 +110,7 @@ class FreeLab:
                 raise ValueError("ends_at: an outage must end after it starts")
 
     def scenario(self, rules: RuleSettings) -> Scenario:
-        """Return the lab as a scenario."""
+        """Build a `Scenario` from the lab's settings and the given queue rules."""
         return Scenario(
             name=FREE,
             title="Free lab",
@@ -126,7 +126,7 @@ class FreeLab:
         )
 
     def packed(self) -> dict[str, Any]:
-        """Return the lab as plain values, for a link."""
+        """Return the lab's settings as JSON-compatible values, for a link or a file."""
         tables = {
             "tasks": [packed(task, TASKS) for task in self.tasks],
             "workers": [_packed_worker(habits) for habits in self.workers],
@@ -137,10 +137,10 @@ class FreeLab:
 
     @classmethod
     def unpacked(cls, values: object) -> "FreeLab":
-        """Return the lab that `packed` turned into these values.
+        """Build a `FreeLab` from the JSON-compatible values that `packed` returns.
 
         Raises:
-            ValueError: `packed` can't have made them.
+            ValueError: the values don't describe a valid lab.
         """
         tables = ("tasks", "workers", "outages", "durations")
         if not isinstance(values, dict) or not values.keys() <= set(tables):
@@ -155,14 +155,17 @@ class FreeLab:
 
 
 def is_hopeless(delay_millis: int, deadline_millis: int | None) -> bool:
-    """Return whether a job's deadline passes before it can start; no queue accepts such a job."""
+    """Return whether a job's deadline would pass before its delay lets it start.
+
+    No queue accepts such a job.
+    """
     return deadline_millis is not None and deadline_millis <= delay_millis
 
 
-def _rows(found: object) -> list[Any]:
-    if not isinstance(found, list) or len(found) > MOST_ROWS:
+def _rows(value: object) -> list[Any]:
+    if not isinstance(value, list) or len(value) > MOST_ROWS:
         raise ValueError(f"expected a list of at most {MOST_ROWS}")
-    return found
+    return value
 
 
 def _duration(row: object) -> tuple[str, int]:
@@ -173,7 +176,7 @@ def _duration(row: object) -> tuple[str, int]:
 
 
 def _packed_worker(habits: Habits) -> dict[str, Any]:
-    """Return a worker and its planned failure as one flat row, without the default values."""
+    """Return a worker's settings and planned failure as one flat dict, without default values."""
     row = packed(habits, WORKERS)
     mishap = habits.mishap
     if mishap is None:

@@ -49,7 +49,10 @@ _FIELDS = frozenset({"name", "seed", "rules", "free", "did", "at", "applied"})
 
 
 class BadLinkError(ValueError):
-    """A link or a file doesn't hold a valid simulation; the message is for the person who opened it."""
+    """A link or a file doesn't hold a valid simulation.
+
+    The message is written for the person who opened the link or file.
+    """
 
 
 def is_code(text: str) -> bool:
@@ -62,7 +65,10 @@ def is_code(text: str) -> bool:
 
 
 def encode(recipes: Sequence[Recipe]) -> str:
-    """Encode recipes as a code for a URL. The caller must check its length against `LONGEST_CODE`."""
+    """Encode a simulation's recipes as a short string for a URL.
+
+    The caller must check the string's length against `MAX_CODE_CHARS`.
+    """
     compressed = zlib.compress(_as_json(recipes).encode(), level=9, wbits=_RAW_DEFLATE)
     body = urlsafe_b64encode(compressed).decode().rstrip("=")
     return f"{VERSION}-{_checksum(body)}{body}"
@@ -76,10 +82,10 @@ def decode(code: str) -> tuple[Recipe, ...]:
     """
     if len(code) > LONGEST_CODE:
         raise BadLinkError(f"It has {len(code)} characters, but a jobkit link has at most {LONGEST_CODE}.")
-    found = _CODE.fullmatch(code)
-    if found is None:
+    match = _CODE.fullmatch(code)
+    if match is None:
         raise BadLinkError("It's incomplete. Part of it may have been lost when it was copied.")
-    version, checksum, body = found.groups()
+    version, checksum, body = match.groups()
     _check_version(int(version))
     if _checksum(body) != checksum:
         raise BadLinkError(
@@ -93,8 +99,8 @@ def _decompressed(body: str) -> bytes:
     padding = "=" * (-len(body) % 4)  # `encode` has stripped it
     try:
         text = unpacker.decompress(urlsafe_b64decode(body + padding), LARGEST_FILE)
-    except (ValueError, zlib.error) as wrong:
-        raise BadLinkError("It cannot be unpacked.") from wrong
+    except (ValueError, zlib.error) as error:
+        raise BadLinkError("It cannot be unpacked.") from error
     if not unpacker.eof:  # it stopped at `LARGEST_FILE` bytes, which guards against a zip bomb
         raise BadLinkError("It is too large to be a simulation.")
     return text
@@ -142,10 +148,10 @@ def _checksum(body: str) -> str:
 def _parse_json(content: bytes) -> object:
     try:
         return json.loads(content)
-    except (ValueError, RecursionError) as wrong:  # not JSON, not UTF-8, an endless number or endless nesting
+    except (ValueError, RecursionError) as error:  # not JSON, not UTF-8, an endless number or endless nesting
         raise BadLinkError(
             "It doesn't contain valid JSON for a saved simulation. Use Share to get a new link or file."
-        ) from wrong
+        ) from error
 
 
 # -- recipes as plain values -------------------------------------------------------------------------------
@@ -162,7 +168,7 @@ def _packed_recipe(recipe: Recipe) -> dict[str, Any]:
         "seed": recipe.seed,
         "rules": None if recipe.rules is None else packed(recipe.rules, OPTION_FIELDS),
         "free": None if recipe.free is None else recipe.free.packed(),
-        "did": [_packed_intervention(made) for made in recipe.interventions] or None,
+        "did": [_packed_intervention(intervention) for intervention in recipe.interventions] or None,
         "at": recipe.at or None,
         # Left out if all interventions up to `at` are applied, which `_unpacked_recipe` assumes.
         "applied": None if recipe.applied == recipe.made_by(recipe.at) else recipe.applied,
@@ -170,13 +176,16 @@ def _packed_recipe(recipe: Recipe) -> dict[str, Any]:
     return {name: value for name, value in values.items() if value is not None}
 
 
-def _packed_intervention(made: Intervention) -> list[Any]:
-    """Return [instant, verb, arguments]. A verb with a single parameter has its value for the arguments."""
-    given = dict(made.arguments)
-    known = VERBS[made.verb]
-    if len(known) == 1:
-        return [made.at, made.verb, given[known[0].name]]
-    return [made.at, made.verb, given]
+def _packed_intervention(intervention: Intervention) -> list[Any]:
+    """Return a user's action as the list [instant, verb, arguments].
+
+    If the verb has a single parameter, `arguments` is that parameter's value instead of a dict.
+    """
+    arguments = dict(intervention.arguments)
+    parameters = VERBS[intervention.verb]
+    if len(parameters) == 1:
+        return [intervention.at, intervention.verb, arguments[parameters[0].name]]
+    return [intervention.at, intervention.verb, arguments]
 
 
 def _unpacked_recipes(rows: object) -> tuple[Recipe, ...]:
@@ -184,8 +193,8 @@ def _unpacked_recipes(rows: object) -> tuple[Recipe, ...]:
         raise BadLinkError(f"It doesn't contain a simulation with 1 to {MOST_RECIPES} forks.")
     try:
         recipes = tuple(_unpacked_recipe(row) for row in rows)
-    except (ValueError, TypeError, LookupError) as wrong:
-        raise BadLinkError(f"It describes an impossible simulation: {wrong}.") from wrong
+    except (ValueError, TypeError, LookupError) as error:
+        raise BadLinkError(f"It describes an impossible simulation: {error}.") from error
     if len({recipe.at for recipe in recipes}) > 1:
         raise BadLinkError("The forks that it compares aren't at the same point in time.")
     return recipes
@@ -198,8 +207,8 @@ def _unpacked_recipe(row: object) -> Recipe:
     if not isinstance(name, str) or name not in {FREE, *SCENARIOS, *VARIANTS}:
         raise LookupError(f"no scenario is called {str(name)[:40]!a}")
 
-    did = _list_of_at_most(MOST_INTERVENTIONS, row.get("did", []))
-    interventions = tuple(_unpacked_intervention(made) for made in did)
+    intervention_rows = _list_of_at_most(MOST_INTERVENTIONS, row.get("did", []))
+    interventions = tuple(_unpacked_intervention(item) for item in intervention_rows)
     at = _whole_number(row.get("at", 0))
     free = None if row.get("free") is None else FreeLab.unpacked(row["free"])
     rules = None if row.get("rules") is None else RuleSettings(**unpacked(row["rules"], OPTION_FIELDS))
@@ -213,18 +222,18 @@ def _unpacked_recipe(row: object) -> Recipe:
 def _unpacked_intervention(row: object) -> Intervention:
     if not isinstance(row, list) or len(row) != len(("at", "verb", "arguments")):
         raise ValueError("an intervention must have a time, a verb and a target")
-    at, verb, given = row
+    at, verb, arguments = row
     if not isinstance(verb, str) or verb not in VERBS:
         raise ValueError(f"nobody can {str(verb)[:40]!a} here")
-    known = VERBS[verb]
-    if len(known) == 1:
-        given = {known[0].name: given}
-    return Intervention.of(_whole_number(at), verb, unpacked(given, known))
+    parameters = VERBS[verb]
+    if len(parameters) == 1:
+        arguments = {parameters[0].name: arguments}
+    return Intervention.of(_whole_number(at), verb, unpacked(arguments, parameters))
 
 
-def _list_of_at_most(most: int, rows: object) -> list[Any]:
-    if not isinstance(rows, list) or len(rows) > most:
-        raise ValueError(f"expected a list of at most {most}")
+def _list_of_at_most(max_length: int, rows: object) -> list[Any]:
+    if not isinstance(rows, list) or len(rows) > max_length:
+        raise ValueError(f"expected a list of at most {max_length}")
     return rows
 
 

@@ -1,4 +1,4 @@
-"""Describes a value that a learner can set: what it means, and its range.
+"""Describes each value that a learner can set, with its meaning and its range.
 
 `free_lab.py`, `rule_settings.py` and `recipe.py` have tables of these. Forms and links both read those tables,
 so they accept the same values. `packed` and `unpacked` convert a record to and from what a link stores.
@@ -16,7 +16,10 @@ LARGEST_SEED = 2**31 - 1
 
 
 class Unit(StrEnum):
-    """How people type a value: milliseconds as seconds, everything else as it is."""
+    """How a value is entered in a form.
+
+    Milliseconds are entered as seconds, and everything else as it's stored.
+    """
 
     SECONDS = "seconds"
     NUMBER = "number"
@@ -26,7 +29,7 @@ class Unit(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Parameter:
-    """One value that can be set.
+    """The definition of one setting that a learner can change, for forms and links.
 
     Args:
         name: the record's field for it.
@@ -36,7 +39,7 @@ class Parameter:
         default: the value if nobody sets one; None means "off".
         low: the smallest number, or the shortest length of a text.
         high: the largest number, or the longest length of a text.
-        choices: for a choice, each value with its words.
+        choices: for a choice, each value with its label.
     """
 
     name: str
@@ -52,7 +55,7 @@ class Parameter:
         """Return the value if it's allowed.
 
         Raises:
-            ValueError: it isn't; the message starts with the name and says what is expected.
+            ValueError: the value isn't allowed. The message starts with the name and says what is expected.
         """
         if value is None and self.default is None:
             return None
@@ -60,8 +63,8 @@ class Parameter:
             if self.unit in {Unit.SECONDS, Unit.NUMBER}:
                 return check_integer(self.name, value, low=self.low, high=self.high)
             text = check_text(self.name, value)
-        except TypeError as wrong:
-            raise ValueError(str(wrong)) from wrong
+        except TypeError as error:
+            raise ValueError(str(error)) from error
         if self.unit is Unit.CHOICE:
             self._check_choice(text)
         else:
@@ -96,10 +99,12 @@ def packed(record: Any, parameters: Iterable[Parameter]) -> dict[str, Any]:
 
 
 def unpacked(values: object, parameters: Iterable[Parameter]) -> dict[str, Any]:
-    """Return all fields for the record's constructor, from what `packed` returned, each value checked.
+    """Validate the values that `packed` returned, and return them with the defaults filled in.
+
+    The result has all the fields for the record's constructor.
 
     Raises:
-        ValueError: it isn't a mapping, a value isn't allowed, or a name is unknown.
+        ValueError: `values` isn't a mapping, a value isn't allowed, or a name is unknown.
     """
     if not isinstance(values, Mapping):
         raise ValueError(f"expected names with values, found {type(values).__name__}")  # noqa: TRY004 - a bad link

@@ -1,4 +1,4 @@
-"""Moves through a simulation as through a video: step, seek back and forth, and act at any point.
+"""Plays a simulation like a video, in which a user can step, seek and take actions at any point.
 
 A `Recipe` is a story plus the user's *interventions*, such as "crash worker A at 3 s". A `Playback` holds the
 `World` at one position of it. Going forward advances that world. A world can't run backwards, so going back
@@ -21,20 +21,24 @@ from jobqueue.simulation.saved_runs.recipe import LONGEST_STORY_MILLIS, Interven
 from jobqueue.simulation.world import World
 
 REFUSALS = (JobQueueError, LookupError, ValueError)
-"""The exceptions that `Playback.do` raises when the world refuses an action."""
+"""The exceptions that `Playback.do` raises when the world rejects an action."""
 
 
 class Position(NamedTuple):
-    """A point in a playback. The instant isn't enough, since several interventions can share one."""
+    """A point in a playback, as an instant and the number of user actions applied.
+
+    The instant alone isn't enough, since several actions can happen at the same instant.
+    """
 
     at: int
     applied: int  # how many interventions have been applied
 
 
 class Playback:
-    """Moves forward and backward through a recipe. After every call, `world` equals `recipe.replay()`.
+    """Plays a saved simulation (a `Recipe`) forward and backward.
 
-    It never goes past `LONGEST_STORY_MILLIS`, or on with a world that is full (see `recipe.has_room`).
+    After every call, `world` equals `recipe.replay()`. A playback never goes past `MAX_STORY_MILLIS`, and stops
+    once the world has recorded too many events (see `recipe.has_room`).
     """
 
     def __init__(self, recipe: Recipe) -> None:
@@ -43,7 +47,7 @@ class Playback:
 
     @property
     def recipe(self) -> Recipe:
-        """The recipe at the present position."""
+        """The `Recipe` that reproduces the simulation at the current position."""
         return replace(self._start, at=self.world.now(), applied=self._applied)
 
     @property
@@ -53,11 +57,14 @@ class Playback:
 
     @property
     def ahead(self) -> tuple[Intervention, ...]:
-        """The user's actions after the current position; playing forward applies them again."""
+        """The user's recorded actions after the current position.
+
+        Playing forward applies them again.
+        """
         return self._start.interventions[self._applied :]
 
     def next_at(self) -> int | None:
-        """Return the next instant at which something happens by itself or by an intervention; None if never."""
+        """Return the instant of the next simulation event or recorded user action, or None."""
         instants = [self.world.next_at()]
         if self.ahead:
             instants.append(self.ahead[0].at)
@@ -65,7 +72,10 @@ class Playback:
         return min(reachable, default=None)
 
     def step(self) -> bool:
-        """Advance to the next event or intervention; return False, without moving, if there is none."""
+        """Advance to the next simulation event or recorded user action.
+
+        Return False, without advancing, if there is none or the world has reached its event limit.
+        """
         at = self.next_at()
         if at is None or not has_room(self.world):
             return False
@@ -83,13 +93,13 @@ class Playback:
             if intervention.at > instant:
                 break
             advance(self.world, intervention.at)
-            if self.world.now() < intervention.at:  # the world became full on the way
+            if self.world.now() < intervention.at:  # the world reached its event limit first
                 return
             self._apply_next_intervention()
         advance(self.world, instant)
 
     def seek(self, instant: int) -> None:
-        """Go to any instant, earlier or later. Otherwise it's like `advance_to`."""
+        """Move to an earlier or later instant, with all events and user actions up to it applied."""
         instant = min(max(0, instant), LONGEST_STORY_MILLIS)
         if instant >= self.world.now():
             self.advance_to(instant)
@@ -101,24 +111,24 @@ class Playback:
         self._applied += 1
 
     def do(self, verb: str, **arguments: Any) -> Any:
-        """Call the world's method named `verb` now, and return its result. `recipe.VERBS` lists the choices.
+        """Call the `World` method named `verb` as a user action, and return its result.
 
-        If the call changes the world's record, it becomes an intervention, and replaces all that lay ahead. To
-        keep those, copy the recipe first.
+        `recipe.VERBS` lists the verbs. If the call adds to the world's chronicle, it's recorded as an
+        intervention, and the later interventions are discarded. To keep those, copy the recipe first.
 
         Raises:
-            JobQueueError, LookupError, ValueError: the world refuses the action.
+            JobQueueError, LookupError, ValueError: the world rejects the action.
         """
         entries_before = _count_entries(self.world)
         try:
             return getattr(self.world, verb)(**arguments)
         finally:
-            # Also after an exception: the queue logs its refusals, so a replay has to repeat them.
+            # Also after an exception: the queue logs rejected calls, so a replay has to repeat them.
             if _count_entries(self.world) > entries_before:
                 self._record(Intervention.of(self.world.now(), verb, arguments))
 
     def _record(self, intervention: Intervention) -> None:
-        """Add an intervention that was just carried out to the recipe, as its last."""
+        """Record a user action that was just carried out, and discard any later recorded actions."""
         earlier = self._start.interventions[: self._applied]
         self._start = replace(self._start, interventions=(*earlier, intervention))
         self._applied += 1
@@ -128,11 +138,14 @@ class Playback:
 def _replayed(recipe: Recipe) -> tuple[World, int]:
     """Return a new world at the recipe's position, and how many interventions were applied to it."""
     world = recipe.replay()
-    # A world that becomes full stops early, before the later interventions.
+    # A world that reaches its event limit stops early, before the later interventions.
     return world, min(recipe.applied, recipe.made_by(world.now()))
 
 
 def _count_entries(world: World) -> int:
-    """Return the number of events and notes in a world and its twin. An action can change either alone."""
+    """Return the total number of events and notes in a world and its comparison world (twin).
+
+    Both are counted because an action can change just one of them.
+    """
     in_twin = len(world.twin.chronicle) if world.twin else 0
     return len(world.chronicle) + in_twin

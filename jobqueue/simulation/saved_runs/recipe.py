@@ -1,4 +1,4 @@
-"""A recipe is the whole state of a simulation: which story, what the user did in it, and how far it's played.
+"""Defines `Recipe`, which holds a simulation's story, the user's actions, and how far it has been played.
 
     Recipe("zombie", interventions=(Intervention(1000, "crash", (("worker", "A"),)),)).at_instant(5000)
 
@@ -69,7 +69,10 @@ class Intervention:
 
     @classmethod
     def of(cls, at: int, verb: str, arguments: Mapping[str, str | int | None]) -> "Intervention":
-        """Return an intervention with these arguments of the world's operation, unchecked."""
+        """Build an `Intervention` for a call of the `World` method `verb`, without validating it.
+
+        Arguments that equal their defaults are left out.
+        """
         changed = []
         for parameter in VERBS[verb]:
             value = arguments.get(parameter.name, parameter.default)
@@ -78,7 +81,10 @@ class Intervention:
         return cls(at, verb, tuple(changed))
 
     def apply(self, world: World) -> None:
-        """Repeat the action in a world. A refusal is ignored here: it was refused the first time too."""
+        """Repeat the user's action in a world.
+
+        If the world rejects the action, the error is ignored, since the action was rejected the first time too.
+        """
         with suppress(JobQueueError, LookupError, ValueError):
             getattr(world, self.verb)(**dict(self.arguments))
         world.catch_up()
@@ -89,13 +95,13 @@ class Recipe:
     """Everything needed to reproduce a run: its scenario, the user's interventions, and the position.
 
     Args:
-        name: the scenario's, or that of the free lab.
-        seed: where working times are drawn from; None for the scenario's own.
-        rules: what the queue is asked to do; None for what the scenario says.
-        free: what was set by hand in the free lab; None for any other story.
-        interventions: what somebody did, oldest first.
-        at: how far the story is played.
-        applied: how many of the interventions have been made; those after it lie ahead.
+        name: the name of the scenario or of the free lab.
+        seed: the random seed for working times; None for the scenario's own.
+        rules: the queue's retry policy and options; None for the scenario's own.
+        free: the free lab's settings; None for any other story.
+        interventions: the user's actions, oldest first.
+        at: the instant up to which the story has been played.
+        applied: how many of the interventions have been applied so far.
     """
 
     name: str
@@ -107,7 +113,7 @@ class Recipe:
     applied: int = 0
 
     def __post_init__(self) -> None:
-        """Validate the recipe: its ranges and limits, and the order and count of its interventions."""
+        """Validate the recipe's ranges and limits, and the order and number of its interventions."""
         if not 0 <= self.at <= LONGEST_STORY_MILLIS:
             raise ValueError(f"at: {self.at} is not between 0 and {LONGEST_STORY_MILLIS}")
         if self.seed is not None and not 0 <= self.seed <= LARGEST_SEED:
@@ -128,11 +134,11 @@ class Recipe:
             raise ValueError(f"applied: {self.applied} interventions cannot have been made at {self.at}")
 
     def made_before(self, instant: int) -> int:
-        """Return how many interventions were made earlier than an instant."""
+        """Return how many of the user's actions happened before an instant."""
         return sum(1 for intervention in self.interventions if intervention.at < instant)
 
     def made_by(self, instant: int) -> int:
-        """Return how many interventions were made up to and including an instant."""
+        """Return how many of the user's actions happened at or before an instant."""
         return sum(1 for intervention in self.interventions if intervention.at <= instant)
 
     def scenario(self) -> Scenario:
@@ -152,11 +158,14 @@ class Recipe:
         return replace(self, at=0, applied=0)
 
     def without_ahead(self) -> "Recipe":
-        """Return the recipe without the interventions that haven't been applied yet."""
+        """Return a copy of the recipe without the user's actions that haven't been applied yet."""
         return replace(self, interventions=self.interventions[: self.applied])
 
     def replay(self) -> World:
-        """Return the world at the recipe's position. It is a pure function: the same recipe, the same world."""
+        """Return a new `World` that has been played up to the recipe's position.
+
+        The same recipe always gives the same world.
+        """
         world = World(self.scenario(), self.seed)
         advance(world, 0)
         for intervention in self.interventions[: self.applied]:
@@ -169,7 +178,10 @@ class Recipe:
 
 
 def advance(world: World, instant: int) -> None:
-    """Advance a world to an instant, event by event; stop early if it reaches `MOST_ENTRIES`."""
+    """Advance a world to an instant, one event at a time.
+
+    Stop early if the world has recorded `MAX_ENTRIES` events and notes.
+    """
     while has_room(world):
         at = world.next_at()
         if at is None or at >= instant:
@@ -179,7 +191,10 @@ def advance(world: World, instant: int) -> None:
 
 
 def has_room(world: World) -> bool:
-    """Return whether a world, and its twin if it has one, have recorded fewer than `MOST_ENTRIES`."""
+    """Return whether a world has recorded fewer than `MAX_ENTRIES` events and notes.
+
+    If the world has a twin, the same must be true of the twin.
+    """
     if world.twin is not None and not has_room(world.twin):
         return False
     return len(world.chronicle) < MOST_ENTRIES

@@ -1,4 +1,4 @@
-"""The queue's rules in a story, as plain numbers: for forms, links, and forks with another policy.
+"""The queue's rules in a story as plain values, for forms, links, and forks with another policy.
 
 A scenario has its rules as nested objects, such as a `RetryBudget`. `RuleSettings.of` flattens them, and
 `policy` and `options` build them again. So a new rule needs a `Parameter`, a field, and a line in each direction.
@@ -63,7 +63,10 @@ OPTION_FIELDS = (*RETRIES, *TURNS)
 
 @dataclass(frozen=True, slots=True)
 class RuleSettings:
-    """The retry policy and the queue's other options as one flat record; `OPTION_FIELDS` describes the fields."""
+    """The retry policy and the queue's other options, as one flat record.
+
+    `OPTION_FIELDS` describes the fields.
+    """
 
     max_attempts: int = 3
     base_backoff_millis: int = 1000
@@ -86,7 +89,7 @@ class RuleSettings:
     max_queued_per_tenant: int | None = None
 
     def __post_init__(self) -> None:
-        """Refuse settings that no queue accepts: building the real objects validates them."""
+        """Reject settings that no queue accepts, by building the policy and the options."""
         self.policy()
         self.options()
 
@@ -127,7 +130,10 @@ class RuleSettings:
         return RetryPolicy(self.max_attempts, self.base_backoff_millis, self.max_backoff_millis)
 
     def options(self) -> ScenarioOptions:
-        """Return the queue's other options; what isn't set stays off."""
+        """Build the queue's options other than the retry policy.
+
+        An option that isn't set stays off.
+        """
         budget = self.retry_budget_percent
         ceiling = self.dispatch_ceiling
         return ScenarioOptions(
@@ -147,7 +153,7 @@ class RuleSettings:
 
     def _limits(self) -> Limits | None:
         by_band = {"H": self.max_running_high, "N": self.max_running_normal, "L": self.max_running_low}
-        limited_bands = {band: most for band, most in by_band.items() if most is not None}
+        limited_bands = {band: limit for band, limit in by_band.items() if limit is not None}
         limits = Limits(
             max_queued=self.max_queued,
             max_queued_per_tenant=self.max_queued_per_tenant,
