@@ -93,7 +93,7 @@ class NoTurns(RoundRobinTurns):
     """Flawed tenant turns: the band's best job is always next, whichever tenant owns it."""
 
     def pick(self, band: str, lanes: Lanes, groups: Sequence[Group]) -> Ticket:  # noqa: ARG002
-        """Return the band's first job in line, whichever tenant owns it."""
+        """Return the best job of all tenants."""
         return lanes.best(groups)
 
 
@@ -159,7 +159,7 @@ class LimitOncePerBatch(JobQueue):
     """A flawed queue that doesn't apply its limits to the jobs that it delivers within one batch."""
 
     def poll_many(self, worker_id: str, lease_millis: int, limit: int, **options: Any) -> list[Lease]:
-        """Deliver several jobs in one call, wrongly ignoring the limits on running jobs."""
+        """Hand out several jobs at once."""
         store = self._store
         if not isinstance(store, MemoryStore) or not isinstance(schedule := store.schedule, LaneSchedule):
             return super().poll_many(worker_id, lease_millis, limit, **options)
