@@ -1,4 +1,4 @@
-"""Loads and saves the current learner's progress: `progress` reads it, and `changing` changes it.
+"""Loads and saves the current learner's progress, with `load_progress` and `edit_progress`.
 
 A learner's own board keeps it in the progress file of its work folder. A shared board keeps it in two cookies:
 "won" for the missions, and "course" for everything else.
@@ -32,9 +32,9 @@ from webui.jupyter.proxy import LESSONS_VARIABLE, SIGNED_IN_VARIABLE, running_le
 WINS_COOKIE = "won"
 COURSE_COOKIE = "course"
 CHOICE_COOKIE = "chose_path"
-"""Set once a path is chosen. Progress starts on the first path, so it can't tell that choice from none."""
+"""Set once a path is chosen. The first path is the default, so the progress alone can't show that choice."""
 READ_COOKIE = "read_here"
-"""Set while the learner prefers pages to notebooks. It has the lesson that they had finished last by then."""
+"""Set while the learner prefers pages to notebooks. Its value is their last finished lesson at that time."""
 _A_YEAR = 365 * 86_400
 _MOVE_COUNT = re.compile(r"[1-9][0-9]{0,2}")
 _MOST_BYTES = 20_000
@@ -67,7 +67,10 @@ def progress() -> Progress:
 
 
 def carry_cookies_over() -> None:
-    """Count the progress that a shared board at this address has left in cookies. A POST saves it."""
+    """Merge in the progress that a shared board at the same address has left in cookies.
+
+    A POST request also saves that progress to the file, and deletes the cookies.
+    """
     g.has_old_cookies = COURSE_COOKIE in request.cookies or WINS_COOKIE in request.cookies
     if not g.has_old_cookies or request.method != "POST":
         return
@@ -82,7 +85,7 @@ def carry_cookies_over() -> None:
 
 
 def ahead(after: Idea | None = None) -> Outlook:
-    """Return what comes next for the current learner, from the map or from the end of the lesson `after`."""
+    """Return the current learner's next steps, as seen from the course map or the end of the lesson `after`."""
     return outlook(progress(), after, sees_answers=not is_shared(), can_pay=True)
 
 
@@ -119,7 +122,10 @@ def _last_finished() -> str:
 
 
 def can_open_notebooks() -> bool:
-    """Return whether Jupyter runs, this browser is signed in to it, and the board sees what is done there."""
+    """Return whether this browser can open lessons as Jupyter notebooks.
+
+    Jupyter must be running, the browser must be signed in to it, and the board must not be shared.
+    """
     if is_shared() or not os.environ.get(LESSONS_VARIABLE):
         return False
     # Without this variable, the board is behind Jupyter, which lets only a signed-in browser through.
@@ -128,19 +134,28 @@ def can_open_notebooks() -> bool:
 
 
 def prefers_notebooks() -> bool:
-    """Return whether links open lessons in Jupyter. Finishing a lesson there ends a choice of pages."""
+    """Return whether links open lessons in Jupyter, rather than as pages.
+
+    Finishing a lesson in Jupyter cancels an earlier preference for pages.
+    """
     if not can_open_notebooks():
         return False
     return READ_COOKIE not in request.cookies or request.cookies[READ_COOKIE] != _last_finished()
 
 
 def lesson_address(name: str) -> str:
-    """Return the address that opens a lesson, such as "03_zombies_and_fencing", where the learner prefers."""
+    """Return the URL of a lesson's notebook or page, whichever the learner prefers.
+
+    `name` is the lesson's full name, such as "03_zombies_and_fencing".
+    """
     return (notebook_address(name) if prefers_notebooks() else "") or url_for("texts.lesson", name=name)
 
 
 def other_lesson_address(name: str) -> str:
-    """Return the second choice to `lesson_address`; "" if there is only the page."""
+    """Return the URL of a lesson in the form (notebook or page) that the learner doesn't prefer.
+
+    Return "" if the lesson is available only as a page.
+    """
     notebook = notebook_address(name) if can_open_notebooks() else ""
     return url_for("texts.lesson", name=name) if notebook and prefers_notebooks() else notebook
 

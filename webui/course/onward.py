@@ -1,4 +1,4 @@
-"""Which story or mission comes next on a learner's path.
+"""Finds the story or mission that comes next on a learner's path.
 
 A path is a sequence of ideas (`exercises/course/`). Each idea has one lesson, and lists its stories and
 missions by name. A learner can also open a story or a mission that their path leaves out.

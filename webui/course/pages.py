@@ -81,7 +81,7 @@ def _show_bad_exercise(error: BadExerciseError) -> Response:
 
 @course.app_template_global()
 def exercise_problems() -> list[str]:
-    """Return a sentence about each of a teacher's exercises that doesn't load."""
+    """Return an error message for each of a teacher's exercises that fails to load."""
     _working, problems = teachers_exercises()
     return problems
 
@@ -100,13 +100,13 @@ def exercise_title(name: str) -> str:
 
 @course.app_template_global()
 def part_with(idea: Idea) -> str:
-    """Return the title of the part that has this lesson on the learner's map."""
+    """Return the title of the course part that contains this lesson on the learner's path."""
     return part_of(idea, learner.progress().course.way)
 
 
 @course.app_template_global()
 def pages_at_the_end() -> dict[str, str]:
-    """Return the titles of the manual's pages that a path's end links to, by their addresses."""
+    """Return the titles of the manual's pages that are recommended at the end of a path, by URL."""
     return {
         url_for("manual.page", name=file.removesuffix(".md")): title for file, title in READ_AT_THE_END.items()
     }
@@ -114,7 +114,7 @@ def pages_at_the_end() -> dict[str, str]:
 
 @course.app_template_global()
 def onward_address() -> str:
-    """Return the address of the learner's next step; at the end of their path, the map's."""
+    """Return the URL of the learner's next step, or of the course map if their path is finished."""
     step = learner.ahead().step
     return step_address(step) if step else url_for("course.home")
 
@@ -175,7 +175,10 @@ def _render_readme(progress: Progress) -> str:
 
 
 class Entry(NamedTuple):
-    """An item of a list, with a line about it. `lesson` is the notebook's name, if it's a lesson."""
+    """An entry in the list of lessons or exercises, with a one-line description.
+
+    For a lesson, `lesson` is the notebook's name.
+    """
 
     item: Item
     about: str
@@ -203,7 +206,10 @@ def lessons() -> str:
 
 @course.get("/exercises", strict_slashes=False)
 def all_exercises() -> str:
-    """List all exercises, the learner's own queue first. Each has what you build, and the lesson before it."""
+    """List all exercises, starting with the learner's own queue.
+
+    Each entry says what the learner builds, and which lesson comes before it.
+    """
     progress = learner.progress()
     groups: dict[str, list[Entry]] = {}
     working = {exercise.folder: exercise for exercise in exercises().values()}
@@ -239,7 +245,7 @@ def review() -> str:
 
 @course.post("/review/answer")
 def answer() -> str:
-    """Judge an answer in the review."""
+    """Record the option that the learner chose in the review, and show the feedback."""
     question, option = _record_guess()
     return _review_page(question, option)
 
@@ -297,7 +303,7 @@ def _record_guess() -> tuple[Question, str]:
 
 @course.post("/progress/watched")
 def watched() -> Response:
-    """Record that a story was played to its answer."""
+    """Record that the learner has watched a story up to the answer to its question."""
     story = request.form.get("story", "")
     if story not in SCENARIOS:
         abort(422, "There is no such story.")
@@ -308,7 +314,10 @@ def watched() -> Response:
 
 @course.post("/progress/finished")
 def finished() -> BaseResponse:
-    """Finish a lesson. Redirect to the form's `exercise`, `task` or `next` lesson, or the map."""
+    """Mark a lesson as finished, and redirect to the next step.
+
+    That step is the form's `exercise`, `task` or `next` lesson, or else the course map.
+    """
     idea = IDEAS.get(request.form.get("lesson", ""))
     if idea is None:
         abort(422, "There is no such lesson.")

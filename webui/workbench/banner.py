@@ -1,4 +1,7 @@
-"""Words the verdict that stands above an exercise's result. `banner.html` prints it."""
+"""Builds the banner that shows the verdict above an exercise's result.
+
+`banner.html` displays it.
+"""
 
 from enum import StrEnum
 from typing import NamedTuple
@@ -13,7 +16,10 @@ from webui.workbench.steps import Finale, PayOnce
 
 
 class BannerKind(StrEnum):
-    """What a banner means. `desk.js` goes by it when it chooses what to show beside the editor."""
+    """The kind of verdict that a banner shows.
+
+    `desk.js` uses it to choose what to show beside the editor.
+    """
 
     CHECKING = "checking"
     DIAGNOSING = "diagnosing"  # a check fails, but its task can still turn out to be unwritten
@@ -34,11 +40,11 @@ _HUES = {
 
 
 class Banner(NamedTuple):
-    """A verdict.
+    """The verdict that is shown above an exercise's result.
 
     Attributes:
         detail: A few words below the title.
-        cause: What stays in view of a failure while its report is folded.
+        cause: A failure's cause, which stays visible while the report is collapsed.
         failing_task: Another task to link to; 0 for none.
     """
 
@@ -50,12 +56,12 @@ class Banner(NamedTuple):
 
     @property
     def is_final(self) -> bool:
-        """Whether a screen reader should announce it."""
+        """Whether the verdict is final, so that a screen reader should announce it."""
         return self.kind in _SIGNS
 
     @property
     def sign(self) -> str:
-        """The sign before the title; empty until the verdict is final."""
+        """The symbol before the title, such as "✓", or "" until the verdict is final."""
         return _SIGNS.get(self.kind, "")
 
     @property

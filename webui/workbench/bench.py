@@ -1,4 +1,7 @@
-"""One exercise in one work folder: its answer, revisions and progress. A board and a site both use it."""
+"""Manages the answer, revisions and progress of one exercise in one work folder.
+
+The local board and the static site both use this module.
+"""
 
 import os
 import threading
@@ -23,12 +26,14 @@ from webui.workbench.steps import list_steps
 
 
 class Workbench:
-    """What the pages of one exercise share. `start` begins each check and each picture.
+    """The state that all pages of one exercise share.
+
+    `start` launches each check and each picture in the background.
 
     Attributes:
         part_one: For part two, the queue to copy. None for any other exercise.
-        task_in_view: The task whose checks run first: that of the tab that has asked last. 0 for none.
-        editing: Held during one request of an editor.
+        task_in_view: The task whose checks run first: the task of the latest request, or 0 for none.
+        editing: A lock that is held while an editor's request is handled.
     """
 
     def __init__(self, exercise: Exercise, folder: Path, start: Starter = in_a_thread) -> None:
@@ -42,7 +47,7 @@ class Workbench:
         self.plays = Plays()
         self.editing = threading.Lock()
         self._start = start
-        self._latest: dict[bool, Revision] = {}  # for each way to number the lines
+        self._latest: dict[bool, Revision] = {}  # by `in_cell`, which changes the line numbers
         self._lock = threading.Lock()
         self._save_warnings: list[str] = []
         self._progress_after_save: Progress | None = None
@@ -50,15 +55,15 @@ class Workbench:
     # -- the answer ---------------------------------------------------------------------------------------
 
     def open(self) -> OpenAnswer:
-        """Return the answer as it is now, to show or to change."""
+        """Read the answer file, and return it for showing or editing."""
         return OpenAnswer(self.exercise, self.file)
 
     def is_unbegun(self) -> bool:
-        """Return whether there is no answer, and no first pass to go back to."""
+        """Return whether the learner has no answer, and no earlier passing version to restore."""
         if self.file.first_passes():
             return False
         if self.part_one and self.file.is_an_untouched_copy(self.exercise):
-            # `jobkit start` copies even half a queue.
+            # `jobkit start` copies part one even if it's unfinished.
             return self.file.is_an_outdated_copy(self.exercise) or not self.part_one.has_passed()
         return not os.path.lexists(self.file.path) or self.file.holds_a_placeholder(self.exercise)
 
@@ -67,7 +72,7 @@ class Workbench:
         return self.part_one is not None and self.is_unbegun() and not self.part_one.has_passed()
 
     def file_state(self) -> FileState:
-        """Return whether there is an answer, and if not, whether it can begin."""
+        """Return whether the answer file is present, is missing, or has to wait for part one."""
         is_unbegun = self.is_unbegun()
         has_part_one_passed = self.part_one.has_passed() if self.part_one and is_unbegun else True
         if has_part_one_passed is None:
@@ -77,12 +82,18 @@ class Workbench:
         return FileState.PRESENT if self.file.path.exists() and not is_unbegun else FileState.MISSING
 
     def check_part_one(self) -> None:
-        """Check the queue to copy, if part two needs its result. This runs the learner's code, and waits."""
+        """Run part one's checks, if part two needs their result before it can start.
+
+        This runs the learner's code, and waits for it.
+        """
         if self.part_one and self.is_unbegun():
             self.part_one.check()
 
     def create_files(self) -> bool:
-        """Write the starter, the text and pytest's set-up, where missing. Return whether the answer is new."""
+        """Write the starter code, the exercise's text and pytest's setup, where they're missing.
+
+        Return whether the answer file is new.
+        """
         if self.file.is_an_outdated_copy(self.exercise) and self.is_unbegun():
             self.file.keep()
         is_new = self.file.start(self.exercise)
@@ -90,21 +101,22 @@ class Workbench:
         return is_new
 
     def begin(self) -> None:
-        """Begin with the starter and fresh progress, unless there is an answer."""
+        """Create the answer from the starter code and reset its progress, unless there is an answer already."""
         if not self.waits_for_part_one() and self.create_files():
             progress = self.progress()
             progress.note_reset(self.exercise.id)
             self._save(progress)
 
     def add_pay(self, answer: OpenAnswer) -> None:
-        """Add the stub of `pay` to the learner's own queue, unless that has a `pay`."""
+        """Add a stub of the function `pay` to the learner's own queue, unless the file already defines it."""
         if PAY_ONCE in self.steps:
             answer.save(pay_once.with_stub(answer.text), answer.version)
 
     def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
         """Return the revision of what is in the file now; None if there is nothing to run.
 
-        `again` stands for a press of Run: even an unchanged file is checked, and the result counts as work.
+        `again` means that the learner pressed Run. Then even an unchanged file is checked, and the result
+        counts as work.
 
         Raises:
             ExerciseError: The file can't be read.
@@ -135,7 +147,7 @@ class Workbench:
             text = self.file.read(self.exercise)
             part_one = self.file.starter(self.exercise) if self.part_one else ""
             return Content(text, self.file.helpers(text), has_hints, part_one=part_one)
-        if is_unbegun and not self.part.has_scenes:  # a look leaves no file for pytest or a teacher to find
+        if is_unbegun and not self.part.has_scenes:  # viewing leaves no file for pytest or a teacher
             return Content(self.exercise.text("starter.py").encode(), {}, has_hints, is_saved=False)
         return None
 
@@ -150,13 +162,16 @@ class Workbench:
         self._progress_after_save = self.progress()
 
     def warnings_about(self, progress: Progress) -> list[str]:
-        """Return why this progress is empty, or what went wrong at the last save, until the file changes."""
+        """Return the warnings about reading this progress, or else about the last save.
+
+        A save's warnings apply only until the progress file changes.
+        """
         if progress.read_problem:
             return [progress.read_problem]
         return self._save_warnings if progress == self._progress_after_save else []
 
     def current_step(self) -> str:
-        """Return the name of the furthest step so far."""
+        """Return the name of the furthest step that the learner has reached."""
         progress = self.progress()
         state = progress.of(self.exercise.id)
         has_begun_open_task = state.verdict != Verdict.NOT_ATTEMPTED
@@ -169,7 +184,10 @@ class Workbench:
         return reached[-1] if reached else next(iter(self.steps))
 
     def note_payments(self, revision: Revision, last_frame: Frame) -> None:
-        """Record how the scene of "Pay once" has ended, if it ran on a queue that has tokens."""
+        """Save in the progress whether the scene of "Pay once" has passed.
+
+        Nothing is saved unless the learner's queue passes the task that adds tokens.
+        """
         if not revision.findings().passes_now(PAY_ONCE_FOLLOWS):
             return
         progress = self.progress()
@@ -183,7 +201,7 @@ class Workbench:
             self._save(progress)
 
     def note_finale(self) -> None:
-        """Record that the learner has played part two's finale to a good end."""
+        """Save in the progress that the learner has passed part two's finale."""
         progress = self.progress()
         if FINALE_STORY not in progress.course.watched:
             progress.course.note_watched(FINALE_STORY)
@@ -191,7 +209,7 @@ class Workbench:
 
 
 class Workbenches:
-    """A board's workbenches, each made when a page first asks for it."""
+    """A board's workbenches, each created when a page first needs it."""
 
     def __init__(self) -> None:
         self._benches: dict[Path, Workbench] = {}  # by the exercise's folder

@@ -1,4 +1,7 @@
-"""Answers the editor's requests: open, save, add `pay`, go back and load. Each returns the file."""
+"""Handles the editor's requests to open, save, restore or upload the answer, or to add `pay`.
+
+Each successful response contains the file.
+"""
 
 from collections.abc import Callable
 from http import HTTPStatus
@@ -22,7 +25,10 @@ class _IncompleteError(Exception):
 
 
 def reply_to(bench: Workbench, action: str, body: object) -> Reply:
-    """Do one of the `ACTIONS`, with a request's JSON. Return the file or a problem, and a status."""
+    """Run one of the `ACTIONS` with a request's JSON body.
+
+    Return the response's body, which has the file or a problem, and the HTTP status.
+    """
     sent = body if isinstance(body, dict) else {}
     fields = {name: value for name, value in sent.items() if isinstance(value, str)}
     try:
@@ -47,7 +53,7 @@ def reply_to(bench: Workbench, action: str, body: object) -> Reply:
 
 
 def _described(bench: Workbench, answer: OpenAnswer) -> dict[str, Any]:
-    """Return an answer as the editor gets it, with the texts to go back to."""
+    """Return the answer as JSON data for the editor, with the earlier versions that it can restore."""
     earlier = [
         {"name": text.name, "title": text.title, "seconds": text.path.lstat().st_mtime}
         for text in answer.earlier_texts()
@@ -64,7 +70,11 @@ def _require_same_file(bench: Workbench, fields: Fields) -> None:
 
 
 def _open(bench: Workbench, fields: Fields) -> OpenAnswer:
-    """A page's first request `creates` the learner's own queue. Any other answer begins with its first save."""
+    """Open the answer file for the editor.
+
+    A page's first request has the field `creates`, which creates the file for the learner's own queue. Any
+    other answer is created by its first save.
+    """
     if fields.get("creates") and bench.part.has_scenes:
         bench.check_part_one()
         if bench.is_unbegun() and not bench.waits_for_part_one():
@@ -73,7 +83,10 @@ def _open(bench: Workbench, fields: Fields) -> OpenAnswer:
 
 
 def _save(bench: Workbench, fields: Fields) -> OpenAnswer:
-    """Save `text`, and check it. `base` is its version; with `replace`, it replaces whatever the file has."""
+    """Save the field `text` as the answer, and start the checks.
+
+    `base` is the version that was edited. A request with `replace` instead overwrites any version.
+    """
     if "text" not in fields:
         raise _IncompleteError("The request is missing the code to save.")
     answer = bench.open()
@@ -94,17 +107,20 @@ def _add_pay(bench: Workbench, _fields: Fields) -> OpenAnswer:
 
 
 def _go_back(bench: Workbench, fields: Fields) -> OpenAnswer:
-    """Go back to the text of this `name`, and back up the editor's unsaved `draft`."""
+    """Restore the earlier version in the field `name`, and back up the editor's unsaved `draft`."""
     answer = bench.open()
     version = answer.version
     answer.go_back(fields.get("name", ""), fields.get("draft"))
-    if answer.version != version:  # a mere look at the starter wouldn't reach the progress
+    if answer.version != version:  # without `again`, restoring the starter wouldn't update the progress
         bench.revision(again=True)
     return answer
 
 
 def _load(bench: Workbench, fields: Fields) -> OpenAnswer:
-    """Replace the file with `content`, which has a character for each byte, and back up the unsaved `draft`."""
+    """Replace the answer with the uploaded `content`, and back up the editor's unsaved `draft`.
+
+    `content` has one character for each byte.
+    """
     answer = bench.open()
     answer.load(fields.get("content", "").encode("latin-1", "replace"), fields.get("draft"))
     return answer

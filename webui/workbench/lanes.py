@@ -1,6 +1,7 @@
-"""Who got each hand-out in ex08 and ex09: a lane for each band or tenant, and a column for each poll.
+"""Builds the table that shows which band (ex08) or tenant (ex09) got each delivery.
 
-A check passes `due` with each poll: the owner of each job that it expects, "-" for no job, or "" for any.
+A job's *owner* is its band or tenant. The table has a row, or *lane*, for each owner, and a column for each
+poll. A check passes `due` with each poll: the owner of each job that it expects, "-" for no job, or "" for any.
 """
 
 from collections import Counter
@@ -21,7 +22,7 @@ class Job(NamedTuple):
     """A submitted job. Its owner is its band in ex08, and its tenant in ex09."""
 
     owner: str
-    band: str  # that a poll has to ask for; empty in ex08
+    band: str  # the band that a poll must ask for to get this job; empty in ex08
     cost: int
     priority: int
     after_poll: int  # 0 if it's there from the start
@@ -29,7 +30,10 @@ class Job(NamedTuple):
 
 @dataclass
 class Column:
-    """One poll, or with `number` 0, the completion of a job."""
+    """A column of the table, which shows one poll.
+
+    If `number` is 0, the column shows a job's completion instead.
+    """
 
     number: int
     job: str  # empty if the poll got nothing
@@ -37,16 +41,19 @@ class Column:
     band: str = ""
     cost: int = 0
     due: str = ""
-    next_job: str = ""  # of the owner who is due
+    next_job: str = ""  # the job that the expected owner should get
     waiting: set[str] = field(default_factory=set)  # the owners with a job in the polled band
     at_limit: set[str] = field(default_factory=set)
     credit: dict[str, int] = field(default_factory=dict)
-    passed_over: dict[str, int] = field(default_factory=dict)  # the credit of those whose turn bought no job
-    is_wrong: bool = False  # only the first wrong poll is, since the later ones follow from it
+    passed_over: dict[str, int] = field(default_factory=dict)  # the credit of the tenants that were skipped
+    is_wrong: bool = False  # set only for the first wrong poll, since later mistakes follow from it
 
 
 class Lanes:
-    """The hand-outs of one script. `mistake` says what went wrong; it's empty if no poll did."""
+    """The table of the deliveries in one check's script.
+
+    `mistake` describes the first wrong poll. It's empty if no poll was wrong.
+    """
 
     def __init__(self, script: Script) -> None:
         self.has_tenants = script.class_name == "TenantQueue"
@@ -85,13 +92,13 @@ class Lanes:
 
     @property
     def shown(self) -> list[Column]:
-        """The columns that fit, with the wrong poll among them."""
+        """The columns that fit on the page, including the wrong poll."""
         wrong = next((index for index, column in enumerate(self.columns) if column.is_wrong), 0)
         return self.columns[: max(wrong + 3, MOST_COLUMNS)][-MOST_COLUMNS:]
 
     @property
     def owners(self) -> list[str]:
-        """The lanes' names, from the top."""
+        """The bands or tenants that have a lane, from top to bottom."""
         return sorted({job.owner for job in self.jobs.values()}) if self.has_tenants else list("HNL")
 
     @property
@@ -101,24 +108,27 @@ class Lanes:
 
     @property
     def submitted(self) -> dict[int, list[str]]:
-        """The jobs in words, such as "J1 to J6 for A, cost 10", by the number of polls before them."""
+        """Labels for the submitted jobs, such as "J1 to J6 for A, cost 10", by the number of earlier polls."""
         has_priorities = any(abs(job.priority) > 1 for job in self.jobs.values())
         groups: dict[int, list[str]] = {}
         for job, ids in groupby(self.jobs, key=self.jobs.__getitem__):
             first, *others = ids
-            words = f"{first} to {others[-1]} for {job.owner}" if others else f"{first} for {job.owner}"
+            label = f"{first} to {others[-1]} for {job.owner}" if others else f"{first} for {job.owner}"
             if self.has_bands:
-                words += f" in band {job.band}"
+                label += f" in band {job.band}"
             if self.quantum:
-                words += f", cost {job.cost:,}"
+                label += f", cost {job.cost:,}"
             if has_priorities:
-                words += f", priority {job.priority}"
-            groups.setdefault(job.after_poll, []).append(words)
+                label += f", priority {job.priority}"
+            groups.setdefault(job.after_poll, []).append(label)
         return groups
 
     @property
     def starved(self) -> str:
-        """An owner who waits through all polls in vain, although several should or could serve it."""
+        """The band or tenant that has a job waiting at every poll but never gets a delivery, or "".
+
+        It counts only if the check expects or allows more than one poll to serve it.
+        """
         polls = self.polls
         if not all(poll.owner for poll in polls) or len({poll.job for poll in polls}) < len(polls):
             return ""  # something more basic is wrong
@@ -130,7 +140,7 @@ class Lanes:
 
     @property
     def headline(self) -> str:
-        """What went wrong; empty if the lanes show nothing wrong."""
+        """A sentence about the starved owner or the first wrong poll, or "" if there is neither."""
         if self.starved:
             return f"{self.starved} has jobs waiting, but none of the {len(self.polls)} polls returns one"
         return self.mistake
@@ -146,11 +156,11 @@ class Lanes:
         job_id = f"J{len(self.jobs) + 1}"
         self.jobs[job_id] = self._waiting[job_id] = job
 
-    def _poll(self, band: str, got: object, due: str) -> None:
-        job = self.jobs.get(got) if isinstance(got, str) else None
-        poll = Column(len(self.polls) + 1, "" if got is None else repr(got), "", band, due=due)
+    def _poll(self, band: str, returned: object, due: str) -> None:
+        job = self.jobs.get(returned) if isinstance(returned, str) else None
+        poll = Column(len(self.polls) + 1, "" if returned is None else repr(returned), "", band, due=due)
         if job:
-            poll.job = str(got)
+            poll.job = str(returned)
             poll.owner = job.owner
             poll.cost = job.cost
         poll.waiting = {other.owner for other in self._waiting.values() if other.band == band}
@@ -171,26 +181,26 @@ class Lanes:
         if poll.job == next_job:
             return ""
         if not poll.job:
-            what = f"returns no job, although {next_job} is waiting"
+            problem = f"returns no job, although {next_job} is waiting"
         elif not poll.owner:
-            what = "returns something that isn't a job id"
+            problem = "returns something that isn't a job id"
         elif poll.job not in self._waiting:
-            what = f"returns {poll.job} a second time"
+            problem = f"returns {poll.job} a second time"
         elif self.jobs[poll.job].band != poll.band:
-            what = f"asks for band {poll.band}, but gets a job from band {self.jobs[poll.job].band}"
+            problem = f"asks for band {poll.band}, but gets a job from band {self.jobs[poll.job].band}"
         elif poll.owner in poll.at_limit:
-            what = f"serves {poll.owner}, which is at its limit of {plural(self.limit, 'running job')}"
+            problem = f"serves {poll.owner}, which is at its limit of {plural(self.limit, 'running job')}"
         elif poll.owner == poll.due:
-            what = f"returns {poll.job} before {next_job}"
+            problem = f"returns {poll.job} before {next_job}"
         elif next_job:
-            what = f"serves {poll.owner}, {self._why_not(poll)}"
+            problem = f"serves {poll.owner}, {self._why_not(poll)}"
         else:
-            what = "returns one more job than the batch asked for"
-        return f"Poll {poll.number} {what}"
+            problem = "returns one more job than the batch asked for"
+        return f"Poll {poll.number} {problem}"
 
     def _why_not(self, poll: Column) -> str:
-        """Return why a poll shouldn't have served this owner."""
-        if not self.has_tenants:  # the turn can be an empty band's
+        """Return a clause that says why the poll shouldn't have served this band or tenant."""
+        if not self.has_tenants:  # the turn may belong to an empty band
             return f"but should serve {poll.due}"
         credit = poll.passed_over.get(poll.owner)
         if credit and credit < poll.cost:
@@ -198,7 +208,10 @@ class Lanes:
         return f"but it's {poll.due}'s turn"
 
     def _pay(self, poll: Column, cost: int, *, is_last_job: bool) -> None:
-        """Note the credits that the task's rules give at a poll. The answer's own can't be seen."""
+        """Update the tenants' credits for one poll, by the task's rules.
+
+        The credits inside the learner's queue can't be read.
+        """
         credit = self._credit.setdefault(poll.band, Counter())
         last = self._served_last.get(poll.band, "")
         if poll.due != last or credit[last] < cost:
@@ -216,7 +229,7 @@ class Lanes:
 
 
 def lanes_of(script: Script) -> Lanes | None:
-    """Return a script's lanes; None if it has no hand-outs to draw."""
+    """Return the table of deliveries for a check's script, or None if it can't be drawn."""
     if script.class_name not in {"BandedQueue", "TenantQueue"}:
         return None
     lanes = Lanes(script)

@@ -1,4 +1,7 @@
-"""What differs between the pages of part one, part two and any other exercise. The templates never ask."""
+"""Describes how the pages of part one (ex18), part two (ex19) and any other exercise differ.
+
+The templates read these settings, so they never have to test which exercise they show.
+"""
 
 from functools import cache
 
@@ -22,10 +25,13 @@ def own_queue() -> Exercise:
 
 
 class Part:
-    """An exercise outside the learner's own queue, which has still figures instead of scenes.
+    """The page settings of an exercise.
+
+    This base class is for exercises other than the learner's own queue. They have still figures instead of
+    scenes.
 
     Attributes:
-        has_scenes: Whether workers run on the answer.
+        has_scenes: Whether simulated workers use the learner's code.
         is_a_copy: Whether the answer begins as a copy of part one.
         last_step: The step with the part's last screen, to which the last task leads.
         all_pass: The verdict on the last task's page; empty if that is like any other task's.
@@ -48,7 +54,7 @@ class Part:
 
     @property
     def name_in_addresses(self) -> str | None:
-        """How the page's addresses name the exercise."""
+        """The value of the `exercise` parameter in the page's URLs."""
         return self.exercise.short
 
     def lesson_of(self, task: int) -> Idea | None:  # noqa: ARG002
@@ -57,20 +63,20 @@ class Part:
 
 
 class PartWithScenes(Part):
-    """A part of the learner's own queue."""
+    """The page settings that both parts of the learner's own queue share."""
 
     has_scenes = True
     picture_template = "workbench/playing.html"
     crumb = ("Course", "course.home")
 
     def lesson_of(self, task: int) -> Idea | None:
-        """Only a lesson's first task links to it."""
+        """Return a task's lesson, or None unless the task is the first one for that lesson."""
         idea = idea_for_task(task, self.exercise.short)
         return idea if task == idea.tasks_of(self.exercise.short)[0] else None
 
 
 class PartOne(PartWithScenes):
-    """The kit's ex18."""
+    """The page settings of ex18, which is part one of the learner's own queue."""
 
     last_step = PAY_ONCE
     all_pass = "You've built a job queue"  # noqa: S105  a verdict
@@ -80,12 +86,12 @@ class PartOne(PartWithScenes):
 
     @property
     def name_in_addresses(self) -> None:
-        """An address without an exercise means this one."""
+        """None, because a URL without an `exercise` parameter means ex18."""
         return None
 
 
 class PartTwo(PartWithScenes):
-    """The kit's ex19."""
+    """The page settings of ex19, which is part two of the learner's own queue."""
 
     is_a_copy = True
     last_step = FINALE
@@ -97,6 +103,9 @@ class PartTwo(PartWithScenes):
 
 
 def part_of(exercise: Exercise) -> Part:
-    """Return an exercise's part. A teacher's exercise has still figures, even with the kit's number."""
+    """Return the page settings for an exercise.
+
+    A teacher's exercise gets still figures, even if it has the number of ex18 or ex19.
+    """
     parts = {EXERCISES / OWN_QUEUE_ID: PartOne, EXERCISES / PART_TWO_ID: PartTwo}
     return parts.get(exercise.folder, Part)(exercise)

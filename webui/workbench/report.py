@@ -1,4 +1,7 @@
-"""Chooses what the page says about the one failure to work on. `report.html` prints it."""
+"""Chooses the texts that explain the failure that the learner should fix first.
+
+`report.html` displays them.
+"""
 
 from dataclasses import dataclass
 from functools import cached_property
@@ -12,13 +15,16 @@ from jobqueue.installation import with_programs
 from webui.workbench.figures import Figure
 from webui.workbench.status import TaskState, TaskStatus
 
-LONGEST_HEADLINE = 200  # characters
+LONGEST_HEADLINE = 200
 MAX_UNFOLDED_LINES = 5
 _WORTH_ANOTHER_TRY = {Verdict.INCONCLUSIVE, Verdict.STOPPED, Verdict.GRADER_FAULT}
 
 
 class Hint(NamedTuple):
-    """A folded hint. The last one for a diagnosis says what to do if that is wrong."""
+    """A hint that is hidden until the learner opens it.
+
+    A diagnosis's last hint has `otherwise`, which says what to do if the diagnosis is wrong.
+    """
 
     title: str
     text: str
@@ -26,7 +32,10 @@ class Hint(NamedTuple):
 
 
 def what_happened(check: CheckResult) -> str:
-    """Return the headline for a check that didn't pass. Unlike its promise, that describes this run."""
+    """Return the headline for a check that didn't pass.
+
+    The headline describes this run, whereas the check's `promise` states the general rule.
+    """
     if check.cause:
         return check.cause
     if check.expected:
@@ -38,11 +47,13 @@ def what_happened(check: CheckResult) -> str:
 
 @dataclass(frozen=True)
 class Report:
-    """The report on a `check`. Any part of it can be empty.
+    """The texts that explain one check that didn't pass.
 
-    On a page without a scene, the report `has_caption`: its `headline` stands above the picture, and the
-    report doesn't repeat what that headline or the `figure` shows. While the checks run, it has no cause and
-    no hints. `first_shown` is the name of the check that this tab has shown first in that time.
+    Any of them can be empty. On a page without a scene, `has_caption` is true: the `headline` appears above the
+    picture, and the report doesn't repeat what that headline or the `figure` shows.
+
+    While the checks run, the report has no cause and no hints. `first_shown` names the first failing check that
+    this browser tab showed during that time.
     """
 
     check: CheckResult
@@ -53,13 +64,13 @@ class Report:
 
     @property
     def result(self) -> Result:
-        """The final result; until then, one of this check alone."""
+        """The result of all checks or, while they still run, a result that contains only this check."""
         findings = self.status.findings
         return findings.checked.result if findings.checked else Result(findings.exercise.id, "", (self.check,))
 
     @property
     def why_another_check(self) -> str:
-        """Why the report isn't about the check that the tab has shown first."""
+        """A notice that the page showed a different failing check a moment ago, or "" if none is needed."""
         tasks = {check.name: check.task for check in self.status.findings.exercise.checks}
         banner_says_why = self.status.state in {TaskState.UNLOADABLE, TaskState.SETBACK}
         if self.first_shown == self.check.name or self.first_shown not in tasks or banner_says_why:
@@ -71,18 +82,21 @@ class Report:
 
     @cached_property
     def explanation(self) -> Explanation:
-        """The sentences that the terminal has too."""
+        """The explanation of the failure, which the terminal's report also uses."""
         return explain(self.check, self.result, self.status.findings.exercise, hints=self._gives_hints)
 
     @property
     def id(self) -> str:
-        """An id that changes with the failure, so that the hints fold again."""
+        """The report's HTML id.
+
+        It changes with the failure, so that opened hints close again.
+        """
         diagnosis = self.result.hinted_diagnosis
         return f"report-{self.check.name}-{diagnosis.misconception if diagnosis else ''}"
 
     @property
     def classes(self) -> str:
-        """The classes for the style sheet."""
+        """The CSS classes of the report's element."""
         classes = ["report"]
         if self.status.is_to_write:
             classes.append("to-write")
@@ -92,7 +106,10 @@ class Report:
 
     @property
     def cause(self) -> str:
-        """The cause in a sentence or two, as plain text with backticks. It stands for a folded report."""
+        """The failure's cause in a sentence or two, as plain text with backticks.
+
+        The page shows it while the full report is collapsed.
+        """
         if self.status.is_to_write and not self.result.is_emptied:
             return self.headline if self.stub else self.to_do or self.headline
         explanation = self.explanation
@@ -113,7 +130,7 @@ class Report:
 
     @property
     def headline(self) -> str:
-        """What happened in this run."""
+        """The caption's headline about what went wrong in this run, or "" if the report has no caption."""
         if not self.has_caption:
             return ""
         if self.result.is_emptied:
@@ -124,48 +141,57 @@ class Report:
 
     @property
     def is_a_mistake(self) -> bool:
-        """Whether the check has shown written code to be wrong. Only the final result knows what is written."""
+        """Whether the check has found a mistake in code that the learner has written.
+
+        This is false until all checks have ended, because only then is it known whether the task was started.
+        """
         is_final = self.status.findings.checked is not None
         return is_final and self.check.verdict in REFUTING and not self.status.is_to_write
 
     @property
     def goal(self) -> str:
-        """The check's rule, with its label."""
+        """The rule that the check tests, after a label such as "Goal:"."""
         if self.status.state is TaskState.UNLOADABLE or self.status.is_to_write:
             return ""
         label = "Goal" if self.status.findings.exercise.kind == "tests" else "In the check"
         return f"{label}: {self.check.promise}"
 
-    # -- about a task that is still to write ----------------------------------------------------------------
+    # -- about a task that isn't started ------------------------------------------------------------------
 
     @property
     def stub(self) -> SourceLine | None:
-        """The starter's line that the check has stopped at. A scene's caption names that by itself."""
+        """The line of the unimplemented starter code at which the check stopped, or None.
+
+        It's always None on a page with a scene, whose caption already names that line.
+        """
         is_plain_stub = not self.check.trace and not self.check.how and not self.result.is_unloadable
         return self.check.line if self.has_caption and self.status.is_to_write and is_plain_stub else None
 
     @property
     def introduction(self) -> str:
-        """What the exercise is about, for a learner who has just come."""
+        """The exercise's summary, or "" unless this is the first task of an exercise that goes task by task."""
         exercise = self.status.findings.exercise
         return exercise.summary if self.check.task == 1 and exercise.task_by_task else ""
 
     @property
     def to_do(self) -> str:
-        """What is missing."""
+        """A sentence about what the learner still has to implement, or "" if the headline already says it."""
         reason = self.check.reason or f"Your code doesn't pass this check yet: {self.check.promise}"
         return "" if self._is_in_headline(reason) else reason
 
     @property
     def can_be_a_slip(self) -> bool:
-        """Whether another Run would take the failure for a mistake, and name its cause."""
+        """Whether to suggest pressing Run again.
+
+        A second run would treat the failure as a mistake rather than an unstarted task, and name its cause.
+        """
         return self.check.verdict is Verdict.FAIL and self.has_caption
 
     # -- about a failure ----------------------------------------------------------------------------------
 
     @property
     def failure(self) -> str:
-        """What went wrong, in bold."""
+        """The description of the failure that the report shows in bold."""
         headline = self.explanation.headline
         if self.has_caption:
             return self.explanation.calls
@@ -175,26 +201,32 @@ class Report:
 
     @property
     def has_short_lead(self) -> bool:
-        """Whether the explanation's lead can stand without its details, which come after the hints."""
+        """Whether the explanation's opening can be shown apart from its details, which follow the hints."""
         return bool(self.explanation.hints) or not self.explanation.details
 
     @property
     def details(self) -> str:
-        """What went wrong, unless the caption or the values say that."""
+        """The description of the failure, or "" if the caption or the expected and actual values cover it."""
         happened = what_happened(self.check)
         has_only_values = self.check.expected and not self.check.cause
         return "" if not self.has_caption or has_only_values or self._is_in_headline(happened) else happened
 
     @property
     def line(self) -> SourceLine | None:
-        """The line to blame. A line that has merely run isn't one."""
+        """The line of the learner's code that the report points to, or None.
+
+        A line isn't blamed merely because it ran.
+        """
         if self.status.is_to_write:
             return None if self.check.trace else self.check.line
         return None if self.explanation.has_proof else self.check.blamed_line
 
     @property
     def highlights_line(self) -> bool:
-        """Whether the editor marks `line`. A crash that the check itself causes there is no evidence."""
+        """Whether the editor highlights the report's `line`.
+
+        A crash that the check itself injects at that line is no evidence of a mistake there.
+        """
         faults = [index for index, step in enumerate(self.check.trace) if act_of(step).kind == ActKind.FAULT]
         return self.check.here not in faults or self.check.how == How.CRASHED
 
@@ -209,7 +241,10 @@ class Report:
 
     @property
     def calls(self) -> list[tuple[str, bool]]:
-        """The check's steps, each with whether it's the failing one. A race or a figure draws them instead."""
+        """The check's steps, each paired with whether it's the failing step.
+
+        The list is empty if a race or a figure already shows the steps.
+        """
         if self.check.schedule or self.result.is_emptied or (self.figure and self.figure.shows_calls):
             return []
         failing = len(self.check.trace) - 1 if self.check.here is None else self.check.here
@@ -217,7 +252,10 @@ class Report:
 
     @property
     def failing_step(self) -> str:
-        """The call that has failed. Without a closer look, the final report lists it only among the calls."""
+        """The text of the failing call, or "" if the report doesn't show it separately.
+
+        Unless the result has `closer_look` set, the final report shows that call only in the list of calls.
+        """
         is_known = self.check.note != SEEN_AT_THE_END
         if not self.result.closer_look and (self.status.findings.checked or not is_known):
             return ""
@@ -225,22 +263,25 @@ class Report:
 
     @property
     def ended_at(self) -> SourceLine | None:
-        """Where the last call returned or was rejected. That line is usually right, so it's folded away."""
+        """The line at which the check's last call returned or was rejected, or None.
+
+        That line is usually correct, so the report shows it only in the collapsed list of calls.
+        """
         return self.check.line if self.check.has_returned or self.check.has_rejected else None
 
     @property
     def note(self) -> str:
-        """What a script's trace doesn't show."""
+        """The check's note about anything that its list of calls doesn't show, or "" for a race."""
         return "" if self.check.schedule else self.check.note
 
     @property
     def is_worth_another_try(self) -> bool:
-        """Whether the same code can get another verdict."""
+        """Whether checking the same code again could give a different verdict."""
         return self.status.findings.checked is not None and self.check.verdict in _WORTH_ANOTHER_TRY
 
     @property
     def hints(self) -> list[Hint]:
-        """The hints for the diagnosis, or else a task's first step."""
+        """The hints for the diagnosed mistake, or else a hint about where to start the task."""
         result = self.result
         if result.is_emptied:
             return []
@@ -270,13 +311,16 @@ class Report:
 
     @property
     def unfolds_edit(self) -> bool:
-        """Whether to show the first list of changes unfolded. Without a setback, new lines aren't suspect."""
+        """Whether the first list of changed lines starts out expanded.
+
+        New lines are suspect only if the edit has broken a task that passed earlier.
+        """
         is_short = len(self.explanation.edit.lists[0].lines) <= MAX_UNFOLDED_LINES
         return bool(self.result.setback_in) and not self.explanation.undos and is_short
 
     @property
     def debugging(self) -> str:
-        """How to look into the failure, unless the last hint says that."""
+        """Advice on how to debug the failure, or "" if the last hint includes it or the task isn't started."""
         return "" if self.status.is_to_write or self.explanation.hints else self.explanation.debugging
 
     @property

@@ -1,4 +1,4 @@
-"""Where one task stands, from the checks that have ended so far."""
+"""Derives a task's state from the checks that have ended so far."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -13,7 +13,7 @@ from exercises.grader.judging.runner import REFUTING
 
 
 class TaskState(StrEnum):
-    """Where a task stands."""
+    """The state of a task's checks."""
 
     CHECKING = "checking"
     DIAGNOSING = "diagnosing"  # a check has failed, and the cause is known only after all checks
@@ -21,7 +21,7 @@ class TaskState(StrEnum):
     SETBACK = "setback"  # an edit has broken an earlier task
     BLOCKED = "blocked"  # an earlier task hasn't passed yet
     FAILING = "failing"
-    UNDECIDED = "undecided"  # it lacks only races that this browser couldn't decide
+    UNDECIDED = "undecided"  # all checks pass, except race checks that this browser couldn't decide
     PASSED = "passed"
 
 
@@ -30,9 +30,9 @@ class Findings:
     """What the checks have found in one version of the answer.
 
     Attributes:
-        results: Of the checks so far, by name.
+        results: The results of the checks that have ended, by name.
         checked: The final result; None while the checks run.
-        early_results: Of the checks that ran before their turn. They can show a failure, but never a pass.
+        early_results: The results of checks that ran out of order. They can show a failure, but never a pass.
     """
 
     exercise: Exercise
@@ -47,33 +47,39 @@ class Findings:
 
     @cached_property
     def undecided_races(self) -> dict[str, CheckResult]:
-        """The races that this browser couldn't decide, by name."""
+        """The results of the race checks that this browser couldn't decide, by name."""
         return {name: result for name, result in self.results.items() if result.is_undecided_race}
 
     @cached_property
     def open_tasks(self) -> set[int]:
-        """The tasks with a check that hasn't passed so far, other than an undecided race."""
+        """The numbers of the tasks that have a check that hasn't passed so far.
+
+        A race check that this browser couldn't decide doesn't count.
+        """
         checks = [check for check in self.exercise.checks if check.name not in self.undecided_races]
         return {check.task for check in checks if self.verdict_of(check) is not Verdict.PASS}
 
     @property
     def undecided_tasks(self) -> set[int]:
-        """The tasks that lack only undecided races."""
+        """The numbers of the tasks that pass, except for race checks that this browser couldn't decide."""
         return {race.task for race in self.undecided_races.values()} - self.open_tasks
 
     @property
     def warnings(self) -> list[str]:
-        """What went wrong with saving the result."""
+        """The warnings about saving the result."""
         return self.checked.warnings if self.checked else []
 
     @property
     def broken_task(self) -> int:
-        """The task that an edit has broken; 0 without a setback."""
+        """The number of the task that passed earlier but that an edit has broken, or 0 if there is none."""
         result = self.checked.result if self.checked else None
         return result.open_task if result and result.setback_in else 0
 
     def passes_now(self, task: int) -> bool:
-        """Return whether a task's checks pass, and the earlier tasks' too if the tasks come one by one."""
+        """Return whether a task's checks pass in this version.
+
+        If the exercise goes task by task, the earlier tasks' checks must pass too.
+        """
         if self.exercise.task_by_task:
             return all(task < number for number in self.open_tasks)
         return task not in self.open_tasks
@@ -84,18 +90,21 @@ class Findings:
 
     @property
     def all_results(self) -> list[CheckResult]:
-        """A result for each check that has ended, early or in its turn."""
+        """The result of each check that has ended, including those that ran out of order."""
         return list({**self.results, **self.early_results}.values())
 
     @property
     def has_stopped_a_call(self) -> bool:
-        """Whether a check was stopped at a limit."""
+        """Whether any check was stopped because the learner's code hit a limit."""
         return any(result.verdict is Verdict.STOPPED for result in self.all_results)
 
 
 @dataclass(frozen=True)
 class TaskStatus:
-    """The findings, as the page of one task sees them. On the page of "Pay once", the task `is_earlier`."""
+    """The check results from the point of view of one task's page.
+
+    `is_earlier` is true on the page of "Pay once", where `task` is an earlier task that the step needs.
+    """
 
     task: Task
     findings: Findings
@@ -103,7 +112,7 @@ class TaskStatus:
 
     @cached_property
     def state(self) -> TaskState:
-        """Where the task stands."""
+        """The task's state, such as checking, failing or passed."""
         checked = self.findings.checked
         if self.passes:
             is_undecided = self.task.number in self.findings.undecided_tasks
@@ -118,13 +127,19 @@ class TaskStatus:
 
     @property
     def passes(self) -> bool:
-        """Whether the learner can go on. That includes an undecided task, which no text may call passed."""
+        """Whether the checks let the learner continue past this task.
+
+        This includes an undecided task, which no text may describe as passed.
+        """
         open_tasks = self.findings.open_tasks
         return not open_tasks or (self.findings.exercise.task_by_task and self.task.number < min(open_tasks))
 
     @property
     def failed(self) -> CheckResult | None:
-        """The one failure to work on. While the checks run, that is the first one so far."""
+        """The result of the check that the learner should fix first, or None.
+
+        While the checks run, this is the first failure so far.
+        """
         if self.passes:
             return None
         if self.findings.checked:
@@ -137,7 +152,7 @@ class TaskStatus:
 
     @property
     def is_to_write(self) -> bool:
-        """Whether the learner hasn't begun the first open task, so that its failures are no mistakes."""
+        """Whether the learner hasn't started the first unpassed task, so that its failures aren't mistakes."""
         checked = self.findings.checked
         return checked is not None and checked.progress.of(checked.exercise.id).verdict == Verdict.NOT_ATTEMPTED
 
@@ -158,12 +173,12 @@ class TaskStatus:
 
     @property
     def passed_checks(self) -> list[Check]:
-        """Those of them that have passed."""
+        """This page's checks that have passed."""
         return [check for check in self.own_checks if self.findings.verdict_of(check) is Verdict.PASS]
 
     @property
     def why_undecided(self) -> str:
-        """Why this browser couldn't decide the task's races; empty unless the task is undecided."""
+        """The reason why this browser couldn't decide the task's race checks, or "" if the task is decided."""
         if self.state is not TaskState.UNDECIDED:
             return ""
         return next(

@@ -1,4 +1,8 @@
-"""Lays out a run's steps with a column for each worker, and folds the routine ones until the table fits."""
+"""Lays out the steps of a check's run in a table, with a column for each worker.
+
+An `Act` is one recorded step, such as a call or an SQL statement. Routine steps are *folded* (hidden until a
+click) until the table fits.
+"""
 
 import math
 import re
@@ -6,21 +10,22 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from enum import IntEnum
 from itertools import groupby
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from exercises.grader.judging.acts import Act, ActKind
 from exercises.grader.judging.records import CheckResult
 
-FAULT = "ghost"
-DAMAGE = "dead"
+RowMark = Literal["", "ghost", "dead"]  # a CSS class
+FAULT: RowMark = "ghost"  # a fault, a wait or a thread switch
+DAMAGE: RowMark = "dead"  # the step at which the check failed
 MOST_LINES = 21
-# In characters, on a laptop's screen.
+# The columns' widths on a laptop's screen.
 FIRST_COLUMN = 82
 OTHER_COLUMNS = 56
 LONGEST_RESULT = 60
 LONGEST_CALL = 120
 
-# What a long statement loses, in this order, until it fits. Its conditions and its locking clause always stay.
+# A long statement is abbreviated in this order, until it fits. Its conditions and locking clause always stay.
 _NO_CLAUSE = r"(?:(?!\b(?:SELECT|FROM|WHERE|FOR)\b).)"
 _CUTS = (
     (r"\bRETURNING [\w\s,.*]{12,}", "RETURNING …"),
@@ -31,7 +36,10 @@ _CUT_IN_A_RACE = (rf"\b(SET [^,()]+),{_NO_CLAUSE}+ (WHERE|FROM)\b", r"\1, … \2
 
 
 class Weight(IntEnum):
-    """How much a step explains. The lightest are folded first."""
+    """How much a step helps to explain the result.
+
+    The least important steps are folded first.
+    """
 
     ROUTINE = 0
     USEFUL = 1
@@ -41,18 +49,21 @@ class Weight(IntEnum):
 
 @dataclass(frozen=True)
 class Turn:
-    """One row of the table. A click shows its `details`: the whole statement, or a call's statements."""
+    """One row of the step table.
+
+    A click shows its `details`, which are the whole SQL statement, or the statements of a call.
+    """
 
     text: str
     who: str = ""
     result: str = ""
-    mark: str = ""  # `FAULT`, `DAMAGE` or none
+    mark: RowMark = ""
     is_code: bool = False
     line: int = 0  # in the learner's file
     is_after_gap: bool = False
     details: tuple[str, ...] = ()
     weight: Weight = Weight.ROUTINE
-    takes: int | None = None  # see `Act`
+    takes: int | None = None  # the number of the job that the worker takes in this step
 
 
 class Stretch(NamedTuple):
@@ -63,7 +74,7 @@ class Stretch(NamedTuple):
 
     @property
     def workers(self) -> list[str]:
-        """Those who act in it."""
+        """The sorted names of the workers that act in these rows."""
         return sorted({turn.who for turn in self.turns} - {""})
 
 
@@ -81,10 +92,14 @@ def failing_step(check: CheckResult) -> int:
 
 
 def turns_of(acts: Sequence[Act], damage: int | None, deciding: Collection[int] = ()) -> list[Turn]:
-    """Return the rows for a run's acts. `damage` and `deciding` are indexes of acts."""
+    """Return the table rows for a run's recorded steps.
+
+    `damage` is the index in `acts` of the failing step. `deciding` has the indexes of the steps that decided
+    the result.
+    """
     opened = _calls_to_open(acts, damage)
     rivals = [index for index, act in enumerate(acts) if act.kind == ActKind.BEGIN][1:]
-    # What the interrupted worker has just seen, and the first rows that its rival finds.
+    # Two more steps are decisive: the interrupted worker's last statement, and the other worker's first rows.
     deciding = list(deciding)
     for begin in rivals[:1]:
         deciding += [index for index in range(begin) if acts[index].kind == ActKind.SQL][-1:]
@@ -101,13 +116,16 @@ def turns_of(acts: Sequence[Act], damage: int | None, deciding: Collection[int] 
 
 
 def _calls_to_open(acts: Sequence[Act], damage: int | None) -> set[int]:
-    """Return the calls whose statements get rows: none beside an interrupted call, which has its own."""
+    """Return the indexes of the calls whose SQL statements each get a row.
+
+    If the run has an interrupted call, return none, because that call's statements already have rows.
+    """
     if any(act.kind == ActKind.BEGIN for act in acts):
         return set()
     calls = [index for index, act in enumerate(acts) if act.inside]
     troubled = {ActKind.FAULT, ActKind.WAIT, ActKind.ROLLBACK}
     opened = [index for index in calls if any(part.kind in troubled for part in acts[index].inside)][-1:]
-    # What a power cut leaves depends on the call before it, and a locked row hinders the call after it.
+    # The data after a power cut depends on the call before it, and a locked row affects the call after it.
     faults = {index for index, act in enumerate(acts) if act.kind == ActKind.FAULT}
     opened = opened or [index for index in calls if {index - 1, index + 1} & faults][:1]
     if damage is None:
@@ -145,12 +163,14 @@ def _in_one_line(act: Act) -> str:
     return f"{act.what} → {act.result}" if act.result else act.what
 
 
-def _cut(text: str, longest: int) -> str:
-    return text if len(text) <= longest else f"{text[: longest - 1]}…"
+def _cut(text: str, max_chars: int) -> str:
+    return text if len(text) <= max_chars else f"{text[: max_chars - 1]}…"
 
 
 def short_sql(statement: str, *, is_race: bool = False) -> str:
-    """Return a statement without its long lists of columns. In a race, what it sets matters less too.
+    """Shorten a long SQL statement by leaving out its lists of columns.
+
+    With `is_race`, the SET clause is shortened too, because it matters less in a race.
 
     >>> short_sql("SELECT number, type, payload FROM jobs WHERE status = 'PENDING' FOR UPDATE")
     "SELECT … FROM jobs WHERE status = 'PENDING' FOR UPDATE"
@@ -161,45 +181,50 @@ def short_sql(statement: str, *, is_race: bool = False) -> str:
     return statement
 
 
-def step_table(turns: list[Turn], most_lines: int = MOST_LINES) -> StepTable:
-    """Return the table, with steps folded until it has about `most_lines`. A marked step is never folded."""
+def step_table(turns: list[Turn], max_lines: int = MOST_LINES) -> StepTable:
+    """Return a table of these rows, folded until it's about `max_lines` lines high.
+
+    A marked row is never folded.
+    """
     workers = Stretch(turns).workers
     marked = [index for index, turn in enumerate(turns) if turn.mark]
     heights = [_height(turn, workers) for turn in turns]
-    takes = _takes(turns)
-    marked_jobs = {turns[takes[index]].takes for index in marked}
+    claim_indexes = _takes(turns)
+    marked_jobs = {turns[claim_indexes[index]].takes for index in marked}
     if workers:
-        most_lines -= 1  # for their names
+        max_lines -= 1  # for their names
 
     def importance(index: int) -> tuple[int, bool, int]:
-        job = turns[takes[index]].takes
+        job = turns[claim_indexes[index]].takes
         distance = min(abs(index - other) for other in marked or [0, len(turns)])
         return turns[index].weight, job is None or job in marked_jobs, -distance
 
     def runs(shown: set[int]) -> list[tuple[list[int], bool]]:
-        found = []
+        """Return each group of consecutive row indexes, with whether the group is folded."""
+        groups = []
         for is_shown, group in groupby(range(len(turns)), key=lambda index: index in shown):
             run = list(group)
             saves_room = sum(heights[index] for index in run) > 1
-            lacks_its_job = takes[run[0]] not in {*shown, run[0]}
-            found.append((run, not is_shown and (saves_room or lacks_its_job)))
-        return found
+            lacks_its_job = claim_indexes[run[0]] not in {*shown, run[0]}
+            groups.append((run, not is_shown and (saves_room or lacks_its_job)))
+        return groups
 
     def height(shown: set[int]) -> int:
         return sum(1 if is_folded else sum(heights[index] for index in run) for run, is_folded in runs(shown))
 
-    shown = {*marked, *(takes[index] for index in marked)}
-    for index in sorted(range(len(turns)), key=importance, reverse=True)[: 3 * most_lines]:
-        if height(shown | {index, takes[index]}) <= most_lines:
-            shown |= {index, takes[index]}
+    shown = {*marked, *(claim_indexes[index] for index in marked)}
+    for index in sorted(range(len(turns)), key=importance, reverse=True)[: 3 * max_lines]:
+        if height(shown | {index, claim_indexes[index]}) <= max_lines:
+            shown |= {index, claim_indexes[index]}
     stretches = [Stretch([turns[index] for index in run], is_folded) for run, is_folded in runs(shown)]
     return StepTable(workers, stretches)
 
 
 def _takes(turns: list[Turn]) -> list[int]:
-    """Return for each row the index of the row in which its worker took the job, or else its own.
+    """Return, for each row, the index of the row in which its worker took its current job.
 
-    A step that is shown without that row would seem to belong to the worker's previous job.
+    If there is no such row, use the row's own index. A step that is shown without that row would seem to belong
+    to the worker's previous job.
     """
     latest: dict[str, int] = {}
     takes = []

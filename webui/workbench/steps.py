@@ -1,4 +1,4 @@
-"""The kinds of steps on an exercise's page, each with its text, scene, advice and link onward."""
+"""The kinds of steps on an exercise's page, each with its text, scene, advice and next link."""
 
 # ruff: noqa: ARG002, D102 - `Step` explains these methods and their arguments
 
@@ -105,7 +105,7 @@ class PartOneTask(TaskStep):
 
 
 class RaceTask(PartOneTask):
-    """The last task of ex18. It shows a race, which the checks have to find first."""
+    """The last task of ex18, whose scene shows a race condition that the checks have to find first."""
 
     waiting_frame = RaceFrame(Caption("Looking for a race condition…"))
 
@@ -128,7 +128,10 @@ class PartTwoTask(TaskStep):
 
 
 class PayOnce(Step):
-    """The step of ex18 in which the learner writes `pay`. Its scene judges that function; no check does."""
+    """The step of ex18 in which the learner writes the function `pay`.
+
+    No check tests that function. The step's scene does.
+    """
 
     name = PAY_ONCE
     sign = "$"
@@ -180,7 +183,10 @@ class PayOnce(Step):
 
 
 class FreePlay(Step):
-    """The step of ex18 with the front page's buttons. Nothing is recorded: see `scenes/plays.py`."""
+    """The step of ex18 in which the learner uses the front page's buttons on their own queue.
+
+    It runs live instead of being recorded. See `scenes/plays.py`.
+    """
 
     name = "play"
     sign = "▶"
@@ -195,7 +201,10 @@ class FreePlay(Step):
 
 
 class Finale(Step):
-    """The last step of ex19. Its workers use the learner's `pay`, from either part."""
+    """The last step of ex19.
+
+    Its workers use the learner's `pay` function, from part one or part two.
+    """
 
     name = FINALE
     sign = "★"
@@ -244,7 +253,7 @@ def list_steps(part: Part) -> dict[str, Step]:
 
 
 def _past_a_missing_server(situation: Situation) -> Link | None:
-    """Return a link past an exercise that can't run without PostgreSQL; None if that isn't the problem."""
+    """Return a link that skips this exercise if it can't run because PostgreSQL is missing, or else None."""
     checked = situation.status.findings.checked
     if checked is None or not checked.result.checks[0].reason.startswith(NEEDS_SERVER):
         return None

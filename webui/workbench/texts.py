@@ -1,4 +1,4 @@
-"""An exercise's text and a report's sentences, as the page shows them."""
+"""Renders an exercise's text and a report's sentences as HTML."""
 
 import re
 from functools import lru_cache
@@ -19,7 +19,10 @@ _html = lru_cache(maxsize=64)(prose)  # a scene shows its text five times a seco
 
 
 def rules(exercise: Exercise, task: int, checked: Checked | None) -> Markup:
-    """Return a task's text without its example. If a check has stopped at a stub, that one's rule is marked."""
+    """Return a task's text as HTML, without its example.
+
+    If the reported check has stopped at an unimplemented method, the rule for that method is highlighted.
+    """
     html = _html(with_programs(tasks.rules(exercise, task)))
     check = checked.result.reported_check if checked else None
     if check is None or check.line is None or check.verdict is not Verdict.NOT_ATTEMPTED:
@@ -29,25 +32,36 @@ def rules(exercise: Exercise, task: int, checked: Checked | None) -> Markup:
 
 
 def rules_of_pay_once(exercise: Exercise) -> Markup:
-    """Return the step's text without its last paragraph, which says where to find this page."""
+    """Return the instructions of the step "Pay once" as HTML.
+
+    Their last paragraph is left out, because it says where to find this page.
+    """
     text, _, _where = tasks.pay_once_text(exercise).rpartition("\n\n")
     return _html(text)
 
 
 def reference(exercise: Exercise) -> Markup:
-    """Return what holds for all tasks; nothing if the page shows the whole text anyway."""
+    """Return the rules that apply to all tasks, as HTML.
+
+    The result is empty if the page shows the exercise's whole text anyway.
+    """
     return _html(with_programs(tasks.for_all_tasks(exercise)) if exercise.task_by_task else "")
 
 
 def how_to_run(*, in_cell: bool) -> Markup:
-    """Return how to check an edit. Without the editor, the style sheet shows the words for `elsewhere`."""
+    """Return the phrase that tells the learner how to check an edit, such as "press Run", as HTML.
+
+    On a page without the editor, the style sheet shows the span of the class `elsewhere` instead.
+    """
     if in_cell:
         return Markup("run your cell")
     return Markup('<span class="elsewhere">save</span><span class="here">press Run</span>')
 
 
 def sentence(text: str, longest: int = 600) -> Markup:
-    """Return a report's words as HTML: code between backticks as code, and a job's record by its id alone.
+    """Return a report's text as HTML.
+
+    Text between backticks becomes code, and a job's record is shortened to its id.
 
     >>> print(sentence("Job(id='J1', type='mail', status=<PENDING: 1>) is not in `line`"))
     Job(id=&#39;J1&#39;, ...) is not in <code>line</code>

@@ -7,13 +7,13 @@ answer stay loaded between requests.
     part_one.py      what happens in each scene of ex18, and its captions
     world.py         the workers, the bank and the clock; records the frames
     answer_calls.py  calls the learner's class, and keeps what it returned
-    picture.py       puts a frame into the front page's places
+    picture.py       lays out a frame in the front page's picture
     race.py          the last task's picture: two threads side by side
     pay_once.py      the scene of "Pay once", and the stub of the learner's `pay`
-    statement.py     what the bank saw in that scene
-    paying.py        the workers that call that `pay`, and a bank that goes by the key
-    free_play.py     one minute with the front page's buttons: the presses, the news and the goals
+    statement.py     lists the bank's calls in that scene
+    paying.py        the workers that call that `pay`, and a bank that detects duplicates by key
+    free_play.py     one minute with the front page's buttons: the presses, the captions and the goals
     plays.py         keeps each tab's free play, with its process, and replays its presses after a save
-    playback.py      where a tab is in a scene
+    playback.py      a browser tab's position in a scene
     part_two/        the scenes of ex19, and its finale
 """

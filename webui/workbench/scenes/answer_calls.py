@@ -1,13 +1,13 @@
-"""Passes the simulated workers' calls on to the learner's class, and keeps what it returned.
+"""Forwards the simulated workers' calls to the learner's class, and records the results.
 
-A half-written queue has few rules, so nothing here expires, retries or refuses anything. `playback.AnswerQueue`
-can't serve for that: it infers events from the kit's rules.
+A half-written queue has few rules, so nothing here expires, retries or rejects anything. `playback.AnswerQueue`
+can't be used instead, because it infers events from the kit's rules.
 """
 
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple, TypeVar
 
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.records import SourceLine
@@ -27,11 +27,14 @@ from webui.front.options import NewJob
 T = TypeVar("T")
 
 INTERFACE = INTERFACES["ex17"]  # the finished file is an answer to that exercise too
-LONGEST_VALUE = 60  # characters, in a caption
+LONGEST_VALUE = 60  # in a caption
 
 
 class CallError(Exception):
-    """The scene can't go on after a call. `raised` names the classes of the learner's exception, if any."""
+    """A call to the learner's code has failed, or returned something that ends the scene.
+
+    `raised` has the class names of the learner's exception and its bases, if there was an exception.
+    """
 
     def __init__(
         self, headline: str, text: str, line: SourceLine | None = None, raised: tuple[str, ...] = ()
@@ -44,11 +47,14 @@ class CallError(Exception):
 
 
 class Call(NamedTuple):
-    """A line of "Calls to your code"."""
+    """A line in the page's list "Calls to your code"."""
 
     words: str
     result: str
     hue: str = ""
+
+
+ReportMethod = Literal["complete", "fail"]
 
 
 @dataclass
@@ -61,17 +67,20 @@ class HandOut:
     at: int
     lease: Lease
     token: str
-    accepted: str = ""  # "complete" or "fail", once the queue has accepted that report
+    accepted: ReportMethod | Literal[""] = ""  # the report that the queue has accepted, if any
     reported_at: int = 0
     heartbeats: tuple[int, ...] = ()  # when it was renewed
 
     def is_valid(self, now: int) -> bool:
-        """Return whether its lease has ended neither by time nor by a report."""
+        """Return whether the lease hasn't expired, and the queue hasn't accepted a report for it."""
         return not self.accepted and now < self.lease.lease_until
 
 
 class AnswerCalls:
-    """The learner's queue, with the methods that a worker calls. Each method can raise `CallError`."""
+    """A proxy for the learner's queue, with the methods that a worker calls.
+
+    Each method can raise `CallError`.
+    """
 
     def __init__(self, session: AnswerSession, clock: ManualClock, policy: RetryPolicy) -> None:
         self.session = session  # free play replaces it for each request
@@ -82,7 +91,7 @@ class AnswerCalls:
         )
         self.is_running = True  # until a stopped call ends the process, or another queue takes its place
         self.jobs: dict[str, NewJob] = {}  # by id, as submitted
-        self.fixed: set[str] = set()  # the broken jobs that workers can do now
+        self.fixed: set[str] = set()  # the ids of the broken jobs that have been repaired
         self.hand_outs: list[HandOut] = []
         self.calls: list[Call] = []  # without the views and the empty polls
 
@@ -98,7 +107,7 @@ class AnswerCalls:
         return job_id
 
     def view(self, job_id: str) -> JobView:
-        """Return a job's status, attempts and time as the learner's view has them."""
+        """Return a job's status, attempts and next run time, as the learner's `view` method reports them."""
         record = self.call("view", job_id)
         status = field_of("view", record, "status", str)
         if status not in JobStatus.__members__:
@@ -116,7 +125,10 @@ class AnswerCalls:
         )
 
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
-        """Poll for a worker. The lease has to be the one that it asked for, on a job that was submitted."""
+        """Call the learner's `poll` for a worker, and return the lease or None.
+
+        The lease must be for a submitted job, and have the requested length.
+        """
         record = self.call("poll", worker_id, lease_millis)
         if record is None:
             return None
@@ -149,11 +161,14 @@ class AnswerCalls:
         return replace(lease, payload="fine") if job_id in self.fixed else lease
 
     def complete(self, job_id: str, token: str) -> None:
-        """Report a success. Raise `StaleTokenError` if the queue refuses a late report."""
+        """Report a success. Raise `StaleTokenError` if the queue rejects a late report."""
         self._report("complete", job_id, token)
 
     def fail(self, job_id: str, token: str, error: Exception, **_: bool) -> None:
-        """Report a failure. The learner's queue has none of the options that a worker can pass."""
+        """Report a failure.
+
+        Keyword options are ignored, because the learner's queue has none of them.
+        """
         self._report("fail", job_id, token, str(error))
 
     def dead_letters(self) -> list[str]:
@@ -171,51 +186,63 @@ class AnswerCalls:
         self.calls.append(Call(f"retry_dead {job_id}", "ok"))
 
     def load_pay(self, answer: Answer) -> None:
-        """Prepare the process for `pay` and `keys_sent`, with this answer's function."""
+        """Load this answer's `pay` function into the learner's process, so that workers can call it."""
         self._remote.add("payers", "exercises.playback.payers.Payers", answer.source, str(answer.path))
 
     def pay(self, process: str, lease: Lease, fate: Fate, *known: object) -> Any:
-        """Run the learner's `pay` on the lease that their poll has returned; see `Payers.pay`."""
+        """Run the learner's `pay` function on the lease that their `poll` returned.
+
+        `Payers.pay` explains the arguments and the result.
+        """
         token = self._hand_out(lease.token).token
         fields = [lease.job_id, token, lease.type, lease.payload, lease.attempt, lease.lease_until]
         return self.call("pay", process, fields, fate, *known, handle="payers")
 
     def last_calls_to_the_bank(self) -> Any:
-        """Return the calls of a `pay` that has ended with an error; none if it had to be stopped."""
+        """Return the bank calls that the learner's `pay` made before it failed.
+
+        The list is empty if the process had to be stopped.
+        """
         return self.call("last_calls", handle="payers") if self.is_running else []
 
     def keys_sent(self, attempts: Sequence[object]) -> Any:
-        """Run the learner's `pay` apart from the queue; see `Payers.keys_sent`."""
+        """Run the learner's `pay` for each attempt, and return the idempotency keys that it sent.
+
+        The queue isn't involved. See `Payers` for the details.
+        """
         return self.call("keys_sent", attempts, handle="payers")
 
     def hand_outs_of(self, job_id: str) -> list[HandOut]:
-        """Return a job's hand-outs, oldest first."""
-        return [hand_out for hand_out in self.hand_outs if hand_out.lease.job_id == job_id]
+        """Return a job's deliveries, oldest first."""
+        return [delivery for delivery in self.hand_outs if delivery.lease.job_id == job_id]
 
     def _ask(self, command: dict[str, Any], serve: Serve | None = None) -> dict[str, Any]:
         return self.session.ask(command, serve)
 
     def _hand_out(self, token: str) -> HandOut:
-        return next(hand_out for hand_out in self.hand_outs if hand_out.lease.token == token)
+        return next(delivery for delivery in self.hand_outs if delivery.lease.token == token)
 
-    def _report(self, method: str, job_id: str, token: str, *error: str) -> None:
+    def _report(self, method: ReportMethod, job_id: str, token: str, *error: str) -> None:
         now = self._clock.now()
-        hand_out = self._hand_out(token)
-        words = f"{hand_out.lease.worker_id}: {method} {job_id}"
-        is_valid = hand_out.is_valid(now)
+        delivery = self._hand_out(token)
+        label = f"{delivery.lease.worker_id}: {method} {job_id}"
+        is_valid = delivery.is_valid(now)
         try:
-            self.call(method, job_id, hand_out.token, *error)
+            self.call(method, job_id, delivery.token, *error)
         except CallError as problem:
             if is_valid or INTERFACE.token_error not in problem.raised:
                 raise
-            self.calls[-1] = Call(words, "rejected", "ghost")
+            self.calls[-1] = Call(label, "rejected", "ghost")
             raise StaleTokenError(problem.text) from None
-        hand_out.accepted = method
-        hand_out.reported_at = now
-        self.calls.append(Call(words, "ok", "" if is_valid else "dead"))
+        delivery.accepted = method
+        delivery.reported_at = now
+        self.calls.append(Call(label, "ok", "" if is_valid else "dead"))
 
     def call(self, name: str, *args: object, handle: str = "queue", **options: str) -> Any:
-        """Return a method's result. If there is none, add that to `calls`, and raise."""
+        """Call a method in the learner's process, and return its result.
+
+        If the call fails, log the failure in `calls`, and raise `CallError`.
+        """
         method = name if handle == "queue" else "pay"  # as the learner knows it
         try:
             reply = self._remote.call(name, *args, handle=handle, **options)
@@ -245,25 +272,31 @@ class AnswerCalls:
         raise CallError(f"Your `{method}` raised `{reply['error']}`.", reply["message"], line, raised)
 
 
-def field_of(method: str, record: object, name: str, kind: type[T]) -> T:
-    """Return a field of the record that a method has returned."""
+def field_of(method: str, record: object, name: str, field_type: type[T]) -> T:
+    """Return a field of the record that the learner's method has returned.
+
+    Raise `CallError` if the field is missing, has the wrong type, or is too large a number.
+    """
     if not isinstance(record, Record) or name not in record.fields:
         wanted = "Lease" if method in {"poll", "renew"} else "JobView"
         raise _returned(
             method, _shown(record), f"The result isn't a `{wanted}`, because it has no `{name}` field."
         )
     value = record.fields[name]
-    if not isinstance(value, kind):
+    if not isinstance(value, field_type):
         what = f"{_shown(value)} as {name}" if isinstance(value, Opaque) else f"the {name} {_shown(value)}"
-        raise _returned(method, what, f"`{name}` must be of type `{kind.__name__}`.")
+        raise _returned(method, what, f"`{name}` must be of type `{field_type.__name__}`.")
     if isinstance(value, int) and abs(value) > LARGEST_INTEGER:
         raise _returned(method, f"a huge {name}", "The number is too large for this page to show.")
     return value
 
 
-def _returned(method: str, what: str, why_not: str) -> CallError:
-    """Return the error for an unusable result. It has no line: the `return` is rarely at fault."""
-    return CallError(f"Your `{method}` returned {what}.", why_not)
+def _returned(method: str, result_text: str, reason: str) -> CallError:
+    """Return the error for an unusable result of the learner's method.
+
+    The error names no source line, because the `return` statement is rarely at fault.
+    """
+    return CallError(f"Your `{method}` returned {result_text}.", reason)
 
 
 def _shown(value: object) -> str:

@@ -1,4 +1,7 @@
-"""One minute of free play on the learner's queue and `pay`: what each press does, the news, and the goals.
+"""Simulates one minute of free play on the learner's queue and `pay` function.
+
+This module applies the button presses, chooses the captions, and tracks the goals. A *result* is a caption
+about a payment or a zombie's report. Any other event gets a *minor* caption.
 
 A caption stays while the workers go on, so it says what has happened, and never what is the case now.
 """
@@ -19,7 +22,7 @@ from webui.workbench.scenes.world import WORKERS, Caption, Ending
 MINUTE = 60_000
 ARRIVALS = (800, *range(1600, MINUTE - 10_000, 1600))
 """When further invoices arrive. The last ten seconds are for finishing."""
-READING_MILLIS = 3000  # for so long, lesser news doesn't replace a result
+READING_MILLIS = 3000  # for this long, a minor caption doesn't replace a result
 PRESSES = {
     *(f"{verb} {name}" for verb in ("freeze", "wake", "crash", "restart") for name in WORKERS),
     *("bank on", "bank off", "submit fine", "submit broken", "redrive"),
@@ -29,7 +32,11 @@ _BROKEN_JOB = NewJob("photo", "broken", priority=0)
 
 
 class Goal(NamedTuple):
-    """A card: how to reach it, what it has shown then, and the last task that it needs."""
+    """A goal of free play, which the page shows as a card.
+
+    `how` says how to reach the goal, and `shown` is the text once it's reached. `task` is the last task that it
+    needs.
+    """
 
     title: str
     how: str
@@ -60,14 +67,17 @@ GOALS = {
 
 
 class Minute:
-    """A run of free play. Any method can raise `CallError`."""
+    """One minute of free play.
+
+    Any method can raise `CallError`.
+    """
 
     def __init__(self, world: PayingWorld) -> None:
         self.world = world
         self.goals: set[str] = set()  # reached in this run
         self._told: set[tuple[str, str]] = set()
         self._result_at = -READING_MILLIS
-        self._zombies: set[str] = set()  # the tokens of leases that have expired in a worker's hand
+        self._zombies: set[str] = set()  # the tokens of leases that have expired while a worker held them
         self._crashed: set[str] = set()  # the tokens of leases that a crash has dropped
         self._redriven: set[str] = set()  # job ids
         self._outages = 0
@@ -80,7 +90,7 @@ class Minute:
 
     @property
     def has_new_result(self) -> bool:
-        """Whether the learner hasn't had the time to read the latest result."""
+        """Whether the latest result caption is too recent for the learner to have read it."""
         return self.world.clock.now() < self._result_at + READING_MILLIS
 
     def begin(self) -> None:
@@ -92,7 +102,7 @@ class Minute:
         self.world.look()
 
     def tick(self) -> None:
-        """Let the workers act once, and tell the news."""
+        """Let the workers act once, and update the caption."""
         world = self.world
         world.tick()
         now = world.clock.now()
@@ -116,13 +126,16 @@ class Minute:
             world.caption = self._ending()
 
     def press(self, move: str) -> None:
-        """Do what one of `PRESSES` says. One that doesn't apply, as after a double click, does nothing."""
+        """Apply a button press, which is one of `PRESSES`.
+
+        A press that doesn't apply, such as the second of a double click, does nothing.
+        """
         world = self.world
         match move.split():
             case ["submit", kind]:
                 job_id = world.queue.submit(_BROKEN_JOB if kind == "broken" else _INVOICE)
-                what = "a photo that can't be read" if kind == "broken" else f"an invoice for {AMOUNT}"
-                world.say(f"Your `submit` returned {job_id}.", f"The new job is {what}.")
+                job_text = "a photo that can't be read" if kind == "broken" else f"an invoice for {AMOUNT}"
+                world.say(f"Your `submit` returned {job_id}.", f"The new job is {job_text}.")
             case ["bank", state] if world.bank.is_up != (state == "on"):
                 world.bank.switch(is_up=state == "on")
                 self._outages += 1
@@ -135,19 +148,19 @@ class Minute:
 
     def _press_on(self, worker: PayingWorker, verb: str) -> None:
         lease = worker.lease
-        had = f"The worker had {lease.type} {lease.job_id}." if lease else "The worker had no job."
+        job_text = f"The worker had {lease.type} {lease.job_id}." if lease else "The worker had no job."
         match verb, worker.state:
             case "freeze", "awake":
                 worker.freeze()
-                self.world.say(f"You froze worker {worker.name}.", had)
+                self.world.say(f"You froze worker {worker.name}.", job_text)
             case "crash", "awake" | "frozen":
                 worker.crash()
                 if lease:
                     self._crashed.add(lease.token)
-                self.world.say(f"You crashed worker {worker.name}.", had)
+                self.world.say(f"You crashed worker {worker.name}.", job_text)
             case "wake", "frozen":
                 worker.state = "awake"
-                self.world.say(f"You woke worker {worker.name}.", had)
+                self.world.say(f"You woke worker {worker.name}.", job_text)
             case "restart", "crashed":
                 worker.state = "awake"
                 self.world.say(
@@ -169,13 +182,13 @@ class Minute:
         self.world.say(f"Your `retry_dead` accepted {excerpt(', '.join(dead), 40)}.", fixed)
 
     def _is_new(self, kind: str, name: str) -> bool:
-        """Return whether this news hasn't been told, and count it as told."""
+        """Mark an event as announced, and return whether it hadn't been announced before."""
         is_new = (kind, name) not in self._told
         self._told.add((kind, name))
         return is_new
 
     def _lesser_news(self) -> Iterator[Caption]:
-        """Yield what the queue has just done about a lease that has ended."""
+        """Yield a caption for each job that has just gone to another worker, died or gotten stuck."""
         world = self.world
         now = world.clock.now()
         # A worker that is idle at the end of a tick has just polled, unless it pauses.
@@ -184,14 +197,14 @@ class Minute:
             for worker in world.workers.values()
         )
         for job_id, job in world.views.items():
-            hand_outs = world.queue.hand_outs_of(job_id)
-            if not hand_outs:
+            deliveries = world.queue.hand_outs_of(job_id)
+            if not deliveries:
                 continue
-            latest = hand_outs[-1].lease
-            if hand_outs[1:] and hand_outs[-1].at == now:
-                yield from self._taken_over(hand_outs[-2], latest.worker_id)
+            latest = deliveries[-1].lease
+            if deliveries[1:] and deliveries[-1].at == now:
+                yield from self._taken_over(deliveries[-2], latest.worker_id)
             if job.status is JobStatus.DEAD and self._is_new("dead", latest.token):
-                text = f"Your `poll` had returned the job {plural(len(hand_outs), 'time')}."
+                text = f"Your `poll` had returned the job {plural(len(deliveries), 'time')}."
                 yield Caption(f"Your `view` said that job {job_id} is DEAD.", text, Ending.FAILED)
             is_stuck = job.status is JobStatus.RUNNING and now >= latest.lease_until + STUCK_AFTER
             if is_stuck and has_empty_poll and self._is_new("stuck", latest.token):
@@ -199,9 +212,9 @@ class Minute:
                 text = f"The job was still RUNNING {after} after its lease expired, and `poll` returned `None`."
                 yield Caption(f"Job {job_id} got stuck.", text, Ending.FAILED)
 
-    def _taken_over(self, earlier: HandOut, rival: str) -> Iterator[Caption]:
+    def _taken_over(self, earlier: HandOut, new_worker_id: str) -> Iterator[Caption]:
         lease = earlier.lease
-        gave = f"Your `poll` gave job {lease.job_id} to worker {rival}."
+        gave = f"Your `poll` gave job {lease.job_id} to worker {new_worker_id}."
         held = self.world.workers[lease.worker_id].lease
         if held and held.token == lease.token:
             yield Caption(
@@ -211,7 +224,10 @@ class Minute:
             yield Caption(gave, f"Worker {lease.worker_id} had crashed while running the job.")
 
     def _results(self) -> Iterator[Caption]:
-        """Yield what has just become of an invoice or of a zombie's report, and note the goals."""
+        """Yield a caption for each new result of an invoice or of a zombie's report.
+
+        Also record the goals that these results reach.
+        """
         world = self.world
         for job_id in sorted(self._redriven.intersection(world.bank.payments)):
             if world.status(job_id) is JobStatus.SUCCEEDED and self._is_new("rescued", job_id):
@@ -239,28 +255,32 @@ class Minute:
             if (lease := worker.rejected) and self._is_new("late", lease.token):
                 self.goals.add("zombie")
                 self._zombies.add(lease.token)
-                refused = f"Your queue rejected {worker.name}'s late report on {lease.job_id}."
-                money = self._money(lease.job_id)
+                rejection = f"Your queue rejected {worker.name}'s late report on {lease.job_id}."
+                payment_caption = self._money(lease.job_id)
                 yield (
-                    money._replace(text=f"{money.text} {refused}")
-                    if money
-                    else Caption(refused, "", Ending.HELD)
+                    payment_caption._replace(text=f"{payment_caption.text} {rejection}")
+                    if payment_caption
+                    else Caption(rejection, "", Ending.HELD)
                 )
-        for hand_out in self._believed():
-            lease = hand_out.lease
+        for delivery in self._believed():
+            lease = delivery.lease
             if self._is_new("late", lease.token):
                 self.goals.add("zombie")
                 self._zombies.add(lease.token)
                 ended = f"Worker {lease.worker_id}'s lease on {lease.job_id} had expired"
-                text = f"{ended}, but your `{hand_out.accepted}` raised no error."
+                text = f"{ended}, but your `{delivery.accepted}` raised no error."
                 yield Caption("Your queue didn't reject a zombie.", text, Ending.FAILED)
 
     def _believed(self) -> list[HandOut]:
-        """Return the hand-outs whose report the queue has accepted after their lease had ended."""
-        return [out for out in self.world.queue.hand_outs if out.reported_at >= out.lease.lease_until]
+        """Return the deliveries whose report the queue accepted after their lease had expired."""
+        return [
+            delivery
+            for delivery in self.world.queue.hand_outs
+            if delivery.reported_at >= delivery.lease.lease_until
+        ]
 
     def _money(self, job_id: str) -> Caption | None:
-        """Return the news about an invoice that the bank has got twice, or that is lost."""
+        """Return a caption if this invoice was sent to the bank twice or was never paid, or else None."""
         bank = self.world.bank
         if harm := self.world.harm(job_id):
             has_no_key = any(entry.key is None for entry in bank.entries_of(job_id, "again"))
@@ -277,7 +297,7 @@ class Minute:
         return Caption(f"Invoice {job_id} was sent again, but paid only once.", text, Ending.HELD)
 
     def _ending(self) -> Caption:
-        """Say what this run has met, and whether the queue and the invoices have come through."""
+        """Return the last caption, which sums up the run's failures and the state of its jobs and payments."""
         world = self.world
         bank = world.bank
         broken = [job_id for job_id, job in world.queue.jobs.items() if job == _BROKEN_JOB]
@@ -289,37 +309,39 @@ class Minute:
         ]
         troubles = _listed([plural(*count) for count in counts if count[0]])
         tally = f"{bank.paid_twice} paid twice, {len(bank.unpaid)} unpaid."
-        met = f"This run had {troubles}." if troubles else ""
+        summary = f"This run had {troubles}." if troubles else ""
 
         unfinished = [job for job in world.views.values() if job.status is not JobStatus.SUCCEEDED]
-        # For a broken job, the dead letters are the right end.
+        # A broken job is supposed to end as a dead letter.
         statuses = [
             job.status for job in unfinished if job.id not in broken or job.status is not JobStatus.DEAD
         ]
         if statuses:
             left = _listed([f"{statuses.count(status)} {status}" for status in dict.fromkeys(statuses)])
-            met += f" Unfinished jobs, according to your `view`: {left}."
+            summary += f" Unfinished jobs, according to your `view`: {left}."
         elif not troubles:
-            met = "Nothing went wrong in this simulation."
+            summary = "Nothing went wrong in this simulation."
         holding = [worker.name for worker in world.workers.values() if worker.lease]
         if holding:  # such a worker can still pay
-            met += f" {_listed(holding)} still had a job at the end."
-        if believed := self._believed():
-            met += f" Your queue accepted {plural(len(believed), 'late report')}."
+            summary += f" {_listed(holding)} still had a job at the end."
+        if late_reports := self._believed():
+            summary += f" Your queue accepted {plural(len(late_reports), 'late report')}."
 
-        met = met.strip()
-        if bank.paid_twice or bank.lost or believed:
-            return Caption(f"The minute is over: {tally}", met, Ending.FAILED)
+        summary = summary.strip()
+        if bank.paid_twice or bank.lost or late_reports:
+            return Caption(f"The minute is over: {tally}", summary, Ending.FAILED)
         if statuses or holding or not troubles:
             return Caption(
-                f"The minute is over: {tally}", met, Ending.UNFINISHED if statuses or holding else Ending.NONE
+                f"The minute is over: {tally}",
+                summary,
+                Ending.UNFINISHED if statuses or holding else Ending.NONE,
             )
         paid = plural(len(bank.payments), "invoice")
         return Caption(f"Your queue survived {troubles}.", f"The bank paid {paid}: {tally}", Ending.HELD)
 
 
 def _listed(parts: list[str]) -> str:
-    """Join words as a sentence lists them.
+    """Join phrases with commas and a final "and".
 
     >>> _listed([]), _listed(["1 crash"]), _listed(["1 crash", "2 zombies", "1 outage"])
     ('', '1 crash', '1 crash, 2 zombies and 1 outage')

@@ -1,4 +1,4 @@
-"""The scenes of tasks 1 to 7. Each acts on a `World`, and returns its last caption.
+"""The scenes of tasks 1 to 7, each of which controls a `SceneWorld` and returns its last caption.
 
 A scene runs on any answer, however wrong. So a caption says only what the calls have returned in this run.
 """
@@ -23,19 +23,18 @@ from webui.workbench.scenes.answer_calls import AnswerCalls, Call, CallError
 from webui.workbench.scenes.world import LEASE_MILLIS, Caption, Ending, Frame, World
 
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
-PATIENT_POLICY = replace(
-    POLICY, max_attempts=20
-)  # for the outage, which is about waits and not about giving up
-STUCK_AFTER = 2000  # so long after its lease has ended, a job's first backoff is well over
+# For the outage, which is about retry delays and not about giving up.
+PATIENT_POLICY = replace(POLICY, max_attempts=20)
+STUCK_AFTER = 2000  # this long after a lease expires, the job's first backoff is well over
 NEVER = 10**9
-REPLAY_SPEED = 3  # frames in a tick, while the page replays the learner's presses
+REPLAY_SPEED = 3  # frames per tick, while the page replays the learner's presses
 CANNOT_RUN = (Unloadable, Stopped, AnswerEndedError, OutOfTime)
 
 W = TypeVar("W", bound=World)
 
 
 def six_jobs(world: World) -> Caption:
-    """Task 1: three workers do six jobs."""
+    """Play task 1's scene, in which three workers run six jobs."""
     for worker in world.workers.values():
         worker.mood = "starting"
     world.say("Jobs are being submitted to your queue.")
@@ -47,7 +46,7 @@ def six_jobs(world: World) -> Caption:
     world.say("The workers have started.", "Each worker polls for a job, runs it and calls `complete`.")
     stagger(world)
     if world.run(8000, until=lambda: all(world.status(job) is JobStatus.SUCCEEDED for job in jobs)):
-        completed = {hand_out.lease.job_id for hand_out in world.queue.hand_outs if hand_out.accepted}
+        completed = {delivery.lease.job_id for delivery in world.queue.hand_outs if delivery.accepted}
         if undone := [job for job in jobs if job not in completed]:
             return Caption(
                 f"No worker has completed job {undone[0]}.",
@@ -61,7 +60,7 @@ def six_jobs(world: World) -> Caption:
 
 
 def crash(world: World) -> Caption:
-    """Task 2: A crashes with an invoice."""
+    """Play task 2's scene, in which worker A crashes while it has an invoice."""
     invoice, worker = give_a_an_invoice(world)
     world.submit("mail")
     world.run(1000)
@@ -78,7 +77,10 @@ def crash(world: World) -> Caption:
 
 
 def zombie(world: World) -> Caption:
-    """Task 3: A freezes just before it pays, and wakes up while another worker has its invoice."""
+    """Play task 3's scene, in which worker A becomes a zombie.
+
+    Worker A freezes just before it pays, and wakes up while another worker has its invoice.
+    """
     invoice, worker = give_a_an_invoice(world)
     world.submit("mail")
     world.run(PAYS_AFTER - TICK)
@@ -108,7 +110,7 @@ def zombie(world: World) -> Caption:
 
 
 def outage(world: World) -> Caption:
-    """Task 4: an invoice is retried while the bank is down."""
+    """Play task 4's scene, in which an invoice is retried while the bank is down."""
     invoice, _ = give_a_an_invoice(world)
     world.run(TICK)
     world.wait_for(
@@ -121,17 +123,17 @@ def outage(world: World) -> Caption:
     world.say("The bank is down.", f"Every attempt to pay {invoice} fails. Watch the delays between attempts.")
     outage_millis = 9000  # with the policy's backoff, the fourth attempt has just begun
     world.run(outage_millis)
-    waits = [later.at - earlier.reported_at for earlier, later in pairwise(world.queue.hand_outs)]
+    delays = [later.at - earlier.reported_at for earlier, later in pairwise(world.queue.hand_outs)]
     missed = f"The bank missed {plural(world.bank.missed_calls, 'call')} in {seconds(outage_millis)}."
-    if not waits:
+    if not delays:
         return Caption(
             f"Your `poll` never returned job {invoice} for a retry.", _view_says(world, invoice), Ending.FAILED
         )
-    if max(waits) <= TICK:
+    if max(delays) <= TICK:
         return Caption(f"Each retry came within {seconds(TICK)} of the failure.", missed, Ending.FAILED)
-    more = ", ..." if waits[3:] else "."
-    headline = f"The retry delays were {', '.join(map(seconds, waits[:3]))}{more}"
-    if waits == [1000, 2000, 4000]:
+    more = ", ..." if delays[3:] else "."
+    headline = f"The retry delays were {', '.join(map(seconds, delays[:3]))}{more}"
+    if delays == [1000, 2000, 4000]:
         world.bank.switch(is_up=True)
         world.say("The bank is up again.", missed)
         world.run(WORK["invoice"], until=lambda: world.status(invoice) is JobStatus.SUCCEEDED)
@@ -146,7 +148,7 @@ def outage(world: World) -> Caption:
 
 
 def broken_job(world: World) -> Caption:
-    """Task 5: a photo fails every time, and is redriven once its file is fixed."""
+    """Play task 5's scene, in which a photo job fails every time and is redriven once its file is fixed."""
     give_a_an_invoice(world)
     world.run(600)
     allowed = f"The retry policy allows {POLICY.max_attempts} attempts."
@@ -191,7 +193,7 @@ def broken_job(world: World) -> Caption:
 
 
 def urgent_job(world: World) -> Caption:
-    """Task 6: a mail with a higher priority joins a line of photos."""
+    """Play task 6's scene, in which a high-priority email job arrives while photo jobs are waiting."""
     stagger(world)
     for _ in world.workers:
         world.submit("photo")
@@ -207,10 +209,10 @@ def urgent_job(world: World) -> Caption:
     world.say("The email with the login code has priority 5.")
     mail = world.submit("mail", priority=5)
     submitted_at = world.clock.now()
-    earlier_hand_outs = len(world.queue.hand_outs)
-    # The picture learns the line's order from the polls, so the scene goes on until each job has had one.
+    earlier_deliveries = len(world.queue.hand_outs)
+    # The picture orders the waiting jobs by their later deliveries, so run until each job has been delivered.
     world.run(6000, until=lambda: all(map(world.queue.hand_outs_of, world.queue.jobs)))
-    order = [hand_out.lease.job_id for hand_out in world.queue.hand_outs[earlier_hand_outs:]]
+    order = [delivery.lease.job_id for delivery in world.queue.hand_outs[earlier_deliveries:]]
     if mail not in order:
         return unfinished(world, mail)
     waited = f"The urgent job waited {seconds(world.queue.hand_outs_of(mail)[0].at - submitted_at)}."
@@ -224,7 +226,7 @@ def urgent_job(world: World) -> Caption:
 
 
 def lease_of_zero(world: World) -> Caption:
-    """Task 7: A asks for a lease that has ended as soon as it begins."""
+    """Play task 7's scene, in which worker A asks for a lease of 0 ms."""
     invoice = world.submit("invoice")
     world.wait_for(
         "Poll with 0 ms", "Worker A has a typo in its settings.", "What if the worker asks for a lease of 0 ms?"
@@ -285,7 +287,7 @@ def record(exercise: Exercise, answer: Answer, task: int) -> list[Frame]:
 def record_scene(
     exercise: Exercise, answer: Answer, scene: Callable[[W], Caption], world_class: type[W], policy: RetryPolicy
 ) -> list[Frame]:
-    """Run any scene in a world of this class, and return its frames."""
+    """Run a scene function on an answer, in a new instance of `world_class`, and return the frames."""
     clock = ManualClock()
     with host() as answers_host:
         session = AnswerSession(replace(exercise, limits=LIMITS), answer, answers_host)
@@ -299,7 +301,7 @@ def record_scene(
 
 
 def play(scene: Callable[[W], Caption], world: W) -> None:
-    """Run a scene to its last frame, which also gets the answer's prints."""
+    """Run a scene to its end, and store the answer's printed output in the last frame."""
     try:
         world.caption = scene(world)
     except CallError as error:
@@ -325,7 +327,7 @@ def why_it_cannot_run(problem: Exception, session: AnswerSession) -> Caption:
 
 
 def end_with(error: CallError, world: World) -> None:
-    """Make an error the world's caption."""
+    """Set the world's caption to describe a failed call, and refresh the job views if possible."""
     ending = Ending.UNFINISHED if "NotImplementedError" in error.raised else Ending.FAILED
     world.caption = Caption(error.headline, error.text, ending, error.line)
     # The error came in the middle of a tick, so the views are old. These calls aren't part of the scene.
@@ -343,13 +345,16 @@ def stagger(world: World) -> None:
 
 
 def give_a_an_invoice(world: World, payload: str = "fine") -> tuple[str, Worker]:
-    """Submit an invoice, and let A poll first. Return the job's id, and A."""
+    """Submit an invoice, and let worker A poll first.
+
+    Return the job's id and worker A.
+    """
     invoice = world.submit("invoice", payload)
     return invoice, give_a_a_job(world, invoice)
 
 
 def give_a_a_job(world: World, job_id: str) -> Worker:
-    """Let A poll first for the only ready job, and return A."""
+    """Let worker A poll first for the only ready job, and return worker A."""
     worker = world.workers["A"]
     world.run(TICK)
     if not worker.lease:
@@ -358,7 +363,7 @@ def give_a_a_job(world: World, job_id: str) -> Worker:
 
 
 def wait_for_rival(world: World, job_id: str) -> Worker:
-    """Run until another worker gets A's job, and return that worker."""
+    """Run until another worker gets worker A's job, and return that worker."""
     lease_until = world.queue.hand_outs_of(job_id)[0].at + LEASE_MILLIS
     if not world.run(
         lease_until + STUCK_AFTER - world.clock.now(), until=lambda: world.queue.hand_outs_of(job_id)[1:]
@@ -370,15 +375,15 @@ def wait_for_rival(world: World, job_id: str) -> Worker:
 
 def unfinished(world: World, job_id: str) -> Caption:
     """Return the caption for a job that should have succeeded by now."""
-    hand_outs = world.queue.hand_outs_of(job_id)
-    if not hand_outs:
+    deliveries = world.queue.hand_outs_of(job_id)
+    if not deliveries:
         return Caption(f"Your `poll` never returned job {job_id}.", _view_says(world, job_id), Ending.FAILED)
-    if hand_outs[-1].accepted == "complete":
-        headline = f"Worker {hand_outs[-1].lease.worker_id} completed job {job_id}, but it isn't SUCCEEDED."
+    if deliveries[-1].accepted == "complete":
+        headline = f"Worker {deliveries[-1].lease.worker_id} completed job {job_id}, but it isn't SUCCEEDED."
         return Caption(headline, _view_says(world, job_id), Ending.FAILED)
     return Caption(
         f"Job {job_id} didn't finish in time.",
-        f"Your `poll` last returned the job at {seconds(hand_outs[-1].at)}.",
+        f"Your `poll` last returned the job at {seconds(deliveries[-1].at)}.",
         Ending.FAILED,
     )
 

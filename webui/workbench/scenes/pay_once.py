@@ -1,4 +1,7 @@
-"""The scene of "Pay once": four invoices for the same amount, and what each one meets."""
+"""The scene of "Pay once", which tests the learner's `pay` function in four cases.
+
+Each case has one invoice, and all invoices are for the same amount.
+"""
 
 import ast
 import re
@@ -41,23 +44,23 @@ CURES = {
     "A race condition": "a lock",
     "A double payment": "an idempotency key",
 }
-"""What the last screen lists."""
-_MUCH_LATER = 400 * 86_400_000 + 3_661_000  # every part of a date and of a time differs then
+"""Each problem of part one with its fix, for the last screen."""
+_MUCH_LATER = 400 * 86_400_000 + 3_661_000  # changes every part of a date and of a time
 
 
 def line_of_pay(source: str) -> int:
-    r"""Return the number of the last line of what defines `pay`; 0 if nothing does.
+    r"""Return the number of the last line of the definition of `pay`, or 0 if there is none.
 
     >>> line_of_pay("def pay(bank, lease):\n    pass"), line_of_pay("class Queue:\n    def pay(self): ...")
     (2, 0)
     """
     try:
-        waiting: list[ast.AST] = [parse(source)]
+        nodes: list[ast.AST] = [parse(source)]
     except UNREADABLE:
         lines = enumerate(lines_of(source), start=1)
         return next((number for number, line in lines if re.match(r"(async +)?(def +)?pay\b", line)), 0)
-    while waiting:
-        match node := waiting.pop():
+    while nodes:
+        match node := nodes.pop():
             case (
                 ast.FunctionDef(name="pay")
                 | ast.AsyncFunctionDef(name="pay")
@@ -68,12 +71,15 @@ def line_of_pay(source: str) -> int:
                 return node.end_lineno or node.lineno
             case ast.FunctionDef() | ast.AsyncFunctionDef() | ast.ClassDef():
                 continue
-        waiting += ast.iter_child_nodes(node)
+        nodes += ast.iter_child_nodes(node)
     return 0
 
 
 def with_own_pay(*answers: Answer) -> Answer | None:
-    """Return the first answer that has a `pay`. The unchanged stub counts only if there is no other."""
+    """Return the first answer that defines `pay`, or None.
+
+    An answer with the unchanged stub is returned only if no other answer defines `pay`.
+    """
     paying = [answer for answer in answers if line_of_pay(answer.source)]
     return min(paying, key=lambda answer: STUB in answer.source, default=None)
 
@@ -82,7 +88,7 @@ def with_stub(text: str) -> str:
     """Return an answer's text with the stub of `pay` at its end, unless it has a `pay`."""
     if line_of_pay(text):
         return text
-    while not text.endswith("\n\n\n"):  # two blank lines stand before a function
+    while not text.endswith("\n\n\n"):  # two blank lines go before a function
         text += "\n"
     return text + STUB
 
@@ -138,7 +144,7 @@ def _outage(world: PayingWorld) -> str:
     world.bank.switch(is_up=False)
     world.say("The bank is down.", "Every call to the bank raises `ConnectionError`.")
     for other in world.workers.values():
-        if other is not worker:  # the retry has to meet the variables that the failed attempt has left
+        if other is not worker:  # the retry must see the variables that the failed attempt left behind
             other.polls_at = NEVER
     world.run(1400)
     world.bank.switch(is_up=True)
@@ -172,29 +178,37 @@ PARTS: dict[str, Callable[[PayingWorld], str]] = {
     "No payment is lost while the bank is down.": _outage,
     "An invoice is paid once, even if its worker crashes after paying.": _crash,
 }
-"""What each part promises, and the function that plays it up to its last attempt and returns its invoice."""
+"""Each case's goal, with the function that plays it up to its last attempt and returns the invoice's id."""
 
 
 def pay_once(world: PayingWorld) -> Caption:
-    """Play the parts, up to the first one whose invoice is paid twice or lost."""
+    """Play the scene of "Pay once", and return its last caption.
+
+    The scene stops at the first case whose invoice is paid twice or never paid.
+    """
     try:
-        for part in PARTS.values():
-            if problem := _end_invoice(world, part(world)):
+        for play_case in PARTS.values():
+            if problem := _end_invoice(world, play_case(world)):
                 return problem
             world.held += 1
-        luck = _luck(world)
+        key_problem = _luck(world)
     except CallError:
         world.frames.clear()  # nobody should have to press and wait to see a typo
         raise
-    if luck:
-        return Caption("Your `pay` handled these four cases, but only by luck.", luck, Ending.FAILED)
+    if key_problem:
+        return Caption("Your `pay` handled these four cases, but only by luck.", key_problem, Ending.FAILED)
     world.has_paid_once = True
-    ran = f"Four invoices took {len(world.queue.hand_outs)} attempts, but the bank paid each invoice only once."
-    return Caption("0 paid twice, 0 unpaid.", ran, Ending.HELD)
+    summary = (
+        f"Four invoices took {len(world.queue.hand_outs)} attempts, but the bank paid each invoice only once."
+    )
+    return Caption("0 paid twice, 0 unpaid.", summary, Ending.HELD)
 
 
 def _end_invoice(world: PayingWorld, invoice: str) -> Caption | None:
-    """Run until the invoice has succeeded, and no worker has it. Return what is wrong with it, if anything."""
+    """Run until the invoice's job has succeeded, and no worker holds it.
+
+    Return a caption if the job didn't finish or the invoice wasn't paid exactly once, or else None.
+    """
 
     def has_ended() -> bool:
         is_held = any(worker.lease for worker in world.workers.values())
@@ -211,7 +225,7 @@ class _Attempt(NamedTuple):
     fate: Fate
 
 
-# What the picture has no time for: a crash before the payment, a long outage, and ids that look alike.
+# Cases that the picture has no time for: a crash before the payment, a long outage, and similar ids.
 _FURTHER_ATTEMPTS = [
     _Attempt("J5", 1, Fate.CRASH_BEFORE),
     _Attempt("J5", 2, Fate.ANSWER),
@@ -222,7 +236,11 @@ _FURTHER_ATTEMPTS = [
 
 
 def _luck(world: PayingWorld) -> str:
-    """Say why the keys aren't the same in each attempt and different for each payment; empty if they are."""
+    """Return why the idempotency keys that the learner's `pay` sends are unsafe, or "" if they're safe.
+
+    A key must be the same in each attempt, and different for each invoice. This tests the scene's keys, and
+    then those of some extra attempts.
+    """
     sent = [(entry.lease.job_id, entry.key) for entry in world.bank.entries if entry.method == "pay"]
     if problem := _fault_in(sent):
         return problem
@@ -241,7 +259,7 @@ def _luck(world: PayingWorld) -> str:
 
 
 def _fault_in(sent: list[tuple[str, str | None]]) -> str:
-    """Say what is wrong with these invoices' keys; empty if nothing is."""
+    """Return why these pairs of job id and idempotency key are unsafe, or "" if they're safe."""
     keys: dict[str, str] = {}
     owners: dict[str, str] = {}
     for job_id, key in sent:

@@ -1,4 +1,4 @@
-"""A world whose workers pay with the learner's `pay`, to a bank that goes by the key alone.
+"""A world whose workers call the learner's `pay` function, with a bank that detects duplicates by key.
 
 `exercises/playback/payers.py` runs that function, and explains why it runs only when its payment is due.
 """
@@ -16,11 +16,14 @@ from webui.workbench.scenes.answer_calls import AnswerCalls, CallError
 from webui.workbench.scenes.world import Caption, Ending, World
 
 AMOUNT = "$40"  # of every invoice
-LONGEST_KEY = 40  # characters, in a caption
+LONGEST_KEY = 40  # in a caption
 
 
 class Entry(NamedTuple):
-    """A line of "What the bank saw". The result "paid" or "not paid" of `has_paid` is the bank's answer."""
+    """One call to the bank, for the page's list "What the bank saw".
+
+    For `has_paid`, the result "paid" or "not paid" is the bank's response.
+    """
 
     at: int
     lease: Lease
@@ -30,27 +33,33 @@ class Entry(NamedTuple):
 
 
 def key_words(key: str | None) -> str:
-    """Return a key as a caption names it."""
+    """Return the phrase for an idempotency key in a caption, such as "the key J1" or "no key"."""
     return "no key" if key is None else f"the key {excerpt(key, LONGEST_KEY)}"
 
 
 def other_key_words(key: str | None, first_key: str | None) -> str:
-    """Return a key that differs from the first, even if only in the part that a caption cuts off."""
+    """Return the phrase for an idempotency key that differs from `first_key`.
+
+    If both keys look the same after shortening, the phrase is "a different key".
+    """
     return "a different key" if key_words(key) == key_words(first_key) else key_words(key)
 
 
 class KeyedBank(Bank):
-    """A bank that goes by the key alone, so one invoice's key can swallow another's payment."""
+    """A bank that detects duplicate payments by their idempotency key alone.
+
+    If two invoices use the same key, the bank ignores the second invoice's payment.
+    """
 
     def __init__(self) -> None:
         super().__init__(on_repeat=lambda _earlier, _again: None)
         self.keys: dict[str, Payment] = {}  # each with its first payment
         self.entries: list[Entry] = []
         self.unpaid: list[str] = []  # the ids of all invoices without a payment
-        self.lost: list[str] = []  # those that have succeeded, and that no worker is about to pay
+        self.lost: list[str] = []  # the unpaid invoices whose jobs have succeeded, and that no worker holds
 
     def receive(self, lease: Lease, key: str | None, now: int) -> None:
-        """Pay, unless any earlier payment had this key."""
+        """Record a payment, which is ignored if any earlier payment had the same key."""
         earlier = self.payments.get(lease.job_id)
         if key in self.keys:
             payment = Payment(lease, key, "ignored")
@@ -71,7 +80,7 @@ class KeyedBank(Bank):
         self.entries.append(Entry(now, lease, method, key, "down"))
 
     def entries_of(self, job_id: str, *results: str) -> list[Entry]:
-        """Return an invoice's calls of `pay` that had one of these results."""
+        """Return an invoice's calls to `bank.pay` that had one of these results."""
         own = [entry for entry in self.entries if entry.lease.job_id == job_id]
         return [entry for entry in own if entry.method == "pay" and entry.result in results]
 
@@ -83,7 +92,11 @@ class _Begun(NamedTuple):
 
 @dataclass
 class PayingWorker(Worker):
-    """Begins the learner's `pay` early in a job. Until its payment arrives, it's inside `bank.pay`."""
+    """A worker that pays invoices with the learner's `pay` function.
+
+    The function counts as starting early in the job, and as waiting inside `bank.pay` until the payment
+    arrives.
+    """
 
     bank: KeyedBank
     begun: _Begun | None = None  # while it's inside `pay`
@@ -92,7 +105,7 @@ class PayingWorker(Worker):
     memory: str = ""  # the name of a collection in which its `pay` looks something up
 
     def handle(self, lease: Lease) -> None:
-        """Do the job itself."""
+        """Do one tick of the job's work, and run the learner's `pay` when an invoice's payment is due."""
         if lease.type != "invoice":
             super().handle(lease)
             return
@@ -110,13 +123,13 @@ class PayingWorker(Worker):
             self._finish_pay(Fate.ANSWER)
 
     def crash(self) -> None:
-        """Crash, perhaps inside `bank.pay`, and lose the file's variables."""
+        """Crash the worker, possibly inside `bank.pay`, so that it loses the answer's global variables."""
         self._finish_pay(Fate.CRASH_BEFORE)
         super().crash()
         self.crashes += 1
 
     def _finish_pay(self, fate: Fate) -> None:
-        """Run the `pay` that has begun, if any, and take its calls to the bank."""
+        """Run the learner's `pay` if this worker has started it, and apply its calls to the bank."""
         begun, lease = self.begun, self.lease
         self.begun = None
         if begun is None or lease is None:
@@ -134,7 +147,10 @@ class PayingWorker(Worker):
             raise BankDownError("the bank is down")
 
     def _take_to_the_bank(self, calls: list[Any], lease: Lease, fate: Fate, at: int) -> None:
-        """Record an attempt's calls. Up to its first payment, they were made `at` its beginning."""
+        """Apply the calls that one attempt of `pay` made to the simulated bank.
+
+        Calls before the first payment are recorded at the time `at`, when `pay` started.
+        """
         for method, value in calls:
             if method == "has_paid" and value is None:
                 self.bank.miss(lease, method, None, at)
@@ -149,7 +165,7 @@ class PayingWorker(Worker):
 
 
 class PayingWorld(World):
-    """The learner's queue and the learner's `pay`."""
+    """A scene's world that uses both the learner's queue and the learner's `pay` function."""
 
     bank: KeyedBank
     workers: dict[str, PayingWorker]  # type: ignore[assignment]
@@ -157,29 +173,29 @@ class PayingWorld(World):
     def __init__(self, queue: AnswerCalls, clock: ManualClock) -> None:
         queue.load_pay(queue.session.answer)
         super().__init__(queue, clock, KeyedBank(), PayingWorker)
-        self.held = 0  # how many of a scene's parts have ended well
+        self.held = 0  # how many of a scene's cases have passed
         self.has_paid_once = False
 
     def look(self) -> None:
-        """Ask the learner's view about each job that can still change, and list the unpaid invoices."""
-        in_hand = {worker.lease.job_id for worker in self.workers.values() if worker.lease}
+        """Refresh the view of each job that can still change, and update the lists of unpaid invoices."""
+        held_job_ids = {worker.lease.job_id for worker in self.workers.values() if worker.lease}
         for job_id in self.queue.jobs:
             has_ended = job_id in self.views and self.status(job_id) is JobStatus.SUCCEEDED
-            if job_id in in_hand or not has_ended:
+            if job_id in held_job_ids or not has_ended:
                 self.views[job_id] = self.queue.view(job_id)
 
         invoices = [job.id for job in self.views.values() if job.type == "invoice"]
         self.bank.unpaid = [job_id for job_id in invoices if job_id not in self.bank.payments]
         ended = [job_id for job_id in self.bank.unpaid if self.status(job_id) is JobStatus.SUCCEEDED]
-        self.bank.lost = [job_id for job_id in ended if job_id not in in_hand]
+        self.bank.lost = [job_id for job_id in ended if job_id not in held_job_ids]
 
     def add_frame(self, button: str = "") -> None:
-        """Record how things stand."""
+        """Append a snapshot of the current state to `frames`, with the number of cases that have passed."""
         super().add_frame(button)
         self.frames[-1] = replace(self.frames[-1], held=self.held, has_paid_once=self.has_paid_once)
 
     def harm(self, job_id: str) -> Caption | None:
-        """Say why an invoice is paid twice or lost, if it is."""
+        """Return a caption that explains why an invoice was paid twice or never paid, or else None."""
         paid = self.bank.entries_of(job_id, "paid", "again")
         if paid[1:]:
             return Caption(
@@ -214,11 +230,13 @@ class PayingWorld(World):
             return (
                 f"The bank ignored the payment, because invoice {first_use} had already used {key_words(key)}."
             )
-        completed = [out.lease for out in self.queue.hand_outs_of(job_id) if out.accepted == "complete"]
+        completed = [
+            delivery.lease for delivery in self.queue.hand_outs_of(job_id) if delivery.accepted == "complete"
+        ]
         if not completed:
             return "Your `view` says that the job is SUCCEEDED, but no worker has completed it."
         lease = completed[-1]
-        so = f"So worker {lease.worker_id} marked the job as done."
+        consequence = f"So worker {lease.worker_id} marked the job as done."
         if any(entry.lease == lease and entry.result == "down" for entry in self.bank.entries):
-            return f"The bank was down, but your `pay` raised no error. {so}"
-        return f"In attempt {lease.attempt}, your `pay` returned without calling `bank.pay`. {so}"
+            return f"The bank was down, but your `pay` raised no error. {consequence}"
+        return f"In attempt {lease.attempt}, your `pay` returned without calling `bank.pay`. {consequence}"

@@ -1,4 +1,4 @@
-"""Puts a frame into the places of the front page's picture."""
+"""Lays out a scene's frame for the picture templates that the front page also uses."""
 
 from collections import Counter
 from dataclasses import replace
@@ -21,8 +21,8 @@ from webui.front.workers import WorkerState
 from webui.workbench.scenes.answer_calls import HandOut
 from webui.workbench.scenes.world import LEASE_MILLIS, Frame
 
-TOKEN_LENGTH = 5  # characters that fit its tag
-# What the shared templates read for other pages.
+TOKEN_LENGTH = 5  # as many as fit in a token's label
+# The shared templates read these variables, but only other pages need them.
 _UNUSED = (
     "asked",
     "has_paid",
@@ -39,34 +39,37 @@ _UNUSED = (
 
 
 class AnswerRow(Row):
-    """A worker's row. The learner's view names no holder, so that comes from what their polls returned."""
+    """A worker's row in the picture.
+
+    The learner's `view` doesn't say who holds a job, so the holder is taken from the results of their `poll`.
+    """
 
     def __init__(self, worker: WorkerState, frame: Frame) -> None:
-        own = [hand_out for hand_out in frame.hand_outs if hand_out.lease.worker_id == worker.name]
-        self.remark: tuple[str, str] | None = None  # it takes the place of the queue's record
-        if not own:
+        deliveries = [delivery for delivery in frame.hand_outs if delivery.lease.worker_id == worker.name]
+        self.remark: tuple[str, str] | None = None  # shown instead of the queue's record
+        if not deliveries:
             super().__init__(worker, None, None)
             return
 
-        given = own[-1]
+        given = deliveries[-1]
         job = frame.views[given.lease.job_id]
-        latest = [hand_out for hand_out in frame.hand_outs if hand_out.lease.job_id == job.id][-1]
+        latest = [delivery for delivery in frame.hand_outs if delivery.lease.job_id == job.id][-1]
         is_valid = given.is_valid(frame.now)
         has_record = job.status is JobStatus.RUNNING and (given is latest or is_valid)
         super().__init__(worker, _held(job, given) if has_record else None, _held(job, latest))
         self.tokens = short_tokens(latest.token, given.token)
 
-        is_believed = bool(given.accepted) and given.reported_at >= given.lease.lease_until
-        if is_believed:
+        is_late_report_accepted = bool(given.accepted) and given.reported_at >= given.lease.lease_until
+        if is_late_report_accepted:
             self.remark = (f"No error for {worker.name}", "its lease had expired")
         elif is_valid and not has_record:
             self.remark = (f"{job.id} is {job.status}", f"during {worker.name}'s lease")
-        self.is_zombie = is_believed or (self.is_zombie and not is_valid)
+        self.is_zombie = is_late_report_accepted or (self.is_zombie and not is_valid)
         self.hue = FACE_HUES[self.face]
 
 
-def _held(job: JobView, hand_out: HandOut) -> JobView:
-    lease = hand_out.lease
+def _held(job: JobView, delivery: HandOut) -> JobView:
+    lease = delivery.lease
     return replace(job, worker_id=lease.worker_id, lease_until=lease.lease_until, generation=lease.generation)
 
 
@@ -78,12 +81,12 @@ def short_tokens(*tokens: str) -> list[str]:
     """
     if max(map(len, tokens)) <= TOKEN_LENGTH:
         return list(tokens)
-    kept = TOKEN_LENGTH - 1
-    end = kept
+    shown_chars = TOKEN_LENGTH - 1
+    end = shown_chars
     while end <= len(tokens[0]) and len({token[:end] for token in tokens}) == 1:
         end += 1
-    before = "…" if end > kept else ""
-    return [before + token[end - kept : end] + ("…" if token[end:] else "") for token in tokens]
+    before = "…" if end > shown_chars else ""
+    return [before + token[end - shown_chars : end] + ("…" if token[end:] else "") for token in tokens]
 
 
 def picture_of(frames: list[Frame], position: int, dead_places: int = 1) -> dict[str, Any]:
@@ -94,8 +97,8 @@ def picture_of(frames: list[Frame], position: int, dead_places: int = 1) -> dict
     def having(status: JobStatus) -> list[JobView]:
         return [job for job in frame.views.values() if job.status is status]
 
-    # Only the learner's poll knows who is next, so the line has the order of the polls that are still to come.
-    order = [hand_out.lease.job_id for hand_out in frames[-1].hand_outs[len(frame.hand_outs) :]]
+    # Only the learner's `poll` decides which job is next, so order the waiting jobs by their later deliveries.
+    order = [delivery.lease.job_id for delivery in frames[-1].hand_outs[len(frame.hand_outs) :]]
     order += sorted(frame.views, key=lambda job_id: frame.views[job_id].next_run_at)
     pending = sorted(having(JobStatus.PENDING), key=lambda job: order.index(job.id))
     ready = [job for job in pending if job.next_run_at <= frame.now]

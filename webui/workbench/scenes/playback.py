@@ -1,4 +1,7 @@
-"""Where a tab is in a scene. Its form holds that, so each tab plays by itself."""
+"""Tracks a browser tab's position in a scene.
+
+The tab's form stores the position, so each tab plays independently.
+"""
 
 import math
 from collections.abc import Collection, Mapping
@@ -15,7 +18,10 @@ Form = Mapping[str, str]
 
 @dataclass(frozen=True)
 class Playback:
-    """A place in a recorded scene. Without a `scene_id`, nothing is recorded yet, or the page has no scene."""
+    """A browser tab's position in a recorded scene.
+
+    `scene_id` is empty if nothing is recorded yet, or if the page has no scene.
+    """
 
     frames: list[Frame] = field(default_factory=lambda: [STARTING_FRAME])
     scene_id: str = ""
@@ -32,17 +38,17 @@ class Playback:
 
     @property
     def button(self) -> str:
-        """The button that the scene waits for; empty if it doesn't wait."""
+        """The label of the button that the scene is waiting for, or "" if it isn't waiting."""
         return "" if self.is_replaying else self.frame.button
 
     @property
     def first_button(self) -> int | None:
-        """The position of the scene's first button; None if it has none."""
+        """The index of the first frame that has a button, or None."""
         return next((position for position, frame in enumerate(self.frames) if frame.button), None)
 
     @property
     def is_opening(self) -> bool:
-        """Whether the scene is on its way to its first button."""
+        """Whether playback hasn't reached the scene's first button yet, outside a replay."""
         return self.position < (self.first_button or 0) and not self.is_replaying
 
     @property
@@ -52,70 +58,76 @@ class Playback:
 
     @property
     def is_playing(self) -> bool:
-        """Whether a tick moves the scene, unless it's paused."""
+        """Whether the scene has started, and is neither over nor waiting for a button.
+
+        A paused scene counts as playing.
+        """
         return bool(self.scene_id) and not self.is_over and not self.button
 
     @property
     def is_moving(self) -> bool:
-        """Whether the scene needs ticks."""
+        """Whether the scene is playing and not paused, so that the page must keep posting "tick"."""
         return self.is_playing and not self.is_paused
 
     @property
     def is_frozen(self) -> bool:
-        """Whether the picture's animations stop."""
+        """Whether the picture's animations are stopped."""
         return self.is_paused or self.is_over or not self.scene_id
 
     @property
     def has_held(self) -> bool:
-        """Whether the scene has ended well."""
+        """Whether the scene has ended, and the learner's code handled it correctly."""
         return self.is_over and self.frame.caption.ending is Ending.HELD
 
     @property
     def has_failed(self) -> bool:
-        """Whether the scene has ended in any other way."""
+        """Whether the scene has ended without success."""
         return self.is_over and not self.has_held
 
     @property
     def takes_presses(self) -> bool:
-        """Whether the picture has the front page's buttons."""
+        """Whether the picture offers the front page's buttons, such as those that freeze or crash a worker."""
         return False
 
     @property
     def time(self) -> str:
-        """What the picture's clock says."""
+        """The text on the picture's clock, such as "1.2 s"."""
         return f"{self.frame.now / 1000:.1f} s"
 
 
 @dataclass(frozen=True)
 class FreePlayback(Playback):
-    """A place in free play, which has only its latest frame. `reached` are the keys of the goals so far."""
+    """A browser tab's state in free play, which keeps only its latest frame.
+
+    `reached` has the keys of the goals that have been reached so far.
+    """
 
     play: PlayState = field(default_factory=PlayState)
     reached: Collection[str] = ()
 
     @property
     def is_over(self) -> bool:
-        """The minute has passed, or an error has ended it."""
+        """Whether the minute has passed, or an error has ended it."""
         return self.play.is_over
 
     @property
     def is_playing(self) -> bool:
-        """Free play waits for no button."""
+        """Whether free play has started and isn't over."""
         return self.play.has_begun and not self.is_over
 
     @property
     def takes_presses(self) -> bool:
-        """A minute has a limit of presses."""
+        """Whether free play is running, and is either replaying or below its limit of button presses."""
         return self.is_playing and (self.is_replaying or self.play.presses < MOST_PRESSES)
 
     @property
     def time(self) -> str:
-        """The clock counts down."""
+        """The remaining time on the picture's clock, such as "42 s left"."""
         return f"{math.ceil((MINUTE - self.frame.now) / 1000)} s left"
 
 
 def number_in(form: Form, name: str, default: int) -> int:
-    """Return a field's number; the default if it has none."""
+    """Return a form field as an integer, or `default` if it's missing or invalid."""
     try:
         return int(form[name])
     except (KeyError, ValueError):
@@ -123,7 +135,10 @@ def number_in(form: Form, name: str, default: int) -> int:
 
 
 def after_move(form: Form, beginning: Playback) -> Playback:
-    """Return where the form's move leads in the scene that has this beginning."""
+    """Return the playback state after the move in the form, such as "tick" or "pause".
+
+    `beginning` is the same scene's playback state at its first frame.
+    """
     frames = beginning.frames
     pressed = beginning.pressed
     position = number_in(form, "position", 0)

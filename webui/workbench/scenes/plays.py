@@ -1,7 +1,7 @@
-"""Keeps each tab's free play: its presses, and the answer that they act on.
+"""Keeps each browser tab's free play session, with its button presses and the loaded answer.
 
-The answer stays loaded between requests, so a press takes effect at once. Nothing waits meanwhile: a request
-moves the world, and returns. After a save, the presses play again on the new code.
+The answer stays loaded between requests, so a press takes effect immediately. Nothing runs between requests:
+each one advances the simulation, and returns. After a save, the presses are replayed on the new code.
 """
 
 import tempfile
@@ -26,10 +26,10 @@ from webui.workbench.scenes.part_one import CANNOT_RUN, POLICY, REPLAY_SPEED, en
 from webui.workbench.scenes.paying import PayingWorld
 from webui.workbench.scenes.world import STARTING_FRAME, Caption, Frame
 
-MOST_PLAYS = 3  # that run at once: each has a process
-MOST_KEPT = 50  # with their presses and their last frames
+MOST_PLAYS = 3  # each running session has a process
+MOST_KEPT = 50  # each stored session keeps its presses and its last frame
 MOST_PRESSES = 60  # in one minute
-SHOWN_CHARACTERS = 2000  # of the latest prints
+SHOWN_CHARACTERS = 2000  # only the latest output is shown
 _GAVE_WAY = Caption(
     "This simulation was stopped.", f"Only {MOST_PLAYS} browser tabs can run free play at the same time."
 )
@@ -37,14 +37,17 @@ _PROCESS_LIMITS = replace(LIMITS, total_seconds=120.0)  # the system ends a proc
 
 
 class Press(NamedTuple):
-    """A move, and the world's time at which it was made."""
+    """A button press, with the simulated time at which it was made."""
 
     at: int
     move: str
 
 
 class Run:
-    """A `Minute` on one version of the answer, with the process that it needs until it's over."""
+    """One free play simulation on one version of the answer.
+
+    It keeps the answer's process alive until the simulation is over.
+    """
 
     def __init__(self, exercise: Exercise, answer: Answer) -> None:
         self._exercise = replace(exercise, limits=LIMITS)
@@ -72,7 +75,10 @@ class Run:
         return not self._end.alive
 
     def do(self, action: Callable[[Minute], None]) -> None:
-        """Act on the minute, unless it's over, and take a new frame."""
+        """Apply an action to the simulation, and update `frame`.
+
+        Do nothing if the simulation is over.
+        """
         if self.is_over:
             return
         world = self._minute.world
@@ -104,7 +110,7 @@ def _clean_up(host: Host) -> None:
 
 
 class PlayState(NamedTuple):
-    """What a page shows of a play."""
+    """The state of a free play session that the page shows."""
 
     frame: Frame = STARTING_FRAME
     has_begun: bool = False
@@ -115,7 +121,7 @@ class PlayState(NamedTuple):
 
 
 class Play:
-    """One tab's free play."""
+    """One browser tab's free play session."""
 
     def __init__(self, goals: set[str]) -> None:
         self._goals = goals
@@ -127,7 +133,10 @@ class Play:
         self._lock = Lock()
 
     def move(self, exercise: Exercise, revision: Revision, move: str) -> PlayState:
-        """Make one of the page's moves. On a new revision, begin again instead."""
+        """Apply a move that the page has posted, and return the new state.
+
+        If the answer has a new revision, restart the simulation instead.
+        """
         if revision.answer is None:
             return PlayState(UNREADABLE_FRAME, has_begun=True, is_over=True)
         with self._lock:
@@ -150,11 +159,14 @@ class Play:
 
     @property
     def is_running(self) -> bool:
-        """Whether it has a process, or will begin one at its next move."""
+        """Whether the session has a process, or will start one at its next move."""
         return self._run is None or not self._run.is_over
 
     def close(self) -> None:
-        """End the answer's process. If the tab is still open, it says why, and can replay its presses."""
+        """End the answer's process.
+
+        If the browser tab is still open, it shows why the simulation stopped, and can replay its presses.
+        """
         with self._lock:
             if self._run and not self._run.is_over:
                 self._run.frame = replace(self._run.frame, caption=_GAVE_WAY)
@@ -188,7 +200,10 @@ class Play:
                 self._replay_presses(minute)
 
     def _replay_presses(self, minute: Minute) -> None:
-        """Make the presses that are due. Their captions replace no result that the learner is reading."""
+        """Replay the recorded button presses whose time has come.
+
+        Their captions don't replace a result that the learner is still reading.
+        """
         while self._to_replay and self._to_replay[0].at <= minute.world.clock.now():
             self._made.append(self._to_replay.popleft())
             caption = minute.world.caption
@@ -198,7 +213,7 @@ class Play:
 
 
 class Plays:
-    """A board's most recent plays, by name, and the goals that any of them has reached."""
+    """A board's most recent free play sessions, and the goals that any of them has reached."""
 
     def __init__(self) -> None:
         self.goals: set[str] = set()
@@ -206,7 +221,10 @@ class Plays:
         self._lock = Lock()
 
     def named(self, name: str) -> Play:
-        """Return a play, or a new one. If too many run, end the one that was idle longest."""
+        """Return the session with this name, and create it if necessary.
+
+        If too many sessions are running, stop the one that has been idle longest.
+        """
         with self._lock:
             play = self._plays.pop(name, None) or Play(self.goals)
             self._plays[name] = play

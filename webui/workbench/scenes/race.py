@@ -14,7 +14,7 @@ from webui.workbench.step_table import DAMAGE, FAULT, StepTable, Stretch, Turn, 
 
 TWO_POLLS = "one_job_two_workers"  # the check to show once no race is left
 FRAMES_PER_STEP = 3
-# By how the label of a race between threads begins.
+# Each key is the beginning of a failed race's label.
 _HEADLINES = {
     "one job, two workers": "Two workers get the same job",
     "both accepted": "Two calls both succeed, although only one of them should",
@@ -24,7 +24,7 @@ _HEADLINES = {
 
 
 class ShownRow(NamedTuple):
-    """A row of the picture."""
+    """A row of a race that the picture shows."""
 
     row: RaceRow
     is_after_gap: bool  # whether lines that ran just before it are left out
@@ -33,19 +33,22 @@ class ShownRow(NamedTuple):
 
 @dataclass(frozen=True)
 class RaceFrame(Frame):
-    """A frame with the rows so far."""
+    """A frame of the race scene, with the rows that have been revealed so far."""
 
     threads: tuple[str, ...] = ("A", "B")  # every race of ex18 has these
     rows: tuple[ShownRow, ...] = ()
 
     @property
     def table(self) -> StepTable:
-        """The rows as race.html draws them."""
+        """The frame's rows as the table that race.html draws."""
         return StepTable(self.threads, [Stretch(race_turns(self.rows))], title="Thread")
 
 
 def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Frame]:
-    """Return the frames of the race that the check reports; after a pass, those of two polls that hold."""
+    """Return the frames that animate the race that the checks have reported.
+
+    If all checks pass, the frames show two competing polls that the queue handles correctly.
+    """
     if result.is_unloadable:
         problem = result.checks[0]
         return [RaceFrame(Caption("Your queue can't start.", problem.reason, Ending.FAILED, problem.line))]
@@ -88,8 +91,8 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
 
 
 def race_headline(check: CheckResult) -> str:
-    """Return what happened in a failed race; empty unless it's one of the usual failures."""
-    return next((words for label, words in _HEADLINES.items() if check.how.startswith(label)), "")
+    """Return a headline for a failed race check, or "" unless it's one of the usual failures."""
+    return next((headline for label, headline in _HEADLINES.items() if check.how.startswith(label)), "")
 
 
 def _without_a_race(check: CheckResult | None) -> Caption:
@@ -110,7 +113,7 @@ def _without_a_race(check: CheckResult | None) -> Caption:
 
 
 def passing_race(exercise: Exercise, answer: Answer, check_name: str) -> CheckResult:
-    """Return a run of a race check, if possible one in which A is interrupted and B has to wait."""
+    """Run a race check, preferably so that thread A is interrupted and thread B has to wait."""
     with host() as answers_host:
         session = AnswerSession(with_only(exercise, check_name), answer, answers_host)
         best = run_checks(session, replay="AB")[0]
@@ -127,16 +130,19 @@ def passing_race(exercise: Exercise, answer: Answer, check_name: str) -> CheckRe
 
 
 def switches_in(check: CheckResult) -> int:
-    """Return how often a thread waits or is interrupted."""
+    """Return how often a thread waits or is interrupted in a race check."""
     return sum(row.kind is RowKind.SWITCH for row in check.rows)
 
 
 def around_switches(check: CheckResult) -> tuple[ShownRow, ...]:
-    """Return the rows with fewer source lines: two before a switch, one after it, and the blamed one."""
+    """Return a race's rows, without the source lines that are far from a thread switch.
+
+    The two lines before a switch, the line after it, and the blamed line remain.
+    """
     rows = check.rows
     blamed_line = check.line.number if check.line else 0
     damage = failing_step(check) if check.expected else None
-    kept = []
+    shown_rows = []
     is_after_gap = False
     for index, row in enumerate(rows):
         if row.kind is RowKind.HEADING:  # the table has its own
@@ -146,17 +152,17 @@ def around_switches(check: CheckResult) -> tuple[ShownRow, ...]:
         matters = not row.line or is_before_switch or resumes or row.line == blamed_line or index == damage
         is_kept = matters and row.kind is not RowKind.GAP
         if is_kept:
-            kept.append(ShownRow(row, is_after_gap, index == damage))
+            shown_rows.append(ShownRow(row, is_after_gap, index == damage))
         is_after_gap = not is_kept
-    return tuple(kept)
+    return tuple(shown_rows)
 
 
 def race_turns(rows: tuple[ShownRow, ...]) -> list[Turn]:
-    """Return a race's rows for a table of steps."""
+    """Convert a race's rows to rows of a step table."""
     turns: list[Turn] = []
     for row, is_after_gap, is_damage in rows:
         turn = Turn(row.words, row.thread, line=row.line, is_after_gap=is_after_gap, weight=Weight.DECIDING)
-        if row.kind is RowKind.SWITCH:  # it stops the thread that ran last
+        if row.kind is RowKind.SWITCH:  # a switch stops the thread that ran last
             turn = replace(turn, who=turns[-1].who if turns else "", mark=FAULT)
         elif row.kind is RowKind.RESULT:
             turn = replace(turn, text="", result=row.words)

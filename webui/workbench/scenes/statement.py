@@ -1,4 +1,4 @@
-"""What the page of "Pay once" lists below its picture: the bank's statement, and the promises so far."""
+"""Builds the two lists below the picture of "Pay once", which show the bank's calls and the goals."""
 
 from typing import NamedTuple
 
@@ -12,7 +12,7 @@ _HUES = {"again": "dead", "down": "run", "ignored": "ok"}
 
 
 class Item(NamedTuple):
-    """A line of a list, with its result in bold."""
+    """A line in the list of bank calls or goals, with a result that is shown in bold."""
 
     words: str
     result: str
@@ -20,8 +20,8 @@ class Item(NamedTuple):
 
 
 def statement(playback: Playback) -> list[Item]:
-    """Return the latest calls of the bank."""
-    # A worker's question is recorded with its payment, so the last frame has all that was asked by now.
+    """Return a line for each of the latest calls to the bank, up to the current frame."""
+    # A `has_paid` call is recorded only with the later payment, so read the calls from the last frame.
     bank, last_bank = playback.frame.bank, playback.frames[-1].bank
     if not isinstance(bank, KeyedBank) or not isinstance(last_bank, KeyedBank):
         return []
@@ -32,16 +32,16 @@ def statement(playback: Playback) -> list[Item]:
 
 def _item(entry: Entry, bank: KeyedBank) -> Item:
     worker, invoice = entry.lease.worker_id, entry.lease.job_id
-    is_swallowed = entry.result == "ignored" and invoice in bank.unpaid
-    hue = "dead" if is_swallowed else _HUES.get(entry.result, "")
+    is_wrongly_ignored = entry.result == "ignored" and invoice in bank.unpaid
+    hue = "dead" if is_wrongly_ignored else _HUES.get(entry.result, "")
     if entry.method == "pay":
-        words = f"{worker} pays {invoice}, with {key_words(entry.key)}"
-        return Item(words, _RESULTS.get(entry.result, entry.result), hue)
+        text = f"{worker} pays {invoice}, with {key_words(entry.key)}"
+        return Item(text, _RESULTS.get(entry.result, entry.result), hue)
     return Item(f"{worker} asks about {invoice}", _RESULTS.get(entry.result, f"“{entry.result}”"), hue)
 
 
 def promises(playback: Playback) -> list[Item]:
-    """Return what each part of the scene promises, with a sign for whether that has held."""
+    """Return a line for each goal of "Pay once", marked as passed, failed or still open."""
     frame = playback.frame
     items = [Item(promise, "✓", "ok") for promise in list(PARTS)[: frame.held]]
     items += [Item(promise, "○") for promise in list(PARTS)[frame.held :]]

@@ -1,4 +1,7 @@
-"""The front page's workers and bank on a learner's queue. A scene acts on them, and each tick adds a frame."""
+"""Simulates the front page's workers and bank on a learner's queue.
+
+A scene function controls this world, and each tick of its clock adds a frame.
+"""
 
 from collections.abc import Callable
 from copy import copy, deepcopy
@@ -30,7 +33,7 @@ _HUES = {Ending.NONE: "", Ending.HELD: "ok", Ending.FAILED: "dead", Ending.UNFIN
 
 
 class Caption(NamedTuple):
-    """The words above the picture."""
+    """The headline and text above the picture."""
 
     headline: str
     text: str = ""
@@ -49,7 +52,10 @@ def _new_bank() -> Bank:
 
 @dataclass(frozen=True)
 class Frame:
-    """One instant of a scene. With a `button`, the page stays here until the learner presses it."""
+    """One instant of a scene.
+
+    If the frame has a `button`, playback stops there until the learner presses it.
+    """
 
     caption: Caption
     button: str = ""
@@ -60,16 +66,19 @@ class Frame:
     broken: frozenset[str] = frozenset()  # job ids
     hand_outs: list[HandOut] = field(default_factory=list)
     calls: list[Call] = field(default_factory=list)
-    held: int = 0  # in "Pay once": how many of its parts have ended well
-    has_paid_once: bool = False  # in its last frame: whether all have, and not by luck
-    printed: str = ""  # in the last frame: by the answer, in the whole scene
+    held: int = 0  # in "Pay once": how many of its cases have passed
+    has_paid_once: bool = False  # in the last frame of "Pay once": whether all cases passed, and not by luck
+    printed: str = ""  # in the last frame: everything that the answer printed during the scene
 
 
 STARTING_FRAME = Frame(Caption("Starting your queue…"))
 
 
 class World:
-    """One run of a scene. Any method that calls the learner's queue can raise `CallError`."""
+    """The queue, clock, workers and bank of one run of a scene.
+
+    Any method that calls the learner's queue can raise `CallError`.
+    """
 
     def __init__(
         self, queue: AnswerCalls, clock: ManualClock, bank: Bank | None = None, worker: type[Worker] = Worker
@@ -98,12 +107,15 @@ class World:
         self.caption = Caption(headline, text)
 
     def wait_for(self, button: str, headline: str, text: str = "") -> None:
-        """Add a frame at which the learner has to press a button."""
+        """Set the caption, and add a frame at which playback waits for the learner to press `button`."""
         self.say(headline, text)
         self.add_frame(button)
 
     def run(self, millis: int, until: Callable[[], object] = lambda: False) -> bool:
-        """Let the workers work for up to `millis`. Return whether `until` has become true by then."""
+        """Advance the simulation by up to `millis`, and record a frame for each tick.
+
+        Stop as soon as `until` returns true, and return whether it did.
+        """
         for _ in range(millis // TICK):
             if until():
                 break
@@ -112,7 +124,7 @@ class World:
         return bool(until())
 
     def tick(self) -> None:
-        """Let each worker act once."""
+        """Advance the clock by one tick, and let each worker act once."""
         self.clock.advance(TICK)
         for worker in self.workers.values():
             worker.step()
@@ -121,20 +133,20 @@ class World:
         self._require_leased_jobs_running()
 
     def look(self) -> None:
-        """Ask the learner's view about each job."""
+        """Refresh `views` by calling the learner's `view` method for each job."""
         for job_id in self.queue.jobs:
             self.views[job_id] = self.queue.view(job_id)
 
     def status(self, job_id: str) -> JobStatus:
-        """Return a job's status in its latest view."""
+        """Return a job's status, as the learner's `view` method last reported it."""
         return self.views[job_id].status
 
     def add_frame(self, button: str = "") -> None:
-        """Record how things stand."""
+        """Append a snapshot of the current state to `frames`."""
         self.frames.append(self.frame(button))
 
     def frame(self, button: str) -> Frame:
-        """Return how things stand."""
+        """Return a snapshot of the current state."""
         broken = {job_id for job_id, job in self.queue.jobs.items() if job.payload == "broken"}
         bank = deepcopy(self.bank)
         return Frame(
@@ -145,14 +157,14 @@ class World:
             bank=bank,
             views=dict(self.views),
             broken=frozenset(broken - self.queue.fixed),
-            hand_outs=[copy(hand_out) for hand_out in self.queue.hand_outs],
+            hand_outs=[copy(delivery) for delivery in self.queue.hand_outs],
             calls=list(self.queue.calls),
         )
 
     # The captions of every scene rely on these two rules of task 1.
 
     def _require_one_holder(self, worker: Worker) -> None:
-        """End the scene if this worker has just got a job that is leased or completed."""
+        """Raise `CallError` if this worker has just received a job that is leased or already completed."""
         if not worker.lease or worker.worked:
             return
         job_id = worker.lease.job_id
@@ -167,13 +179,16 @@ class World:
                 raise CallError(f"Job {job_id} ran again.", f"{gave}, but {holder} had already completed it.")
 
     def _require_leased_jobs_running(self) -> None:
-        """End the scene if a view denies a valid lease, and no report since the poll can explain that."""
+        """Raise `CallError` if a job has a valid lease, but the learner's `view` says that it isn't RUNNING.
+
+        A job is exempt if any worker has reported on it since its latest delivery.
+        """
         for job_id, job in self.views.items():
-            hand_outs = self.queue.hand_outs_of(job_id)
-            if not hand_outs or job.status is JobStatus.RUNNING:
+            deliveries = self.queue.hand_outs_of(job_id)
+            if not deliveries or job.status is JobStatus.RUNNING:
                 continue
-            latest = hand_outs[-1]
-            has_report = any(hand_out.reported_at > latest.at for hand_out in hand_outs)
+            latest = deliveries[-1]
+            has_report = any(delivery.reported_at > latest.at for delivery in deliveries)
             if latest.is_valid(self.clock.now()) and not has_report:
                 raise CallError(
                     f"Your `view` says that job {job_id} is {job.status}.",

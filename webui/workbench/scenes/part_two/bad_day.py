@@ -1,4 +1,7 @@
-"""The finale: each trouble of part two in one day. Each gets its own outcome, whatever the others did."""
+"""The finale, in which all of part two's problems happen in one day.
+
+Each problem gets its own outcome, independent of the others.
+"""
 
 from typing import NamedTuple
 
@@ -15,7 +18,7 @@ from webui.workbench.scenes.world import Caption, Ending
 
 
 class Trouble(NamedTuple):
-    """A row of the result, and of the last screen."""
+    """One of the finale's problems with its fix, as listed in the result and on the last screen."""
 
     title: str
     cure: str
@@ -31,11 +34,11 @@ POWER_CUT = Trouble("A power cut", "a store", "open_queue")
 TROUBLES = (HERD, SLOW_JOB, LOST_REPLY, ALBUM, FLOOD, POWER_CUT)
 PAYMENTS = "The bank"
 OUTCOME_TITLES = (*(trouble.title for trouble in TROUBLES), PAYMENTS)
-_PATIENCE = 20_000  # for one trouble
+_PATIENCE = 20_000  # for one problem
 
 
 def bad_day(world: GrownWorld) -> Caption:
-    """Play the troubles, and count those that did harm."""
+    """Play all of the finale's problems, and return a caption that says whether the queue handled them."""
     outcomes = world.notes.outcomes
     world.lease_for(LEASE_IN_A_CUT)
     if world.paying:
@@ -55,12 +58,12 @@ def bad_day(world: GrownWorld) -> Caption:
     outcomes[PAYMENTS] = Outcome(f"{twice} paid twice, {unpaid} unpaid", not twice and not unpaid)
 
     if "jitter" in world.queue.features:
-        # Three jobs can meet or miss each other by chance, so the large herd decides, as in task 4.
+        # Three jobs' retries can coincide or differ by chance, so a test with many jobs decides, as in task 4.
         world.queue.is_running = False
         is_spread = run_herd(world.queue.session, jitter=True).is_spread
         if is_spread != outcomes[HERD.title].is_cured:
-            words = "equal delays, only by chance" if is_spread else "many jobs retry together"
-            outcomes[HERD.title] = Outcome(words, is_cured=is_spread)
+            summary = "equal delays, only by chance" if is_spread else "many jobs retry together"
+            outcomes[HERD.title] = Outcome(summary, is_cured=is_spread)
 
     if harmful := [trouble for trouble in TROUBLES if not outcomes[trouble.title].is_cured]:
         text = f"Your queue still needs these fixes: {', '.join(trouble.cure for trouble in harmful)}."
@@ -82,16 +85,16 @@ def _herd(world: GrownWorld) -> Outcome:
     world.is_fragile = True
     invoices = [world.add("invoice", payload=AMOUNT) for _ in world.workers]
     world.run(_PATIENCE, until=lambda: world.knock_outs)
-    waits = [world.views[job_id].next_run_at - world.clock.now() for job_id in invoices]
+    delays = [world.views[job_id].next_run_at - world.clock.now() for job_id in invoices]
     has_retries = world.having(JobStatus.PENDING) != []
 
-    # The bank takes the last attempts in any case: three jobs can meet again by chance.
+    # The bank always accepts the last attempts, because three jobs can retry together by chance.
     world.run(_PATIENCE, until=lambda: world.is_quiet() or len(world.knock_outs) == POLICY.max_attempts - 1)
     world.is_fragile = False
     world.run(_PATIENCE, until=world.is_quiet)
     if not has_retries:  # a `pay` can swallow the error, and the bank's row shows that
         return Outcome("no job was retried", is_cured=True)
-    return Outcome(f"delays of {', '.join(map(str, waits))} ms", len(set(waits)) > 1)
+    return Outcome(f"delays of {', '.join(map(str, delays))} ms", len(set(delays)) > 1)
 
 
 def _lost_reply(world: GrownWorld) -> Outcome:
@@ -122,8 +125,8 @@ def _album(world: GrownWorld) -> Outcome:
     if world.waiting("Bo"):
         return Outcome("Bo got no turn", is_cured=False)
     photos = world.served_before(mail).count("Ann")
-    words = f"Bo waited behind {plural(photos, 'photo')}" if photos else "Bo was next"
-    return Outcome(words, photos <= 1)
+    summary = f"Bo waited behind {plural(photos, 'photo')}" if photos else "Bo was next"
+    return Outcome(summary, photos <= 1)
 
 
 def _flood(world: GrownWorld) -> Outcome:

@@ -1,4 +1,4 @@
-"""Calls the learner's class with part two's features, as far as it has them."""
+"""Calls the learner's class with those of part two's features that it implements."""
 
 from collections.abc import Iterable
 from dataclasses import replace
@@ -17,7 +17,10 @@ FEATURES = ("renew", "cycle", "tenant", "jitter", "request_key", "store")
 
 
 class GrownCalls(AnswerCalls):
-    """The learner's queue. Its `features` are those of the `wanted` ones that it has."""
+    """A proxy for the learner's queue in part two.
+
+    `features` has the `wanted` features that the queue implements.
+    """
 
     def __init__(
         self, session: AnswerSession, clock: ManualClock, policy: RetryPolicy, wanted: Iterable[str]
@@ -26,51 +29,54 @@ class GrownCalls(AnswerCalls):
         self._policy = policy
         self._remote.add("disk", DISK, [])
         self.features = {feature for feature in wanted if self._has(feature)}
-        session.begin_output()  # those trials aren't part of the scene
+        session.begin_output()  # the output of the feature tests isn't part of the scene
         self._remote.value_of(self._boot([]))
 
     def request(self, job: NewJob, **options: str) -> str:
-        """Submit a job with those of the options that the queue has, and return its id."""
+        """Submit a job, and return its id.
+
+        Options that the learner's queue doesn't implement are dropped.
+        """
         known = {name: value for name, value in options.items() if name in self.features}
         return self.submit(job, **known)
 
     def renew(self, job_id: str, token: str, lease_millis: int) -> Lease:
-        """Send a heartbeat. Raise `StaleTokenError` if the queue refuses a late one."""
+        """Send a heartbeat. Raise `StaleTokenError` if the queue rejects it as late."""
         now = self._clock.now()
-        hand_out = self._hand_out(token)
-        worker = hand_out.lease.worker_id
-        words = f"{worker}: renew {job_id}"
+        delivery = self._hand_out(token)
+        worker = delivery.lease.worker_id
+        label = f"{worker}: renew {job_id}"
         try:
-            record = self.call("renew", job_id, hand_out.token, lease_millis)
+            record = self.call("renew", job_id, delivery.token, lease_millis)
         except CallError as problem:
-            if hand_out.is_valid(now) or INTERFACE.token_error not in problem.raised:
+            if delivery.is_valid(now) or INTERFACE.token_error not in problem.raised:
                 raise
-            self.calls[-1] = Call(words, "rejected", "ghost")
+            self.calls[-1] = Call(label, "rejected", "ghost")
             raise StaleTokenError(problem.text) from None
 
-        if not hand_out.is_valid(now):
-            self.calls.append(Call(words, "ok", "dead"))
+        if not delivery.is_valid(now):
+            self.calls.append(Call(label, "ok", "dead"))
             raise CallError(
                 "Your `renew` didn't reject the zombie.", f"Worker {worker}'s lease on {job_id} had expired."
             )
-        if field_of("renew", record, "token", str) != hand_out.token:
+        if field_of("renew", record, "token", str) != delivery.token:
             raise CallError(
                 "Your `renew` returned a different token.",
                 f"The token must stay the same, because worker {worker} keeps using it.",
             )
-        hand_out.lease = replace(hand_out.lease, lease_until=field_of("renew", record, "lease_until", int))
-        hand_out.heartbeats += (now,)
-        self.calls.append(Call(words, "ok"))
-        return hand_out.lease
+        delivery.lease = replace(delivery.lease, lease_until=field_of("renew", record, "lease_until", int))
+        delivery.heartbeats += (now,)
+        self.calls.append(Call(label, "ok"))
+        return delivery.lease
 
     def restart(self) -> None:
-        """Make a new queue on what has been written to the disk."""
+        """Replace the queue with a new one that has only the data on the simulated disk."""
         image = self._remote.value_of(self._remote.call("image", handle="disk"))
         self._result_of("__init__", self._boot(image))
         self.calls.append(Call("JobQueue", "new", "ghost"))
 
     def _boot(self, image: Any) -> Reply:
-        """Execute the file afresh, so that no variable survives, and make the queue."""
+        """Reload the answer so that no variable survives, and create a queue on this disk image."""
         self.session.reload()
         numbers = INTERFACE.policy_args(self._policy)
         self._remote = RemoteQueue(self._ask, self._clock, self.session.answer.source, INTERFACE, numbers)
@@ -78,7 +84,10 @@ class GrownCalls(AnswerCalls):
         return self._remote.make_queue(**{name: SETTINGS[name] for name in SETTINGS if name in self.features})
 
     def _has(self, feature: str) -> bool:
-        """Try a feature on a queue that is thrown away. A signature wouldn't tell: a decorator can hide it."""
+        """Return whether the learner's queue implements a feature, by trying it on a throwaway queue.
+
+        Inspecting the signature wouldn't work, because a decorator can hide it.
+        """
         if feature == "renew":
             reply = self._remote.call("renew", "J1", "", 1)
             return reply["kind"] != "missing" and not has_raised(reply, "NotImplementedError")

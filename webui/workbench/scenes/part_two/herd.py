@@ -1,4 +1,4 @@
-"""Lets 200 jobs fail together on a new queue of the learner's, and counts how their waits are spread."""
+"""Makes 200 jobs (a *herd*) fail together on the learner's queue, and measures their retry delays."""
 
 from collections import Counter
 from typing import NamedTuple
@@ -11,46 +11,52 @@ from webui.workbench.scenes.part_two.calls import GrownCalls
 from webui.workbench.scenes.world import LEASE_MILLIS
 
 POLICY = RetryPolicy(max_attempts=20, base_backoff_millis=1000, max_backoff_millis=2000)
-"""No permitted wait exceeds the cap after the first failure. From the second on, the backoff is at the cap."""
-FAILURES = 4  # enough that a draw from the uncapped backoff can exceed each permitted wait
+"""No allowed delay exceeds the cap after the first failure. From the second on, the backoff is at the cap."""
+FAILURES = 4  # enough that a draw from the uncapped backoff can exceed each allowed delay
 LONGEST_WAIT = 2 * POLICY.max_backoff_millis
 COLUMN_MILLIS = 100
 
 
 class Wave(NamedTuple):
-    """The waits of all jobs after one failure."""
+    """The retry delays of all jobs after they have failed together once."""
 
     title: str
     waits: list[int]
 
     @property
     def most_alike(self) -> int:
-        """The largest number of jobs that share one wait."""
+        """The largest number of jobs that have the same retry delay."""
         return max(Counter(self.waits).values())
 
     @property
     def most_in_a_window(self) -> int:
-        """The largest number of jobs that come back within 10 ms."""
+        """The largest number of jobs that are retried within any 10 ms."""
         return max(self.columns)
 
     @property
     def has_too_many_alike(self) -> bool:
-        """Whether more jobs share one wait than the task allows."""
+        """Whether more jobs have the same retry delay than the task allows."""
         return self.most_alike > MOST_ALIKE
 
     @property
     def is_spread(self) -> bool:
-        """Whether it meets the task's goal."""
+        """Whether the retries are spread out enough to meet the task's goal."""
         return not self.has_too_many_alike and self.most_in_a_window <= MOST_IN_A_WINDOW
 
     @property
     def is_narrow(self) -> bool:
-        """Whether all jobs come back within a tenth of a second. That can pass, but it helps little."""
+        """Whether all jobs are retried within a tenth of a second.
+
+        Such delays can pass the task, but they help little.
+        """
         return max(self.waits) - min(self.waits) <= COLUMN_MILLIS
 
     @property
     def columns(self) -> list[int]:
-        """For each tenth of a second, how many jobs come back in the busiest 10 ms that begin in it."""
+        """The histogram's column heights, one for each 100 ms of delay.
+
+        A height is the number of retries in the busiest 10 ms that start in that column.
+        """
         columns = [0] * (LONGEST_WAIT // COLUMN_MILLIS + 1)
         for window in windows(self.waits):
             column = window[0] // COLUMN_MILLIS
@@ -59,19 +65,22 @@ class Wave(NamedTuple):
 
 
 class Herd(NamedTuple):
-    """The waves after the first failure, and after the last."""
+    """The jobs' retry delays after their first failure, and after their last."""
 
     first: Wave
     at_the_cap: Wave
 
     @property
     def is_spread(self) -> bool:
-        """Whether both waves meet the task's goal."""
+        """Whether the retries are spread out enough after both the first and the last failure."""
         return all(wave.is_spread for wave in self)
 
 
 def run_herd(session: AnswerSession, *, jitter: bool) -> Herd:
-    """Let all jobs fail together, again and again. This ends the session's earlier queue."""
+    """Make all jobs fail together several times on a new queue, and return their retry delays.
+
+    This ends the session's earlier queue.
+    """
     clock = ManualClock()
     queue = GrownCalls(session, clock, POLICY, ["jitter"] if jitter else [])
     job_ids = [queue.call("submit", "invoice", "", 0, None) for _ in range(HERD)]
@@ -89,8 +98,8 @@ def run_herd(session: AnswerSession, *, jitter: bool) -> Herd:
 
 
 def _wait_of(queue: GrownCalls, job_id: str, now: int, backoff: int) -> int:
-    wait = field_of("view", queue.call("view", job_id), "next_run_at", int) - now
-    if not 0 <= wait <= 2 * backoff:
+    delay = field_of("view", queue.call("view", job_id), "next_run_at", int) - now
+    if not 0 <= delay <= 2 * backoff:
         allowed = f"The backoff is {backoff} ms, so the delay must be from 0 to {2 * backoff} ms."
-        raise CallError(f"One of {HERD} failed invoices got a retry delay of {wait} ms.", allowed)
-    return wait
+        raise CallError(f"One of {HERD} failed invoices got a retry delay of {delay} ms.", allowed)
+    return delay

@@ -1,4 +1,4 @@
-"""What part two adds to the picture: marks on jobs, a longer line, and a bar for each lease so far."""
+"""Adds part two's extras to the picture: labels on jobs, more waiting jobs, and a bar for each lease."""
 
 from typing import Any, NamedTuple
 
@@ -16,7 +16,10 @@ _MARK_HUES = {"H": "band-h", "N": "band-n", "L": "watched", "Ann": "ann", "Bo": 
 
 
 class Bar(NamedTuple):
-    """A stretch of time in a worker's lane. Its `dots` are the moments of heartbeats or calls to the bank."""
+    """A time span in a worker's row of the timeline.
+
+    `dots` are the times of heartbeats or of calls to the bank.
+    """
 
     lane: int
     start: int
@@ -27,9 +30,10 @@ class Bar(NamedTuple):
 
 
 class Run(NamedTuple):
-    """One run's three lanes, with the start and the end of each power cut.
+    """The timeline of one run, with a row of bars for each of the three workers.
 
-    `arrivals` says, by the instant, whose first watched job was submitted then.
+    `cuts` has the start and end of each power cut. `arrivals` maps a time to the bands or tenants whose first
+    highlighted job was submitted then.
     """
 
     title: str
@@ -40,7 +44,7 @@ class Run(NamedTuple):
 
 
 def grown_picture_of(frames: list[Frame], position: int, dead_places: int = 1) -> dict[str, Any]:
-    """Return the variables of `picture_of`, with the additions for a frame of part two."""
+    """Return the template variables for a scene's frame, including part two's additions."""
     frame = frames[position]
     picture = picture_of(frames, position, dead_places)
     if not isinstance(frame, GrownFrame):
@@ -52,7 +56,7 @@ def grown_picture_of(frames: list[Frame], position: int, dead_places: int = 1) -
     if frame.before:
         runs.insert(0, _run("Before", frame.before.caption.headline, frame.before))
         span = max(span, frame.before.now)
-    unserved = notes.watched.keys() - {hand_out.lease.job_id for hand_out in frame.hand_outs} - {*notes.lost}
+    unserved = notes.watched.keys() - {delivery.lease.job_id for delivery in frame.hand_outs} - {*notes.lost}
     return picture | {
         "notes": notes,
         "chips": _chips(frame, list(picture["chips"])),
@@ -75,7 +79,10 @@ def _lease_millis(frame: GrownFrame) -> int:
 
 
 def _chips(frame: GrownFrame, usual: list[Chip]) -> list[Chip]:
-    """Line the jobs up by arrival. In the order of the polls to come, nobody would be seen to overtake."""
+    """Return the chips (the jobs' icons in the picture), with the waiting jobs in order of arrival.
+
+    If they were in order of delivery, no job would be seen to overtake another.
+    """
     chips = [chip for chip in usual if chip.place not in {"line", "crowd", "far"}]
     line: list[Chip] = []
     for job in frame.views.values():
@@ -93,8 +100,8 @@ def _hue_of(frame: GrownFrame, job_id: str) -> str:
 
 def _run(title: str, remark: str, frame: GrownFrame) -> Run:
     bars = []
-    for hand_out in frame.hand_outs:
-        bars += _bars_of(frame, hand_out)
+    for delivery in frame.hand_outs:
+        bars += _bars_of(frame, delivery)
     cuts = [(cut, min(cut + CUT_MILLIS, frame.now)) for cut in frame.notes.cuts]
     return Run(title, remark, [*bars, *_idle_bars(frame)], cuts, _arrivals(frame))
 
@@ -110,7 +117,10 @@ def _arrivals(frame: GrownFrame) -> dict[int, list[str]]:
 
 
 def _rounds(turns: list[Turn]) -> list[list[tuple[str, str, str]]]:
-    """Return each round of the cycle so far. A turn has its letter, the band that was served, and a hue."""
+    """Group the turns so far into rounds of the cycle of bands.
+
+    Each turn becomes a tuple of the band whose turn it was, the band that was served, and a CSS color class.
+    """
     cells = []
     for turn in turns:
         hue = "dead" if turn.is_wrong else _MARK_HUES.get(turn.served, "skipped")
@@ -119,31 +129,31 @@ def _rounds(turns: list[Turn]) -> list[list[tuple[str, str, str]]]:
     return [cells[first : first + len(CYCLE)] for first in range(0, len(cells), len(CYCLE))]
 
 
-def _bars_of(frame: GrownFrame, hand_out: HandOut) -> list[Bar]:
+def _bars_of(frame: GrownFrame, delivery: HandOut) -> list[Bar]:
     """Return a lease's bar, and another for the time in which its worker was frozen."""
     notes = frame.notes
-    lease = hand_out.lease
+    lease = delivery.lease
     name = notes.marks.get(lease.job_id) or lease.job_id
-    end = hand_out.reported_at or min(frame.now, lease.lease_until)
+    end = delivery.reported_at or min(frame.now, lease.lease_until)
     bank_call = notes.bank_calls.get(lease.token)
     bar = Bar(
         WORKERS.index(lease.worker_id),
-        hand_out.at,
+        delivery.at,
         end,
         name,
-        _hue_of(frame, lease.job_id) or ("ok" if hand_out.accepted else "run"),
-        dots=(bank_call,) if bank_call else hand_out.heartbeats,
+        _hue_of(frame, lease.job_id) or ("ok" if delivery.accepted else "run"),
+        dots=(bank_call,) if bank_call else delivery.heartbeats,
     )
 
     if frozen_at := notes.frozen.get(lease.token):
         return [bar._replace(end=frozen_at), Bar(bar.lane, frozen_at, end, "frozen", "ghost")]
-    if cuts := [cut for cut in notes.cuts if hand_out.at <= cut < end]:
+    if cuts := [cut for cut in notes.cuts if delivery.at <= cut < end]:
         return [bar._replace(end=cuts[0], hue="ghost")]
     if any(entry.lease.token == lease.token for entry in frame.bank.entries_of(lease.job_id, "again")):
         return [bar._replace(words="again", hue="dead")]
-    if hand_out.accepted == "fail":
+    if delivery.accepted == "fail":
         return [bar._replace(words="✕", hue="dead")]
-    if not hand_out.accepted and not hand_out.is_valid(frame.now):
+    if not delivery.accepted and not delivery.is_valid(frame.now):
         return [bar._replace(words=f"✕ {name}", hue="dead")]
     return [bar]
 

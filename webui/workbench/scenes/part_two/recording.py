@@ -1,4 +1,7 @@
-"""Records a scene of part two. If the class has the cure, the scene also runs without it, for "Before"."""
+"""Records a scene of part two.
+
+If the learner's class has the task's fix, the scene also runs without it, for the picture's "Before" row.
+"""
 
 from collections.abc import Callable, Iterable
 from dataclasses import replace
@@ -18,7 +21,10 @@ from webui.workbench.scenes.world import Caption, Frame
 
 
 class Scene(NamedTuple):
-    """What happens, and the features that it uses. The last of them is the cure."""
+    """A scene's function, and the queue features that it uses.
+
+    The last feature is the fix that the task adds.
+    """
 
     acts: Callable[[GrownWorld], Caption]
     features: tuple[str, ...]
@@ -34,7 +40,7 @@ SCENES = {
     "6": Scene(scenes.power_cut, ("store",)),
     FINALE: Scene(bad_day, FEATURES),
 }
-"""By step."""
+"""The scenes, by the name of their step."""
 
 
 def record_step(exercise: Exercise, answer: Answer, step: str, paying: Answer | None = None) -> list[Frame]:

@@ -1,4 +1,6 @@
-"""Each task's scene. Its first act shows the trouble, and its second one tries the tempting wrong idea.
+"""The scenes of part two's tasks.
+
+Each scene first shows the task's problem, and then tests for a tempting but wrong fix.
 
 As in part one, a caption says only what the calls have returned in this run.
 """
@@ -20,7 +22,7 @@ LEASE_IN_A_CUT = 3000  # long enough for any usual job
 
 
 def slow_job(world: GrownWorld) -> Caption:
-    """Task 1: a job takes longer than its lease."""
+    """Play task 1's scene, in which a job takes longer than its lease."""
     world.lease_for(SHORT_LEASE)
     photo = world.add("photo")
     headline = f"Leases now last {seconds(SHORT_LEASE)}, so crashes are noticed sooner."
@@ -37,20 +39,20 @@ def slow_job(world: GrownWorld) -> Caption:
 
 
 def _frozen_worker(world: GrownWorld, first_photo: str) -> Caption:
-    kept = f"Worker A kept job {first_photo} by sending heartbeats."
-    world.say(kept, "Here comes another photo job.")
+    headline_before_freeze = f"Worker A kept job {first_photo} by sending heartbeats."
+    world.say(headline_before_freeze, "Here comes another photo job.")
     photo = world.add("photo")
     worker = give_a_a_job(world, photo)
     world.run(1400)  # so that A's next call is a heartbeat
-    hand_out = world.queue.hand_outs_of(photo)[0]
-    world.wait_for("Freeze A", kept, "What if the heartbeats stop?")
+    delivery = world.queue.hand_outs_of(photo)[0]
+    world.wait_for("Freeze A", headline_before_freeze, "What if the heartbeats stop?")
 
     worker.freeze()
-    world.notes.frozen[hand_out.lease.token] = world.clock.now()
+    world.notes.frozen[delivery.lease.token] = world.clock.now()
     world.say("Worker A is frozen, so it sends no heartbeats.", "Watch A's lease.")
-    last_heartbeat = max(hand_out.heartbeats, default=hand_out.at)
+    last_heartbeat = max(delivery.heartbeats, default=delivery.at)
     world.run(last_heartbeat + SHORT_LEASE + POLICY.base_backoff_millis + TICK - world.clock.now())
-    if (held := hand_out.lease.lease_until - last_heartbeat) != SHORT_LEASE:
+    if (held := delivery.lease.lease_until - last_heartbeat) != SHORT_LEASE:
         headline = f"Worker A's lease expires {seconds(held)} after its last heartbeat."
         return Caption(headline, f"The heartbeat asked for a lease of {seconds(SHORT_LEASE)}.", Ending.FAILED)
     if not world.queue.hand_outs_of(photo)[1:]:
@@ -70,7 +72,7 @@ def _frozen_worker(world: GrownWorld, first_photo: str) -> Caption:
 
 
 def flood(world: GrownWorld) -> Caption:
-    """Task 2: urgent mails arrive as fast as the workers can do them."""
+    """Play task 2's scene, in which urgent emails arrive as fast as the workers can send them."""
     world.draws_cycle = True
     stagger(world)
     world.watch(world.add("mail", "L"))
@@ -110,13 +112,13 @@ def flood(world: GrownWorld) -> Caption:
     for band in "LNNNN":
         world.add("mail", band)
     world.run(12_000, until=world.is_quiet)
-    price = f"The trade-off: a high-priority email waited up to {seconds(max(map(world.wait_of, urgent)))}."
-    held = Caption("Each band got its share, and no turn was wasted.", price, Ending.HELD)
-    return _idle_workers(world) or _not_all_done(world) or _wrong_shares(world) or held
+    trade_off = f"The trade-off: a high-priority email waited up to {seconds(max(map(world.wait_of, urgent)))}."
+    success = Caption("Each band got its share, and no turn was wasted.", trade_off, Ending.HELD)
+    return _idle_workers(world) or _not_all_done(world) or _wrong_shares(world) or success
 
 
 def _wrong_shares(world: GrownWorld) -> Caption | None:
-    """Name the first hand-out that doesn't follow the cycle."""
+    """Return a caption about the first delivery that doesn't follow the cycle of bands, or None."""
     served = ""
     for turn in world.turns():
         served += turn.served
@@ -134,7 +136,7 @@ def _idle_workers(world: GrownWorld) -> Caption | None:
 
 
 def album(world: GrownWorld) -> Caption:
-    """Task 3: one tenant submits many photos just before two others submit one mail each."""
+    """Play task 3's scene, in which one tenant submits many photos before two others submit emails."""
     stagger(world)
     world.wait_for("Upload an album", "Ann, Bo and Cy share your queue.", "What if Ann uploads twelve photos?")
 
@@ -159,16 +161,21 @@ def album(world: GrownWorld) -> Caption:
             if not world.waiting(name) and world.served()[-1] != name:
                 world.watch(world.add("mail", name, tenant=name))
         world.run(TICK)
-    price = "The trade-off: Ann still gets more of the workers' time, because photos take longer than emails."
+    trade_off = (
+        "The trade-off: Ann still gets more of the workers' time, because photos take longer than emails."
+    )
     return (
         _idle_workers(world)
         or _unfair_turns(world)
-        or Caption("The three tenants took turns.", price, Ending.HELD)
+        or Caption("The three tenants took turns.", trade_off, Ending.HELD)
     )
 
 
 def _unfair_turns(world: GrownWorld) -> Caption | None:
-    """Name the tenant who waited longest while another was served more than once, if any."""
+    """Return a caption if a tenant waited while another tenant was served more than once, or else None.
+
+    The caption names the worst such case.
+    """
     overtaken = []  # how often, who, and by whom
     for job_id, tenant in world.notes.marks.items():
         others = Counter[str]()
@@ -186,7 +193,7 @@ def _unfair_turns(world: GrownWorld) -> Caption | None:
 
 
 def retry_herd(world: GrownWorld) -> Caption:
-    """Task 4: three invoices call a bank that can take two calls in one moment."""
+    """Play task 4's scene, in which three workers call a bank that can handle only two calls at a time."""
     world.is_fragile = True
     for _ in world.workers:
         world.add("invoice")
@@ -205,7 +212,7 @@ def retry_herd(world: GrownWorld) -> Caption:
             f"{fell}.", f"Jobs that fail together are all retried at the same time. {paid}", Ending.FAILED
         )
 
-    # Three jobs can meet again by chance, so only the large herd decides.
+    # Three jobs can retry together by chance, so only the test with many jobs decides the result.
     headline = (
         "The retries spread out, so all three invoices were paid." if world.is_quiet() else f"{fell} so far."
     )
@@ -229,8 +236,8 @@ def _large_herd(world: GrownWorld) -> Caption:
             crowd = f"{wave.most_in_a_window} of {HERD} retries come within {WINDOW_MILLIS} ms"
             text = f"{crowd}, but the limit is {MOST_IN_A_WINDOW}."
         return Caption(headline, text, Ending.FAILED)
-    most = max(wave.most_in_a_window for wave in now)
-    busiest = f"At most {most} of the {HERD} retries come within any {WINDOW_MILLIS} ms."
+    peak_retries = max(wave.most_in_a_window for wave in now)
+    busiest = f"At most {peak_retries} of the {HERD} retries come within any {WINDOW_MILLIS} ms."
     if any(wave.is_narrow for wave in now):
         return Caption(
             "The delays differ, even at the maximum backoff.",
@@ -242,7 +249,7 @@ def _large_herd(world: GrownWorld) -> Caption:
 
 
 def lost_reply(world: GrownWorld) -> Caption:
-    """Task 5: the shop submits one order twice."""
+    """Play task 5's scene, in which the shop gets no response and submits the same order again."""
     first = world.order("Ann", 7)
     headline = f"Your `submit` returned {first.job_id} for {first.order}."
     world.wait_for(
@@ -270,9 +277,9 @@ def lost_reply(world: GrownWorld) -> Caption:
         world.order(tenant, number, remark)
         world.run(1000)
     world.run(4000, until=world.is_quiet)
-    price = "The trade-off: your queue must remember each request key long after the job is done."
+    trade_off = "The trade-off: your queue must remember each request key long after the job is done."
     return _wrong_order(world) or Caption(
-        "Five requests created three orders, and each order was paid once.", price, Ending.HELD
+        "Five requests created three orders, and each order was paid once.", trade_off, Ending.HELD
     )
 
 
@@ -295,7 +302,7 @@ def _wrong_order(world: GrownWorld) -> Caption | None:
 
 
 def power_cut(world: GrownWorld) -> Caption:
-    """Task 6: the power fails while jobs run and wait, and again when they're done."""
+    """Play task 6's scene, in which the power fails while jobs are unfinished, and again when they're done."""
     stagger(world)
     world.lease_for(LEASE_IN_A_CUT)
     for type in "invoice", "mail", "invoice", "mail", "invoice":
@@ -334,7 +341,7 @@ def _harm_of_a_cut(world: GrownWorld) -> Caption | None:
     if forgotten := world.notes.forgotten:
         text = "Your `view` raises `UnknownJobError`, so nobody can find out that the job has finished."
         return Caption(f"Your queue forgot job {forgotten[0]}.", text, Ending.FAILED)
-    tokens = Counter(hand_out.token for hand_out in world.queue.hand_outs)
+    tokens = Counter(delivery.token for delivery in world.queue.hand_outs)
     if repeated := [token for token, times in tokens.items() if times > 1]:
         return Caption(
             "Your `poll` returned the same token twice.",

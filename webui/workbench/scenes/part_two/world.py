@@ -1,4 +1,8 @@
-"""The world of part two: part one's workers and bank, with tenants, a shop and power cuts."""
+"""The world of part two, which adds tenants, a shop and power cuts to part one's workers and bank.
+
+A job's *mark* is its label in the picture, such as its band or tenant. The *cycle* is the order in which the
+bands take turns, such as "HHHNNL".
+"""
 
 from collections import Counter
 from dataclasses import dataclass, field, replace
@@ -22,14 +26,17 @@ CUT_MILLIS = 1400
 
 
 class Arrival(NamedTuple):
-    """When a job was submitted, and how many hand-outs there had been by then."""
+    """The time at which a job was submitted, and the number of deliveries before then."""
 
     at: int
     turn: int
 
 
 class Request(NamedTuple):
-    """A submit of the shop. The order's number is its request key."""
+    """The shop's request to submit an order's invoice.
+
+    The order's number is the request key.
+    """
 
     tenant: str
     number: int
@@ -39,12 +46,16 @@ class Request(NamedTuple):
 
     @property
     def order(self) -> str:
-        """The order's name."""
+        """The order's name, such as "Ann's order 7"."""
         return f"{self.tenant}'s order {self.number}"
 
 
 class Turn(NamedTuple):
-    """A letter of the cycle, and the band that was served in its turn; empty if the letter was skipped."""
+    """One turn in the cycle of bands.
+
+    `letter` is the band whose turn it was. `served` is the band that got the delivery, or "" if the turn was
+    skipped.
+    """
 
     letter: str
     served: str = ""
@@ -56,7 +67,7 @@ class Turn(NamedTuple):
 
 
 class Outcome(NamedTuple):
-    """How one trouble of the finale has ended."""
+    """The result of one problem in the finale."""
 
     words: str
     is_cured: bool
@@ -64,29 +75,35 @@ class Outcome(NamedTuple):
 
 @dataclass
 class Notes:
-    """What part two's picture shows beyond part one's. Each field is a list or a dict."""
+    """The extra data that part two's picture shows.
+
+    Each field is a list or a dict.
+    """
 
     marks: dict[str, str] = field(default_factory=dict)  # by job id: its band, tenant or order
-    watched: dict[str, int] = field(default_factory=dict)  # by job id: since when it waits
-    idle: list[tuple[str, int]] = field(default_factory=list)  # who polled in vain beside a ready job, and when
+    watched: dict[str, int] = field(default_factory=dict)  # by job id: when it started waiting
+    idle: list[tuple[str, int]] = field(default_factory=list)  # worker and time of each wrongly empty poll
     frozen: dict[str, int] = field(default_factory=dict)  # by a lease's token: when its worker froze
-    bank_calls: dict[str, int] = field(default_factory=dict)  # likewise: when it called a fragile bank
+    bank_calls: dict[str, int] = field(default_factory=dict)  # by token: when it called a fragile bank
     herds: dict[str, Herd] = field(default_factory=dict)  # "Before" and "Now"
     requests: list[Request] = field(default_factory=list)
     cuts: list[int] = field(default_factory=list)  # when the power failed
     lost: list[str] = field(default_factory=list)  # the unfinished jobs that a new queue doesn't know
-    forgotten: list[str] = field(default_factory=list)  # and the finished ones
+    forgotten: list[str] = field(default_factory=list)  # the finished jobs that a new queue doesn't know
     outcomes: dict[str, Outcome] = field(default_factory=dict)  # by trouble
 
     def copy(self) -> "Notes":
-        """Return the notes so far."""
+        """Return a copy that later changes to these lists and dicts don't affect."""
         copies = {name: collection.copy() for name, collection in vars(self).items()}
         return Notes(**copies)
 
 
 @dataclass(frozen=True)
 class GrownFrame(Frame):
-    """One instant of a scene of part two. `before` is the same scene's end without the cure."""
+    """One instant of a scene of part two.
+
+    `before` is the last frame of the same scene when it runs without the task's fix.
+    """
 
     bank: KeyedBank = field(default_factory=KeyedBank)
     notes: Notes = field(default_factory=Notes)
@@ -95,19 +112,22 @@ class GrownFrame(Frame):
 
 
 class OrderBank(KeyedBank):
-    """Counts two jobs for one order as one invoice."""
+    """A bank that treats two jobs for the same order as one invoice."""
 
     def __init__(self) -> None:
         super().__init__()
         self.orders: dict[str, str] = {}  # by job id
 
     def pay(self, lease: Lease, key: str | None) -> None:
-        """Take the payment of a worker without the learner's `pay`."""
+        """Accept a payment from a worker that doesn't use the learner's `pay` function."""
         self.connect(lease.job_id)
         self.receive(lease, key, now=0)  # part two shows no times of payments
 
     def receive(self, lease: Lease, key: str | None, now: int) -> None:
-        """Pay, unless any earlier payment had this key."""
+        """Record a payment, which is ignored if any earlier payment had the same key.
+
+        An earlier payment for the same order counts as a payment for this job.
+        """
         for job_id, earlier in list(self.payments.items()):
             if self.orders[job_id] == self.orders[lease.job_id]:
                 self.payments.setdefault(lease.job_id, earlier)
@@ -116,7 +136,11 @@ class OrderBank(KeyedBank):
 
 @dataclass
 class GrownWorker(PayingWorker):
-    """Pays with the job's id as its key, unless it has the learner's `pay`. A "slow" job takes it longer."""
+    """A worker in part two's scenes.
+
+    Without the learner's `pay` function, it uses the job's id as the idempotency key. A job with the payload
+    "slow" takes longer.
+    """
 
     has_own_pay: bool = False
     polled_at: int = 0
@@ -129,7 +153,7 @@ class GrownWorker(PayingWorker):
             self.worked = -SLOWER_BY
 
     def handle(self, lease: Lease) -> None:
-        """Do the job itself."""
+        """Do one tick of the job's work, with the learner's `pay` function if there is one."""
         if self.has_own_pay:
             super().handle(lease)
         else:
@@ -137,12 +161,15 @@ class GrownWorker(PayingWorker):
 
     @property
     def progress(self) -> float:
-        """The share of its job that is done."""
+        """The fraction of the current job that is done."""
         return max(super().progress, 0)
 
 
 class GrownWorld(World):
-    """One run of a scene. `paying` is an answer whose `pay` the workers use."""
+    """The queue, clock, workers and bank of one run of a scene in part two.
+
+    `paying` is the answer whose `pay` function the workers use.
+    """
 
     queue: GrownCalls
     bank: OrderBank
@@ -155,8 +182,8 @@ class GrownWorld(World):
         self.notes = Notes()
         self.arrivals: dict[str, Arrival] = {}  # by job id
         self.draws_cycle = False
-        self.is_fragile = False  # whether three calls at once knock the bank over
-        self.knock_outs: list[int] = []  # when they have
+        self.is_fragile = False  # whether three calls at the same time crash the bank
+        self.knock_outs: list[int] = []  # the times at which the bank crashed
         for worker in self.workers.values():
             worker.fixes = {Fix.KEY, Fix.HEARTBEATS} if "renew" in queue.features else {Fix.KEY}
             worker.has_own_pay = paying is not None
@@ -175,7 +202,10 @@ class GrownWorld(World):
         return job_id
 
     def order(self, tenant: str, number: int, remark: str = "") -> Request:
-        """Let the shop submit an order's invoice. Each is for the same amount."""
+        """Submit the invoice job for a shop order, and return the recorded request.
+
+        Every order is for the same amount.
+        """
         job_id = self.add("invoice", payload=AMOUNT, tenant=tenant, request_key=str(number))
         request = Request(tenant, number, job_id, remark)
         same_order = [other for other in self.notes.requests if other.order == request.order]
@@ -186,17 +216,20 @@ class GrownWorld(World):
         return self.notes.requests[-1]
 
     def watch(self, job_id: str) -> str:
-        """Make a job stand out, with the time that it has waited."""
+        """Highlight a job in the picture along with its waiting time, and return its id."""
         self.notes.watched[job_id] = self.clock.now()
         return job_id
 
     def lease_for(self, millis: int) -> None:
-        """Set the lease that workers ask for without heartbeats."""
+        """Set the length of the lease that workers request when they don't send heartbeats."""
         for worker in self.workers.values():
             worker.lease_millis = millis
 
     def cut_the_power(self) -> None:
-        """Stop everything for a while, and then ask a new queue about each job."""
+        """Simulate a power cut that crashes all workers and restarts the learner's queue.
+
+        Afterward, record which jobs the new queue doesn't know.
+        """
         self.say("The power is off.", "Only what your queue saved in the store will survive.")
         self.notes.cuts.append(self.clock.now())
         for worker in self.workers.values():
@@ -225,21 +258,24 @@ class GrownWorld(World):
         return [job.id for job in self.views.values() if job.status in statuses]
 
     def waiting(self, mark: str) -> list[str]:
-        """Return the ids of the pending jobs with this mark."""
+        """Return the ids of the pending jobs that have this mark, such as a band or a tenant."""
         return [job_id for job_id in self.having(JobStatus.PENDING) if self.notes.marks[job_id] == mark]
 
     def served(self) -> list[str]:
-        """Return the mark of each hand-out's job."""
-        return [self.notes.marks[hand_out.lease.job_id] for hand_out in self.queue.hand_outs]
+        """Return the mark (such as the band or tenant) of each delivered job, in order of delivery."""
+        return [self.notes.marks[delivery.lease.job_id] for delivery in self.queue.hand_outs]
 
     def served_before(self, job_id: str) -> list[str]:
-        """Return the marks of the jobs that were handed out while this one waited for its first turn."""
-        own = self.queue.hand_outs_of(job_id)
-        end = self.queue.hand_outs.index(own[0]) if own else None
+        """Return the marks of the jobs that were delivered while this job waited for its first delivery."""
+        deliveries = self.queue.hand_outs_of(job_id)
+        end = self.queue.hand_outs.index(deliveries[0]) if deliveries else None
         return self.served()[self.arrivals[job_id].turn : end]
 
     def turns(self) -> list[Turn]:
-        """Lay the hand-outs along the cycle, which skips a band without a waiting job."""
+        """Match each delivery to its turn in the cycle of bands.
+
+        The cycle skips a band that has no waiting job.
+        """
         letters = cycle(CYCLE)
         served = self.served()
         turns = []
@@ -254,20 +290,23 @@ class GrownWorld(World):
         return turns
 
     def wait_of(self, job_id: str) -> int:
-        """Return how long a job has waited for its first turn."""
-        own = self.queue.hand_outs_of(job_id)
-        end = own[0].at if own else self.clock.now()
+        """Return how long a job has waited for its first delivery."""
+        deliveries = self.queue.hand_outs_of(job_id)
+        end = deliveries[0].at if deliveries else self.clock.now()
         return end - self.arrivals[job_id].at
 
     def is_quiet(self) -> bool:
-        """Return whether nothing is left to do."""
+        """Return whether no job is pending or running, and no worker holds a lease."""
         is_busy = any(worker.lease for worker in self.workers.values())
         return not is_busy and not self.having(JobStatus.PENDING, JobStatus.RUNNING)
 
     # -- one tick -----------------------------------------------------------------------------------------
 
     def tick(self) -> None:
-        """Let each worker act once."""
+        """Advance the clock by one tick, and let each worker act once.
+
+        Also crash or restore the bank, and record the workers that got no job although one was ready.
+        """
         now = self.clock.now() + TICK
         if self.is_fragile:
             self._call_the_bank(now)
@@ -281,14 +320,21 @@ class GrownWorld(World):
             self.notes.idle += [(name, now) for name in idle]
 
     def look(self) -> None:
-        """Ask only about the jobs that can have changed: a view of each, in each tick, takes too long."""
+        """Refresh the views of the jobs that may have changed in this tick.
+
+        Calling the learner's `view` for every job in every tick would take too long.
+        """
         now = self.clock.now()
-        touched = [out.lease.job_id for out in self.queue.hand_outs if now in {out.at, out.reported_at}]
+        touched = [
+            delivery.lease.job_id
+            for delivery in self.queue.hand_outs
+            if now in {delivery.at, delivery.reported_at}
+        ]
         for job_id in dict.fromkeys([*self.having(JobStatus.RUNNING), *touched]):
             self.views[job_id] = self.queue.view(job_id)
 
     def add_frame(self, button: str = "") -> None:
-        """Record how things stand."""
+        """Update the bank's lists of unpaid orders, and append a snapshot of the current state to `frames`."""
         orders = {*self.bank.orders.values(), *(request.order for request in self.notes.requests)}
         paid = {self.bank.orders[job_id] for job_id in self.bank.payments}
         self.bank.unpaid = sorted(orders - paid)
@@ -297,7 +343,7 @@ class GrownWorld(World):
         self.frames.append(GrownFrame(**vars(self.frame(button)), notes=self.notes.copy(), turns=turns))
 
     def _call_the_bank(self, now: int) -> None:
-        """Note who is about to call the bank. If all workers are, it falls over."""
+        """Record which workers are about to call the bank, and crash the bank if all of them are."""
         workers = self.workers.values()
         leases = [worker.lease for worker in workers if worker.lease and worker.worked + TICK == FAILS_AFTER]
         for lease in leases:
@@ -311,11 +357,11 @@ class GrownWorld(World):
             self.notes.lost.append(job_id)
         else:
             self.notes.forgotten.append(job_id)
-        # No count and no place of the picture has this status.
+        # The picture neither counts nor draws jobs with this status.
         self.views[job_id] = replace(self.views[job_id], status=JobStatus.CANCELLED)
-        for hand_out in self.queue.hand_outs_of(job_id):
-            if hand_out.is_valid(self.clock.now()):
-                hand_out.lease = replace(hand_out.lease, lease_until=self.clock.now())
+        for delivery in self.queue.hand_outs_of(job_id):
+            if delivery.is_valid(self.clock.now()):
+                delivery.lease = replace(delivery.lease, lease_until=self.clock.now())
 
     def _load_pay(self) -> None:
         if self.paying:
