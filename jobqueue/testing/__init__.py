@@ -5,7 +5,7 @@ breaks your assertion. Read it in this order:
 
     story.py        the faults, and the record of one run; tags.py has the tags of its steps
     workers/        delivers the jobs, turns their calls into steps, and injects the faults
-    trial.py        what a test gets; job_arguments.py converts what it passes to `run`
+    trial.py        the object that a test receives; job_arguments.py converts the arguments of its `run`
     runner.py       calls the test once
     player.py       decides whether that run passed
     baseline.py     the runs without a fault
@@ -13,13 +13,14 @@ breaks your assertion. Read it in this order:
     search.py       `crash_test` itself; users_test.py wraps the function that it decorates
     report.py       the result as text and as a picture; story_table.py shows one run
 
-`auto=True` needs no wiring. If it can't watch something, it warns or refuses the test:
+With `auto=True`, library calls are watched automatically. If a call can't be watched, the crash test warns or
+rejects the test:
 
     outside/        records and restores what a job changes, and notices what can't be watched
     databases/      statements, locks and rows
     libraries/      the hooks, with one module for each library
     calibration.py  learns the expected effects from the runs without a fault
-    verdict/        compares a run with those, warns, and suggests a fix
+    verdict/        compares a run with the expected effects, warns, and suggests a fix
     midnight.py     tries a retry on the next day
     guesses.py      everything that is guessed from a name
 """

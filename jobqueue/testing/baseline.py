@@ -1,4 +1,4 @@
-"""Starts a search: runs the test without a fault, and checks that it can be crash-tested.
+"""Starts a search by running the test without a fault, and checks that it can be crash-tested.
 
 That run is called `plain`. It must pass, make at least one step, and go the same way when it's repeated.
 exploration.py then injects faults at its steps.
@@ -19,11 +19,14 @@ from jobqueue.testing.player import Player, Run
 from jobqueue.testing.story import CrashTestError, UnwatchedError
 from jobqueue.testing.workers.run_queue import NeverCompletesError
 
-__tracebackhide__ = True  # pytest shows the story, not this file's frames
+__tracebackhide__ = True  # hides this file's frames from pytest's tracebacks
 
 
 def play_baseline(player: Player) -> Run:
-    """Return the run without faults, and prepare `player` for runs with faults; raise if that's impossible."""
+    """Run the test without faults, prepare `player` for the runs with faults, and return the run.
+
+    Raise an error if the test fails without a fault, makes no step, or isn't deterministic.
+    """
     runner = player.runner
     auto = player.findings.auto
     runner.usual_calls = None  # an earlier search of the same test had other steps
@@ -42,14 +45,17 @@ def play_baseline(player: Player) -> Run:
 
 
 def _play_without_fault(player: Player, *, probes: bool = False) -> Run:
-    """Play a run without faults and return it. If it fails, raise its failure or the likely cause."""
+    """Run the test once without faults, and return the run.
+
+    If the run fails, raise its failure or the likely cause.
+    """
     run = player.play((), records_details=True, probes=probes)
     failure = run.story.failure
     if failure is None:
         return run
     if isinstance(failure, NeverCompletesError):
-        why = f"the job never completes, even without a fault: {failure}"
-        raise _no_verdict_error(player, why) from failure.__cause__
+        reason = f"the job never completes, even without a fault: {failure}"
+        raise _no_verdict_error(player, reason) from failure.__cause__
 
     findings = player.findings
     # A Celery or RQ task that fails without a fault is the real cause.
@@ -68,24 +74,27 @@ def _play_without_fault(player: Player, *, probes: bool = False) -> Run:
 def _no_steps_error(player: Player) -> CrashTestError:
     """Return the error for a job that made no step, with advice on how to watch its calls."""
     findings = player.findings
-    cure = (
+    advice = (
         "Pass trial.run a job that calls an object or a function from trial.watch, trial.patch or "
         "trial.connect."
     )
     if findings.auto:
-        cure = f"The job didn't use any of the libraries that auto=True watches. {cure}"
+        advice = f"The job didn't use any of the libraries that auto=True watches. {advice}"
     elif unwatched := findings.unwatched_calls():
-        cure = (
+        advice = (
             f"These calls weren't watched: {'; '.join(unwatched)}. Use @crash_test(auto=True), or watch them "
             "with trial.patch."
         )
 
-    problem = f"made no step (no watched call), so the test can't inject a fault. {cure}"
+    problem = f"made no step (no watched call), so the test can't inject a fault. {advice}"
     if pool_line := findings.pool_at:
         return UnwatchedError(f"{player.name}: the job uses a thread pool at {pool_line}, but {problem}")
     return _no_verdict_error(player, " ".join([f"the job {problem}", *findings.missing_hooks.values()]))
 
 
-def _no_verdict_error(player: Player, why: str) -> CrashTestError:
-    """Return an error that gives the reason and the warnings so far, which may explain it."""
-    return CrashTestError("\n".join([f"{player.name}: {why}", *player.findings.warnings.values()]))
+def _no_verdict_error(player: Player, reason: str) -> CrashTestError:
+    """Return a `CrashTestError` that says why the crash test can't tell whether the job is safe.
+
+    The message includes the warnings so far, which may explain the problem.
+    """
+    return CrashTestError("\n".join([f"{player.name}: {reason}", *player.findings.warnings.values()]))

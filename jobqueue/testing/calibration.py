@@ -1,10 +1,10 @@
-"""With `auto`: builds the `Judge` from three runs without a fault, or explains why they are no basis for one.
+"""Builds the `Judge` for `auto` from three runs without a fault, or explains why those runs can't be used.
 
 The runs must have the same effects, apart from ids, times and tokens. Two of them have just been played by
 baseline.py. The third has its clock set ahead, which shows the values that are times.
 
     auto     `crash_test(auto=True)`, in which a run with faults must have the effects of a run without
-    effect   something that a job leaves behind, such as a row or a mail; an `Outcome` has all of one run
+    effect   something that a job leaves behind, such as a row or an email; an `Outcome` has a run's effects
     subject  the table or service that an effect belongs to
     step     a job's watched call. It's a `Line` of the run's `Story`: `name` is what it calls, `where` is its
              source line, and `changed` says whether it had an effect.
@@ -26,7 +26,7 @@ from jobqueue.testing.story_table import story_text
 from jobqueue.testing.verdict.comparison import UnsteadyError
 from jobqueue.testing.verdict.judge import SHIFT_SECONDS, Judge
 
-__tracebackhide__ = True  # pytest shows the story, not this file's frames
+__tracebackhide__ = True  # hides this file's frames from pytest's tracebacks
 
 _LEFTOVER_STATE_ADVICE = (
     "Either some state carries over from one run to the next, such as a fake's data or a module's variable, "
@@ -36,7 +36,10 @@ _LEFTOVER_STATE_ADVICE = (
 
 
 def build_judge(runner: Runner, first: Run, second: Run) -> Judge:
-    """Return the judge for a test, given its first two runs; raise `CrashTestError` if there can be none."""
+    """Build the `Judge` that compares later runs' effects, from the test's first two runs without faults.
+
+    Raise `CrashTestError` if the runs without faults differ, or if there is nothing to compare.
+    """
     findings = runner.findings
     shifted = _play_without_fault(runner, RunOptions(), SHIFT_SECONDS)
     try:
@@ -58,9 +61,10 @@ def _play_without_fault(runner: Runner, options: RunOptions, shift_seconds: int)
 
 
 def _judge_of(runner: Runner, first: Run, second: Run, shifted: Outcome) -> Judge:
-    """Return a judge of these runs. If they differ only because the first did extra work, leave that one out.
+    """Build a `Judge` that expects the effects of these three runs without faults.
 
-    For example, a job can fetch an access token in the first run and keep it for the later ones.
+    If the runs differ only because the first run did extra work, a new run replaces the first. For example, a
+    job can fetch an access token in the first run and keep it for the later ones.
     """
     play = partial(_play_without_fault, runner)
     try:
@@ -81,9 +85,9 @@ def _judge_of(runner: Runner, first: Run, second: Run, shifted: Outcome) -> Judg
 
 
 def _steps_only_in(story: Story, other: Story) -> list[Line]:
-    """Return the steps with an effect that one run has made more often than another."""
-    more = _count_effects(story) - _count_effects(other)
-    return [step for step in story.steps if (step.name, step.where) in more]
+    """Return the steps with an effect that occur more often in `story` than in `other`."""
+    extra_counts = _count_effects(story) - _count_effects(other)
+    return [step for step in story.steps if (step.name, step.where) in extra_counts]
 
 
 def _count_effects(story: Story) -> Counter[tuple[str, str]]:
@@ -91,13 +95,13 @@ def _count_effects(story: Story) -> Counter[tuple[str, str]]:
 
 
 def _report_untested(step: Line, findings: Findings) -> None:
-    """Tell the user of a step that only the first run made."""
+    """Tell the user that no fault was injected at a step, because only the first run made that step."""
     note = f"Only the first run called {step.name} ({step.where}), so no fault was injected at that step."
     if step.where in findings.lines_run:  # the line ran again and made no step, so a library has a cache
         findings.note(note)
     else:  # the user's own state has skipped the line
-        cure = "If a variable makes later runs skip that step, reset the variable in the test's body."
-        findings.warnings[step.where] = f"{note} {cure}"
+        advice = "If a variable makes later runs skip that step, reset the variable in the test's body."
+        findings.warnings[step.where] = f"{note} {advice}"
 
 
 def _nothing_to_compare(findings: Findings) -> CrashTestError:

@@ -33,21 +33,24 @@ from jobqueue.testing.story import (
     plan_text,
 )
 
-__tracebackhide__ = True  # pytest shows the story, not this file's frames
+__tracebackhide__ = True  # hides this file's frames from pytest's tracebacks
 
 _REPLAYS_AGAINST_CHANCE = 8
 """With random data, a run must fail this often, and the run without faults must pass as often."""
 
 
 class _Candidate(NamedTuple):
-    """A plan to try, and the points up to its last move, which a deterministic test repeats."""
+    """A plan of faults to try, with the points that its run must reach up to the plan's last move.
+
+    A deterministic test always repeats those points.
+    """
 
     plan: Plan
     expected_points: list[Point]
 
 
 class Search:
-    """One search of a test's plans."""
+    """A breadth-first search for a plan of faults that makes one test fail."""
 
     def __init__(self, player: Player, bounds: Bounds) -> None:
         self.player = player
@@ -55,9 +58,9 @@ class Search:
         self.name = player.name
 
     def run(self) -> Report:
-        """Try every plan within the bounds, and return the report.
+        """Run the test with every plan of faults within the bounds, and return the report.
 
-        After a failure, it skips plans with the same kinds of fault and goes on with the others.
+        After a failure, the search skips plans with the same kinds of fault and continues with the others.
         """
         baseline = play_baseline(self.player)
         plain = baseline.story
@@ -69,8 +72,8 @@ class Search:
         # A branch yields the extensions of one run that passed. The loop adds branches while it drains them.
         branches = deque([self._extensions(baseline)])
         for plan, expected_points in _drain(branches):
-            kinds = frozenset(faults_of(plan))
-            has_failing_faults = any(known <= kinds for known in failed)
+            fault_kinds = frozenset(faults_of(plan))
+            has_failing_faults = any(known <= fault_kinds for known in failed)
             if has_failing_faults:  # it would only show a known failure again
                 continue
             if tried == self.bounds.max_stories:
@@ -81,7 +84,7 @@ class Search:
             if run.story.failure is None:
                 branches.append(self._extensions(run))
             else:
-                failed[kinds] = run.story
+                failed[fault_kinds] = run.story
 
         if tried == 1 and (self.bounds.auto or self.bounds.faults == (OVERLAP,)):
             raise CrashTestError(
@@ -100,9 +103,10 @@ class Search:
         return run
 
     def _try_variants(self, plain: Story, failed: dict[frozenset[str], Story]) -> None:
-        """Repeat each single error and lost reply with the library's other classes; add failures to `failed`.
+        """Repeat each single error and lost reply with the library's other exception classes.
 
-        They repeat stories that have been counted, so they don't count again.
+        Add the failing runs to `failed`. These runs repeat runs that were already counted, so they aren't
+        counted again.
         """
         moves = dict.fromkeys(chain.from_iterable(point.moves for point in plain.points))
         for plan, expected_points in _extended((), plain.points, [move for move in moves if ":" in move]):
@@ -122,7 +126,7 @@ class Search:
                     )
 
     def replay(self, plan: Plan) -> Report:
-        """Run one given plan instead of searching, and return its report.
+        """Run the test with one given plan of faults instead of searching, and return the report.
 
         An error that only an earlier release injected is left out, with a warning.
         """
@@ -135,23 +139,23 @@ class Search:
                 f"{self.name}: the value of story= doesn't fit the job's steps. Run the test without story=."
             )
 
-        kept: Plan = ()
+        usable_plan: Plan = ()
         left_out: Plan = ()
         for index, move in plan:
-            todays_move = run.changed_moves.get(index, move)
-            if todays_move is None or index in misfits:
+            current_move = run.changed_moves.get(index, move)
+            if current_move is None or index in misfits:
                 left_out += ((index, move),)
             else:
-                kept += ((index, todays_move),)
+                usable_plan += ((index, current_move),)
         if left_out:
             self.player.findings.warn(
                 f"{plan_text(left_out)} was left out, because this version of the crash test doesn't inject "
                 "that error at that step. Run the test without story= to try the errors that can happen."
             )
-        if not kept and plain.harm:
+        if not usable_plan and plain.harm:
             return self._unsafe_without_a_fault(plain)
 
-        story = run.story if kept == plan else self.player.play(kept).story
+        story = run.story if usable_plan == plan else self.player.play(usable_plan).story
         report = self._report(plain, [story] if story.failure else [], tried=1)
         return replace(report, replayed=plan, left_out=left_out)
 
@@ -160,25 +164,28 @@ class Search:
         return Report(self.name, self.bounds, stories=1, plain=plain, story=plain, unsafe_with=((),))
 
     def _extensions(self, run: Run) -> Iterator[_Candidate]:
-        """Return the plans that extend a run's by one move. Each is made when its turn comes."""
+        """Return an iterator over the plans that add one fault or worker switch to this run's plan.
+
+        The plans are built lazily.
+        """
         moves = self._moves_left(run)
         if not moves:
             return iter(())  # this keeps none of the run's points in memory
         return _extended(run.story.plan, run.story.points, moves)
 
     def _moves_left(self, run: Run) -> list[str]:
-        """Return the faults and switches that can be added to a run's plan within the bounds."""
+        """Return the faults and worker switches that can be added to a run's plan within the bounds."""
         plan = run.story.plan
         faults = faults_of(plan)
         moves: list[str] = []
         if len(faults) < self.bounds.max_faults:
             moves += self.bounds.faults
-            # The 503 comes last: a job that other faults break too is shown with one of those.
+            # The 503 comes last, so that the report shows another fault if that also breaks the job.
             if ERROR in self.bounds.faults:
                 moves.append(UNAVAILABLE)
 
         # A job that is slow before its first step only lets the next job start first. Interrupting
-        # that one is the mirror image of an overlap, so the switch is free.
+        # that job is an overlap with the jobs swapped, so the switch doesn't count against the limit.
         free_switches = sum(1 for index, move in plan if move == OVERLAP and index in run.first_steps)
         switches = len(plan) - len(faults)
         has_two_workers = ZOMBIE in faults or OVERLAP in faults
@@ -187,12 +194,12 @@ class Search:
         return moves
 
     def _report(self, plain: Story, failed: list[Story], tried: int, stopped_at: int | None = None) -> Report:
-        """Return the search's report, after making sure that its first failure can be repeated."""
+        """Build the search's report, after checking that its first failure can be reproduced."""
         player = self.player
         story = None
         if failed:
             for _ in range(_REPLAYS_AGAINST_CHANCE if player.findings.random_source else 1):
-                player.confirm(plain)  # state that piles up from story to story must not be blamed on a fault
+                player.confirm(plain)  # state that accumulates across runs must not be blamed on a fault
                 story = player.confirm(failed[0])
         return Report(
             self.name,
@@ -210,7 +217,7 @@ class Search:
 
 
 def _extended(plan: Plan, points: list[Point], moves: list[str]) -> Iterator[_Candidate]:
-    """Yield the plan with each of the moves added, at each later point where that move is possible."""
+    """Yield copies of `plan` that add one of `moves`, at each later point where that move is possible."""
     start = max((index + 1 for index, _ in plan), default=0)
     for move in moves:
         for index in range(start, len(points)):
@@ -219,6 +226,6 @@ def _extended(plan: Plan, points: list[Point], moves: list[str]) -> Iterator[_Ca
 
 
 def _drain(branches: deque[Iterator[_Candidate]]) -> Iterator[_Candidate]:
-    """Yield the candidates of each branch in turn, also of the branches that are added meanwhile."""
+    """Yield all candidate plans from a queue of iterators, including iterators that are appended meanwhile."""
     while branches:
         yield from branches.popleft()

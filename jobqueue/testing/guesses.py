@@ -1,4 +1,4 @@
-"""Everything that the crash test guesses from a name, with the lists of names that it goes by.
+"""The heuristics by which the crash test guesses from a name, with their lists of names.
 
 A guess can be wrong. So it should lead to a warning or a stated assumption, and not to "unsafe".
 """
@@ -18,7 +18,7 @@ _SOMETIMES_A_KEY = re.compile(r"idempotency|.*(dedupe?|deduplication)(key|id)|cl
 
 
 class Key(NamedTuple):
-    """An idempotency key.
+    """An idempotency key that was found in a call's headers, fields or arguments.
 
     Attributes:
         is_certain: False if its name has other uses too: a `client_token` can be a credential.
@@ -30,9 +30,10 @@ class Key(NamedTuple):
 
 
 def key_in(named: Iterable[tuple[object, object]], ignore: Container[str] = ()) -> Key | None:
-    """Return the idempotency key among headers, fields or arguments: the first certain one, or else the first.
+    """Find the idempotency key among (name, value) pairs, such as headers, fields or arguments.
 
-    A name in `ignore` isn't a key, unless it's certain.
+    Return the first pair whose name always means an idempotency key. Otherwise return the first pair whose name
+    sometimes does and isn't in `ignore`, or None.
     """
     doubtful = None
     for name, value in named:
@@ -75,19 +76,28 @@ _MESSAGE_FIELDS = {"text", "message", "msg"}
 
 
 def looks_like_action(path_and_query: str, field_names: Collection[str]) -> bool:
-    """Return whether a request seems to act again each time, as /sendsms.php or {"delta": 1} does."""
+    """Return whether a request's URL or field names suggest that repeating it repeats its effect.
+
+    Examples are the path /sendsms.php and the body {"delta": 1}.
+    """
     if _ACTION_URL.search(path_and_query) or any(_RELATIVE_FIELD.search(name) for name in field_names):
         return True
     return not _RECIPIENT_FIELDS.isdisjoint(field_names) and not _MESSAGE_FIELDS.isdisjoint(field_names)
 
 
 def mentions_404(constants_and_names: str) -> bool:
-    """Return whether some code seems to handle the status 404. A nested function's "line 404" doesn't count."""
+    """Return whether the text of a function's constants and names mentions 404 or "not found".
+
+    The "line 404" in a nested function's `repr` doesn't count.
+    """
     return re.search(r"(?i)(?<!line )\b404\b|not_?found", constants_and_names) is not None
 
 
 def is_retrying_transport(class_name: str) -> bool:
-    """Return whether an httpx transport seems to retry a 503. httpx's own transports retry no status."""
+    """Return whether an httpx transport's class name suggests that it retries after a 503.
+
+    httpx's own transports never retry because of a status code.
+    """
     return "retry" in class_name.lower()
 
 
@@ -123,7 +133,7 @@ KNOWN_SENDER = re.compile(
     r"(django[._]tasks|django_q|dramatiq|huey|arq|saq|taskiq|procrastinate|pgqueuer|apscheduler|kombu|channels"
     r"|flask_mail|flask_mailman|fastapi_mail|jobqueue(?=\.(core|key_calls|batch_calls)))\b"
 )
-"""Matches a queue's or a mailer's module. In a test these keep messages in memory, where no guard sees them."""
+"""Matches a queue or email library's module. In a test these keep messages in memory, where no hook looks."""
 
 # A package that may be one of those, such as "aiokafka", and the names of their functions that send.
 LIKELY_SENDER = re.compile(r"(?!jobqueue)\w*(mail|queue|task|kafka|sms|mq)")
@@ -131,7 +141,7 @@ SENDING_FUNCTION = re.compile(
     r"(a|group_)?(send|enqueue|defer|publish|produce|submit|schedule)(_\w+)?|kiq|async_task|add_job"
 )
 LOCK_MODULE = re.compile("lock|pid")
-"""Is found in the name of a library's module that may write its process id into a lock."""
+"""Matches part of the name of a library's module that may write its process id into a lock."""
 
 # -- values that vary ----------------------------------------------------------------------------------------
 
@@ -140,11 +150,11 @@ RANDOM_FUNCTION = re.compile(
     r"uuid4|token_(hex|bytes|urlsafe)|rand(int|range|below|bits)|choices?|urandom|.*_random_.*"
 )
 ID_FIELD = re.compile(r"(?:^|[_.])(?:id|pk)s?(?:\.\d+)?$|[a-z]Id$")
-"""Is found in a field's name such as "order_id", "user.pk", "ids.0" or "orderId"."""
+"""Matches part of a field's name such as "order_id", "user.pk", "ids.0" or "orderId"."""
 
 # -- databases -----------------------------------------------------------------------------------------------
 
 
 def is_named_test(database: str) -> bool:
-    """Return whether a database's name says that it's a test's, as "test_shop" and "shop-test.db" do."""
+    """Return whether a database's name marks it as a test database, as in "test_shop" or "shop-test.db"."""
     return re.search(r"(?i)(?<![a-z])test(db)?(?![a-z])", PurePath(database).name) is not None

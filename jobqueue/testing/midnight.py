@@ -33,14 +33,14 @@ class _Midnight(NamedTuple):
 
 
 class _DatedRun(NamedTuple):
-    """A run on another date, and how many effects it had on each table or service."""
+    """A run with its clock set to another date, and its number of effects on each table or service."""
 
     story: Story
     effects: Counter[str]
 
 
 def check(runner: Runner, plain: Story) -> None:
-    """Warn if a crash causes more effects when midnight passes before the retry.
+    """Warn if a crashed job has extra effects when midnight passes before its retry.
 
     It's only a warning, because the job may be meant to act once a day.
     """
@@ -68,7 +68,10 @@ def check(runner: Runner, plain: Story) -> None:
 
 
 def _usable_midnight(runner: Runner, plain: Story, zone: datetime.tzinfo | None) -> _Midnight | None:
-    """Return a midnight just before which the job makes its usual steps; None if there is none."""
+    """Find a past midnight at which the job makes the same steps as in the run without faults.
+
+    The job is tried just before each midnight. Return None if no midnight fits.
+    """
     for midnight in _midnights(zone):
         run = _play_at(runner, midnight - _JUST_BEFORE_SECONDS, ())
         if run is not None and run.story.points == plain.points:
@@ -77,9 +80,10 @@ def _usable_midnight(runner: Runner, plain: Story, zone: datetime.tzinfo | None)
 
 
 def _midnights(zone: datetime.tzinfo | None) -> Iterator[float]:
-    """Yield midnights to try, in seconds since 1970. The later ones are for a test whose data has fixed dates.
+    """Yield past midnights to set the clock to, in seconds since 1970.
 
-    All are past: in the future, the fixtures' tokens and keys would have expired.
+    The more recent midnights are for a test whose data has fixed dates. None is in the future, where the
+    fixtures' tokens and keys would have expired.
     """
     now = datetime.datetime.fromtimestamp(time.time(), zone)
     today = now.replace(hour=0, minute=0, second=0, microsecond=0)
@@ -89,7 +93,7 @@ def _midnights(zone: datetime.tzinfo | None) -> Iterator[float]:
 
 
 def _crash_plans(plain: Story) -> Iterator[Plan]:
-    """Yield a plan for the crash after each step that changes something."""
+    """Yield one plan for each step that changes something, with a crash right after that step."""
     changing = {"COMMIT"} | {line.name for line in plain.steps if line.changed or line.key}
     for index, (previous, point) in enumerate(pairwise(plain.points), 1):
         if previous.name in changing and CRASH in point.moves:
@@ -102,7 +106,7 @@ def _extra_subjects(runner: Runner, midnight: _Midnight, plan: Plan) -> list[str
     if across is None or across.effects <= midnight.usual_effects:
         return []
 
-    # A repeated mail or a dead worker's lock is extra on the same day too, and isn't midnight's doing.
+    # A repeated email or a dead worker's lock is extra on the same day too, so midnight isn't its cause.
     same_day = _play_at(runner, midnight.seconds - _WELL_BEFORE_SECONDS, plan)
     if same_day is None:
         return []

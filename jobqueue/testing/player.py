@@ -1,4 +1,4 @@
-"""Plays one plan of faults, and decides whether that run passed.
+"""Runs the test with one plan of faults, and decides whether that run passed.
 
 exploration.py calls `play` for each plan, and `confirm` before it trusts a result. runner.py calls the test.
 A run fails if the test raised, if a hook marked it as unsafe, or with `auto` if its effects differ from those
@@ -29,7 +29,7 @@ from jobqueue.testing.workers.run_queue import NeverCompletesError
 if TYPE_CHECKING:
     from jobqueue.testing.verdict.judge import Judge
 
-__tracebackhide__ = True  # pytest shows the story, not this file's frames
+__tracebackhide__ = True  # hides this file's frames from pytest's tracebacks
 
 _HOW_TO_BE_DETERMINISTIC = (
     "Create the fakes and the database inside the test, and make sure that the job's steps don't depend on "
@@ -38,13 +38,14 @@ _HOW_TO_BE_DETERMINISTIC = (
 
 
 class Run(NamedTuple):
-    """A run that has been played.
+    """The result of running the test once with one plan of faults.
 
     Attributes:
         story: its steps. Its `failure` is None if it passed.
         outcome: with `auto`, its effects.
         first_steps: the indexes in `story.points` at which an attempt makes its first step.
-        changed_moves: by index, the planned moves that have another name today; None for an error left out.
+        changed_moves: by point index, the current name of each planned move that an earlier release named
+            differently. The value is None for an error that wasn't injected.
     """
 
     story: Story
@@ -53,7 +54,10 @@ class Run(NamedTuple):
     changed_moves: dict[int, str | None]
 
     def misfits(self) -> list[int]:
-        """Return the indexes at which the plan has a move that no release could have made."""
+        """Return the point indexes at which the plan asks for a fault or switch that isn't possible there.
+
+        A move that an earlier release could have made there counts as possible.
+        """
         points = self.story.points
         return [
             index
@@ -63,7 +67,7 @@ class Run(NamedTuple):
 
 
 class Player:
-    """Plays and checks the runs of one search.
+    """Runs the test with a given plan of faults, and decides whether each run passed.
 
     Args:
         runner: calls the test.
@@ -99,14 +103,21 @@ class Player:
         return Run(world.story, outcome, world.delivery.first_steps, world.delivery.changed_moves)
 
     def fits_with_dropped_errors(self, plan: Plan) -> bool:
-        """Return whether a plan fits the steps that the job takes if its dropped errors are injected too."""
+        """Return whether every move of a plan is possible when errors from earlier releases are injected too.
+
+        A dropped error is one that only an earlier release injected. This runs the test with the step's usual
+        error in its place.
+        """
         world = self.runner.new_world(plan, RunOptions(), records_details=self.findings.auto)
         world.delivery.injects_dropped_errors = True
         outcome = self.runner.run(world)
         return not Run(world.story, outcome, world.delivery.first_steps, world.delivery.changed_moves).misfits()
 
     def _check(self, world: World, outcome: Outcome) -> None:
-        """Set the story's `failure` if the run did harm that the test didn't notice, or else add warnings."""
+        """Decide whether a finished run failed in a way that the test's own assertions missed.
+
+        If so, set `world.story.failure`. If the run passed, add any warnings about it.
+        """
         story = world.story
         jobs_finished = world.has_outcome and not isinstance(story.failure, NeverCompletesError)
         if self.judge is not None and jobs_finished:
@@ -121,39 +132,43 @@ class Player:
             doubts.check(world)
 
     def _check_pid(self, world: World) -> None:
-        """Warn if the job read its process id back, as from a lock file; raise instead if the run failed.
+        """Warn if the job read back its own process id, for example from a lock file.
 
-        The simulated workers are threads with one process id, so the result of such a run can't be trusted.
+        If the run failed, raise `CrashTestError` instead. The simulated workers are threads with one process
+        id, so the result of such a run can't be trusted.
         """
         story = world.story
         where = process_id.line_that_read_pid(world)
         if not where or not world.has_faults:
             return
-        words = (
+        problem = (
             f"reads a stored process id at {where}. The crash test's workers are threads, so they all have "
             "the same process id, and a dead worker seems to be alive. Replace the lock that uses this id "
             "with a fake, or use fcntl.flock."
         )
         if story.failure is not None:
-            raise CrashTestError(f"{self.name}: the job {words}\n\n{story_text(story)}")
-        world.findings.warn(f"The job {words}")
+            raise CrashTestError(f"{self.name}: the job {problem}\n\n{story_text(story)}")
+        world.findings.warn(f"The job {problem}")
 
     def confirm(self, story: Story, *, probes: bool = False) -> Story:
-        """Replay a run and return the replay; raise `CrashTestError` if its steps or its result differ."""
-        again = self.play(story.plan, records_details=True, probes=probes).story
-        if again.points != story.points:
+        """Repeat a run to check that it's reproducible, and return the new run's record.
+
+        Raise `CrashTestError` if the steps or the result differ.
+        """
+        replay = self.play(story.plan, records_details=True, probes=probes).story
+        if replay.points != story.points:
             raise self.other_steps_error()
-        if (again.failure is None) != (story.failure is None):
-            failure = again.failure or story.failure
+        if (replay.failure is None) != (story.failure is None):
+            failure = replay.failure or story.failure
             raise self._not_deterministic(
                 f"the same run passed once and failed once ({error_text(failure)})"
             ) from failure
-        return again
+        return replay
 
     def other_steps_error(self) -> CrashTestError:
-        """Return the error for a run that should have repeated another one's steps, and didn't."""
+        """Return the error for a test that made different steps when a run was repeated."""
         return self._not_deterministic("the job made different steps when a run was repeated")
 
-    def _not_deterministic(self, sign: str) -> CrashTestError:
+    def _not_deterministic(self, symptom: str) -> CrashTestError:
         cause = f"{chance.cause(self.findings)} {_HOW_TO_BE_DETERMINISTIC}".strip()
-        return CrashTestError(f"{self.name} isn't deterministic: {sign}. {cause}")
+        return CrashTestError(f"{self.name} isn't deterministic: {symptom}. {cause}")

@@ -1,7 +1,7 @@
-"""What a crash test found, as text for a terminal and as a picture for a notebook.
+"""Formats the result of a crash test, as text for a terminal and as HTML for a notebook.
 
-A pass says what was tried, and what the verdict assumes. A failure shows the shortest failing run
-(story_table.py), its error, advice (verdict/), and how to replay it. exploration.py creates the `Report`.
+A passing report says what was tried, and what the verdict assumes. A failing report shows the shortest failing
+run (story_table.py), its error, advice (verdict/), and how to replay it. exploration.py creates the `Report`.
 """
 
 import json
@@ -47,7 +47,10 @@ _MAX_UNWATCHED_CALLS = 5
 
 @dataclass(frozen=True, slots=True)
 class Bounds:
-    """How far a search goes, and what it compares. These are options of `crash_test`, which explains them."""
+    """The options of `crash_test` that limit a search and say what it compares.
+
+    The docstring of `crash_test` explains each option.
+    """
 
     faults: tuple[str, ...]
     max_faults: int
@@ -101,7 +104,10 @@ class Report:
 
     @property
     def warnings(self) -> list[str]:
-        """All warnings to show when the test passes: one about the `unwatched` calls, and then the `doubts`."""
+        """All warnings to show when the test passes.
+
+        The warning about the `unwatched` calls comes first, followed by the `doubts`.
+        """
         return _non_empty(self._unwatched_warning(), *self.doubts)
 
     @property
@@ -131,13 +137,13 @@ class Report:
         parts.extend(tag("div", paragraph, style="margin:4px 0") for paragraph in paragraphs)
 
         if self.is_unsafe:
-            colour = "#c2412d"  # red
+            color = "#c2412d"  # red
         elif self.stopped_at or self.warnings:
-            colour = "#a15c00"  # amber
+            color = "#a15c00"  # amber
         else:
-            colour = "#1a7f4b"  # green
+            color = "#1a7f4b"  # green
         style = (
-            f"border:1px solid #a9a597;border-left:6px solid {colour};"
+            f"border:1px solid #a9a597;border-left:6px solid {color};"
             "border-radius:8px;padding:8px 14px;margin:6px 0;"
             "max-width:800px;overflow-wrap:anywhere"
         )
@@ -163,6 +169,7 @@ class Report:
         return escape_control_characters("\n\n".join(sections).strip())
 
     def _headline(self) -> str:
+        """Return the report's first sentence, which says whether the job is unsafe and under which faults."""
         if self.story is None:
             return f"{self.name}: no failure in {plural(self.stories, 'run')}."
 
@@ -207,10 +214,10 @@ class Report:
         return _non_empty(self._unwatched_warning(), *doubts, *self.notes)
 
     def _coverage(self) -> str:
-        """Describe what the search tried, and what it left out."""
+        """Describe which faults the crash test tried, and which it left out."""
         if self.replayed:
-            made = tuple(move for move in self.replayed if move not in self.left_out)
-            return f"Only {plan_text(made)} was replayed." if made else "No fault was injected."
+            injected = tuple(move for move in self.replayed if move not in self.left_out)
+            return f"Only {plan_text(injected)} was replayed." if injected else "No fault was injected."
 
         tried = self._faults_tried()
         steps = plural(len(self.plain.steps), "step")
@@ -235,7 +242,7 @@ class Report:
         return text
 
     def _find_read_then_write(self) -> str | None:
-        """Return the first table or fake that the job reads without a lock and then changes."""
+        """Return the name of the first table or fake that the job reads without a lock and then changes."""
         read_without_lock = set()
         for step in self.plain.steps:
             resource = step.subject or step.fake  # a library's table or service, or else a fake's name
@@ -253,9 +260,9 @@ class Report:
     # -- a failure ----------------------------------------------------------------------------------------
 
     def _paragraphs_after_failure(self, story: Story) -> list[str]:
-        """Return the advice, the verdict on the other faults, and how to replay the run.
+        """Return the report's paragraphs with advice, the other faults' results, and how to replay the run.
 
-        Lesson 08b overrides this method, to show a run without its cure.
+        Lesson 08b overrides this method, to show a run without its fix.
         """
         if not story.plan:
             return []
@@ -289,7 +296,10 @@ class Report:
         return " ".join(sentences)
 
     def _pass_label(self) -> str:
-        """Return the strongest claim that the search supports for a fault that caused no failure."""
+        """Return the label for the faults that caused no failure, such as "Safe" or "No failure so far".
+
+        The label is the strongest claim that the search supports.
+        """
         if self.stopped_at:
             return "No failure so far"
         if self.unwatched or self.bounds.auto:
@@ -337,7 +347,7 @@ class UnsafeJobError(AssertionError):
 
 
 def in_notebook() -> bool:
-    """Return whether this is a notebook's kernel, without importing IPython."""
+    """Return whether the code runs in a Jupyter kernel, without importing IPython."""
     ipython = sys.modules.get("IPython")
     return ipython is not None and hasattr(ipython.get_ipython(), "kernel")
 
@@ -353,7 +363,7 @@ def _failure_message(story: Story) -> str:
     if str(failure):
         return str(failure)
 
-    # Without pytest a bare `assert` has no message, so its source stands in.
+    # Without pytest a bare `assert` has no message, so show its source line instead.
     last_frame = traceback.extract_tb(failure.__traceback__)[-1]
     return last_frame.line or "An assertion failed."
 

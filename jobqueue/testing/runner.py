@@ -1,4 +1,6 @@
-"""Calls the test function once, in a fresh world that is restored afterwards. It doesn't judge the result.
+"""Calls the test function once, in a fresh world that is restored afterwards.
+
+This module doesn't judge the result.
 
 search.py creates one `Runner` for a search. A run takes two calls:
 
@@ -9,7 +11,7 @@ player.py does that for the runs that are judged, and midnight.py for those on a
 
 A *search* is all runs of one crash test, and its `Findings` has the settings and the warnings that they share.
 A `World` holds the state of one run, and undoes that run's writes. A *step* is a job's watched call. `auto` is
-`crash_test(auto=True)`, in which a run's *effects*, such as its rows and mails, are collected in an `Outcome`.
+`crash_test(auto=True)`, in which a run's *effects*, such as its rows and emails, go into an `Outcome`.
 """
 
 import time
@@ -38,7 +40,7 @@ from jobqueue.testing.workers.run_queue import NeverCompletesError
 if TYPE_CHECKING:
     from collections import Counter
 
-__tracebackhide__ = True  # pytest shows the story, not this file's frames
+__tracebackhide__ = True  # hides this file's frames from pytest's tracebacks
 
 
 class Runner:
@@ -81,7 +83,7 @@ class Runner:
     def new_world(
         self, plan: Plan, options: RunOptions, *, records_details: bool = True, findings: Findings | None = None
     ) -> World:
-        """Return the world for a run with the faults in `plan`.
+        """Build the `World`, with a new queue and new workers, for one run with the faults in `plan`.
 
         Args:
             plan: the faults to inject.
@@ -94,7 +96,10 @@ class Runner:
         return World(delivery, findings or self.findings, options)
 
     def run(self, world: World, shift_seconds: int = 0) -> Outcome:
-        """Call the test, with the clock set ahead by `shift_seconds`. With `auto`, return its effects."""
+        """Call the test function once, with the clock set ahead by `shift_seconds`.
+
+        With `auto`, return the run's effects. Otherwise the returned `Outcome` is empty.
+        """
         story = world.story
         started = time.time()
         if self.clocks is not None:
@@ -104,8 +109,8 @@ class Runner:
         try:
             self._call_test(world)
         except CrashTestError as error:  # there can be no verdict; show how far the run got
-            words = f"{self.name}: {error}\n\n{story_text(story)}".strip()
-            raise type(error)(words) from error.__cause__
+            message = f"{self.name}: {error}\n\n{story_text(story)}".strip()
+            raise type(error)(message) from error.__cause__
         except BaseException as error:
             if not _is_test_failure(error):
                 raise
@@ -121,10 +126,10 @@ class Runner:
         )
 
     def _call_test(self, world: World) -> None:
-        # The world is restored after the test's own connections have closed, and before its folder goes.
+        # The world is restored after the test's connections have closed, and before its folder is deleted.
         with ExitStack() as folders, world.entered(), ExitStack() as cleanup:
             trial = Trial(world.delivery, cleanup)
-            trial._join(world, self._hooks, folders)  # noqa: SLF001 - no part of what a test gets
+            trial._join(world, self._hooks, folders)  # noqa: SLF001 - kept out of the API that tests use
             try:
                 self._body(trial)
             finally:

@@ -1,4 +1,4 @@
-"""`crash_test`, the decorator: checks its options, starts the search, and gives the verdict to the test runner.
+"""The `crash_test` decorator, which checks its options, starts the search, and reports the result.
 
 Each call of the decorated test installs the libraries' hooks, and searches the plans of faults
 (exploration.py). If a run fails, it raises `UnsafeJobError`. Otherwise it prints what it has covered.
@@ -23,7 +23,7 @@ from jobqueue.testing.story import ALL_FAULTS, CRASH, FAULTS, UNWATCHED, ZOMBIE,
 from jobqueue.testing.users_test import UsersTest
 from jobqueue.testing.verdict.tracebacks import keep_users_frames
 
-__tracebackhide__ = True  # pytest shows the story, not the search
+__tracebackhide__ = True  # hides this file's frames from pytest's tracebacks
 
 
 def crash_test(
@@ -118,7 +118,10 @@ def _decorate(test: Callable[..., object], options: _Options) -> Any:
 
 
 def _make_report(test: UsersTest, options: _Options, /, *args: object, **kwargs: object) -> Report:
-    """Search or replay, with the hooks installed. `args` and `kwargs` go to the test, as its fixtures do."""
+    """Install the hooks, search for a failing run or replay the given one, and return the report.
+
+    `args` and `kwargs` are the test's other arguments, such as its fixtures.
+    """
     bounds = options.bounds
     body = test.bind(args, kwargs)
     hooks = Hooks(Findings(auto=bounds.auto, ignore=bounds.ignore))
@@ -135,7 +138,7 @@ def _make_report(test: UsersTest, options: _Options, /, *args: object, **kwargs:
 
 
 def _chosen_faults(faults: Iterable[str] | None, *, auto: bool) -> tuple[str, ...]:
-    """Check the option `faults`, and return its faults in the order in which they are tried."""
+    """Validate the option `faults`, and return the fault names in the order in which they are tried."""
     if faults is None:
         return ALL_FAULTS if auto else FAULTS
     chosen = {faults} if isinstance(faults, str) else set(faults)
@@ -148,7 +151,8 @@ def _search_unwatched_calls(runner: Runner, bounds: Bounds) -> Report | None:
     """Search again, with crashes and zombies at the library calls that the test doesn't watch.
 
     Returns:
-        The report, if a run breaks the test's own assertion: then the first search's pass was wrong.
+        The report if a run fails the test's own assertion, which shows that the first search was wrong to pass.
+        Otherwise None.
     """
     faults = tuple(fault for fault in bounds.faults if fault in {CRASH, ZOMBIE})
     if not runner.findings.has_library_calls or not faults:
@@ -162,7 +166,10 @@ def _search_unwatched_calls(runner: Runner, bounds: Bounds) -> Report | None:
 
 
 def _give_verdict(report: Report) -> None:
-    """Tell a test runner or a notebook the result: raise if the job is unsafe, or else print and warn."""
+    """Raise `UnsafeJobError` if the job is unsafe, or else print the report and issue its warnings.
+
+    A notebook displays the report in both cases.
+    """
     if in_notebook():
         sys.modules["IPython.display"].display(report)
     elif not report.is_unsafe:  # a failure's report is in the exception

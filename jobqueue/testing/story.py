@@ -7,7 +7,7 @@ point. exploration.py makes the plans, and workers/delivery.py follows one and f
 
 import re
 from dataclasses import astuple, dataclass, field
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from jobqueue import Event, EventLog
 
@@ -29,7 +29,7 @@ UNWATCHED = "unwatched"
 """The prefix of a plan's text if its positions also count the library calls that the test doesn't watch."""
 
 NO_RETRY = "doesn't retry"
-"""The words in the error of a task that Celery or RQ gives up on; advice looks for them."""
+"""Part of the error message of a task that Celery or RQ gives up on. The advice searches for this text."""
 
 REPORT = "report"
 """The name of the point between an attempt's last step and its report to the queue."""
@@ -41,9 +41,9 @@ SUB_TASK = "sub-task"
 """The subject and the tag of a step that submits another job."""
 
 COMPLETES = "completes"
-"""The words of the line on which the queue accepts that an attempt has succeeded."""
+"""The text of the line on which the queue accepts that an attempt has succeeded."""
 
-# The words of other lines that aren't steps. Copies of lesson 08c match them, so they must not change.
+# The texts of other lines that aren't steps. Copies of lesson 08c match them, so they must not change.
 TAKES = "takes"  # the start of the line on which a worker gets a job
 FAILS = "fails"  # the start of the line on which a worker reports an error
 FREEZES = "freezes; its lease expires"
@@ -58,7 +58,7 @@ Plan = tuple[tuple[int, str], ...]
 
 
 class Point(NamedTuple):
-    """A place for a fault.
+    """A place in a run at which a fault can be injected, before a step or before a worker's report.
 
     Attributes:
         name: the next step's name, or `REPORT`.
@@ -85,9 +85,10 @@ class UnwatchedError(CrashTestError):
 
 @dataclass(slots=True, eq=False)
 class Line:
-    """One entry in the record of a run: a step (a watched call), or something that happens to a worker.
+    """One entry in the record of a run, for either a step (a watched call) or an event of a worker.
 
     Attributes:
+        words: the text that describes the call or the event, such as "bank.charge(17)".
         name: what the step calls, such as "bank.charge"; empty if the line isn't a step.
         where: the file and line of the call.
         outcome: what the call returned or raised, in words.
@@ -100,7 +101,7 @@ class Line:
         doubtful_key_name: the name of a fake's `key`, if that name has other uses too, as `client_token` has.
         error_class: what the step raised, if its fault is a variant (see workers/fault_errors.py).
         has_doubtful_error: whether that variant only leads to a warning.
-        content_hash: tells apart writes to a file that have the same words.
+        content_hash: distinguishes writes to a file that have the same `words`.
         taken_job: the job's name, if this is the line on which a worker takes a job.
     """
 
@@ -125,7 +126,10 @@ class Line:
 
     @property
     def shown_words(self) -> str:
-        """The line's text in a report. It differs from `words` only for `REJECTED`, whose value is fixed."""
+        """The text that a report shows for this line.
+
+        It differs from `words` only for `REJECTED`, whose value must not change.
+        """
         return "reports, and is rejected" if self.words == REJECTED else self.words
 
     def is_same_attempt(self, other: "Line") -> bool:
@@ -133,12 +137,18 @@ class Line:
         return (self.job, self.attempt) == (other.job, other.attempt)
 
 
+NoteKind = Literal["crashed", "froze", "thawed"]
+
+
 @dataclass(frozen=True, slots=True)
 class Note:
-    """A worker "crashed", "froze" or "thawed". It has the fields of the simulator's `Note`, for a timeline."""
+    """A timeline entry that says that a worker crashed, froze or thawed.
+
+    It has the same fields as the simulator's `Note`.
+    """
 
     at: int
-    kind: str
+    kind: NoteKind
     worker: str
     job_id: str | None = None
     times: int = 1
@@ -208,17 +218,23 @@ class Story:
 
 
 def faults_of(plan: Plan) -> tuple[str, ...]:
-    """Return a plan's faults, in order."""
+    """Return the names of the faults in a plan, in order, without its worker switches."""
     return tuple(ERROR if move == UNAVAILABLE else move.partition(":")[0] for _, move in plan if move != SWITCH)
 
 
 def plan_text(plan: Plan) -> str:
-    """Return a plan as `crash_test(story=...)` takes it, such as "zombie@2". The text counts points from 1."""
+    """Format a plan as a value for `crash_test(story=...)`, such as "zombie@2".
+
+    The text counts points from 1.
+    """
     return " ".join(f"{move}@{point + 1}" for point, move in plan)
 
 
 def read_plan(text: str) -> Plan:
-    """Parse a text such as "zombie@2 switch@4" into a plan; the inverse of `plan_text`."""
+    """Parse a text such as "zombie@2 switch@4" into a plan of faults.
+
+    This is the inverse of `plan_text`.
+    """
     any_move = "|".join([*ALL_FAULTS, UNAVAILABLE, SWITCH, rf"(?:{ERROR}|{LOST_REPLY}):[\w.]+"])
     words = text.removeprefix(UNWATCHED).split()
     moves = {}

@@ -1,4 +1,4 @@
-"""Shows one run as a table with a column for each worker, in text or HTML. report.py puts it in its verdict.
+"""Formats one run for report.py, as a text or HTML table with a column for each worker.
 
 In text, a crash after a charge looks like this:
 
@@ -35,7 +35,10 @@ _FAULT_TINT = "#f5a62340"
 
 
 def story_text(story: Story, again: Container[Line] = ()) -> str:
-    """Format a run as text, with a column for each worker; the lines in `again` are marked as repeats."""
+    """Format a run as a text table, with a column for each worker.
+
+    The lines in `again` are marked as repeats.
+    """
     rows = _rows(story, again)
     workers = story.workers
 
@@ -80,7 +83,10 @@ def story_html(story: Story, repeated: Container[Line]) -> str:
 
 
 def _rows(story: Story, repeated: Container[Line]) -> list[tuple[Line, str]]:
-    """Return a run's lines, each with its text. One row stands in for each stretch of hidden lines."""
+    """Return a (line, text) pair for each row of a run's table.
+
+    Each stretch of hidden lines becomes one placeholder row.
+    """
     visible = _visible_indexes(story.lines, repeated)
     rows: list[tuple[Line, str]] = []
     for is_visible, indexes in groupby(range(len(story.lines)), key=lambda index: index in visible):
@@ -94,7 +100,10 @@ def _rows(story: Story, repeated: Container[Line]) -> list[tuple[Line, str]]:
 
 
 def _visible_indexes(lines: list[Line], repeated: Container[Line]) -> set[int]:
-    """Choose the lines to show: in a long run, those near its start, its end, a fault or a repeated effect."""
+    """Return the indexes of the run's lines that the table shows.
+
+    A long run shows only the lines near its start, its end, a fault or a repeated effect.
+    """
     if len(lines) <= _MAX_LINES:
         return set(range(len(lines)))
 
@@ -121,5 +130,5 @@ def _truncate(text: str) -> str:
 
 
 def escape_control_characters(text: str) -> str:
-    """Keep a terminal from acting on a job's data, by showing such characters as Python would write them."""
+    """Replace control characters with Python escapes, so that a job's data can't control the terminal."""
     return _CONTROL_CHARACTERS.sub(lambda match: repr(match[0]).strip("'"), text)

@@ -1,7 +1,7 @@
 """`Trial`, the object that a crash test's function uses to watch the outside world and run jobs.
 
-runner.py creates one for each run, and calls `_join` before the test gets it. `watch` and `connect` return
-proxies from workers/watched.py and databases/connections.py. `run` converts its arguments with
+runner.py creates one for each run, and calls `_attach_to_run` before the test gets it. `watch` and `connect`
+return proxies from workers/watched.py and databases/connections.py. `run` converts its arguments with
 job_arguments.py, and hands the jobs to workers/turns.py.
 """
 
@@ -49,7 +49,7 @@ class Trial:
     def __init__(self, delivery: Delivery, cleanup: ExitStack) -> None:
         self._delivery = delivery
         self._cleanup = cleanup
-        # The constructor's signature is public, so these are placeholders until `_join` gives the run's own.
+        # The constructor's signature is public, so these are placeholders until `_attach_to_run` sets them.
         self._world = World(delivery, Findings(), RunOptions())
         self._hooks = Hooks(self._world.findings)
         self._folder_cleanup = cleanup
@@ -119,23 +119,29 @@ class Trial:
         code that submits jobs.
         """
         world = self._world
-        ready = jobs_from(jobs, world, self._hooks.adapters)
+        converted_jobs = jobs_from(jobs, world, self._hooks.adapters)
         if not retry:
-            numbered = enumerate(ready, start=len(self._delivery.queue.jobs))
-            ready = [world.add_producer(replace(job, retries=False), number) for number, job in numbered]
+            numbered = enumerate(converted_jobs, start=len(self._delivery.queue.jobs))
+            converted_jobs = [
+                world.add_producer(replace(job, retries=False), number) for number, job in numbered
+            ]
 
         with hooks_off():
             for prepare in self._hooks.before_run:
                 prepare(world)
         with self._hooks.rewrapped(), world.running():
-            run_jobs(self._delivery, ready)
+            run_jobs(self._delivery, converted_jobs)
 
         pools.check(world)
         if not world.has_faults:
             self._check_run_without_faults()
 
     def _check_run_without_faults(self) -> None:
-        """Without `auto`, find the fakes that no assertion can read. With it, refuse a job that has failed."""
+        """Do the checks that apply only to a run without faults.
+
+        Without `auto`, record the fakes that no assertion can read. With `auto`, raise `CrashTestError` if a
+        job failed.
+        """
         world = self._world
         if not world.auto and world.fakes.by_name:
             world.fakes.unread = reach.unread_fakes(world.fakes.by_name, _tests_frames())
@@ -163,9 +169,12 @@ class Trial:
             )
 
     def _watcher_for(self, thing: object, raises: Raises) -> Watcher:
-        """Return the watcher for a thing: an ORM's object, a library's real client, or else a fake."""
-        kind = raises if isinstance(raises, type) else type(raises)
-        if raises is not None and not issubclass(kind, BaseException):
+        """Build the `Watcher` that turns the calls to `thing` into steps.
+
+        Its settings depend on whether `thing` is an ORM's object, a library's real client, or a fake.
+        """
+        error_class = raises if isinstance(raises, type) else type(raises)
+        if raises is not None and not issubclass(error_class, BaseException):
             raise TypeError(f"raises: expected an exception or its class, got {raises!r}")
         errors = FaultErrors.both(raises)
         library = _library_of(thing)
@@ -188,7 +197,10 @@ def _is_ours(frame: FrameType) -> bool:
 
 
 def _library_of(thing: object) -> str:
-    """Return the top-level package of a module, a function or an object; "django" for a model class."""
+    """Return the name of the top-level package that a module, a function or an object comes from.
+
+    For a Django model class, that is "django".
+    """
     if isinstance(thing, ModuleType):
         module = thing.__name__
     elif type(thing) in {FunctionType, MethodType}:

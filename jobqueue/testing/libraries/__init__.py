@@ -1,9 +1,9 @@
-"""One module for each library. Its `install` sets the library's hooks.
+"""The hooks for third-party libraries, with one module and one `install` function for each library.
 
 A module is imported only if the user's program has imported its library, so `jobqueue` needs none of them.
 
-    django_orm.py     statements and commits; refuses a transactional test and a database that isn't a test's
-    django_mail.py    each mail
+    django_orm.py     statements and commits; rejects a transactional test and a database that isn't a test's
+    django_mail.py    each email
     django_cache.py   the in-memory cache. Other backends go through Redis, the ORM or files
     sqlalchemy.py     statements and commits, also with an async engine
     psycopg.py        notices statements that bypass the ORM
@@ -26,7 +26,10 @@ The other modules import no library:
     sub_tasks.py        submits a job for a running Celery or RQ task
     task_failures.py    ends an attempt at such a task that has failed
 
-To add one, copy requests.py, and add a row below.
+A function named `_intercept_...` replaces one of the library's functions. It gets the run's `World`, the
+original function (`real`), and then the call's own arguments.
+
+To add a library, copy requests.py, and add a row below.
 """
 
 LIBRARIES = {

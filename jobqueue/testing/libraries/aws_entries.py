@@ -21,7 +21,10 @@ _OBJECT_DETAILS = ("ContentType", "ContentEncoding", "ContentDisposition", "Cach
 
 
 def entries_of(client: Any, operation: str, given: dict[str, Any]) -> Iterator[Entry]:
-    """Yield the objects and items that a call can change."""
+    """Yield an `Entry` for each S3 object or DynamoDB item that an AWS call can change.
+
+    `given` is the dict of the call's parameters.
+    """
     if operation in _OBJECT_WRITES and "Bucket" in given:
         yield _s3_entry(client, given["Bucket"], given["Key"])
     elif operation == "DeleteObjects":
@@ -49,9 +52,9 @@ def _s3_entry(client: Any, bucket: str, key: str) -> Entry:
 
     def get() -> dict[str, Any] | None:
         with suppress(client.exceptions.ClientError):
-            found = client.get_object(**address)
-            details = {name: found[name] for name in _OBJECT_DETAILS if name in found}
-            return {"Body": found["Body"].read(), **details}
+            response = client.get_object(**address)
+            details = {name: response[name] for name in _OBJECT_DETAILS if name in response}
+            return {"Body": response["Body"].read(), **details}
         return None
 
     def read() -> list[Fields]:
@@ -67,10 +70,13 @@ def _s3_entry(client: Any, bucket: str, key: str) -> Entry:
 
 
 def _dynamodb_entry(client: Any, table: str, request: dict[str, Any]) -> Entry:
-    """Return the entry of the item that a request names: by its "Key", or as a whole "Item"."""
+    """Return the `Entry` that reads and restores the DynamoDB item that a request names.
+
+    The request has either the item's "Key" or the whole "Item".
+    """
     schema = client.describe_table(TableName=table)["Table"]["KeySchema"]
-    given = request.get("Key") or request["Item"]
-    key = {part["AttributeName"]: given[part["AttributeName"]] for part in schema}
+    attributes = request.get("Key") or request["Item"]
+    key = {part["AttributeName"]: attributes[part["AttributeName"]] for part in schema}
 
     def get() -> Any:
         return client.get_item(TableName=table, Key=key, ConsistentRead=True).get("Item")
@@ -93,7 +99,7 @@ def _dynamodb_entry(client: Any, table: str, request: dict[str, Any]) -> Entry:
 
 
 def _undo(client: Any, restore: Callable[[], object]) -> Callable[[], None]:
-    """Return a function that calls `restore`, unless that call would go to the real AWS by then."""
+    """Return an undo function that calls `restore` only if the client is still mocked or local."""
 
     def undo() -> None:
         # A mock that the test's body started has ended by now, and its data with it.
@@ -107,7 +113,7 @@ def _undo(client: Any, restore: Callable[[], object]) -> Callable[[], None]:
 def is_mocked_or_local(client: Any) -> bool:
     """Return whether moto is active, or the client's endpoint is on this machine.
 
-    If moto is active but lets a call through, sockets.py refuses the connection.
+    If moto is active but lets a call through, sockets.py rejects the connection.
     """
     moto = sys.modules.get("moto.core.models")
     is_mocked = moto is not None and moto.botocore_stubber.enabled

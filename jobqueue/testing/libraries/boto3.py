@@ -1,10 +1,11 @@
-"""boto3, with moto or a local endpoint: each call to AWS is a step.
+"""Hooks boto3, so that each call to AWS is a step.
 
-S3's objects and DynamoDB's items are compared by their last value, and restored (aws_entries.py). Any other
-call that writes counts each time, but of those with one token only the first.
+The test must use moto or a local endpoint. S3 objects and DynamoDB items are compared by their last value, and
+restored (aws_entries.py). Any other call that writes counts each time, except that only the first call with
+each token counts.
 
-An operation is AWS's name for a call, such as "PutObject". A token is a parameter that serves as an
-idempotency key.
+An operation is AWS's name for a call, such as "PutObject". A token is a parameter that serves as an idempotency
+key.
 """
 
 from collections.abc import Callable
@@ -46,14 +47,17 @@ _LONGEST_WORDS = 150
 
 
 def install(hooks: Hooks) -> None:
-    """Hook the one method that every client's calls go through. botocore has no public one."""
+    """Hook botocore's `_make_api_call`, which every client's calls go through.
+
+    botocore has no public method for this.
+    """
     server_error = ClientError(_reply_500("InternalError"), operation_name="unknown")
     hooks.errors["botocore"] = hooks.errors["boto3"] = _errors(UNKNOWN_URL, server_error)
     hooks.wrap(BaseClient, "_make_api_call", _call)
 
 
 def _call(world: World, real: Callable[..., Any], client: Any, operation: str, params: dict[str, Any]) -> Any:
-    """Stand in for `_make_api_call`."""
+    """Replace botocore's `_make_api_call`, to run an AWS call as a step and record its effect."""
     service = client.meta.service_model.service_name
     name = f"{service}.{operation}"
     if world.auto and not is_mocked_or_local(client):
@@ -62,8 +66,8 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, p
         )
     takes_messages = service == "sqs" and operation.startswith(("Receive", "DeleteMessage", "Purge"))
     if takes_messages and in_job():
-        cure = "Test the function that handles the message instead."
-        world.report_unsupported(f"the job calls {name}, which can't be undone,", cure)
+        advice = "Test the function that handles the message instead."
+        world.report_unsupported(f"the job calls {name}, which can't be undone,", advice)
 
     subject = _subject(service, operation)
     token = next((params[key] for key in _TOKENS if key in params), None)
@@ -72,9 +76,9 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, p
     if token and not is_read:
         tags.add(Tag.KEYED)
 
-    words = f"{name} {_target(params)}".strip()
+    call_text = f"{name} {_target(params)}".strip()
     errors = _errors(client.meta.endpoint_url, _server_error(client, operation))
-    with world.step(name, words, errors, subject=subject, tags=tags, host=host_of(client)) as line:
+    with world.step(name, call_text, errors, subject=subject, tags=tags, host=host_of(client)) as line:
         # Before the call: botocore adds to the parameters.
         entries = list(entries_of(client, operation, params)) if world.auto else []
         fields = _mail_fields(params) if subject == MAIL else _fields(params)
@@ -86,7 +90,10 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, p
 
 
 def _errors(url: str, server_error: Exception) -> FaultErrors:
-    """Return the errors of a call to an endpoint. A reply that is cut short is a `ConnectionClosedError`."""
+    """Return the exceptions that injected faults raise for a call to the endpoint at `url`.
+
+    A truncated response raises `ConnectionClosedError`.
+    """
     timeout = ReadTimeoutError(endpoint_url=url, error=TimeoutError())
     request = AWSRequest("POST", url).prepare()
     closed = ConnectionClosedError(endpoint_url=url, error=ConnectionResetError(), request=request)
@@ -100,14 +107,17 @@ def _errors(url: str, server_error: Exception) -> FaultErrors:
 
 
 def _server_error(client: Any, operation: str) -> Exception:
-    """Return what a client raises for the status 500."""
+    """Return the exception that a boto3 client raises when an operation gets the status 500."""
     code = _code_of_500(client.meta.service_model.operation_model(operation))
     error: Exception = client.exceptions.from_code(code)(_reply_500(code), operation)
     return error
 
 
 def _code_of_500(operation_model: Any) -> str:
-    """Return the error code of the status 500: the one in the service's description, or else S3's."""
+    """Return the AWS error code that an operation uses for the status 500.
+
+    The code comes from the service's description, and defaults to S3's "InternalError".
+    """
     if operation_model.http.get("method") == "HEAD":  # the reply has no body, so botocore takes the status
         return "500"
     for shape in operation_model.error_shapes:
@@ -124,19 +134,22 @@ def _reply_500(code: str) -> dict[str, Any]:
 
 
 def _subject(service: str, operation: str) -> str:
-    """Return the name under which a call's effects are compared, and which `ignore` takes."""
+    """Return the name under which a call's effects are compared, such as "s3" or "sqs.SendMessage".
+
+    The test's `ignore` option uses the same name.
+    """
     if service in {"ses", "sesv2"} and operation.startswith("Send"):
         return MAIL
     return service if service in {"s3", "dynamodb"} else f"{service}.{operation}"
 
 
 def _target(params: dict[str, Any]) -> str:
-    """Return the bucket or the table that a call names, with its key."""
+    """Format the bucket or table in a call's parameters, and its key, as a path such as "bucket/key"."""
     return "/".join(str(params[key]) for key in ("Bucket", "TableName", "Key") if key in params)
 
 
 def _record_write(world: World, line: Line, params: dict[str, Any], fields: Fields, token: str | None) -> None:
-    """Record a write that changes no object or item, such as a message."""
+    """Record the effect of a write that changes no S3 object or DynamoDB item, such as sending a message."""
     name = line.name  # such as "sqs.SendMessage"
     operation = name.rpartition(".")[2]
     queue = params.get("QueueUrl")
@@ -164,7 +177,7 @@ def _record_write(world: World, line: Line, params: dict[str, Any], fields: Fiel
 
 
 def _record_batch_message(world: World, line: Line, queue: str | None, message: dict[str, Any]) -> None:
-    """Record one message of an SQS batch, in which each has its own token."""
+    """Record the effect of one message in an SQS batch, using that message's own deduplication id."""
     fields = _fields({**message, "Id": ""})  # that id only numbers the batch's messages
     effect = Effect(line.name, label="", fields=fields)
     if token := message.get("MessageDeduplicationId"):
@@ -177,14 +190,17 @@ def _record_batch_message(world: World, line: Line, queue: str | None, message: 
 def _check_token_reuse(world: World, line: Line, receiver: object, token: str, fields: Fields) -> None:
     """Mark the run as unsafe if one attempt sends two different messages with the same token."""
     if world.auto and (attempt := running_attempt.get()) is not None:
-        words = f"{call_words(line.name, (), fields)[:_LONGEST_WORDS]} at {line.where}"
+        description = f"{call_words(line.name, (), fields)[:_LONGEST_WORDS]} at {line.where}"
         first_uses = world.per_run("keys", FirstUses)
-        if conflict := first_uses.conflict((receiver, attempt), token, fields, words):
+        if conflict := first_uses.conflict((receiver, attempt), token, fields, description):
             world.mark_unsafe(conflict)
 
 
 def _fields(params: dict[str, Any]) -> Fields:
-    """Return a call's parameters without its token, as an effect's fields. JSON in a text is taken apart."""
+    """Flatten a call's parameters, except its idempotency token, into the fields of an effect.
+
+    Strings that contain JSON are parsed.
+    """
     without_token = {name: value for name, value in params.items() if name not in _TOKENS}
     return flat(
         {name: parsed(value) if isinstance(value, str) else value for name, value in without_token.items()}
@@ -192,7 +208,10 @@ def _fields(params: dict[str, Any]) -> Fields:
 
 
 def _mail_fields(params: dict[str, Any]) -> Fields:
-    """Like `_fields`, with the "to" and the "subject" by which the comparison knows a mail's duplicate."""
+    """Flatten the parameters of an SES call into the fields of an effect, and add "to" and "subject".
+
+    The comparison uses those two fields to recognize a duplicate email.
+    """
     fields = _fields(params)
     recipients = [str(value) for name, value in fields.items() if name.startswith("Destination")]
     subjects = [value for name, value in fields.items() if "Subject" in name or "Template" in name]

@@ -1,10 +1,11 @@
-"""Celery: runs a task as a worker would, and sends its messages to the run's queue instead of a broker.
+"""Runs a Celery task as a worker would, and sends its messages to the run's queue instead of a broker.
 
-1. A `Message` arrives: from the test's `trial.run(task.s(17))` in `_jobs_of`, or from a running task in
-   `_send_task`. `_QueuedTask` makes a job of it.
-2. Each attempt at that job calls `_QueuedTask.deliver`, which runs Celery's own tracer. The tracer calls the
-   task, its handlers and signals, and sends the next task of a chain.
-3. If the task calls `self.retry()`, `_apply_async` catches that message, and the same job is retried with it.
+1. A `Message` arrives: from the test's `trial.run(task.s(17))` in `_convert_signature_to_jobs`, or from a
+   running task in `_intercept_send_task`. `_QueuedTask` turns the message into a job.
+2. Each attempt at that job calls `_QueuedTask.run_attempt`, which runs Celery's own tracer. The tracer calls
+   the task, its handlers and signals, and sends the next task of a chain.
+3. If the task calls `self.retry()`, `_intercept_apply_async` catches that message, and the same job is retried
+   with it.
 
 The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. Each wrapper
 here gets the run's `World`, Celery's real function, and then the call's own arguments.
@@ -54,7 +55,7 @@ _HANDLER_FAILED = "handler failed"  # a state of our own: a worker only logs an 
 
 @dataclass(slots=True)
 class _RunningTask:
-    """One attempt's message, and what the task has done to retry itself.
+    """The message of the running attempt, and whether its task has asked for a retry.
 
     Attributes:
         has_called_retry: whether it has called `self.retry()`.
@@ -67,7 +68,7 @@ class _RunningTask:
 
 
 class _Result(NamedTuple):
-    """How a task has ended: its state, such as "SUCCESS", and what it returned or else raised."""
+    """A task's final Celery state, such as "SUCCESS", and its return value or exception."""
 
     state: str
     value: Any
@@ -81,7 +82,7 @@ _first_jobs: ContextVar[list[Job] | None] = ContextVar("first_jobs", default=Non
 
 
 def install(hooks: Hooks) -> None:
-    """Hook the ways in which a task sends a message."""
+    """Hook the Celery functions that send, retry and run tasks."""
     hooks.wrap(Task, "retry", _retry)
     hooks.wrap(Task, "apply_async", _apply_async)
     hooks.wrap(Celery, "send_task", _send_task)
@@ -100,7 +101,10 @@ def install(hooks: Hooks) -> None:
 
 
 class _QueuedTask:
-    """One call of a task, through all its attempts. A retry replaces its message."""
+    """One call of a Celery task, across all its attempts.
+
+    A retry replaces the stored message.
+    """
 
     def __init__(self, world: World, message: Message) -> None:
         self._world = world
@@ -108,7 +112,7 @@ class _QueuedTask:
         self._attempts: list[Attempt | None] = []  # one for each delivery so far, oldest first
 
     def job(self) -> Job:
-        """Return the crash test's `Job` that delivers this task."""
+        """Build the crash test's `Job` that runs this Celery task."""
         message = self._message
         return Job(
             type="job",
@@ -121,7 +125,10 @@ class _QueuedTask:
         )
 
     def deliver(self) -> object:
-        """Run the task once, as a Celery worker would. It's delivered again only after a retry or a requeue."""
+        """Run the task once, as a Celery worker would.
+
+        The task is delivered again only after a retry or a requeue.
+        """
         world = self._world
         message = self._message
         attempt = running_attempt.get()
@@ -134,7 +141,7 @@ class _QueuedTask:
 
         if (retry := running.retry_message) is not None and state != _HANDLER_FAILED:
             is_zombie = attempt is not self._attempts[-1]
-            if not is_zombie:  # the queue refuses a zombie's report, so its message mustn't count either
+            if not is_zombie:  # the queue rejects a zombie's report, so its message mustn't count either
                 self._message = replace(retry, task=message.task)
             # Celery's `Retry` exception has the error that caused it in `exc`.
             reason = None if state == states.SUCCESS else getattr(value, "exc", None)
@@ -150,7 +157,10 @@ class _QueuedTask:
 
 
 def _note_unsafe_settings(world: World, task: Any) -> None:
-    """In a run with a crash, note if the task's settings would lose it instead of delivering it again."""
+    """Add a note to the report if the task's settings would make Celery lose it in a crash.
+
+    Only a run with a crash adds the note.
+    """
     lacking = [name for name in ("acks_late", "reject_on_worker_lost") if not getattr(task, name)]
     if lacking and CRASH in faults_of(world.story.plan):
         world.findings.note(
@@ -160,7 +170,7 @@ def _note_unsafe_settings(world: World, task: Any) -> None:
 
 
 def _run_in_tracer(world: World, message: Message, deliveries: int) -> _Result:
-    """Run a message's task through Celery's tracer."""
+    """Run a message's task with Celery's `build_tracer`, as a worker does, and return its result."""
     if world.auto:
         message = _as_from_a_broker(message)
     task = message.task
@@ -180,17 +190,17 @@ def _run_in_tracer(world: World, message: Message, deliveries: int) -> _Result:
 
 
 def _as_from_a_broker(message: Message) -> Message:
-    """Return a message with a fresh copy of its arguments, which went through the task's serializer."""
+    """Return a copy of a message whose arguments were serialized and deserialized, as with a real broker."""
     serializer = message.options.get("serializer") or message.task.serializer
-    kind, encoding, data = serialization.dumps((message.args, message.kwargs), serializer)
-    args, kwargs = serialization.loads(data, kind, encoding, accept=[kind])
+    content_type, encoding, data = serialization.dumps((message.args, message.kwargs), serializer)
+    args, kwargs = serialization.loads(data, content_type, encoding, accept=[content_type])
     return replace(message, args=args, kwargs=kwargs)
 
 
 def _build_tracer(
     hooks: Hooks, _world: World, real: Callable[..., Any], name: str, task: Any, *args: Any, **options: Any
 ) -> Any:
-    """Stand in for Celery's `build_tracer`, and first wrap the task's handlers."""
+    """Replace Celery's `build_tracer`, to wrap the task's handlers before the task runs."""
     celery_handlers.watch(hooks, task.__class__, base=Task, deliberate=TaskPredicate)
     return real(name, task, *args, **options)
 
@@ -199,7 +209,10 @@ def _build_tracer(
 
 
 def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
-    """Convert a Celery signature to the `Job`s that it first submits; None if it isn't a signature."""
+    """Convert a Celery signature to the `Job`s that it submits first.
+
+    Return None if the argument isn't a signature.
+    """
     if world.auto and isinstance(signature, Task):
         signature = signature.s()
     if not isinstance(signature, Signature):
@@ -223,7 +236,7 @@ def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
 
 
 def _first_jobs_of(chain_or_group: Any) -> list[Job]:
-    """Let Celery start a chain or a group, and return the jobs of the messages that reach `_send_task`."""
+    """Start a Celery chain or group, and return a `Job` for each task that Celery sends immediately."""
     jobs: list[Job] = []
     token = _first_jobs.set(jobs)
     try:
@@ -234,7 +247,7 @@ def _first_jobs_of(chain_or_group: Any) -> list[Job]:
 
 
 def _retry(_world: World, real: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
-    """Stand in for `Task.retry`: record that the running task asks for a retry."""
+    """Replace `Task.retry`, to record that the running task asked for a retry."""
     if running := _running_task.get():
         running.has_called_retry = True
     return real(*args, **kwargs)
@@ -249,7 +262,10 @@ def _apply_async(
     *rest: Any,
     **options: Any,
 ) -> Any:
-    """Stand in for `apply_async`: capture a task's own retry, which `deliver` then schedules."""
+    """Replace `Task.apply_async`, to capture the message with which a task retries itself.
+
+    `_QueuedTask.run_attempt` then schedules the retry.
+    """
     if running := _running_task.get():
         sent = Message(task, args or (), kwargs or {}, options)
         # `Task.retry` sends the same task id again, with a higher count of retries.
@@ -262,30 +278,33 @@ def _apply_async(
 
 
 def _send_task(world: World, real: Callable[..., Any], app: Any, name: str, *given: Any, **named: Any) -> Any:
-    """Stand in for `send_task`, through which every message goes: with `auto`, give it to the run's queue."""
+    """Replace `Celery.send_task`, which every message goes through, to make sending a step.
+
+    With `auto`, a job's message goes to the run's queue instead of a broker.
+    """
     positional_names = ("args", "kwargs", "countdown", "eta", "task_id")  # as in Celery's signature
     options = dict(zip(positional_names, given, strict=False)) | named
     args = options.pop("args", None)
     kwargs = options.pop("kwargs", None)
-    words = sub_tasks.words_of(name.rpartition(".")[2], args, kwargs)
+    call_text = sub_tasks.words_of(name.rpartition(".")[2], args, kwargs)
     first_jobs = _first_jobs.get()
     is_sent_by_the_test = not in_job() and first_jobs is None
     if not world.auto or is_sent_by_the_test:
-        with world.step(f"submit {name}", words, _ERRORS):
+        with world.step(f"submit {name}", call_text, _ERRORS):
             return real(app, name, *given, **named)
 
     if options.get("chord"):
         _refuse_chord(world)
     options["task_id"] = options.get("task_id") or uuid()
     if (task := app.tasks.get(name)) is None:  # another program runs it, so the message is the effect
-        with world.step(f"submit {name}", words, _ERRORS, subject=name) as line:
+        with world.step(f"submit {name}", call_text, _ERRORS, subject=name) as line:
             world.record_effect(line, Effect(name, label="", fields=flat({"args": args, "kwargs": kwargs})))
     else:
         # Copied now, because the sender can change its own arguments later.
         message = _as_from_a_broker(Message(task, args or (), kwargs or {}, options))
         job = _QueuedTask(world, message).job()
         if first_jobs is None:
-            sub_tasks.submit(world, job, words, _ERRORS)
+            sub_tasks.submit(world, job, call_text, _ERRORS)
         else:
             first_jobs.append(job)
     return app.AsyncResult(options["task_id"])
@@ -299,10 +318,13 @@ def _refuse_chord(world: World, *_: Any, **__: Any) -> None:
 
 
 def _is_eager(settings: Any) -> bool:
-    """Return `task_always_eager`, but False inside a job, since eager sub-tasks would hide races."""
+    """Return Celery's `task_always_eager` setting, or False inside a job.
+
+    Eager sub-tasks would hide race conditions.
+    """
     return not in_job() and _first_jobs.get() is None and bool(settings["task_always_eager"])
 
 
 def _without_jitter(_world: World, real: Callable[..., Any], **options: Any) -> Any:
-    """Stand in for Celery's backoff, without its randomness: a run must go the same way when it's repeated."""
+    """Return Celery's backoff delay without jitter, so that a repeated run behaves the same."""
     return real(**{**options, "full_jitter": False})

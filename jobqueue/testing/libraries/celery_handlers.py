@@ -20,7 +20,7 @@ _HANDLERS = ("before_start", "on_success", *_ERROR_HANDLERS, "after_return")
 
 
 def watch(hooks: Hooks, task_class: type, base: type, deliberate: type[Exception]) -> None:
-    """Wrap the handlers that a task's class overrides.
+    """Hook the handlers that a task's class overrides, such as `on_retry`, to detect errors in them.
 
     Args:
         hooks: the search's hooks.
@@ -42,7 +42,10 @@ def _run_handler(
     *args: Any,
     **kwargs: Any,
 ) -> Any:
-    """Run the handler `name`, and report it if it raises although no error was injected into it."""
+    """Call a Celery task's handler, such as `on_retry`, and report any error that it raises by itself.
+
+    Injected errors and Celery's deliberate exceptions aren't reported.
+    """
     attempt = running_attempt.get()
     lines_before = len(world.story.lines)
     try:
@@ -63,10 +66,14 @@ def _run_handler(
 
 
 def _report(world: World, attempt: Attempt, task_name: str, name: str, error: Exception) -> None:
-    """Warn of a broken handler. With `auto`, a broken error handler also makes the run unsafe."""
-    words = f"The hook {name} of {task_name} raises {error_text(error)}, at {line_of(error)}."
+    """Warn that a Celery task's handler raised an error.
+
+    With `auto`, an error in `on_retry` or `on_failure` also marks the run as unsafe.
+    """
+    problem = f"The hook {name} of {task_name} raises {error_text(error)}, at {line_of(error)}."
     if world.auto and name in _ERROR_HANDLERS and world.delivery.live.has_lease(attempt):
-        world.mark_unsafe(f"{words} As a result, the task's error handling never finishes.")
+        world.mark_unsafe(f"{problem} As a result, the task's error handling never finishes.")
     world.findings.warn(
-        f"{words} Fix the hook, or replace the service that it calls with a fake.", about=f"{task_name}.{name}"
+        f"{problem} Fix the hook, or replace the service that it calls with a fake.",
+        about=f"{task_name}.{name}",
     )

@@ -1,4 +1,4 @@
-"""A Celery message: what a broker would carry for one call of a task, such as `send_receipt.delay(17)`.
+"""The message that a broker would carry for one call of a Celery task, such as `send_receipt.delay(17)`.
 
 celery.py creates one for each task that is sent, and gives it to Celery's tracer in each attempt.
 """
@@ -25,7 +25,7 @@ class Message:
 
     @property
     def task_id(self) -> Any:
-        """The id that all retries of this call share."""
+        """The Celery task id, which all retries of this call share."""
         return self.options["task_id"]
 
     @property
@@ -39,7 +39,10 @@ class Message:
         return bool(self.options.get("chain") or self.options.get("link"))
 
     def request(self, deliveries: int) -> dict[str, Any]:
-        """Return what the task sees as `self.request`. `deliveries` counts the attempts, this one included."""
+        """Build the dict that the task sees as `self.request`.
+
+        `deliveries` is the number of attempts so far, including this one.
+        """
         options = self.options
         return {
             **{key: options.get(key) for key in ("root_id", "parent_id", "headers", "group_index")},
@@ -55,18 +58,18 @@ class Message:
         }
 
     def delay_seconds(self, world: World) -> float:
-        """Return how long the message waits before its delivery, from its countdown or its ETA."""
+        """Return the delay before the message is delivered, from its countdown or its ETA."""
         if countdown := self.options.get("countdown"):
             return float(countdown)
         eta: Any = self.options.get("eta")
         if not hasattr(eta, "timestamp"):
             return 0
         seconds = eta.timestamp() - self.task.app.now().timestamp()
-        if world.auto:  # the job has read the story's clock, and Celery reads the real one
+        if world.auto:  # the job has read the simulated clock, and Celery reads the real one
             seconds -= world.delivery.now() / 1000
         return float(max(0, round(seconds)))
 
 
 def _as_list(links: Any) -> Any:
-    """Put a single signature, which is a dict, into a list. A list or None stays as it is."""
+    """Wrap a single Celery signature (a dict) in a list, and return a list or None unchanged."""
     return [links] if isinstance(links, dict) else links

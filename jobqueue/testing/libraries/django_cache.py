@@ -1,4 +1,4 @@
-"""Django's in-memory cache: each call is a step, as it would be with the cache server in production.
+"""Hooks Django's in-memory cache, so that each call is a step, as with a cache server in production.
 
 It reads two private dicts of `LocMemCache`: the pickled values, and the times at which they expire.
 
@@ -31,35 +31,41 @@ _READS = ("get", "has_key")
 
 
 def install(hooks: Hooks) -> None:
-    """Hook the methods that all others go through."""
+    """Hook the basic methods of `LocMemCache`, which all its other methods call."""
     for method in (*_READS, "add", "set", "touch", "incr", "delete", "clear"):
         hooks.wrap(LocMemCache, method, partial(_call, method))
 
 
 def _errors() -> FaultErrors:
-    """Return the errors of a Memcached client, and those of Redis if the project has imported it."""
+    """Return the exceptions that injected faults raise for a cache call.
+
+    They are those of a Memcached client, and those of Redis if the project has imported it.
+    """
     reset = ConnectionError(errno.ECONNRESET, "Connection reset by peer")
-    kinds: tuple[Raises, ...] = (reset, TimeoutError)
+    errors: tuple[Raises, ...] = (reset, TimeoutError)
     if redis := sys.modules.get("redis"):
-        kinds += (redis.ConnectionError, redis.TimeoutError)
-    return FaultErrors(on_error=reset, on_lost_reply=TimeoutError, either_way=kinds)
+        errors += (redis.ConnectionError, redis.TimeoutError)
+    return FaultErrors(on_error=reset, on_lost_reply=TimeoutError, either_way=errors)
 
 
 def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args: Any, **kwargs: Any) -> Any:
-    """Stand in for the cache's `method`. `real` is the original, and the other arguments are the call's own."""
+    """Run the cache's `method` as a step, and record the keys that it changes.
+
+    `real` is the original method, and the arguments after it are the call's own.
+    """
     values = cache._cache  # noqa: SLF001 - a cache can't list its keys
     timeouts = cache._expire_info  # noqa: SLF001
     if world.auto:  # even a read drops a key that has expired
         world.save_for_undo(id(values), partial(_save, values, timeouts))
 
     name = f"{CACHE}.{method}"
-    words = call_words(name, args[:1], {"key": kwargs["key"]} if "key" in kwargs else {})
-    reads = method in _READS
+    call_text = call_words(name, args[:1], {"key": kwargs["key"]} if "key" in kwargs else {})
+    is_read = method in _READS
     # A read gets every fault but the lost reply, because for a read that is the same as an error.
-    faults = (CRASH, ERROR, ZOMBIE) if reads else FAULTS
-    tags = [Tag.READ] if reads else []
+    faults = (CRASH, ERROR, ZOMBIE) if is_read else FAULTS
+    tags = [Tag.READ] if is_read else []
     with world.step(
-        name, words, world.per_search(CACHE, _errors), subject=CACHE, tags=tags, faults=faults
+        name, call_text, world.per_search(CACHE, _errors), subject=CACHE, tags=tags, faults=faults
     ) as line:
         keys = list(values) if method == "clear" else _keys_written(cache, method, args, kwargs)
         with world.tracking_changes(line, [_entry(values, timeouts, key) for key in keys]):
@@ -71,7 +77,10 @@ def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args
 
 
 def _keys_written(cache: Any, method: str, args: tuple[Any, ...], kwargs: dict[str, Any]) -> list[str]:
-    """Return the stored key that a call can change, such as ":1:hits" for `incr("hits")`; none for a read."""
+    """Return the stored keys that a cache call can change, such as [":1:hits"] for `incr("hits")`.
+
+    The list is empty for a read.
+    """
     if method in _READS:
         return []
     key = kwargs.get("key", args[0] if args else None)
@@ -79,13 +88,13 @@ def _keys_written(cache: Any, method: str, args: tuple[Any, ...], kwargs: dict[s
 
 
 def _entry(values: dict[str, bytes], timeouts: dict[str, float | None], key: str) -> Entry:
-    """Return the `Entry` through which the world compares one key before and after a call."""
+    """Return the `Entry` that reads one cache key, so that it can be compared before and after a call."""
 
     def read() -> list[Fields]:
-        return [flat(pickle.loads(values[key]), "value")] if key in values else []  # noqa: S301 - the test's own
+        return [flat(pickle.loads(values[key]), "value")] if key in values else []  # noqa: S301 - test data
 
     def save() -> Callable[[], None]:
-        return lambda: None  # `_save` restores the whole cache
+        return lambda: None  # `_save_dicts_for_undo` restores the whole cache
 
     label = key.split(":", 2)[-1]  # "hits" for "prefix:1:hits", where 1 is the version
     return Entry(
@@ -94,7 +103,7 @@ def _entry(values: dict[str, bytes], timeouts: dict[str, float | None], key: str
 
 
 def _save(*tables: dict[str, Any]) -> Callable[[], None]:
-    """Return a function that gives these dicts their present items again."""
+    """Copy these dicts, and return a function that restores their current items."""
     copies = [dict(table) for table in tables]
 
     def restore() -> None:

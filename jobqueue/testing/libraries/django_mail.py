@@ -1,4 +1,6 @@
-"""Django's mail: each message that a backend sends is a step, and an effect with its recipients and its text.
+"""Hooks Django's email backends, so that sending a message is a step and an effect.
+
+The effect has the message's recipients and text.
 
 A wrapper gets the run's `World`, Django's real function, and then the call's own arguments. With `auto`, the
 test backend's `mail.outbox` is restored after each run.
@@ -22,7 +24,7 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 
 
 def install(hooks: Hooks) -> None:
-    """Hook the backends that exist, and each later one when it's first used."""
+    """Hook every existing email backend class, and each later class when it's first instantiated."""
 
     def create(_world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> None:
         _hook(hooks, type(backend))
@@ -57,7 +59,10 @@ def _open_backends(world: World) -> set[object]:
 
 
 def _errors(*, is_first: bool, is_open: bool) -> FaultErrors:
-    """Return the errors of one message of a call. A backend connects before the first, unless it's open."""
+    """Return the exceptions that injected faults raise for one message in a `send_messages` call.
+
+    A backend connects before the first message, unless it's already open.
+    """
     errors = FaultErrors.both(smtplib.SMTPServerDisconnected)
     if not is_first:
         return errors._replace(
@@ -74,31 +79,34 @@ def _errors(*, is_first: bool, is_open: bool) -> FaultErrors:
 
 
 def _send(world: World, real: Callable[..., Any], backend: Any, email_messages: Any) -> int:
-    """Stand in for a backend's `send_messages`: send one message at a time, and return how many were sent."""
+    """Replace a backend's `send_messages`, to send each message as a separate step.
+
+    Return the number of messages that were sent.
+    """
     if world.auto and (outbox := getattr(mail, "outbox", None)) is not None:
         world.save_for_undo(MAIL, partial(_save, outbox))
 
     sent = 0
     for index, message in enumerate(email_messages):
-        to = ", ".join(map(str, message.recipients()))
+        recipients = ", ".join(map(str, message.recipients()))
         subject = str(message.subject)
-        words = f"mail {subject!r} to {to}"
+        call_text = f"mail {subject!r} to {recipients}"
         errors = _errors(is_first=index == 0, is_open=backend in _open_backends(world))
         try:
-            with world.step(MAIL, words, errors, subject=MAIL, host=getattr(backend, "host", "")) as line:
+            with world.step(MAIL, call_text, errors, subject=MAIL, host=getattr(backend, "host", "")) as line:
                 if real(backend, [message]) != 0:
                     sent += 1
-                    fields = flat({"to": to, "subject": subject, **_contents(message)})
+                    fields = flat({"to": recipients, "subject": subject, **_contents(message)})
                     world.record_effect(line, Effect(MAIL, "", fields))
         except OSError:  # also any SMTPException
-            # An injected error bypasses the backend, so honour its option here. Django 6.1 renamed it.
+            # An injected error bypasses the backend, so honor its option here. Django 6.1 renamed it.
             if not (vars(backend).get("fail_silently") or vars(backend).get("_fail_silently")):
                 raise
     return sent
 
 
 def _save(outbox: list[Any]) -> Callable[[], None]:
-    """Return a function that gives the outbox its present messages again."""
+    """Copy the outbox, and return a function that restores its current messages."""
     messages = list(outbox)
 
     def restore() -> None:
@@ -108,7 +116,7 @@ def _save(outbox: list[Any]) -> Callable[[], None]:
 
 
 def _contents(message: Any) -> dict[str, str]:
-    """Return a mail's body, with its HTML, and the names of its attachments."""
+    """Return an email's body, including its HTML, and the names of its attachments."""
     texts = [message.body, *(content for content, _ in getattr(message, "alternatives", ()))]
     contents = {"body": "\n".join(map(str, texts))}
     if message.attachments:
@@ -117,5 +125,8 @@ def _contents(message: Any) -> dict[str, str]:
 
 
 def _file_name(attachment: Any) -> str:
-    """Return the name of an attachment, which is a tuple that starts with the name, or a MIME part."""
+    """Return the file name of an email attachment.
+
+    An attachment is either a MIME part, or a tuple that starts with the name.
+    """
     return str(attachment[0] if isinstance(attachment, tuple) else attachment.get_filename())

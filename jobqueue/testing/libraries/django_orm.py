@@ -1,4 +1,4 @@
-"""Django's ORM: statements and commits are steps, and each worker has connections of its own.
+"""Hooks Django's ORM, so that statements and commits are steps and each worker has its own connections.
 
 A `wrapper` is Django's `DatabaseWrapper`, known as `django.db.connection`. Its `connection` is the driver's.
 
@@ -9,7 +9,7 @@ function gets the run's `World`, Django's real function, and then the call's own
     world.auto            whether the test uses `crash_test(auto=True)`, which watches libraries by itself
     world.abort_search    raises its error and ends the whole crash test, so it never returns
     world.per_run         caches a value by key for one run of the test; `per_search` does so for all its runs
-    hooks_off()           a block in which calls go straight to Django, and are no steps
+    hooks_off()           a block in which calls go straight to Django, and aren't steps
     Killed                the `BaseException` that ends a crashed worker's thread
 """
 
@@ -41,7 +41,7 @@ from jobqueue.testing.workers.attempt import Killed, in_job, running_attempt
 from jobqueue.testing.workers.call_sites import users_line
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
-# An attribute of ours on a wrapper: `_run_query` sets it, and the next `_execute` takes it off.
+# An attribute that `_intercept_execute_sql` sets on a wrapper, and the next `_intercept_execute` removes.
 _LOCKING_READ = "crash_test_locks"
 _TRANSACTION_PROBLEM = (
     "the test runs inside a transaction. Each worker has its own connection, so it wouldn't see the test's "
@@ -68,7 +68,7 @@ def install(hooks: Hooks) -> None:
 
 
 def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *args: Any, **kwargs: Any) -> Any:
-    """Stand in for a cursor's `execute` and `executemany`."""
+    """Replace a cursor's `execute` and `executemany`, to run the SQL statement as a step."""
     wrapper = cursor.db
     # Django marks the atomic block that its `TestCase` puts around a test.
     if world.auto and any(getattr(block, "_from_testcase", False) for block in wrapper.atomic_blocks):
@@ -95,7 +95,7 @@ def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *arg
 def _call_procedure(
     world: World, real: Callable[..., Any], cursor: Any, name: str, *args: Any, **kwargs: Any
 ) -> Any:
-    """Stand in for a cursor's `callproc`."""
+    """Replace a cursor's `callproc`, to run the stored procedure as a step."""
     if _is_job_in_tests_transaction(world, cursor.db):
         world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
     run = partial(real, cursor, name, *args, **kwargs)
@@ -105,7 +105,10 @@ def _call_procedure(
 
 
 def _run_query(_world: World, real: Callable[..., Any], compiler: Any, *args: Any, **kwargs: Any) -> Any:
-    """Tell the next statement about `select_for_update`, which Django leaves out of SQLite's SQL."""
+    """Replace `SQLCompiler.execute_sql`, to mark the next statement if it uses `select_for_update`.
+
+    The SQL itself doesn't always show that, because Django omits FOR UPDATE for SQLite.
+    """
     vars(compiler.connection)[_LOCKING_READ] = compiler.query.select_for_update
     try:
         return real(compiler, *args, **kwargs)
@@ -136,7 +139,11 @@ def _record_tests_transactions(world: World) -> None:
 
 
 def _allow_only_plain_read(world: World, text: str, *, is_locking_read: bool) -> None:
-    """Warn of a job's read beside the test's transaction. Refuse a lock, or a write: it would really commit."""
+    """Check a job's statement on a database where the test has an open transaction.
+
+    A plain read causes a warning. A locking read aborts the crash test, and so does a write, which would really
+    commit.
+    """
     verb, _, writes = parsed(text)
     if is_locking_read or (writes and verb not in statements.CONTROL):
         world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
@@ -159,7 +166,7 @@ def _aliases_in_transaction(world: World) -> set[str]:
 
 
 def _connect(world: World, real: Callable[..., Any], wrapper: Any) -> None:
-    """Stand in for `connect`: give a worker an idle connection if there is one, and release it at the end."""
+    """Replace Django's `connect`, to reuse an idle connection and release it when the attempt ends."""
     attempt = running_attempt.get()
     if world.auto and _is_job_in_tests_transaction(world, wrapper):
         world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
@@ -176,7 +183,10 @@ def _connect(world: World, real: Callable[..., Any], wrapper: Any) -> None:
 
 
 def _idle_connections(world: World, wrapper: Any) -> list[Any]:
-    """Return the list of idle connections that earlier workers left; reusing them saves much time."""
+    """Return the list of idle connections that earlier workers left.
+
+    Reusing them saves much time.
+    """
 
     def new() -> list[Any]:
         idle: list[Any] = []
@@ -192,7 +202,7 @@ def _close_all(idle: list[Any]) -> None:
 
 
 def _release(world: World, wrapper: Any) -> None:
-    """End a worker's connection without a commit. Its locks are free when this returns."""
+    """Close or recycle a worker's connection without a commit, which frees its locks immediately."""
     if wrapper.connection is None:
         return
     with hooks_off():
@@ -203,7 +213,7 @@ def _release(world: World, wrapper: Any) -> None:
 
 
 def _keep_for_next_worker(world: World, wrapper: Any) -> None:
-    """Reset a PostgreSQL session to be like a new one, and take it from its wrapper if it can be reused."""
+    """Reset a PostgreSQL session, and move its connection to the idle list if it can be reused."""
     connection = wrapper.connection
     connection.rollback()
     connection.autocommit = True
@@ -217,7 +227,10 @@ def _keep_for_next_worker(world: World, wrapper: Any) -> None:
 
 
 def _orm_connection(world: World, wrapper: Any) -> OrmConnection:
-    """Return the `OrmConnection` of a wrapper's present connection. A new connection gets a new one."""
+    """Return the `OrmConnection` that tracks the current connection of Django's `DatabaseWrapper`.
+
+    It's created on first use, once for each connection.
+    """
 
     def new() -> OrmConnection:
         return OrmConnection(
@@ -234,21 +247,27 @@ def _orm_connection(world: World, wrapper: Any) -> OrmConnection:
 
 
 def _errors(wrapper: Any) -> FaultErrors:
-    """Return the errors of a wrapper's statements."""
+    """Return the exceptions that injected faults raise for this connection's statements."""
     failed = _caused_by(driver_error(wrapper.Database, wrapper.vendor), OperationalError)
     closed = _caused_by(wrapper.Database.InterfaceError("connection already closed"), InterfaceError)
     return FaultErrors.both(failed)._replace(before=(closed,))
 
 
-def _caused_by(cause: Exception, kind: type[Exception]) -> Exception:
-    """Wrap a driver's error as Django does. A job finds the error's code in `__cause__`."""
-    error = kind(*cause.args)
+def _caused_by(cause: Exception, error_class: type[Exception]) -> Exception:
+    """Wrap a database driver's error in a Django exception, as Django does.
+
+    A job finds the error's code in `__cause__`.
+    """
+    error = error_class(*cause.args)
     error.__cause__ = cause
     return error
 
 
 def _database(wrapper: Any) -> Database:
-    """Describe a wrapper's database, with how to open our own connection to it."""
+    """Build the `Database` record for a Django connection.
+
+    The record includes a function that opens the crash test's own connection to that database.
+    """
     options = wrapper.settings_dict
     return Database(
         wrapper.vendor,
@@ -260,13 +279,16 @@ def _database(wrapper: Any) -> Database:
 
 def _own_connection(wrapper: Any) -> OwnConnection:
     parameters = wrapper.get_connection_params()
-    if wrapper.vendor == SQLITE:  # it needs Django's SQL functions
+    if wrapper.vendor == SQLITE:  # the connection needs the SQL functions that Django registers
         return OwnConnection(partial(wrapper.get_new_connection, parameters))
-    return OwnConnection(partial(wrapper.Database.connect, **parameters))  # Django's way could use its pool
+    return OwnConnection(partial(wrapper.Database.connect, **parameters))  # bypasses Django's pool
 
 
 def _scratch_problem(options: dict[str, Any]) -> str:
-    """Return a message if runs must not write to the database with these settings; "" if it's a test's."""
+    """Return why the crash test must not write to the database with these settings.
+
+    Return "" for a test database.
+    """
     name = str(options["NAME"])
     if name == ":memory:":
         return 'each worker would get an empty ":memory:" database. Use a file whose name starts with "test_".'

@@ -1,4 +1,4 @@
-"""What requests and httpx share: makes a step of each request, and records its effect on the server.
+"""Turns each HTTP request from requests or httpx into a step, and records its effect on the server.
 
 requests.py and httpx.py send each request inside `request`. The server can't be inspected, so this assumes:
 
@@ -38,7 +38,7 @@ _LONGEST_WORDS = 150
 
 
 class Exchange(NamedTuple):
-    """A request that is in progress.
+    """The state of an HTTP request that is in progress.
 
     Attributes:
         gets_503: whether to return a simulated 503 response instead of sending the request.
@@ -60,7 +60,10 @@ def request(
     errors: FaultErrors,
     retries_503: bool,
 ) -> Iterator[Exchange]:
-    """Make an HTTP request a step, and record its effect. With `retries_503`, no 503 is injected."""
+    """Run the block that sends an HTTP request as a step, and record the request's effect.
+
+    If `retries_503` is true, the client retries a 503 by itself, so no 503 is injected.
+    """
     sent = Request(method, url, headers, body, world.findings.ignore)
     with world.step(
         sent.subject,
@@ -75,13 +78,13 @@ def request(
 
 
 def _replied(world: World, line: Line, sent: Request, response: Any) -> None:
-    """Record a request's status and its effect, and warn of what the comparison can't see."""
+    """Record a response's status and the request's effect, and warn if a repeat may do hidden harm."""
     # The first reply counts, because a redirect's target can fail after the effect.
     status = (response.history[0] if response.history else response).status_code
     line.outcome = f"-> {status}"
     if sent.reads:
         world.findings.note(f"The test assumes that a {sent.method} to {sent.host} changes nothing.")
-    if status >= _FIRST_ERROR_STATUS:  # the receiver has refused it
+    if status >= _FIRST_ERROR_STATUS:  # the receiver has rejected the request
         return
 
     is_ignored = matches_ignore(world.findings.ignore, sent.subject, sent.endpoint)
@@ -93,12 +96,19 @@ def _replied(world: World, line: Line, sent: Request, response: Any) -> None:
 
 
 def _is_judged(world: World, line: Line) -> bool:
-    """Return whether a request is a job's own step with `auto`. The test's requests have no `where`."""
+    """Return whether `auto` is on and a job, rather than the test, made this request as a step.
+
+    The test's own requests have no `where`.
+    """
     return world.auto and bool(line.where)
 
 
 def _record_effect(world: World, line: Line, sent: Request) -> None:
-    """Record a request's effect: the last PUT or DELETE of a URL, the first for each key, and all others."""
+    """Record a request's effect on the server.
+
+    Only the last PUT or DELETE to a URL counts, and only the first request with each idempotency key. Every
+    other request counts each time.
+    """
     key = sent.key
     query = flat(sent.query, "query") if sent.query else {}
     effect = Effect(sent.subject, sent.parts.path, query | sent.fields)
@@ -130,8 +140,8 @@ def _check_key_reuse(world: World, line: Line, receiver: str, key: guesses.Key, 
 
     (effect,) = not_ignored
     call = call_words(f"{effect.subject}{effect.label} ", (), effect.fields)
-    words = f"{call[:_LONGEST_WORDS]} at {line.where}"
-    conflict = world.per_run("keys", FirstUses).conflict(receiver, key.value, effect, words)
+    description = f"{call[:_LONGEST_WORDS]} at {line.where}"
+    conflict = world.per_run("keys", FirstUses).conflict(receiver, key.value, effect, description)
     if key.is_certain:
         world.mark_unsafe(conflict)
     elif conflict and warn_of_possible_reuse(world, receiver, key.name, conflict):

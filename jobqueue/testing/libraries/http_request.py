@@ -1,4 +1,4 @@
-"""An HTTP request taken apart, the same for requests and httpx. http.py makes a step of it.
+"""Parses an HTTP request from requests or httpx into the parts that http.py needs for a step.
 
 POST https://bank.test/charges?dry=1 with the JSON body {"card": {"last": 17}} has the subject "POST bank.test",
 the query {"dry": "1"}, and the fields {"card.last": 17}.
@@ -14,7 +14,7 @@ from jobqueue.testing.tags import Tag
 
 
 class Request:
-    """A request, taken apart.
+    """The parsed parts of an HTTP request.
 
     Attributes:
         subject: its method and its host, such as "POST bank.test".
@@ -47,16 +47,19 @@ class Request:
         self.key = guesses.key_in([*headers.items(), *self.query.items(), *top_level], ignore)
 
     def words(self) -> str:
-        """Return the request as a report shows it."""
-        words = self.endpoint
+        """Format the request for a report, with its method, host, path, query and idempotency key."""
+        text = self.endpoint
         if self.parts.query:
-            words += f"?{self.parts.query}"
+            text += f"?{self.parts.query}"
         if self.key:
-            words += f" with key {self.key.value!r}"
-        return words
+            text += f" with key {self.key.value!r}"
+        return text
 
     def tag(self) -> str:
-        """Return the tag that says what a repeat of the request does."""
+        """Return the request's `Tag`, which is `READ`, `REPLACES`, `KEYED` or `UNKEYED`.
+
+        The tag says what a repeat of the request does.
+        """
         if self.reads:
             return Tag.READ
         if self.replaces:
@@ -65,7 +68,10 @@ class Request:
 
 
 def _body(headers: Mapping[str, str], body: object) -> dict[str, object]:
-    """Return the fields of a body that is JSON or a form. Any other body is one field, "body"."""
+    """Parse a JSON or form body into flat fields.
+
+    Any other body becomes a single field, "body".
+    """
     if not isinstance(body, str | bytes):  # a stream can be read only once, so leave it to the real request
         return {"body": "a stream" if body else body}
 

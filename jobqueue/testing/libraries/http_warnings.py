@@ -1,6 +1,6 @@
-"""Warns of signs that a request which http.py takes for harmless does harm when it's repeated.
+"""Warns if repeating a request may do harm, although http.py assumes that it's harmless.
 
-A test's server is usually a mock, so its real behaviour can't be seen. These are guesses, and never make a run
+A test's server is usually a mock, so its real behavior can't be seen. These are guesses, and never make a run
 unsafe. http.py calls `check` with each of a job's requests that succeeds.
 """
 
@@ -18,7 +18,10 @@ from jobqueue.testing.workers.call_sites import is_users
 
 
 def check(world: World, line: Line, sent: Request, reply: bytes | None) -> None:
-    """Look at one request. `line` is its step, and `reply` is its response's body, if that has been read."""
+    """Warn if there are signs that repeating a successful request would do harm on a real server.
+
+    `line` is the request's step, and `reply` is the response's body, if that has been read.
+    """
     _warn_of_action(world, line, sent)
     _warn_of_static_mock(world, line, sent, reply if sent.reads else sent.body)
     _warn_of_repeated_delete(world, line, sent)
@@ -39,7 +42,10 @@ def _warn_of_action(world: World, line: Line, sent: Request) -> None:
 
 
 class _Transfer(NamedTuple):
-    """A successful request, with the data that it has read or written. Its path ends in a slash."""
+    """A successful request, with the data that it read or wrote.
+
+    `path` always ends in a slash.
+    """
 
     method: str
     path: str
@@ -55,15 +61,15 @@ def _warn_of_static_mock(world: World, line: Line, sent: Request, data: object) 
 
     A real server would have answered 4, and the retry would have written 3.
     """
-    this = _Transfer(sent.method, f"{sent.parts.path.rstrip('/')}/", data)
+    current = _Transfer(sent.method, f"{sent.parts.path.rstrip('/')}/", data)
     transfers = world.per_run(("requests", sent.parts.netloc), list[_Transfer])
-    stale_reads = _unchanged_reads(transfers, this)
-    transfers.append(this)
+    stale_reads = _unchanged_reads(transfers, current)
+    transfers.append(current)
     repeat_counts_once = sent.tag() in {Tag.REPLACES, Tag.KEYED}
     if not world.has_faults or not repeat_counts_once:
         return
 
-    if any(_builds_on(this, read) for read in stale_reads):
+    if any(_builds_on(current, read) for read in stale_reads):
         world.findings.warn(
             f"After a fault, {line.name} ({line.where}) is repeated after a GET whose response didn't reflect "
             f"the first {sent.method}. So the test wouldn't notice if a change such as stock - 1 were applied "
@@ -74,7 +80,10 @@ def _warn_of_static_mock(world: World, line: Line, sent: Request, data: object) 
 
 
 def _unchanged_reads(transfers: list[_Transfer], write: _Transfer) -> list[_Transfer]:
-    """Return the GETs that got the same answer before and after the first request like `write`."""
+    """Return the GETs that got the same data before and after the first write to the path of `write`.
+
+    Only a write with the same method counts.
+    """
     for index, earlier in enumerate(transfers):
         if (earlier.method, earlier.path) == (write.method, write.path):
             before = transfers[:index]
@@ -83,7 +92,11 @@ def _unchanged_reads(transfers: list[_Transfer], write: _Transfer) -> list[_Tran
 
 
 def _builds_on(write: _Transfer, read: _Transfer) -> bool:
-    """Return whether a write replaces what was read, or sends another number in a field that was read."""
+    """Return whether a write seems to be computed from the data of an earlier read.
+
+    That is so if the write replaces the resource that was read, or sends a different number in a field that was
+    read.
+    """
     if not isinstance(read.data, bytes):
         return False
     is_related_path = write.path.startswith(read.path) or read.path.startswith(write.path)
@@ -116,6 +129,6 @@ def _warn_of_repeated_delete(world: World, line: Line, sent: Request) -> None:
 
 
 def _by_last_name(data: object) -> dict[str, object]:
-    """Return the values in a JSON body by their innermost names: "stock" for "item.stock"."""
+    """Return the values in a JSON body, keyed by their innermost names, such as "stock" for "item.stock"."""
     fields = flat(parsed(data)) if isinstance(data, str | bytes) else {}
     return {name.rpartition(".")[2]: value for name, value in fields.items()}

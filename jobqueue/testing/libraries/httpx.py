@@ -1,11 +1,13 @@
-"""httpx: each `send` is a step. respx and `MockTransport` still work, because `send` calls them.
+"""Hooks httpx, so that each `send` is a step.
+
+respx and `MockTransport` still work, because `send` calls them.
 
 The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. A *step* is a
 job's call at which it can do that, and `World` is the state of the current run. `install` is called once the
 test or a job has imported httpx.
 
-`_step` can raise one of its `errors` in place of the request, or after it. Otherwise it yields an `Exchange`:
-`gets_503` says that the injected fault is an outage of the server, and `replied` records the response.
+`_open_request_step` can raise an injected error in place of the request, or after it. Otherwise it yields an
+`Exchange`. Its `gets_503` says that the injected fault is a server outage, and `replied` records the response.
 """
 
 import datetime
@@ -23,14 +25,17 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 
 
 def install(hooks: Hooks) -> None:
-    """Hook httpx."""
+    """Hook the `send` methods of httpx's clients."""
     hooks.errors["httpx"] = _errors(httpx.Request("GET", http.UNKNOWN_URL))
     hooks.wrap(httpx.Client, "send", _send)
     hooks.wrap(httpx.AsyncClient, "send", _send_async)
 
 
 def _send(world: World, real: Callable[..., Any], client: Any, request: Any, **options: Any) -> Any:
-    """Stand in for `Client.send`. `real` is the original method, and http.py makes the step."""
+    """Replace `Client.send`, to run the request as a step.
+
+    `real` is the original method.
+    """
     with _step(world, client, request) as exchange:
         if exchange.gets_503:
             response = _unavailable(request)
@@ -43,7 +48,7 @@ def _send(world: World, real: Callable[..., Any], client: Any, request: Any, **o
 
 
 async def _send_async(world: World, real: Callable[..., Any], client: Any, request: Any, **options: Any) -> Any:
-    """Stand in for `AsyncClient.send`, in the same way as `_send`."""
+    """Replace `AsyncClient.send`, to run the request as a step."""
     with _step(world, client, request) as exchange:
         if exchange.gets_503:
             response = _unavailable(request)
@@ -64,18 +69,22 @@ def _unavailable(request: Any) -> Any:
 
 def _errors(request: Any) -> FaultErrors:
     timeout = httpx.ReadTimeout("no reply", request=request)
-    unsent: list[type[httpx.TransportError]] = [httpx.ConnectTimeout, httpx.PoolTimeout, httpx.WriteTimeout]
+    unsent_errors: list[type[httpx.TransportError]] = [
+        httpx.ConnectTimeout,
+        httpx.PoolTimeout,
+        httpx.WriteTimeout,
+    ]
     dropped: tuple[str, ...] = ()
     timeouts = request.extensions.get("timeout")
-    if timeouts and timeouts.get("pool") is None:  # the system has timeouts of its own only for sockets
-        unsent.remove(httpx.PoolTimeout)
+    if timeouts and timeouts.get("pool") is None:  # only sockets get a timeout from the OS
+        unsent_errors.remove(httpx.PoolTimeout)
         dropped = ("error:httpx.PoolTimeout",)
     broken = (httpx.ReadError, httpx.RemoteProtocolError)  # also for a reply that is cut short
     return FaultErrors(
         on_error=httpx.ConnectError("no connection", request=request),
         on_lost_reply=timeout,
-        before=tuple(kind("not sent", request=request) for kind in unsent),
-        either_way=(timeout, *(kind("no reply", request=request) for kind in broken)),
+        before=tuple(error_class("not sent", request=request) for error_class in unsent_errors),
+        either_way=(timeout, *(error_class("no reply", request=request) for error_class in broken)),
         dropped=dropped,
     )
 
@@ -85,7 +94,7 @@ def _step(world: World, client: Any, request: Any) -> AbstractContextManager[htt
         body = request.content
     except httpx.RequestNotRead:  # a streamed upload
         body = request.stream
-    # A 503 is simulated above the transport, where a retrying one couldn't handle it. So then none is injected.
+    # A 503 is simulated above the transport, so a retrying transport couldn't handle it and gets none.
     transport_retries_503 = guesses.is_retrying_transport(type(getattr(client, "_transport", None)).__name__)
     return http.request(
         world,

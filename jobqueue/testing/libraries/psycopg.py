@@ -1,4 +1,4 @@
-"""psycopg: detects statements that bypass the ORM and `trial.connect`, which Python's audit events miss."""
+"""Detects psycopg statements that bypass the ORM and `trial.connect`, which Python's audit events miss."""
 
 from collections.abc import Callable
 from typing import Any
@@ -11,13 +11,16 @@ from jobqueue.testing.outside.world import World
 
 
 def install(hooks: Hooks) -> None:
-    """Guard psycopg's cursors."""
+    """Hook psycopg's cursors, to detect statements that the crash test doesn't watch."""
     for cursor in (psycopg.Cursor, psycopg.AsyncCursor, psycopg.ServerCursor, psycopg.AsyncServerCursor):
         for method in ("execute", "executemany", "copy", "stream"):
             hooks.wrap(cursor, method, _notice, any_thread=True)
 
 
 def _notice(world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
-    """Stand in for a cursor's method. The hooks are off inside a step, so only an unwatched call gets here."""
+    """Report a call of a psycopg cursor as unwatched I/O, and then make the call.
+
+    The hooks are off inside a step, so only an unwatched call gets here.
+    """
     notice(world, "uses a database driver", USE_CONNECT)
     return real(*args, **kwargs)

@@ -1,4 +1,4 @@
-"""redis-py, also with fakeredis: a command, a script or a whole pipeline is one step.
+"""Hooks redis-py and fakeredis, so that each command, script or whole pipeline is one step.
 
 The crash test runs a user's test many times, and injects faults such as a crash or a lost reply.
 
@@ -53,12 +53,12 @@ _ERRORS_AFTER_WATCH = _ERRORS._replace(
 _ADDRESS_OPTIONS = ("host", "port", "path", "db", "username", "password", "server")
 # These commands change more than the keys that they name.
 _BEYOND_KEYS = {"FLUSHDB", "FLUSHALL", "SWAPDB", "MOVE", "SELECT", "MIGRATE"}
-_LONGEST_KEY = 512  # bytes; a longer argument is taken for a value
-_LONGEST_SHOWN = 40  # characters of each argument in a report
+_LONGEST_KEY = 512  # a longer argument is assumed to be a value
+_LONGEST_SHOWN = 40
 
 
 def install(hooks: Hooks) -> None:
-    """Hook the clients and their pipelines."""
+    """Hook redis-py's clients, pipelines and Lua scripts."""
     hooks.errors[REDIS] = hooks.errors["fakeredis"] = _ERRORS
     hooks.wrap(redis.Redis, "execute_command", _command)
     hooks.wrap(redis.client.Pipeline, "immediate_execute_command", _command)  # as after WATCH
@@ -107,7 +107,7 @@ async def _pipeline_async(
 
 
 def _reset(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
-    with hooks_off():  # it sends UNWATCH, which is no step: after a real crash the server unwatches too
+    with hooks_off():  # it sends UNWATCH, which isn't a step: after a real crash the server unwatches too
         real(pipeline)
 
 
@@ -132,7 +132,10 @@ async def _script_async(
 
 
 def _client_of(script: Any, *args: Any, client: Any = None, **_: Any) -> Any:
-    """Return the client on which to load a script, given the arguments of its call: keys, args and client."""
+    """Return the Redis client on which to load a Lua script.
+
+    The arguments after `script` are those of the script's call, which are keys, args and client.
+    """
     client = client or next(iter(args[2:]), None)  # by keyword, or as the third argument
     is_pipeline = hasattr(client, "command_stack")
     return script.registered_client if client is None or is_pipeline else client
@@ -142,7 +145,7 @@ def _client_of(script: Any, *args: Any, client: Any = None, **_: Any) -> Any:
 
 
 def _record_reply(line: Line, command: Sequence[Any], reply: Any) -> Any:
-    """Record a command's reply, and return it."""
+    """Record a command's response in its step, and return the response."""
     line.outcome = returned(reply)
     verb = command[0]
     options = command[3:]  # of a SET, after its key and its value
@@ -154,20 +157,20 @@ def _record_reply(line: Line, command: Sequence[Any], reply: Any) -> Any:
 
 @contextmanager
 def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[Line]:
-    """Make one step of a command or of a pipeline's commands, and record the keys that it changes."""
+    """Run the block as one step for these Redis commands, and record the keys that they change."""
     verbs = [as_text(command[0]).upper() for command in commands]
     connection = _own_connection(world, client) if world.auto else None
-    if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):  # these touch no key, so they are no step
+    if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):  # these touch no key, so they aren't steps
         with hooks_off():
-            yield Line(words="")  # a blank line that no record keeps
+            yield Line(words="")  # a placeholder that isn't recorded
         return
-    if in_job() and (beyond := _BEYOND_KEYS.intersection(verbs)):
-        world.report_unsupported(f"the job sends {min(beyond)} to Redis, which can't be undone,")
+    if in_job() and (unrestorable := _BEYOND_KEYS.intersection(verbs)):
+        world.report_unsupported(f"the job sends {min(unrestorable)} to Redis, which can't be undone,")
 
     name = f"redis {' '.join(dict.fromkeys(verbs))}"
-    words = f"redis {'; '.join(map(_command_words, commands))}"
+    call_text = f"redis {'; '.join(map(_command_words, commands))}"
     errors = _ERRORS_AFTER_WATCH if getattr(client, "watching", False) else _ERRORS
-    with world.step(name, words, errors, subject=REDIS) as line:
+    with world.step(name, call_text, errors, subject=REDIS) as line:
         entries = [connection.entry(world, key) for key in _possible_keys(commands)] if connection else []
         with world.tracking_changes(line, entries):
             yield line
@@ -182,7 +185,7 @@ def _command_words(command: Sequence[Any]) -> str:
 
 
 def _possible_keys(commands: list[Sequence[Any]]) -> list[bytes]:
-    """Return each argument of the commands that could be a key, once."""
+    """Return the commands' arguments that could be Redis keys, without duplicates."""
     keys = []
     for _verb, *arguments in commands:
         for argument in arguments:
@@ -204,16 +207,18 @@ class _OwnConnection:
         if is_fake:
             import fakeredis  # noqa: PLC0415 - the user's program has imported it
 
-            kind = getattr(fakeredis, "FakeRedisConnection", None) or fakeredis.FakeConnection
+            connection_class = getattr(fakeredis, "FakeRedisConnection", None) or fakeredis.FakeConnection
         else:
-            kind = redis.UnixDomainSocketConnection if "path" in address else redis.Connection
-        self.client: Any = redis.Redis(connection_pool=redis.ConnectionPool(connection_class=kind, **address))
+            connection_class = redis.UnixDomainSocketConnection if "path" in address else redis.Connection
+        self.client: Any = redis.Redis(
+            connection_pool=redis.ConnectionPool(connection_class=connection_class, **address)
+        )
 
     def entry(self, world: World, key: bytes) -> Entry:
-        """Return a key's `Entry`. The key is restored when the run ends."""
+        """Return the `Entry` that reads a Redis key, and arrange to restore the key when the run ends."""
         save = partial(self._save, key)
         world.save_for_undo((self, text_of(key)), save)
-        if not self._is_fake:  # fakeredis reads the simulated clock by itself
+        if not self._is_fake:  # fakeredis's keys already expire by the simulated clock
             self._shorten_timeout(world, key)
         read = partial(read_value, self.client, key)
         return Entry(
@@ -230,7 +235,7 @@ class _OwnConnection:
             self.client.pexpire(key, left_millis - passed_millis)  # that deletes it if its time is up
 
     def _save(self, key: bytes) -> Callable[[], object]:
-        """Return the function that gives a key its present value and timeout again."""
+        """Return a function that restores a key's current value and timeout."""
         if (dump := self.client.dump(key)) is None:
             return partial(self.client.delete, key)
         # PTTL is -1 for a key without a timeout, and RESTORE wants 0 for that.
@@ -238,7 +243,10 @@ class _OwnConnection:
 
 
 def _own_connection(world: World, client: Any) -> _OwnConnection:
-    """Return our own connection to a client's server, which is opened once for the search."""
+    """Return the crash test's own connection to a client's Redis server.
+
+    The connection is opened once for all runs of the test.
+    """
     pool = client.connection_pool
     is_fake = any(kind.__module__.startswith("fakeredis") for kind in pool.connection_class.__mro__)
     address = _fake_address(world, pool) if is_fake else _real_address(world, pool)
@@ -257,7 +265,7 @@ def _address_options(pool: Any) -> dict[str, Any]:
 
 
 def _fake_address(world: World, pool: Any) -> dict[str, Any]:
-    """Return the options that connect to the same data as a pool of fakeredis."""
+    """Return the connection options that reach the same data as a fakeredis pool."""
     address = _address_options(pool)
     if "server" not in address:  # ask a connection, so that we surely read the same data
         connection = world.per_search(pool, partial(pool.connection_class, **pool.connection_kwargs))
@@ -266,7 +274,10 @@ def _fake_address(world: World, pool: Any) -> dict[str, Any]:
 
 
 def _real_address(world: World, pool: Any) -> dict[str, Any]:
-    """Return the options that connect to a pool's server; refuse a server on another machine."""
+    """Return the connection options for a pool's Redis server.
+
+    A server on another machine is reported as unsupported.
+    """
     address = _address_options(pool)
     if hasattr(pool, "sentinel_manager"):  # such a pool has no address of its own
         if inspect.iscoroutinefunction(pool.get_master_address):

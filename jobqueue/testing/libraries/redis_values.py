@@ -12,7 +12,10 @@ from jobqueue.testing.outside.flattening import flat, parsed, text_of
 
 
 def read_value(client: Any, key: bytes) -> list[Fields]:
-    """Return a key's value: one set of fields for each member of a collection, and [] if it's missing."""
+    """Read a Redis key of any type as a list of flat dicts.
+
+    A list, set, sorted set or stream has one dict for each member. A missing key gives [].
+    """
     match as_text(client.type(key)):
         case "none":
             parts = []
@@ -39,7 +42,7 @@ def _hash_fields(values: dict[bytes, bytes]) -> Fields:
 
 
 def as_text(part: object) -> str:
-    """Return a reply or a part of a command as text, whether it's bytes or anything else."""
+    """Convert a Redis response or a command's argument to a string, whether or not it's bytes."""
     with suppress(TypeError):  # it isn't like bytes
         return text_of(bytes(memoryview(part)))  # type: ignore[arg-type]
     return str(part)

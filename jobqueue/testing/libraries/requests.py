@@ -1,4 +1,7 @@
-"""requests: each `Session.send` is a step. The `responses` mock still works, because `send` calls it."""
+"""Hooks requests, so that each `Session.send` is a step.
+
+The `responses` mock still works, because `send` calls it.
+"""
 
 import errno
 import io
@@ -21,13 +24,16 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 
 
 def install(hooks: Hooks) -> None:
-    """Hook requests."""
+    """Hook `Session.send` of the requests library."""
     hooks.errors["requests"] = _errors(requests.Request("GET", http.UNKNOWN_URL).prepare(), reads_body=True)
     hooks.wrap(requests.Session, "send", _send)
 
 
 def _send(world: World, real: Callable[..., Any], session: Any, request: Any, **options: Any) -> Any:
-    """Stand in for `Session.send`. `real` is the original method, and http.py makes the step."""
+    """Replace `Session.send`, to run the request as a step.
+
+    `real` is the original method.
+    """
     reads_body = request.method != "HEAD" and not options.get("stream", session.stream)
     with http.request(
         world,
@@ -44,8 +50,11 @@ def _send(world: World, real: Callable[..., Any], session: Any, request: Any, **
 
 
 def _errors(request: Any, *, reads_body: bool) -> FaultErrors:
-    """Return a request's errors. Each wraps one of urllib3, which tells a job how far the request got."""
-    pool: Any = ConnectionPool(urlsplit(request.url).hostname or "localhost")  # errors only name it
+    """Return the exceptions that injected faults raise for a request.
+
+    Each exception wraps a urllib3 error, from which a job can tell how far the request got.
+    """
+    pool: Any = ConnectionPool(urlsplit(request.url).hostname or "localhost")  # only for error messages
 
     def never_connected(reason: Exception) -> Exception:
         return causes.MaxRetryError(pool, request.path_url, reason)
@@ -53,17 +62,19 @@ def _errors(request: Any, *, reads_body: bool) -> FaultErrors:
     refusal = ConnectionRefusedError(errno.ECONNREFUSED, os.strerror(errno.ECONNREFUSED))
     refused = causes.NewConnectionError(pool, f"Failed to establish a new connection: {refusal}")
     refused.__cause__ = refusal
-    unanswered = causes.ConnectTimeoutError(pool, "Connection timed out.")
-    silent = causes.ReadTimeoutError(pool, request.path_url, "Read timed out.")
+    connect_timeout = causes.ConnectTimeoutError(pool, "Connection timed out.")
+    read_timeout = causes.ReadTimeoutError(pool, request.path_url, "Read timed out.")
     aborted = causes.ProtocolError("Connection aborted.", RemoteDisconnected("Remote end closed connection"))
-    cut = causes.ProtocolError("Connection broken: IncompleteRead", IncompleteRead(b""))
+    truncated = causes.ProtocolError("Connection broken: IncompleteRead", IncompleteRead(b""))
 
-    timeout = requests.ReadTimeout(silent, request=request)
+    timeout = requests.ReadTimeout(read_timeout, request=request)
     return FaultErrors(
         on_error=requests.ConnectionError(never_connected(refused), request=request),
         on_lost_reply=timeout,
-        before=(requests.ConnectTimeout(never_connected(unanswered), request=request),),
-        after=(requests.exceptions.ChunkedEncodingError(cut),) if reads_body else (),  # it has no `request`
+        before=(requests.ConnectTimeout(never_connected(connect_timeout), request=request),),
+        after=(requests.exceptions.ChunkedEncodingError(truncated),)
+        if reads_body
+        else (),  # it has no `request`
         either_way=(requests.ConnectionError(aborted, request=request), timeout),
     )
 

@@ -1,4 +1,4 @@
-"""boto3's `upload_file` and `download_file` run in the job's own thread, as with `use_threads=False`.
+"""Makes boto3's `upload_file` and `download_file` run in the job's thread, as with `use_threads=False`.
 
 boto3 does these transfers through s3transfer's `TransferManager`, which starts threads. But the crash test can
 inject faults only into the calls of the job's own thread.
@@ -26,7 +26,7 @@ def install(hooks: Hooks) -> None:
 
 
 def _exit(_world: World, real: Callable[..., Any], *args: Any) -> Any:
-    """Stand in for `TransferManager.__exit__`, which would wait for a transfer that a crash has ended."""
+    """Replace `TransferManager.__exit__`, so that a crashed worker doesn't wait for its transfer."""
     attempt = running_attempt.get()  # None in the test's own code
     if attempt is not None and attempt.is_dead:
         attempt.die()  # raises `Killed`, which goes on to end the crashed worker's thread
@@ -43,5 +43,5 @@ def _create(
     *_: Any,
     **__: Any,
 ) -> None:
-    """Stand in for `TransferManager.__init__`, and replace its last argument, the class of its executor."""
+    """Replace `TransferManager.__init__`, so that the manager uses an executor without threads."""
     real(manager, client, config, osutil, NonThreadedExecutor)

@@ -1,4 +1,6 @@
-"""SQLAlchemy: makes steps of statements and commits. An async engine goes through the same functions.
+"""Hooks SQLAlchemy, so that statements and commits are steps.
+
+An async engine goes through the same functions.
 
 Each of SQLAlchemy's connections gets an `OrmConnection`, with which databases/statements.py makes the steps.
 Statements arrive through SQLAlchemy's events. Connecting, committing and rolling back arrive through
@@ -42,7 +44,7 @@ _SHARING_PROBLEM = (
 
 
 def install(hooks: Hooks) -> None:
-    """Hook every engine."""
+    """Hook the connections, statements, commits and rollbacks of every SQLAlchemy engine."""
     hooks.wrap(Connection, "__init__", _connect)
     hooks.wrap(Engine, "raw_connection", _check_out)
     hooks.wrap(DefaultDialect, "do_commit", _commit)
@@ -57,7 +59,7 @@ def install(hooks: Hooks) -> None:
 
 
 def _listen(hooks: Hooks, target: type, name: str, listener: Callable[..., object]) -> None:
-    """Listen to one of SQLAlchemy's events until the search ends."""
+    """Register a listener for a SQLAlchemy event, and remove it when the crash test ends."""
     event.listen(target, name, listener)
     hooks.findings.cleanup.callback(event.remove, target, name, listener)
 
@@ -66,9 +68,10 @@ def _listen(hooks: Hooks, target: type, name: str, listener: Callable[..., objec
 
 
 def _on_execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
-    """Run a statement in SQLAlchemy's place, as a step. Return False to let SQLAlchemy run it instead.
+    """Handle SQLAlchemy's execute event by running the statement as a step.
 
-    `rest` is the statement's parameters and its execution context. "do_execute_no_params" has only the context.
+    Return False to let SQLAlchemy run the statement instead. `rest` is the statement's parameters and its
+    execution context. "do_execute_no_params" has only the context.
     """
     context = rest[-1]
     parameters = rest[0] if len(rest) > 1 else ()
@@ -106,7 +109,10 @@ def _rollback(world: World, real: Callable[..., None], dialect: DefaultDialect, 
 def _connect(
     world: World, real: Callable[..., None], connection: Connection, *args: Any, **kwargs: Any
 ) -> None:
-    """Stand in for `Connection.__init__`: track the connection, and with `auto` close it with its attempt."""
+    """Replace `Connection.__init__`, to track the new connection.
+
+    With `auto`, the connection is closed when its attempt ends.
+    """
     real(connection, *args, **kwargs)
     _track(world, connection)
     if world.auto and (attempt := running_attempt.get()) is not None:
@@ -114,7 +120,7 @@ def _connect(
 
 
 def _close(connection: Connection) -> None:
-    """Roll back what a worker has left open."""
+    """Close a connection that a worker has left open, which rolls back its transaction."""
     if connection.closed or connection.invalidated:
         return
     with suppress(Exception):
@@ -126,7 +132,7 @@ def _close(connection: Connection) -> None:
 
 
 def _check_out(world: World, real: Callable[..., Any], engine: Engine) -> Any:
-    """Stand in for `Engine.raw_connection`. What the pool does to connect makes no step."""
+    """Replace `Engine.raw_connection`, so that the pool's own calls while connecting aren't steps."""
     with hooks_off():
         # An async connection belongs to one event loop, and each attempt has its own.
         if engine.dialect.is_async and world.auto and not _has_one_connection(engine):
@@ -135,24 +141,27 @@ def _check_out(world: World, real: Callable[..., Any], engine: Engine) -> Any:
 
 
 def _unpooled(engine: Engine) -> Any:
-    """Return a new connection, which is really closed when it's given back."""
+    """Open a new connection that is closed on release, instead of returning to a pool."""
     pool = engine.pool.recreate()
     event.listen(pool, "checkin", lambda _, record: record.close())
     return pool.connect()
 
 
 def _tracked_connections(world: World) -> dict[object, OrmConnection]:
-    """Return this run's connections, by their DB-API connections."""
+    """Return the dict that maps each DB-API connection of this run to its `OrmConnection`."""
     return world.per_run("sqlalchemy", dict[object, OrmConnection])
 
 
 def _find_tracked(world: World, connection: object) -> OrmConnection | None:
-    """Look up what a dialect's method was given: a DB-API connection, or the pool's proxy for one."""
+    """Return the `OrmConnection` for a DB-API connection or its pool proxy, or None if it isn't tracked."""
     return _tracked_connections(world).get(getattr(connection, "dbapi_connection", connection))
 
 
 def _tracked_for_caller(world: World, connection: Connection) -> OrmConnection:
-    """Return the `OrmConnection` for a statement. With `auto`, a job must have opened the connection itself."""
+    """Return the calling job's or test's `OrmConnection` for a SQLAlchemy connection.
+
+    With `auto`, abort the crash test if a job uses a connection that it didn't open.
+    """
     tracked = _tracked_connections(world).get(connection.connection.dbapi_connection)
     if tracked is not None and tracked.attempt is running_attempt.get():
         return tracked
@@ -162,7 +171,7 @@ def _tracked_for_caller(world: World, connection: Connection) -> OrmConnection:
 
 
 def _track(world: World, connection: Connection) -> OrmConnection:
-    """Create the `OrmConnection` of a connection, which from now on belongs to the caller."""
+    """Create and register the `OrmConnection` for a connection, with the caller as its owner."""
     engine = connection.engine
     dbapi: Any = connection.connection.dbapi_connection
     driver = engine.dialect.get_driver_connection(dbapi)
@@ -190,9 +199,10 @@ def _track(world: World, connection: Connection) -> OrmConnection:
 
 
 def _errors(dialect: Dialect, *, pool: Pool | None) -> FaultErrors:
-    """Return the errors of a connection's next step. SQLAlchemy wraps those of the driver.
+    """Return the exceptions that injected faults raise at a connection's next step.
 
-    `pool` is where the connection comes from, if that step is its first.
+    SQLAlchemy wraps the driver's exceptions. `pool` is the connection's pool for its first step, and None
+    afterwards.
     """
     driver = dialect.loaded_dbapi
     failed = driver_error(driver, dialect.name)
@@ -209,7 +219,7 @@ def _errors(dialect: Dialect, *, pool: Pool | None) -> FaultErrors:
 
 
 def _add_asyncpg_details(error: Any) -> None:
-    """Add what SQLAlchemy's adapter takes from asyncpg's own error."""
+    """Add the cause and SQLSTATE code that SQLAlchemy's asyncpg adapter sets on a real error."""
     cause = sys.modules["asyncpg"].ConnectionDoesNotExistError(str(error))
     error.__cause__ = error.orig = cause
     error.sqlstate = error.pgcode = cause.sqlstate
@@ -227,7 +237,10 @@ def _mark_disconnect(context: ExceptionContext) -> None:
 
 
 def _database(engine: Engine) -> Database:
-    """Describe an engine's database, with how to open our own connection to it."""
+    """Build the `Database` record for an engine.
+
+    The record includes a function that opens the crash test's own connection to that database.
+    """
     vendor = engine.dialect.name
     name = (engine.url.database or "").removeprefix("file:")
     return Database(
@@ -256,7 +269,7 @@ def _has_one_connection(engine: Engine) -> bool:
 
 
 def _refuse_uncommitted_rows(world: World) -> None:
-    """Before the jobs start, refuse a test that has written rows and hasn't committed them."""
+    """Raise `CrashTestError` if the test has written rows without committing them before the jobs start."""
     for tracked in connections_of(world, None):
         if tracked.library == Tag.SQLALCHEMY and tracked.transaction.writes:
             raise CrashTestError(
@@ -265,7 +278,10 @@ def _refuse_uncommitted_rows(world: World) -> None:
 
 
 def _refuse_shared_session(session: Session, *_: object) -> None:
-    """Refuse a session that two workers use. In production each is a process, with a session of its own."""
+    """Abort the crash test if two workers use the same session.
+
+    In production, each worker is a process with its own session.
+    """
     if (world := World.active) is None:
         return
     first_users = world.per_search("sessions", WeakKeyDictionary[Session, Attempt | None])

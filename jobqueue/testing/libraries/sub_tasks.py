@@ -1,4 +1,4 @@
-"""What the Celery and RQ hooks share to submit a sub-task: a job that a running job submits.
+"""Submits a sub-task, which is a job that a running Celery or RQ job submits.
 
 The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. A *step* is a
 job's call at which it can do that, and a `line` is that step's entry in the record of the run.
@@ -20,7 +20,7 @@ from jobqueue.testing.workers.wording import call_words
 
 
 def submit(world: World, job: Job, words: str, errors: FaultErrors) -> None:
-    """Submit a job as a step of the job that is running.
+    """Submit a sub-task to the run's queue, as a step of the running job.
 
     Args:
         world: the state of the current run.
@@ -41,9 +41,9 @@ def submit(world: World, job: Job, words: str, errors: FaultErrors) -> None:
         job_number = world.delivery.queue.submit(job)
         line.changed = True  # the step has had a lasting effect
         if attempt is not None and orms_with_open_writes:
-            early_sub_tasks(world)[job_number] = attempt  # whose transaction the sub-task can overtake
+            early_sub_tasks(world)[job_number] = attempt  # the sub-task can start before this attempt commits
 
 
 def words_of(name: str, args: Iterable[object] | None, kwargs: dict[str, object] | None) -> str:
-    """Return the text that a report shows for a sub-task's submit, such as "submit send(17)"."""
+    """Format the submission of a sub-task for a report, such as "submit send(17)"."""
     return f"submit {call_words(name, tuple(args or ()), kwargs or {})}"

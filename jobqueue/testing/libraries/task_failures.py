@@ -20,7 +20,10 @@ from jobqueue.testing.workers.error_handling import handler_bug_in, line_of
 
 
 class Retry(RetryAfter):
-    """A task has asked its queue for a retry in `seconds`. `reason` is its error, if it has one."""
+    """Raised when a task asks its queue for a retry in `seconds`.
+
+    `reason` is the task's error, if it has one.
+    """
 
     def __init__(self, seconds: float, reason: object) -> None:
         super().__init__(seconds * 1000.0)
@@ -33,7 +36,7 @@ class Retry(RetryAfter):
 
 
 def give_up(world: World, queue: str, name: str, error: BaseException, *, retries: int = 0) -> NoReturn:
-    """End an attempt with an error that the job's queue doesn't retry.
+    """End an attempt whose error Celery or RQ wouldn't retry, and record whether that makes the run unsafe.
 
     Args:
         world: the run's world.
@@ -60,14 +63,17 @@ def give_up(world: World, queue: str, name: str, error: BaseException, *, retrie
 
 
 def _fails_without_a_fault(world: World, name: str, error: BaseException) -> None:
-    """Handle a task that fails without any fault: with `auto` stop the search, otherwise only warn."""
-    refusal = CrashTestError(f"{name} fails without any fault: {error_text(error)}")
-    refusal.__cause__ = error
+    """Handle a task that fails although no fault was injected.
+
+    With `auto`, abort the crash test. Otherwise only warn.
+    """
+    problem = CrashTestError(f"{name} fails without any fault: {error_text(error)}")
+    problem.__cause__ = error
     if world.auto:
-        world.abort_search(refusal)
-    world.findings.task_errors[name] = refusal
+        world.abort_search(problem)
+    world.findings.task_errors[name] = problem
     world.findings.warn(
-        f"{refusal}, at {line_of(error)}. Check that you meant to test a failing task.", about=name
+        f"{problem}, at {line_of(error)}. Check that you meant to test a failing task.", about=name
     )
 
 
@@ -77,17 +83,17 @@ def _judge_failure(world: World, attempt: Attempt, name: str, error: BaseExcepti
         _check_error_handling(world, attempt, error)
         return
 
-    what = f"{error_text(error)}, at {line_of(error)}"
+    cause = f"{error_text(error)}, at {line_of(error)}"
     is_deliberate = type(error).__name__ == "Reject"  # with which a Celery task drops its message
     if retries:
         world.mark_unsafe(
-            f"{name} fails again and again until its retries are used up: {what}. Make a retry recognize what "
+            f"{name} fails again and again until its retries are used up: {cause}. Make a retry recognize what "
             "an earlier attempt has done. If a dead worker's lock blocks the retries, keep retrying until "
             "that lock has expired."
         )
     elif world.auto and not is_deliberate:
         world.findings.warn(
-            f"After some faults, {name} ends as failed, with {what}. The test compared only the task's "
+            f"After some faults, {name} ends as failed, with {cause}. The test compared only the task's "
             "effects. Make a second delivery recognize what the first delivery has done.",
             about=name,
         )

@@ -1,7 +1,7 @@
-"""With `crash_test(auto=True)`: runs the work of a job's `multiprocessing.pool.ThreadPool` in the job's thread.
+"""Runs the work of a job's `multiprocessing.pool.ThreadPool` in the job's own thread, if `auto` is on.
 
 The crash test can inject faults only into the calls of that thread. Each of the pool's methods comes down to
-`apply_async`, which does the work at once through outside/pools.py. That file returns a finished future
+`apply_async`, which does the work immediately through outside/pools.py. That file returns a finished future
 (`pools.Work`), and checks that the job waits for it. `world` is the state of the present run of the test.
 """
 
@@ -21,13 +21,13 @@ Function = Callable[..., Any]
 
 
 def install(hooks: Hooks) -> None:
-    """Hook the pool's creation."""
+    """With `auto`, hook `ThreadPool.__init__`."""
     if hooks.auto:
         hooks.wrap(ThreadPool, "__init__", _create, any_thread=True)
 
 
 def _create(world: World, real: Function, pool: Any, *args: Any, **kwargs: Any) -> None:
-    """Stand in for `ThreadPool.__init__`: turn a pool that a job creates into a `_Pool`.
+    """Replace `ThreadPool.__init__`, to turn a pool that a job creates into a `_Pool`.
 
     `real` is the original method. It stays in use for the test's own pools, for those that are created inside a
     watched call, and for subclasses.
@@ -42,7 +42,10 @@ def _create(world: World, real: Function, pool: Any, *args: Any, **kwargs: Any) 
 
 
 class _AsyncResult:
-    """A stand-in for the pool's `AsyncResult`. Each of its methods counts as waiting for the work."""
+    """A replacement for the pool's `AsyncResult`.
+
+    Calling any of its methods counts as waiting for the work.
+    """
 
     def __init__(self, future: pools.Work) -> None:
         self._future = future
@@ -128,7 +131,10 @@ class _Pool:
         pools.join(self._world, self)
 
     def close(self, *_: object) -> None:
-        """Do nothing. Unlike an executor, this pool doesn't wait at the end of a `with`."""
+        """Do nothing, because this pool has no threads to stop.
+
+        Unlike an executor, a `ThreadPool` doesn't wait for its work at the end of a `with` block.
+        """
 
     def __enter__(self) -> Any:
         return self

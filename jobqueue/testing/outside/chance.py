@@ -1,7 +1,7 @@
-"""Notices random data in a test or a job. Two runs can then differ without any fault being the cause.
+"""Detects random data in a test or a job, which can make two runs differ without any fault.
 
 The search doesn't stop the randomness. It replays a failure more often, and names the line in its errors.
-The hooks here only set `Findings.chance` and `Findings.has_random_data`; runner.py installs them.
+The hooks here only set `Findings.random_source` and `Findings.has_random_data`; runner.py installs them.
 """
 
 import inspect
@@ -17,7 +17,7 @@ from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import in_job
 from jobqueue.testing.workers.call_sites import called_through, users_line
 
-# What these draw isn't the test's data: it's a file's name, an id or a backoff's jitter.
+# These modules generate file names, ids or jitter, which aren't the test's data.
 _NOT_TEST_DATA = (*files.PLUMBING, "tempfile.", "uuid.", "email.", "celery.", "jobqueue.retry.")
 
 
@@ -26,15 +26,15 @@ def install(hooks: Hooks) -> None:
 
     Faker and factory_boy use those two methods as well.
     """
-    for kind in (random.Random, random.SystemRandom):
+    for generator_class in (random.Random, random.SystemRandom):
         for method in ("random", "getrandbits"):
-            hooks.wrap(kind, method, _draw, any_thread=True)
+            hooks.wrap(generator_class, method, _draw, any_thread=True)
 
 
 def _draw(world: World, real: Callable[..., Any], *args: Any) -> Any:
-    """Stand in for a generator's method, and record the first line that draws random data.
+    """Replace a random generator's method, to record the first source line that generates random data.
 
-    A line of the test replaces one of a job, since random test data is the likelier cause of a difference.
+    A line in the test overrides a line in a job, since random test data is the likelier cause of a difference.
     """
     findings = world.findings
     is_tests_own = world.is_tests_thread()
@@ -49,7 +49,9 @@ def _draw(world: World, real: Callable[..., Any], *args: Any) -> Any:
 
 @contextmanager
 def noticed(findings: Findings) -> Iterator[None]:
-    """Record in `findings` if the block changes the `random` module's state, which no hook can see.
+    """Record in `findings` whether the block uses the `random` module's global generator.
+
+    That shows as a change in the generator's state.
 
     Functions such as `random.random` are bound to their generator on import, so they bypass `install`'s hooks.
     """
@@ -61,7 +63,10 @@ def noticed(findings: Findings) -> Iterator[None]:
 
 
 def cause(findings: Findings) -> str:
-    """Return a sentence that names random data as a possible cause; "" if none was drawn."""
+    """Return a sentence that names random data as a possible cause of a difference between runs.
+
+    Return "" if no random data was generated.
+    """
     if not findings.random_source:
         return ""
     return (

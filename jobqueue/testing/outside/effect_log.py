@@ -1,4 +1,4 @@
-"""Collects the effects that the hooks report during one run, so that each thing counts only once.
+"""Collects the effects that the hooks report during one run, and merges repeats that change nothing.
 
 A request that is repeated with the same idempotency key is one effect. So is a Redis key that is set twice:
 only its last value counts. Rows and files don't come here, because they are read when the jobs have ended.
@@ -13,14 +13,17 @@ from jobqueue.testing.outside.effects import Effect, Entry, Fields, Outcome
 
 
 class _Original(NamedTuple):
-    """A store's key before a job first changed it. `created_at` is the line that created it, if it's new."""
+    """The value of a store's key before a job first changed it.
+
+    If the key is new, `created_at` is the source line that created it.
+    """
 
     value: list[Fields]
     created_at: str
 
 
 class EffectLog:
-    """The effects of one run so far."""
+    """The effects that the jobs have had so far in one run, such as requests and changed keys."""
 
     def __init__(self) -> None:
         self._effects: dict[Hashable, list[Effect]] = {}  # by the key, URL or call that they belong to
@@ -28,12 +31,13 @@ class EffectLog:
         self._scratch_sites: set[str] = set()  # the lines that created a key that is gone again
 
     def add(self, effect: Effect, key: Hashable, *, replaces: bool) -> bool:
-        """Add an effect, and return whether that changed anything.
+        """Add an effect, and return whether the log changed.
 
-        Of the effects with one `key` only the first counts, or with `replaces` the last. With None, all count.
+        Of the effects with the same `key`, only the first counts, or with `replaces` the last. If `key` is
+        None, every effect counts.
         """
         if key is None:
-            key = object()  # equal to no other
+            key = object()  # a unique key, so that the effect always counts
         if key in self._effects and not replaces:
             return False
         is_change = self._effects.get(key) != [effect]
@@ -41,7 +45,10 @@ class EffectLog:
         return is_change
 
     def add_change(self, entry: Entry, old: list[Fields], new: list[Fields], where: str) -> None:
-        """Record that the line `where` has changed a store's key. A missing key has the value []."""
+        """Record that the source line `where` changed a store's key from `old` to `new`.
+
+        A missing key has the value [].
+        """
         key = entry.store, entry.label
         original = self._originals.setdefault(key, _Original(old, created_at="" if old else where))
         if not new:

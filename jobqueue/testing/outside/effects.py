@@ -1,4 +1,4 @@
-"""An effect is what a job leaves behind: a row, a request, a mail, a key or a file, as a flat record.
+"""Defines an effect, which is a flat record of a lasting change such as a row, an email or a file.
 
 The hooks create effects, `World` collects those of one run in an `Outcome`, and verdict/comparison.py compares
 outcomes. A new row could be `Effect(subject="shop_invoice", label="", fields={"id": "new", "total": 17})`.
@@ -38,7 +38,7 @@ class Effect:
     row_id: str = field(default="", compare=False)
 
     def labelled(self) -> Fields:
-        """Return the fields, with the label as one of them."""
+        """Return the effect's fields, plus its label under the key `LABEL`."""
         return {LABEL: self.label, **self.fields}
 
 
@@ -57,7 +57,10 @@ Values = dict[Field, set[object]]
 
 
 def values_by_field(effects: list[Effect]) -> Values:
-    """Return the values of each field. Looking up a field that no effect has gives an empty set."""
+    """Return the set of values that each field has in these effects.
+
+    Looking up a field that no effect has gives an empty set.
+    """
     values: Values = defaultdict(set)
     for effect in effects:
         for name, value in effect.labelled().items():
@@ -67,7 +70,7 @@ def values_by_field(effects: list[Effect]) -> Values:
 
 @dataclass(slots=True)
 class Outcome:
-    """All effects of one run.
+    """All the lasting changes (effects) that the jobs made in one run.
 
     Attributes:
         ids: the ids of the rows that the jobs and the test have inserted, and how many tables have each.
@@ -85,10 +88,12 @@ class Outcome:
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """One key of a store, such as a Redis key or an S3 object. Its last value counts, however often it's set.
+    """The functions that read and restore one key of a store, such as a Redis key or an S3 object.
+
+    Only the key's last value counts as an effect, however often it's set.
 
     Attributes:
-        store: tells two stores apart.
+        store: identifies the store that the key belongs to.
         read: returns the value, as the fields of one effect for each of its parts; none if there is no value.
         save: returns the function that restores the present value.
         expires: returns whether the key has a timeout.
@@ -102,7 +107,10 @@ class Entry:
     expires: Callable[[], bool] = lambda: False
 
     def state(self) -> list[Fields]:
-        """Return the key's fields, plus `TIMEOUT` if it expires, since losing a timeout is a change too."""
+        """Read the key's current value as fields, and add the field `TIMEOUT` if the key expires.
+
+        Losing a timeout counts as a change too.
+        """
         parts = self.read()
         if parts and self.expires():
             return [{**part, TIMEOUT: True} for part in parts]

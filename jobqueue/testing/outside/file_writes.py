@@ -1,4 +1,4 @@
-"""With `auto`: makes steps of a job's writes to the files that it opens, and of its waits for `flock`.
+"""Turns a job's file writes into steps, and handles its waits for `flock`, if `auto` is on.
 
 A write is a step when Python's buffer goes to the operating system. So a crash can leave an empty or half
 file, and it loses what was still in the buffer, as a real one does. Python has no audit event for a write, so
@@ -29,7 +29,7 @@ from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt
 from jobqueue.testing.workers.call_sites import called_through, users_line
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
-_MOST_WRITE_STEPS = 3  # of one file: a fault at a later write would tell the same story
+_MOST_WRITE_STEPS = 3  # per file, because a fault at a later write would show nothing new
 _OPEN_PARAMETERS = ("file", "mode", "buffering", "encoding", "errors", "newline", "closefd", "opener")
 _OPEN_DEFAULTS = {"mode": "r", "buffering": -1, "closefd": True}  # the others are None
 
@@ -47,23 +47,26 @@ def install(hooks: Hooks) -> None:
 
 
 def _open(_world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
-    """Stand in for `open`: a file that a job opens for writing uses `_SteppingFile`, so writes are steps."""
-    given: dict[str, Any] = _OPEN_DEFAULTS | dict(zip(_OPEN_PARAMETERS, args, strict=False)) | kwargs
-    mode = given["mode"]
+    """Replace `open`, so that a job's writes to the opened file are steps.
+
+    A file that a job opens for writing is built on a `_SteppingFile`.
+    """
+    arguments: dict[str, Any] = _OPEN_DEFAULTS | dict(zip(_OPEN_PARAMETERS, args, strict=False)) | kwargs
+    mode = arguments["mode"]
     attempt = running_attempt.get()
     if attempt is None or _only_reads(mode) or called_through(inspect.currentframe(), PLUMBING):
         return real(*args, **kwargs)
 
     # The same layers as `open` builds: the raw file, a buffer, and for text an encoder.
-    file = given["file"] if isinstance(given["file"], int) else os.fspath(given["file"])
-    raw = _SteppingFile(file, mode.replace("t", ""), given["closefd"], given.get("opener"))
-    if given["buffering"] == 0:
+    file = arguments["file"] if isinstance(arguments["file"], int) else os.fspath(arguments["file"])
+    raw = _SteppingFile(file, mode.replace("t", ""), arguments["closefd"], arguments.get("opener"))
+    if arguments["buffering"] == 0:
         return raw
     buffered = io.BufferedRandom(raw) if "+" in mode else io.BufferedWriter(raw)
     if "b" in mode:
         return _lost_in_a_crash(attempt, buffered)
-    options: dict[str, Any] = {name: given.get(name) for name in ("encoding", "errors", "newline")}
-    text = io.TextIOWrapper(buffered, line_buffering=given["buffering"] == 1, **options)
+    options: dict[str, Any] = {name: arguments.get(name) for name in ("encoding", "errors", "newline")}
+    text = io.TextIOWrapper(buffered, line_buffering=arguments["buffering"] == 1, **options)
     vars(text)["mode"] = mode  # the real `open` sets this too
     return _lost_in_a_crash(attempt, text)
 
@@ -74,7 +77,7 @@ def _only_reads(mode: str) -> bool:
 
 def _lost_in_a_crash(attempt: Attempt, file: io.IOBase) -> io.IOBase:
     """Return the file, after arranging that its unflushed buffer is discarded if the worker crashes."""
-    reference = weakref.ref(file)  # a file that the job drops must still close at once
+    reference = weakref.ref(file)  # a file that the job drops must still close immediately
 
     def lose_buffer() -> None:
         if attempt.is_dead and (still_open := reference()) is not None:
@@ -86,7 +89,10 @@ def _lost_in_a_crash(attempt: Attempt, file: io.IOBase) -> io.IOBase:
 
 
 class _SteppingFile(io.FileIO):
-    """The raw file beneath what `open` returns to a job. Its first few writes to the OS are steps."""
+    """The raw file beneath the object that `open` returns to a job.
+
+    Its first few writes to the operating system are steps.
+    """
 
     def __init__(self, *args: Any) -> None:
         self._writes = 0
@@ -104,9 +110,9 @@ class _SteppingFile(io.FileIO):
             return super().write(data)
 
         name = Path(os.fsdecode(self.name)).name if isinstance(self.name, str | bytes | Path) else "the file"
-        words = f"write {len(data)} bytes to {name}"
+        call_text = f"write {len(data)} bytes to {name}"
         errors = FaultErrors(on_error=os_error(errno.EIO), dropped=("error:PermissionError",))
-        with file_step(world, "write file", words, errors) as line:
+        with file_step(world, "write file", call_text, errors) as line:
             line.changed = True
             line.content_hash = hash(bytes(data))
             return super().write(data)
@@ -117,7 +123,10 @@ class _SteppingFile(io.FileIO):
         return super().truncate(size)
 
     def _is_dead_workers_write(self) -> bool:
-        """Return whether a dead worker is writing, or a finalizer or a later run writes to its file."""
+        """Return whether a write must be discarded because its worker has crashed.
+
+        That includes a finalizer or a later run that writes to a file which the crashed worker opened.
+        """
         if (attempt := running_attempt.get()) is not None and attempt.is_dead:
             return True
         if self._opener is None or not self._opener.is_dead:
@@ -128,7 +137,7 @@ class _SteppingFile(io.FileIO):
 
 
 def _flock(world: World, real: Callable[..., Any], file: object, operation: int) -> Any:
-    """Stand in for `fcntl.flock`: while the other worker holds the lock, let that worker run."""
+    """Replace `fcntl.flock`, to let the other worker run while that worker holds the lock."""
     attempt = running_attempt.get()
     without_waiting = sys.modules["fcntl"].LOCK_NB
     while attempt is not None and not operation & without_waiting:

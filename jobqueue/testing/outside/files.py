@@ -1,4 +1,4 @@
-"""Makes steps of a job's file operations: opening for writing, renaming, deleting and the like.
+"""Turns a job's file operations into steps, such as opening for writing, renaming and deleting.
 
 guards.py passes Python's audit events to `audit`, just before each operation happens. A fault that is raised
 there prevents the operation. With `auto`, saved_files.py first saves the paths that will change, also for the
@@ -42,18 +42,21 @@ PLUMBING = ("logging.", "importlib._bootstrap", "_frozen_importlib", "_pytest.as
 
 
 def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
-    """Make a step of a file operation that is about to happen, and save what it changes."""
+    """Handle the audit event of a file operation that is about to happen, by making the operation a step.
+
+    With `auto`, also save the affected paths so that they can be restored.
+    """
     frame = inspect.currentframe()
     if not _is_watched(world, event, args, frame):
         return
 
-    given = [Path(os.fsdecode(args[index])) for index in EVENTS[event]]
+    given_paths = [Path(os.fsdecode(args[index])) for index in EVENTS[event]]
     if event == "open":
-        paths = [given[0].resolve()]
+        paths = [given_paths[0].resolve()]
         if paths[0].exists() and not paths[0].is_file():
             return  # a device, or the folder of a file that has no name
     else:  # these don't follow a link: they change the link itself
-        paths = [path.parent.resolve() / path.name for path in given]
+        paths = [path.parent.resolve() / path.name for path in given_paths]
 
     # Making a folder twice does no harm, and `tempfile` also cleans up whenever the garbage collector runs.
     if event == "os.mkdir" or (event != "open" and called_through(frame, ("tempfile.",))):
@@ -61,18 +64,21 @@ def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
         return
 
     verb = event.rpartition(".")[2]
-    words = f"{verb} {' to '.join(path.name for path in paths)}"  # such as "rename a.tmp to a.csv"
+    call_text = f"{verb} {' to '.join(path.name for path in paths)}"  # such as "rename a.tmp to a.csv"
     if _ignores_errors(event, frame):
         errors = FaultErrors(on_error=OSError, dropped=(ERROR, "error:PermissionError"))
     else:
         errors = _errors(event, args)
-    with file_step(world, f"{verb} file", words, errors) as line:
+    with file_step(world, f"{verb} file", call_text, errors) as line:
         line.changed = event != "open" or not paths[0].exists()
         _save(world, event, paths)
 
 
 def _is_watched(world: World, event: str, args: tuple[Any, ...], frame: FrameType | None) -> bool:
-    """Return whether an event is the test's or a job's own change of a path."""
+    """Return whether an audit event is a change to a path by the test or a job.
+
+    Changes by modules such as `logging` don't count.
+    """
     if isinstance(args[0], int):  # a descriptor has no path to save
         return False
     if event == "open" and not open_flags(args) & (os.O_WRONLY | os.O_RDWR | os.O_CREAT):
@@ -84,7 +90,10 @@ def _is_watched(world: World, event: str, args: tuple[Any, ...], frame: FrameTyp
 
 
 def file_step(world: World, name: str, words: str, errors: FaultErrors) -> AbstractContextManager[Line]:
-    """Return the step for a file operation. A disk loses no reply, and doesn't time out."""
+    """Return a context manager that runs a file operation as a step.
+
+    No lost reply or timeout is injected, because a disk has neither.
+    """
     errors = errors._replace(dropped=(*errors.dropped, "error:TimeoutError"))
     return world.step(name, words, errors, subject=saved_files.FILE, faults=(CRASH, ERROR, ZOMBIE))
 
@@ -95,11 +104,11 @@ def os_error(code: int, *details: object) -> OSError:
 
 
 def _errors(event: str, args: tuple[Any, ...]) -> FaultErrors:
-    """Return the errors of an operation on a path."""
+    """Return the exceptions that injected faults raise for a file operation."""
     details: list[str | None] = [os.fsdecode(args[0])]
     if event in {"os.rename", "os.link", "os.symlink"}:
         details += [None, os.fsdecode(args[1])]  # `winerror` and `filename2`
-    # A retry rarely cures a `PermissionError`, so a safe job can give up or write elsewhere.
+    # A retry rarely fixes a `PermissionError`, so a safe job can give up or write elsewhere.
     return FaultErrors(on_error=os_error(errno.EIO, *details), doubtful=(os_error(errno.EACCES, *details),))
 
 
@@ -119,7 +128,7 @@ def open_flags(args: tuple[Any, ...]) -> int:
 
 
 def is_unwatched(file: io.IOBase, frame: FrameType) -> bool:
-    """Return whether this is a real file that a job writes to, but that it didn't open."""
+    """Return whether `file` is a regular file that the job didn't open, so that its writes aren't steps."""
     raw = getattr(getattr(file, "buffer", file), "raw", file)  # beneath the encoder and the buffer
     if type(raw) is not io.FileIO or isinstance(raw.name, int) or file in {sys.stdout, sys.stderr}:
         return False
@@ -127,7 +136,10 @@ def is_unwatched(file: io.IOBase, frame: FrameType) -> bool:
 
 
 def _save(world: World, event: str, paths: list[Path]) -> None:
-    """With `auto`, remember what is at these paths, and inside a folder that is moved or deleted."""
+    """With `auto`, save the contents of these paths so that they can be restored after the run.
+
+    That includes everything inside a folder that is moved or deleted.
+    """
     if not world.auto:
         return
     site = _call_site(inspect.currentframe()) if event == "open" else ""
@@ -139,7 +151,7 @@ def _save(world: World, event: str, paths: list[Path]) -> None:
 
 
 def _call_site(frame: FrameType | None) -> str:
-    """Return a key for the call site: the user's line, plus the line numbers inside libraries below it.
+    """Return a string that identifies a call by the user's source line and the libraries' line numbers.
 
     One line of the user's can make a library create both a temporary file and a lasting one.
     """

@@ -1,4 +1,4 @@
-"""What all runs of one search share: its settings, what the report will say, and what the hooks have noticed.
+"""The settings, notes, warnings and observations that all runs of one crash test share.
 
 The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. All runs of
 one test are a *search*. A *hook* is our wrapper around a library's function. With `auto`, the hooks watch and
@@ -19,7 +19,7 @@ from jobqueue.testing.story import CrashTestError
 
 @dataclass
 class Findings:
-    """The state that lasts for a whole search."""
+    """The settings, notes, warnings and observations that all runs of one crash test share."""
 
     # -- the options of `crash_test`
     auto: bool = False
@@ -30,7 +30,7 @@ class Findings:
     notes: dict[str, None] = field(default_factory=dict)
     """What the verdict assumes."""
     warnings: dict[str, str] = field(default_factory=dict)
-    """Why a pass may be wrong, by what each warning is about."""
+    """The reasons why a passing result may be wrong, keyed by the topic of each warning."""
     unwatched: dict[str, str] = field(default_factory=dict)
     """Without `auto`: a description of each I/O call that no fault could reach, by its line."""
     has_library_calls: bool = False
@@ -54,9 +54,9 @@ class Findings:
 
     # -- noticed by chance.py and pools.py
     random_source: str = ""
-    """Where the test or a job draws random data, in words such as "at test_shop.py:7"."""
+    """Where the test or a job generates random data, as a phrase such as "at test_shop.py:7"."""
     has_random_data: bool = False
-    """Whether the test itself draws it. A job's random data is usually only a token."""
+    """Whether the test itself generates random data. A job's random data is usually only a token."""
     pool_at: str = ""
     """The line at which the job uses a thread pool."""
 
@@ -64,16 +64,19 @@ class Findings:
     cache: dict[Hashable, Any] = field(default_factory=dict)
     """The values of `World.per_search`, such as connections."""
     cleanup: ExitStack = field(default_factory=ExitStack)
-    """Closes those, and removes the hooks, when the search ends."""
+    """Closes the cached values, and removes the hooks, when the search ends."""
 
     def unwatched_calls(self) -> tuple[str, ...]:
         """Return a description and the line of each I/O call at which no fault could be injected."""
-        return tuple(f"{what} ({where})" for where, what in self.unwatched.items())
+        return tuple(f"{description} ({where})" for where, description in self.unwatched.items())
 
     def note(self, assumption: str) -> None:
-        """Add a sentence to the report, unless it's there already."""
+        """Add an assumption to the report's notes, unless it's there already."""
         self.notes[assumption] = None
 
     def warn(self, warning: str, about: str = "") -> None:
-        """Add a warning that names a line and a remedy. Only the first with the same `about` is kept."""
+        """Add a warning, which should name a source line and a fix, to the report.
+
+        Only the first warning with the same `about` is kept.
+        """
         self.warnings.setdefault(about or warning, warning)

@@ -39,7 +39,7 @@ def flat(value: object, name: str = "") -> Fields:
 
 
 def _scalar(value: object) -> object:
-    """Return a value as text, a number, a bool or None, in a form that is the same in each run."""
+    """Convert a value to text, a number, a bool or None, in a form that is the same in every run."""
     if isinstance(value, bytes | bytearray | memoryview):
         return text_of(bytes(value))
     if isinstance(value, float) or type(value).__name__ == "Decimal":
@@ -51,7 +51,7 @@ def _scalar(value: object) -> object:
 
 
 def text_of(data: bytes) -> str:
-    """Return bytes as text, or their hash and size if they aren't text."""
+    """Decode bytes as UTF-8 text, or return a string with their hash and size if they are binary."""
     with suppress(UnicodeDecodeError):
         if "\0" not in (text := data.decode()):
             return text
@@ -69,7 +69,7 @@ def parsed(data: bytes | str) -> object:
 
 
 def content(data: bytes) -> list[Fields]:
-    """Split a file's bytes into effect fields: one set per line, or a single set if it's JSON.
+    """Convert a file's bytes to effect fields, with one dict for each line, or a single dict for JSON.
 
     An archive holds the time of its writing, so its bytes differ in every run, which would hide a double
     append. So a gzip file counts as what it unpacks to, and a zip file also by its members' names.

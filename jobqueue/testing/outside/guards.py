@@ -1,7 +1,7 @@
-"""Notices what no hook turns into a step: sockets, subprocesses, threads, database drivers and mocks.
+"""Detects I/O that no hook turns into a step, such as sockets, subprocesses, threads, drivers and mocks.
 
-Python announces most I/O with an audit event (see `sys.addaudithook`). `_audit` gets all of those, and passes
-each on: a file operation to files.py, a socket to sockets.py, and any I/O that can't be a step to
+Python raises an audit event for most I/O (see `sys.addaudithook`). `_handle_audit_event` gets all of those, and
+passes each on: a file operation to files.py, a socket to sockets.py, and any I/O that can't be a step to
 unwatched_io.py. The events miss C code and what is already open; probe.py looks for that.
 
 A *step* is a job's call at which the crash test can inject a fault. `notice` reports I/O that a job does
@@ -27,7 +27,7 @@ from jobqueue.testing.outside.unwatched_io import USE_CONNECT, notice
 from jobqueue.testing.outside.world import WATCH_IT, World
 from jobqueue.testing.workers.attempt import calls_are_steps
 
-# Python's audit events for I/O that can't be a step, each with the words for a report.
+# Python's audit events for I/O that can't be a step, each with its description for a report.
 _EVENTS = {
     "socket.connect": "opens a socket",
     "socket.sendto": "writes to a socket",
@@ -59,7 +59,10 @@ def _add_audit_hook() -> None:
 
 
 def _audit(event: str, args: tuple[Any, ...]) -> None:
-    """Handle one of Python's audit events. Every event in the process comes here, so it must return quickly."""
+    """Pass one of Python's audit events to the module that handles that kind of I/O.
+
+    Every event in the process comes here, so this function must return quickly.
+    """
     if event not in _AUDITED or (world := World.active) is None:
         return
     if event in _EVENTS and hooks_are_on():
@@ -76,11 +79,11 @@ def _audit(event: str, args: tuple[Any, ...]) -> None:
 
 
 def _call_mock(world: World, real: Callable[..., Any], fake: Any, /, *args: Any, **kwargs: Any) -> Any:
-    """Stand in for a `Mock`'s call: refuse a job's call of a mock that the test doesn't watch."""
+    """Replace `Mock.__call__`, to reject a job's call to a mock that the test doesn't watch."""
     if calls_are_steps():
         name = fake._extract_mock_name()  # noqa: SLF001 - a mock has no public name
         is_harmless = name.rpartition(".")[2] in guesses.HARMLESS_MOCKS
         if not is_harmless and not matches_ignore(world.findings.ignore, name):
-            cure = f'Set up the mock with trial.patch. If the call changes nothing, pass ignore=["{name}"].'
-            notice(world, f"calls the mock {name}", cure)
+            advice = f'Set up the mock with trial.patch. If the call changes nothing, pass ignore=["{name}"].'
+            notice(world, f"calls the mock {name}", advice)
     return real(fake, *args, **kwargs)

@@ -46,7 +46,7 @@ class _Hook(NamedTuple):
 
 
 class Hooks:
-    """The wrappers of one search.
+    """Installs and removes the wrappers around libraries' functions for one crash test.
 
     Attributes:
         findings: what the runs share. Its `cleanup` is closed when the search ends, and removes the hooks.
@@ -62,13 +62,15 @@ class Hooks:
         self.errors: dict[str, FaultErrors] = {}
         self.adapters: list[Adapter] = []
         self.before_run: list[Callable[[World], object]] = []
-        # Both by the holder and the function's name.
+        # Both dicts are keyed by the class or module, and the function's name.
         self._hooks: dict[tuple[Any, str], _Hook] = {}
         self._stand_ins: dict[tuple[Any, str], object] = {}  # the function that `wrap` has put there
 
     @contextmanager
     def installed(self, libraries: Mapping[str, str]) -> Iterator[None]:
-        """Hook the libraries that are imported, and each other one when the test or a job imports it.
+        """Hook the supported libraries for the duration of the block.
+
+        A library that isn't imported yet is hooked when the test or a job imports it.
 
         Args:
             libraries: for each library's module, the module of ours that has its `install`.
@@ -96,7 +98,11 @@ class Hooks:
             self._hooks[holder, name] = hook
 
     def replace(self, holder: Any, name: str, value: object, until: ExitStack | None = None) -> None:
-        """Set an attribute of a class or a module until `until` closes, or else until the search ends."""
+        """Temporarily set an attribute of a class or a module.
+
+        The old value is restored when the `ExitStack` in `until` closes, or by default when the crash test
+        ends.
+        """
         old = vars(holder).get(name, _MISSING)
         undo = partial(delattr, holder, name) if old is _MISSING else partial(setattr, holder, name, old)
         setattr(holder, name, value)
@@ -104,7 +110,10 @@ class Hooks:
 
     @contextmanager
     def rewrapped(self) -> Iterator[None]:
-        """During the block, re-wrap hooked functions that the test has since patched, as requests-mock does."""
+        """Wrap again, during the block, each hooked function that the test has replaced with its own patch.
+
+        For example, requests-mock patches a hooked function.
+        """
         with ExitStack() as block:
             for (holder, name), hook in list(self._hooks.items()):
                 if getattr(holder, name) is not self._stand_ins[holder, name]:
@@ -112,18 +121,21 @@ class Hooks:
             yield
 
     def _install(self, library: str, our_module: str) -> None:
-        """Call `install` in our module for a library. If that fails, record that it lacks a hook."""
+        """Import the crash test's module for a library, and call its `install` function.
+
+        If that fails, record the library in `findings.missing_hooks`.
+        """
         try:
             with hooks_off():
                 importlib.import_module(our_module).install(self)
         except Exception as error:
             # That matters only if a job uses the library, and probe.py notices whether one does.
-            words = f"this version of {library} lacks a hook that the crash test needs ({error})"
-            self.findings.missing_hooks[library] = words
+            problem = f"this version of {library} lacks a hook that the crash test needs ({error})"
+            self.findings.missing_hooks[library] = problem
 
 
 def _stand_in_for(hook: _Hook) -> Callable[..., Any]:
-    """Return a replacement for the function that the hook's holder has now."""
+    """Return a replacement for a hooked function, which sends the calls during a run to the hook's wrapper."""
     real = getattr(hook.holder, hook.name)
     dotted_name = f"{hook.holder.__name__}.{hook.name}"
 

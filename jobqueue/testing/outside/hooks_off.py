@@ -14,7 +14,10 @@ _off: ContextVar[str | None] = ContextVar("hooks_off", default=None)
 
 @contextmanager
 def hooks_off(host: str = "") -> Iterator[None]:
-    """Turn the hooks off during the block. `host` is where the block's call goes, if it's a request."""
+    """Turn the hooks off during the block, so that library calls aren't steps.
+
+    If the block makes a network request, `host` is its destination.
+    """
     token = _off.set(host)
     try:
         yield
@@ -28,5 +31,5 @@ def hooks_are_on() -> bool:
 
 
 def host_of_call() -> str:
-    """Return the host that the library's call in progress goes to; "" if it names none."""
+    """Return the destination host of the library call in progress, or "" if there is none."""
     return _off.get() or ""

@@ -19,7 +19,10 @@ from jobqueue.testing.outside.effects import Effect
 
 
 def matches_ignore(ignore: tuple[str, ...], *names: str) -> bool:
-    """Return whether an `ignore` pattern matches one of the names; "bank" also matches "bank.charge"."""
+    """Return whether an `ignore` pattern matches any of the names.
+
+    The pattern "bank" also matches "bank.charge".
+    """
     return any(
         fnmatchcase(name, pattern) or name.startswith(f"{pattern}.") for pattern, name in product(ignore, names)
     )
@@ -29,7 +32,7 @@ def without_ignored(effects: Iterable[Effect], ignore: tuple[str, ...]) -> list[
     """Return the effects, leaving out each effect or field that an `ignore` pattern matches."""
     if not ignore:
         return list(effects)
-    kept = []
+    remaining = []
     for effect in effects:
         subject = effect.subject
         if matches_ignore(ignore, subject, f"{subject} {effect.label}", subject + effect.label):
@@ -41,12 +44,15 @@ def without_ignored(effects: Iterable[Effect], ignore: tuple[str, ...]) -> list[
         }
         has_only_ignored_fields = effect.fields and not fields
         if not has_only_ignored_fields:
-            kept.append(replace(effect, fields=fields))
-    return kept
+            remaining.append(replace(effect, fields=fields))
+    return remaining
 
 
 def ignore_patterns(effect: Effect, field_names: Iterable[str] = ()) -> tuple[str, ...]:
-    """Return narrow `ignore` patterns for an effect, or for some of its fields. `*` stands for a number."""
+    """Suggest narrow `ignore` patterns that match an effect, or some of its fields.
+
+    Numbers in the effect's label are replaced with `*`.
+    """
     subject = effect.subject
     if subject == "file":  # its folder is usually a temporary one
         return ("file *" + _without_numbers(PurePath(effect.label).name),)

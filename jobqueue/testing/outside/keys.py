@@ -11,7 +11,7 @@ from jobqueue.testing.outside.world import World
 
 
 class _Use(NamedTuple):
-    """A request that was sent with a key, and how a report describes it."""
+    """A request that was sent with an idempotency key, and its description for a report."""
 
     request: object
     words: str
@@ -24,7 +24,10 @@ class FirstUses:
         self._first: dict[Hashable, _Use] = {}
 
     def conflict(self, receiver: Hashable, key: str, request: object, words: str) -> str:
-        """Record a request; return a message if its key was used for a different one before, else ""."""
+        """Record a request, and return an error message if its key was already used for a different request.
+
+        Return "" if there is no conflict. `words` describes the request in that message.
+        """
         first = self._first.setdefault((receiver, key), _Use(request, words))
         if first.request == request:
             return ""
@@ -36,7 +39,9 @@ class FirstUses:
 
 
 def warn_of_possible_reuse(world: World, receiver: str, name: str, conflict: str) -> bool:
-    """Warn that a value which may be no idempotency key, such as a `client_token`, came with another request.
+    """Warn that two different requests used the same value, which may or may not be an idempotency key.
+
+    An example is a `client_token`, which can also be a credential.
 
     Returns:
         Whether to count that request as an effect of its own. That's so if a run without faults reuses the

@@ -1,6 +1,6 @@
 """Calls a function right after a library has been imported, so that hooks.py can hook it at that moment.
 
-A test or a job can import a library in the middle of a search. Importing it beforehand is no option: it may be
+A test or a job can import a library in the middle of a search. It can't be imported in advance: it may be
 slow, or not installed. So `ImportWatcher` is a finder in `sys.meta_path`, which Python asks about each new
 module.
 """
@@ -12,20 +12,20 @@ from types import ModuleType, SimpleNamespace
 
 
 class ImportWatcher:
-    """Waits for some modules, and calls `on_import` once with the name of each."""
+    """An import finder that calls `on_import` once for each of the given modules, after it's imported."""
 
     def __init__(self, modules: Iterable[str], on_import: Callable[[str], None]) -> None:
         self._waiting = set(modules)
         self._on_import = on_import
 
     def imported(self, name: str) -> None:
-        """Call `on_import` for a module that is imported now, unless that has happened already."""
+        """Call `on_import` for a module that has been imported, at most once for each module."""
         if name in self._waiting:
             self._waiting.remove(name)
             self._on_import(name)
 
     def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
-        """Return a waiting module's usual spec, with a loader that calls `imported` at its end."""
+        """Return a watched module's spec, with a loader that calls `imported` after running the module."""
         if name not in self._waiting:
             return None
         self._waiting.remove(name)  # the next line asks all finders, this one too

@@ -16,14 +16,14 @@ from jobqueue.testing.workers.attempt import in_job
 
 
 def install(hooks: Hooks) -> None:
-    """Hook the method that every log record goes through."""
+    """Hook `logging.Handler.handle`, which every log record goes through."""
     hooks.wrap(logging.Handler, "handle", partial(_handle_log_record, hooks), any_thread=True)
 
 
 def _handle_log_record(
     hooks: Hooks, _world: World, real: Callable[..., Any], handler: Any, record: object
 ) -> Any:
-    """Stand in for a logging handler's `handle`: replace the handler's lock when a job first logs."""
+    """Replace `logging.Handler.handle`, to swap in a `_SkippedLock` when a job first logs."""
     if in_job() and handler.lock and not isinstance(handler.lock, _SkippedLock):
         hooks.replace(handler, "lock", _SkippedLock(handler.lock))
     return real(handler, record)

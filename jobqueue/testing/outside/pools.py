@@ -1,6 +1,7 @@
-"""With `auto`: work that a job gives to a thread pool runs at once in the job's thread, where it makes steps.
+"""Runs a job's thread pool work immediately in the job's own thread, if `auto` is on.
 
-That's true to life only if the job waits for the work, so a job that doesn't is refused.
+The work's calls are then steps. That's realistic only if the job waits for the work, so a job that doesn't wait
+is rejected.
 
 thread_guards.py and libraries/thread_pool.py call `submit` in place of the pool's own.
 trial.py calls `check` when the jobs have ended.
@@ -25,7 +26,7 @@ _WAITING = (
 
 
 class Work(Future[Any]):
-    """The future of pool work that ran at once in the job's thread. It records whether the job waits for it.
+    """A `Future` for pool work that ran in the job's thread, which records whether the job waits for it.
 
     Attributes:
         where: the line that gave the work to the pool.
@@ -55,13 +56,19 @@ class Work(Future[Any]):
         vars(self)["condition"] = condition
 
     def add_done_callback(self, fn: Callable[[Future[Any]], object]) -> None:
-        """Add a callback. That counts as waiting for the work only if asyncio adds it for an `await`."""
+        """Add a callback to the future.
+
+        This counts as waiting for the work only if asyncio adds the callback for an `await`.
+        """
         self._counts_waits = called_through(inspect.currentframe(), _WAITING)
         super().add_done_callback(fn)
         self._counts_waits = True
 
     def run(self, work: Callable[[], object]) -> None:
-        """Do the work as a pool's thread does: outside any event loop, and keeping its error for later."""
+        """Call `work`, and store its result or exception in this future.
+
+        As in a pool's thread, the call happens outside any event loop.
+        """
         loop = asyncio._get_running_loop()  # noqa: SLF001 - exported
         asyncio._set_running_loop(None)  # noqa: SLF001 - exported
         try:
@@ -74,7 +81,10 @@ class Work(Future[Any]):
         self._counts_waits = True
 
     def awaited(self) -> None:
-        """Record that the job waits. Warn if it has changed something first: a real pool could be slower."""
+        """Record that the job has waited for this work.
+
+        Warn if the job changed something before it waited, because a real pool could finish later.
+        """
         if self.is_awaited:
             return
         self.is_awaited = True
@@ -93,7 +103,10 @@ class Work(Future[Any]):
 
 
 def submit(world: World, pool: object, work: Callable[[], object], set_up: Callable[[], object]) -> Work:
-    """Run a piece of a pool's work. `set_up` is the pool's initializer, which runs once in each attempt."""
+    """Run one task of a thread pool immediately in the job's thread, and return its finished future.
+
+    `set_up` is the pool's initializer, which runs once in each attempt.
+    """
     attempt = stepping_attempt.get()
     assert attempt is not None  # noqa: S101 - only a job gets here
     future = Work(world, attempt, pool)
@@ -111,7 +124,7 @@ def submit(world: World, pool: object, work: Callable[[], object], set_up: Calla
 
 
 def join(world: World, pool: object) -> None:
-    """Record that the running job waits for all that it has given to a pool."""
+    """Record that the running job has waited for all the work that it submitted to a pool."""
     for work in _all_work(world):
         if work.pool is pool and work.attempt is stepping_attempt.get():
             work.awaited()

@@ -25,7 +25,7 @@ from jobqueue.testing.workers.call_sites import is_users, place
 
 
 def probe(frame: FrameType, event: str, function: Any) -> None:
-    """Inspect one call or return in a job; this is the function for `sys.setprofile`.
+    """Inspect one function call or return in a job, as the callback for `sys.setprofile`.
 
     For "call" and "return", `frame` is the called function's. For "c_call", a call of a C function, `frame` is
     the caller's, and `function` is the C function.
@@ -60,12 +60,15 @@ def _on_c_call(world: World, caller: FrameType, function: Any) -> None:
 
 
 def _is_judged(world: World) -> bool:
-    """Return whether this is a job's own code with `auto`, and not a call inside one of its steps."""
+    """Return whether `auto` is on and a job's own code is running, outside any of its steps."""
     return world.auto and calls_are_steps()
 
 
 def _note_varying_value(world: World, caller: FrameType, function_name: str) -> bool:
-    """Return whether a function reads the clock or makes a random value, and if so record the line."""
+    """Record the calling line if a function's name suggests that it reads the clock or is random.
+
+    Return whether the line was recorded.
+    """
     findings = world.findings
     if function_name in guesses.CLOCK_FUNCTIONS or function_name == "read_clock":  # story_time.py's stand-in
         findings.reads_clock_at[place(caller)] = None
@@ -77,7 +80,7 @@ def _note_varying_value(world: World, caller: FrameType, function_name: str) -> 
 
 
 def _check_c_call(world: World, frame: FrameType, function: Any) -> None:
-    """Record it if a job's call of a C function does something that the crash test can't watch or imitate.
+    """Record a job's call to a C function that the crash test can't watch or simulate.
 
     That's a call of a database driver or another client, a write to a file that was already open, or `getpid`.
     """
@@ -97,6 +100,6 @@ def _check_c_call(world: World, frame: FrameType, function: Any) -> None:
 
 
 @cache
-def _packages(kind: type) -> frozenset[str]:
+def _packages(cls: type) -> frozenset[str]:
     """Return the top-level packages of a class and of its bases."""
-    return frozenset(str(base.__module__).partition(".")[0] for base in kind.__mro__)
+    return frozenset(str(base.__module__).partition(".")[0] for base in cls.__mro__)

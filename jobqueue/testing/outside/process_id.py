@@ -1,7 +1,7 @@
 """Notices a job that reads its own process id back, as from a lock file.
 
 Such a lock asks whether its holder is still alive. The simulated workers are threads with one process id, so a
-crashed worker would seem to be. player.py therefore asks `line_that_read_pid`, and doesn't trust such a run.
+crashed worker would seem alive. player.py therefore asks `line_that_read_pid`, and doesn't trust such a run.
 
 probe.py sees whether the job ever asks for its id. Only then are its files and its steps' results searched.
 """
@@ -17,11 +17,14 @@ from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import in_job
 from jobqueue.testing.workers.call_sites import users_line
 
-_LONGEST_LOCK_FILE = 1000  # bytes
+_LONGEST_LOCK_FILE = 1000
 
 
 def line_that_read_pid(world: World) -> str:
-    """Return the line at which a job read its process id back, from a file or in a reply; "" if none did."""
+    """Return the source line at which a job read its own process id from a file or a response.
+
+    Return "" if no job did.
+    """
     if world.reads_pid_at or not world.findings.asks_for_pid:
         return world.reads_pid_at
     reads = (step for step in world.story.steps if _has_pid(step.outcome))
@@ -29,12 +32,18 @@ def line_that_read_pid(world: World) -> str:
 
 
 def _has_pid(text: str) -> bool:
-    """Return whether a text has this process's id as a number by itself, and not as in "-> 17 rows"."""
+    """Return whether a text contains this process's id as a separate number.
+
+    A row count, as in "-> 17 rows", doesn't count.
+    """
     return re.search(rf"(?<!\d){os.getpid()}(?!\d| row)", text) is not None
 
 
 def notice_read(world: World, file: object) -> None:
-    """Notice a job that opens a file which holds its process id. guards.py calls this."""
+    """Record the source line if a job opens a file that contains its own process id.
+
+    guards.py calls this.
+    """
     if world.findings.asks_for_pid and in_job() and isinstance(file, str | Path):
         with hooks_off(), suppress(OSError):
             path = Path(file)

@@ -24,21 +24,27 @@ FILE = "file"
 
 
 class _State(NamedTuple):
-    """What is at a path: a file's bytes, a link's target, or None for a folder."""
+    """The contents and permissions of a path.
+
+    `data` is a file's bytes, a link's target, or None for a folder.
+    """
 
     data: bytes | Path | None
     mode: int
 
 
 class _BeforeJobs(NamedTuple):
-    """What was at a path before a job first changed it, if anything, and the call site that changed it."""
+    """A path's state before a job first changed it, and the call site that changed it.
+
+    `state` is None if the path didn't exist.
+    """
 
     state: _State | None
     site: str
 
 
 def save(world: World, paths: Iterable[Path], site: str) -> None:
-    """Remember what is at these paths, before the call at `site` changes them."""
+    """Save the contents of these paths before the call at the source line `site` changes them."""
 
     def start_saving() -> _SavedFiles:
         saved = _SavedFiles()
@@ -51,7 +57,7 @@ def save(world: World, paths: Iterable[Path], site: str) -> None:
 
 
 class _SavedFiles:
-    """The paths that one run changes."""
+    """The original contents of the paths that one run changes."""
 
     def __init__(self) -> None:
         self._original: dict[Path, _State | None] = {}  # before the test or a job changed it
@@ -80,7 +86,11 @@ class _SavedFiles:
                 ]
 
     def restore(self) -> None:
-        """Delete what has changed, a folder's contents first. Then put back what was there, a folder first."""
+        """Restore every changed path to its original state.
+
+        Changed paths are deleted first, with a folder's contents before the folder. Then the originals are
+        recreated, with a folder before its contents.
+        """
         changed = sorted(path for path, old in self._original.items() if _state(path) != old)
         for path in reversed(changed):
             if path.is_symlink() or path.is_file():
@@ -95,7 +105,7 @@ class _SavedFiles:
 
 
 def _state(path: Path) -> _State | None:
-    """Return what is at a path now; None if nothing is."""
+    """Return a path's current contents and permissions, or None if the path doesn't exist."""
     try:
         mode = path.lstat().st_mode
     except OSError:
@@ -109,7 +119,7 @@ def _state(path: Path) -> _State | None:
 
 
 def _content_fields(data: bytes | Path | None) -> list[Fields]:
-    """Return the fields of the effects that stand for a path's new content."""
+    """Convert a path's new contents to the fields of its effects."""
     if isinstance(data, bytes):
         return content(data)
     if isinstance(data, Path):

@@ -25,7 +25,7 @@ from jobqueue.testing.workers.call_sites import users_line
 def install(hooks: Hooks) -> None:
     """Hook the functions that set, send or schedule a signal."""
     native = sys.modules["_signal"]  # `from signal import signal` ends up here too
-    for holder, name, ours in (
+    for holder, name, stand_in in (
         (native, "signal", _set_handler),
         (native, "getsignal", _get_handler),
         (signal, "raise_signal", _raise_signal),
@@ -37,14 +37,14 @@ def install(hooks: Hooks) -> None:
         (signal, "siginterrupt", lambda *_: None),
     ):
         if hasattr(holder, name):  # Windows lacks some
-            hooks.wrap(holder, name, partial(_ours_in_a_job, ours), any_thread=True)
+            hooks.wrap(holder, name, partial(_ours_in_a_job, stand_in), any_thread=True)
 
 
 def _ours_in_a_job(
-    ours: Callable[..., Any], world: World, real: Callable[..., Any], *args: Any, **kwargs: Any
+    stand_in: Callable[..., Any], world: World, real: Callable[..., Any], *args: Any, **kwargs: Any
 ) -> Any:
-    """Call `ours` in a job, and the real function anywhere else."""
-    return ours(world, real, *args, **kwargs) if in_job() else real(*args, **kwargs)
+    """Call `stand_in` if a job is running, and the real signal function otherwise."""
+    return stand_in(world, real, *args, **kwargs) if in_job() else real(*args, **kwargs)
 
 
 def _signal_handlers(world: World) -> dict[int, Any]:
@@ -53,7 +53,7 @@ def _signal_handlers(world: World) -> dict[int, Any]:
 
 
 def _set_handler(world: World, _real: object, number: int, handler: object) -> object:
-    """Stand in for `signal.signal`: store the handler for this attempt, and return the old one."""
+    """Replace `signal.signal`, to store the handler for this attempt and return the previous handler."""
     where = users_line(inspect.currentframe())
     world.findings.note(
         f"The job sets a signal handler at {where}. The test doesn't send signals or trigger alarms, so that "
@@ -77,7 +77,10 @@ def _get_handler(world: World, _real: object, number: int) -> object:
 
 
 def _raise_signal(world: World, real: Callable[[int], object], number: int) -> None:
-    """Stand in for `raise_signal`: call the attempt's handler. A signal that it hasn't set is really sent."""
+    """Replace `signal.raise_signal`, to call the handler that this attempt has set.
+
+    If the attempt has set no handler for the signal, the signal is really sent.
+    """
     if number not in _signal_handlers(world):
         real(number)
     elif callable(handler := _signal_handlers(world)[number]):
@@ -85,10 +88,13 @@ def _raise_signal(world: World, real: Callable[[int], object], number: int) -> N
 
 
 def _kill(world: World, real: Callable[[int, int], object], pid: int, number: int) -> None:
-    """Stand in for `os.kill`. Only a signal to this process is simulated."""
+    """Replace `os.kill`, to simulate a signal that a job sends to its own process.
+
+    A signal to another process is really sent.
+    """
     if pid != os.getpid():
         real(pid, number)
     elif number:
         _raise_signal(world, partial(real, pid), number)
-    else:  # signal 0 asks whether a process lives, as a lock does of its holder (process_id.py)
+    else:  # a lock uses signal 0 to check whether its holder is alive (process_id.py)
         world.reads_pid_at = users_line(inspect.currentframe())

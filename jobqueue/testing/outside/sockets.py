@@ -1,4 +1,4 @@
-"""With `auto`: refuses every socket that leads to another machine, whichever library opens it.
+"""Rejects every socket that leads to another machine, whichever library opens it, if `auto` is on.
 
 Each run would repeat the call on a real service. Both the host's name and its address must be local: a real
 service's name can lead to a tunnel or a proxy on this machine.
@@ -32,12 +32,15 @@ PLUMBING = (
     "asyncio.selector_events._write_to_self",
     "asyncio.proactor_events._write_to_self",
 )
-# A test's database can be on any machine: its name says that it's a test's.
+# A test database can be on any machine, because its name marks it as a test database.
 _ALLOWED = (*files.PLUMBING, *PLUMBING, "sqlalchemy.", "django.db.backends.", "psycopg", "asyncpg.", "pg8000.")
 
 
 def install(hooks: Hooks, audit: Callable[[str, tuple[Any, ...]], None]) -> None:
-    """Wrap socket sends and name look-ups so that they call `audit`; Python's audit events miss some."""
+    """Wrap socket sends and host name lookups, so that they call `audit`.
+
+    Python's own audit events miss some of these calls.
+    """
 
     def reporting(real: Callable[..., Any], event: str) -> Callable[..., Any]:
         def call(*args: Any, **kwargs: Any) -> Any:
@@ -47,12 +50,12 @@ def install(hooks: Hooks, audit: Callable[[str, tuple[Any, ...]], None]) -> None
 
         return call
 
-    kinds = [socket.socket]
+    socket_classes = [socket.socket]
     if ssl := sys.modules.get("ssl"):
-        kinds.append(ssl.SSLSocket)
-    for kind in kinds:
+        socket_classes.append(ssl.SSLSocket)
+    for socket_class in socket_classes:
         for method in ("send", "sendall"):
-            hooks.replace(kind, method, reporting(getattr(kind, method), "socket.sendto"))
+            hooks.replace(socket_class, method, reporting(getattr(socket_class, method), "socket.sendto"))
     if hooks.auto:
         hooks.replace(socket, "getaddrinfo", reporting(socket.getaddrinfo, "socket.getaddrinfo"))
 
@@ -68,17 +71,20 @@ def is_local(host: str) -> bool:
 
 
 def helper_threads(world: World) -> set[threading.Thread]:
-    """Return the threads that a watched function has started. Their sockets are the job's too."""
+    """Return the set of threads that a watched function has started in this run.
+
+    Their sockets count as the job's sockets.
+    """
     return world.per_run("helper threads", set[threading.Thread])
 
 
 def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
-    """Refuse a socket call of the test or a job, unless it stays on this machine."""
+    """With `auto`, abort the crash test if the test or a job makes a socket call to another machine."""
     if not world.auto or not _is_part_of_the_run(world):
         return
     if event == "socket.getaddrinfo":
         if hooks_are_on() and calls_are_steps():
-            return  # a look-up changes nothing, and the job's own socket is refused wherever it leads
+            return  # a look-up changes nothing, and the job's own socket is rejected wherever it leads
         host = args[0]
     elif (host := _peer(*args[:2])) is None:
         return
@@ -96,14 +102,17 @@ def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
 
 
 def _is_part_of_the_run(world: World) -> bool:
-    """Return whether the caller is the test, a job or a thread that works for one."""
+    """Return whether the caller is the test, a job, or a thread that does work for a job."""
     if in_job() or not hooks_are_on() or world.is_tests_thread():
         return True
     return threading.current_thread() in helper_threads(world)
 
 
 def _peer(connection: socket.socket, address: Any) -> object:
-    """Return the host that a socket talks to; "" if it isn't connected, and None for a Unix socket."""
+    """Return the remote host of a socket.
+
+    Return "" if the socket isn't connected, and None for a Unix socket.
+    """
     if connection.family not in {socket.AF_INET, socket.AF_INET6}:
         return None
     with suppress(OSError):  # it isn't connected

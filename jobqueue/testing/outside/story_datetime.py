@@ -29,7 +29,10 @@ class _PassesForRealClass(type):
 
 
 class StoryDate(REAL_DATE, metaclass=_PassesForRealClass):
-    """Stands in for `date`. From Python 3.14 on, only a subclass's `today` calls `time.time`."""
+    """A replacement for `date` whose `today` reads the simulated clock.
+
+    From Python 3.14 on, only a subclass's `today` calls `time.time`.
+    """
 
     def __new__(cls, *args: Any, **kwargs: Any) -> Any:
         """Return a plain `date`."""
@@ -37,7 +40,10 @@ class StoryDate(REAL_DATE, metaclass=_PassesForRealClass):
 
 
 class StoryDatetime(REAL_DATETIME, metaclass=_PassesForRealClass):
-    """Stands in for `datetime`, whose `now` is written in C and doesn't call `time.time`."""
+    """A replacement for `datetime` whose `now` reads the simulated clock.
+
+    The real `now` is written in C, and doesn't call `time.time`.
+    """
 
     def __new__(cls, *args: Any, **kwargs: Any) -> Any:
         """Return a plain `datetime`."""

@@ -1,4 +1,4 @@
-"""With `auto`: makes the clocks that a job reads follow simulated time, so its locks expire without a wait.
+"""Makes a job's clocks follow simulated time if `auto` is on, so that its locks expire without a delay.
 
 A story is one run of the test, and its simulated time is `Delivery.now()`: milliseconds that jump ahead when a
 lease expires or a retry backs off. A patched clock returns the real time plus that. runner.py creates one
@@ -54,7 +54,9 @@ class StoryTime:
         hooks.before_run.append(lambda _: self.patch_imported_names())
 
     def patch_imported_names(self) -> None:
-        """Put the stand-ins into the user's modules and Django's `timezone`, if that hasn't happened yet.
+        """Patch the clock functions and classes that the user's modules and Django's `timezone` imported.
+
+        Modules that are already patched are skipped.
 
         After `from time import time`, a module has its own reference, which patching `time` doesn't change.
         """
@@ -70,7 +72,7 @@ class StoryTime:
                         self._hooks.replace(module, key, self._stand_ins_by_id[id(value)])
 
     def patch_calendar(self) -> None:
-        """Also patch `date.today`, and the functions of `time` that read the clock when given no instant.
+        """Make `date.today`, `time.gmtime`, `time.localtime` and `time.strftime` use simulated time too.
 
         Only midnight.py's runs ask for this. It lasts until the search ends.
         """
@@ -85,32 +87,35 @@ class StoryTime:
         self._patched_modules.clear()  # so `patch_imported_names` gives each module the new stand-ins too
 
     def _patch_time_function(self, name: str, clock: Callable[..., Any]) -> None:
-        """Replace a function of `time`. During a run it calls `clock(world, real_function, *args)`."""
+        """Replace a function in `time` with one that calls `clock(world, real, *args)` during a run."""
         real = getattr(time, name)
 
-        def read_clock(*args: Any) -> Any:  # probe.py knows it by this name
+        def read_clock(*args: Any) -> Any:  # probe.py checks for this function name
             return real(*args) if World.active is None else clock(World.active, real, *args)
 
         self._stand_ins_by_id[id(real)] = read_clock
         self._hooks.replace(time, name, read_clock)
 
     def _simulated_time(self, world: World, real: Callable[[], float]) -> float:
-        """Stand in for `time.time`, in the test too, so that the test and its jobs agree on the time."""
+        """Return the simulated time in seconds, in place of `time.time`.
+
+        The test gets this time too, so that the test and its jobs agree.
+        """
         return real() + self.shift_seconds + world.delivery.now() / 1000
 
     def _simulated_time_ns(self, world: World, real: Callable[[], int]) -> int:
         return real() + (self.shift_seconds * 1000 + world.delivery.now()) * 1_000_000
 
     def _simulated_monotonic(self, world: World, real: Callable[[], float]) -> float:
-        """Stand in for `time.monotonic`. Only a job's own code sees simulated time here."""
-        # An event loop's timers stay real: a frozen worker's would all fire at once.
+        """Return a value for `time.monotonic` that includes simulated time only in a job's own code."""
+        # An event loop's timers stay real: a frozen worker's would all fire at the same time.
         is_in_event_loop = asyncio._get_running_loop() is not None  # noqa: SLF001 - exported
         if not calls_are_steps() or is_in_event_loop:
             return real()
         return real() + world.delivery.now() / 1000
 
     def _simulated_sleep(self, world: World, real: Callable[[float], None], seconds: float) -> None:
-        """Stand in for `time.sleep`. A job's sleep advances simulated time, and returns at once."""
+        """Replace `time.sleep`, so that a job's sleep advances simulated time and returns immediately."""
         if not calls_are_steps():
             real(seconds)
         else:
@@ -120,12 +125,12 @@ class StoryTime:
 def _simulated_struct_time(
     _world: World, real: Callable[[float], time.struct_time], seconds: float | None = None
 ) -> time.struct_time:
-    """Stand in for `time.gmtime` or `time.localtime`, which would read the real clock by default."""
+    """Call `time.gmtime` or `time.localtime`, with the simulated time as the default."""
     return real(time.time() if seconds is None else seconds)
 
 
 def _simulated_strftime(
     _world: World, real: Callable[..., str], template: str, parts: time.struct_time | None = None
 ) -> str:
-    """Stand in for `time.strftime`, which would read the real clock by default."""
+    """Call `time.strftime`, with the simulated time as the default."""
     return real(template, parts or time.localtime())

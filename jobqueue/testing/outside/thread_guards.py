@@ -24,7 +24,7 @@ from jobqueue.testing.workers.call_sites import called_through
 
 
 def install(hooks: Hooks) -> None:
-    """Hook threads and executors."""
+    """Hook `Thread.start` and `ThreadPoolExecutor`, to detect work that leaves the job's thread."""
     hooks.wrap(threading.Thread, "start", _start_thread, any_thread=True)
     hooks.wrap(ThreadPoolExecutor, "submit", _submit_to_pool, any_thread=True)
     if hooks.auto:
@@ -32,9 +32,9 @@ def install(hooks: Hooks) -> None:
 
 
 def _start_thread(world: World, real: Callable[..., Any], thread: threading.Thread) -> Any:
-    """Stand in for `Thread.start`."""
-    cure = "Do that work in the job's own thread, or watch the function that starts the thread."
-    notice(world, "starts a thread", cure)
+    """Replace `Thread.start`, to report a thread that a job starts outside any step."""
+    advice = "Do that work in the job's own thread, or watch the function that starts the thread."
+    notice(world, "starts a thread", advice)
     if in_job():
         sockets.helper_threads(world).add(thread)
     return real(thread)
@@ -43,17 +43,20 @@ def _start_thread(world: World, real: Callable[..., Any], thread: threading.Thre
 def _submit_to_pool(
     world: World, real: Callable[..., Any], pool: Any, work: Any, /, *args: Any, **kwargs: Any
 ) -> Any:
-    """Stand in for an executor's `submit`: with `auto` run a job's work at once, and otherwise notice it."""
+    """Replace `ThreadPoolExecutor.submit`, to handle work that a job gives to a pool.
+
+    With `auto`, the work runs immediately in the job's thread. Otherwise it's reported as unwatched.
+    """
     # `asyncio.to_thread` takes the attempt along, so calls that the test watches by hand are steps there too.
     keeps_attempt = isinstance(work, partial) and isinstance(getattr(work.func, "__self__", None), Context)
     if called_through(inspect.currentframe(), ("asgiref.",)):
-        cure = "Those calls run in another thread, so test the synchronous code instead."
-        notice(world, "uses sync_to_async or Django's async ORM", cure)
+        advice = "Those calls run in another thread, so test the synchronous code instead."
+        notice(world, "uses sync_to_async or Django's async ORM", advice)
     elif world.auto and calls_are_steps():
         return pools.submit(world, pool, partial(work, *args, **kwargs), partial(_call_initializer, pool))
     elif world.auto or not keeps_attempt:
-        cure = "Do that work in the job's own thread, or watch the function that uses the pool."
-        notice(world, "uses a thread pool", cure)
+        advice = "Do that work in the job's own thread, or watch the function that uses the pool."
+        notice(world, "uses a thread pool", advice)
 
     if world.auto and in_job():
         work = partial(_as_helper, sockets.helper_threads(world), work)
@@ -62,7 +65,7 @@ def _submit_to_pool(
 
 
 def _as_helper(helpers: set[threading.Thread], work: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
-    """Do a watched function's work in a pool's thread, and mark that thread as one of the job's."""
+    """Call `work` in a pool's thread, after adding that thread to the job's helper threads."""
     helpers.add(threading.current_thread())
     return work(*args, **kwargs)
 
@@ -76,7 +79,7 @@ def _call_initializer(pool: Any) -> None:
 
 
 def _shut_down(world: World, real: Callable[..., Any], pool: object, wait: bool = True, **options: Any) -> Any:  # noqa: FBT001, FBT002
-    """Stand in for an executor's `shutdown`, which with `wait` counts as waiting for all its work."""
+    """Replace `ThreadPoolExecutor.shutdown`, to record that `wait=True` waits for all the pool's work."""
     if wait:
         pools.join(world, pool)
     return real(pool, wait, **options)

@@ -2,9 +2,9 @@
 
 probe.py calls `entered` and `left` around each Python function that a job calls. There are two cases:
 
-- An unfit library: we have hooks for it, but its version lacks a function that they wrap.
-- A sender: a queue or mail library, such as Dramatiq, that guesses.py recognizes by its names. In a test it
-  keeps its messages in memory, where no guard sees them.
+- An unsupported version: we have hooks for the library, but this version lacks a function that they wrap.
+- A sender: a queue or email library, such as Dramatiq, that guesses.py recognizes by its names. In a test it
+  keeps its messages in memory, where the crash test can't see them.
 """
 
 from functools import cache
@@ -20,27 +20,30 @@ from jobqueue.testing.workers.call_sites import called_through, is_users, users_
 
 
 class _Sending(NamedTuple):
-    """A call in progress that seems to send a message, and how many lines the story had when it began."""
+    """A call in progress that seems to send a message, and the length of the run's record when it began."""
 
     library: str
     lines_before: int
 
 
 def entered(world: World, frame: FrameType) -> None:
-    """Look at a function that has just been called."""
+    """Check whether the function that a job has just called belongs to a library without working hooks.
+
+    If so, report the call, or track it until `left` sees it return.
+    """
     may_matter = world.findings.missing_hooks or _is_named_like_a_send(frame.f_code.co_name)
     if not may_matter or not calls_are_steps():
         return
     module = str(frame.f_globals.get("__name__"))
-    unfit = [
-        words for name, words in world.findings.missing_hooks.items() if f"{module}.".startswith(f"{name}.")
+    version_problems = [
+        problem for name, problem in world.findings.missing_hooks.items() if f"{module}.".startswith(f"{name}.")
     ]
     sender = _sending_library(frame.f_code, module)
-    if not (unfit or sender) or called_through(frame, files.PLUMBING):
+    if not (version_problems or sender) or called_through(frame, files.PLUMBING):
         return
 
-    if unfit:
-        _report_unfit(world, frame, module, unfit[0])
+    if version_problems:
+        _report_unfit(world, frame, module, version_problems[0])
     elif guesses.KNOWN_SENDER.match(module):
         _warn_of_sender(world, frame, sender)
     else:  # it may only wrap a library that has a hook, so `left` warns only if it made no step
@@ -48,7 +51,7 @@ def entered(world: World, frame: FrameType) -> None:
 
 
 def left(world: World, frame: FrameType) -> None:
-    """Warn if a function that seemed to send a message returns without having made a step."""
+    """Warn if a function that seemed to send a message has returned without making a watched call."""
     if not _is_named_like_a_send(frame.f_code.co_name):
         return
     call = _sends_in_progress(world).pop(frame, None)
@@ -61,8 +64,8 @@ def _report_unfit(world: World, frame: FrameType, module: str, problem: str) -> 
         world.report_unwatched(problem)
         return
     where = _line_that_called(frame, module.partition(".")[0])
-    words = f"{problem}. The job uses that library at {where}. The test can't see the library's calls"
-    world.abort_search(CrashTestError(f"{words}, so it can't tell whether the job is safe."))
+    message = f"{problem}. The job uses that library at {where}. The test can't see the library's calls"
+    world.abort_search(CrashTestError(f"{message}, so it can't tell whether the job is safe."))
 
 
 def _sends_in_progress(world: World) -> dict[FrameType, _Sending]:
@@ -87,7 +90,10 @@ def _is_named_like_a_send(function: str) -> bool:
 
 
 def _sending_library(code: CodeType, module: str) -> str:
-    """Return the library's name if this function sends a message for a queue or mail library; else ""."""
+    """Return the name of the queue or email library if this function seems to send its messages.
+
+    Return "" for any other function.
+    """
     if not _is_named_like_a_send(code.co_name):
         return ""
     if known := guesses.KNOWN_SENDER.match(module):

@@ -22,7 +22,7 @@ from jobqueue.testing.workers.snapshots import state_of
 
 
 class _Call(NamedTuple):
-    """A call of a fake that is in progress: the fake's data, and how things stood when the call began."""
+    """A call to a fake that is in progress, with the fake's data and a snapshot from before the call."""
 
     data: object
     state_before: object
@@ -30,7 +30,10 @@ class _Call(NamedTuple):
 
 
 def entered(world: World, frame: FrameType, caller: FrameType) -> None:
-    """When a job calls what looks like a fake, copy the fake's data so that `left` can detect a change."""
+    """Take a snapshot of a fake's data if the function that a job has just called looks like a fake.
+
+    `left` uses the snapshot to detect a change.
+    """
     code = frame.f_code
     calling = caller.f_code
     if not is_users(code.co_filename) or code.co_name in {"__init__", "__post_init__", "<module>"}:
@@ -83,12 +86,15 @@ def _warn(world: World, caller: FrameType, name: str) -> None:
 
 
 def _called_name(frame: FrameType) -> str:
-    """Return the name that a frame is calling, as its source has it. A fake's own name is often `<lambda>`."""
+    """Read from the source code the name of the function that a frame is calling.
+
+    A fake's own name is often only `<lambda>`.
+    """
     # There is one position for each instruction, and an instruction has two bytes.
     number, _, column, _ = next(islice(frame.f_code.co_positions(), frame.f_lasti // 2, None))
     source = linecache.getline(frame.f_code.co_filename, number or 0).encode()[column:]  # columns count bytes
-    found = re.match(r"(?:await )?([\w.]+)\(", source.decode(errors="replace"))
-    return found[1] if found else ""
+    name_match = re.match(r"(?:await )?([\w.]+)\(", source.decode(errors="replace"))
+    return name_match[1] if name_match else ""
 
 
 def _calls_in_progress(world: World) -> dict[FrameType, _Call]:

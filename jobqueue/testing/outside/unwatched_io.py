@@ -25,7 +25,7 @@ _PLUMBING = (
     "jobqueue.testing.databases.connections.",
     "jobqueue.testing.databases.engines.",
     "django.db.backends.postgresql.base.is_usable",
-    "platform.",  # these three ask a program about the machine, at their first call
+    "platform.",  # these three modules start a subprocess on first use, to inspect the machine
     "ctypes.util.",
     "uuid.",
     *sockets.PLUMBING,
@@ -34,7 +34,10 @@ _PLUMBING = (
 
 
 def notice(world: World, what: str, cure: str = WATCH_IT) -> None:
-    """Report unwatched I/O, described by `what`, if a job does it outside any step. `cure` is the advice."""
+    """Report I/O as unwatched if a job does it outside any step.
+
+    `what` describes the I/O, such as "opens a socket". `cure` tells the user how to fix the test.
+    """
     attempt = running_attempt.get()  # None if the test itself does the I/O, and not a job
     if attempt is None or called_through(inspect.currentframe(), _PLUMBING):
         return

@@ -1,6 +1,6 @@
-"""`World`: what the libraries' hooks report to during one run of the test.
+"""`World`, the object to which the libraries' hooks report during one run of the test.
 
-runner.py creates one for each run, and every hook gets it as its first argument. A hook for sending mail could
+runner.py creates one for each run, and every hook gets it as its first argument. A hook for sending email could
 be:
 
     world.save_for_undo("mail", save_outbox)                  # restored when the run ends
@@ -41,7 +41,7 @@ WATCH_IT = (
 
 @dataclass(frozen=True, slots=True)
 class RunOptions:
-    """How a run differs from an ordinary one.
+    """The settings for a special run of the test, such as one that leaves out some jobs.
 
     Attributes:
         tries_unwatched_calls: without `auto`, inject crashes and zombies at library calls too.
@@ -56,7 +56,10 @@ class RunOptions:
 
 @dataclass(slots=True)
 class WatchedFakes:
-    """The fakes that the test watches by hand. trial.py fills this in, and verdict/fakes.py reads it."""
+    """The fakes that the test watches with `trial.watch` or `trial.patch`.
+
+    trial.py fills this in, and verdict/fakes.py reads it.
+    """
 
     by_name: dict[str, object] = field(default_factory=dict)
     patched: set[str] = field(default_factory=set)  # those that `trial.patch` has put in place
@@ -64,7 +67,7 @@ class WatchedFakes:
 
 
 class World:
-    """The outside world of one run."""
+    """Records the steps and effects of one run of the test, and undoes the run's writes afterwards."""
 
     active: ClassVar["World | None"] = None
     """The world of the run in progress. The hooks are global, so they find it here."""
@@ -98,7 +101,7 @@ class World:
 
     @property
     def story(self) -> Story:
-        """The record of this run."""
+        """The record of this run's steps and faults."""
         return self.delivery.story
 
     @property
@@ -128,7 +131,10 @@ class World:
 
     @contextmanager
     def running(self) -> Iterator[None]:
-        """Wrap one `trial.run`. With `auto`, collect the effects in `outcome` at its end."""
+        """Mark the jobs of one `trial.run` call as running during the block.
+
+        With `auto`, collect their effects in `outcome` when the block ends.
+        """
         if not self._jobs_have_started:
             with hooks_off():
                 for prepare in self.before_first_jobs:
@@ -151,17 +157,23 @@ class World:
             self.has_outcome = True
 
     def add_producer(self, job: Job, number: int) -> Job:
-        """Register a job that runs only once; return it, or an empty job if this run leaves it out."""
+        """Register a job that runs only once (`retry=False`), and return the job to run.
+
+        If this run's options leave that job out, the returned job does nothing.
+        """
         is_left_out = len(self.producers) in self.options.left_out_producers
         self.producers.append(number)
         return replace(job, work=lambda *_: None) if is_left_out else job
 
     def is_tests_thread(self) -> bool:
-        """Return whether the test's own code is running."""
+        """Return whether the current thread is the one that runs the test function."""
         return threading.current_thread() is self._tests_thread
 
     def check_caller(self, function: str) -> bool:
-        """Return whether the test or a job is calling a hooked function; report another thread as unwatched."""
+        """Return whether the test or a job is the caller of a hooked function.
+
+        A call from another thread is reported as unwatched if jobs are running and no step is in progress.
+        """
         if in_job() or self.is_tests_thread():
             return True
         # A server that the test has started works only while a job waits for its reply.
@@ -183,7 +195,9 @@ class World:
         faults: tuple[str, ...] = FAULTS,
         host: str = "",
     ) -> Iterator[Line]:
-        """Make a library's call a step, if a job makes it.
+        """Run the block that makes a library call as a step, at which a fault can be injected.
+
+        The call is a step only if a job makes it.
 
         Args:
             name: the kind of call. It's the same in every run, so it has no ids.
@@ -206,7 +220,10 @@ class World:
             yield line
 
     def _becomes_step(self, attempt: Attempt, name: str) -> bool:
-        """Return whether a job's library call is a step. Without `auto`, also list it as unwatched."""
+        """Return whether a job's library call counts as a step.
+
+        Without `auto`, also record the call as unwatched.
+        """
         outer_step = attempt.open_step
         is_in_orm_call = outer_step is not None and Tag.ORM in outer_step.tags
         if not calls_are_steps() and not is_in_orm_call:  # a fake's call is one step, whatever it does
@@ -219,9 +236,9 @@ class World:
         return self.options.tries_unwatched_calls
 
     def _list_as_unwatched(self, name: str, orm_step: Line | None) -> None:
-        """List a library call in the report, unless it's the first statement of a watched ORM call.
+        """Record a library call as unwatched, unless it's the first statement of a watched ORM call.
 
-        That call's step stands for its first statement. No fault can be injected before a second one.
+        The ORM call's step covers its first statement. No fault can be injected before a second statement.
         """
         is_first_statement = not calls_are_steps() and orm_step is not self._latest_orm_step
         if not is_first_statement:
@@ -234,7 +251,10 @@ class World:
     def record_effect(
         self, line: Line, effect: Effect, key: Hashable = None, *, replaces: bool = False
     ) -> None:
-        """Record a job's effect. Per `key`, only the first effect counts, or with `replaces` the last."""
+        """Record a lasting change that a job made, to compare it with a run without faults.
+
+        Of the effects with the same `key`, only the first counts, or with `replaces` the last.
+        """
         if not self.auto or not in_job() or _is_logging():
             return
         if self._effects.add(effect, key, replaces=replaces):
@@ -242,7 +262,7 @@ class World:
 
     @contextmanager
     def tracking_changes(self, line: Line, entries: Iterable[Entry]) -> Iterator[None]:
-        """Around a call, save the keys that it can change for restoring, and record a job's changes to them."""
+        """Record a job's changes to these store keys during the block, and restore the keys after the run."""
         if not self.auto:
             yield
             return
@@ -260,29 +280,39 @@ class World:
                     self._effects.add_change(entry, old, new, line.where)
 
     def undo_later(self, undo: Callable[[], object]) -> None:
-        """Call `undo` when the run ends, before those that were registered earlier."""
+        """Register a function to call when the run ends.
+
+        The functions are called in reverse order of registration.
+        """
         self._undo.callback(undo)
 
     def save_for_undo(self, key: Hashable, save: Callable[[], Callable[[], object]]) -> None:
-        """Call `save` once per `key` in this run, and call the undo function that it returns at the end."""
+        """Call `save` once per `key` in this run, and call the function that it returns when the run ends."""
         self.per_run(("saved", key), lambda: self.undo_later(save()))
 
     def per_run(self, key: Hashable, make: Callable[[], T]) -> T:
-        """Return the value cached under `key` for this run; `make` creates it on first use."""
+        """Return the value cached under `key` for this run, and call `make` to create it on first use."""
         return _cached(self._cache, key, make)
 
     def per_search(self, key: Hashable, make: Callable[[], T]) -> T:
-        """Return the value cached under `key` for the whole search; `make` creates it on first use."""
+        """Return the value cached under `key` for all runs, and call `make` to create it on first use."""
         return _cached(self.findings.cache, key, make)
 
     # -- verdicts ----------------------------------------------------------------------------------------
 
     def mark_unsafe(self, harm: str) -> None:
-        """Mark this run as unsafe whatever its effects are; `harm` is the reason to report."""
+        """Mark this run as unsafe, whatever its effects are.
+
+        `harm` is the reason that the report shows.
+        """
         self.story.harm = self.story.harm or harm
 
     def report_unwatched(self, what: str, cure: str = WATCH_IT) -> None:
-        """Handle I/O that can't be watched: with `auto` end the search, otherwise list it in the report."""
+        """Report I/O at which no fault can be injected.
+
+        With `auto`, this aborts the crash test. Otherwise the report lists the I/O. `what` describes the I/O,
+        and `cure` tells the user how to fix the test.
+        """
         frame = inspect.currentframe()
         where = users_line(frame) or place(frame) or "an unknown line"
         if self.auto:
@@ -292,7 +322,11 @@ class World:
         self.findings.unwatched.setdefault(where, what)
 
     def report_unsupported(self, what: str, cure: str = WATCH_IT) -> None:
-        """Report a library call that can't be compared or undone; with `auto`, that ends the search."""
+        """Report a library call whose effect can't be compared or undone.
+
+        With `auto`, this aborts the crash test. `what` describes the call, and `cure` tells the user how to fix
+        the test.
+        """
         if self.auto:
             where = users_line(inspect.currentframe())
             problem = f"{what} at {where}" if where else what
@@ -301,7 +335,7 @@ class World:
             self.report_unwatched(what)
 
     def abort_search(self, error: CrashTestError) -> NoReturn:
-        """End the search with an error that neither the job nor a library can catch."""
+        """End the whole crash test with an error that neither the job nor a library can catch."""
         self.abort_error = self.abort_error or error
         if (attempt := running_attempt.get()) is not None:
             self.delivery.stop(attempt, error)
@@ -309,7 +343,10 @@ class World:
 
 
 def _is_logging() -> bool:
-    """Return whether a logging handler makes the call. What a job logs is neither a step nor an effect."""
+    """Return whether the current call comes from the `logging` module.
+
+    What a job logs is neither a step nor an effect.
+    """
     return called_through(inspect.currentframe(), ("logging.",))
 
 
@@ -317,5 +354,5 @@ def _cached(cache: dict[Hashable, Any], key: Hashable, make: Callable[[], T]) ->
     if key not in cache:
         with hooks_off():
             cache[key] = make()
-    made: T = cache[key]
-    return made
+    value: T = cache[key]
+    return value

@@ -11,7 +11,10 @@ from typing import Any
 
 
 def inherit(context: Context, cleanup: ExitStack) -> None:
-    """Copy a context's variables into this thread, and register any needed clean-up with `cleanup`."""
+    """Copy the test's context variables into the current worker thread.
+
+    Any cleanup that the copies need is registered with `cleanup`.
+    """
     for variable, value in context.items():
         if variable.name == "flask.app_ctx":
             variable.set(_own_app_context(value, cleanup))
@@ -21,11 +24,11 @@ def inherit(context: Context, cleanup: ExitStack) -> None:
 
 def _own_app_context(shared: Any, cleanup: ExitStack) -> Any:
     """Return a copy of Flask's app context, to give a worker its own `g` and Flask-SQLAlchemy session."""
-    own = copy.copy(shared)
-    own.g = copy.copy(shared.g)
+    app_context = copy.copy(shared)
+    app_context.g = copy.copy(shared.g)
     if (database := shared.app.extensions.get("sqlalchemy")) is not None:
         cleanup.callback(_close_session, database)
-    return own
+    return app_context
 
 
 def _close_session(database: Any) -> None:

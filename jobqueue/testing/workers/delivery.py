@@ -1,4 +1,4 @@
-"""Follows a run's plan: at each step of a job, injects the fault or switches workers if the plan says so.
+"""Injects the faults and worker switches that a run's plan lists for the steps of its jobs.
 
 An attempt's thread calls `begin_step` and `end_step` around each step (watching.py). Each `begin_step` is a
 point, and the plan names its moves by the points' numbers: with "crash@2", the second one kills its worker.
@@ -23,6 +23,7 @@ from jobqueue.testing.story import (
     ZOMBIE,
     Line,
     Note,
+    NoteKind,
     Point,
     Story,
 )
@@ -33,9 +34,9 @@ from jobqueue.testing.workers.run_queue import MINUTE, NeverCompletesError, RunQ
 POLLS_BEFORE_YIELDING = 10
 """A worker that repeats a call this often waits for something, so the other worker gets a turn."""
 MOST_POLLS = 100
-"""A worker that repeats a call this often, with nobody else to wait for, would never stop."""
+"""A worker that repeats a call this often, with no other worker to wait for, is assumed to never stop."""
 MOST_STEPS = 20_000
-"""A run with more steps than this is taken for an endless loop."""
+"""A run with more steps than this is assumed to be an endless loop."""
 
 
 class Delivery:
@@ -58,7 +59,7 @@ class Delivery:
         self.queue = RunQueue(story.log if records_details else None)
         self.live = LiveAttempts()
         self.profile: Profile | None = None  # a function for `sys.setprofile` in the workers' threads
-        self.injects_dropped_errors = False  # whether the step's usual error stands in for a dropped one
+        self.injects_dropped_errors = False  # whether the usual error replaces an earlier release's error
         self._planned_moves = dict(story.plan)
         self._usual_calls = usual_calls
 
@@ -70,9 +71,9 @@ class Delivery:
 
         # Its results, beside the story.
         self.first_steps: set[int] = set()  # the indexes in `story.points` of each attempt's first step
-        self.changed_moves: dict[int, str | None] = {}  # by point: what a planned move is today, if anything
-        self.failed_attempts: list[Attempt] = []  # those whose failure the queue has accepted
-        self.final_errors: list[BaseException] = []  # the errors that ended a job for good
+        self.changed_moves: dict[int, str | None] = {}  # by point, an old move's current name, or None
+        self.failed_attempts: list[Attempt] = []  # the attempts whose failure the queue has accepted
+        self.final_errors: list[BaseException] = []  # the errors that ended a job permanently
 
     def now(self) -> int:
         """Return the simulated time that jobs see, in milliseconds.
@@ -143,7 +144,10 @@ class Delivery:
             line.fault, _, line.error_class = move.partition(":")
 
     def _in_place_of_old_move(self, old_moves: dict[str, str | None]) -> str | None:
-        """If the plan has an earlier release's move at the latest point, return the move to make instead."""
+        """Return the current equivalent of the planned fault, if only an earlier release had that fault here.
+
+        Return None if the plan has no such move at the latest point, or if the move has no equivalent.
+        """
         point = len(self.story.points) - 1
         planned = self._planned_moves.get(point, "")
         if planned not in old_moves:
@@ -154,13 +158,16 @@ class Delivery:
         return move
 
     def _possible_moves(self, attempt: Attempt, faults: tuple[str, ...]) -> tuple[str, ...]:
-        """Return the faults and switches that are possible before a step, given those that its kind allows."""
+        """Return the faults and worker switches that are possible before this attempt's next step.
+
+        `faults` lists the faults that this kind of step allows.
+        """
         moves = faults
         if self.live.set_aside is not None:  # only one worker is frozen or slow at a time
             moves = tuple(fault for fault in faults if fault != ZOMBIE)
         if ZOMBIE in moves and self.queue.unfinished > 1:
             moves += (OVERLAP,)
-        # Switching back without a step in between would only repeat another story.
+        # Switching back without a step in between would only repeat another run.
         has_stepped_in_this_turn = bool(attempt.calls_this_turn)
         if self._other_can_run(attempt) and (has_stepped_in_this_turn or attempt is self.live.holder):
             moves += (SWITCH,)
@@ -168,7 +175,7 @@ class Delivery:
 
     @contextmanager
     def inside_step(self, attempt: Attempt, line: Line) -> Iterator[None]:
-        """Mark a step as in progress. Whatever the block calls in turn belongs to that step."""
+        """Mark a step as in progress during the block, so that nested calls count as part of that step."""
         token = stepping_attempt.set(None)
         outer_step = attempt.open_step
         attempt.open_step = line
@@ -181,7 +188,10 @@ class Delivery:
             self.open_steps -= 1
 
     def end_step(self, attempt: Attempt, line: Line) -> None:
-        """Record a finished step. If it repeats as in a polling loop, advance time and let others run."""
+        """Record a finished step.
+
+        If the call repeats as in a polling loop, advance the simulated time and let the other worker run.
+        """
         self._record(attempt, line)
         self.progress += 1
         call = line.words, line.outcome
@@ -204,7 +214,10 @@ class Delivery:
             self.give_up(attempt, f"it repeats {line.words} forever")
 
     def wait_for_other(self, attempt: Attempt) -> bool:
-        """Let the other worker run, since it may hold a lock. Return False if it can't: that's a deadlock."""
+        """Pause this attempt to let the other worker run, since that worker may hold a lock.
+
+        Return False if the other worker can't run, which means a deadlock.
+        """
         if not self._other_can_run(attempt):
             return False
         attempt.blocked_at_progress = self.progress
@@ -217,12 +230,15 @@ class Delivery:
         self.stop(attempt, NeverCompletesError(why))
 
     def stop(self, attempt: Attempt, error: BaseException) -> NoReturn:
-        """End the run with an error, which the test's thread raises: the job can't catch it."""
+        """Kill the attempt, and end the run with `error`.
+
+        The test's thread raises the error, so the job can't catch it.
+        """
         self.stop_error = error
         attempt.die()
 
     def _freeze(self, attempt: Attempt) -> None:
-        """Turn the holder into the zombie, and block its thread until it gets another turn."""
+        """Turn the lease holder into a zombie by expiring its lease, and pause it until it's resumed."""
         self.record_event(attempt, FREEZES, fault=ZOMBIE)
         self.add_to_timeline(attempt, "froze")
         self.live.put_aside(attempt)
@@ -231,7 +247,7 @@ class Delivery:
         self.add_to_timeline(attempt, "thawed")
 
     def _slow_down(self, attempt: Attempt) -> None:
-        """Like `_freeze`, but the attempt keeps its lease."""
+        """Pause an attempt without expiring its lease, so that another job can overlap with it."""
         self.record_event(attempt, "is slow, but keeps its lease", fault=OVERLAP)
         self.live.put_aside(attempt)
         attempt.is_slow = True
@@ -239,20 +255,26 @@ class Delivery:
         attempt.pause()
 
     def _other_can_run(self, attempt: Attempt) -> bool:
-        """Return whether another attempt is alive, unless it waits for a lock and nothing has happened."""
+        """Return whether there is another live attempt that can make progress.
+
+        An attempt that waits for a lock can't, unless something has happened since it began to wait.
+        """
         other = self.live.other_than(attempt)
         return other is not None and other.blocked_at_progress != self.progress
 
     # -- what turns.py uses too --------------------------------------------------------------------------
 
     def reach_point(self, what: str, moves: tuple[str, ...]) -> str | None:
-        """Record that these faults or worker switches are possible here; return the planned one, or None."""
+        """Record a point at which these faults or worker switches are possible, and return the planned move.
+
+        Return None if the plan has no possible move here. `what` is the name of the next step, or `REPORT`.
+        """
         move = self._planned_moves.get(len(self.story.points))
         self.story.points.append(Point(what, moves))
         return move if move in moves else None  # the search notices a plan that doesn't fit
 
     def lose_worker(self, attempt: Attempt) -> None:
-        """Let the lease of a crashed or frozen worker run out. A new worker takes its place."""
+        """Expire the lease of a crashed or frozen worker, and replace that worker with a new one."""
         self.live.workers_replaced += 1
         for other in self.live.all():
             if self.live.has_lease(other):
@@ -262,7 +284,7 @@ class Delivery:
     def record_event(
         self, attempt: Attempt, words: str, fault: str | None = None, where: str = "", *, taken_job: str = ""
     ) -> None:
-        """Add a line to the story that isn't a step, such as "takes J1, attempt 2"."""
+        """Add a worker's event that isn't a step to the run's record, such as "takes J1, attempt 2"."""
         self._record(attempt, Line(words, where=where, fault=fault, taken_job=taken_job))
 
     def _record(self, attempt: Attempt, line: Line) -> None:
@@ -271,8 +293,8 @@ class Delivery:
         line.attempt = attempt.lease.attempt
         self.story.lines.append(line)
 
-    def add_to_timeline(self, attempt: Attempt, kind: str) -> None:
-        """Record a crash, a freeze or a thaw for the story's timeline."""
+    def add_to_timeline(self, attempt: Attempt, kind: NoteKind) -> None:
+        """Record for the run's timeline that a worker crashed, froze or thawed."""
         self.story.notes.append(
             Note(self.queue.clock.now(), kind, attempt.lease.worker_id, attempt.lease.job_id)
         )

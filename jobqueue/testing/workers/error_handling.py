@@ -28,9 +28,12 @@ class HandlerBug(NamedTuple):
 
 
 def handler_bug_in(error: BaseException, attempt: Attempt) -> HandlerBug | None:
-    """Describe the bug if the job raised `error` by accident while handling an injected fault; else None."""
+    """Return a `HandlerBug` if the job raised `error` by accident while it handled an injected error.
+
+    Return None otherwise.
+    """
     package = type(error).__module__.partition(".")[0]
-    # Celery's errors and our two ask the queue for something. A clean-up that finds no file does no harm.
+    # The first three kinds of error are instructions to the queue. A cleanup that finds no file does no harm.
     if package == "celery" or isinstance(error, PermanentError | RetryAfter | FileNotFoundError):
         return None
     handler = _handling_entry(error, attempt)
@@ -47,12 +50,12 @@ def handler_bug_in(error: BaseException, attempt: Attempt) -> HandlerBug | None:
         return None
 
     may_be_deliberate = is_from_raise and is_users(code.co_filename)
-    words = f"The job's error handling itself raises {error_text(error)}, at {line_of(error)}."
-    return HandlerBug(words, is_certain=not may_be_deliberate)
+    description = f"The job's error handling itself raises {error_text(error)}, at {line_of(error)}."
+    return HandlerBug(description, is_certain=not may_be_deliberate)
 
 
 def line_of(error: BaseException) -> str:
-    """Return the user's innermost line in an error's traceback."""
+    """Return the innermost location of the user's code in an error's traceback, such as "tasks.py:12"."""
     for frame, number in reversed(list(traceback.walk_tb(error.__traceback__))):
         if is_users(frame.f_code.co_filename):
             return file_and_line(frame.f_code.co_filename, number)
@@ -60,7 +63,7 @@ def line_of(error: BaseException) -> str:
 
 
 def _handling_entry(error: BaseException, attempt: Attempt) -> TracebackType | None:
-    """Return the traceback entry of the user's code that was handling an injected fault; else None."""
+    """Return the traceback entry of the user's code that was handling an injected error, or None."""
     # Go back through the errors that were being handled, to the first one that the user's code caught.
     later = error
     while (earlier := later.__context__) is not None and not _is_fault(later, attempt):
@@ -72,10 +75,10 @@ def _handling_entry(error: BaseException, attempt: Attempt) -> TracebackType | N
 
 
 def _is_fault(error: BaseException, attempt: Attempt) -> bool:
-    """Return whether the crash test has raised an error, or has caused it with a 503."""
+    """Return whether the crash test injected this error, or caused it with a simulated 503."""
     status = getattr(getattr(error, "response", None), "status_code", None)
     is_our_reply = attempt.got_injected_error and status == HTTPStatus.SERVICE_UNAVAILABLE
-    return is_our_reply or any(error is ours for ours in attempt.injected_errors)
+    return is_our_reply or any(error is injected for injected in attempt.injected_errors)
 
 
 def _innermost(entry: TracebackType) -> TracebackType:

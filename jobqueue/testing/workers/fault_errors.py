@@ -19,7 +19,7 @@ Raises = type[BaseException] | BaseException | None
 
 
 class FaultErrors(NamedTuple):
-    """What the faults of one kind of call raise.
+    """The exceptions that injected errors and lost replies raise for one kind of call.
 
     Attributes:
         on_error: for a call that fails without an effect; by default `ConnectionError`.
@@ -45,33 +45,36 @@ class FaultErrors(NamedTuple):
 
     @classmethod
     def both(cls, raises: Raises) -> Self:
-        """Return the errors of a client that raises the same for both faults."""
+        """Return a `FaultErrors` that uses the same exception for an error and for a lost reply."""
         return cls(on_error=raises, on_lost_reply=raises)
 
     def variants(self, faults: tuple[str, ...]) -> dict[str, Raises]:
-        """Return the other errors that these faults can raise, by their moves."""
-        found: dict[str, Raises] = {}
+        """Return the alternative exceptions for these faults, keyed by names such as "error:TimeoutError"."""
+        variants: dict[str, Raises] = {}
         for fault, usual, others in (
             (ERROR, self.on_error, self.before + self.either_way + self.doubtful + self.provoked),
             (LOST_REPLY, self.on_lost_reply, self.after + self.either_way),
         ):
             if fault in faults:
-                found |= {f"{fault}:{_name_of(other)}": other for other in others if other is not usual}
-        return found
+                variants |= {f"{fault}:{_name_of(other)}": other for other in others if other is not usual}
+        return variants
 
     def old_moves(self, faults: tuple[str, ...]) -> dict[str, str | None]:
-        """Return the moves that earlier releases had for these faults, each with today's move or None."""
+        """Map the fault names that only earlier releases used at this call to their current names.
+
+        A name maps to None if that error isn't injected here by this release.
+        """
         moves: dict[str, str | None] = dict.fromkeys(self.dropped)
         for name, error in self.renamed:
             moves |= {f"{fault}:{name}": f"{fault}:{_name_of(error)}" for fault in (ERROR, LOST_REPLY)}
         return {old: new for old, new in moves.items() if old.partition(":")[0] in faults}
 
     def is_doubtful(self, step: Line) -> bool:
-        """Return whether a step's fault is one of the `doubtful` errors."""
+        """Return whether a step's injected error is in `doubtful`, so that a failure only causes a warning."""
         return step.error_class in map(_name_of, self.doubtful)
 
     def is_provoked(self, step: Line) -> bool:
-        """Return whether a step's fault is one of the `provoked` errors."""
+        """Return whether a step's injected error is in `provoked`, so that the real call has to raise it."""
         return step.error_class in map(_name_of, self.provoked)
 
     def exception_for(self, step: Line) -> BaseException:
@@ -83,14 +86,14 @@ class FaultErrors(NamedTuple):
             return raises.with_traceback(None)  # the same object can have been raised before
 
         default = ConnectionError if step.fault == ERROR else TimeoutError
-        kind = raises or default
+        error_class = raises or default
         try:
-            return kind(step.name)
+            return error_class(step.name)
         except TypeError:  # many clients' exceptions want a request and a response, so skip `__init__`
-            return kind.__new__(kind, step.name)
+            return error_class.__new__(error_class, step.name)
 
 
 def _name_of(raises: Raises) -> str:
     """Return an error's package and class, such as "redis.TimeoutError"."""
-    kind = raises if isinstance(raises, type) else type(raises)
-    return f"{kind.__module__.partition('.')[0]}.{kind.__name__}".removeprefix("builtins.")
+    error_class = raises if isinstance(raises, type) else type(raises)
+    return f"{error_class.__module__.partition('.')[0]}.{error_class.__name__}".removeprefix("builtins.")

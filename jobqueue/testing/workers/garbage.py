@@ -1,4 +1,4 @@
-"""Decides when the garbage collector runs, so that nothing that an attempt leaves behind acts later.
+"""Controls when the garbage collector runs, so that an attempt's finalizers don't run in a later run.
 
 An open file, a suspended generator or an object with `__del__` runs code when it's collected. Left alone, the
 collector would run that code at a random step of a later run. So it's off during a search, and each attempt's
@@ -16,7 +16,11 @@ from types import FrameType
 
 @contextmanager
 def collector_off(is_our_doing: Callable[[], bool]) -> Iterator[None]:
-    """Turn automatic collection off. While `is_our_doing()` is true, a finalizer's error isn't reported."""
+    """Turn automatic garbage collection off during the block.
+
+    A finalizer's error isn't reported while `is_our_doing()` is true, which means that an injected fault caused
+    it.
+    """
     was_on = gc.isenabled()
     report = sys.unraisablehook
     gc.disable()
@@ -32,13 +36,13 @@ def collector_off(is_our_doing: Callable[[], bool]) -> Iterator[None]:
 
 
 def start_run() -> None:
-    """Collect the last run's garbage, and freeze all other objects: a later collection then skips them."""
+    """Collect the previous run's garbage, and call `gc.freeze` so that later collections skip older objects."""
     gc.collect()
     gc.freeze()
 
 
 def collect(errors: Iterable[BaseException] = (), *, quietly: bool = False) -> None:
-    """Finalize all garbage now, also the local variables that only these errors' tracebacks keep alive.
+    """Collect all garbage, including local variables that only these errors' tracebacks keep alive.
 
     With `quietly`, an unclosed file causes no `ResourceWarning`: a fault kept the job from closing it.
     """
@@ -51,18 +55,21 @@ def collect(errors: Iterable[BaseException] = (), *, quietly: bool = False) -> N
 
 def chain(error: BaseException) -> list[BaseException]:
     """Return an error, and all the errors that led to it."""
-    found = [error]
-    for later in found:  # the list grows meanwhile
+    errors = [error]
+    for later in errors:  # the list grows meanwhile
         members = later.exceptions if isinstance(later, BaseExceptionGroup) else ()
         for earlier in (later.__cause__, later.__context__, *members):
-            if earlier is not None and not any(earlier is known for known in found):
-                found.append(earlier)
-    return found
+            if earlier is not None and not any(earlier is known for known in errors):
+                errors.append(earlier)
+    return errors
 
 
 def _frames(errors: Iterable[BaseException]) -> list[FrameType]:
-    """Return the frames of the errors' tracebacks, and their callers: a frame keeps its caller alive."""
-    found: dict[FrameType, None] = {}
+    """Return the frames in the errors' tracebacks, and the frames of their callers.
+
+    The callers are included because a frame keeps its caller alive.
+    """
+    frames: dict[FrameType, None] = {}
     all_errors = []
     for error in errors:
         all_errors += chain(error)
@@ -70,7 +77,7 @@ def _frames(errors: Iterable[BaseException]) -> list[FrameType]:
     for error in all_errors:
         for start, _ in traceback.walk_tb(error.__traceback__):
             frame: FrameType | None = start
-            while frame is not None and frame not in found:
-                found[frame] = None
+            while frame is not None and frame not in frames:
+                frames[frame] = None
                 frame = frame.f_back
-    return list(found)
+    return list(frames)

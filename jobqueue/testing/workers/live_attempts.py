@@ -1,4 +1,4 @@
-"""Keeps track of the attempts that are alive in a run. There are at most two.
+"""Tracks the attempts that are alive in a run, of which there are at most two.
 
 An attempt starts as the holder. The faults "zombie" and "overlap" set it aside, so that the next lease can have
 a new holder. An attempt that is set aside never becomes the holder again, but it can get more turns.
@@ -14,7 +14,7 @@ from jobqueue.testing.workers.attempt import Attempt
 
 @dataclass(slots=True)
 class LiveAttempts:
-    """The live attempts of one run.
+    """The attempts of one run that have started and not yet ended.
 
     Attributes:
         holder: the attempt that took the latest lease.
@@ -27,7 +27,7 @@ class LiveAttempts:
     workers_replaced: int = 0
 
     def all(self) -> list[Attempt]:
-        """Return the live attempts, the holder first."""
+        """Return the live attempts, starting with the one that took the latest lease."""
         return [attempt for attempt in (self.holder, self.set_aside) if attempt is not None]
 
     def other_than(self, attempt: Attempt) -> Attempt | None:
@@ -39,18 +39,21 @@ class LiveAttempts:
         return attempt is not None and (attempt is self.holder or attempt.is_slow)
 
     def slow_lease_until(self) -> int | None:
-        """Return when the slow worker's lease ends; None if no worker is slow."""
+        """Return when the lease of the worker paused by an overlap expires, or None if there is none."""
         if self.set_aside is not None and self.set_aside.is_slow:
             return self.set_aside.lease.lease_until
         return None
 
     def next_worker(self) -> str:
-        """Return the name of the worker that takes the next lease: A to Z, then AA to ZZ."""
+        """Return the name of the worker that takes the next lease.
+
+        The names go from A to Z, and then from AA to ZZ.
+        """
         laps, index = divmod(self.workers_replaced, len(ascii_uppercase))
         return ascii_uppercase[index] * (laps + 1)
 
     def put_aside(self, attempt: Attempt) -> None:
-        """Set the holder aside, to make room for a new one."""
+        """Store the current lease holder as the paused attempt, so that a new attempt can start."""
         self.holder = None
         self.set_aside = attempt
 

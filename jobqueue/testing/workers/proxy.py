@@ -8,7 +8,10 @@ from typing import Any
 
 
 class Proxy:
-    """A transparent proxy that forwards attribute access to its target; subclasses intercept parts."""
+    """A transparent proxy that forwards attribute access to its target.
+
+    Subclasses intercept the calls that become steps.
+    """
 
     # Our own attributes have this prefix, because each one hides the target's attribute of the same name.
     _proxy_target: Any
@@ -47,7 +50,7 @@ class Proxy:
 
 
 def unwrapped(argument: object) -> object:
-    """Return a call's argument as it is, unless it's a proxy that asks to be replaced by its target."""
+    """Return a proxy's target if its `_proxy_unwraps_as_argument` is set, or else the argument itself."""
     if isinstance(argument, Proxy) and argument._proxy_unwraps_as_argument:  # noqa: SLF001 - a helper of the class
         return argument._proxy_target  # noqa: SLF001
     return argument

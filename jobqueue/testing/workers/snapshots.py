@@ -16,7 +16,7 @@ from jobqueue.testing.workers.wording import shown
 
 
 def state_of(thing: object, depth: int = 5) -> object:
-    """Return a copy of the data that a fake holds, to compare before and after a step.
+    """Return a snapshot of the data that a fake holds, to compare before and after a step.
 
     The copy is nested lists of texts. It stops at `depth`, which also ends cycles. It leaves out proxies,
     because reading one can be a step, and the `Delivery`, which changes at every step.
@@ -37,7 +37,7 @@ def state_of(thing: object, depth: int = 5) -> object:
 
 
 def parts_of(thing: object) -> list[object]:
-    """Return the values that an object holds: its attributes, or the variables that a function uses."""
+    """Return the values of an object's attributes, or of the variables that a function uses."""
     if isinstance(thing, FunctionType):
         with suppress(ValueError):  # a variable isn't assigned yet
             variables = inspect.getclosurevars(thing)

@@ -28,7 +28,10 @@ _MODULES_OF_DATA = {"builtins", "collections", "datetime", "decimal", "fractions
 
 
 def watched(thing: object, name: str, watcher: Watcher) -> Any:
-    """Wrap an object in the kind of proxy that fits it; a proxy stays as it is."""
+    """Wrap an object in a proxy that turns a job's calls to it into steps.
+
+    An object that is already a proxy is returned unchanged.
+    """
     if isinstance(thing, Proxy):
         return thing
     if isinstance(thing, LOCK_TYPES):
@@ -39,7 +42,7 @@ def watched(thing: object, name: str, watcher: Watcher) -> Any:
 
 
 def _attribute_needs_proxy(name: str, value: object) -> bool:
-    """Return whether an attribute of a watched object is watched too."""
+    """Return whether an attribute of a watched object must be wrapped in a proxy too."""
     if name.startswith("__"):
         return False
     if callable(value):  # even outside a job: the test can hand `bank.charge` to one
@@ -48,18 +51,27 @@ def _attribute_needs_proxy(name: str, value: object) -> bool:
 
 
 def _result_needs_proxy(called: object, result: object) -> bool:
-    """Return whether a call's result is watched too. Only a new instance or a context manager can be."""
+    """Return whether the result of a watched call must be wrapped in a proxy too.
+
+    Only a new instance or a context manager can need a proxy.
+    """
     is_context_manager = hasattr(result, "__enter__") or hasattr(result, "__aenter__")
     return (isinstance(called, type) or is_context_manager) and _value_needs_proxy(result)
 
 
 def _value_needs_proxy(value: object) -> bool:
-    """Return whether a job gets a value that it can make steps with. The test and the fakes get real ones."""
+    """Return whether a value must be wrapped in a proxy, because a job gets it and it isn't plain data.
+
+    The test and the fakes get the real values.
+    """
     return not _is_data(value) and calls_are_steps()
 
 
 def _is_data(value: object) -> bool:
-    """Return whether a value is plain data that needs no proxy: a number, list, record or exception class."""
+    """Return whether a value is plain data, such as a number, a list, a record or an exception class.
+
+    Plain data needs no proxy.
+    """
     if isinstance(value, type):
         return issubclass(value, BaseException | Enum)
     if callable(value) or isinstance(value, ModuleType):
@@ -77,7 +89,7 @@ def _is_data(value: object) -> bool:
 
 
 def _operator_step(function: Callable[..., Any], template: str) -> Callable[..., Any]:
-    """Return an operator method for `Watched` that makes a step.
+    """Build an operator method for `Watched`, such as `__getitem__`, that runs `function` as a step.
 
     For reports, `template` is filled with the proxy's name and then the operands: "{}[{}]" becomes
     "cache['a']". The step's name leaves the operands out, as in "cache[...]".
@@ -94,7 +106,10 @@ def _operator_step(function: Callable[..., Any], template: str) -> Callable[...,
 
 
 class Watched(NamedProxy):
-    """An object or function whose calls are steps, also those through its attributes: `client.orders.add()`."""
+    """A proxy that turns each call to an object or a function into a step.
+
+    That includes calls through its attributes, such as `client.orders.add()`.
+    """
 
     # Python looks operators up on the class, so `__getattr__` never sees them.
     __getitem__ = _operator_step(operator.getitem, "{}[{}]")
@@ -105,7 +120,7 @@ class Watched(NamedProxy):
     __len__ = _operator_step(len, "len({})")
 
     def __getattr__(self, name: str) -> Any:
-        """Return the target's attribute: watched if a job can make calls through it, and otherwise as it is."""
+        """Return the target's attribute, wrapped in a proxy if a job can make calls through it."""
         value = super().__getattr__(name)
         if _attribute_needs_proxy(name, value):
             return watched(value, f"{self._proxy_name}.{name}", self._proxy_watcher)
@@ -117,11 +132,14 @@ class Watched(NamedProxy):
         self._proxy_watcher.call(dotted_name, lambda: f"{dotted_name} = {shown(value)}", assign)
 
     def __call__(self, /, *args: object, **kwargs: object) -> Any:
-        """Call the target as a step. If it returns a new instance or a context manager, watch that too."""
+        """Call the target as a step.
+
+        If the result is a new instance or a context manager, it's watched too.
+        """
         name = self._proxy_name
         target = self._proxy_target
         watcher = self._proxy_watcher
-        words = partial(call_words, name, args, kwargs)
+        format_call = partial(call_words, name, args, kwargs)
         real_kwargs = {keyword: unwrapped(value) for keyword, value in kwargs.items()}
         function = partial(target, *map(unwrapped, args), **real_kwargs)
         key = None  # looking for an idempotency key is slow, so only a run that records details does it
@@ -129,8 +147,8 @@ class Watched(NamedProxy):
             key = key_in(_named_values(target, args, kwargs), watcher.ignore)
 
         if _is_async(target):
-            return watcher.call_async(name, words, function, key)
-        result = watcher.call(name, words, function, key)
+            return watcher.call_async(name, format_call, function, key)
+        result = watcher.call(name, format_call, function, key)
         return watched(result, name, watcher) if _result_needs_proxy(target, result) else result
 
     def __get__(self, instance: object, _owner: object = None) -> Any:
@@ -158,12 +176,15 @@ class Watched(NamedProxy):
         return await self._proxy_watcher.call_async(name, lambda: name, leave)
 
     def _proxy_watch_entered(self, value: object) -> object:
-        """Return what `with ... as` binds. It's watched under this proxy's name."""
+        """Return the result of the target's `__enter__`, wrapped in a proxy with this name if it needs one."""
         return watched(value, self._proxy_name, self._proxy_watcher) if _value_needs_proxy(value) else value
 
 
 class WatchedIterator(Watched):
-    """A watched iterator, such as a file. With `__next__` on `Watched`, every proxy would be an `Iterator`."""
+    """A proxy for an iterator, such as a file, that also turns `next` into a step.
+
+    It's a separate class, because `__next__` on `Watched` would make every proxy an `Iterator`.
+    """
 
     __next__ = _operator_step(next, "next({})")
 
@@ -174,7 +195,10 @@ WatchedIterator.__name__ = "Watched"  # a report shows an argument of either cla
 def _named_values(
     function: Any, args: tuple[object, ...], kwargs: dict[str, object]
 ) -> list[tuple[object, object]]:
-    """Return a call's arguments with their names, then the items of each dict among them, like `headers`."""
+    """Return a call's arguments as (name, value) pairs, followed by the items of any dict argument.
+
+    An example of a dict argument is `headers`.
+    """
     names: Iterable[object] = range(len(args))
     if type(function) in {FunctionType, MethodType}:
         names = inspect.signature(function).parameters

@@ -17,10 +17,16 @@ LOCK_TYPES = (type(threading.Lock()), type(threading.RLock()), threading.Semapho
 
 
 class WatchedLock(NamedProxy):
-    """A lock of `threading`. A worker that finds it taken lets the other one run; a crash releases it."""
+    """A proxy for a `threading` lock that lets the other worker run while the lock is taken.
+
+    A worker's crash releases the lock.
+    """
 
     def acquire(self, blocking: bool = True, timeout: float | None = -1) -> bool:  # noqa: FBT001, FBT002
-        """Take the lock. In a job this is a step at which the worker can crash or freeze, but gets no error."""
+        """Acquire the lock.
+
+        In a job, this is a step at which the worker can crash or freeze, but no error is injected.
+        """
         lock = self._proxy_target
         has_timeout = timeout not in {-1, None}
         attempt = stepping_attempt.get()
@@ -37,7 +43,7 @@ class WatchedLock(NamedProxy):
             if not is_acquired:
                 delivery.give_up(attempt, f"it waits forever for {self._proxy_name}, at {line.where}")
         else:
-            is_acquired = lock.acquire(blocking=False)  # a timeout is over at once
+            is_acquired = lock.acquire(blocking=False)  # a timeout expires immediately
 
         if is_acquired:
             attempt.held_locks.append(lock)
@@ -46,7 +52,10 @@ class WatchedLock(NamedProxy):
         return bool(is_acquired)
 
     def _proxy_acquire_in_turns(self, attempt: Attempt) -> bool:
-        """Let the other worker run until the lock is free, and take it. Return False on a deadlock."""
+        """Let the other worker run until the lock is free, and then acquire it.
+
+        Return False on a deadlock.
+        """
         while not self._proxy_target.acquire(blocking=False):
             other_has_run = self._proxy_watcher.delivery.wait_for_other(attempt)
             if not other_has_run:

@@ -1,4 +1,6 @@
-"""Turns a job's calls into steps. A step is one call to the outside world, at which a fault can be injected.
+"""Turns a job's calls into steps.
+
+A step is one call to the outside world, at which a fault can be injected.
 
 For each step, a `Watcher` asks delivery.py whether the run's plan has a fault here, makes the call, and records
 it as a `Line` of the story. The proxies in watched.py use `call` and `call_async`. The libraries' hooks reach
@@ -48,7 +50,7 @@ class Watcher:
     def call(
         self, name: str, words: Callable[[], str], function: Callable[[], Any], key: Key | None = None
     ) -> Any:
-        """Call a function and return its result. Inside a job the call is a step, and can get a fault.
+        """Call a function and return its result, as a step that can get a fault if a job is the caller.
 
         Args:
             name: what is called, such as "bank.charge".
@@ -68,7 +70,10 @@ class Watcher:
     async def call_async(
         self, name: str, words: Callable[[], str], function: Callable[[], Any], key: Key | None = None
     ) -> Any:
-        """Like `call`, for an `async` function: the step happens when the job awaits it."""
+        """Await an `async` function and return its result, as a step if a job is the caller.
+
+        The step happens when the job awaits the call. The arguments are those of `call`.
+        """
         if (attempt := stepping_attempt.get()) is None:
             return await function()
         with self.step(attempt, name, words(), key) as line:
@@ -92,7 +97,7 @@ class Watcher:
 
     @contextmanager
     def record_step(self, attempt: Attempt, line: Line, faults: tuple[str, ...] = FAULTS) -> Iterator[Line]:
-        """Like `step`, but for a `Line` that the caller has built, and with only these faults possible.
+        """Record the block as the step `line`, and inject the planned fault if it's one of `faults`.
 
         The block makes the real call. What happens to it depends on the planned fault:
 
@@ -133,7 +138,10 @@ class Watcher:
             self.delivery.changed_moves[point] = None
 
     def _record_result(self, attempt: Attempt, line: Line, state_before: object) -> None:
-        """Finish a step's line, and add it to the story unless the worker has died during the step."""
+        """Store a step's result in `line`, and add the line to the run's record.
+
+        The line isn't added if the worker has crashed during the step.
+        """
         if self.delivery.records_details and not line.changed:
             line.changed = state_of(self.fake_object) != state_before
         if line.fault == LOST_REPLY:
@@ -159,7 +167,7 @@ class Watcher:
         return lose_reply()
 
     def _error_to_inject(self, line: Line) -> BaseException:
-        """Return the error to raise for a step's fault, and remember that it's ours."""
+        """Return the exception to raise for a step's fault, and add it to the attempt's `injected_errors`."""
         error = self.errors.exception_for(line)
         if (attempt := running_attempt.get()) is not None:
             attempt.injected_errors.append(error)

@@ -1,4 +1,4 @@
-"""Puts a call and its values into words for a report."""
+"""Formats a call, its arguments and its result for a report."""
 
 from collections.abc import Mapping
 from enum import Enum
@@ -24,13 +24,16 @@ def shown(value: object) -> str:
 
 
 def returned(value: object) -> str:
-    """Return a step's outcome text for a return value, such as "-> 17"; "" for None."""
+    """Format a call's return value for a report, such as "-> 17".
+
+    Return "" for None.
+    """
     return "" if value is None else f"-> {shown(value)}"
 
 
 def call_words(name: str, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
-    """Return a call as Python source, such as "bank.charge(17, key='a')"."""
-    words = list(map(shown, args))
+    """Format a call as Python source code, such as "bank.charge(17, key='a')"."""
+    arguments = list(map(shown, args))
     for key, value in kwargs.items():
-        words.append(f"{key}={shown(value)}")
-    return f"{name}({', '.join(words)})"
+        arguments.append(f"{key}={shown(value)}")
+    return f"{name}({', '.join(arguments)})"
