@@ -5,7 +5,7 @@ the six troubles. For each trouble, the caption goes through these steps:
 
     1. It suggests how to cause the trouble.                              `suggested_trouble`
     2. It has no button while the trouble unfolds in the picture.         `points_to_picture`
-    3. The clock is held, and the caption offers the fix.                 `trouble_to_fix`
+    3. The clock is stopped, and the caption offers the fix.                 `trouble_to_fix`
     4. Once the fix is on, "Try again" replays the trouble.               `button`
     5. The caption compares the two runs, and "Next" leads to step 1.     `measured_changes`
 """
@@ -19,7 +19,7 @@ from webui.front.caption import News, NewsKind
 from webui.front.troubles import TROUBLES, OptionalTrouble
 from webui.front.world import World
 
-# A storm whose invoices have all died never holds the clock, so the caption waits only this long for it.
+# A storm whose invoices have all died never stops the clock, so the caption waits only this long for it.
 MAX_OVERDUE_MILLIS = 6000
 
 # These replace a trouble's own hue, and give one to some other kinds of news.
@@ -58,7 +58,7 @@ class Advice:
 
     @property
     def kind(self) -> NewsKind:
-        """The kind of news to tell."""
+        """The kind of news that the caption shows."""
         return "forgotten" if self.is_forgotten else self.news.kind
 
     @property
@@ -95,7 +95,7 @@ class Advice:
 
     @property
     def welcomes_back(self) -> bool:
-        """Whether the caption suggests the course first, and only then a trouble."""
+        """Whether the caption greets a returning learner, and suggests the course before a trouble."""
         return self.is_returning and not self.world.has_played and bool(self.suggested_trouble)
 
     @property
@@ -107,7 +107,10 @@ class Advice:
 
     @property
     def points_to_picture(self) -> bool:
-        """Whether the visitor should watch the picture or press a button there, and not in the caption."""
+        """Whether the visitor's next action is in the picture, rather than in the caption.
+
+        That action is to watch, or to press one of the picture's buttons.
+        """
         return (
             self.waits_for_python
             or self.is_between_troubles
@@ -117,12 +120,12 @@ class Advice:
         )
 
     def _is_trouble_building_up(self) -> bool:
-        """Return whether the news is of a storm or a backlog that will soon hold the clock."""
+        """Return whether the news is about a retry storm or a backlog that will soon stop the clock."""
         due_at = self.world.discoveries.due_at.get(self.kind, 0)
         return self.world.is_guided and self.world.clock.now() < due_at + MAX_OVERDUE_MILLIS
 
     def _is_waiting_for_worker(self) -> bool:
-        """Return whether the news is of a worker whose job has yet to be settled."""
+        """Return whether the news is about a worker whose job's outcome is still open."""
         lease = self.news.lease
         match self.kind:
             case "frozen" | "crashed" | "woke":
@@ -130,14 +133,14 @@ class Advice:
             case "zombie":
                 return self.worker_name in self.frozen_zombies
             case "twice" if lease:
-                # The tour holds the clock once the worker that paid again has reported.
-                will_hold_clock = self.world.is_guided and not self.world.caption.spotlight
-                return will_hold_clock and self.world.workers[self.worker_name].holds(lease)
+                # The tour stops the clock once the worker that paid again has reported.
+                will_stop_clock = self.world.is_guided and not self.world.caption.spotlight
+                return will_stop_clock and self.world.workers[self.worker_name].holds(lease)
             case _:
                 return False
 
     def _is_waiting_for_jobs(self) -> bool:
-        """Return whether the news is of a move whose effect on the jobs has yet to show."""
+        """Return whether the news is about a move whose effect on the jobs isn't visible yet."""
         match self.kind:
             case "broken" | "replay":
                 return True
@@ -152,7 +155,7 @@ class Advice:
 
     @property
     def trouble_to_fix(self) -> OptionalTrouble:
-        """The trouble whose fix has its switch in the caption, if any."""
+        """The trouble for which the caption shows a switch that turns its fix on, or ""."""
         shows_working_fix = self.world.caption.spotlight and self.news.is_fixed
         if self.points_to_picture or shows_working_fix:
             return ""
@@ -184,14 +187,14 @@ class Advice:
 
     @property
     def button(self) -> Literal["again", "carry on", "next", ""]:
-        """The caption's main button, if it has one."""
+        """The name of the caption's main button, or "" if there is none."""
         if self.can_replay and self.is_fix_on:
             return "again"
 
-        is_held_at_trouble = self.world.caption.spotlight and not self.news.is_fixed
+        is_stopped_at_trouble = self.world.caption.spotlight and not self.news.is_fixed
         # A crash that can't be replayed gets "Next" instead, which restarts the worker.
         needs_restart = self.kind == "crash" and not self.can_replay
-        if is_held_at_trouble and not needs_restart:
+        if is_stopped_at_trouble and not needs_restart:
             return "carry on"
 
         return "" if self.points_to_picture else "next"
@@ -200,16 +203,16 @@ class Advice:
 
     @property
     def measured_changes(self) -> dict[str, float]:
-        """How much the fix has changed each measure.
+        """The change in each measurement between the run without the fix and the run with it.
 
-        It's empty unless the clock is held at the end of a replay.
+        It's empty unless the clock is stopped at the end of a replay.
         """
         world = self.world
         trial = world.trial
         if not (trial and trial.without_fix and trial.with_fix):
             return {}
 
-        is_held_at_end = world.caption.spotlight == trial.trouble and world.clock.now() == trial.ended_at
-        if not is_held_at_end:
+        is_stopped_at_end = world.caption.spotlight == trial.trouble and world.clock.now() == trial.ended_at
+        if not is_stopped_at_end:
             return {}
         return {name: trial.with_fix[name] - trial.without_fix[name] for name in trial.with_fix}

@@ -1,4 +1,7 @@
-"""The bank that invoices are paid to. The queue can't see it, and can't undo a payment."""
+"""Simulates the bank that invoices are paid to.
+
+The queue can't see the bank, and can't undo a payment.
+"""
 
 from collections import Counter, deque
 from collections.abc import Callable, Container
@@ -7,18 +10,18 @@ from typing import Literal
 
 from jobqueue import Lease
 
-# The picture has room for so many missed calls, of so many invoices.
+# How many missed calls the picture can show, and for how many different invoices.
 MOST_CALLS = 24
 MOST_CALLERS = 8
 
 
 class BankDownError(Exception):
-    """The bank doesn't answer."""
+    """The bank is down, so the call failed."""
 
 
 @dataclass(frozen=True, slots=True)
 class Payment:
-    """A line of the ledger: who sent which invoice, with which idempotency key, and what the bank did."""
+    """One payment request in the bank's ledger, with its idempotency key and what the bank did."""
 
     lease: Lease
     key: str | None
@@ -26,25 +29,28 @@ class Payment:
 
 
 class Bank:
-    """Pays invoices, and calls `on_repeat` with the earlier and the new payment when one comes twice."""
+    """Pays invoices, and reports each invoice that arrives twice.
+
+    It calls `on_repeat` with the earlier and the new payment.
+    """
 
     def __init__(self, on_repeat: Callable[[Payment, Payment], None]) -> None:
         self.on_repeat = on_repeat
         self.is_up = True
         self.missed_calls = 0
-        self.first_calls = Counter[str]()  # the first of those, by job id
+        self.first_calls = Counter[str]()  # the missed calls that the picture shows, by job id
         self.paid_twice = 0
         self.ledger = deque[Payment](maxlen=9)  # newest first
         self.payments: dict[str, Payment] = {}  # by job id
 
     def switch(self, *, is_up: bool) -> None:
-        """Go up or down, and count missed calls from zero again."""
+        """Switch the bank on or off, and reset the count of missed calls."""
         self.is_up = is_up
         self.missed_calls = 0
         self.first_calls.clear()
 
     def connect(self, job_id: str) -> None:
-        """Answer a call about an invoice, or raise `BankDownError`."""
+        """Accept a call about an invoice, or count it as missed and raise `BankDownError`."""
         if not self.is_up:
             self.missed_calls += 1
             has_room = job_id in self.first_calls or len(self.first_calls) < MOST_CALLERS
@@ -71,7 +77,10 @@ class Bank:
             self.on_repeat(earlier, payment)
 
     def write_in_ledger(self, payment: Payment, earlier: Payment | None) -> None:
-        """Put a payment at the top of the ledger. The same invoice's earlier payment moves up next to it."""
+        """Put a payment at the top of the ledger.
+
+        An earlier payment of the same invoice moves up next to it.
+        """
         if earlier:
             if earlier in self.ledger:
                 self.ledger.remove(earlier)
@@ -79,5 +88,5 @@ class Bank:
         self.ledger.appendleft(payment)
 
     def keep_only(self, job_ids: Container[str]) -> None:
-        """Forget the payments of all other jobs."""
+        """Forget the payments of all jobs that aren't in `job_ids`."""
         self.payments = {job_id: payment for job_id, payment in self.payments.items() if job_id in job_ids}

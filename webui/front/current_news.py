@@ -11,13 +11,13 @@ from webui.front.options import YOUR_JOBS
 from webui.front.troubles import TROUBLES
 from webui.front.world import FULL_LINE, World
 
-FLOOD_JOBS = 4 * BACKLOG_JOBS  # with so many pending jobs, the visitor needs a way out more than an explanation
+FLOOD_JOBS = 4 * BACKLOG_JOBS  # from this many pending jobs on, the caption stops explaining troubles
 
 
 def current_news(world: World, pending_jobs: int) -> list[News]:
     """Return the news that is still true, the most important first.
 
-    The caption tells the first in full, and only names the other troubles. If there is nothing to tell,
+    The caption shows the first in full, and only names the other troubles. If there is nothing to show,
     the news is "next", which suggests what to try.
     """
     caption = world.caption
@@ -41,7 +41,10 @@ def current_news(world: World, pending_jobs: int) -> list[News]:
 
 
 def _rank(event: News) -> int:
-    """Return an event's place in the caption: a double payment, then other news of a zombie, then the rest."""
+    """Return an event's sort key for the caption.
+
+    A double payment comes first, then other news about a zombie, and then the rest.
+    """
     if event.kind == "twice":
         return 0
     return 1 if event.lease else 2
@@ -74,7 +77,7 @@ def _is_still_true(news: News, world: World, pending_jobs: int) -> bool:
 
 
 def _is_true_of_lease(kind: NewsKind, lease: Lease, world: World) -> bool:
-    """Return whether a lease and its worker still are as the news says."""
+    """Return whether news about a lease and its worker is still true."""
     match kind:
         case "frozen" | "crashed":
             return lease.lease_until > world.clock.now()
@@ -82,12 +85,12 @@ def _is_true_of_lease(kind: NewsKind, lease: Lease, world: World) -> bool:
             return world.workers[lease.worker_id].holds(lease)
         case "twice":
             return any(payment.lease.token == lease.token for payment in world.bank.ledger)
-        case _:  # the other kinds tell of the past
+        case _:  # the other kinds describe past events
             return True
 
 
 def _is_true_of_job(kind: NewsKind, job_id: str, world: World) -> bool:
-    """Return whether a job still is as the news says."""
+    """Return whether news about a job is still true."""
     is_deleted = job_id not in world.drawer.lives
     if is_deleted:
         return False
@@ -103,10 +106,10 @@ def _is_true_of_job(kind: NewsKind, job_id: str, world: World) -> bool:
 
 
 def _is_true_of_queue(news: News, world: World, pending_jobs: int) -> bool:
-    """Return whether the queue as a whole still is as the news says."""
+    """Return whether news about the whole queue is still true."""
     if news.kind == "storm":
         has_breaker_paused = bool(world.queue.paused())
         return not world.bank.is_up and news.is_fixed == has_breaker_paused
     if news.kind == "backlog":
         return world.is_rush and (news.is_fixed or pending_jobs > FULL_LINE)
-    return news.kind != "next"  # that stands for no news
+    return news.kind != "next"  # "next" means that there is no news

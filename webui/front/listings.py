@@ -1,4 +1,4 @@
-"""The source listings for "Show the code", read from the functions that the front page really runs.
+"""Builds the listings for "Show the code" from the functions that the front page really runs.
 
 A *fix* is a remedy that the visitor can switch on there, such as heartbeats or an idempotency key.
 """
@@ -44,7 +44,10 @@ SHOWN: dict[str, tuple[list[Callable[..., object]], str]] = {
 
 
 class Line(NamedTuple):
-    """A highlighted line of code. It's marked if it matters for the listing's topic."""
+    """A line of code with syntax highlighting.
+
+    It's marked if it matters for the listing's topic.
+    """
 
     number: int
     html: Markup
@@ -60,18 +63,18 @@ class Listing(NamedTuple):
 
 @cache
 def listings() -> dict[str, list[Listing]]:
-    """Return the listings for the worker and for each fix."""
+    """Return the source listings for the worker and for each fix, by topic."""
     by_topic = {}
     for topic, (functions, marked) in SHOWN.items():
         by_topic[topic] = [_listing(function, marked) for function in functions]
     return by_topic
 
 
-def _listing(function: Callable[..., object], marked: str) -> Listing:
+def _listing(function: Callable[..., object], marked_pattern: str) -> Listing:
     source_lines, first_number = inspect.getsourcelines(function)
     html_lines = coloured(textwrap.dedent("".join(source_lines))).splitlines()
     lines = [
-        Line(first_number + index, html_lines[index], is_marked=bool(re.search(marked, source)))
+        Line(first_number + index, html_lines[index], is_marked=bool(re.search(marked_pattern, source)))
         for index, source in enumerate(source_lines)
     ]
     return Listing(f"{function.__module__.replace('.', '/')}.py", lines)

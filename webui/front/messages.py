@@ -1,7 +1,7 @@
-"""The caption's sentences: a bold headline, and then what it means or what to do.
+"""Writes the caption's sentences, each with a bold headline and then an explanation or an instruction.
 
-`message` picks them by the kind of news. They're plain text with **bold** parts, which only `message` turns
-into HTML.
+`render_message` picks them by the kind of news. They're plain text with **bold** parts, which only that
+function turns into HTML.
 """
 
 import re
@@ -32,7 +32,7 @@ _IN_A_REPLAY: dict[TroubleKey, str] = {
 
 
 def message(advice: Advice) -> Markup:
-    """Return what the caption says about its news."""
+    """Return the caption's main message as HTML."""
     trouble = advice.trouble_to_fix
     if trouble and advice.button == "again" and advice.kind != "next":
         fix = TROUBLES[trouble].fix_title
@@ -44,19 +44,22 @@ def message(advice: Advice) -> Markup:
 
 
 def reminder(advice: Advice) -> str:
-    """Return the sentence that follows the message, if the visitor has something left to do."""
-    is_held = bool(advice.world.caption.spotlight)
-    if is_held and advice.can_replay and not advice.is_fix_on:
+    """Return a sentence that reminds the visitor to switch a fix on or restart a worker, or ""."""
+    is_stopped = bool(advice.world.caption.spotlight)
+    if is_stopped and advice.can_replay and not advice.is_fix_on:
         return Markup("<strong>Switch the fix on.</strong>")
     explains_a_trouble = advice.kind in TROUBLES and not advice.measured_changes
     if explains_a_trouble and advice.crashed_workers and advice.button == "next":
         names = " and ".join(advice.crashed_workers)
-        return f"Pressing Next restarts {names}." if is_held else f"Restart {names}, or press Next."
+        return f"Pressing Next restarts {names}." if is_stopped else f"Restart {names}, or press Next."
     return ""
 
 
 def how_to_cause(trouble: TroubleKey, world: World) -> str:
-    """Return how to cause a trouble from where the world stands now, as the end of a sentence."""
+    """Return an instruction for causing a trouble in the world's current state.
+
+    It begins in lowercase, because it ends another sentence.
+    """
     states = {worker.state for worker in world.workers.values()}
     needs_zombie = trouble in {"zombie", "twice"}
     if (needs_zombie or trouble == "crash") and "awake" not in states:
@@ -78,7 +81,7 @@ def _job(news: News) -> str:
 
 
 def _other_news(advice: Advice) -> str:
-    """Word the news that reads the same in any state of the world."""
+    """Return the message for a kind of news that has no function of its own in `_DESCRIBERS`."""
     news, who, job = advice.news, advice.worker_name, _job(advice.news)
     delay = YOUR_JOBS["delayed"].delay_millis // 1000
     attempts = advice.world.rules.attempts
@@ -161,7 +164,7 @@ def _replay(advice: Advice) -> str:
     return f"**↻ Replay** with {TROUBLES[trouble].fix_title.lower()}. {to_watch}"
 
 
-# -- the answers to a move -------------------------------------------------------------------------------
+# -- the responses to a move -----------------------------------------------------------------------------
 
 
 def _switched(advice: Advice) -> str:
@@ -272,7 +275,10 @@ def _twice(advice: Advice) -> str:
 
 
 def _late_report(advice: Advice) -> str:
-    """Return what became of a zombie's report on the invoice that came twice, if it has reported."""
+    """Return a sentence on whether the queue accepted a zombie's report on the repeated invoice.
+
+    Return "" if the zombie hasn't reported.
+    """
     late = advice.world.discoveries.late_report
     if not late or late.lease.job_id != advice.news.job_id:
         return ""

@@ -1,4 +1,4 @@
-"""What "Try again" needs: a journal of the visitor's moves, and a trouble's trial without and with its fix.
+"""Records a visitor's moves for "Try again", and compares a trouble without and with its fix.
 
 Nothing in a world is random. So the same moves at the same instants lead to the same state, and
 `World.try_again` gets back to a trouble by playing the journal on a new queue.
@@ -16,8 +16,8 @@ from webui.front.workers import Fix
 # One request plays the whole journal, so a queue that is older or busier than this has no replay.
 MOST_MOVES = 200
 MOST_MILLIS = 900_000
-LONGEST_MOVE = 40  # characters; a request can name a job by any text
-LONGEST_AFTERMATH = 20_000  # milliseconds; in a backlog, a job can starve
+LONGEST_MOVE = 40  # a request can name a job by any text
+LONGEST_AFTERMATH = 20_000  # in a backlog, a job that the replay waits for can starve
 
 CAUSES: dict[NewsKind, TroubleKey] = {
     "woke": "twice",
@@ -26,7 +26,7 @@ CAUSES: dict[NewsKind, TroubleKey] = {
     "bank": "storm",
     "rate": "backlog",
 }
-"""By the news that answers a move: the trouble that this move can cause."""
+"""The trouble that a move can cause, by the kind of news that responds to the move."""
 
 
 class Move(NamedTuple):
@@ -34,12 +34,12 @@ class Move(NamedTuple):
 
     at: int
     text: str
-    gets_invoice: bool = False  # whether its worker is handed an invoice first
+    gets_invoice: bool = False  # whether its worker gets an invoice first
     adds_flaky_job: bool = False  # whether a job that fails only once arrives with it
 
 
 class Aftermath(NamedTuple):
-    """The end of a replay, which waits for the jobs that bear the fix's cost."""
+    """The last part of a replay, which waits for the jobs that show the fix's cost."""
 
     news: News
     results: dict[str, float]  # as measured when that news came
@@ -56,7 +56,7 @@ class Journal:
     is_whole: bool = True
 
     def record(self, move: Move) -> None:
-        """Add a move, if there is room for it."""
+        """Add a move to the journal, or mark the journal as incomplete if it's too long or too old."""
         self.is_whole = len(self.moves) < MOST_MOVES and move.at <= MOST_MILLIS
         if self.is_whole:
             self.moves.append(move._replace(text=" ".join(move.text.split())[:LONGEST_MOVE]))
@@ -64,10 +64,13 @@ class Journal:
 
 @dataclass
 class Trial:
-    """A trouble that one move has caused. It's dropped if the visitor interferes."""
+    """A comparison of two runs of one trouble, without and with its fix.
+
+    It's dropped if the visitor makes another move that changes the simulation.
+    """
 
     trouble: TroubleKey
-    moves: list[Move]  # the journal, which ends with that move
+    moves: list[Move]  # the journal, which ends with the move that caused the trouble
     job_id: str  # the job that it's about, if any
     jobs: list[tuple[str, int, str | None]]  # the `job_states` right after that move
     totals: dict[str, int]  # `World.totals` when the latest run began
@@ -77,13 +80,19 @@ class Trial:
     is_replaying: bool = False
     aftermath: Aftermath | None = None
 
-    def ends_with(self, sight: News) -> bool:
-        """Return whether the run that is under way was waiting for this sight."""
-        is_under_way = self.is_replaying or not (self.without_fix or sight.is_fixed)
-        return is_under_way and not self.aftermath and (sight.kind, sight.job_id) == (self.trouble, self.job_id)
+    def ends_with(self, news: News) -> bool:
+        """Return whether this news ends the trial's current run.
+
+        The news must be about the trial's trouble and job.
+        """
+        is_under_way = self.is_replaying or not (self.without_fix or news.is_fixed)
+        return is_under_way and not self.aftermath and (news.kind, news.job_id) == (self.trouble, self.job_id)
 
     def measure(self, news: News, queue: JobQueue, bank: Bank, totals: dict[str, int]) -> dict[str, float]:
-        """Measure a run that ends with this news. `Trouble.measures` picks the results to show."""
+        """Return the measurements of a run that ends with this news.
+
+        `Trouble.measures` picks the measurements to show.
+        """
         added = {name: total - self.totals[name] for name, total in totals.items()}
         pending = queue.list_jobs(status="PENDING", limit=1000)
         paused = queue.paused()
@@ -101,7 +110,7 @@ class Trial:
         }
 
     def finish(self, results: dict[str, float], now: int) -> None:
-        """Keep the results of the run that is under way."""
+        """Store the results of the current run, as the run without or with the fix."""
         if self.is_replaying:
             self.with_fix = results
         else:
@@ -110,7 +119,7 @@ class Trial:
         self.is_replaying = False
 
     def moves_with_fix(self) -> list[Move]:
-        """Return the same moves, with the fix switched on in time."""
+        """Return the trial's moves, plus a move that switches the fix on before the trouble's cause."""
         *earlier, cause = self.moves
         fix = Move(max(0, cause.at - TROUBLES[self.trouble].head_start), f"cure {self.trouble} on")
         before = [move for move in earlier if move.at <= fix.at]
@@ -119,5 +128,8 @@ class Trial:
 
 
 def job_states(queue: JobQueue) -> list[tuple[str, int, str | None]]:
-    """Return each job's status, attempts and worker. Two runs are compared only if they start with the same."""
+    """Return each job's status, attempts and worker.
+
+    Two runs are compared only if they start with the same states.
+    """
     return [(job.status, job.attempts, job.worker_id) for job in queue.list_jobs(limit=1000)]

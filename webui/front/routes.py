@@ -1,4 +1,4 @@
-"""The front page's routes: a GET shows the page, and a POST makes one move.
+"""Serves the front page, and applies one move for each POST.
 
 The whole picture is one form, and each button's value is a move. htmx posts the form, and morphs the old
 picture into the one that comes back. It also posts a tick five times a second. Without JavaScript the browser
@@ -9,7 +9,7 @@ of them in memory. The visitor unlocks a *card* for each trouble that they cause
 world, and keeps their cards in case the server forgets that world: "0123456789abcdef:twice.zombie-cured".
 The *bare* page is the one that a lesson shows in a frame, and it neither reads nor sets that cookie.
 
-The page adds `guided=1` to each move, and then each first discovery holds the clock. Without it, only
+The page adds `guided=1` to each move, and then each first discovery stops the clock. Without it, only
 the first double payment does, so a script's ticks keep the clock going.
 """
 
@@ -37,9 +37,9 @@ A_YEAR = 365 * 86_400
 @front.get("/")
 @front.get("/play", endpoint="bare_page")
 def page() -> str:
-    """Show the world that the address or the cookie names, or how a new one begins.
+    """Show the front page with the world that the address or the cookie names, or with a new world.
 
-    A lesson frames the bare page, which always shows a new world. So does the address `?world=new`.
+    The bare page, which a lesson embeds, ignores the cookie. The address `?world=new` always shows a new world.
     """
     requested = request.args.get("world", "")
     is_bare = request.endpoint == "front.bare_page"
@@ -48,8 +48,8 @@ def page() -> str:
 
     name = world_name(requested or last_played)
     existing = visitors().find(name)
-    world = existing or World(cards)  # a new one isn't kept: a GET creates nothing
-    if not existing and not requested:  # only the cookie remembers it, so the visitor just starts afresh
+    world = existing or World(cards)  # a new world isn't stored, since a GET must create nothing
+    if not existing and not requested:  # only the cookie remembers it, so the visitor just starts over
         name = ""
 
     standing = learner.progress().course
@@ -67,7 +67,10 @@ def page() -> str:
 
 @front.post("/play/moves")
 def move() -> Response:
-    """Make a move in the visitor's world, and return the new picture. The first move creates the world."""
+    """Apply the posted button or clock tick to the visitor's world, and return the new picture.
+
+    The first move creates the world.
+    """
     requested = world_name(request.form.get("world", ""))
     is_bare = "bare" in request.form
     name = requested or token_hex(8)
@@ -101,7 +104,10 @@ def move() -> Response:
 
 
 def picture_here(world: World, *, is_forgotten: bool = False, is_returning: bool = False) -> dict[str, Any]:
-    """Return the picture's variables. On a site of files, the first picture waits for Python."""
+    """Return the picture's template variables for this application.
+
+    On a static site, the first picture waits for the browser's Python to start.
+    """
     site: Any = current_app.jinja_env.globals.get("site")
     waits = bool(site and site.waits_for_python())
     return picture_of(
@@ -114,7 +120,10 @@ def picture_here(world: World, *, is_forgotten: bool = False, is_returning: bool
 
 
 def play(world: World, move: str) -> None:
-    """Apply a button's move or a clock tick to the world; abort with 422 if the move is unknown."""
+    """Apply a button's move or a clock tick to the world.
+
+    Abort with status 422 if the move is unknown.
+    """
     if move != "tick":
         try:
             world.play(move)
@@ -125,7 +134,7 @@ def play(world: World, move: str) -> None:
 
 
 def world_name(text: str) -> str:
-    """Return the text if it can be a world's name, or else ""."""
+    """Return the text if it's a valid world name, or else ""."""
     return text if re.fullmatch(r"[0-9a-f]{16}", text) else ""
 
 

@@ -16,26 +16,26 @@ OptionalTrouble = Literal[TroubleKey, ""]  # "" means no trouble
 class Measure(NamedTuple):
     """A column of the comparison without and with a fix."""
 
-    name: str  # in `Trial.measure`
+    name: str  # a key in the results of `FixTrial.measure_run`
     label: str
     unit: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class Trouble:
-    """A card on the page."""
+    """A failure that a visitor can cause, with its fix and the texts of its card."""
 
     title: str
-    hue: str  # the CSS class of its colour
+    hue: str  # the CSS class of its color
     how: str  # how to cause it
     story: str | None  # the story that explains it; None for the load lab
     lesson: str  # the number of the lesson that teaches its fix
     fix: Fix
     fix_title: str
     fix_does: str  # what the fix does, and what it doesn't
-    measures: tuple[Measure, ...] = ()  # the fix's gain, its cost, and what else makes those add up
-    head_start: int = 0  # in a replay, the fix is on so many milliseconds before the trouble's cause
-    builds_up: int = 0  # its picture is held no sooner than so many milliseconds after its cause
+    measures: tuple[Measure, ...] = ()  # the fix's gain, its cost, and any number that explains those two
+    head_start: int = 0  # how many milliseconds before the trouble's cause a replay switches the fix on
+    builds_up: int = 0  # the minimum milliseconds between the trouble's cause and stopping the clock
 
 
 TROUBLES: dict[TroubleKey, Trouble] = {

@@ -10,10 +10,12 @@ MOST_WORLDS = 200
 
 
 class Visitors:
-    """Keeps the worlds that were played most recently. Its lock guards the table; each world has its own.
+    """Stores the worlds that were played most recently.
+
+    Its lock guards only the table of worlds. Each world has its own lock.
 
     Args:
-        real_time: the clock whose pace the worlds keep while their pages are open.
+        real_time: the clock that sets the worlds' pace while their pages are open.
     """
 
     def __init__(self, real_time: TimeSource) -> None:
@@ -27,7 +29,10 @@ class Visitors:
             return self._worlds.get(name)
 
     def keep(self, name: str, world: World) -> None:
-        """Keep a world as the most recent one. If there are too many, forget the one that was idle longest."""
+        """Store a world as the most recently played.
+
+        If there are too many worlds, forget the one that has been idle longest.
+        """
         with self._lock:
             self._worlds[name] = world
             self._worlds.move_to_end(name)
