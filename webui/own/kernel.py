@@ -19,7 +19,10 @@ class Kernel:
         self._loop = loop
 
     def submit(self, work: Callable[[], None]) -> threading.Event:
-        """Run `work` as soon as the kernel is free; return an event that is set when it has ended."""
+        """Schedule `work` to run as soon as the kernel is free.
+
+        Return an event that is set when the work has ended.
+        """
         has_ended = threading.Event()
         # By default, asyncio copies the caller's context variables, and with them the board's Flask request.
         self._loop.call_soon_threadsafe(self._run, work, has_ended, context=contextvars.Context())

@@ -1,4 +1,7 @@
-"""Captures what a handler prints, logs and displays. Jupyter would put that below whichever cell ran last."""
+"""Captures what a handler prints, logs and displays.
+
+Otherwise Jupyter would put that output below whichever cell ran last.
+"""
 
 import sys
 import threading
@@ -12,13 +15,16 @@ from jobqueue.display.markup import READ_CHARACTERS
 
 
 def shell() -> Any:
-    """Return the IPython shell that runs the cells; None outside a notebook."""
+    """Return the IPython shell that runs the cells, or None outside a notebook."""
     # The built-in `get_ipython` is there only while a cell runs.
     return sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
 
 
 class Printed:
-    """The start of one thread's output. A handler that prints in an endless loop must not fill the memory."""
+    """Captures the beginning of one thread's output.
+
+    The length is limited, so that a handler that prints in an endless loop can't fill the memory.
+    """
 
     def __init__(self) -> None:
         self.text = ""
@@ -26,7 +32,10 @@ class Printed:
 
     @contextmanager
     def capturing(self) -> Iterator[None]:
-        """Capture until the block ends. The streams stay the same objects, since loggers hold on to them."""
+        """Capture the current thread's output until the block ends.
+
+        The streams stay the same objects, since loggers keep references to them.
+        """
         with ExitStack() as stack:
             for stream in (sys.stdout, sys.stderr):
                 stack.enter_context(patch.object(stream, "write", partial(self._write, stream.write)))
@@ -49,7 +58,10 @@ class Printed:
         return len(text)
 
     def _display(self, message: dict[str, Any]) -> dict[str, Any] | None:
-        """Keep the text of a `display`, and drop a `clear_output`. An update knows its cell, and passes."""
+        """Capture the text of an IPython `display` message, and drop a `clear_output` message.
+
+        An update of an existing display is passed on, because it already belongs to a cell.
+        """
         if message["msg_type"] == "update_display_data":
             return message
         if message["msg_type"] == "display_data":

@@ -23,11 +23,11 @@ class Run(NamedTuple):
     is_repeat: bool  # an earlier run of the job has returned, so the work was already done
     has_failed: bool
     outcome: str  # what it returned or raised, or else what it printed
-    text: str  # all of that
+    text: str  # what it printed, what it returned or raised, and any advice
 
 
 class Runs:
-    """A handler, or None, and its runs, oldest first."""
+    """Calls the learner's handler, if there is one, and records its runs, oldest first."""
 
     def __init__(self) -> None:
         self.latest = deque[Run](maxlen=MOST_RUNS)
@@ -37,7 +37,7 @@ class Runs:
         self._namespace: dict[str, Any] = {}  # where `name` stands for the handler
 
     def use(self, handler: Handler) -> None:
-        """Call this handler from now on."""
+        """Set the handler, and find the variable that holds it so that a redefinition takes effect."""
         self._handler = handler
         self.name = getattr(handler, "__name__", "handler")
         self._namespace = {}
@@ -50,12 +50,18 @@ class Runs:
 
     @property
     def handler(self) -> Handler | None:
-        """The handler. If a cell has defined its function again, it's the new definition."""
+        """The current handler.
+
+        If a cell has redefined the function, this is the new definition.
+        """
         newest = self._namespace.get(self.name)
         return newest if callable(newest) else self._handler
 
     def call(self, context: Context, now: int) -> Ending:
-        """Run the handler, and return how it ended. Without a handler, every job succeeds."""
+        """Run the handler, record the run, and return how it ended.
+
+        Without a handler, every job succeeds.
+        """
         if self.handler is None:
             return Ending()
         self._handler = self.handler  # in case a cell uses its name for something else
@@ -85,7 +91,7 @@ class Runs:
 
 
 def _advice_on(error: str) -> str:
-    """Return a sentence on an error that newcomers often meet here; an empty one for any other."""
+    """Return advice on an error that beginners often cause in a handler, or "" for any other error."""
     if error.startswith("AttributeError: 'Context' object"):
         return "The job's fields are in context.lease, as in context.lease.payload."
     if error.startswith(("EOFError: EOF when reading a line", "BdbQuit")):
