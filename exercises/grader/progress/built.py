@@ -1,4 +1,4 @@
-"""Lists what a learner has built, for the course's last screen: the passed work, and the file of each."""
+"""Lists a learner's passed work and its files, for the course's last screen."""
 
 import json
 from collections.abc import Iterator
@@ -17,13 +17,16 @@ WORKER = "worker.py"
 DIGESTS = ".written.json"
 """The file in lesson 14's project that has the digest of each file as the lesson last wrote it."""
 SOLVED = "solved"
-"""Among those digests, that of the worker which last passed the first seven rounds."""
+"""The key in that file for the digest of the worker that last passed the first seven rounds."""
 SOLVED_EIGHT = "solved_eight"
-"""That of the worker which last passed all eight. Older copies of the lesson play only seven."""
+"""The key for the worker that last passed all eight rounds. Older copies of the lesson play only seven."""
 
 
 class Built(NamedTuple):
-    """A piece of work, and its file or folder in `answers/`; empty if that is missing, as after an import."""
+    """A piece of passed work, and its file or folder in `answers/`.
+
+    `file` is empty if the file is missing, as it is after an import.
+    """
 
     title: str
     file: str
@@ -49,17 +52,20 @@ def built_by(progress: Progress) -> list[Built]:
 
 
 def digest(text: str) -> str:
-    """Return the digest of a file in lesson 14's project."""
+    """Return the SHA-256 digest of a project file's text, for lesson 14."""
     return sha256(text.encode()).hexdigest()
 
 
 def has_solved_worker(project: Path) -> bool:
-    """Return whether the project's worker, as it is now, has solved either version of lesson 14's puzzle."""
+    """Return whether the project's current worker.py has solved either version of lesson 14's puzzle."""
     return rounds_won(project) > 0
 
 
 def rounds_won(project: Path) -> int:
-    """Return with how many rounds the project's worker, as it is now, has solved the puzzle: 8, 7 or 0."""
+    """Return how many rounds of lesson 14's puzzle the project's current worker.py has won.
+
+    The result is 8, 7, or 0 if this version of the worker hasn't solved the puzzle.
+    """
     digests = _read_digests(project)
     try:
         worker = digest((project / WORKER).read_text(encoding="utf-8"))
@@ -71,7 +77,7 @@ def rounds_won(project: Path) -> int:
 
 
 def most_rounds_won(project: Path) -> int:
-    """Like `rounds_won`, but for the best version of the worker so far."""
+    """Return how many rounds of lesson 14's puzzle the best version of the worker has won (8, 7 or 0)."""
     digests = _read_digests(project)
     if SOLVED_EIGHT in digests:
         return 8
@@ -92,7 +98,10 @@ def _begun_exercises(progress: Progress) -> Iterator[Exercise]:
 
 
 def _title_of_passed_work(exercise: Exercise, progress: Progress) -> str:
-    """Name what has passed of an exercise; "" if nothing has. Only the learner's own queue counts in part."""
+    """Return a title for the passed part of an exercise, or "" if nothing has passed.
+
+    Only the exercises of the learner's own queue can pass in part.
+    """
     if exercise.id not in QUEUE_IDS.values():
         return exercise.title if progress.has_passed(exercise.id) else ""
     steps = [step for step in steps_of(PATHS[WHOLE_COURSE]) if step.exercise == exercise.short]
@@ -111,7 +120,7 @@ def _name_if_present(file: Path) -> str:
 
 
 def built_in_words(progress: Progress) -> tuple[str, list[str]]:
-    """Return a heading and a line for each piece of work, for a terminal or a notebook."""
+    """Return a heading and one line for each piece of passed work, for a terminal or a notebook."""
     built = built_by(progress)
     if not built:
         return f"None of your exercises has passed yet. To start building your own queue: {jobkit()} build", []

@@ -1,4 +1,6 @@
-"""The optional clock of a timed challenge, which never costs points. Without hints, it's a rehearsal.
+"""Times an exercise as an optional challenge, which never costs points.
+
+A *rehearsal* is a timed challenge without hints.
 
 The timer is kept in an `ExerciseProgress`. While it runs, `clock` is when it started. A pass stops it: `clock`
 becomes None, and `took` has the seconds. `now` is in seconds since the epoch.
@@ -39,7 +41,10 @@ def start(
 
 
 def is_rehearsal(state: ExerciseProgress, exercise: Exercise, now: int) -> bool:
-    """Whether hints are withheld now. A rehearsal ends with a pass, or when its time is over."""
+    """Return whether a timed challenge without hints is in progress.
+
+    Such a rehearsal ends with a pass, or when its time is up.
+    """
     if not state.no_hints or state.clock is None:
         return False
     return now - state.clock < _limit_minutes(state, exercise) * MINUTE
@@ -52,7 +57,10 @@ def without_hints(result: Result) -> Result:
 
 
 def note(state: ExerciseProgress, exercise: Exercise, result: Result, now: int) -> None:
-    """Record a result in a timed challenge: points count if they are in time; a pass stops the timer."""
+    """Record a check's result in a timed challenge.
+
+    Its points count toward `in_time` if the time isn't up. A pass stops the timer.
+    """
     if state.clock is None:
         return
     spent = max(0, now - state.clock)  # the system's clock may have been set back
@@ -64,7 +72,7 @@ def note(state: ExerciseProgress, exercise: Exercise, result: Result, now: int) 
 
 
 def words(state: ExerciseProgress, exercise: Exercise, now: int) -> str:
-    """Return a sentence on the time used in a timed challenge; empty if no timer was started.
+    """Return a sentence on the time used in a timed challenge, or "" if no timer was started.
 
     >>> from types import SimpleNamespace
     >>> challenge = SimpleNamespace(minutes=45, points=42)

@@ -1,4 +1,7 @@
-"""Sums up a learner's course for its last screen. It claims only what their progress shows."""
+"""Summarizes a learner's course for its last screen.
+
+The summary claims only what the learner's progress shows.
+"""
 
 from pathlib import Path
 from typing import NamedTuple
@@ -10,7 +13,7 @@ from exercises.grader.progress.progress_file import Progress
 
 
 class Feat(NamedTuple):
-    """What a task adds to the learner's queue, and the trouble that its checks put the queue through."""
+    """A feature that a task adds to the learner's queue, and the failure that its checks simulate."""
 
     exercise: str
     task: int
@@ -19,7 +22,7 @@ class Feat(NamedTuple):
 
     @property
     def step(self) -> CourseStep:
-        """The task as a step of the course."""
+        """The `CourseStep` of the task that adds this feature."""
         return CourseStep(idea_for_task(self.task, self.exercise), self.exercise, self.task)
 
 
@@ -44,12 +47,12 @@ SAFE_JOBS = {
 
 
 def list_feats(progress: Progress) -> list[Feat]:
-    """Return the feats whose tasks have passed."""
+    """Return the queue features whose tasks have passed."""
     return [feat for feat in FEATS if progress.has_done(feat.step)]
 
 
 def describe_work(progress: Progress) -> list[str]:
-    """Return a sentence each about the learner's queue, jobs and worker, as far as those have passed."""
+    """Return one sentence each about the learner's queue, jobs and worker, for those that have passed."""
     sentences = []
     if progress.has_built(1) or progress.has_built(1, PART_TWO):
         features = [feat.feature for feat in list_feats(progress)]
@@ -70,7 +73,7 @@ def describe_work(progress: Progress) -> list[str]:
 
 
 def summarize(progress: Progress) -> list[str]:
-    """Return the sentences about the work, and one about what the queue has survived."""
+    """Return sentences about the learner's passed work, and about the failures that their queue survived."""
     sentences = describe_work(progress)
     if troubles := [feat.trouble for feat in list_feats(progress)]:
         sentences.append(f"In its checks, your queue has survived {_join(troubles)}.")
@@ -78,7 +81,7 @@ def summarize(progress: Progress) -> list[str]:
 
 
 def find_readme(progress: Progress) -> Path | None:
-    """Return the README of lesson 14's project; None if there is none."""
+    """Return the path of the README in lesson 14's project, or None if there is none."""
     readme = progress.path.parent / PROJECT / "README.md"
     return readme if readme.is_file() else None
 

@@ -80,16 +80,22 @@ class ExerciseProgress:
         self.has_passed = self.has_passed or 0 < self.possible <= self.best
 
     def note_mistakes(self, *names: str) -> None:
-        """Add misconception ids and check names to `met`, in order and without duplicates."""
+        """Add ids of diagnosed mistakes and names of failed checks to the list `met`.
+
+        The list keeps its order, and has no duplicates.
+        """
         self.met = list(dict.fromkeys([*self.met, *names]))[:MOST_MET]
 
     @property
     def shown(self) -> int:
-        """How many hints were shown for the last diagnosis. At least 1, since the report shows the first."""
+        """The number of hints shown for the last diagnosed mistake.
+
+        It's at least 1, since the report shows the first hint.
+        """
         return self.hints.get(self._hint_key, 1)
 
     def show_next(self, top: int) -> None:
-        """Count one more hint as shown for the last diagnosis, up to `top`."""
+        """Count one more hint as shown for the last diagnosed mistake, up to a count of `top`."""
         self.hints[self._hint_key] = min(self.shown + 1, top)
         while len(self.hints) > MOST_HINT_COUNTS:
             oldest = next(iter(self.hints))
@@ -97,12 +103,14 @@ class ExerciseProgress:
 
     @property
     def _hint_key(self) -> str:
-        """The key in `hints` for the last diagnosis."""
+        """The key in `hints` for the last diagnosed mistake in the last checked answer."""
         return f"{self.misconception} in {self.answer}"
 
 
 def read_progress(saved: Any, wanted: tuple[str, ...]) -> tuple[ExerciseProgress, list[str]]:
-    """Build an `ExerciseProgress` from the valid `wanted` fields. Return it, and the invalid fields' names.
+    """Build an `ExerciseProgress` from those `wanted` fields of untrusted JSON that are valid.
+
+    Also return the names of the invalid fields.
 
     >>> state, ignored = read_progress({"points": 3, "best": "x"}, ("points", "best"))
     >>> state.points, state.best, ignored
@@ -181,7 +189,7 @@ IS_VALID: dict[str, Callable[[object], bool]] = {
     "is_pay_outdated": lambda saved: isinstance(saved, bool),
     "undecided_tasks": lambda saved: isinstance(saved, list) and all(map(_is_points, saved)),
 }
-# Older files lack these, so their absence is no damage.
+# Older files lack these, so a file without them isn't damaged.
 OPTIONAL_FIELDS = {
     "clock",
     "in_time",

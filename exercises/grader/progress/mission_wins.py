@@ -1,4 +1,4 @@
-"""The missions that a learner has won, as `Progress.missions` holds them: the fewest moves, by mission."""
+"""Reads and updates `Progress.missions`, which has the fewest moves in which each mission was won."""
 
 from collections.abc import Collection
 from typing import Any
@@ -28,7 +28,10 @@ def read_wins(saved: Any) -> tuple[dict[str, int], list[str]]:
 
 
 def note_win(wins: dict[str, int], name: str, moves: int) -> bool:
-    """Remember a win if it's the first or the shortest so far; return whether it is."""
+    """Record a mission win if it's the first or has the fewest moves so far.
+
+    Return whether the win was recorded.
+    """
     is_best = moves < wins.get(name, MOST_MOVES + 1)
     if is_best:
         wins[name] = moves

@@ -1,6 +1,6 @@
 """Exports a learner's progress to a file, and imports it on another machine, keeping the better results.
 
-An imported file is accepted whole or refused, because a partly valid file can't be trusted.
+An imported file is accepted whole or rejected, because a partly valid file can't be trusted.
 """
 
 import json
@@ -21,7 +21,7 @@ MOST_EXERCISES = 1_000
 
 @dataclass(frozen=True, slots=True)
 class Merged:
-    """The result of importing a progress file: the names of the entries that are new, improved or unchanged."""
+    """The names of the entries that an imported progress file has added, improved or left unchanged."""
 
     new: tuple[str, ...]
     better: tuple[str, ...]
@@ -43,10 +43,10 @@ def export(progress: Progress, to: Path) -> None:
 
 
 def take_in(progress: Progress, source: Path) -> Merged:
-    """Merge a file into the progress: for each exercise the better result of both counts.
+    """Merge an exported file into the progress, keeping the better result for each exercise.
 
     Raises:
-        ExerciseError: The file is not what `export` writes; nothing of it was taken.
+        ExerciseError: The file is not what `export` writes; nothing was imported.
     """
     other = _read(source)
     new: list[str] = []
@@ -81,14 +81,17 @@ def take_in(progress: Progress, source: Path) -> Merged:
 
 
 def _merge(mine: ExerciseProgress, theirs: ExerciseProgress) -> None:
-    """Merge the best score and the hints of `theirs` into `mine`. The local result of the last check stays."""
+    """Merge the best score and the hints of `theirs` into `mine`.
+
+    The result of the last check in `mine` is kept.
+    """
     mine.best = max(mine.best, theirs.best)
     mine.possible = max(mine.possible, theirs.possible)
     mine.has_passed = mine.has_passed or theirs.has_passed
     mine.has_paid_once = mine.has_paid_once or theirs.has_paid_once
-    for hinted, shown in theirs.hints.items():
-        if hinted in mine.hints or len(mine.hints) < MOST_HINT_COUNTS:
-            mine.hints[hinted] = max(shown, mine.hints.get(hinted, 0))
+    for hint_key, shown in theirs.hints.items():
+        if hint_key in mine.hints or len(mine.hints) < MOST_HINT_COUNTS:
+            mine.hints[hint_key] = max(shown, mine.hints.get(hint_key, 0))
 
 
 def _read(source: Path) -> Progress:

@@ -41,7 +41,9 @@ class Standing:
 
     @classmethod
     def read(cls, saved: Any) -> tuple[Self, list[str]]:
-        """Build a `Standing` from the valid fields of untrusted JSON. Return it, and the invalid fields.
+        """Build a `Standing` from the valid fields of untrusted JSON.
+
+        Also return the names of the invalid fields.
 
         >>> Standing.read({"finished": ["00"], "missed": 3})
         (Standing(path='first', begun=[], finished=['00'], watched=[], missed=[]), ['missed of the course'])
@@ -59,11 +61,17 @@ class Standing:
 
     @property
     def way(self) -> CoursePath:
-        """The path that the map shows. The default path is the whole course's first part, and goes on in it."""
+        """The course path that the map shows.
+
+        It's the chosen path, except that a learner on the default path sees the whole course.
+        """
         return PATHS[WHOLE_COURSE] if self.path == FIRST_HOUR else self.chosen
 
     def note_guess(self, question: str, *, is_right: bool) -> None:
-        """Remember a wrong guess for review, or forget it after a right one."""
+        """Add a question to `missed` after a wrong guess, or remove it after a right guess.
+
+        The question's lesson counts as begun.
+        """
         if question in self.missed:
             self.missed.remove(question)
         if not is_right:
@@ -72,15 +80,18 @@ class Standing:
             _add_new(self.begun, lesson)
 
     def note_finished(self, lesson: str) -> None:
-        """Remember that the lesson of this number is finished."""
+        """Record that the lesson with this number is finished."""
         _add_new(self.finished, lesson)
 
     def note_watched(self, story: str) -> None:
-        """Remember that a story was played to its answer."""
+        """Record that the learner has watched a story up to the answer to its question."""
         _add_new(self.watched, story)
 
     def take_in(self, other: Self) -> None:
-        """Merge in the progress from another machine. The local choice of path stays, unless none was made."""
+        """Merge in the course progress from another machine.
+
+        The local choice of path is kept, unless none was made.
+        """
         # Either of these can mean "not chosen": FIRST_HOUR is the default, and older files have WHOLE_COURSE.
         if self.path in {FIRST_HOUR, WHOLE_COURSE} and other.path != FIRST_HOUR:
             self.path = other.path
@@ -99,7 +110,11 @@ class Standing:
         return sum(idea.number in self.finished for idea in path.ideas)
 
     def next_idea(self, after: Idea | None = None) -> Idea | None:
-        """Return the first unfinished required topic, or None. With `after`, any topic, later ones first."""
+        """Return the next unfinished lesson on the chosen path, or None.
+
+        Without `after`, only required lessons count. With `after`, all lessons count, and later lessons come
+        first.
+        """
         unfinished = [
             idea for idea in _ideas_after(self.chosen.ideas, after) if idea.number not in self.finished
         ]
@@ -108,7 +123,10 @@ class Standing:
         return unfinished[0] if unfinished else None
 
     def next_exercise(self, after: str, left: Collection[str]) -> str | None:
-        """Return the exercise to do after `after`, among those `left`, or None. Names look like "ex03"."""
+        """Return the exercise in `left` to do after the exercise `after`, or None.
+
+        The names are short names, such as "ex03".
+        """
         current = idea_of(after)
         # Practice exercises build on each other in the order of their lessons' numbers.
         by_number = sorted([*self.way.ideas, *self.way.optional], key=lambda idea: idea.number)
@@ -122,7 +140,10 @@ class Standing:
         return None
 
     def lesson_between(self, done: str, following: str) -> Idea | None:
-        """Return the lesson to read between two exercises; None if they share one, or it's finished."""
+        """Return the lesson to read between the exercises `done` and `following`.
+
+        Return None if both belong to the same lesson, or if that lesson is finished.
+        """
         idea = idea_of(following)
         if idea is None or idea == idea_of(done) or idea.number in self.finished:
             return None
@@ -130,7 +151,7 @@ class Standing:
 
 
 def _ideas_after(ideas: Sequence[Idea], after: Idea | None) -> list[Idea]:
-    """Return the topics that come after `after`, then wrap around to the earlier ones."""
+    """Return the lessons that come after `after`, followed by the earlier lessons."""
     if after in ideas:
         position = ideas.index(after)
         return [*ideas[position + 1 :], *ideas[:position]]
