@@ -1,4 +1,4 @@
-"""`lesson.follow`: watches one job of lesson 00's real queue and worker, and keeps its picture up to date.
+"""Implements `lesson.follow`, which shows a live picture of one job in lesson 00's real queue.
 
 Twenty times a second it reads the job from the queue and the workers' logs (`l00_worker.py`) into a `Moment`,
 which `l00_moment.py` draws. It returns when the job has ended, and raises if the job can't end.
@@ -58,7 +58,10 @@ def follow(queue: JobQueue, job: str, until: str = "") -> None:
 
 
 class _LivePicture:
-    """A cell's output that is redrawn in place. Outside a notebook, only the last moment is printed."""
+    """A cell's output that is redrawn in place.
+
+    Outside a notebook, only the last picture is printed.
+    """
 
     def __init__(self) -> None:
         self._handle: Any = None  # IPython's handle on the output
@@ -94,13 +97,13 @@ def _raise_for_trouble(view: JobView) -> None:
                 "The worker has stopped. Fix the error in its log below, and then run `worker.restart()`.",
                 worker.log[-_MOST_LOG_LINES:],
             )
-    # The words of the worker's log for a job that it can't run.
-    refusal = f"no handler for its type {view.type!a}"
-    if running and all(any(refusal in line for line in worker.log) for worker in running):
+    # The worker logs this text for a job that it can't run.
+    no_handler_text = f"no handler for its type {view.type!a}"
+    if running and all(any(no_handler_text in line for line in worker.log) for worker in running):
         raise LessonError(
             "The job type in `@handler(...)` must match the type in `queue.submit(...)`. Fix the type, "
             "run the cell that you changed, and start the worker again.",
-            [line for line in running[0].log if refusal in line],
+            [line for line in running[0].log if no_handler_text in line],
         )
 
 
@@ -140,7 +143,7 @@ def _describe_attempt(attempt: Attempt, *, is_last: bool, view: JobView) -> str:
 
 
 def _worker_row(view: JobView) -> list[str]:
-    """Return the worker process's real state for the picture: an icon or state, a title and a remark."""
+    """Return the picture's row for the worker process, as an icon or state, a title and a remark."""
     running = _running_workers()
     is_leased = view.status is JobStatus.RUNNING
     if not running:
@@ -156,9 +159,9 @@ def _worker_row(view: JobView) -> list[str]:
 
 
 def _log_since_lease(job: str, log: list[str]) -> list[str]:
-    """Return the lines of a worker's log from its first lease of this job onwards."""
+    """Return the lines of a worker's log from its first lease of this job onward."""
     lines = list(log)  # the worker may be writing
-    for place, line in enumerate(lines):
+    for index, line in enumerate(lines):
         if line.startswith(f"{job} leased"):
-            return lines[place:]
+            return lines[index:]
     return []

@@ -17,14 +17,16 @@ _STATUS_STYLES = {
     JobStatus.DEAD: ("dead", "dead"),
     JobStatus.CANCELLED: ("cancelled", "wait"),
 }
-"""For each status, its name in pictures and its colour."""
+"""For each status, its name in pictures and its color."""
 
 
 class Moment(NamedTuple):
-    """One frame of lesson 00's live picture of a job and its worker. It's plain data, so it can be recorded.
+    """One frame of lesson 00's live picture of a job and its worker.
+
+    It's plain data, so it can be recorded.
 
     Attributes:
-        remark: what stands beside the job's id, such as its result.
+        remark: the text beside the job's id, such as its result.
         worker: three texts: its state, such as "idle", which chooses its icon; a title; and a remark.
         attempts: a sentence for each attempt that has ended.
         log: what the workers have printed about the job.
@@ -57,9 +59,9 @@ def draw(moment: Moment) -> Shown:
 
 
 def _status_boxes(current: JobStatus, remark: str) -> list[str]:
-    """Return a box for each status, as `setup` takes them: a colour, a colon, and the text.
+    """Return a box for each job status, in the format "color: text" that `setup` takes.
 
-    Only the current one is filled, as in "run: **running**". The others have the colour "open".
+    Only the current status is filled, as in "run: **running**". The others have the color "open".
     """
     boxes = []
     for status, (name, look) in _STATUS_STYLES.items():
@@ -71,7 +73,10 @@ def _status_boxes(current: JobStatus, remark: str) -> list[str]:
 
 
 def _folded_log(log: list[str]) -> str:
-    """Return the worker's log as HTML. It starts open, unless a traceback makes it long."""
+    """Return the worker's log as a collapsible HTML section.
+
+    The section starts open, unless a traceback makes the log long.
+    """
     has_traceback = any(line.lstrip().startswith("Traceback") for line in log)
     lines = tag("pre", "\n".join(log), style=f"{PRE};overflow-wrap:anywhere")
     summary = tag("summary", "The worker's own log")

@@ -1,6 +1,6 @@
 """Lesson 00's opening picture: the three parts of a system.
 
-A *look*, such as "run", names a colour. `halves` frames a picture, and returns it as a cell's output.
+A *look*, such as "run", names a color. `halves` frames a picture, and returns it as a cell's output.
 """
 
 from jobqueue.simulation.drawing.svg import tag

@@ -1,4 +1,4 @@
-"""Replays lesson 00's recorded outputs where no worker can start: on its page, and in a browser's Python.
+"""Replays lesson 00's recorded outputs on its web page and in a browser's Python, where no worker can start.
 
 The recording has each cell's `source` and its `outputs`, by the cell's id. An output is a kind and a content:
 
@@ -22,7 +22,7 @@ from lesson.props.l00_moment import Moment, draw
 from lesson.questions import reveal
 
 RECORDED = Path(__file__).parents[2] / "recorded" / "00_cells.json"
-"""It has the cells that need the worker or its folder."""
+"""The recording of the cells that need the worker or its folder."""
 _RELEASED = RECORDED.with_name("00_released.json")
 """The cells that learners' older copies replay in a browser. A new cell needs an id that isn't in there."""
 
@@ -46,7 +46,10 @@ def is_recorded(cell_id: str, source: str) -> bool:
 
 
 def recorded_outputs(cell_id: str) -> Iterator[object]:
-    """Yield a cell's recorded outputs. The reader's current guess is judged against the recorded result."""
+    """Yield a cell's recorded outputs.
+
+    The reader's current guess is judged against the recorded result.
+    """
     for kind, content in _cells()[cell_id]["outputs"]:
         if kind == "folder":
             notice = _IN_BROWSER if IN_BROWSER else _ON_A_PAGE
@@ -60,7 +63,10 @@ def recorded_outputs(cell_id: str) -> Iterator[object]:
 
 
 def replay(cell_id: str) -> None:
-    """Show what a cell showed in the recorded run. `jobkit lite` puts this call in that cell's place."""
+    """Display a cell's recorded outputs.
+
+    `jobkit lite` replaces the cell's code with this call.
+    """
     if shell() is not None:
         from IPython.display import display  # noqa: PLC0415 - only a notebook gets here
 

@@ -21,7 +21,10 @@ _REINSTALL_ADVICE = (
 
 
 class Finding(NamedTuple):
-    """The result of checking one requirement. If it's missing, `found` is None and `advice` says what to do."""
+    """The result of checking one requirement.
+
+    If the requirement is missing, `found` is None and `advice` says what to do.
+    """
 
     what: str
     needed_for: str
@@ -30,12 +33,12 @@ class Finding(NamedTuple):
 
 
 def problems() -> Shown | None:
-    """Say what to do if something that the lessons need is missing, and else show nothing."""
+    """Return the installation report if a requirement of the lessons is missing, or else None."""
     return installed() if any(finding.found is None for finding in look()) else None
 
 
 def installed() -> Shown:
-    """Look for everything that the lessons need, and say what to do about what is missing."""
+    """Return a report on whether each requirement of the lessons is installed, with advice if it isn't."""
     findings = look()
     missing = [finding for finding in findings if finding.found is None]
     ending = (
@@ -72,12 +75,15 @@ def _package(name: str, needed_for: str, advice: str) -> Finding:
         return Finding(name, needed_for, None, advice)
 
 
-def _working(what: str, needed_for: str, attempt: Callable[[], str], advice: str) -> Finding:
-    """Check a part of the kit by using it. `attempt` returns what it found, or raises."""
+def _working(name: str, needed_for: str, attempt: Callable[[], str], advice: str) -> Finding:
+    """Check a part of the kit by using it, and return the finding.
+
+    `attempt` returns a description of what it found, or raises.
+    """
     try:
-        return Finding(what, needed_for, attempt(), advice)
+        return Finding(name, needed_for, attempt(), advice)
     except Exception as problem:  # whatever is broken, the learner needs a sentence and no traceback
-        return Finding(what, needed_for, None, f"{advice} ({type(problem).__name__}: {problem})")
+        return Finding(name, needed_for, None, f"{advice} ({type(problem).__name__}: {problem})")
 
 
 def _try_board() -> str:

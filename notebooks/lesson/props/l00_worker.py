@@ -1,4 +1,4 @@
-"""Lesson 00's worker: the real `jobkit worker` in a process of its own, and the folder in which it works.
+"""Runs the real `jobkit worker` in a separate process for lesson 00, and prepares its folder.
 
     lesson.fresh_folder()
     worker = lesson.start("jobkit worker ...")
@@ -73,14 +73,17 @@ class WorkerProcess:
 
     @property
     def is_running(self) -> bool:
-        """Whether the process is alive. Once it's False, the log is complete."""
+        """Whether the worker's process is alive.
+
+        Once this is False, the log is complete.
+        """
         return self._process is not None and self._output is not None and not self._output.has_ended.is_set()
 
     def start(self) -> None:
         """Start a new process in place of the old one, and wait until it polls.
 
         Raises:
-            LessonError: it didn't start. The message has the worker's own words.
+            LessonError: the worker didn't start. The message includes its log.
         """
         self.kill()
         self._process = _spawn(self.arguments)
@@ -109,7 +112,10 @@ class WorkerProcess:
         self.start()
 
     def kill(self) -> None:
-        """End the process at once, as a power cut would. It reports nothing to the queue."""
+        """Kill the process immediately, as a power failure would.
+
+        The worker reports nothing to the queue.
+        """
         if self._process is None:
             return
         process = self._process
@@ -185,10 +191,10 @@ def fresh_folder() -> Shown:
         worker.log = []
     _close_notebooks_queues()
 
-    own = _own_folder()
+    lesson_folder = _own_folder()
     try:
-        own.mkdir(parents=True, exist_ok=True)
-        os.chdir(own)
+        lesson_folder.mkdir(parents=True, exist_ok=True)
+        os.chdir(lesson_folder)
         for file in (*map(Path, _MADE_BY_CELLS), *Path().glob("report-J*.txt")):
             remove(file)
     except OSError as problem:
@@ -197,12 +203,12 @@ def fresh_folder() -> Shown:
             "Then restart the kernel.",
             [str(problem)],
         ) from None
-    words = f"This lesson's files are in `{own}`."
-    return Shown(card([rich(words)]), words)
+    message = f"This lesson's files are in `{lesson_folder}`."
+    return Shown(card([rich(message)]), message)
 
 
 def _close_notebooks_queues() -> None:
-    """Close every queue that the cells have opened: Windows can't delete an open file."""
+    """Close every queue that the cells have opened, because Windows can't delete an open file."""
     for value in list(getattr(shell(), "user_ns", {}).values()):
         if isinstance(value, JobQueue):
             value.close()

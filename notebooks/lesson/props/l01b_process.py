@@ -1,4 +1,7 @@
-"""Runs the learner's Django app, `shop` in the current folder, with real Celery. `l01b_shop.py` starts it.
+"""Runs the learner's Django app, `shop` in the current folder, with real Celery.
+
+`l01b_shop.py` starts this program.
+
 
 The argument says what to do, as JSON: `{"do": "test"}`, or `{"do": "order", "worker": "fast",
 "mail_failures": 1}` with the arguments of `DjangoShop.place_order`. What happened goes into `result.json`. The
@@ -16,7 +19,7 @@ from functools import partial
 from importlib import import_module
 from importlib.metadata import version
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 import django
 from celery import signals
@@ -33,11 +36,17 @@ MAIL_SECONDS = 2
 PATIENCE_SECONDS = 30
 
 
+StepLook = Literal["plain", "ready", "run", "wait", "ok", "dead"]
+
+
 class Step(NamedTuple):
-    """Something that the view or the worker did. `look` is its colour in the lesson's picture."""
+    """An action of the Django view or of the Celery worker.
+
+    `look` names its color in the lesson's picture.
+    """
 
     who: str
-    look: str
+    look: StepLook
     words: str
 
 
@@ -45,14 +54,14 @@ STEPS: list[Step] = []
 """What has happened so far. It's global because Django makes `SlowMail` by itself, from its name."""
 
 
-def record(look: str, words: str) -> None:
-    """Record a step of the view, which has the main thread, or of the worker."""
+def record(look: StepLook, text: str) -> None:
+    """Add a step to `STEPS`, as the view's in the main thread and otherwise as the worker's."""
     who = "view" if threading.current_thread() is threading.main_thread() else "worker"
-    STEPS.append(Step(who, look, words))
+    STEPS.append(Step(who, look, text))
 
 
 class SlowMail(EmailBackend):  # type: ignore[misc]
-    """A mail server that takes its time, and can be down at first."""
+    """An email backend that sends slowly, and can be down at first."""
 
     failures_left = 0
 
@@ -80,7 +89,7 @@ class Tasks:
         self.view_waited_seconds = 0.0  # for a fast worker; that isn't the view's own time
 
     def connect(self) -> None:
-        """Start to listen."""
+        """Connect to Celery's signals for submitted, started and ended tasks."""
         receivers = {
             signals.before_task_publish: self._before_submit,
             signals.after_task_publish: self._after_submit,
@@ -94,11 +103,11 @@ class Tasks:
             signal.connect(receiver, weak=False)
 
     def wait_for_all(self) -> bool:
-        """Return whether all tasks end in time."""
+        """Wait for every submitted task to end, and return False if one of them takes too long."""
         return all(ended.wait(PATIENCE_SECONDS) for ended in list(self.has_ended.values()))
 
     def _before_submit(self, headers: Any, body: Any, sender: str, **_: Any) -> None:
-        headers["eta"] = None  # a retry comes at once: nobody wants to watch a backoff of a minute
+        headers["eta"] = None  # retry immediately, so that the learner doesn't wait for a backoff of a minute
         is_retry = headers["id"] in self.has_ended
         if not is_retry:
             self.has_ended[headers["id"]] = threading.Event()
@@ -123,7 +132,7 @@ class Tasks:
 
 
 def place_order(worker: str, mail_failures: int, until_exit: ExitStack) -> dict[str, Any]:
-    """Send one request to the view, and let the worker run what it has submitted."""
+    """Send one order request to the Django view, and let the worker run the submitted tasks."""
     SlowMail.failures_left = mail_failures
     app = set_up_django("__main__.SlowMail")
     view = import_module("shop.views").place_order
@@ -161,7 +170,7 @@ def call_view(view: Callable[[Any], object], tasks: Tasks) -> float:
 
 
 def record_saves_and_commits() -> None:
-    """Record what the view does to the database."""
+    """Make each database save and commit record a step for the lesson's picture."""
     post_save.connect(lambda instance, **_: record("plain", f"saves order {instance.pk}"), weak=False)
     original_commit = connection.commit
 
@@ -173,7 +182,10 @@ def record_saves_and_commits() -> None:
 
 
 def crash_test() -> dict[str, Any]:
-    """Run the first crash test of `tests.py`. Functions come before a test case's methods."""
+    """Run the first crash test in the shop's `tests.py`, and return its report.
+
+    Test functions come before the methods of test cases.
+    """
     set_up_django("django.core.mail.backends.locmem.EmailBackend")
     defined = list(vars(import_module("shop.tests")).values())
     # `@crash_test` gives a test the attribute `report`, which runs it.
@@ -189,7 +201,7 @@ def crash_test() -> dict[str, Any]:
 
 
 def set_up_django(mail_backend: str) -> Any:
-    """Start Django on a new database, and return the shop's Celery app; None if it has none yet."""
+    """Start Django on a new database, and return the shop's Celery app, or None if it has none yet."""
     sys.path.insert(0, str(Path.cwd()))
     settings.configure(
         INSTALLED_APPS=["shop"],
@@ -213,7 +225,7 @@ def describe(error: BaseException) -> str:
 
 
 def main() -> None:
-    """Do what the argument says, write the result, and end the process."""
+    """Run the request in the command's JSON argument, write `result.json`, and exit."""
     request = json.loads(sys.argv[1])
     until_exit = ExitStack()  # keeps the worker running; it's never closed
     if request["do"] == "test":

@@ -1,4 +1,4 @@
-"""`lesson.DjangoShop`: lesson 01b's Django app, whose files the learner writes in cells with `%%shop`.
+"""Implements `lesson.DjangoShop`, lesson 01b's Django app, whose files the learner writes with `%%shop`.
 
 Each run writes the files into a temporary folder, and starts `l01b_process.py` there. Its result is a dict,
 which this module draws. Without Django and Celery, the result of a run with the lesson's own files comes from
@@ -28,7 +28,10 @@ _LONGEST_SECONDS = 120
 
 
 class ShopRun(Shown):
-    """The output of one run of the Django shop. `outcome` is a short result to compare a guess with."""
+    """The output of one run of the Django shop.
+
+    `outcome` is a short result to compare a guess with.
+    """
 
     def __init__(self, html: str, text: str, outcome: str) -> None:
         super().__init__(html, text)
@@ -36,14 +39,16 @@ class ShopRun(Shown):
 
 
 class NoRunError(Exception):
-    """The shop didn't run. The message is for the learner."""
+    """The Django shop couldn't run, for a reason that the message explains to the learner."""
 
 
 class DjangoShop:
-    """A Django app called `shop`, at first without files. `%%shop` writes into the newest one.
+    """A Django app called `shop`, which starts without any files.
+
+    `%%shop` writes its files into the newest `DjangoShop`.
 
     Attributes:
-        results: what each run found, by a hash of its files and its options. That's what gets recorded.
+        results: each run's result, by a hash of its files and its options. The recording is made from this.
     """
 
     _newest: ClassVar["DjangoShop | None"] = None
@@ -55,18 +60,26 @@ class DjangoShop:
         DjangoShop._newest = self
 
     def notice(self) -> Shown | None:
-        """Say that the runs are recorded, and how to get live ones. Show nothing if they're live."""
+        """Return a card that says that the runs are recorded, and how to get live runs.
+
+        Return None if the runs are live, or if the card was already returned once.
+        """
         why = why_not_live()
         if not why or self._has_said_recorded:
             return None
         self._has_said_recorded = True
         (versions,) = {result["versions"] for result in _recorded().values()}
-        words = f"The results in this lesson are recorded runs, with {versions}."
-        return Shown(card([tag("b", words), tag("div", why)]), f"{words} {why}", essay=card([tag("b", words)]))
+        message = f"The results in this lesson are recorded runs, with {versions}."
+        return Shown(
+            card([tag("b", message), tag("div", why)]), f"{message} {why}", essay=card([tag("b", message)])
+        )
 
     @classmethod
     def write(cls, name: str, source: str) -> Shown | None:
-        """Save a cell as one of the shop's files: this is the magic `%%shop tasks.py`."""
+        """Save a cell's source as one of the shop's files.
+
+        This implements the cell magic, as in `%%shop tasks.py`.
+        """
         if name.strip() not in FILES:
             return _problem(f"After %%shop, name one of the shop's files: {', '.join(FILES)}.")
         if cls._newest is None:
@@ -111,7 +124,10 @@ class DjangoShop:
         return self._with_source(report, result, outcome="yes" if result["is_unsafe"] else "no")
 
     def _with_source(self, shown: Shown, result: dict[str, Any], outcome: str) -> ShopRun:
-        """Return a run's output with a note on whether it's live, or recorded if no notice has said so yet."""
+        """Return a run's output with a note that says whether the run is live or recorded.
+
+        A recorded run gets the note only if `notice` hasn't shown it yet.
+        """
         if not why_not_live():
             live = f"This ran just now, with {result['versions']}."
             return ShopRun(shown.html + tag("small", live), f"{shown.text}\n{live}", outcome)
@@ -120,7 +136,10 @@ class DjangoShop:
         return ShopRun(shown.html, shown.text, outcome)
 
     def _run(self, request: dict[str, Any]) -> dict[str, Any]:
-        """Return what `l01b_process.py` answers to a request, live or recorded. Else raise `NoRunError`."""
+        """Return the result of `l01b_process.py` for a request, from a live or a recorded run.
+
+        Raise `NoRunError` if there is no result.
+        """
         key = sha256(json.dumps([self.files, request], sort_keys=True).encode()).hexdigest()[:16]
         if why := why_not_live():
             recorded: dict[str, Any] | None = _recorded().get(key)
@@ -142,10 +161,13 @@ class DjangoShop:
 
 
 def _rows_of_steps(result: dict[str, Any]) -> list[list[str]]:
-    """Return the rows for `setup`: each has an icon, a title, and then a box for each step."""
+    """Return the picture's rows for the view, the worker and the result backend.
+
+    As `setup` expects, each row has an icon, a title, and then a box for each step.
+    """
     boxes: dict[str, list[str]] = {"view": [], "worker": []}
-    for number, (who, look, words) in enumerate(result["steps"], start=1):
-        boxes[who].append(f"{look}: {number}. {words}")
+    for number, (who, look, text) in enumerate(result["steps"], start=1):
+        boxes[who].append(f"{look}: {number}. {text}")
 
     rows = [["code", "The view", *boxes["view"]]]
     if boxes["worker"]:
@@ -156,7 +178,10 @@ def _rows_of_steps(result: dict[str, Any]) -> list[list[str]]:
 
 
 def _run_process(request: dict[str, Any], folder: Path) -> dict[str, Any]:
-    """Run the shop in `folder`, and return its result. Raise `NoRunError` if it has none."""
+    """Run the shop in `folder`, and return its result.
+
+    Raise `NoRunError` if the process writes no result.
+    """
     command = [sys.executable, "-P", str(Path(__file__).with_name("l01b_process.py")), json.dumps(request)]
     # Celery prefers these variables to its settings, and they could name the learner's real broker.
     environment = {
@@ -182,7 +207,10 @@ def _run_process(request: dict[str, Any], folder: Path) -> dict[str, Any]:
 
 
 def _learners_part(traceback: str, folder: Path) -> str:
-    """Cut a traceback down to the part from the learner's first line on; without one, to the error itself."""
+    """Return a traceback from its first entry in the learner's files onward.
+
+    If there is no such entry, return only the last line, which has the error.
+    """
     start = traceback.find(f'  File "{folder}')
     if start <= 0:
         start = traceback.rfind("\n") + 1
@@ -205,5 +233,5 @@ def _recorded() -> dict[str, Any]:
     return runs
 
 
-def _problem(words: str) -> ShopRun:
-    return ShopRun(card([tag("pre", words, style=PRE)], right=False), words, "no run")
+def _problem(message: str) -> ShopRun:
+    return ShopRun(card([tag("pre", message, style=PRE)], right=False), message, "no run")

@@ -96,6 +96,6 @@ def describe_results(outcome: Outcome) -> str:
     for thread, results in results_of(outcome).items():
         if results:
             result = results[0]
-            got = "nothing" if result.value == "None" else result.value or result.error
-            parts.append(f"{thread} gets {got}")
+            result_text = "nothing" if result.value == "None" else result.value or result.error
+            parts.append(f"{thread} gets {result_text}")
     return ", ".join(parts)

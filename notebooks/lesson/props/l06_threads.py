@@ -1,4 +1,4 @@
-"""Lesson 06's experiments with threads on a learner's own class: one chosen interleaving, or all of them.
+"""Runs lesson 06's threads on a learner's own class, in one chosen interleaving or in all of them.
 
 The search is the grader's (`exercises/grader/races`), and is deterministic: the same class gives the same
 finding each time. A *schedule* says in which order the threads start, and after how many steps each is
@@ -22,7 +22,10 @@ _NOTHING_TO_RACE_FOR = "But every call returned None, so the test couldn't check
 
 
 class Race:
-    """The result of a search for a race. `found` describes the threads' wrong results; "" if there is none."""
+    """The result of a search for a race condition.
+
+    `found` describes the threads' wrong results, and is "" if the search found none.
+    """
 
     def __init__(self, kind: type, call: str, threads: str) -> None:
         self._calls = ThreadCalls(kind, call, threads)
@@ -42,10 +45,10 @@ class Race:
         if self._failing is None and self.got_nothing:
             return message_card([f"No thread hangs in {self.tried} schedules. {_NOTHING_TO_RACE_FOR}"])
         if self._failing is None:
-            words = f"✓ No race in {self.tried} schedules. The calls behaved as if they had run one by one."
-            return Shown(card([tag("b", words)], right=True), words)
-        words = f"✗ {self.found}. The test tried {self.tried} schedules, and this one fails:"
-        return show_trace(words, self._calls, self._failing, right=False)
+            message = f"✓ No race in {self.tried} schedules. The calls behaved as if they had run one by one."
+            return Shown(card([tag("b", message)], right=True), message)
+        message = f"✗ {self.found}. The test tried {self.tried} schedules, and this one fails:"
+        return show_trace(message, self._calls, self._failing, right=False)
 
     def __repr__(self) -> str:
         return repr(self.shown())
@@ -55,10 +58,12 @@ class Race:
 
 
 def race(kind: type, call: str = "poll", threads: str = "AB") -> Race:
-    """Search for a race condition: threads call the same method of a new object, in every interleaving.
+    """Search for a race condition between threads that call the same method of a new object.
+
+    The search tries the interleavings of those calls.
 
     Args:
-        kind: the class; an object is made without arguments, and each thread hands over its own name.
+        kind: the class; an object is made without arguments, and each thread passes its own name.
         call: the method that all threads call at the same time.
         threads: their names, one letter each.
     """
@@ -77,7 +82,10 @@ def _try_all_schedules(calls: ThreadCalls) -> tuple[list[Outcome], int]:
 
 
 def _first_wrong(outcomes: Sequence[Outcome]) -> Outcome | None:
-    """Return the first outcome that threads which take turns can't have, or that is wrong by itself."""
+    """Return the first outcome that running the threads one after another can't produce, or None.
+
+    An outcome with an obvious failure, such as a hanging thread, counts too.
+    """
     # The search tries the schedules without switches first, so the right results are known in time.
     right_results = []
     for outcome in outcomes:
@@ -89,7 +97,7 @@ def _first_wrong(outcomes: Sequence[Outcome]) -> Outcome | None:
 
 
 def meeting(kind: type, step: int, call: str = "poll") -> Shown:
-    """Show one interleaving: thread A runs `step` steps, B makes its whole call, and then A finishes."""
+    """Show the interleaving in which thread A runs `step` steps, B makes its whole call, and A finishes."""
     calls = ThreadCalls(kind, call, "AB")
     with patched():
         calls.runner.run(Schedule("AB"))  # a warm-up: some Pythons set up their tracing in the first run
@@ -97,12 +105,14 @@ def meeting(kind: type, step: int, call: str = "poll") -> Shown:
     is_safe = not is_plainly_wrong(outcome)
     if is_safe and got_nothing(outcome):
         return message_card([f"No thread hangs. {_NOTHING_TO_RACE_FOR}"])
-    words = f"{describe_results(outcome)}. {'✓ Safe this time.' if is_safe else '✗ This order causes the bug.'}"
-    return show_trace(words, calls, outcome, right=is_safe)
+    message = (
+        f"{describe_results(outcome)}. {'✓ Safe this time.' if is_safe else '✗ This order causes the bug.'}"
+    )
+    return show_trace(message, calls, outcome, right=is_safe)
 
 
 def two_threads(kind: type, call: str = "poll") -> Shown:
-    """Draw what a new object of this class holds, beside the two threads that are about to call it."""
+    """Draw the attributes of a new object of this class, beside the two threads that will call it."""
     rows = []  # as `setup` takes them: an icon, a title, and boxes
     for name, value in vars(kind()).items():
         if isinstance(value, list | dict):

@@ -1,4 +1,4 @@
-"""Draws one interleaving of lesson 06's threads: the lines as they ran, in a column for each thread.
+"""Draws the lines that lesson 06's threads ran in one interleaving, with a column for each thread.
 
 The HTML table is made from the grader's rows. The output's text form is what the grader prints for them.
 """
@@ -19,7 +19,10 @@ _TINTS = ("rgba(36,86,199,.11)", "rgba(168,31,114,.11)", "rgba(11,95,107,.14)")
 
 
 def show_trace(verdict: str, calls: ThreadCalls, outcome: Outcome, *, right: bool) -> Shown:
-    """Show a verdict above the trace of an outcome. Its schedule must have been run with `watch=True`."""
+    """Show a verdict above a table of the lines that each thread ran.
+
+    The outcome's schedule must have been run with `watch=True`.
+    """
     seen = Seen(outcome.schedule.order, outcome.schedule.switches, results_of(outcome), outcome.end)
     rows = race_rows(calls.test, seen, outcome.events, calls.source_lines)
     threads = sorted(calls.test.threads)
@@ -29,7 +32,7 @@ def show_trace(verdict: str, calls: ThreadCalls, outcome: Outcome, *, right: boo
 
 
 def _as_step(row: RaceRow, threads: Sequence[str]) -> Step:
-    """Convert a row into a cell of the table."""
+    """Convert a row of the grader's race trace into a cell of the HTML table."""
     if row.kind is RowKind.SWITCH:
         return Step(None, tag("span", row.words))
     if row.is_source:

@@ -1,4 +1,4 @@
-"""Lesson 08's real producer and worker processes, which get killed. Their jobs and mails are kept in files.
+"""Runs and kills lesson 08's real producer and worker processes, whose jobs and emails are kept in files.
 
 Their clock stays at 0, as the lesson's does at first, so nothing here waits for time to pass.
 
@@ -23,7 +23,7 @@ ROOT = Path(__file__).resolve().parents[3]
 
 
 class PostOffice:
-    """A folder with a durable queue, and the mails that workers have sent."""
+    """A folder with a durable queue, and a record of the emails that workers have sent."""
 
     def __init__(self) -> None:
         from lesson.kernel import not_in_browser  # noqa: PLC0415 - the worker's process doesn't have `lesson`
@@ -39,7 +39,7 @@ class PostOffice:
         )
 
     def mails(self) -> list[str]:
-        """Return the ids of the jobs whose mail has gone out, one for each mail."""
+        """Return the job id of each email that was sent, with a repeated id for a repeated email."""
         sent = self.folder / "mails"
         return sent.read_text(encoding="utf-8").split() if sent.exists() else []
 
@@ -48,16 +48,19 @@ class PostOffice:
         self._run_and_kill("submit", str(jobs))
 
     def work_and_die(self, moment: str) -> None:
-        """Let another process take a job, and kill it: before the mail, after it, or after the report."""
+        """Let a worker process take a job, and kill the process at one of the `MOMENTS`.
+
+        The moment is "before the mail", "after the mail" or "after the report".
+        """
         if moment not in MOMENTS:
             raise ValueError(f"moment: expected one of {', '.join(map(repr, MOMENTS))}, found {moment!r}")
         if not self.queue().next_up(1):
             raise RuntimeError("work_and_die: no job is ready, so submit one first")
         self._run_and_kill("work", moment)
 
-    def _run_and_kill(self, *what: str) -> None:
-        """Run this file with these arguments in a new process, and kill it when it reaches its stop."""
-        command = [sys.executable, str(Path(__file__).resolve()), str(self.folder), *what]
+    def _run_and_kill(self, *arguments: str) -> None:
+        """Run this file with these arguments in a new process, and kill it once it says that it's ready."""
+        command = [sys.executable, str(Path(__file__).resolve()), str(self.folder), *arguments]
         with subprocess.Popen(  # noqa: S603 - this very file
             command, cwd=ROOT, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
         ) as process:
@@ -65,7 +68,7 @@ class PostOffice:
             arrived = process.stdout.readline()  # blocks until `_wait_to_be_killed` prints
             process.kill()
         if arrived.strip() != "here":
-            raise RuntimeError(f"the worker process exited before it reached {what}")
+            raise RuntimeError(f"the worker process exited before it reached {arguments}")
 
 
 def _url(folder: Path) -> str:
@@ -73,7 +76,7 @@ def _url(folder: Path) -> str:
 
 
 def _wait_to_be_killed() -> NoReturn:
-    """Tell the notebook that the stop is reached, and block."""
+    """Tell the notebook that this process is ready to be killed, and block."""
     print("here", flush=True)
     sys.stdin.read()
     os._exit(1)  # where python is a launcher, the kill reached only that
@@ -87,7 +90,7 @@ def _submit(folder: Path, jobs: int) -> None:
 
 
 def _work(folder: Path, last_moment: str) -> None:
-    """Take a job, send its mail and report, but stop at `last_moment`."""
+    """Take a job, send its email and report, but stop at `last_moment` and wait to be killed."""
     queue = open_queue(_url(folder), ManualClock(), POLICY, scheduler=StrictPriority())
     lease = queue.poll("A", 10_000)
     assert lease is not None  # noqa: S101 - the lesson has submitted it

@@ -13,7 +13,10 @@ if TYPE_CHECKING:
 
 
 class Bank:
-    """Charges cards. It ignores a charge whose idempotency key it has seen before."""
+    """A fake bank that charges cards.
+
+    It ignores a charge whose idempotency key it has seen before.
+    """
 
     def __init__(self) -> None:
         self.charges: list[tuple[int, object]] = []  # each with its order and its key
@@ -26,7 +29,10 @@ class Bank:
             self.charges.append((order, key))
 
     def forget_keys(self) -> None:
-        """Simulate the expiry of all idempotency keys seen so far. The charges stay."""
+        """Simulate the expiry of all idempotency keys seen so far.
+
+        The charges themselves are kept.
+        """
         self._forgotten = len(self.charges)
 
     def has_charged(self, order: int) -> bool:
@@ -55,7 +61,7 @@ class Cache:
         self._flags.add(flag)
 
     def lock(self, name: str, timeout_millis: int) -> bool:
-        """Take a lock that expires; return False if it's taken."""
+        """Try to take a lock that expires, and return False if the lock is already taken."""
         if self._now() < self._locked_until.get(name, 0):
             return False
         self._locked_until[name] = self._now() + timeout_millis

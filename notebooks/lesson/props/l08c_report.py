@@ -1,4 +1,4 @@
-"""A crash test's report in lesson 08c's words.
+"""Rewords a crash test's report for lesson 08c.
 
 The crash test runs the web request and the relay as jobs of its own, on workers of its own. The lesson has
 another queue with other jobs, so this report leaves those names out.
@@ -29,11 +29,14 @@ _WORDS = {
 
 
 class ProducerReport(Report):
-    """A report with the columns "request" and "relay", and without advice, which would give the cure away."""
+    """A crash test's report with the columns "request" and "relay".
+
+    It has no advice, which would give the fix away.
+    """
 
     @classmethod
     def of(cls, report: Report) -> Self:
-        """Return a copy of a report in these words."""
+        """Return a copy of a crash test's report, reworded for lesson 08c."""
         if report.story:
             report = replace(report, story=_retold(report.story))
         return cls(**{field.name: getattr(report, field.name) for field in fields(report)})
@@ -64,13 +67,13 @@ class ProducerReport(Report):
 
 
 def _retold(story: Story) -> Story:
-    """Return a run with each line in the column of its program."""
-    has_two_relays = ZOMBIE in faults_of(story.plan)  # a frozen one goes on beside its replacement
+    """Return a copy of a crash test's run, with each line reworded and put in its program's column."""
+    has_two_relays = ZOMBIE in faults_of(story.plan)  # a frozen relay continues beside its replacement
     lines = []
     for line in story.lines:
-        words = _WORDS.get(line.words, line.words)
-        if words.startswith(f"{TAKES} J"):
-            words = "starts" if line.attempt == 1 else "starts again"
+        text = _WORDS.get(line.words, line.words)
+        if text.startswith(f"{TAKES} J"):
+            text = "starts" if line.attempt == 1 else "starts again"
 
         if line.job == story.lines[0].job:
             worker = "A"
@@ -78,5 +81,5 @@ def _retold(story: Story) -> Story:
             worker = "C"
         else:
             worker = "B"
-        lines.append(replace(line, worker=worker, words=words))
+        lines.append(replace(line, worker=worker, words=text))
     return replace(story, lines=lines)

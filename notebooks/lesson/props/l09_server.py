@@ -1,4 +1,4 @@
-"""Lesson 09's connections to a real PostgreSQL server. `l09_sessions.py` uses them when there is a server.
+"""Connects lesson 09's sessions to a real PostgreSQL server, for `l09_sessions.py`.
 
 Each session is a connection with a name, such as "A", and is opened on first use. One more session, `_ADMIN`,
 makes the table, inspects it and ends the others. Results are short texts, as the lesson shows them.
@@ -52,7 +52,10 @@ class Server:
     def run_and_unblock(
         self, session: str, sql: str, values: Sequence[object], other: str, other_sql: str
     ) -> str:
-        """Execute a statement in a thread. If it waits for the session `other`, that one runs `other_sql`."""
+        """Execute a statement in a thread, and return its result as text.
+
+        If the session `other` blocks the statement, run `other_sql` in that session to unblock it.
+        """
         blocked_query = f"SELECT {self._pid(other)} = ANY(pg_blocking_pids({self._pid(session)}))"
         self.run(session, "SET lock_timeout = '5s'")
         waited = ""
@@ -71,7 +74,7 @@ class Server:
         return waited + result.result()
 
     def rows_with_locks(self) -> list[list[str]]:
-        """Return each committed row of `jobs`: its number, status and worker, and the session that locks it."""
+        """Return the number, status, worker and locking session of each committed row of `jobs`."""
         sessions_by_pid = {self._pid(session): session for session in self._connections}
         rows = self._connection(_ADMIN).execute(_ROWS_WITH_LOCKS).fetchall()
         return [
@@ -79,7 +82,7 @@ class Server:
         ]
 
     def major_version(self) -> str:
-        """Return the server's version, such as "16"."""
+        """Return the server's major version, such as "16"."""
         return self.run(_ADMIN, "SHOW server_version_num")[:2]  # such as "160004"
 
     def end(self, session: str) -> None:

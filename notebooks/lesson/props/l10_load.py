@@ -20,20 +20,26 @@ class UnknownPresetError(LessonError, LookupError):
 
 
 def backlog_chart(waiting: Sequence[int], full: int = 0) -> Shown:
-    """Chart the backlog after each second, and say how it ends. `full` fixes the scale, to compare runs."""
+    """Chart the backlog after each second, with a sentence on how the backlog ends.
+
+    `full` sets the top of the scale, so that runs can be compared.
+    """
     if not any(waiting):
-        says = "No job is left waiting."
+        summary = "No job is left waiting."
     elif waiting[-1]:
-        says = f"After {len(waiting)} s, the backlog is {waiting[-1]:,}."
+        summary = f"After {len(waiting)} s, the backlog is {waiting[-1]:,}."
     else:
-        says = f"The backlog is gone after {waiting.index(0) + 1} s."
+        summary = f"The backlog is gone after {waiting.index(0) + 1} s."
     seconds = range(1, len(waiting) + 1)
-    return bars({"waiting": waiting}, seconds, title="Waiting jobs", axis="second", full=full, says=says)
+    return bars({"waiting": waiting}, seconds, title="Waiting jobs", axis="second", full=full, says=summary)
 
 
 @cache
 def load(preset: str, **changes: Any) -> LoadRun:
-    """Simulate two minutes of one of the load lab's presets, with some settings changed: `budget=True`."""
+    """Simulate two minutes of one of the load lab's presets.
+
+    Keyword arguments change the preset's settings, as in `budget=True`.
+    """
     if preset not in PRESETS:
         raise UnknownPresetError(f"There is no preset {preset!r}. Choose one of: {', '.join(PRESETS)}.")
     settings = PRESETS[preset].settings
@@ -45,7 +51,10 @@ def load(preset: str, **changes: Any) -> LoadRun:
 
 
 def load_chart(run: LoadRun, most_attempts: int = 0, most_waiting: int = 0) -> Shown:
-    """Chart a load run's attempts and backlog. The other arguments fix the scales, to compare runs."""
+    """Chart a load run's attempts and backlog.
+
+    `most_attempts` and `most_waiting` set the tops of the two scales, so that runs can be compared.
+    """
     title = "Attempts and backlog"
     if outage := run.settings.outage:
         title += f"; the bank is down from {outage.start // 1000} s to {outage.stop // 1000} s"

@@ -31,16 +31,22 @@ _LOOKS = {
     "stuck": "wait",
     "never starts": "wait",
 }
-"""Each outcome's colour: green is right, amber a duplicate, red silent harm, blue an error, grey a wait."""
+"""Each outcome's color: green is right, amber a duplicate, red silent harm, blue an error, gray a delay."""
 _LISTING = "font:12px/1.45 ui-monospace,'DejaVu Sans Mono',monospace;white-space:pre-wrap;margin:4px 0"
 
 
 class WrongChoiceError(LessonError, ValueError):
-    """An unknown system, experiment or setting. A notebook shows it without a traceback."""
+    """The learner has named an unknown system, experiment or setting.
+
+    A notebook shows this error without a traceback.
+    """
 
 
 class RealRun(Shown):
-    """One experiment on a real queue, shown as a timeline. `outcome` is its short result, such as "lost"."""
+    """One experiment on a real queue, shown as a timeline.
+
+    `outcome` is its short result, such as "lost".
+    """
 
     def __init__(self, run: "Run", guess: str | None = None) -> None:
         run = _with_a_first(run)
@@ -80,7 +86,9 @@ class NoRun(Shown):
 def real_run(
     system: str, story: str, *, safer: bool = False, guess: str | None = None, **settings: bool | int
 ) -> RealRun | NoRun:
-    """Run a failure experiment on a real queue, in up to about 20 s. If it isn't installed, show a recording.
+    """Run a failure experiment on a real queue, which takes up to about 20 s.
+
+    If that queue system isn't installed, show a recording.
 
     Args:
         system: "celery", "rq", "dramatiq", "huey", "sqs" or "jobkit".
@@ -134,7 +142,7 @@ def real_runs(story: str, *, safer: bool = False) -> Drag:
 
 
 def all_real_runs() -> Shown:
-    """Show the outcomes of all recorded runs as a table, and say what each system's "safer" is."""
+    """Show the outcomes of all recorded runs as a table, and describe each system's safer settings."""
     not_in_browser("processes")
     from webui.compare import driver, recorded, systems  # noqa: PLC0415
 
@@ -164,7 +172,7 @@ def _checking_choices() -> Iterator[None]:
 
 
 def _as_arguments(run: "Run") -> tuple[bool, str]:
-    """Return whether a run has the safer settings, and its other changes, such as ", lease=9"."""
+    """Return whether a run uses the safer settings, and its other settings as text like ", lease=9"."""
     from webui.compare.systems import SYSTEMS  # noqa: PLC0415
 
     system = SYSTEMS[run.system]
@@ -181,7 +189,7 @@ def _short_title(run: "Run") -> str:
 
 
 def _recorded_calls(system: str, story: str) -> Iterator[str]:
-    """Yield the call for each recorded run of an experiment."""
+    """Yield the source of a `lesson.real_run` call for each recorded run of an experiment."""
     from webui.compare.recorded import recorded_runs  # noqa: PLC0415
 
     for run in recorded_runs():
@@ -191,7 +199,10 @@ def _recorded_calls(system: str, story: str) -> Iterator[str]:
 
 
 def _with_a_first(run: "Run") -> "Run":
-    """Call the worker that starts the job A, as the questions do. Which process gets it first is chance."""
+    """Return the run with its workers renamed, if necessary, so that worker A starts the job.
+
+    The lesson's questions call the first worker A, but which process gets the job first is random.
+    """
     from webui.compare.job import Status  # noqa: PLC0415
 
     starts = run.of_kind("start")

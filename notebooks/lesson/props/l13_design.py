@@ -1,4 +1,4 @@
-"""Lesson 13's interviewer: it times each stage, checks the learner's numbers, and shows worked answers.
+"""Runs lesson 13's mock design interview, which times each stage, checks estimates and shows worked answers.
 
     interview = lesson.DesignRound()
     interview.begin(1)  # starts a countdown
@@ -48,7 +48,10 @@ _STOP_COUNTDOWN = "this.stopped ??= window.jobkitStopClock?.() ?? true"
 
 
 class WrongValueError(LessonError, ValueError):
-    """A number that this lesson has no place for. A notebook shows it without a traceback."""
+    """The learner has passed a number that is out of range for this lesson.
+
+    A notebook shows this error without a traceback.
+    """
 
 
 @dataclass(slots=True)
@@ -56,8 +59,8 @@ class Stage:
     """One stage of the design interview: its texts, and the learner's time and results.
 
     Attributes:
-        right: for each number, whether the first one given was right. Later ones were read, not worked out.
-        covered: the numbers of the worked answer's points that the learner has ticked.
+        right: whether the first value given for each estimate was right. Later values may be copied.
+        covered: the numbers of the worked answer's points that the learner has checked.
     """
 
     text: StageText
@@ -78,7 +81,7 @@ class Stage:
 
 
 class Finished(Shown):
-    """A finished stage: its worked answer, and below it a checkbox for each point."""
+    """The output of a finished stage, with its worked answer and a checkbox for each point."""
 
     def __init__(self, answer: Shown, number: int, stage: Stage) -> None:
         how = f"Which points did you make? To select points 1 and 3, run: interview.covered({number}, 1, 3)"
@@ -87,7 +90,7 @@ class Finished(Shown):
         self._stage = stage
 
     def checklist(self) -> Any:
-        """Return the checkboxes as a widget."""
+        """Return a widget with a checkbox for each point of the worked answer."""
         import ipywidgets  # noqa: PLC0415 - the lessons work without it
 
         boxes = [
@@ -128,7 +131,7 @@ class DesignRound:
         self._stages = [Stage(StageText.from_toml(table)) for table in data["stages"]]
 
     def begin(self, number: int) -> Shown:
-        """Start a stage's clock, or restart it."""
+        """Start or restart the countdown of the interview stage with this number."""
         stage = self._stage(number)
         stage.began_at = self._now()
         stage.took_minutes = None
@@ -141,9 +144,9 @@ class DesignRound:
         return Shown(html, f"{title}. You have {minutes} minutes.", essay="")
 
     def finish(self, number: int, **numbers: object) -> Shown:
-        """Stop a stage's clock, check the numbers, and show the worked answer.
+        """Stop a stage's countdown, check the learner's estimates, and show the worked answer.
 
-        While a number is still `...`, the clock runs on and the worked answer stays folded.
+        While an estimate is still `...`, the countdown continues and the worked answer stays collapsed.
         """
         stage = self._stage(number)
         estimates = stage.text.estimates
@@ -169,17 +172,20 @@ class DesignRound:
         return Finished(Shown(verdicts + card([answer.html]), text), number, stage)
 
     def covered(self, number: int, *points: int) -> Shown:
-        """Record which points of a stage's worked answer you made. Use this if the checkboxes don't show."""
+        """Record which points of a stage's worked answer you made.
+
+        Use this if the checkboxes don't show.
+        """
         stage = self._stage(number)
         count = len(stage.text.points)
         if not set(points) <= set(range(1, count + 1)):
             raise WrongValueError(f"Stage {number} has the points 1 to {count}, but you passed {points}.")
         stage.covered = set(points)
-        words = f"Stage {number}: {len(stage.covered)} of {count} points."
-        return Shown(card([words]), words)
+        message = f"Stage {number}: {len(stage.covered)} of {count} points."
+        return Shown(card([message]), message)
 
     def follow_ups(self) -> Shown:
-        """Show the follow-up questions, each with three folded answers."""
+        """Show the interview's follow-up questions, each with three collapsed answers."""
         cards, lines = [], []
         for follow_up in self._follow_ups:
             depths = [_folded(depth.capitalize(), _paragraph(follow_up[depth])) for depth in DEPTHS]
@@ -188,7 +194,7 @@ class DesignRound:
         return Shown("".join(cards), "\n".join(lines))
 
     def score(self) -> Shown:
-        """Add up numbers and ticked points, and name the lessons for the points that are missing."""
+        """Show the score from right estimates and checked points, and the lessons to revisit."""
         reached = sum(stage.right_count + len(stage.covered) for stage in self._stages)
         possible = sum(len(stage.text.estimates) + len(stage.text.points) for stage in self._stages)
         total = f"Your score: {reached} of {possible}."
@@ -206,12 +212,12 @@ class DesignRound:
 
 
 def _ask_for_numbers(missing: list[str], estimates: Mapping[str, Estimate], answer: Shown) -> Shown:
-    """Return a card that asks for the missing numbers, with the worked answer folded away."""
+    """Return a card that asks for the missing estimates, with the worked answer collapsed."""
     names = " and ".join(f"`{name}`" for name in missing)
-    words = f"Enter a number for {names}, and run this cell again. A rough guess will do."
+    message = f"Enter a number for {names}, and run this cell again. A rough guess will do."
     workings = "".join(_paragraph(f"`{name}`: {estimate.working}") for name, estimate in estimates.items())
-    html = card([rich(words), _folded("Skip to the worked answer", workings + answer.html)])
-    return Shown(html, words, essay=card([_folded("The worked answer", workings + answer.html)]))
+    html = card([rich(message), _folded("Skip to the worked answer", workings + answer.html)])
+    return Shown(html, message, essay=card([_folded("The worked answer", workings + answer.html)]))
 
 
 def _worked_answer(stage: StageText) -> Shown:
@@ -224,9 +230,9 @@ def _worked_answer(stage: StageText) -> Shown:
         html.append(diagram.html)
         text.append(diagram.text)
     for number, point in enumerate(stage.points, start=1):
-        words = f"**{number}. {point.title}.** {point.text}"
-        html.append(_paragraph(words))
-        text.append(words)
+        paragraph = f"**{number}. {point.title}.** {point.text}"
+        html.append(_paragraph(paragraph))
+        text.append(paragraph)
         if point.listing:
             listing = tag("pre", point.listing, style=f"{_LISTING};contain:inline-size")
             html.append(_folded("If you're asked for details", _paragraph(point.detail) + listing))
@@ -252,8 +258,8 @@ def _table_row(cell_tag: str, cells: list[str]) -> str:
     return tag("tr", raw="".join(tag(cell_tag, cell, style=_CELL) for cell in cells))
 
 
-def _paragraph(words: str) -> str:
-    return tag("div", raw=rich(words), style="margin:8px 0;line-height:1.5")
+def _paragraph(text: str) -> str:
+    return tag("div", raw=rich(text), style="margin:8px 0;line-height:1.5")
 
 
 def _folded(title: str, html: str) -> str:

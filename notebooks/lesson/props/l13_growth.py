@@ -1,4 +1,4 @@
-"""Lesson 13's growing design: its parts, and how busy each is under a load.
+"""Draws a learner's system design for lesson 13, with how busy each part is under a load.
 
 This is arithmetic on the interviewer's assumptions. Nothing is run or measured.
 """
@@ -21,7 +21,10 @@ _POLL = Arrow((610, 59), (485, 59), Label(("poll, report",), x=547, y=50, anchor
 
 @dataclass(frozen=True, slots=True)
 class _Machines:
-    """The workers or the databases. `capacity` and `load` are in jobs a second, for all of them together."""
+    """All of a design's workers, or all of its databases.
+
+    `capacity` and `load` are in jobs per second, for the whole group.
+    """
 
     kind: str
     count: int
@@ -31,6 +34,7 @@ class _Machines:
 
     @property
     def name(self) -> str:
+        """The group's name, such as "worker" or "databases"."""
         return self.kind if self.count == 1 else f"{self.kind}s"
 
     @property
@@ -53,7 +57,7 @@ class _Machines:
 
 
 class Design(Shown):
-    """A design's picture, with the jobs that it does each second, and the parts that can't keep up."""
+    """A design's picture, with its jobs done per second and the parts that can't keep up."""
 
     def __init__(self, shown: Shown, done_per_second: int, overloaded: list[str]) -> None:
         super().__init__(shown.html, shown.text)
@@ -75,18 +79,18 @@ def design(
         if not isinstance(number, int | float) or not 0 < number < math.inf:
             raise LessonError(f"A design needs numbers above 0, but you passed {number!r}.")
 
-    staff = _Machines("worker", workers, workers / seconds_per_job, jobs_per_second)
+    worker_pool = _Machines("worker", workers, workers / seconds_per_job, jobs_per_second)
     lacks_connections = not api and workers > databases * DATABASE_CONNECTIONS
     store = _Machines(
         "database", databases, databases * DATABASE_JOBS_PER_SECOND, jobs_per_second, lacks_connections
     )
-    done = min(jobs_per_second, staff.capacity, store.capacity)
-    overloaded = [f"the {machines.name}" for machines in (staff, store) if machines.busy > 1]
+    done = min(jobs_per_second, worker_pool.capacity, store.capacity)
+    overloaded = [f"the {machines.name}" for machines in (worker_pool, store) if machines.busy > 1]
 
     problems = []
     if overloaded:
         problems.append(f"The backlog grows by {round(jobs_per_second - done, 2):,.10g} jobs every second.")
-    elif max(staff.busy, store.busy) > _BUSY_AT_MOST:
+    elif max(worker_pool.busy, store.busy) > _BUSY_AT_MOST:
         problems.append(
             f"A part is more than {_BUSY_AT_MOST:.0%} busy, which leaves too little spare capacity."
         )
@@ -94,17 +98,22 @@ def design(
         problems.append(f"Each worker needs a connection, but a database accepts only {DATABASE_CONNECTIONS}.")
     verdict = " ".join(problems) or "This design keeps up, with capacity to spare."
 
-    parts, arrows = _layout(staff, store, api=api, replicas=replicas)
+    parts, arrows = _layout(worker_pool, store, api=api, replicas=replicas)
     summary = "\n".join(f"{part.name}: {', '.join(part.lines)}." for part in parts)
     html = card([diagram(parts, arrows, summary), tag("div", verdict)], right=not problems)
     return Design(Shown(html, f"{summary}\n{verdict}"), round(done), overloaded)
 
 
-def _layout(staff: _Machines, store: _Machines, *, api: bool, replicas: bool) -> tuple[list[Part], list[Arrow]]:
-    """Put the shops on the left, the workers on the right, and the other parts in a column between them."""
+def _layout(
+    worker_pool: _Machines, store: _Machines, *, api: bool, replicas: bool
+) -> tuple[list[Part], list[Arrow]]:
+    """Return the diagram's boxes and arrows.
+
+    The shops are on the left, the workers on the right, and the other parts in a column between them.
+    """
     parts = [
-        Part("Shops", (f"{staff.load:,} jobs/s",), x=20, y=20, is_ours=False),
-        staff.box(x=610, y=20, other=store),
+        Part("Shops", (f"{worker_pool.load:,} jobs/s",), x=20, y=20, is_ours=False),
+        worker_pool.box(x=610, y=20, other=store),
     ]
     arrows = [_SUBMIT, _POLL]
     y = 20
@@ -112,7 +121,7 @@ def _layout(staff: _Machines, store: _Machines, *, api: bool, replicas: bool) ->
         parts.append(Part("API", ("shares connections",), x=315, y=y))
         y += 110
         arrows.append(Arrow((400, y - 32), (400, y)))
-    parts.append(store.box(x=315, y=y, other=staff))
+    parts.append(store.box(x=315, y=y, other=worker_pool))
     if replicas:
         y += 110
         arrows.append(Arrow((400, y - 32), (400, y)))

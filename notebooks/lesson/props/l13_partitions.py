@@ -30,7 +30,7 @@ class Partitions(Shown):
     Attributes:
         waiting: the jobs left in each partition.
         longest_wait_millis: the longest that a started job of a small tenant had to wait.
-        refused: the submits that a limit refused.
+        refused: the number of submits that a limit rejected.
     """
 
     def __init__(self, route: Callable[[int, int], int], count: int = 5, **options: Any) -> None:
@@ -81,7 +81,10 @@ def _simulate(route: Callable[[int, int], int], count: int, options: dict[str, A
 
 
 def _work(queue: JobQueue, now: int) -> list[int]:
-    """Start and finish one second's jobs. Return how long those of the small tenants have waited."""
+    """Start and finish one second's jobs in a partition.
+
+    Return how long each job of a small tenant has waited, in milliseconds.
+    """
     waits = []
     for lease in queue.poll_many("A", 60_000, STARTS_PER_SECOND):
         if lease.tenant != str(BIG_TENANT):

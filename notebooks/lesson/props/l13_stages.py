@@ -1,4 +1,4 @@
-"""What lesson 13's interview asks in each stage, and how an estimate is judged. `l13_design.py` runs it.
+"""Defines the stages of lesson 13's interview, which `l13_design.py` runs, and judges estimates.
 
 These classes mirror the tables of `feedback/worked/13_the_design_round.toml`.
 """
@@ -19,7 +19,7 @@ class Estimate:
     name: str
     answer: float
     working: str  # how to work it out
-    lesson: str  # the one that teaches it
+    lesson: str  # the number of the lesson that teaches it
     also: Sequence[tuple[float, str]] = ()  # other right values, each with a remark
     slips: Sequence[tuple[float, str]] = ()  # likely mistakes, each with a remark
     least: float = 0  # where the question sets a limit, a near miss below it is wrong
@@ -30,7 +30,10 @@ class Estimate:
         return given >= self.least and any(_is_near(given, value) for value in right_values)
 
     def feedback(self, given: float) -> str:
-        """Say whether a number is right, name the likely slip if it isn't, and show how to work it out."""
+        """Return feedback that says whether an estimate is right, and how to calculate it.
+
+        For a wrong estimate, the feedback names the likely mistake.
+        """
         if self.accepts(given):
             return f"✓ `{self.name}`: {_remark_on(given, self.also)}{self.working}"
         slips = list(self.slips)
@@ -46,8 +49,8 @@ class Point:
 
     title: str
     text: str
-    lesson: str  # the one that teaches it
-    listing: str = ""  # code to show below it, folded
+    lesson: str  # the number of the lesson that teaches it
+    listing: str = ""  # code to show below it, collapsed
     detail: str = ""  # what explains that code
 
 
@@ -64,7 +67,7 @@ class StageText:
 
     @classmethod
     def from_toml(cls, table: Mapping[str, Any]) -> Self:
-        """Read one of the file's `stages`."""
+        """Build a stage from one entry of the TOML file's `stages`."""
         return cls(
             title=table["title"],
             minutes=table["minutes"],
@@ -80,5 +83,5 @@ def _is_near(given: float, answer: float) -> bool:
 
 
 def _remark_on(given: float, remarks: Iterable[tuple[float, str]]) -> str:
-    """Return the remark on the first value that is near `given`, with a space after it; "" if there is none."""
+    """Return the remark for the first value that is near `given`, plus a space, or "" if there is none."""
     return next((f"{remark} " for value, remark in remarks if _is_near(given, value)), "")

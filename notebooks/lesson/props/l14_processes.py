@@ -1,4 +1,4 @@
-"""Starts the programs of lesson 14 in a private folder, so that neither outlives the kernel."""
+"""Starts lesson 14's programs in a private folder, and removes both when the kernel ends."""
 
 import os
 import re
@@ -25,7 +25,7 @@ class Processes:
 
     Attributes:
         folder: holds their databases, sockets and logs.
-        running: those that nobody has killed.
+        running: the processes that haven't been killed.
     """
 
     def __init__(self, trace: Trace) -> None:
@@ -36,7 +36,10 @@ class Processes:
         self._started = ExitStack()  # waits for each, so that none stays in the process table
 
     def start(self, name: str, program: Path, home: Path) -> int:
-        """Start a program in the folder `home`, with its name as its argument. Return its process id."""
+        """Start a program in the folder `home`, and return its process id.
+
+        The program gets `name` as its argument.
+        """
         with self._log(name).open("ab") as log:
             process = self._group.start_python(
                 ["-u", "-B", str(program), name],
@@ -59,12 +62,12 @@ class Processes:
         process.wait()
 
     def freeze(self, name: str) -> None:
-        """Pause a program."""
+        """Suspend a program, and record that in the trace."""
         self._group.freeze(self.running[name])
         self._trace.notes.append(Note(now(), name, "freeze"))
 
     def wake(self, name: str) -> None:
-        """Make a frozen program continue."""
+        """Resume a suspended program, and record that in the trace."""
         self._group.wake(self.running[name])
         self._trace.notes.append(Note(now(), name, "wake"))
 
@@ -90,16 +93,19 @@ class Processes:
             return log.read(MOST_OUTPUT_BYTES).decode("utf-8", "replace").replace("\r\n", "\n")
 
     def _last_words(self, name: str) -> str:
-        """Return the rest of a sentence on how a program has ended, with the learner's line if it crashed."""
+        """Return the end of a sentence on how a program has exited.
+
+        After a crash, the text quotes the learner's line that failed.
+        """
         lines = self.output(name).strip().splitlines()
         status = self.running[name].returncode
         _, _, last_traceback = self.output(name).rpartition("Traceback (most recent call last)")
-        places = list(_PLACE.finditer(last_traceback))
-        if status == 0 or not places:
+        entries = list(_PLACE.finditer(last_traceback))
+        if status == 0 or not entries:
             return f"quit with exit code {status}."
-        theirs = [place for place in places if place["path"].endswith(("worker.py", "my_queue.py"))]
-        *callers, place = theirs or places[-1:]
-        where = f"in {Path(place['path']).name}, at “{place['code'].strip()}”"
+        learner_entries = [entry for entry in entries if entry["path"].endswith(("worker.py", "my_queue.py"))]
+        *callers, entry = learner_entries or entries[-1:]
+        where = f"in {Path(entry['path']).name}, at “{entry['code'].strip()}”"
         if callers:
             where += f", called from “{callers[-1]['code'].strip()}”"
         error = lines[-1].removeprefix("client.")

@@ -20,7 +20,7 @@ from lesson.props.l14_trace import Note, RunEndedError, RunTimedOutError, Trace,
 GIVEN = Path(__file__).parents[2] / "project"
 """The files that come with the project."""
 PATIENCE_MILLIS = 8000
-"""How long a run waits for one thing, not counting its own stalls."""
+"""How long a run waits for one event, not counting the time in which the run itself is stalled."""
 TURN_MILLIS = 20
 """The longest wait for a call, before the run checks its processes again."""
 SOCKETS = {"server": "queue.sock", "bank": "bank.sock"}
@@ -28,7 +28,7 @@ _PARAMETERS = {**PARAMETERS, "pay": ("invoice", "dollars", "key"), "has_paid": (
 
 
 class _Route(NamedTuple):
-    """Whose calls arrive at a socket, and where they go."""
+    """The worker whose calls arrive at a socket, and the server that they go to."""
 
     worker: str
     server: str
@@ -46,7 +46,7 @@ class _Call(NamedTuple):
 
 
 class Relay:
-    """The sockets between one run's workers and its servers.
+    """Forwards the calls of one run's workers to its servers, and can hold a call back.
 
     Attributes:
         to_hold: the calls to hold back, each as a worker and a method.
@@ -73,12 +73,15 @@ class Relay:
             self._selector.register(listener, selectors.EVENT_READ, route)
 
     def let_go(self, worker: str, *, respond: bool) -> None:
-        """Pass on a worker's held call, if it has one."""
+        """Forward the call that is being held back for a worker, if there is one.
+
+        With `respond=False`, the worker gets no response.
+        """
         if worker in self.held:
             self._pass_on(self.held.pop(worker), respond=respond)
 
     def drop(self, worker: str) -> None:
-        """Discard a worker's held call, if it has one."""
+        """Discard the call that is being held back for a worker, if there is one."""
         if worker in self.held:
             self.held.pop(worker).connection.close()
 
@@ -91,7 +94,10 @@ class Relay:
         self._selector.close()
 
     def hear_one(self) -> None:
-        """Accept one connection, or read one call, so that the run can stop right after any call."""
+        """Accept one connection, or read one call and forward it or hold it back.
+
+        Handling only one at a time lets the run stop right after any call.
+        """
         if not self._selector.get_map():  # on Windows, `select` needs at least one socket
             time.sleep(TURN_MILLIS / 1000)
             return
@@ -139,7 +145,7 @@ class Relay:
             )
 
     def ask(self, server: str, method: str, args: list[Any], options: object = None) -> tuple[str, Any]:
-        """Call the server or the bank, and return the outcome and the value."""
+        """Call a method of the queue's server or the bank, and return the outcome and the value."""
         if server not in self._processes.running:  # Windows can take seconds to refuse a connection
             return "down", None
         socket_file = self._processes.folder / SOCKETS[server]

@@ -1,4 +1,4 @@
-"""What happened in one run of lesson 14, and its picture: a lane for each invoice, and one for each process."""
+"""Records what happened in one run of lesson 14, and draws a lane for each invoice and each process."""
 
 import time
 from dataclasses import dataclass, field
@@ -24,21 +24,26 @@ _FATES = {"freeze": "is frozen", "kill": "was killed", "exit": "didn't survive"}
 
 
 class RunEndedError(Exception):
-    """What the run waits for won't happen. The `with` block ends, and the picture says why."""
+    """The run can't continue, for example because an awaited event won't happen.
+
+    The `with` block ends, and the run's picture shows the message.
+    """
 
 
 class RunTimedOutError(RunEndedError):
-    """The run's patience has run out, which a busy computer can cause too."""
+    """The run has waited too long, which a busy computer can cause too."""
 
 
 def now() -> int:
-    """Return the time on the clock that the server's leases use."""
+    """Return the system time in milliseconds, which the server's leases use too."""
     return time.time_ns() // 1_000_000
 
 
 @dataclass
 class Note:
-    """A worker's call, or something that happened to a process. Times are the computer's, in milliseconds.
+    """A record of a worker's call, or of an event in a process, such as a kill.
+
+    Times are the system time in milliseconds.
 
     Attributes:
         at: when the run passed the call on.
@@ -60,18 +65,18 @@ class Note:
 
     @property
     def is_delivery(self) -> bool:
-        """Whether it's a poll that got a job."""
+        """Whether this note records a `poll` that returned a job."""
         return self.what == "poll" and self.outcome == "ok" and self.value is not None
 
     @property
     def job_id(self) -> str:
-        """The job that the call was about; empty if none."""
+        """The id of the job that the call was about, or "" if there is none."""
         return str(self.value["job_id"] if self.is_delivery else self.arguments.get("job_id", ""))
 
 
 @dataclass
 class Trace:
-    """One run.
+    """The record of one run of the project's processes.
 
     Attributes:
         invoices: by job id.
@@ -98,7 +103,10 @@ class Trace:
         return [*self.invoices, *self.broken]
 
     def find(self, what: str = "", outcome: str = "") -> list[Note]:
-        """Return the notes of one method, or with one outcome, or both."""
+        """Return the notes whose method is `what` and whose outcome is `outcome`.
+
+        An empty argument matches every note.
+        """
         return [note for note in self.notes if what in {"", note.what} and outcome in {"", note.outcome}]
 
     def is_done(self, job_id: str) -> bool:
@@ -110,19 +118,19 @@ class Trace:
         return any(note.job_id == job_id for note in self.find("fail", "ok"))
 
     def since_start(self, instant: int) -> int:
-        """Return an instant's place on the picture's axis, to 10 ms."""
+        """Return the milliseconds from the run's first submit to `instant`, rounded to 10 ms."""
         return max(0, round(instant - self.began_at, -1))
 
 
 def story(trace: Trace) -> Shown:
-    """Return a run's picture, below the reason why it ended early."""
+    """Return a run's picture, with a message above it if the run ended early."""
     if not trace.problem:
         return picture(trace)
     return stacked([message_card([trace.problem], right=False), picture(trace)])
 
 
 def picture(trace: Trace) -> Shown:
-    """Draw a run from its first submit to its end, with what its processes printed folded below."""
+    """Draw a run from its first submit to its end, with its processes' output collapsed below."""
     lanes = [_invoice_lane(trace, job_id) for job_id in trace.invoices]
     lanes += [_broken_lane(trace, job_id) for job_id in trace.broken]
     for name in dict.fromkeys(note.who for note in trace.find("start")):
@@ -175,8 +183,8 @@ def _invoice_lane(trace: Trace, job_id: str) -> Lane:
     payments = trace.paid.count(name)
     if payments == 1 and not trace.is_done(job_id):
         return with_outcome(lane, "paid once", "but the job isn't done", is_right=False)
-    words = {0: "not paid", 1: "paid once", 2: "paid twice"}.get(payments, f"paid {payments} times")
-    return with_outcome(lane, words, "according to the bank", is_right=payments == 1)
+    label = {0: "not paid", 1: "paid once", 2: "paid twice"}.get(payments, f"paid {payments} times")
+    return with_outcome(lane, label, "according to the bank", is_right=payments == 1)
 
 
 def _process_lane(trace: Trace, name: str, notes: list[Note]) -> Lane:
@@ -185,9 +193,9 @@ def _process_lane(trace: Trace, name: str, notes: list[Note]) -> Lane:
     ends = [*starts[1:], trace.since_start(trace.ended_at)]
     bars = []
     for note, start, end in zip(phases, starts, ends, strict=True):
-        look, words = _PHASES[note.what]
+        look, label = _PHASES[note.what]
         if end > start:
-            bars.append(Bar(look, start, end, words))
+            bars.append(Bar(look, start, end, label))
 
     fate = _FATES.get(phases[-1].what, "still running")
     look = "jk-dead" if phases[-1].what == "exit" else ""

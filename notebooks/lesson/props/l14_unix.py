@@ -1,4 +1,7 @@
-"""Keeps lesson 14's programs in a process group, on Linux and macOS. l14_windows.py has the same class."""
+"""Keeps lesson 14's programs in a process group, on Linux and macOS.
+
+`l14_windows.py` has the same class for Windows.
+"""
 
 import signal
 import subprocess
@@ -9,7 +12,7 @@ from typing import Any
 
 # This shell leads the programs' process group, and kills the group when its input closes. That happens even if
 # the kernel is killed, and it reaches frozen programs too. Since the shell is a member, the group's id can't
-# have passed to a stranger. It ignores SIGHUP, which an orphaned group gets if one of its members is frozen.
+# have been reused. It ignores SIGHUP, which an orphaned group gets if one of its members is frozen.
 _REAPER = "trap '' HUP; read line; kill -s KILL -- -$$"
 # This shell reads from the first one, so it deletes the folder once the group is gone.
 _CLEANER = 'read line; rm -rf -- "$0"'
@@ -17,7 +20,7 @@ _LONGEST_TEMP_PATH = 60  # a socket's whole path has room for about 100 bytes
 
 
 class ProcessGroup:
-    """Programs and their private `folder`, which all end with the kernel."""
+    """A group of processes and their private `folder`, which are removed when the kernel ends."""
 
     def __init__(self) -> None:
         fits = len(tempfile.gettempdirb()) <= _LONGEST_TEMP_PATH
@@ -30,20 +33,20 @@ class ProcessGroup:
         )
 
     def start_python(self, arguments: list[str], **options: Any) -> subprocess.Popen[bytes]:
-        """Start Python as a member of the group. The options are those of `Popen`."""
+        """Start a Python process in the group, passing `options` to `Popen`."""
         return subprocess.Popen(  # noqa: S603 - the learner's own program
             [sys.executable, *arguments], process_group=self._reaper.pid, **options
         )
 
     def freeze(self, process: subprocess.Popen[bytes]) -> None:
-        """Pause a member."""
+        """Suspend a process of the group."""
         process.send_signal(signal.SIGSTOP)
 
     def wake(self, process: subprocess.Popen[bytes]) -> None:
-        """Make a frozen member continue."""
+        """Resume a suspended process of the group."""
         process.send_signal(signal.SIGCONT)
 
     def close(self) -> None:
-        """Kill all members, and delete the folder."""
+        """Kill all processes of the group, and delete the folder."""
         with self._cleaner:
             self._reaper.communicate()

@@ -38,7 +38,7 @@ _kernel32.CreateJobObjectW.restype = ctypes.c_void_p
 
 
 class ProcessGroup:
-    """Programs and their private `folder`, which all end with the kernel."""
+    """A group of processes and their private `folder`, which are removed when the kernel ends."""
 
     def __init__(self) -> None:
         self._frozen: set[subprocess.Popen[bytes]] = set()
@@ -59,7 +59,7 @@ class ProcessGroup:
     def start_python(
         self, arguments: list[str], env: dict[str, str], **options: Any
     ) -> subprocess.Popen[bytes]:
-        """Start Python as a member of the group. The options are those of `Popen`."""
+        """Start a Python process in the group, passing `options` to `Popen`."""
         process = subprocess.Popen(  # noqa: S603 - the learner's own program
             [_PYTHON, *arguments],
             env=env | {"__PYVENV_LAUNCHER__": sys.executable},  # so that it finds the environment's packages
@@ -76,20 +76,20 @@ class ProcessGroup:
         return process
 
     def freeze(self, process: subprocess.Popen[bytes]) -> None:
-        """Pause a member."""
+        """Suspend a process of the group."""
         if process not in self._frozen:  # Windows counts freezes, and would need as many wakes
             self._frozen.add(process)
             with suppress(psutil.NoSuchProcess):
                 psutil.Process(process.pid).suspend()
 
     def wake(self, process: subprocess.Popen[bytes]) -> None:
-        """Make a frozen member continue."""
+        """Resume a suspended process of the group."""
         self._frozen.discard(process)
         with suppress(psutil.NoSuchProcess):
             psutil.Process(process.pid).resume()
 
     def close(self) -> None:
-        """Kill all members, and delete the folder."""
+        """Kill all processes of the group, and delete the folder."""
         _call_windows("CloseHandle", self._job)
         self._cleaner.communicate()
 
