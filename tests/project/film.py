@@ -29,6 +29,17 @@ MOVE = "move => htmx.ajax('POST', '/play/moves', { source: '#world', values: { m
 ANIMATE = """millis => document.getAnimations().forEach((one) => { one.currentTime += millis; })"""
 SETTLE = "() => document.getAnimations().forEach((animation) => animation.cancel())"
 
+STARTER = DOCS.parent / "exercises/ex18_your_own_queue/starter.py"
+POLL = "    def poll("
+POLL_STUB = 'raise NotImplementedError("ex18, task 1: poll")\n'
+WRONG_POLL = '''\
+    def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
+        """Lease the next job to this worker."""
+        job = list(self.jobs.values())[0]
+        end = self.time.now() + lease_millis
+        return Lease(job.id, "T", job.type, job.payload, 1, end)
+'''
+
 
 class Camera:
     """Plays the page frame by frame, and draws a pointer on each frame."""
@@ -152,19 +163,18 @@ def photograph_notebook(page, file):
         Image.open(BytesIO(page.locator(".jp-NotebookPanel").screenshot())).save(file, quality=90)
 
 
-def photograph_puzzle(page, file):
-    """Run the starter of lesson 03's puzzle, and save its goal, its code and its verdict."""
+def photograph_lesson(page, file):
+    """Run lesson 03 up to step 4, which comes before its first question, and save the screen."""
     with in_jupyter(page, "03_zombies_and_fencing.ipynb"):
-        page.locator(".jobkit-pinned").get_by_role("button", name="Unpin the board").click()
-        goal = page.locator(".jp-Cell", has_text="Puzzle: keep the zombie out")
-        code = page.locator(".jp-CodeCell", has_text="lesson.puzzle")
-        code.locator(".cm-content").click()
-        page.keyboard.press("Shift+Enter")
-        code.locator(".jp-OutputArea svg").first.wait_for()
-        top = goal.bounding_box()
-        bottom = code.locator(".jp-OutputArea").bounding_box()
-        both = top | {"height": bottom["y"] + bottom["height"] - top["y"]}
-        Image.open(BytesIO(page.screenshot(clip=both))).save(file, quality=90)
+        page.locator(".jobkit-pinned[data-state=live]").wait_for()
+        for _ in range(8):  # a text and a cell of code for each step
+            page.keyboard.press("Shift+Enter")
+        page.get_by_text("A has the token J1:1 and B has J1:2").wait_for()
+        board = page.frame_locator(".jobkit-pinned[data-state=live] iframe")
+        board.get_by_text("J1:2").first.wait_for()
+        page.locator(".jp-Cell", has_text="Such a worker is called").evaluate("cell => cell.scrollIntoView()")
+        board.locator("body").evaluate(SETTLE)
+        Image.open(BytesIO(page.locator(".jp-NotebookPanel").screenshot())).save(file, quality=90)
 
 
 def photograph_real_run(page, file):
@@ -183,14 +193,21 @@ def photograph_real_run(page, file):
 
 
 def photograph_build(page, file):
-    """Let an answer to ex18 refuse the zombie, and save the screen."""
+    """Run a wrong `poll` in task 1 of ex18, and save the screen, scrolled past the correct methods."""
+    before_poll = after_task(1).partition(POLL)[0]
+    # The solution's helper `_find` comes after `poll`, where this answer has the starter's stubs.
+    before_poll = before_poll.replace("self._find(job_id)", "self.jobs[job_id]")
+    after_poll = STARTER.read_text(encoding="utf-8").partition(POLL_STUB)[2]
     with TemporaryDirectory() as name, served({"WORK_FOLDER": name, "EDITOR_KEY": "film"}) as site:
-        Path(name, "answers").mkdir()
-        Path(name, "answers/ex18_your_own_queue.py").write_text(after_task(3), encoding="utf-8")
-        page.goto(f"{site}/build?task=3#key=film")
-        for button in "Freeze A", "Wake A":
-            page.get_by_role("button", name=button).click()
-        page.get_by_role("link", name="Continue to").wait_for()
+        answer = Path(name, "answers/ex18_your_own_queue.py")
+        answer.parent.mkdir()
+        answer.write_text(before_poll + WRONG_POLL + after_poll, encoding="utf-8")
+        page.goto(f"{site}/build?task=1#key=film")
+        page.get_by_text("Task 1 fails").wait_for()
+        page.get_by_role("button", name="Start workers").click()
+        page.get_by_text("Picture", exact=True).click()
+        page.get_by_text("during A's lease").wait_for()
+        page.locator(".cm-line", has_text="def poll").evaluate("line => line.scrollIntoView()")
         page.evaluate(SETTLE)
         Image.open(BytesIO(page.locator("main").screenshot())).save(file, quality=90)
 
@@ -202,7 +219,7 @@ if __name__ == "__main__":
         browser = playwright.chromium.launch(executable_path=CHROMIUM)
         record(browser.new_page(), DOCS)
         photograph_notebook(browser.new_page(viewport={"width": 1200, "height": 870}), DOCS / "notebook.webp")
+        photograph_lesson(browser.new_page(viewport={"width": 1080, "height": 696}), DOCS / "lesson.webp")
         # So tall that Jupyter, which draws only the visible cells, draws the whole lesson.
-        photograph_puzzle(browser.new_page(viewport={"width": 1000, "height": 6000}), DOCS / "puzzle.webp")
         photograph_real_run(browser.new_page(viewport={"width": 1000, "height": 6000}), DOCS / "for-real.webp")
-        photograph_build(browser.new_page(viewport={"width": 1366, "height": 650}), DOCS / "build.webp")
+        photograph_build(browser.new_page(viewport={"width": 1120, "height": 640}), DOCS / "build.webp")
