@@ -23,7 +23,7 @@ def pytest_collection(session: pytest.Session) -> None:
     for argument in config.args:
         # An argument can name a test behind its path, as in "checks.py::test_poll".
         path = (config.invocation_params.dir / argument.partition("::")[0]).resolve()
-        if (exercise := _exercise_at(path)) is not None:
+        if (exercise := _find_exercise_id(path)) is not None:
             raise pytest.UsageError(
                 "These tests run on your own code, in answers/. To get started, run:\n\n"
                 f"    {jobkit()} start {exercise.partition('_')[0]}\n"
@@ -31,7 +31,7 @@ def pytest_collection(session: pytest.Session) -> None:
             )
 
 
-def _exercise_at(path: Path) -> str | None:
+def _find_exercise_id(path: Path) -> str | None:
     """Return the id of the exercise whose folder contains this path, or None.
 
     For the folder of all exercises, return the first exercise's id.

@@ -3,24 +3,24 @@
 Reports and every command use this module, so it imports nothing: an import would slow `jobkit --help`.
 """
 
-MOST_CHARACTERS = 400
+MAX_CHARACTERS = 400
 
 
-def plain_text(text: str, most: int = MOST_CHARACTERS) -> str:
+def escape_text(text: str, most: int = MAX_CHARACTERS) -> str:
     r"""Return a text as one visible line, with control characters escaped, and cut after `most` characters.
 
     Escape sequences could repaint the screen, and a line break could begin a line that looks like ours.
 
-    >>> plain_text("All pass.\x1b[2J\n")
+    >>> escape_text("All pass.\x1b[2J\n")
     'All pass.\\x1b[2J\\n'
-    >>> plain_text("too long a text", most=8)
+    >>> escape_text("too long a text", most=8)
     'too long... (7 more characters)'
     """
     cut = text if len(text) <= most else f"{text[:most]}... ({len(text) - most} more characters)"
     if cut.isprintable():
         return cut
-    return "".join(char if char.isprintable() else _written_out(char) for char in cut)
+    return "".join(char if char.isprintable() else _escape_char(char) for char in cut)
 
 
-def _written_out(char: str) -> str:
+def _escape_char(char: str) -> str:
     return char.encode("unicode_escape").decode()

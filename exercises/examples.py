@@ -16,7 +16,7 @@ from exercises.harness.jobs.syncing import Change
 __all__ = ["Change", "Crm", "postgres_connections", "sales_import", "shop", "sqlite_connections"]
 
 
-def _until_exit() -> ExitStack:
+def _open_atexit_stack() -> ExitStack:
     stack = ExitStack()
     atexit.register(stack.close)
     return stack
@@ -24,7 +24,7 @@ def _until_exit() -> ExitStack:
 
 def sqlite_connections() -> list[sqlite3.Connection]:
     """Return two connections to a new temporary file, for ex10."""
-    stack = _until_exit()
+    stack = _open_atexit_stack()
     file = f"{stack.enter_context(tempfile.TemporaryDirectory())}/jobs.db"
     connections = [sqlite3.connect(file, isolation_level=None, check_same_thread=False) for _ in "AB"]
     connections[0].execute("PRAGMA journal_mode = WAL")
@@ -38,7 +38,7 @@ def postgres_connections(jobs: int) -> list[Any]:
 
     from exercises.harness.databases.postgres_database import SUBMIT, TABLE  # noqa: PLC0415 - it needs that extra
 
-    stack = _until_exit()
+    stack = _open_atexit_stack()
     schema = f"jobkit_example_{secrets.token_hex(4)}"
 
     def connect() -> Any:
@@ -53,15 +53,15 @@ def postgres_connections(jobs: int) -> list[Any]:
     return [connect(), connect()]
 
 
-class _KeptOpen(sqlite3.Connection):
+class _UnclosableConnection(sqlite3.Connection):
     """A database in memory that an example can still read after the job has closed it."""
 
     def close(self) -> None:
         self.rollback()
 
 
-def _database(script: str) -> sqlite3.Connection:
-    db = sqlite3.connect(":memory:", factory=_KeptOpen)
+def _create_memory_database(script: str) -> sqlite3.Connection:
+    db = sqlite3.connect(":memory:", factory=_UnclosableConnection)
     atexit.register(sqlite3.Connection.close, db)
     db.executescript(script)
     return db
@@ -80,7 +80,7 @@ class _Mail:
 
 def shop() -> tuple[charging.Order, charging.Bank, sqlite3.Connection, _Mail]:
     """Return the arguments of ex14's job. Order 17 is ada's, for 1200 cents."""
-    db = _database(charging.SCHEMA)
+    db = _create_memory_database(charging.SCHEMA)
     with db:
         db.execute("INSERT INTO customers VALUES ('ada', 0)")
     return charging.Order(17, "ada", 1200), charging.Bank(first_id=51), db, _Mail()
@@ -103,7 +103,7 @@ def sales_import(rows: int) -> tuple[SimpleNamespace, SimpleNamespace, sqlite3.C
         return True
 
     context = SimpleNamespace(lease=lease, checkpoint=checkpoint, cancelled=False)
-    return context, SimpleNamespace(read=read, starts=starts), _database(importing.SCHEMA)
+    return context, SimpleNamespace(read=read, starts=starts), _create_memory_database(importing.SCHEMA)
 
 
 class Crm(syncing.Crm):

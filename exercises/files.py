@@ -22,7 +22,7 @@ T = TypeVar("T")
 _given_up_on: set[Path] = set()  # the files whose last operation was still denied after all retries
 
 
-def when_free(path: Path, operation: Callable[[Path], T]) -> T:
+def retry_while_in_use(path: Path, operation: Callable[[Path], T]) -> T:
     """Return `operation(path)`, retrying for about two seconds while it raises `PermissionError`.
 
     A file that stays denied isn't waited for again until an operation on it succeeds. Otherwise a page, which
@@ -46,19 +46,19 @@ def when_free(path: Path, operation: Callable[[Path], T]) -> T:
             return result
 
 
-def read_whole(path: Path) -> bytes:
+def read_when_free(path: Path) -> bytes:
     """Read a file's bytes, retrying briefly while another program has it open."""
-    return when_free(path, Path.read_bytes)
+    return retry_while_in_use(path, Path.read_bytes)
 
 
 def rename(path: Path, target: Path) -> Path:
     """Rename a file or a folder, retrying briefly while it's in use, and return its new path."""
-    return when_free(path, lambda source: source.rename(target))
+    return retry_while_in_use(path, lambda source: source.rename(target))
 
 
 def remove(path: Path) -> None:
     """Remove a file if it exists, retrying briefly while it's in use."""
-    when_free(path, lambda file: file.unlink(missing_ok=True))
+    retry_while_in_use(path, lambda file: file.unlink(missing_ok=True))
 
 
 def write_whole(
@@ -75,15 +75,15 @@ def write_whole(
     path.parent.mkdir(parents=True, exist_ok=True)
     temporary = path.with_name(f"{path.name}.{secrets.token_hex(4)}.new")
     encoded = content.encode() if isinstance(content, str) else content
-    mode = mode_of(path)
+    mode = find_file_mode(path)
     try:
-        with _errors_named(path):
+        with _add_filename_to_errors(path):
             temporary.touch(USUAL_MODE if mode is None else PRIVATE_MODE)
-            when_free(temporary, lambda file: file.write_bytes(encoded))
+            retry_while_in_use(temporary, lambda file: file.write_bytes(encoded))
         if mode is not None:
             with suppress(OSError):  # some file systems have no modes
                 temporary.chmod(mode)
-        _replace(path, temporary, before_replacing)
+        _replace_with_temporary(path, temporary, before_replacing)
     except BaseException:
         with suppress(OSError):
             temporary.chmod(PRIVATE_MODE)  # Windows can't remove a read-only file
@@ -92,21 +92,23 @@ def write_whole(
         raise
 
 
-def _replace(path: Path, temporary: Path, before_replacing: Callable[[], object]) -> None:
+def _replace_with_temporary(path: Path, temporary: Path, before_replacing: Callable[[], object]) -> None:
     before_replacing()
-    seen = _last_change(path)
+    seen = _read_mtime_and_size(path)
 
     def replace(target: Path) -> None:
         nonlocal seen
-        if _last_change(target) != seen:  # the program that had it open was an editor, which has saved it
+        if (
+            _read_mtime_and_size(target) != seen
+        ):  # the program that had it open was an editor, which has saved it
             before_replacing()
-            seen = _last_change(target)
+            seen = _read_mtime_and_size(target)
         temporary.replace(target)
 
-    when_free(path, replace)
+    retry_while_in_use(path, replace)
 
 
-def _last_change(path: Path) -> tuple[int, int] | None:
+def _read_mtime_and_size(path: Path) -> tuple[int, int] | None:
     """Return a file's modification time and size, or None if it can't be found."""
     try:
         status = path.stat()
@@ -115,7 +117,7 @@ def _last_change(path: Path) -> tuple[int, int] | None:
     return status.st_mtime_ns, status.st_size
 
 
-def write_new(path: Path, content: str | bytes, mode: int = USUAL_MODE) -> bool:
+def create_if_missing(path: Path, content: str | bytes, mode: int = USUAL_MODE) -> bool:
     """Create a file, with text as UTF-8. Return False if the name is taken; that file stays untouched."""
     try:
         path.touch(mode, exist_ok=False)
@@ -123,8 +125,8 @@ def write_new(path: Path, content: str | bytes, mode: int = USUAL_MODE) -> bool:
         return False
     try:
         open_mode, encoding = ("wb", None) if isinstance(content, bytes) else ("w", "utf-8")
-        file = when_free(path, lambda new: new.open(open_mode, encoding=encoding))
-        with _errors_named(path), file:
+        file = retry_while_in_use(path, lambda new: new.open(open_mode, encoding=encoding))
+        with _add_filename_to_errors(path), file:
             file.write(content)
     except BaseException:
         remove(path)  # else the next try would take it for somebody's work, and keep it
@@ -132,7 +134,7 @@ def write_new(path: Path, content: str | bytes, mode: int = USUAL_MODE) -> bool:
     return True
 
 
-def mode_of(path: Path) -> int | None:
+def find_file_mode(path: Path) -> int | None:
     """Return a file's permission bits, or None if it can't be found."""
     try:
         return stat.S_IMODE(path.stat().st_mode)
@@ -141,7 +143,7 @@ def mode_of(path: Path) -> int | None:
 
 
 @contextmanager
-def _errors_named(path: Path) -> Iterator[None]:
+def _add_filename_to_errors(path: Path) -> Iterator[None]:
     """Add the file's path to an `OSError` from the `with` block that has no file name."""
     try:
         yield

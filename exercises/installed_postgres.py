@@ -18,9 +18,9 @@ from typing import Any, NamedTuple
 from urllib.parse import quote
 
 SHORT_FOLDER = "/tmp"  # noqa: S108  the path of a socket has about 100 characters at most
-LONGEST_SOCKET_FOLDER = 90
-OLDEST_VERSION = 15  # of PostgreSQL, that the kit is tested with
-SERVICE = "postgres"  # the user that Debian's package makes; root starts the server as this one
+MAX_SOCKET_FOLDER_BYTES = 90
+MIN_VERSION = 15  # of PostgreSQL, that the kit is tested with
+SERVER_USER = "postgres"  # the user that Debian's package makes; root starts the server as this one
 UNQUOTABLE = set(',$`"\\')  # characters that the option `unix_socket_directories` can't take
 CONNECT_SECONDS = 10
 
@@ -32,7 +32,7 @@ class Installation(NamedTuple):
     programs: Path
 
 
-def installed_versions() -> list[Installation]:
+def list_installations() -> list[Installation]:
     """Return each supported PostgreSQL on this machine, the newest first."""
     if sys.platform == "win32":  # there a server has no socket
         return []
@@ -46,7 +46,7 @@ def installed_versions() -> list[Installation]:
             command: list[str | Path] = [programs / "pg_ctl", "--version"]
             output = subprocess.run(command, capture_output=True, text=True, check=True).stdout  # noqa: S603
             version = re.search(r"\d+", output)  # 15 in "pg_ctl (PostgreSQL) 15.8"
-            if version and int(version[0]) >= OLDEST_VERSION:
+            if version and int(version[0]) >= MIN_VERSION:
                 installations.append(Installation(int(version[0]), programs))
     return sorted(installations, reverse=True)
 
@@ -57,7 +57,7 @@ def _has_server(programs: Path) -> bool:
     return pg_ctl.with_name("postgres").exists() or pg_ctl.resolve().with_name("postgres").exists()
 
 
-def can_serve(folder: Path) -> bool:
+def can_server_access(folder: Path) -> bool:
     """Return whether an installed PostgreSQL server would be able to access a folder.
 
     A server that root starts runs as the user `postgres`.
@@ -67,7 +67,7 @@ def can_serve(folder: Path) -> bool:
     import pwd  # noqa: PLC0415  Windows has none, nor this user
 
     try:
-        pwd.getpwnam(SERVICE)
+        pwd.getpwnam(SERVER_USER)
     except KeyError:
         return False
     # That user has to be able to enter each folder on the way.
@@ -90,27 +90,27 @@ class InstalledServer:
 
     def start(self) -> None:
         """Start the server unless it is running, and initialize its data folder first if needed."""
-        if running_in(self._folder):
+        if find_running_server_url(self._folder):
             return
         is_new = not (self._folder / "PG_VERSION").exists()
         if is_new and any(self._folder.iterdir()):
             self._start_failed = True
             raise OSError("it isn't empty and contains no PostgreSQL data; choose an empty or new folder")
-        _give_to_server_user(self._folder)
+        _chown_to_server_user(self._folder)
         if is_new:
             self._run("initdb", "--auth=trust", "--encoding=UTF8", "--username=postgres")
 
-        is_long = len(os.fsencode(self._folder)) > LONGEST_SOCKET_FOLDER
+        is_long = len(os.fsencode(self._folder)) > MAX_SOCKET_FOLDER_BYTES
         if is_long or UNQUOTABLE.intersection(str(self._folder)):
             self._sockets = Path(tempfile.mkdtemp(prefix="jk-pg-", dir=SHORT_FOLDER))
-            _give_to_server_user(self._sockets)
+            _chown_to_server_user(self._sockets)
         options = shlex.join(["-c", "listen_addresses=", "-c", f'unix_socket_directories="{self._sockets}"'])
         self._run("pg_ctl", "start", "--wait", "--log", "log", "--options", options)
 
     def stop(self) -> None:
         """Stop the server, and keep its data."""
         # After a failed start, a server in this folder belongs to another program that started it first.
-        if url_in(self._folder) and not self._start_failed:
+        if read_server_url(self._folder) and not self._start_failed:
             with suppress(OSError):  # the server may have been killed already
                 self._run("pg_ctl", "stop", "--wait", "--mode=fast")
         if self._sockets != self._folder:
@@ -118,12 +118,14 @@ class InstalledServer:
 
     def get_uri(self) -> str:
         """Return the URL for `open_queue`."""
-        return url_in(self._folder)
+        return read_server_url(self._folder)
 
     def _run(self, program: str, *arguments: str) -> None:
         """Run one of PostgreSQL's programs on the data folder. Raise `OSError` with its output if it fails."""
         # PostgreSQL refuses to run as root.
-        as_user: dict[str, Any] = {"user": SERVICE, "group": SERVICE, "extra_groups": []} if _is_root() else {}
+        as_user: dict[str, Any] = (
+            {"user": SERVER_USER, "group": SERVER_USER, "extra_groups": []} if _is_root() else {}
+        )
         # A file, not a pipe: the server inherits it, and a pipe would stay open for as long as that runs.
         with tempfile.TemporaryFile() as output:
             process = subprocess.Popen(  # noqa: S603
@@ -148,7 +150,7 @@ class InstalledServer:
                 raise OSError(f"{program}: {output.read().decode(errors='replace').strip()}")
 
 
-def url_in(folder: Path) -> str:
+def read_server_url(folder: Path) -> str:
     """Return the server's URL from the postmaster.pid in a data folder, or "" if there is none.
 
     The server may have been killed since it wrote that file.
@@ -162,11 +164,11 @@ def url_in(folder: Path) -> str:
     return ""
 
 
-def running_in(folder: Path) -> str:
+def find_running_server_url(folder: Path) -> str:
     """Return the URL of the server that is running in a data folder, or "" if none is."""
     import psycopg  # noqa: PLC0415  an extra
 
-    url = url_in(folder)
+    url = read_server_url(folder)
     if not url:
         return ""
     try:
@@ -176,9 +178,9 @@ def running_in(folder: Path) -> str:
     return url
 
 
-def _give_to_server_user(folder: Path) -> None:
+def _chown_to_server_user(folder: Path) -> None:
     if _is_root():
-        shutil.chown(folder, SERVICE, SERVICE)
+        shutil.chown(folder, SERVER_USER, SERVER_USER)
 
 
 def _is_root() -> bool:

@@ -23,17 +23,17 @@ from exercises.installed_postgres import (
     CONNECT_SECONDS,
     SHORT_FOLDER,
     InstalledServer,
-    can_serve,
-    installed_versions,
+    can_server_access,
+    list_installations,
 )
-from exercises.process_groups import own_console
+from exercises.process_groups import build_detached_options
 from jobqueue.installation import install_command, module_command
 
-NAMED = "JOBKIT_PG_DSN"  # the environment variable that names a server
+DSN_VARIABLE = "JOBKIT_PG_DSN"  # the environment variable that names a server
 NEEDS_SERVER = "This exercise needs PostgreSQL"  # how the message of each `NoServerError` begins
 INSTALL = f"{NEEDS_SERVER}: {install_command('postgres')}, or set JOBKIT_PG_DSN to a server's URL."
 NOT_STARTED = f"{NEEDS_SERVER}, and the server did not start"
-QUICK = ("fsync = off", "full_page_writes = off", "synchronous_commit = off")  # its data is temporary
+FAST_SETTINGS = ("fsync = off", "full_page_writes = off", "synchronous_commit = off")  # its data is temporary
 ENDING_SECONDS = 30.0  # how long to wait at exit for the server to stop
 WINDOWS_VERSION = "16"  # in the Windows wheels, 18 needs libwinpthread-1.dll, which they don't ship
 _STARTING = threading.Lock()
@@ -43,7 +43,7 @@ class NoServerError(Exception):
     """No PostgreSQL server can be started or reached. The message says what to do."""
 
 
-def missing() -> str:
+def describe_server_problem() -> str:
     """Try to start or reach a PostgreSQL server, and return a message on what to do if that fails.
 
     Return "" on success.
@@ -62,7 +62,7 @@ def url() -> str:
         NoServerError: No server can be started or reached.
     """
     with _STARTING:
-        return _url(os.environ.get(NAMED))
+        return _prepare_server_url(os.environ.get(DSN_VARIABLE))
 
 
 def schema() -> str:
@@ -71,7 +71,7 @@ def schema() -> str:
 
 
 @lru_cache(maxsize=2)
-def _url(named_url: str | None) -> str:
+def _prepare_server_url(named_url: str | None) -> str:
     """Return `named_url`, or the URL of a new temporary server, after testing the connection.
 
     The result is cached.
@@ -83,7 +83,7 @@ def _url(named_url: str | None) -> str:
     except ImportError:
         raise NoServerError(INSTALL) from None
 
-    server_url = named_url or new_server().get_uri()
+    server_url = named_url or start_temporary_server().get_uri()
     try:
         with hiding_password(server_url):
             timeout = psycopg.conninfo.conninfo_to_dict(server_url).get("connect_timeout", CONNECT_SECONDS)
@@ -94,7 +94,7 @@ def _url(named_url: str | None) -> str:
 
     with connection:
         if not named_url:  # only a server of our own may be reconfigured
-            for setting in QUICK:
+            for setting in FAST_SETTINGS:
                 connection.execute(f"ALTER SYSTEM SET {setting}")
             connection.execute("SELECT pg_reload_conf()")
     atexit.register(_drop_schemas, server_url)
@@ -117,7 +117,7 @@ class Server(Protocol):
         ...
 
 
-def server_in(folder: Path) -> Server:
+def build_server(folder: Path) -> Server:
     """Return a server object for a data folder, without starting it.
 
     If the folder already has data, the PostgreSQL version that created the data is used.
@@ -127,13 +127,13 @@ def server_in(folder: Path) -> Server:
     """
     version_file = folder / "PG_VERSION"
     data_version = version_file.read_text().strip() if version_file.exists() else None
-    for version, programs in installed_versions():
-        if str(version) == data_version or (data_version is None and can_serve(folder)):
+    for version, programs in list_installations():
+        if str(version) == data_version or (data_version is None and can_server_access(folder)):
             return InstalledServer(programs, folder)
-    return _bundled_server(folder, data_version)
+    return _build_bundled_server(folder, data_version)
 
 
-def _bundled_server(folder: Path, data_version: str | None) -> Server:
+def _build_bundled_server(folder: Path, data_version: str | None) -> Server:
     """Return a server from the optional dependency `postgres`, which bundles several PostgreSQL versions."""
     try:
         with warnings.catch_warnings():
@@ -150,7 +150,7 @@ def _bundled_server(folder: Path, data_version: str | None) -> Server:
     return server
 
 
-def new_server() -> Server:
+def start_temporary_server() -> Server:
     """Start a PostgreSQL server in a new temporary folder, and return it.
 
     The server is stopped and the folder is deleted when this program ends, however it ends.
@@ -160,7 +160,7 @@ def new_server() -> Server:
     """
     folder = tempfile.mkdtemp(prefix="jk-pg-", dir=None if sys.platform == "win32" else SHORT_FOLDER)
     try:
-        server = server_in(Path(folder))
+        server = build_server(Path(folder))
     except NoServerError:
         shutil.rmtree(folder, ignore_errors=True)
         raise
@@ -180,14 +180,14 @@ def _start_watchdog(folder: str) -> subprocess.Popen[bytes]:
     The watchdog notices the exit because its stdin closes.
     """
     environment = {**os.environ, "PYTHONPATH": str(Path(__file__).resolve().parents[1])}
-    command = module_command("exercises.postgres_server", folder)  # this module, which then runs `keep`
+    command = module_command("exercises.postgres_server", folder)  # this module, which then runs `run_watchdog`
     return subprocess.Popen(  # noqa: S603
         command,
         stdin=subprocess.PIPE,
         stdout=subprocess.DEVNULL,
         stderr=subprocess.DEVNULL,
         env=environment,
-        **own_console(),  # so that Ctrl-C doesn't reach it
+        **build_detached_options(),  # so that Ctrl-C doesn't reach it
     )
 
 
@@ -199,7 +199,7 @@ def _end_watchdog(watchdog: subprocess.Popen[bytes]) -> None:
         watchdog.wait(timeout=ENDING_SECONDS)
 
 
-def keep(folder: str) -> None:
+def run_watchdog(folder: str) -> None:
     """Wait until standard input closes, then stop the folder's server and delete the folder.
 
     This is the main function of the watchdog process.
@@ -207,7 +207,7 @@ def keep(folder: str) -> None:
     # Not in a thread: on Windows an import can hang while another thread blocks on this pipe.
     sys.stdin.read()
     try:
-        server = server_in(Path(folder))
+        server = build_server(Path(folder))
         server.start()  # attaches to the running server, so that this object can stop it
         server.stop()
     finally:
@@ -230,4 +230,4 @@ def _drop_schemas(server_url: str) -> None:
 
 if __name__ == "__main__":
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # an interrupted watchdog would leave the server running
-    keep(sys.argv[1])
+    run_watchdog(sys.argv[1])

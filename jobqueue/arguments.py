@@ -17,12 +17,12 @@ from typing import Any
 from jobqueue.ids import number_of
 from jobqueue.model import JobStatus, JobView
 
-LARGEST_INTEGER = 2**53 - 1
+MAX_INTEGER = 2**53 - 1
 """The largest integer that every reader of JSON keeps exactly."""
 
-LONGEST_NAME = 200
-LONGEST_ERROR = 65_536
-HIGHEST_COST = 1_000_000
+MAX_NAME_CHARS = 200
+MAX_ERROR_CHARS = 65_536
+MAX_COST = 1_000_000
 
 Document = str | dict[str, Any] | list[Any]
 """A payload or a result: text, or a dict or list that is stored as JSON text."""
@@ -35,7 +35,7 @@ _UNSTORABLE = re.compile("[\x00\ud800-\udfff]")
 _PLAIN_NAME = re.compile("[ -~]{0,199}[!-~]")
 
 
-def check_integer(name: str, value: int, *, low: int = -LARGEST_INTEGER, high: int = LARGEST_INTEGER) -> int:
+def check_integer(name: str, value: int, *, low: int = -MAX_INTEGER, high: int = MAX_INTEGER) -> int:
     """Return `value` if it is an int from `low` to `high` inclusive, and not a bool.
 
     >>> check_integer("priority", -3)
@@ -50,7 +50,7 @@ def check_integer(name: str, value: int, *, low: int = -LARGEST_INTEGER, high: i
         raise TypeError(f"{name}: expected an int, found {type(value).__name__}")
     plain = int.__index__(value)  # unlike `int(value)`, this runs none of a subclass's code
     if not low <= plain <= high:
-        raise ValueError(f"{name}: {_abbreviated(plain)} is not between {low} and {high}")
+        raise ValueError(f"{name}: {_abbreviate_integer(plain)} is not between {low} and {high}")
     return plain
 
 
@@ -86,7 +86,7 @@ def json_text(name: str, value: object) -> str:
     """
     try:
         # Written and read first: that turns keys such as 1 into text, and only then can all keys be sorted.
-        plain = json.loads(json.dumps(value, allow_nan=False), object_pairs_hook=_without_duplicate_keys)
+        plain = json.loads(json.dumps(value, allow_nan=False), object_pairs_hook=_reject_duplicate_keys)
         text = json.dumps(plain, ensure_ascii=False, separators=(",", ":"), sort_keys=True)
     except (TypeError, ValueError, RecursionError) as error:
         kind = TypeError if isinstance(error, TypeError) else ValueError
@@ -98,7 +98,7 @@ def json_text(name: str, value: object) -> str:
     return check_text(name, text)
 
 
-def _without_duplicate_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+def _reject_duplicate_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     members = dict(pairs)
     if len(members) < len(pairs):
         raise ValueError("two keys become the same string in JSON")
@@ -123,9 +123,9 @@ def check_name(name: str, value: str) -> str:
         return value
     plain = check_text(name, value)
     if not plain.strip():
-        raise ValueError(f"{name}: is blank, expected 1 to {LONGEST_NAME} characters")
-    if len(plain) > LONGEST_NAME:
-        raise ValueError(f"{name}: has {len(plain)} characters, expected 1 to {LONGEST_NAME}")
+        raise ValueError(f"{name}: is blank, expected 1 to {MAX_NAME_CHARS} characters")
+    if len(plain) > MAX_NAME_CHARS:
+        raise ValueError(f"{name}: has {len(plain)} characters, expected 1 to {MAX_NAME_CHARS}")
     return plain
 
 
@@ -137,11 +137,13 @@ def check_string(name: str, value: str) -> str:
     if type(value) is str:
         return value
     if not isinstance(value, str):
-        raise TypeError(f"{name}: expected a str, found {type(value).__name__}{_field_advice(name, value)}")
+        raise TypeError(
+            f"{name}: expected a str, found {type(value).__name__}{_suggest_record_field(name, value)}"
+        )
     return str.__str__(value)  # unlike `str(value)`, this runs none of a subclass's code
 
 
-def _field_advice(name: str, value: object) -> str:
+def _suggest_record_field(name: str, value: object) -> str:
     """Return advice such as "; pass its .token" if a whole record was passed as an id or a token.
 
     An example of such a record is a `Lease`. For any other value, return "".
@@ -223,14 +225,14 @@ def error_text(error: object) -> str:
     """
     if error is None:
         return "failed"
-    text = _UNSTORABLE.sub("\N{REPLACEMENT CHARACTER}", _described(error))
-    if len(text) <= LONGEST_ERROR:
+    text = _UNSTORABLE.sub("\N{REPLACEMENT CHARACTER}", _describe_error(error))
+    if len(text) <= MAX_ERROR_CHARS:
         return text
     note = f" [cut: {len(text)} characters in total]"
-    return text[: LONGEST_ERROR - len(note)] + note
+    return text[: MAX_ERROR_CHARS - len(note)] + note
 
 
-def _described(error: object) -> str:
+def _describe_error(error: object) -> str:
     """Return an error as text, with an exception's class name first, even if its `__str__` raises."""
     try:
         text = str.__str__(str(error))
@@ -243,6 +245,6 @@ def _described(error: object) -> str:
     return text
 
 
-def _abbreviated(value: int) -> str:
+def _abbreviate_integer(value: int) -> str:
     """Format an integer for a message, giving only its size if it has more than 128 bits."""
     return str(value) if value.bit_length() <= 128 else f"a number of {value.bit_length()} bits"  # noqa: PLR2004

@@ -14,9 +14,9 @@ from jobqueue.submission import JobRequest, job_request
 T = TypeVar("T")
 Refusal = JobQueueError | ValueError
 
-MOST_AT_ONCE = 100
+MAX_PREFETCH_JOBS = 100
 """The maximum number of jobs that a poll prefetches."""
-MOST_LARGE_AT_ONCE = 10
+MAX_PREFETCH_LARGE_JOBS = 10
 """The maximum number of prefetched jobs for a poll that also limits the payloads' total size."""
 
 
@@ -83,13 +83,13 @@ tenant, deadline_millis, cost, request_key
 
 def holder_of(item: tuple[Any, ...]) -> Report:
     """Validate a (job_id, token) item of `renew_many`, and return it as a `Report`."""
-    job_id, token = _parts(item)
+    job_id, token = _unpack_item(item)
     return Report(check_string("job_id", job_id), check_string("token", token), None)
 
 
 def success_of(item: tuple[Any, ...]) -> Report:
     """Validate a (job_id, token, result) item of `complete_many`, and return it as a `Report`."""
-    job_id, token, result = _parts(item, "result")
+    job_id, token, result = _unpack_item(item, "result")
     result = None if result is None else check_document("result", result)
     return Report(check_string("job_id", job_id), check_string("token", token), result)
 
@@ -106,7 +106,7 @@ def failures_of(items: Iterable[tuple[Any, ...]], retry_after_millis: int | None
 
 def failure_of(item: tuple[Any, ...], default_millis: int | None = None) -> Report:
     """Validate one item of `fail_many`, and return it as a `Report`."""
-    job_id, token, error, permanent, millis, traceback = _parts(
+    job_id, token, error, permanent, millis, traceback = _unpack_item(
         item, "error", "permanent", "retry_after_millis", "traceback"
     )
     permanent = False if permanent is None else permanent
@@ -118,7 +118,7 @@ def failure_of(item: tuple[Any, ...], default_millis: int | None = None) -> Repo
     return Report(job_id, token, error_text(error), permanent, millis, traceback)
 
 
-def _parts(item: tuple[Any, ...], *more: str) -> Iterable[Any]:
+def _unpack_item(item: tuple[Any, ...], *more: str) -> Iterable[Any]:
     """Return an item's job id, token and the optional values named in `more`, padded with None."""
     names = "job_id", "token", *more
     if not isinstance(item, tuple | list):

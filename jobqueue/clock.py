@@ -20,7 +20,7 @@ _YEAR_1973 = 10**11
 
 _NANOS_PER_MILLI = 1_000_000
 
-LONGEST_STANDSTILL_MILLIS = 10_000
+MAX_STANDSTILL_MILLIS = 10_000
 """If a `SystemClock` goes back by more than this, it was wrong before, and the queue follows it.
 
 After a smaller step the queue's time stands still until the clock catches up. Standing still for a day would
@@ -126,7 +126,7 @@ def after_going_back(clock: TimeSource, latest: int, reading: int) -> int:
 
     That is `latest`, unless a wall clock was far ahead and has been corrected.
     """
-    if not isinstance(clock, SystemClock) or reading >= latest - LONGEST_STANDSTILL_MILLIS:
+    if not isinstance(clock, SystemClock) or reading >= latest - MAX_STANDSTILL_MILLIS:
         return latest
     _logger.warning(
         "The clock went back by %d s, and so did the queue's time. Leases and backoffs that started before "

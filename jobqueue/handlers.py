@@ -22,7 +22,7 @@ if TYPE_CHECKING:  # the worker imports this module
     from jobqueue.worker.heartbeat import Heartbeat, HeldLease
 
 _CHECK_EVERY_MILLIS = 50  # a lost lease sets no event, so `Context.wait` has to check for it
-_MARK = "job_types"  # the attribute that `@handler` sets
+_MARK_ATTRIBUTE = "job_types"  # the attribute that `@handler` sets
 # Ends the error messages about a handler that is a generator, in `handler_lookup.py` and `handler_calls.py`.
 NEVER_RUNS = "so its body would never run; remove the `yield`, or loop over it in a handler"
 
@@ -69,7 +69,7 @@ class Context:
             PermanentError: the payload isn't valid JSON, so a retry wouldn't help.
         """
         try:
-            return json.loads(self.lease.payload, parse_constant=_refuse_constant)
+            return json.loads(self.lease.payload, parse_constant=_reject_json_constant)
         except (ValueError, RecursionError) as error:
             raise PermanentError(f"the payload isn't JSON: {error}") from error
 
@@ -97,7 +97,7 @@ class Context:
         self._is_stopped.set()
 
 
-def _refuse_constant(name: str) -> NoReturn:
+def _reject_json_constant(name: str) -> NoReturn:
     raise ValueError(f"{name} is not a JSON number")
 
 
@@ -128,7 +128,7 @@ def handler(*types: str) -> Callable[[H], H]:
         # So it's marked through a wrapper, and so is a callable that can't have attributes.
         if isinstance(function, MethodType) or not isinstance(getattr(function, "__dict__", None), dict):
             function = cast("H", partial(function))
-        vars(function)[_MARK] = [*known, *names]
+        vars(function)[_MARK_ATTRIBUTE] = [*known, *names]
         if (marks := _recorded.get()) is not None:
             marks.extend((name, function) for name in names)
         return function
@@ -154,7 +154,7 @@ def marked_types(value: object) -> list[str]:
     """
     with suppress(Exception):  # most values have no `__dict__`
         marked = value.__func__ if type(value) is MethodType else value
-        names = object.__getattribute__(marked, "__dict__").get(_MARK)
+        names = object.__getattribute__(marked, "__dict__").get(_MARK_ATTRIBUTE)
         if callable(value) and type(names) is list:
             return names
     return []

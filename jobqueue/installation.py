@@ -64,7 +64,7 @@ def program(name: str, folder: Path | str | None = None) -> str:
     # PowerShell looks for a bare file name only on the PATH.
     if folder in path.parent.parents:
         path = path.relative_to(folder)
-    return _command_line([str(path), *options])
+    return _format_command_line([str(path), *options])
 
 
 def with_programs(text: str, after: str = "`") -> str:
@@ -77,7 +77,7 @@ def with_programs(text: str, after: str = "`") -> str:
 
 def is_for_powershell() -> bool:
     """Return whether printed commands must use PowerShell's syntax."""
-    return _WINDOWS and not _is_plain()
+    return _WINDOWS and not _uses_plain_commands()
 
 
 @contextmanager
@@ -97,7 +97,7 @@ def can_advise_make() -> bool:
     """Return whether a message may tell the user to run `make`."""
     from shutil import which  # noqa: PLC0415 - only advice needs it
 
-    if _is_plain():
+    if _uses_plain_commands():
         return True
     return not _WINDOWS and _is_clone() and not _is_run_by_uv() and which("make") is not None
 
@@ -118,7 +118,7 @@ def tests_command() -> str:
 
 def pip_install() -> str:
     """Return the form of `pip install` that works in the user's shell."""
-    return _command_line(_installer()) if is_for_powershell() else "pip install"
+    return _format_command_line(_build_pip_command()) if is_for_powershell() else "pip install"
 
 
 def install_command(extra: str) -> str:
@@ -129,19 +129,19 @@ def install_command(extra: str) -> str:
     """
     if _is_clone() and not _WINDOWS:
         targets = ["-e", f"{_ROOT}[{extra}]"]
-    elif packages := _packages_of(extra):
+    elif packages := _list_extra_requirements(extra):
         targets = packages
     else:  # nothing says what the extra needs, so the command is one to run in a clone
         targets = ["-e", f".[{extra}]"]
-    return _command_line([*_installer(), *targets])
+    return _format_command_line([*_build_pip_command(), *targets])
 
 
 def argument(value: object) -> str:
     """Return a path or a URL as one argument of a printed command, in quotes if it needs them."""
-    return _quoted(str(value)) if _WINDOWS else shlex.quote(str(value))
+    return _quote_for_shell(str(value)) if _WINDOWS else shlex.quote(str(value))
 
 
-def _is_plain() -> bool:
+def _uses_plain_commands() -> bool:
     return _plain.get() or PLAIN_COMMANDS in os.environ
 
 
@@ -154,7 +154,7 @@ def _is_run_by_uv() -> bool:
     return "UV" in os.environ and _SCRIPTS.parent == _ROOT / ".venv"
 
 
-def _installer() -> list[str]:
+def _build_pip_command() -> list[str]:
     from importlib.util import find_spec  # noqa: PLC0415 - only an error message needs it
 
     if find_spec("pip") is None:  # uv makes environments without pip
@@ -162,7 +162,7 @@ def _installer() -> list[str]:
     return [sys.executable, "-m", "pip", "install"]
 
 
-def _packages_of(extra: str) -> list[str]:
+def _list_extra_requirements(extra: str) -> list[str]:
     """Return the requirements of an extra, such as "postgres".
 
     They keep their environment markers, so that pip skips those for other platforms.
@@ -178,13 +178,13 @@ def _packages_of(extra: str) -> list[str]:
     return [extra_marker.sub("", line) for line in requirements if extra_marker.search(line)]
 
 
-def _command_line(words: list[str]) -> str:
-    line = " ".join(map(_quoted, words))
+def _format_command_line(words: list[str]) -> str:
+    line = " ".join(map(_quote_for_shell, words))
     # Without &, PowerShell takes a quoted program for a string.
     return f"& {line}" if _WINDOWS and line.startswith(("'", '"')) else line
 
 
-def _quoted(word: str) -> str:
+def _quote_for_shell(word: str) -> str:
     """Quote a word for the shell. Double quotes are the only ones that cmd.exe and the other shells share."""
     if not _WINDOWS:
         # Inside double quotes, a POSIX shell still interprets \, ", $ and `, so each gets a backslash.

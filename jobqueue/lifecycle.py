@@ -5,7 +5,7 @@ clock, lock, randomness or I/O. So every queue applies the same rules, whatever 
 queue with one different rule is a `Lifecycle` with one method overridden.
 """
 
-from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.arguments import MAX_INTEGER
 from jobqueue.errors import IllegalStateError
 from jobqueue.model import DEAD, PENDING, RUNNING, Job, JobStatus, Outcome
 from jobqueue.retry import RetryRule
@@ -67,7 +67,7 @@ class Lifecycle:
         of the token (J1:2), so each lease has a new token.
         """
         return {
-            "status": _follow("poll", job),
+            "status": _follow_transition("poll", job),
             "attempts": job.attempts + 1,
             "generation": job.generation + 1,
             "worker_id": worker_id,
@@ -85,7 +85,7 @@ class Lifecycle:
         until = now + lease_millis
         if self.max_run_millis is not None:
             until = min(until, started_at + self.max_run_millis)
-        return min(until, LARGEST_INTEGER)
+        return min(until, MAX_INTEGER)
 
     def renewed(self, job: Job, now: int, lease_millis: int, checkpoint: str | None = None) -> Changes:
         """Extend the lease to now + `lease_millis`, unless it already expires later.
@@ -96,12 +96,12 @@ class Lifecycle:
         assert job.lease_until is not None and job.started_at is not None  # noqa: S101, PT018 - for the type checker
         until = max(job.lease_until, self.lease_until(job.started_at, now, lease_millis))
         checkpoint = job.checkpoint if checkpoint is None else checkpoint
-        return {"status": _follow("renew", job), "lease_until": until, "checkpoint": checkpoint}
+        return {"status": _follow_transition("renew", job), "lease_until": until, "checkpoint": checkpoint}
 
     def completed(self, job: Job, now: int, result: str | None = None) -> Changes:
         """End the running attempt and the job successfully."""
         return {
-            "status": _follow("complete", job),
+            "status": _follow_transition("complete", job),
             "ended_at": now,
             "outcome": Outcome.SUCCEEDED,
             "finished_at": now,
@@ -134,7 +134,7 @@ class Lifecycle:
         if job.attempts >= self.retry.policy.max_attempts:
             return self.to_bury(job, at, error, outcome, reason=ATTEMPTS_EXHAUSTED)
         delay = self.backoff_millis(job) if retry_after_millis is None else retry_after_millis
-        run_at = min(at + delay, LARGEST_INTEGER)
+        run_at = min(at + delay, MAX_INTEGER)
         if job.deadline is not None and run_at >= job.deadline:
             # The retry would start too late, so don't wait for it.
             return self.to_bury(job, at, error, outcome, reason=DEADLINE)
@@ -147,7 +147,7 @@ class Lifecycle:
     def to_retry(self, job: Job, at: int, error: str, outcome: Outcome, *, run_at: int) -> Changes:
         """End the running attempt as failed, and schedule a retry for `run_at`."""
         return {
-            "status": _follow("retry", job),
+            "status": _follow_transition("retry", job),
             "ended_at": at,
             "outcome": outcome,
             "last_error": error,
@@ -159,7 +159,7 @@ class Lifecycle:
     def to_bury(self, job: Job, at: int, error: str, outcome: Outcome, *, reason: str) -> Changes:
         """End the running attempt as failed, and make the job a dead letter."""
         return {
-            "status": _follow("bury", job),
+            "status": _follow_transition("bury", job),
             "ended_at": at,
             "outcome": outcome,
             "last_error": error,
@@ -180,7 +180,11 @@ class Lifecycle:
 
         The token stops working. If the job's deadline has passed, it becomes a dead letter instead.
         """
-        changes: Changes = {"status": _follow("release", job), "ended_at": now, "outcome": Outcome.RELEASED}
+        changes: Changes = {
+            "status": _follow_transition("release", job),
+            "ended_at": now,
+            "outcome": Outcome.RELEASED,
+        }
         changes["attempts"] = job.attempts - 1
         if job.deadline is not None and now >= job.deadline:
             changes |= {"status": DEAD, "failed_at": now, "dead_reason": DEADLINE}
@@ -190,15 +194,15 @@ class Lifecycle:
 
     def missed(self, job: Job) -> Changes:
         """Make a job a dead letter because its deadline passed while it waited. Its last error stays."""
-        return {"status": _follow("miss", job), "failed_at": job.deadline, "dead_reason": DEADLINE}
+        return {"status": _follow_transition("miss", job), "failed_at": job.deadline, "dead_reason": DEADLINE}
 
     def exhausted(self, job: Job, now: int) -> Changes:
         """Make a waiting job a dead letter because `max_attempts` was lowered, and it has none left."""
-        return {"status": _follow("miss", job), "failed_at": now, "dead_reason": ATTEMPTS_EXHAUSTED}
+        return {"status": _follow_transition("miss", job), "failed_at": now, "dead_reason": ATTEMPTS_EXHAUSTED}
 
     def cancelled(self, job: Job, now: int) -> Changes:
         """Cancel a job that no worker holds."""
-        return {"status": _follow("cancel", job), "finished_at": now}
+        return {"status": _follow_transition("cancel", job), "finished_at": now}
 
     def redriven(
         self,
@@ -214,7 +218,7 @@ class Lifecycle:
         The generation keeps counting. If it started again at 1, old tokens would become valid again.
         """
         return {
-            "status": _follow("retry_dead", job),
+            "status": _follow_transition("retry_dead", job),
             "attempts": 0,
             "redrive_count": job.redrive_count + 1,
             "worker_id": None,  # its old attempts are history
@@ -240,7 +244,7 @@ class Lifecycle:
         raise stale_token(job, token, operation)
 
 
-def _follow(arrow: str, job: Job) -> JobStatus:
+def _follow_transition(arrow: str, job: Job) -> JobStatus:
     """Return the state that a transition leads to, or raise if the job's current state doesn't allow it."""
     transition = TRANSITIONS[arrow]
     if job.status is not transition.source:

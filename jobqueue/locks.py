@@ -51,7 +51,7 @@ FORKED: "WeakSet[ForkAware]" = WeakSet()
 """The objects to call at each fork. They add themselves."""
 
 
-def _call_all(name: str) -> None:
+def _call_fork_hooks(name: str) -> None:
     """Call the method of this name on each object in `FORKED` that has it."""
     for member in list(FORKED):
         if hasattr(member, name):
@@ -60,7 +60,7 @@ def _call_all(name: str) -> None:
 
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(
-        before=partial(_call_all, "stop_to_fork"),
-        after_in_parent=partial(_call_all, "go_on_after_fork"),
-        after_in_child=partial(_call_all, "begin_in_child"),
+        before=partial(_call_fork_hooks, "stop_to_fork"),
+        after_in_parent=partial(_call_fork_hooks, "go_on_after_fork"),
+        after_in_child=partial(_call_fork_hooks, "begin_in_child"),
     )

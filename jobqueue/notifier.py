@@ -14,9 +14,9 @@ from jobqueue.locks import FORKED, release_all
 WaitForChange = Callable[[int], bool]
 """A function that waits up to the given milliseconds for a change, and returns whether there was one."""
 
-LOOK_MILLIS = 200
+STOP_CHECK_MILLIS = 200
 """How long a waiting thread sleeps at most before it checks whether it should stop."""
-APART_MILLIS = 20
+MIN_WAKE_GAP_MILLIS = 20
 """The minimum time between the ends of two waits, so that frequent changes don't make idle workers spin."""
 
 
@@ -109,7 +109,7 @@ class IdleWait:
         left_millis = min(millis, self._until_due(millis))
         ends_at = self._clock.now() + left_millis
         while left_millis > 0:
-            if self._wait_for_change(min(left_millis, LOOK_MILLIS)) or self._is_over():
+            if self._wait_for_change(min(left_millis, STOP_CHECK_MILLIS)) or self._is_over():
                 break
             left_millis = ends_at - self._clock.now()
-        self._earliest_end = self._clock.now() + APART_MILLIS
+        self._earliest_end = self._clock.now() + MIN_WAKE_GAP_MILLIS

@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from hashlib import sha256
 from typing import Any
 
-from jobqueue.arguments import LONGEST_NAME
+from jobqueue.arguments import MAX_NAME_CHARS
 from jobqueue.errors import IllegalStateError, StaleTokenError
 from jobqueue.events import EventDispatcher, EventKind
 from jobqueue.model import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED, Attempt, Job, JobStatus, Outcome
@@ -111,13 +111,13 @@ class Recorder:
 
 
 # The event for an attempt that ended without success, and for each other change of state.
-_ENDINGS = {
+_KIND_BY_OUTCOME = {
     Outcome.FAILED: EventKind.FAILED,
     Outcome.EXPIRED: EventKind.LEASE_EXPIRED,
     Outcome.RELEASED: EventKind.RELEASED,
 }
 
-_KINDS = {
+_KIND_BY_TRANSITION = {
     (PENDING, RUNNING): EventKind.LEASED,
     (RUNNING, RUNNING): EventKind.RENEWED,
     (RUNNING, SUCCEEDED): EventKind.COMPLETED,
@@ -138,8 +138,8 @@ def kinds_of(before: JobStatus, after: Job) -> tuple[EventKind, ...]:
     if change in {(RUNNING, PENDING), (RUNNING, DEAD)}:
         became = EventKind.RETRY_SCHEDULED if after.status is PENDING else EventKind.DEAD_LETTERED
         assert after.outcome is not None, "an attempt that ended has an outcome"  # noqa: S101
-        return _ENDINGS[after.outcome], became
-    return (_KINDS[change],)
+        return _KIND_BY_OUTCOME[after.outcome], became
+    return (_KIND_BY_TRANSITION[change],)
 
 
 def detail_of(kind: EventKind, job: Job) -> dict[str, Any]:  # noqa: PLR0911 - one return per kind
@@ -188,5 +188,5 @@ def _refusal_detail(refusal: Exception, job: Job | None) -> dict[str, Any]:
     if job is not None and job.status is RUNNING:
         detail |= {"holder": job.worker_id, "held_token": job.token, "lease_until": job.lease_until}
     if isinstance(refusal, StaleTokenError):
-        detail |= {"token": refusal.token[:LONGEST_NAME], "reason": refusal.reason}
+        detail |= {"token": refusal.token[:MAX_NAME_CHARS], "reason": refusal.reason}
     return detail

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple
 
 from jobqueue.arguments import (
-    LARGEST_INTEGER,
+    MAX_INTEGER,
     check_integer,
     check_several,
     check_string,
@@ -20,7 +20,7 @@ from jobqueue.model import DEAD, Job, Redrive, RedriveRow
 from jobqueue.transitions import Changes
 from jobqueue.wording import DEADLINE_ADVICE, PAYLOAD_ADVICE
 
-NAMED = 10
+MAX_LISTED_IDS = 10
 """The maximum number of job ids that an error message lists."""
 
 ObstacleReason = Literal["wrong_state", "permanent", "deadline"]
@@ -92,7 +92,7 @@ def planned(
             yield PlannedRedrive(job.id, job, run_at, skip_reason="changed")
         elif obstacle is None:
             yield PlannedRedrive(job.id, job, run_at, skip_reason=None)
-            run_at = min(run_at + spread_millis, LARGEST_INTEGER)
+            run_at = min(run_at + spread_millis, MAX_INTEGER)
         else:
             yield PlannedRedrive(job.id, job, run_at, skip_reason=obstacle.reason)
     for job_id in unknown_ids:
@@ -107,8 +107,8 @@ def by_place(row: RedriveRow) -> tuple[bool, int]:
 
 def partly_done(done: int, asked: int, left: Sequence[str], error: StoreError) -> StoreError:
     """Return the error for a bulk redrive that failed partway, saying how many jobs were redriven."""
-    names = ", ".join(left[:NAMED])
-    if len(left) > NAMED:
+    names = ", ".join(left[:MAX_LISTED_IDS])
+    if len(left) > MAX_LISTED_IDS:
         names += ", ..."
     return StoreError(f"{done} of {asked} jobs were redriven; for {names}: {error}")
 
@@ -139,7 +139,7 @@ def check_redrive(job: Job, run_at: int, *, is_corrected: bool, deadline: int | 
     """Raise `IllegalStateError` if a job isn't DEAD, or would die again immediately after a redrive."""
     obstacle = redrive_obstacle(job, run_at, is_corrected=is_corrected, deadline=deadline)
     if obstacle is not None:
-        raise _refusal("redrive", job, obstacle.sentence)
+        raise _build_state_error("redrive", job, obstacle.sentence)
 
 
 def is_changed(job: Job, expected: int | None) -> bool:
@@ -157,7 +157,7 @@ def check_version(job: Job, expected: int | None) -> None:
     """
     if is_changed(job, expected):
         sentence = f"its redrive generation is {job.redrive_count}, not {expected}; read the job again first"
-        raise _refusal("redrive", job, sentence)
+        raise _build_state_error("redrive", job, sentence)
 
 
 def check_retry_dead(job: Job, now: int) -> None:
@@ -170,17 +170,19 @@ def check_retry_dead(job: Job, now: int) -> None:
     if obstacle is None:
         return
     if job.status is not DEAD:
-        raise _refusal("retry_dead", job, obstacle.sentence)
+        raise _build_state_error("retry_dead", job, obstacle.sentence)
 
     arguments = f'"{job.id}", actor="your name", note="why"'
     if job.dead_reason == PERMANENT:
         arguments += ", unchanged=True"
     if job.deadline is not None and job.deadline <= now:
         arguments += ", deadline_millis=..."
-    raise _refusal("retry_dead", job, f"{obstacle.sentence}. Use redrive for that: queue.redrive({arguments})")
+    raise _build_state_error(
+        "retry_dead", job, f"{obstacle.sentence}. Use redrive for that: queue.redrive({arguments})"
+    )
 
 
-def _refusal(operation: str, job: Job, sentence: str) -> IllegalStateError:
+def _build_state_error(operation: str, job: Job, sentence: str) -> IllegalStateError:
     return IllegalStateError(
         f"cannot {operation} {job.id}: {sentence}", job_id=job.id, operation=operation, status=job.status
     )

@@ -9,7 +9,7 @@ from dataclasses import replace
 from inspect import signature
 from typing import Any, TypeVar
 
-from jobqueue.lifecycle import Lifecycle, _follow
+from jobqueue.lifecycle import Lifecycle, _follow_transition
 from jobqueue.model import Job, Outcome
 from jobqueue.retry import RetryPolicy, RetryRule
 
@@ -33,7 +33,7 @@ def _shown_as(rule: Callable[..., Any]) -> Callable[[F], F]:
 
 def follow(job: Job, verb: str, **changes: Any) -> Job:
     """Return a copy of the job after one state transition."""
-    return replace(job, status=_follow(verb, job), **changes)
+    return replace(job, status=_follow_transition(verb, job), **changes)
 
 
 @_shown_as(Lifecycle.leased)

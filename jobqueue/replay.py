@@ -34,7 +34,7 @@ def redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts
     for event in events:
         _advance_time(store, event.at)
         job = None if event.job_id is None else store.get(event.job_id)
-        _redo_in_store(event, job, store, counts)
+        _replay_store_effects(event, job, store, counts)
         changes = None if job is None else changes_of(event, job, previous, lifecycle)
         if job is not None and changes is not None:
             if previous is not None and previous.kind is EventKind.FAILED:
@@ -58,7 +58,7 @@ def _advance_time(store: Store, now: int) -> None:
         break
 
 
-def _redo_in_store(event: Event, job: Job | None, store: Store, counts: Counter[str]) -> None:
+def _replay_store_effects(event: Event, job: Job | None, store: Store, counts: Counter[str]) -> None:
     """Replay an event's effects on the store and the counts, apart from changes to its job's fields."""
     detail = event.detail
     match event.kind:
@@ -96,9 +96,9 @@ def changes_of(event: Event, job: Job, previous: Event | None, lifecycle: Lifecy
             return lifecycle.released(job, at)
         case EventKind.RETRY_SCHEDULED if previous is not None:
             error = previous.detail["error"]
-            return lifecycle.to_retry(job, at, error, _outcome_of(previous), run_at=detail["run_at"])
+            return lifecycle.to_retry(job, at, error, _read_failure_outcome(previous), run_at=detail["run_at"])
         case EventKind.DEAD_LETTERED:
-            return _changes_of_dead_letter(event, job, previous, lifecycle)
+            return _build_dead_letter_changes(event, job, previous, lifecycle)
         case EventKind.REDRIVEN:
             return lifecycle.redriven(
                 job, at, payload=detail["payload"], deadline=detail["deadline"], run_at=detail["run_at"]
@@ -108,7 +108,7 @@ def changes_of(event: Event, job: Job, previous: Event | None, lifecycle: Lifecy
     return None
 
 
-def _changes_of_dead_letter(
+def _build_dead_letter_changes(
     event: Event, job: Job, previous: Event | None, lifecycle: Lifecycle
 ) -> Changes | None:
     """Return the changes that made a job a dead letter, while it waited or when its attempt ended."""
@@ -119,10 +119,12 @@ def _changes_of_dead_letter(
         return None
     if previous.kind is EventKind.RELEASED:
         return lifecycle.released(job, event.at)
-    return lifecycle.to_bury(job, event.at, previous.detail["error"], _outcome_of(previous), reason=reason)
+    return lifecycle.to_bury(
+        job, event.at, previous.detail["error"], _read_failure_outcome(previous), reason=reason
+    )
 
 
-def _outcome_of(failure: Event) -> Outcome:
+def _read_failure_outcome(failure: Event) -> Outcome:
     """Return how an attempt ended, from its FAILED or LEASE_EXPIRED event."""
     return Outcome.EXPIRED if failure.kind is EventKind.LEASE_EXPIRED else Outcome.FAILED
 

@@ -26,7 +26,7 @@ class Retention:
         self._key_life_millis = key_life_millis
         self._places = count()
         self._place_of: dict[int, int] = {}  # of every finished job
-        self._never_protected: deque[int] = deque()  # oldest first; `_oldest_deletable` skips dropped ones
+        self._never_protected: deque[int] = deque()  # oldest first; `_find_oldest_deletable` skips dropped ones
         self._once_protected: IndexedHeap[int] = IndexedHeap()  # by place
         self._protected: IndexedHeap[int] = IndexedHeap()  # by the instant at which the protection ends
         self._protected_places: list[int] = []  # the places of the same jobs, sorted
@@ -40,7 +40,7 @@ class Retention:
 
     def may_forget(self, job: Job, now: int) -> bool:
         """Return whether a job can be deleted because it has no request key, or its key has expired."""
-        return job.request_key is None or self._protected_until(job) <= now
+        return job.request_key is None or self._compute_key_expiry(job) <= now
 
     def add(self, job: Job, now: int) -> None:
         """Remember a job that has finished."""
@@ -50,13 +50,13 @@ class Retention:
         if job.request_key is None or self.may_forget(job, now):
             self._never_protected.append(job.number)
         else:
-            self._protected.put(job.number, (self._protected_until(job), job.number))
+            self._protected.put(job.number, (self._compute_key_expiry(job), job.number))
             self._protected_places.append(place)
 
     def drop(self, number: int) -> None:
         """Stop tracking a job, even if its request key still protects it, as a replay requires."""
         if number in self._place_of:
-            self._unprotect(number)
+            self._end_protection(number)
             self._once_protected.drop(number)
             del self._place_of[number]
 
@@ -69,13 +69,13 @@ class Retention:
             (protected_until, _), number = first
             if protected_until > now:
                 break
-            self._unprotect(number)
+            self._end_protection(number)
             self._once_protected.put(number, self._place_of[number])
 
-        while (oldest := self._oldest_deletable()) is not None and self._count_newer(oldest) >= keep:
+        while (oldest := self._find_oldest_deletable()) is not None and self._count_newer_jobs(oldest) >= keep:
             yield oldest
 
-    def _oldest_deletable(self) -> int | None:
+    def _find_oldest_deletable(self) -> int | None:
         """Return the number of the earliest finished job that isn't protected, or None."""
         while self._never_protected and self._never_protected[0] not in self._place_of:
             self._never_protected.popleft()
@@ -87,7 +87,7 @@ class Retention:
             candidates.append(number)
         return min(candidates, key=self._place_of.__getitem__, default=None)
 
-    def _count_newer(self, oldest_deletable: int) -> int:
+    def _count_newer_jobs(self, oldest_deletable: int) -> int:
         """Return how many jobs finished after the oldest deletable job.
 
         Any older job is protected. If those counted toward `keep`, they would push out the new ones.
@@ -95,10 +95,10 @@ class Retention:
         older = bisect_left(self._protected_places, self._place_of[oldest_deletable])
         return len(self) - 1 - older
 
-    def _protected_until(self, job: Job) -> int:
+    def _compute_key_expiry(self, job: Job) -> int:
         return job.submitted_at + self._key_life_millis
 
-    def _unprotect(self, number: int) -> None:
+    def _end_protection(self, number: int) -> None:
         """Remove a job from `_protected`, if it's there."""
         if self._protected.key_of(number) is not None:
             self._protected.drop(number)

@@ -76,11 +76,11 @@ def stats_of(jobs: Iterable[Job], counts: Mapping[str, int], schedule: Schedule,
     return Stats(
         at=now,
         by_status=by_status,
-        by_band=_counted(live, lambda job: band_of(job.priority), BANDS),
-        by_tenant=_counted(live, lambda job: job.tenant),
-        by_type=_counted(live, lambda job: job.type),
-        oldest_ready_millis_by_band=_oldest(ready, lambda job: band_of(job.priority), now),
-        oldest_ready_millis_by_tenant=_oldest(ready, lambda job: job.tenant, now),
+        by_band=_count_jobs_by_key(live, lambda job: band_of(job.priority), BANDS),
+        by_tenant=_count_jobs_by_key(live, lambda job: job.tenant),
+        by_type=_count_jobs_by_key(live, lambda job: job.type),
+        oldest_ready_millis_by_band=_measure_oldest_ages(ready, lambda job: band_of(job.priority), now),
+        oldest_ready_millis_by_tenant=_measure_oldest_ages(ready, lambda job: job.tenant, now),
         running=sum(job.status is RUNNING for job in live),
         attempts_started=started,
         attempts_succeeded=succeeded,
@@ -97,12 +97,14 @@ def stats_of(jobs: Iterable[Job], counts: Mapping[str, int], schedule: Schedule,
     )
 
 
-def _counted(jobs: Iterable[Job], key: Callable[[Job], str], names: Iterable[str] = ()) -> dict[str, int]:
+def _count_jobs_by_key(
+    jobs: Iterable[Job], key: Callable[[Job], str], names: Iterable[str] = ()
+) -> dict[str, int]:
     """Count the jobs by a key. The result includes each of `names`, even if its count is 0."""
     return {**dict.fromkeys(names, 0), **Counter(key(job) for job in jobs)}
 
 
-def _oldest(jobs: Iterable[Job], key: Callable[[Job], str], now: int) -> dict[str, int]:
+def _measure_oldest_ages(jobs: Iterable[Job], key: Callable[[Job], str], now: int) -> dict[str, int]:
     """Return, for each key, how many milliseconds its oldest job has been ready."""
     ages: dict[str, int] = {}
     for job in jobs:

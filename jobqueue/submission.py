@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from hashlib import sha256
 from typing import Any, NamedTuple
 
-from jobqueue.arguments import HIGHEST_COST, Document, check_document, check_integer, check_name
+from jobqueue.arguments import MAX_COST, Document, check_document, check_integer, check_name
 from jobqueue.errors import RequestKeyConflictError
 from jobqueue.model import Job
 
@@ -145,6 +145,6 @@ def job_request(  # noqa: PLR0917 - in the order of the signature of submit
         None if run_at_millis is None else check_integer("run_at_millis", run_at_millis),
         check_name("tenant", tenant),
         None if deadline_millis is None else check_integer("deadline_millis", deadline_millis),
-        check_integer("cost", cost, low=1, high=HIGHEST_COST),
+        check_integer("cost", cost, low=1, high=MAX_COST),
         None if request_key is None else check_name("request_key", request_key),
     )

@@ -6,7 +6,7 @@ from jobqueue.errors import StaleTokenError
 from jobqueue.ids import generation_in, job_id_in
 from jobqueue.model import RUNNING, Job, Outcome
 
-_LONGEST_SHOWN = 40  # of a token in a message
+_MAX_SHOWN_TOKEN_CHARS = 40  # of a token in a message
 
 StaleReason = Literal["stale_generation", "lease_expired", "wrong_state"]
 
@@ -77,5 +77,5 @@ def token_generation(job: Job, token: str) -> int:
 
 def quoted(token: str) -> str:
     """Format a token for an error message, quoting and shortening it if it's malformed."""
-    is_plain = token.replace(":", "").isalnum() and token.isascii() and len(token) <= _LONGEST_SHOWN
-    return token if is_plain else ascii(token[:_LONGEST_SHOWN])
+    is_plain = token.replace(":", "").isalnum() and token.isascii() and len(token) <= _MAX_SHOWN_TOKEN_CHARS
+    return token if is_plain else ascii(token[:_MAX_SHOWN_TOKEN_CHARS])

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from exercises.grader.process.interpreter import usable_processors
+from exercises.grader.process.interpreter import count_usable_processors
 from jobqueue.installation import PLAIN_COMMANDS
 from tests import children, passed_checks, patience, tiers
 from tests.missing_tools import MissingTools, ModuleWithTools
@@ -98,7 +98,7 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.hookimpl(optionalhook=True)  # also with `-p no:xdist`
 def pytest_xdist_auto_num_workers() -> int:
     """Return for `-n auto` one more than there are processors: many tests wait for a browser or a server."""
-    return usable_processors() + 1
+    return count_usable_processors() + 1
 
 
 def pytest_report_collectionfinish(config: pytest.Config, items: list[pytest.Item]) -> list[str]:
@@ -163,6 +163,6 @@ def quick_lessons(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
         patch.setenv("JOBKIT_COMPARE", "recorded")
         if "webui.app" in sys.modules:  # the tests of the core don't import Flask
             folder = tmp_path_factory.mktemp("data")
-            patch.setattr("webui.app.cached_outputs", lambda _: {})
-            patch.setattr("webui.reading.outputs.own_folder", lambda *_: folder)
+            patch.setattr("webui.app.read_cached_outputs", lambda _: {})
+            patch.setattr("webui.reading.outputs.get_user_data_folder", lambda *_: folder)
         yield

@@ -20,7 +20,7 @@ def known_passes():
     passes = {}
 
     def run_unless_passed(check, case, session, earlier):
-        if check_loop._skipped(check, earlier) or _needs_a_real_run(case, session):
+        if check_loop._find_skip_result(check, earlier) or _needs_a_real_run(case, session):
             return run_check(check, case, session, earlier)
 
         answer = session.answer

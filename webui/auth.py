@@ -40,7 +40,7 @@ class Grant:
     role: Role
     tenants: frozenset[str] | None = None
 
-    def covers(self, tenant: str) -> bool:
+    def covers_tenant(self, tenant: str) -> bool:
         """Return whether this grant allows reading and changing the tenant's jobs."""
         return self.tenants is None or tenant in self.tenants
 
@@ -63,9 +63,9 @@ class Access:
         self._grants = list(grants)
         self.is_configured = is_configured
 
-    def find(self, token: str) -> Grant | None:
+    def find_grant(self, token: str) -> Grant | None:
         """Return the token's grant, or None if the token is unknown."""
-        token_hash = hash_of(token)
+        token_hash = hash_token(token)
         found = None
         for digest, grant in self._grants:
             # Compare every hash, each in constant time, so that the duration reveals nothing about the token.
@@ -73,7 +73,7 @@ class Access:
                 found = grant
         return found
 
-    def admits(self, address: str | None) -> bool:
+    def accepts_address(self, address: str | None) -> bool:
         """Return whether the server accepts requests from this IP address."""
         return self.is_configured or is_loopback(address)
 
@@ -91,6 +91,6 @@ def new_token() -> str:
     return "jk_" + secrets.token_urlsafe(32)
 
 
-def hash_of(token: str) -> str:
+def hash_token(token: str) -> str:
     """Return the token's SHA-256 hash in hexadecimal. Only the hash is stored."""
     return sha256(token.encode("utf-8", "surrogatepass")).hexdigest()

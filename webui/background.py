@@ -21,14 +21,14 @@ from jobqueue.installation import module_command
 K = TypeVar("K", bound=Hashable)
 V = TypeVar("V")
 
-MOST_WAITING = 60
-MOST_CACHED = 300
-PATIENCE_SECONDS = 5.0
+MAX_UNFINISHED_RESULTS = 60
+MAX_CACHED_RESULTS = 300
+MAX_WAIT_SECONDS = 5.0
 IN_BROWSER = sys.platform == "emscripten"
 """Whether this Python has no threads and no processes. A result is then computed while its request waits."""
 
 
-def output_of(module: str, *arguments: str, seconds: float) -> str:
+def capture_module_output(module: str, *arguments: str, seconds: float) -> str:
     """Run one of the kit's modules in a subprocess, with a timeout in seconds, and return its output."""
     if IN_BROWSER:
         sys.argv[1:] = arguments
@@ -39,7 +39,7 @@ def output_of(module: str, *arguments: str, seconds: float) -> str:
     return subprocess.run(command, capture_output=True, timeout=seconds, check=True).stdout.decode()  # noqa: S603 - ours
 
 
-class Background(Generic[K, V]):
+class BackgroundCache(Generic[K, V]):
     """A cache that computes missing results in the background, a few at a time, so pages stay responsive.
 
     Args:
@@ -55,7 +55,7 @@ class Background(Generic[K, V]):
         stored: Callable[[K], V | None] = lambda _: None,
         *,
         at_once: int | None = None,
-        most_cached: int = MOST_CACHED,
+        most_cached: int = MAX_CACHED_RESULTS,
     ) -> None:
         self._compute = compute
         self._stored = stored
@@ -65,7 +65,7 @@ class Background(Generic[K, V]):
         self._lock = Lock()  # guards `_cache`; never held while a result is computed
         self._processors = BoundedSemaphore(at_once or max(1, (os.cpu_count() or 1) - 1))
 
-    def find(self, *keys: K) -> list[V] | None:
+    def find_or_compute(self, *keys: K) -> list[V] | None:
         """Return the keys' results, and compute any that are missing.
 
         Return None if they aren't ready within a few seconds, or if too many results are waiting to be
@@ -74,23 +74,23 @@ class Background(Generic[K, V]):
         futures: dict[K, Future[V]] = {}
         with self._lock:
             for key in keys:
-                if future := self._future_of(key):
+                if future := self._get_or_start_future(key):
                     futures[key] = future
         is_overloaded = any(key not in futures for key in keys)
-        if is_overloaded or not self._wait_for(futures):
+        if is_overloaded or not self._wait_for_futures(futures):
             return None
         for key, future in futures.items():
             if future.exception():  # this request gets the error, and the next one tries again
                 self.forget(key)
         return [futures[key].result() for key in keys]
 
-    def known(self, key: K) -> V | None:
+    def find_cached(self, key: K) -> V | None:
         """Return a key's result if it is ready, without starting a computation."""
         with self._lock:
             future = self._cache.get(key)
         return future.result() if future and future.done() and not future.exception() else None
 
-    def keep(self, key: K, result: V) -> None:
+    def add_result(self, key: K, result: V) -> None:
         """Cache a result that was computed elsewhere, unless the key already has an entry."""
         future: Future[V] = Future()
         future.set_result(result)
@@ -102,12 +102,12 @@ class Background(Generic[K, V]):
         with self._lock:
             self._cache.pop(key, None)
 
-    def _future_of(self, key: K) -> Future[V] | None:
+    def _get_or_start_future(self, key: K) -> Future[V] | None:
         """Return a key's cached or new future, or None if too many computations are waiting.
 
         The caller holds the lock.
         """
-        future = self._cache.get(key) or self._start(key)
+        future = self._cache.get(key) or self._start_computation(key)
         if future is not None:
             self._cache[key] = future
             self._cache.move_to_end(key)
@@ -115,7 +115,7 @@ class Background(Generic[K, V]):
                 self._cache.popitem(last=False)
         return future
 
-    def _start(self, key: K) -> Future[V] | None:
+    def _start_computation(self, key: K) -> Future[V] | None:
         """Return a future for a key's result, and start computing the result unless it is stored.
 
         Return None if too many computations are waiting.
@@ -126,21 +126,21 @@ class Background(Generic[K, V]):
             future.set_result(stored)
             return future
         unfinished = [cached for cached in self._cache.values() if not cached.done()]
-        if len(unfinished) >= MOST_WAITING:
+        if len(unfinished) >= MAX_UNFINISHED_RESULTS:
             return None
         if not IN_BROWSER:  # a daemon thread, so that the board can stop without waiting for a result
-            Thread(target=self._run, args=(key, future), daemon=True).start()
+            Thread(target=self._compute_result, args=(key, future), daemon=True).start()
         return future
 
-    def _wait_for(self, futures: dict[K, Future[V]]) -> bool:
-        """Wait up to `PATIENCE_SECONDS` for the futures, and return whether all are done."""
+    def _wait_for_futures(self, futures: dict[K, Future[V]]) -> bool:
+        """Wait up to `MAX_WAIT_SECONDS` for the futures, and return whether all are done."""
         if IN_BROWSER:  # `_start_computation` has started no thread
             for key, future in futures.items():
                 if not future.done():
-                    self._run(key, future)
-        return not wait(futures.values(), PATIENCE_SECONDS).not_done
+                    self._compute_result(key, future)
+        return not wait(futures.values(), MAX_WAIT_SECONDS).not_done
 
-    def _run(self, key: K, future: Future[V]) -> None:
+    def _compute_result(self, key: K, future: Future[V]) -> None:
         try:
             with self._processors:
                 future.set_result(self._compute(key))

@@ -26,7 +26,7 @@ def has_screen(platform: str, environment: Mapping[str, str]) -> bool:
     return bool(environment.get("DISPLAY") or environment.get("WAYLAND_DISPLAY"))
 
 
-def can_open() -> bool:
+def can_open_browser() -> bool:
     """Return whether this program runs in a terminal, on a machine with a screen."""
     return sys.stdout.isatty() and has_screen(sys.platform, os.environ)
 
@@ -42,7 +42,7 @@ def open_address(address: str) -> Thread:
 
 
 @contextmanager
-def opening_secretly(address: str, folder: Path) -> Iterator[None]:
+def open_secret_address(address: str, folder: Path) -> Iterator[None]:
     """Open an address that holds a secret, through a file that only this user can read.
 
     The file is in `folder` until the end of the block. A browser in a sandbox may not see the temporary folder.

@@ -6,11 +6,11 @@ from http import HTTPStatus
 
 from flask import Response, request
 
-_LEAST_BYTES = 1400  # a smaller response fits into one packet anyway
+_MIN_COMPRESSED_BYTES = 1400  # a smaller response fits into one packet anyway
 _TEXT_TYPES = frozenset(
     {"text/html", "text/css", "text/javascript", "application/json", "application/javascript", "image/svg+xml"}
 )
-_WITHOUT_SECRETS = frozenset(
+_BLUEPRINTS_WITHOUT_SECRETS = frozenset(
     {
         "front",
         "manual",
@@ -36,14 +36,14 @@ def compress(response: Response) -> Response:
     """Gzip a response if the browser accepts gzip. Streams and partial responses stay unchanged."""
     is_static = request.endpoint == "static"
     is_whole = response.status_code == HTTPStatus.OK
-    has_no_secrets = is_static or request.blueprint in _WITHOUT_SECRETS
+    has_no_secrets = is_static or request.blueprint in _BLUEPRINTS_WITHOUT_SECRETS
     is_compressible = is_whole and has_no_secrets and response.mimetype in _TEXT_TYPES
     if not is_compressible or not request.accept_encodings.quality("gzip"):
         return response
 
     response.direct_passthrough = False  # or Werkzeug refuses to read a static file's content
     content = response.get_data()
-    if len(content) >= _LEAST_BYTES:
+    if len(content) >= _MIN_COMPRESSED_BYTES:
         response.set_data(
             _gzip_static_file(content) if is_static else gzip.compress(content, compresslevel=6, mtime=0)
         )

@@ -13,7 +13,7 @@ class ErrorText(NamedTuple):
     text: str
 
 
-_WORDS = {
+_TEXT_BY_STATUS = {
     400: ErrorText(
         "This request can't be read",
         "It contains something that this page doesn't expect. Go back and try again.",
@@ -40,19 +40,19 @@ _WORDS = {
     ),
     503: ErrorText("This can't be done just now", "Try again in a moment."),
 }
-_OTHER = ErrorText("This didn't work", "Go back and try again.")
+_DEFAULT_TEXT = ErrorText("This didn't work", "Go back and try again.")
 
 
-def words_of(error: HTTPException) -> ErrorText:
+def describe_http_error(error: HTTPException) -> ErrorText:
     """Return an error page's title and text. A description given at the `raise` replaces the usual text.
 
     >>> from werkzeug.exceptions import Gone, NotFound
-    >>> words_of(NotFound("There is no such job."))
+    >>> describe_http_error(NotFound("There is no such job."))
     ErrorText(title="There's nothing here", text='There is no such job.')
-    >>> words_of(Gone()).text
+    >>> describe_http_error(Gone()).text
     'It was deleted to free up memory, or the board was restarted.'
     """
-    title, text = _WORDS.get(error.code or 500, _OTHER)
+    title, text = _TEXT_BY_STATUS.get(error.code or 500, _DEFAULT_TEXT)
     if isinstance(error, MethodNotAllowed) and error.valid_methods:
         text = f"It accepts only {' and '.join(sorted(error.valid_methods))} requests. {text}"
     if has_own_description(error) and error.description:
@@ -68,7 +68,7 @@ def has_own_description(error: HTTPException) -> bool:
     return "description" in vars(error)
 
 
-def problem(code: int, title: str, text: str, suggested: dict[str, str] | None = None) -> Response:
+def render_error_page(code: int, title: str, text: str, suggested: dict[str, str] | None = None) -> Response:
     """Return an error page with this status, title and text.
 
     An htmx request gets only the error card. `suggested` maps titles to addresses that the visitor may have
@@ -81,6 +81,6 @@ def problem(code: int, title: str, text: str, suggested: dict[str, str] | None =
     return make_response(page, code)
 
 
-def is_fragment_wanted() -> bool:
+def is_htmx_request() -> bool:
     """Return whether htmx sent the request, and so expects a part of a page."""
     return request.headers.get("HX-Request") == "true"

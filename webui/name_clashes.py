@@ -9,7 +9,7 @@ from pathlib import Path
 _KIT_PACKAGES = ("exercises", "webui")
 
 
-def name_clashes(error: BaseException | None = None) -> list[str]:
+def describe_name_clashes(error: BaseException | None = None) -> list[str]:
     """Return a message for each package or module on the import path that clashes with one of the kit's.
 
     A folder without `__init__.py` can hold anything, so it counts only if `error` is a failed import from it.
@@ -17,13 +17,13 @@ def name_clashes(error: BaseException | None = None) -> list[str]:
     failed_package = error.name.partition(".")[0] if isinstance(error, ImportError) and error.name else None
     messages = []
     for folder in dict.fromkeys(Path(entry).resolve() for entry in sys.path):
-        if _has(folder, "jobqueue/core.py"):  # the kit itself, or another copy of it
+        if _has_matching_path(folder, "jobqueue/core.py"):  # the kit itself, or another copy of it
             continue
         names = [
             name
             for name in _KIT_PACKAGES
-            if _has(folder, f"{name}.py")
-            or _has(folder, name if name == failed_package else f"{name}/__init__.py")
+            if _has_matching_path(folder, f"{name}.py")
+            or _has_matching_path(folder, name if name == failed_package else f"{name}/__init__.py")
         ]
         messages += [
             f"Your {name!r} in {folder} clashes with jobkit's own package {name!r}, and Python can import "
@@ -33,7 +33,7 @@ def name_clashes(error: BaseException | None = None) -> list[str]:
     return messages
 
 
-def _has(folder: Path, pattern: str) -> bool:
+def _has_matching_path(folder: Path, pattern: str) -> bool:
     try:
         return any(folder.glob(pattern))
     except OSError:  # Python can't import from a folder that it can't read, either

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from exercises import OWN_EXERCISES
-from exercises.escaping import plain_text
+from exercises.escaping import escape_text
 from exercises.grader import ExerciseError
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, PROJECT
@@ -99,7 +99,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
         # Beside a checked answer, a file with any other name is probably its helper module.
         if CHECKED_ANSWERS not in config.stash or re.match(r"(?i)ex\d", path.name):
             advice = "Use the name that `jobkit start` gives it; for a teacher's exercise, add --exercises=DIR."
-            terminalreporter.line(plain_text(f"{FOLDER}/{path.name} matches no exercise. {advice}"))
+            terminalreporter.line(escape_text(f"{FOLDER}/{path.name} matches no exercise. {advice}"))
     if CHECKED_ANSWERS not in config.stash:
         return
     terminalreporter.section("jobkit")
@@ -110,10 +110,10 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
         if result.passed:
             score += f" To see why it works, and what comes next: {jobkit()} check {exercise.as_argument}"
         elif checked.has_finished_a_task:
-            terminalreporter.line(tasks.done_line(exercise, result.open_task).text, green=True)
+            terminalreporter.line(tasks.format_task_done_line(exercise, result.open_task).text, green=True)
             score += f" The next task: {jobkit()} start {exercise.as_argument}"
         for text in filter(None, [score, *checked.notes]):
-            terminalreporter.line(plain_text(text))
+            terminalreporter.line(escape_text(text))
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from jobqueue.simulation import SCENARIOS, World
 from jobqueue.simulation.drawing.thumbnail import strip_of
 from jobqueue.simulation.saved_runs.link import decode, encode
 from jobqueue.simulation.saved_runs.recipe import VERBS, Recipe
-from webui.failures import problem
+from webui.failures import render_error_page
 from webui.reading.source import source_files
 
 _old = Blueprint("released", __name__)
@@ -41,7 +41,7 @@ def _lab(lab_id: str, part: str = "") -> Response | BaseResponse:  # noqa: ARG00
             "This link points to a simulation that existed only in a server's memory. Open it again from the "
             "stories."
         )
-        return problem(410, "This simulation is no longer here", words)
+        return render_error_page(410, "This simulation is no longer here", words)
     board = url_for("pages.board", code=encode(decode(state)))
     is_action = request.method == "POST" and part in VERBS
     is_download = request.method != "POST" and (part in _FILES or part.startswith("chart-"))

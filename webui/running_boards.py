@@ -17,7 +17,7 @@ from pathlib import Path
 from urllib.parse import quote, urlsplit
 
 from exercises.files import remove
-from webui.user_folder import own_folder
+from webui.user_folder import get_user_data_folder
 
 if sys.platform != "win32":
     import fcntl
@@ -26,23 +26,23 @@ LOOPBACK = frozenset({"127.0.0.1", "localhost", "::1"})
 _OWN_KEYS: dict[Path, str] = {}  # of this process's boards, by their files, which it may be unable to write
 
 
-def _notes() -> Path:
+def _get_boards_folder() -> Path:
     """Return the folder that has one file for each running board, named after the board's port."""
     # A lab's machines can share home folders, and each has its own 127.0.0.1.
     # A Mac's host name doesn't identify it, because it can change with the Wi-Fi network.
     machine = "this-mac" if sys.platform == "darwin" else quote(socket.gethostname(), safe="")
-    return own_folder(sys.platform, os.environ, Path.home()) / "boards" / f"on-{machine}"
+    return get_user_data_folder(sys.platform, os.environ, Path.home()) / "boards" / f"on-{machine}"
 
 
 @contextmanager
 def noted(address: str) -> Iterator[None]:
     """Record a running board's URL in a locked file until the block ends. File errors are ignored."""
-    board_file = _notes() / str(urlsplit(address).port)
+    board_file = _get_boards_folder() / str(urlsplit(address).port)
     with suppress(OSError):
         board_file.parent.mkdir(parents=True, exist_ok=True)
     with ExitStack() as stack:
         stack.callback(
-            _remove, board_file
+            _try_remove_file, board_file
         )  # registered first, so it runs last: Windows can't remove an open file
         with suppress(OSError):
             file = stack.enter_context(board_file.open("wb", buffering=0))
@@ -59,8 +59,8 @@ def editor_key(address: str) -> Iterator[str]:
     `with_key` can find the key until the block ends.
     """
     key = secrets.token_urlsafe(32)
-    file = _key_file(address)
-    _remove(file)  # a killed board has left it
+    file = _get_key_path(address)
+    _try_remove_file(file)  # a killed board has left it
     with suppress(OSError):
         file.parent.mkdir(parents=True, exist_ok=True)
         with open(file, "xb", opener=lambda path, flags: os.open(path, flags, 0o600)) as opened:
@@ -70,7 +70,7 @@ def editor_key(address: str) -> Iterator[str]:
         yield key
     finally:
         del _OWN_KEYS[file]
-        _remove(file)
+        _try_remove_file(file)
 
 
 def with_key(address: str) -> str:
@@ -78,18 +78,18 @@ def with_key(address: str) -> str:
 
     A URL with a key must be kept secret.
     """
-    file = _key_file(address)
+    file = _get_key_path(address)
     try:
         return f"{address}#key={_OWN_KEYS.get(file) or file.read_text(encoding='ascii')}"
     except (OSError, ValueError):
         return address
 
 
-def _key_file(address: str) -> Path:
-    return _notes() / "keys" / quote(urlsplit(address).netloc, safe="")
+def _get_key_path(address: str) -> Path:
+    return _get_boards_folder() / "keys" / quote(urlsplit(address).netloc, safe="")
 
 
-def _remove(note: Path) -> None:
+def _try_remove_file(note: Path) -> None:
     with suppress(OSError):
         remove(note)
 
@@ -97,7 +97,7 @@ def _remove(note: Path) -> None:
 def noted_addresses() -> list[str]:
     """Return the addresses of the boards that this user is running on this machine."""
     addresses = []
-    for board_file in sorted(_notes().glob("*")):
+    for board_file in sorted(_get_boards_folder().glob("*")):
         with suppress(OSError, ValueError):
             address = board_file.read_text(encoding="utf-8")
             if urlsplit(address).hostname in LOOPBACK and _is_locked(board_file):

@@ -10,20 +10,20 @@ from flask import Flask, Response, abort, current_app, request
 _SAFE_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
 
 
-def guard(app: Flask) -> None:
+def install_guards(app: Flask) -> None:
     """Make the app reject unknown host names and cross-site writes, and add security headers."""
-    app.before_request(_refuse_other_names)
-    app.before_request(_refuse_other_origins)
-    app.after_request(_add_headers)
+    app.before_request(_reject_unknown_host)
+    app.before_request(_reject_cross_site_write)
+    app.after_request(_add_security_headers)
 
 
-def _refuse_other_names() -> Response | None:
+def _reject_unknown_host() -> Response | None:
     """Reject a request whose Host header isn't in `ALLOWED_HOSTS`.
 
     This stops DNS rebinding: any domain can point to 127.0.0.1, and its pages could then use the board.
     """
     allowed = current_app.config["ALLOWED_HOSTS"]
-    if allowed is None or _name_of(request.host) in allowed:
+    if allowed is None or _parse_host_name(request.host) in allowed:
         return None
     # Respond with plain text, because the links on an error page would contain the rejected name.
     text = f"This server doesn't accept the host name {request.host[:80]!a}, only {', '.join(allowed)}.\n"
@@ -32,7 +32,7 @@ def _refuse_other_names() -> Response | None:
     return Response(text, 400, mimetype="text/plain")
 
 
-def _name_of(host: str) -> str | None:
+def _parse_host_name(host: str) -> str | None:
     """Return the name in a Host header without the port, or None if the header is malformed."""
     try:
         return urlsplit(f"//{host}").hostname
@@ -40,7 +40,7 @@ def _name_of(host: str) -> str | None:
         return None
 
 
-def _refuse_other_origins() -> None:
+def _reject_cross_site_write() -> None:
     """Reject a request that can change something if a page of another site sent it.
 
     There is no login whose cookie a foreign page could misuse, but any page that the learner visits could
@@ -52,7 +52,7 @@ def _refuse_other_origins() -> None:
     origin = request.headers.get("Origin")
     # A client that isn't a browser sends neither header. "none" means that no page has caused the request.
     is_other_site = fetch_site is not None and fetch_site not in {"same-origin", "none"}
-    is_other_origin = origin is not None and _host_of(origin) != request.host
+    is_other_origin = origin is not None and _parse_origin_host(origin) != request.host
     if is_other_site:
         abort(403, "This request came from a page of another site, so nothing was changed.")
     if is_other_origin:
@@ -64,7 +64,7 @@ def _refuse_other_origins() -> None:
         )
 
 
-def _host_of(origin: str) -> str | None:
+def _parse_origin_host(origin: str) -> str | None:
     """Return the host and port of an Origin header, or None if the header is malformed."""
     try:
         return urlsplit(origin).netloc or None
@@ -72,7 +72,7 @@ def _host_of(origin: str) -> str | None:
         return None
 
 
-def content_policy(*, inline_styles: bool = False) -> str:
+def build_content_policy(*, inline_styles: bool = False) -> str:
     """Return a Content-Security-Policy that forbids inline scripts and content from other hosts."""
     ancestors = " ".join(["'self'", *current_app.config["FRAME_ANCESTORS"]])
     styles = "'self' 'unsafe-inline'; frame-src 'self'" if inline_styles else "'self'"
@@ -82,8 +82,8 @@ def content_policy(*, inline_styles: bool = False) -> str:
     )
 
 
-def _add_headers(response: Response) -> Response:
-    response.headers.setdefault("Content-Security-Policy", content_policy())
+def _add_security_headers(response: Response) -> Response:
+    response.headers.setdefault("Content-Security-Policy", build_content_policy())
     response.headers["X-Content-Type-Options"] = "nosniff"
     response.headers["Referrer-Policy"] = "same-origin"
     if request.endpoint != "static":

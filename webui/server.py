@@ -16,7 +16,7 @@ class PortTakenError(Exception):
     """Another program listens at the port that was asked for."""
 
 
-class _Quiet(WSGIRequestHandler):
+class _QuietRequestHandler(WSGIRequestHandler):
     """A request handler without an access log, which would fill the terminal while a story plays."""
 
     # A request that isn't HTTP never reaches the application, so the response comes from here.
@@ -37,14 +37,14 @@ def listen(host: str, port: int | None, *, defaults: Sequence[int] = DEFAULT_POR
         PortTakenError: the port that was asked for is taken.
     """
     if port is not None:
-        return _listen_at(host, port, description=f"port {port} of {host}")
+        return _listen_on_port(host, port, description=f"port {port} of {host}")
     for default in defaults:
         with suppress(PortTakenError):
-            return _listen_at(host, default, description=host)
-    return _listen_at(host, _ANY_FREE_PORT, description=host)
+            return _listen_on_port(host, default, description=host)
+    return _listen_on_port(host, _ANY_FREE_PORT, description=host)
 
 
-def _listen_at(host: str, port: int, description: str) -> socket.socket:
+def _listen_on_port(host: str, port: int, description: str) -> socket.socket:
     """Return a socket that listens at one port. `description` names the address in an error."""
     sock = socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM)
     # SO_REUSEADDR gives a restarted board its port immediately. On Windows it would let two boards share one.
@@ -61,12 +61,12 @@ def _listen_at(host: str, port: int, description: str) -> socket.socket:
 
 
 @contextmanager
-def serving(app: Flask, sock: socket.socket) -> Iterator[BaseWSGIServer]:
+def serve_in_background(app: Flask, sock: socket.socket) -> Iterator[BaseWSGIServer]:
     """Serve an application from a socket in the background, and stop at the end of the block."""
     address = sock.getsockname()
     host, port = (f"unix://{address}", 0) if isinstance(address, str) else address[:2]
     # One thread a request: with a fixed pool, a few slow pages would hold up everybody.
-    server = make_server(host, port, app, threaded=True, request_handler=_Quiet, fd=sock.fileno())
+    server = make_server(host, port, app, threaded=True, request_handler=_QuietRequestHandler, fd=sock.fileno())
     thread = Thread(target=server.serve_forever, kwargs={"poll_interval": 0.1}, daemon=True)
     thread.start()
     try:

@@ -9,7 +9,7 @@ A file has one TOML table for each token:
     sha256 = "9f86d0..."
 
 A server's owner can write such a file with `jobkit token`. Without one, `jobkit board` generates a token for
-each role (`own_tokens`), and saves their hashes in the user's data folder (`keep_tokens`).
+each role (`load_or_create_tokens`), and saves their hashes in the user's data folder (`save_token_hashes`).
 """
 
 import json
@@ -20,12 +20,12 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from exercises.files import read_whole, remove
+from exercises.files import read_when_free, remove
 from jobqueue.arguments import check_name
-from webui.auth import Access, Grant, Role, hash_of, new_token
+from webui.auth import Access, Grant, Role, hash_token, new_token
 
-MOST_TENANTS = 100
-ALL = "*"
+MAX_TENANTS = 100
+ALL_TENANTS = "*"
 
 _OWN_TENANTS = {Role.PRODUCER: frozenset({"default"}), Role.WORKER: None, Role.OPERATOR: None}
 """The tenants of each token that a server generates; None for all. Such a token is named after its role."""
@@ -35,7 +35,7 @@ class TokenFileError(Exception):
     """The token file can't be read or is malformed. The message says where the problem is."""
 
 
-def own_tokens(path: Path) -> tuple[Access, dict[Role, str]]:
+def load_or_create_tokens(path: Path) -> tuple[Access, dict[Role, str]]:
     """Load a server's default tokens from a file, or generate new ones if the file doesn't exist.
 
     Returns:
@@ -48,18 +48,20 @@ def own_tokens(path: Path) -> tuple[Access, dict[Role, str]]:
         return read_tokens(path, is_configured=False), {}
     tokens = {role: new_token() for role in Role}
     grants = [
-        (hash_of(token), Grant(name=role.value, role=role, tenants=_OWN_TENANTS[role]))
+        (hash_token(token), Grant(name=role.value, role=role, tenants=_OWN_TENANTS[role]))
         for role, token in tokens.items()
     ]
     return Access(grants, is_configured=False), tokens
 
 
-def keep_tokens(path: Path, tokens: Mapping[Role, str]) -> bool:
+def save_token_hashes(path: Path, tokens: Mapping[Role, str]) -> bool:
     """Save the hashes of new tokens, so that they work after a restart. Return False if that fails.
 
     Only the owner can read the file, and a token can't be recovered from its hash.
     """
-    text = "\n".join(token_table(role, role, _OWN_TENANTS[role], token) for role, token in tokens.items())
+    text = "\n".join(
+        format_token_table(role, role, _OWN_TENANTS[role], token) for role, token in tokens.items()
+    )
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
         # O_EXCL: if the file exists by now, another board has just written it and printed its tokens.
@@ -86,7 +88,7 @@ def read_tokens(path: Path, *, is_configured: bool = True) -> Access:
         TokenFileError: the file can't be read or is malformed.
     """
     try:
-        content = read_whole(path)
+        content = read_when_free(path)
         # Notepad writes a byte order mark, and PowerShell's `>` writes UTF-16.
         document = tomllib.loads(content.decode(json.detect_encoding(content)))
     except (OSError, UnicodeDecodeError, tomllib.TOMLDecodeError) as error:
@@ -94,11 +96,11 @@ def read_tokens(path: Path, *, is_configured: bool = True) -> Access:
     entries = document.get("token")
     if not isinstance(entries, list) or not entries or set(document) != {"token"}:
         raise TokenFileError(f"{path}: expected one or more [[token]] tables, and nothing else")
-    grants = [_read_entry(path, number, entry) for number, entry in enumerate(entries, 1)]
+    grants = [_read_token_table(path, number, entry) for number, entry in enumerate(entries, 1)]
     return Access(grants, is_configured=is_configured)
 
 
-def _read_entry(path: Path, number: int, entry: Any) -> tuple[str, Grant]:
+def _read_token_table(path: Path, number: int, entry: Any) -> tuple[str, Grant]:
     """Validate the file's `[[token]]` table with this number, and return its hash and its grant."""
     where = f"{path}, token {number}"
     names = {"name", "role", "tenants", "sha256"}
@@ -122,31 +124,35 @@ def read_tenants(role: Role, given: str | Sequence[str]) -> frozenset[str] | Non
     Raises:
         ValueError: a producer doesn't have exactly one tenant, or there are too many tenants.
     """
-    if given in (ALL, [ALL]):
+    if given in (ALL_TENANTS, [ALL_TENANTS]):
         if role is Role.PRODUCER:
             raise ValueError("tenants: a producer's token must have one tenant, not *")
         return None
     names = [given] if isinstance(given, str) else list(given)
     tenants = frozenset(check_name("tenants", name) for name in names)
-    max_tenants = 1 if role is Role.PRODUCER else MOST_TENANTS
+    max_tenants = 1 if role is Role.PRODUCER else MAX_TENANTS
     if not 1 <= len(tenants) <= max_tenants:
         raise ValueError(f"tenants: a {role}'s token must have 1 to {max_tenants} tenants, or * for all")
     return tenants
 
 
-def token_table(name: str, role: Role, tenants: frozenset[str] | None, token: str) -> str:
+def format_token_table(name: str, role: Role, tenants: frozenset[str] | None, token: str) -> str:
     """Return a token's `[[token]]` table as TOML, for the file that `read_tokens` reads."""
-    tenants_value = _quoted(ALL) if tenants is None else f"[{', '.join(map(_quoted, sorted(tenants)))}]"
+    tenants_value = (
+        _quote_toml_string(ALL_TENANTS)
+        if tenants is None
+        else f"[{', '.join(map(_quote_toml_string, sorted(tenants)))}]"
+    )
     return (
         "[[token]]\n"
-        f"name = {_quoted(name)}\n"
-        f"role = {_quoted(role)}\n"
+        f"name = {_quote_toml_string(name)}\n"
+        f"role = {_quote_toml_string(role)}\n"
         f"tenants = {tenants_value}\n"
-        f"sha256 = {_quoted(hash_of(token))}\n"
+        f"sha256 = {_quote_toml_string(hash_token(token))}\n"
     )
 
 
-def _quoted(text: str) -> str:
+def _quote_toml_string(text: str) -> str:
     """Return a TOML string. Unprintable characters are escaped, which also makes it safe for a terminal."""
     text = text.replace("\\", "\\\\").replace('"', '\\"')
     escaped = "".join(char if char.isprintable() else f"\\U{ord(char):08x}" for char in text)

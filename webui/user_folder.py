@@ -4,10 +4,10 @@ from collections.abc import Mapping
 from pathlib import Path
 
 
-def own_folder(platform: str, environment: Mapping[str, str], home: Path) -> Path:
+def get_user_data_folder(platform: str, environment: Mapping[str, str], home: Path) -> Path:
     """Return the platform's per-user data folder for jobkit.
 
-    >>> own_folder("linux", {}, Path("/home/bo")).as_posix()
+    >>> get_user_data_folder("linux", {}, Path("/home/bo")).as_posix()
     '/home/bo/.local/share/jobkit'
     """
     if platform == "win32":

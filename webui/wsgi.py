@@ -16,16 +16,16 @@ import click
 from jobqueue import JobQueue
 from jobqueue.stores.database import CREATED
 from webui.app import create_app
-from webui.cli.terminal import say_to_stderr
-from webui.live.gunicorn_worker import fit_to_gunicorn
-from webui.live.opening import Rules, creation_notes, open_shared
-from webui.live.own_queue import load_queue, queue_flag, rules_in_force
-from webui.live.rule_flags import rule_flags
+from webui.cli.terminal import print_to_stderr
+from webui.live.gunicorn_worker import configure_for_gunicorn
+from webui.live.opening import QueueRules, describe_created_stores, open_live_queue
+from webui.live.own_queue import describe_queue_options, load_queue, queue_flag
+from webui.live.rule_flags import add_rule_flags
 from webui.live.service import Service
 from webui.token_files import read_tokens
 
 
-def from_environment() -> WSGIApplication:
+def create_app_from_environment() -> WSGIApplication:
     """Open the queue that the environment names, and return the application that serves it."""
     if not os.environ.get("JOBKIT_DB") and not os.environ.get("JOBKIT_QUEUE"):
         raise ValueError(
@@ -43,8 +43,8 @@ def from_environment() -> WSGIApplication:
         queue = _open_queue.main([], standalone_mode=False)
     except click.ClickException as error:
         raise ValueError(f"in the environment: {error.format_message()}") from None
-    for line in creation_notes(earlier_stores):
-        say_to_stderr(line)
+    for line in describe_created_stores(earlier_stores):
+        print_to_stderr(line)
 
     service = Service(queue, access)
     config = {"PREFIX": os.environ.get("JOBKIT_PREFIX", ""), "ALLOWED_HOSTS": None}  # None allows any host name
@@ -72,14 +72,14 @@ class _WithSweeper:
                 self._service.health.sweep()
                 self._service.health.start()
                 if "gunicorn.socket" in environ:
-                    fit_to_gunicorn(self._service)
+                    configure_for_gunicorn(self._service)
         return self._app(environ, start_response)
 
 
 @click.command()
 @queue_flag
-@rule_flags
-def _open_queue(queue_name: str | None, rules: Rules) -> JobQueue:
+@add_rule_flags
+def _open_queue(queue_name: str | None, rules: QueueRules) -> JobQueue:
     """Open the queue that the environment names.
 
     This is a click command without arguments, so that click reads and validates the flags' environment
@@ -87,16 +87,16 @@ def _open_queue(queue_name: str | None, rules: Rules) -> JobQueue:
     """
     if queue_name is not None:
         queue = load_queue(queue_name, is_shared=True)
-        for line in rules_in_force(queue_name, queue):
-            say_to_stderr(line)
+        for line in describe_queue_options(queue_name, queue):
+            print_to_stderr(line)
         return queue
     url = os.environ["JOBKIT_DB"]
     if url == "memory:":
         raise ValueError("JOBKIT_DB: with memory:, each process would have its own queue; use a database URL")
-    return open_shared(url, rules)
+    return open_live_queue(url, rules)
 
 
-_application = cache(from_environment)
+_application = cache(create_app_from_environment)
 
 
 def __getattr__(name: str) -> WSGIApplication:

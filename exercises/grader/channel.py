@@ -21,14 +21,16 @@ from os import _exit, getpid, write
 from queue import SimpleQueue
 from typing import Any
 
-from exercises.grader.replies import LARGEST_REPLY_BYTES
+from exercises.grader.replies import MAX_REPLY_BYTES
 
 STDIN = 0
 STDOUT = 1
 STDERR = 2
 CANNOT_REPLY = 97  # the exit code of an answer's process that can't send a reply
 WATCHDOG_SHARE = 0.8  # of a call's time limit; the process is then asked for a stack dump, before it's killed
-TELL_WHERE = getattr(signal, "SIGUSR1", None)  # the signal that asks for the stack dump; Windows has none
+STACK_DUMP_SIGNAL = getattr(
+    signal, "SIGUSR1", None
+)  # the signal that asks for the stack dump; Windows has none
 DUMP_COMMAND = {"do": "dump"}  # asks for it where there is no such signal
 _DUMP_LINE = dumps(DUMP_COMMAND) + "\n"
 
@@ -63,11 +65,11 @@ class Channel:
 
         A separate thread receives the commands, so that an answer that sleeps doesn't outlive its grader.
         """
-        if TELL_WHERE is not None:  # Python's fault handler works even in an endless loop
-            faulthandler.register(TELL_WHERE, file=self._replies)
-        start_new_thread(self._receive, (gone,))
+        if STACK_DUMP_SIGNAL is not None:  # Python's fault handler works even in an endless loop
+            faulthandler.register(STACK_DUMP_SIGNAL, file=self._replies)
+        start_new_thread(self._receive_commands, (gone,))
 
-    def _receive(self, on_close: Callable[[], None]) -> None:
+    def _receive_commands(self, on_close: Callable[[], None]) -> None:
         try:
             while line := self._commands.readline():
                 if line == _DUMP_LINE:
@@ -83,7 +85,7 @@ class Channel:
         self._number = command.get("number", self._number)
         return command
 
-    def ask_back(self, fields: dict[str, Any]) -> dict[str, Any]:
+    def ask_grader(self, fields: dict[str, Any]) -> dict[str, Any]:
         """Send a request to the grader in the middle of a command, and return the grader's response."""
         if getpid() != self._own_pid:
             _exit(0)  # a copy that the answer forked: only one of the two may ask
@@ -96,7 +98,7 @@ class Channel:
         A newline is sent first, so that stray output in the pipe can't become part of that line.
         """
         unsent = f"\n{self._nonce} {dumps(fields)}\n".encode()
-        if len(unsent) > LARGEST_REPLY_BYTES:
+        if len(unsent) > MAX_REPLY_BYTES:
             self.reply({"number": fields["number"], "kind": "too large"})
             return
         while unsent:

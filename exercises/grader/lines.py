@@ -4,7 +4,7 @@ import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from exercises.escaping import plain_text
+from exercises.escaping import escape_text
 
 WIDTH = 100
 
@@ -23,13 +23,13 @@ class Line:
 
     def __post_init__(self) -> None:
         """Escape control characters, so that a terminal displays quoted text instead of acting on it."""
-        object.__setattr__(self, "text", plain_text(self.text))
+        object.__setattr__(self, "text", escape_text(self.text))
 
 
-def wrapped(text: str, tone: str = "plain", indent: str = "") -> Iterator[Line]:
+def wrap_lines(text: str, tone: str = "plain", indent: str = "") -> Iterator[Line]:
     """Wrap a text into report lines, without breaking a path or a long word.
 
-    >>> [line.text for line in wrapped("one two", indent="  ")]
+    >>> [line.text for line in wrap_lines("one two", indent="  ")]
     ['  one two']
     """
     room = WIDTH - len(indent)

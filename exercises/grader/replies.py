@@ -11,8 +11,8 @@ from typing import Any
 
 from exercises.grader.wire import unpack
 
-LARGEST_REPLY_BYTES = 2_000_000  # enough for `wire.SIZE_LIMIT`, since a character takes 12 bytes at most
-LONGEST_LOCATION = 20  # the most items in a reply's `line`
+MAX_REPLY_BYTES = 2_000_000  # enough for `wire.SIZE_LIMIT`, since a character takes 12 bytes at most
+MAX_LOCATION_ITEMS = 20  # the most items in a reply's `line`
 
 # The fields that each kind of reply must have.
 REQUIRED_FIELDS: dict[str, set[str]] = {
@@ -42,7 +42,7 @@ def read_reply(line: bytes) -> dict[str, Any]:
     """
     try:
         reply = json.loads(line)
-        if not _is_valid(reply):
+        if not _is_valid_reply(reply):
             raise ValueError("a reply has a missing or invalid field")
         unpack(reply.get("value"))  # only to raise now if it can't be unpacked
     except (LookupError, TypeError, AttributeError, RecursionError) as problem:
@@ -50,7 +50,7 @@ def read_reply(line: bytes) -> dict[str, Any]:
     return {"threads": 1, "line": None, **reply}
 
 
-def _is_valid(reply: object) -> bool:
+def _is_valid_reply(reply: object) -> bool:
     """Return whether a reply has all the fields that its kind requires, and no invalid field.
 
     An unknown kind raises `KeyError`.
@@ -77,7 +77,7 @@ def _is_valid_field(name: str, value: object) -> bool:
 
 def _is_location(value: object) -> bool:
     """Return whether a value is a line's number, its function's name, and then more line numbers."""
-    if not isinstance(value, list) or len(value) > LONGEST_LOCATION:
+    if not isinstance(value, list) or len(value) > MAX_LOCATION_ITEMS:
         return False
     types = [type(item) for item in value]
     return types[:2] == [int, str] and set(types[2:]) <= {int}

@@ -22,11 +22,11 @@ from typing import Any
 
 NEVER_RELEASED = "was never released"  # ends the message about a lock that an earlier call still holds
 STATUSES = frozenset({"PENDING", "RUNNING", "SUCCEEDED", "DEAD", "CANCELLED"})
-LONGEST_TEXT = 10_000
-LONGEST_NAME = 100
-MOST_ITEMS = 1_000
-DEEPEST = 6
-WIDEST_INTEGER_BITS = 4_096
+MAX_TEXT_CHARS = 10_000
+MAX_NAME_CHARS = 100
+MAX_ITEMS = 1_000
+MAX_DEPTH = 6
+MAX_INTEGER_BITS = 4_096
 SIZE_LIMIT = 100_000  # the size limit of a reply: each value counts 1, and a text 1 more per character
 
 NEVER_RUN: dict[type, str] = {
@@ -78,7 +78,7 @@ class _Tuple(list[Any]):
         return repr(tuple(self))
 
 
-def type_of(value: object) -> type:
+def get_comparison_type(value: object) -> type:
     """Return the type by which a check compares an unpacked value."""
     return list if isinstance(value, _Tuple) else type(value)
 
@@ -94,16 +94,16 @@ class TooLarge(Exception):  # noqa: N818  a verdict, not a fault
     """Raised when a value is too large to fit in a reply from the answer's process."""
 
 
-def name_of(kind: type) -> str:
-    """Return a type's real name, bypassing any metaclass, cut to `LONGEST_NAME` characters.
+def get_type_name(kind: type) -> str:
+    """Return a type's real name, bypassing any metaclass, cut to `MAX_NAME_CHARS` characters.
 
-    >>> name_of(int)
+    >>> get_type_name(int)
     'int'
     """
-    return str(_name(kind))[:LONGEST_NAME]
+    return str(_name(kind))[:MAX_NAME_CHARS]
 
 
-def ancestors_of(kind: type) -> tuple[type, ...]:
+def get_mro(kind: type) -> tuple[type, ...]:
     """Return a type's real method resolution order, bypassing any metaclass."""
     return tuple(_ancestors(kind))
 
@@ -136,110 +136,112 @@ class _Packer:
 
         `depth` is the number of containers around the value.
         """
-        self._count_size(1)
+        self._charge_size_limit(1)
         kind = type(value)
         if value is None or kind is bool:
             return value
         if kind is str:  # these two are a shortcut for the commonest values
-            return self._text(value)
+            return self._pack_text(value)
         if kind is int:
-            return self._integer(value)
+            return self._pack_integer(value)
         if kind is Handle:
             return {"handle": value.name}
-        return self._by_ancestors(value, kind, depth)
+        return self._pack_by_base_type(value, kind, depth)
 
-    def _by_ancestors(self, value: Any, kind: type, depth: int) -> Any:
+    def _pack_by_base_type(self, value: Any, kind: type, depth: int) -> Any:
         """Pack a value as the built-in type that it derives from, with that type's methods and not its own."""
-        ancestors = ancestors_of(kind)
+        ancestors = get_mro(kind)
         if Enum not in ancestors:
             if float in ancestors:
                 return float.__pos__(value)  # a plain float
             if str in ancestors:
-                return self._text(value)
+                return self._pack_text(value)
             if int in ancestors:
-                return self._integer(value)
-        if depth >= DEEPEST:
-            return _opaque("a deeply nested value")
+                return self._pack_integer(value)
+        if depth >= MAX_DEPTH:
+            return _pack_opaque("a deeply nested value")
         if Enum in ancestors:
-            return self.pack(_of_enum(value), depth + 1)
-        return self._container(value, kind, ancestors, depth)
+            return self.pack(_get_enum_value(value), depth + 1)
+        return self._pack_container(value, kind, ancestors, depth)
 
-    def _text(self, value: str) -> Any:
+    def _pack_text(self, value: str) -> Any:
         text = str.__str__(value)  # a plain str, whatever a subclass overrides
-        if len(text) > LONGEST_TEXT:
-            return _opaque(f"a string of {len(text)} characters")
-        self._count_size(len(text))
+        if len(text) > MAX_TEXT_CHARS:
+            return _pack_opaque(f"a string of {len(text)} characters")
+        self._charge_size_limit(len(text))
         return text
 
-    def _integer(self, value: int) -> Any:
+    def _pack_integer(self, value: int) -> Any:
         number = int.__pos__(value)  # a plain int, whatever a subclass overrides
-        if number.bit_length() > WIDEST_INTEGER_BITS:
-            return _opaque("a giant integer")
-        self._count_size(number.bit_length() // 3)  # about its decimal digits
+        if number.bit_length() > MAX_INTEGER_BITS:
+            return _pack_opaque("a giant integer")
+        self._charge_size_limit(number.bit_length() // 3)  # about its decimal digits
         return number
 
-    def _container(self, value: Any, kind: type, ancestors: tuple[type, ...], depth: int) -> Any:
+    def _pack_container(self, value: Any, kind: type, ancestors: tuple[type, ...], depth: int) -> Any:
         """Pack a record, a sequence or a dict recursively.
 
         Any other value, and a container with too many items, becomes an opaque placeholder.
         """
         if BaseException in ancestors:  # returned, where it should have been raised
-            return _opaque(BaseException.__repr__(value)[:LONGEST_NAME])
-        names = _field_names(value, kind, ancestors)
+            return _pack_opaque(BaseException.__repr__(value)[:MAX_NAME_CHARS])
+        names = _find_field_names(value, kind, ancestors)
         if names is not None:
-            fields = {self._text(name): self.pack(_field(value, name), depth + 1) for name in names}
-            return {"record": name_of(kind), "fields": fields}
+            fields = {
+                self._pack_text(name): self.pack(_read_record_field(value, name), depth + 1) for name in names
+            }
+            return {"record": get_type_name(kind), "fields": fields}
         for sequence in (list, tuple):
-            if sequence in ancestors and sequence.__len__(value) <= MOST_ITEMS:
+            if sequence in ancestors and sequence.__len__(value) <= MAX_ITEMS:
                 items = [self.pack(item, depth + 1) for item in sequence.__iter__(value)]
                 return {"tuple": items} if sequence is tuple and len(items) == 1 else items
-        if dict in ancestors and dict.__len__(value) <= MOST_ITEMS:
+        if dict in ancestors and dict.__len__(value) <= MAX_ITEMS:
             items = list(dict.items(value))
             return {"pairs": [[self.pack(key, depth + 1), self.pack(item, depth + 1)] for key, item in items]}
-        return _opaque(NEVER_RUN.get(kind) or f"a value of type {name_of(kind)}")
+        return _pack_opaque(NEVER_RUN.get(kind) or f"a value of type {get_type_name(kind)}")
 
-    def _count_size(self, size: int) -> None:
+    def _charge_size_limit(self, size: int) -> None:
         self._size_left -= size
         if self._size_left < 0:
             raise TooLarge
 
 
-def _of_enum(member: Any) -> Any:
+def _get_enum_value(member: Any) -> Any:
     """Return an enum member's value, or its name if it is a job status whose value isn't a string."""
     return member.name if member.name in STATUSES and not isinstance(member.value, str) else member.value
 
 
-def _field(record: Any, name: str) -> Any:
+def _read_record_field(record: Any, name: str) -> Any:
     """Return the value of a record's field.
 
     An enum member in the field `status` or `outcome` can be replaced by its name, so that any enum with the
     right names is accepted.
     """
     value = getattr(record, name)
-    if Enum not in ancestors_of(type(value)) or name not in {"status", "outcome"}:
+    if Enum not in get_mro(type(value)) or name not in {"status", "outcome"}:
         return value
     if name == "outcome":
         return value if isinstance(value.value, str) else value.name.lower()
     return value.name if value.name in STATUSES else value
 
 
-def _opaque(description: str) -> dict[str, str]:
+def _pack_opaque(description: str) -> dict[str, str]:
     return {"opaque": description}
 
 
-def _field_names(value: Any, kind: type, ancestors: tuple[type, ...]) -> list[str] | None:
+def _find_field_names(value: Any, kind: type, ancestors: tuple[type, ...]) -> list[str] | None:
     """Return the names of a record's fields, or None if the value isn't a record."""
     if hasattr(kind, "__dataclass_fields__"):
-        return _usable_names(kind.__dataclass_fields__)
+        return _filter_field_names(kind.__dataclass_fields__)
     if tuple in ancestors and hasattr(kind, "_fields"):
-        return _usable_names(kind._fields)
+        return _filter_field_names(kind._fields)
     if kind.__module__ != "builtins" and hasattr(value, "__dict__"):
-        return [name for name in _usable_names(vars(value)) if not name.startswith("_")]
+        return [name for name in _filter_field_names(vars(value)) if not name.startswith("_")]
     return None
 
 
-def _usable_names(names: Iterable[Any]) -> list[str]:
-    return [name for name in names if type(name) is str and len(name) <= LONGEST_NAME][:MOST_ITEMS]
+def _filter_field_names(names: Iterable[Any]) -> list[str]:
+    return [name for name in names if type(name) is str and len(name) <= MAX_NAME_CHARS][:MAX_ITEMS]
 
 
 def unpack(value: Any) -> Any:
@@ -257,15 +259,15 @@ def unpack(value: Any) -> Any:
     if "record" in value:
         return Record(str(value["record"]), {name: unpack(item) for name, item in value["fields"].items()})
     if "pairs" in value:
-        return {_hashable(unpack(key)): unpack(item) for key, item in value["pairs"]}
+        return {_make_hashable(unpack(key)): unpack(item) for key, item in value["pairs"]}
     return Opaque(str(value.get("opaque", "an unknown value")))
 
 
-def _hashable(key: Any) -> Any:
+def _make_hashable(key: Any) -> Any:
     """Return an unpacked dict key in a hashable form.
 
     For example, a tuple arrives as a list, and is converted back.
     """
     if isinstance(key, list):
-        return tuple(_hashable(item) for item in key)
+        return tuple(_make_hashable(item) for item in key)
     return str(key) if isinstance(key, dict | Record) else key

@@ -13,7 +13,7 @@ from traceback import walk_stack
 from typing import Any
 
 NEW_PROCESS = "exercises.harness.new_process.Restart"  # for `Case.make`
-_PROCESSES = count(1)
+_PROCESS_NUMBERS = count(1)
 
 
 def hash_of_process(number: int) -> Callable[[object], int]:
@@ -27,12 +27,12 @@ def hash_of_process(number: int) -> Callable[[object], int]:
             return all(map(is_numeric, value))
         return isinstance(value, int | float)
 
-    def other_hash(value: object) -> int:
+    def salted_hash(value: object) -> int:
         # Dicts and sets that the answer has filled before the restart must still find their keys.
         serves_a_dict = any(frame.f_code.co_name == "__hash__" for frame, _line in walk_stack(currentframe()))
         return hash(value) if serves_a_dict or is_numeric(value) else hash((number, value))
 
-    return other_hash
+    return salted_hash
 
 
 class Restart:
@@ -47,16 +47,16 @@ class Restart:
         # A global `hash` hides the built-in one. Replace an earlier `Restart`'s, but never the learner's own.
         has_own_hash = getattr(names.get("hash"), "__module__", __name__) != __name__
         if not has_own_hash:
-            names["hash"] = hash_of_process(next(_PROCESSES))
+            names["hash"] = hash_of_process(next(_PROCESS_NUMBERS))
 
         # The record is kept in the answer's module, where the next `Restart` finds it.
         if "__empty__" not in names:
-            names["__empty__"] = _empty_containers(names)
+            names["__empty__"] = _list_empty_containers(names)
         for container in names["__empty__"]:
             container.clear()
 
 
-def _empty_containers(names: dict[str, Any]) -> tuple[Any, ...]:
+def _list_empty_containers(names: dict[str, Any]) -> tuple[Any, ...]:
     """Return the empty dicts, lists and sets among the answer's globals and its classes' attributes."""
     values = list(names.values())
     for value in names.values():

@@ -110,7 +110,7 @@ class Oracle:
         only the submission order counts.
         """
         ready = [job for job in self.jobs.values() if job.status == PENDING and job.run_at <= now]
-        return min(ready, key=self._rank, default=None)
+        return min(ready, key=self._poll_order_key, default=None)
 
     def poll(self, now: int, lease_millis: int = 0, hand_out: Any = None) -> Job | None:
         """Lease and return the next ready job, or return None if no job is ready.
@@ -224,7 +224,7 @@ class Oracle:
         self.expire_due(now)
         return [job for job in self.jobs.values() if job.status == DEAD]
 
-    def _rank(self, job: Job) -> tuple[int, ...]:
+    def _poll_order_key(self, job: Job) -> tuple[int, ...]:
         return (job.number,) if self._keeps_place else (-job.priority, job.run_at, job.number)
 
     def _change_status(self, now: int, number: int, before: str, after: str) -> bool:
@@ -243,7 +243,7 @@ class Oracle:
         job.ended_at = at
 
         retry_at = at + min(self.cap, self.base * 2 ** (job.attempts - 1))
-        job.dead_reason = self._dead_reason(job, retry_at, permanent=permanent)
+        job.dead_reason = self._find_dead_reason(job, retry_at, permanent=permanent)
         if job.dead_reason:
             job.status = DEAD
             job.failed_at = at
@@ -252,7 +252,7 @@ class Oracle:
             job.run_at_before = job.run_at
             job.run_at = retry_at
 
-    def _dead_reason(self, job: Job, retry_at: int, *, permanent: bool) -> str | None:
+    def _find_dead_reason(self, job: Job, retry_at: int, *, permanent: bool) -> str | None:
         """Return why a failed job becomes DEAD, or None if it is retried at `retry_at`."""
         if permanent:
             return "permanent"
@@ -269,7 +269,7 @@ class Oracle:
         job.history[-1] = (attempt, generation, outcome, error)
 
 
-LATE_RENEWAL = 10_000  # the lease length, in milliseconds, of a renewal that must be rejected
+LATE_RENEWAL_MILLIS = 10_000  # the lease length, in milliseconds, of a renewal that must be rejected
 MADE_UP_TOKEN = "a made-up token"  # noqa: S105  no poll returns this token
 
 
@@ -347,18 +347,20 @@ class Followed:
         """
         held = held or HeldLease(f"J{number}", MADE_UP_TOKEN, "somebody")
         job = self.job(number or int(held.job_id[1:]))  # "J3" is job 3
-        is_accepted = getattr(self.oracle, method)(self.now, job.number, self._hand_out_of(held), *args, **more)
+        is_accepted = getattr(self.oracle, method)(
+            self.now, job.number, self._find_lease_id(held), *args, **more
+        )
 
         call_answer = getattr(self.queue, method)
         if is_accepted:
             gives = job.lease_until if method == "renew" else "accepted"
             call_answer(held, *args, job=job.id, gives=gives, **more)
         elif method == "renew":
-            call_answer(held, LATE_RENEWAL, job=job.id, gives=("refused", job.status))
+            call_answer(held, LATE_RENEWAL_MILLIS, job=job.id, gives=("refused", job.status))
         else:
             call_answer(held, job=job.id, gives=("refused", job.status))
 
-    def _hand_out_of(self, held: HeldLease) -> Any:
+    def _find_lease_id(self, held: HeldLease) -> Any:
         """Return the oracle's identifier for a lease.
 
         That is the token if the task prescribes its format. Otherwise it is the lease's index in `leases`, or

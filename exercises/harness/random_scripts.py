@@ -21,10 +21,10 @@ from typing import Any, Generic, TypeVar
 from exercises.grader.judging.case import Broken, Case
 
 LOG = logging.getLogger(__name__)
-MOST_TRIES = 200  # keeps shrinking short, since the learner is waiting
+MAX_SHRINK_TRIES = 200  # keeps shrinking short, since the learner is waiting
 SPARE_SECONDS = 0.5  # shrinking stops with this much time left, since a timeout would lose the failure
 FRESH_REPEATS = 8  # an answer that uses random values rarely repeats its result this often
-SHORT = 12  # longer scripts skip `drop_pairs`
+MAX_STEPS_TO_DROP_PAIRS = 12  # longer scripts skip `drop_pairs`
 SAME_INSTANT_SHARE = 0.4  # the share of steps before which no time passes
 
 Step = TypeVar("Step")
@@ -32,7 +32,12 @@ Draw = Callable[[random.Random], Iterable[Step]]
 """A function that generates a script's steps from a source of random numbers."""
 Tell = Callable[[Case, Sequence[Step]], None]
 """A function that runs a script from the start on a new object, and raises `Broken` at a wrong result."""
-GAPS = (0, 1, 1_000, 10_000)  # the milliseconds between two steps that are tried in place of a longer gap
+SHORT_GAPS_MILLIS = (
+    0,
+    1,
+    1_000,
+    10_000,
+)  # the milliseconds between two steps that are tried in place of a longer gap
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +108,7 @@ def tell_drawn(
     for seed in seeds:
         script = list(draw(random.Random(seed)))  # noqa: S311  a script, no secret
         LOG.info("seed %d: a script of %d steps", seed, len(script))
-        broken = _failure_of(case, script, tell)
+        broken = _find_script_failure(case, script, tell)
         if broken is not None:
             remaining, broken, trace = shortest(case, script, tell, broken, timed)
             enough = "this one is" if len(remaining) == 1 else f"these {len(remaining)} are"
@@ -139,7 +144,7 @@ def shortest(
     # Run the result once more, so that the report shows only what the answer prints during this script.
     case.begin_output()
     shrinker.try_script(shrinker.kept, shrinker.broken.how)
-    case.depends_on_earlier_runs = shrinker.ends_differently_afresh
+    case.depends_on_earlier_runs = shrinker.differs_after_reload
     return shrinker.kept, shrinker.broken, shrinker.trace
 
 
@@ -166,7 +171,7 @@ class _Shrinker(Generic[Step]):
         self.tries += 1
         if self.case.seconds_left() < SPARE_SECONDS:
             return False
-        broken = _failure_of(self.case, script, self.run, how)
+        broken = _find_script_failure(self.case, script, self.run, how)
         if broken is None:
             return False
         self.kept = script
@@ -174,22 +179,22 @@ class _Shrinker(Generic[Step]):
         self.trace = self.case.trace
         return True
 
-    def ends_differently_afresh(self) -> bool:
+    def differs_after_reload(self) -> bool:
         """Return whether the script consistently has another result after the answer is reloaded."""
         if self.case.seconds_left() < SPARE_SECONDS:
             return False
 
-        def fresh_ending() -> str:
+        def reload_and_run() -> str:
             self.case.begin_again()
-            return str(_failure_of(self.case, self.kept, self.run))
+            return str(_find_script_failure(self.case, self.kept, self.run))
 
-        ending = fresh_ending()
-        return ending != str(self.broken) and all(fresh_ending() == ending for _ in range(FRESH_REPEATS))
+        ending = reload_and_run()
+        return ending != str(self.broken) and all(reload_and_run() == ending for _ in range(FRESH_REPEATS))
 
     def drop_chunks(self, how: str | None) -> None:
         """Try dropping each half of the script, then each quarter, and so on down to single steps."""
         size = max(len(self.kept) // 2, 1)
-        while self.tries < MOST_TRIES:
+        while self.tries < MAX_SHRINK_TRIES:
             length_before = len(self.kept)
             # From the end, so that dropping a chunk doesn't move those still to try. The last one tried
             # can start before index 0, and is then shorter.
@@ -204,7 +209,7 @@ class _Shrinker(Generic[Step]):
 
         Two steps may depend on each other, while the failure needs neither.
         """
-        while self.tries < MOST_TRIES and len(self.kept) <= SHORT:
+        while self.tries < MAX_SHRINK_TRIES and len(self.kept) <= MAX_STEPS_TO_DROP_PAIRS:
             for pair in combinations(range(len(self.kept)), 2):
                 if self.try_script([step for index, step in enumerate(self.kept) if index not in pair], how):
                     break
@@ -214,19 +219,20 @@ class _Shrinker(Generic[Step]):
     def shorten_gaps(self, timed: Timed[Step]) -> None:
         """Shorten the time before each step as far as possible while the script still fails."""
         for index in range(len(self.kept)):
-            for sooner in _with_shorter_gap(self.kept, index, timed):
+            for sooner in _generate_shorter_gaps(self.kept, index, timed):
                 if self.try_script(sooner, self.broken.how):
                     break
 
 
-def _with_shorter_gap(script: Sequence[Step], index: int, timed: Timed[Step]) -> Iterator[list[Step]]:
+def _generate_shorter_gaps(script: Sequence[Step], index: int, timed: Timed[Step]) -> Iterator[list[Step]]:
     """Yield copies of the script with a shorter gap before the step at this index, shortest first."""
     now = timed.now(script[index])
     if now is None:
         return
     gap = now - max((timed.now(step) or 0 for step in script[:index]), default=0)
-    # Besides the `GAPS`, try this gap rounded down to whole seconds. All later steps move by as much.
-    for shorter in sorted({*GAPS, gap // 1_000 * 1_000}):
+    # Besides the `SHORT_GAPS_MILLIS`, try this gap rounded down to whole seconds. All later steps move by as
+    # much.
+    for shorter in sorted({*SHORT_GAPS_MILLIS, gap // 1_000 * 1_000}):
         if shorter < gap:
             saved_millis = gap - shorter
             moved = [
@@ -236,7 +242,9 @@ def _with_shorter_gap(script: Sequence[Step], index: int, timed: Timed[Step]) ->
             yield [*script[:index], *moved]
 
 
-def _failure_of(case: Case, script: Sequence[Step], tell: Tell[Step], how: str | None = None) -> Broken | None:
+def _find_script_failure(
+    case: Case, script: Sequence[Step], tell: Tell[Step], how: str | None = None
+) -> Broken | None:
     """Run the script, and return its failure or None.
 
     If `how` is given, a failure with another label also gives None.

@@ -85,7 +85,7 @@ def steps_of(story: str, texts: TypeHints = ()) -> Iterator[Step]:
 
         calls, literals = _extract_literals(calls)
         words: list[str] = []
-        for word in [*_split(calls), ";"]:  # the added ";" ends the line's last step
+        for word in [*_split_words(calls), ";"]:  # the added ";" ends the line's last step
             if word == ";":
                 yield _parse_step(words, literals, texts)
                 words = []
@@ -99,23 +99,23 @@ def type_hints_in(starter: Path) -> TypeHints:
     with suppress(OSError, SyntaxError):  # `jobkit verify` says what is wrong with the starter
         for node in ast.walk(ast.parse(starter.read_text(encoding="utf-8-sig"))):
             if isinstance(node, ast.FunctionDef):
-                found.update(_type_hints_of(node))
+                found.update(_read_method_type_hints(node))
     return found
 
 
-def _type_hints_of(method: ast.FunctionDef) -> Iterator[tuple[str, int | str]]:
+def _read_method_type_hints(method: ast.FunctionDef) -> Iterator[tuple[str, int | str]]:
     """Yield the `TypeHints` entries for a method's `str` parameters and `str` or `float` result."""
-    if _is_typed_as(method.returns, "str"):
+    if _is_annotation_of_type(method.returns, "str"):
         yield method.name, "gives"
-    if _is_typed_as(method.returns, "float"):
+    if _is_annotation_of_type(method.returns, "float"):
         yield method.name, FLOAT
     for index, parameter in enumerate(method.args.args[1:]):  # without `self`
-        if _is_typed_as(parameter.annotation, "str"):
+        if _is_annotation_of_type(parameter.annotation, "str"):
             yield method.name, index
             yield method.name, parameter.arg
 
 
-def _is_typed_as(annotation: ast.expr | None, type_name: str) -> bool:
+def _is_annotation_of_type(annotation: ast.expr | None, type_name: str) -> bool:
     return annotation is not None and ast.unparse(annotation) in {type_name, f"{type_name} | None"}
 
 
@@ -128,7 +128,7 @@ def _extract_literals(line: str) -> tuple[str, dict[str, _Literal]]:
     position = 0
     while match := _QUOTED_OR_LITERAL.search(line, position):
         position = match.end()
-        literal = _literal_at(match)
+        literal = _parse_literal(match)
         if literal is None:
             continue
         placeholder = f"{_PLACEHOLDER}{len(literals)}"
@@ -139,7 +139,7 @@ def _extract_literals(line: str) -> tuple[str, dict[str, _Literal]]:
     return line, literals
 
 
-def _literal_at(match: re.Match[str]) -> _Literal | None:
+def _parse_literal(match: re.Match[str]) -> _Literal | None:
     """Parse the float, list or dict that begins at a match.
 
     Return None for quoted text, and for text that isn't valid Python.
@@ -153,22 +153,22 @@ def _literal_at(match: re.Match[str]) -> _Literal | None:
     for end in ends:
         text = line[match.start() : end]
         with suppress(SyntaxError, TypeError, ValueError):
-            value = _evaluate(ast.parse(text, mode="eval").body)
+            value = _evaluate_literal(ast.parse(text, mode="eval").body)
             return None if isinstance(value, set) else _Literal(value, text)  # "{1}" is a word like any other
     return None
 
 
-def _evaluate(node: ast.expr) -> Any:
+def _evaluate_literal(node: ast.expr) -> Any:
     """Evaluate a Python literal, treating a bare word in a list or a dict as a string."""
     if isinstance(node, ast.List | ast.Tuple):  # an answer's tuple arrives as a list
-        return [_evaluate(item) for item in node.elts]
+        return [_evaluate_literal(item) for item in node.elts]
     if isinstance(node, ast.Dict):
-        keys = [_evaluate(key) for key in node.keys if key]  # `**` has none, and makes `zip` raise
-        return dict(zip(keys, map(_evaluate, node.values), strict=True))
+        keys = [_evaluate_literal(key) for key in node.keys if key]  # `**` has none, and makes `zip` raise
+        return dict(zip(keys, map(_evaluate_literal, node.values), strict=True))
     return node.id if isinstance(node, ast.Name) else ast.literal_eval(node)
 
 
-def _split(line: str) -> list[str]:
+def _split_words(line: str) -> list[str]:
     """Split a line into words as a shell does.
 
     A semicolon is a word of its own, and # starts no comment.
@@ -192,25 +192,25 @@ def _parse_step(words: list[str], literals: dict[str, _Literal], hints: TypeHint
         wanted = given[arrow + 1 :]
         given = given[:arrow]
 
-    def read(word: str, parameter: int | str) -> Any:
+    def parse_argument(word: str, parameter: int | str) -> Any:
         """Convert a word to its value, but keep a literal as text if its type hint is `str`."""
         if word not in literals:
-            return _value_of(word)
+            return _parse_word(word)
         literal = literals[word]
         if (method, parameter) not in hints:
             return literal.value
-        return " ".join(_split(literal.text)) if isinstance(literal.value, dict) else literal.text
+        return " ".join(_split_words(literal.text)) if isinstance(literal.value, dict) else literal.text
 
     named = {}
     for word in given + wanted:
         name, equals, value = word.partition("=")
         if equals:
-            named[name] = read(value, name)
+            named[name] = parse_argument(value, name)
 
     positional = [word for word in given if "=" not in word]
-    args = tuple(read(word, index) for index, word in enumerate(positional))
+    args = tuple(parse_argument(word, index) for index, word in enumerate(positional))
 
-    results = tuple(read(word, "gives") for word in wanted if "=" not in word)
+    results = tuple(parse_argument(word, "gives") for word in wanted if "=" not in word)
     if (method, FLOAT) in hints:
         results = tuple(float(result) if type(result) is int else result for result in results)
     expects_empty_result = has_arrow and not wanted  # as in `dead ->`
@@ -219,7 +219,7 @@ def _parse_step(words: list[str], literals: dict[str, _Literal], hints: TypeHint
     return Step(method, args, named)
 
 
-def _value_of(word: str) -> Any:
+def _parse_word(word: str) -> Any:
     """Parse a word of a script as None, True, False or an integer; return any other word as a string."""
     if word in CONSTANTS:
         return CONSTANTS[word]

@@ -23,7 +23,7 @@ from pathlib import Path
 from typing import Any, NamedTuple, NoReturn
 
 from exercises.grader.judging.case import Broken, Case
-from exercises.grader.judging.catalogue import stories
+from exercises.grader.judging.catalogue import read_check_tables
 from exercises.grader.judging.check import Check, Story, check
 from exercises.harness.random_scripts import Timed, shortest
 from exercises.harness.script_syntax import FLOAT, Step, steps_of, type_hints_in
@@ -56,18 +56,18 @@ class Numbered(NamedTuple):
     step: Step
 
 
-def _instant_of(numbered: Numbered) -> int | None:
+def _get_step_time(numbered: Numbered) -> int | None:
     step = numbered.step
     return step.args[0] if step.method == "at" else None
 
 
-def _moved_to(numbered: Numbered, instant: int) -> Numbered:
+def _replace_step_time(numbered: Numbered, instant: int) -> Numbered:
     if numbered.step.method != "at":
         return numbered
     return Numbered(numbered.position, replace(numbered.step, args=(instant,)))
 
 
-TIMED: Timed[Numbered] = Timed(_instant_of, _moved_to)
+TIMED: Timed[Numbered] = Timed(_get_step_time, _replace_step_time)
 """Lets `retell` shrink a script's times too. Only its `at` steps have one."""
 
 
@@ -84,18 +84,18 @@ def checks(folder: Path, make: Make, *code: Story, all_can_go: bool = False) -> 
     type_hints = type_hints_in(folder / "starter.py")
     functions = {function.__name__: function for function in code}
     found = []
-    for task, tables in stories(folder).items():
+    for task, tables in read_check_tables(folder).items():
         for name, table in tables.items():
             if "story" in table:
                 steps = list(steps_of(table["story"], type_hints))
-                run = _script_runner(make, steps, all_can_go=all_can_go)
+                run = _build_script_runner(make, steps, all_can_go=all_can_go)
             else:
                 run = functions[name]
-            found.append(_check_from_table(name, task, table, run))
+            found.append(_build_check(name, task, table, run))
     return tuple(found)
 
 
-def _script_runner(make: Make, steps: list[Step], *, all_can_go: bool) -> Story:
+def _build_script_runner(make: Make, steps: list[Step], *, all_can_go: bool) -> Story:
     """Return a check function that runs the steps, and shrinks the script if it fails."""
 
     def run(case: Case) -> None:
@@ -107,7 +107,7 @@ def _script_runner(make: Make, steps: list[Step], *, all_can_go: bool) -> Story:
     return run
 
 
-def _check_from_table(name: str, task: int, table: dict[str, Any], run: Story) -> Check:
+def _build_check(name: str, task: int, table: dict[str, Any], run: Story) -> Check:
     """Build a `Check` from its table in exercise.toml and the function that runs it."""
     as_check = check(
         task=task,
@@ -137,23 +137,23 @@ def retell(
     droppable: list[Numbered] = []
     required: list[Numbered] = []
     for position, step in enumerate(steps):
-        if all_can_go or _changes_nothing(step):
+        if all_can_go or _is_read_only_step(step):
             droppable.append(Numbered(position, step))
         else:
             required.append(Numbered(position, step))
 
-    def run_with(case: Case, kept: Iterable[Numbered]) -> None:
+    def run_kept_steps(case: Case, kept: Iterable[Numbered]) -> None:
         in_order = sorted([*required, *kept], key=lambda numbered: numbered.position)
         with suppress(KeyError):  # a step names a job or a worker that only a dropped step introduced
             take(partial(make, case), [numbered.step for numbered in in_order])
 
-    remaining, failure, trace = shortest(case, droppable, run_with, broken, timed, same=True)
+    remaining, failure, trace = shortest(case, droppable, run_kept_steps, broken, timed, same=True)
     case.is_cut = all_can_go and len(remaining) < len(droppable) and not case.hidden
     case.retell(trace)
     raise failure
 
 
-def _changes_nothing(step: Step) -> bool:
+def _is_read_only_step(step: Step) -> bool:
     """Return whether a step only reads, expects None, or expects to be rejected."""
     gives = step.named.get("gives", "")
     results = gives if isinstance(gives, tuple) else (gives,)

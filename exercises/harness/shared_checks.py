@@ -14,7 +14,7 @@ from exercises.grader.judging.check import Check, check
 Shared = Callable[[Case, Any], None]  # a check's function, with the second argument
 
 
-class _Declared(NamedTuple):
+class _DeclaredCheck(NamedTuple):
     function: Shared
     needs: tuple[str, ...]
     details: dict[str, Any]  # the other arguments of `check`
@@ -24,7 +24,7 @@ class SharedChecks:
     """A list of checks whose functions take a second argument, which each exercise supplies."""
 
     def __init__(self) -> None:
-        self._declared: list[_Declared] = []
+        self._declared: list[_DeclaredCheck] = []
 
     def check(self, *, needs: tuple[str, ...], **details: Any) -> Callable[[Shared], Shared]:
         """Return a decorator that registers a function as a shared check.
@@ -32,11 +32,11 @@ class SharedChecks:
         The arguments are those of the grader's `check`.
         """
 
-        def add(function: Shared) -> Shared:
-            self._declared.append(_Declared(function, needs, details))
+        def register_check(function: Shared) -> Shared:
+            self._declared.append(_DeclaredCheck(function, needs, details))
             return function
 
-        return add
+        return register_check
 
     def bound_to(self, argument: object, without: Container[str] = ()) -> tuple[Check, ...]:
         """Return the checks with `argument` as their second argument, except those in `without`."""
@@ -45,11 +45,11 @@ class SharedChecks:
             if declared.function.__name__ not in without:
                 needs = tuple(name for name in declared.needs if name not in without)
                 as_check = check(needs=needs, **declared.details)
-                checks.append(as_check(_bind(declared.function, argument)))
+                checks.append(as_check(_bind_second_argument(declared.function, argument)))
         return tuple(checks)
 
 
-def _bind(function: Shared, argument: object) -> Callable[[Case], None]:
+def _bind_second_argument(function: Shared, argument: object) -> Callable[[Case], None]:
     @wraps(function)  # `check` takes a check's name and description from its function
     def run(case: Case) -> None:
         function(case, argument)

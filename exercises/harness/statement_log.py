@@ -9,8 +9,8 @@ from typing import Any
 from exercises.grader.judging.acts import Act, ActKind
 from jobqueue.wording import plural
 
-LONGEST_TEXT = 600
-MOST_ROWS = 3  # of a query's result
+MAX_TEXT_CHARS = 600
+MAX_SHOWN_ROWS = 3  # of a query's result
 
 
 @dataclass
@@ -44,9 +44,9 @@ class Logged:
         row = values[0] if len(values) == 1 else f"({', '.join(values)})"
         if self.rows == 1:
             self.result = row
-        elif self.rows <= MOST_ROWS:
+        elif self.rows <= MAX_SHOWN_ROWS:
             self.result += f", {row}"
-        elif self.rows == MOST_ROWS + 1:
+        elif self.rows == MAX_SHOWN_ROWS + 1:
             self.result += ", …"
 
     def follow(self, cursor: Any) -> None:
@@ -63,9 +63,9 @@ class Logged:
 
     def act(self) -> Act:
         """Convert this entry to an `Act`, with its text and result truncated."""
-        what = " ".join(self.what.split())[:LONGEST_TEXT]
+        what = " ".join(self.what.split())[:MAX_TEXT_CHARS]
         kind = ActKind.ROLLBACK if what.upper() == "ROLLBACK" else self.kind
-        return Act(what, self.who, self.result[:LONGEST_TEXT], kind, self.rows)
+        return Act(what, self.who, self.result[:MAX_TEXT_CHARS], kind, self.rows)
 
 
 @dataclass

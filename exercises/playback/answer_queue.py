@@ -11,14 +11,14 @@ from typing import Any, NamedTuple
 from exercises.grader.judging.case import Asks
 from exercises.grader.wire import Record
 from exercises.playback.events import EventWriter
-from exercises.playback.interfaces import Interface
+from exercises.playback.interfaces import QueueInterface
 from exercises.playback.remote_queue import (
     AnswerEndedError,
     RemoteQueue,
     Reply,
     has_raised,
-    number_field,
-    text_field,
+    require_int_field,
+    require_text_field,
 )
 from jobqueue import IllegalStateError, JobStatus, JobView, Lease, ManualClock, RetryPolicy, StaleTokenError
 from jobqueue.events import Event
@@ -45,11 +45,11 @@ class AnswerQueue:
     """
 
     def __init__(
-        self, ask: Asks, clock: ManualClock, interface: Interface, source: str, policy: RetryPolicy
+        self, ask: Asks, clock: ManualClock, interface: QueueInterface, source: str, policy: RetryPolicy
     ) -> None:
         self.clock = clock
         self.interface = interface
-        self._remote = RemoteQueue(ask, clock, source, interface, interface.policy_args(policy))
+        self._remote = RemoteQueue(ask, clock, source, interface, interface.get_policy_args(policy))
         self._writer = EventWriter(self._publish, policy, leases_end=interface.leases_end)
         self._listeners: list[Callable[[Event], object]] = []
         self._jobs: dict[str, _SubmittedJob] = {}  # by id, in the order of submission
@@ -74,7 +74,7 @@ class AnswerQueue:
         if priority or run_at is not None or not self.interface.has_defaults:
             extra_args = {name: given.get(name) for name in self.interface.submit_options}
 
-        job_id = self._remote.value_of(self._call("submit", type_, payload, *extra_args.values()))
+        job_id = self._remote.unpack_reply(self._call("submit", type_, payload, *extra_args.values()))
         expected_id = f"J{len(self._jobs) + 1}"
         if not isinstance(job_id, str) or job_id != expected_id:
             raise AnswerEndedError(f"submit returned {job_id!r}, but the job's id should be {expected_id}.")
@@ -84,13 +84,13 @@ class AnswerQueue:
 
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Poll the learner's queue, and return its lease as the kit's `Lease`, or None."""
-        result = self._remote.value_of(self._call("poll", worker_id, lease_millis))
+        result = self._remote.unpack_reply(self._call("poll", worker_id, lease_millis))
         if result is None:
             return None
-        job_id = text_field(result, "job_id")
-        token = text_field(result, "token")
-        until = number_field(result, "lease_until")
-        attempt = number_field(result, "attempt")
+        job_id = require_text_field(result, "job_id")
+        token = require_text_field(result, "token")
+        until = require_int_field(result, "lease_until")
+        attempt = require_int_field(result, "attempt")
         if job_id not in self._jobs:
             raise AnswerEndedError(f"poll returned {job_id}, but no such job was submitted.")
         now = self.clock.now()
@@ -123,7 +123,7 @@ class AnswerQueue:
         """
         result = self._call_as_worker("renew", job_id, token, lease_millis)
         lease = result if isinstance(result, Record) else Record("renewed lease", {"lease_until": result})
-        until = number_field(lease, "lease_until")
+        until = require_int_field(lease, "lease_until")
         self._writer.renewed(self.clock.now(), job_id, token, until=until)
 
     def redrive(self, job_id: str, *, actor: str, note: str) -> None:
@@ -152,14 +152,14 @@ class AnswerQueue:
             holder = self._writer.holder(job_id)
             if holder and holder.until <= self.clock.now() and not self.interface.views_expire:
                 self._remote.call("complete", job_id, "no token")  # rejected, but makes the lease expire
-            shown = self._remote.value_of(self._remote.call("view", job_id))
-            status = text_field(shown, "status")
+            shown = self._remote.unpack_reply(self._remote.call("view", job_id))
+            status = require_text_field(shown, "status")
             if status not in _STATES:
                 raise AnswerEndedError(
                     f"view shows {job_id} as {status!r}, but the status must be one of {', '.join(_STATES)}."
                 )
-            self._writer.viewed(self.clock.now(), job_id, status, shown.fields)
-            self._views[job_id] = self._view_of(job_id, JobStatus(status), shown)
+            self._writer.infer_events_from_view(self.clock.now(), job_id, status, shown.fields)
+            self._views[job_id] = self._build_job_view(job_id, JobStatus(status), shown)
         return self._views[job_id]
 
     def next_up(self, most: int) -> list[str]:
@@ -174,12 +174,12 @@ class AnswerQueue:
 
     # -- helpers -----------------------------------------------------------------------------------------
 
-    def _view_of(self, job_id: str, status: JobStatus, shown: Record) -> JobView:
+    def _build_job_view(self, job_id: str, status: JobStatus, shown: Record) -> JobView:
         """Convert the learner's view of a job to a `JobView`, without a priority or an error."""
         run_at = self.clock.now()
         run_at_name = "run_at" if "run_at" in shown.fields else "next_run_at"  # exercises differ in this
         if status is JobStatus.PENDING and run_at_name in shown.fields:
-            run_at = number_field(shown, run_at_name)
+            run_at = require_int_field(shown, run_at_name)
 
         holder = self._writer.holder(job_id) if status is JobStatus.RUNNING else None
         return JobView(
@@ -187,7 +187,7 @@ class AnswerQueue:
             type=self._jobs[job_id].type,
             priority=0,
             status=status,
-            attempts=number_field(shown, "attempts"),
+            attempts=require_int_field(shown, "attempts"),
             next_run_at=run_at,
             last_error=None,
             worker_id=holder.worker if holder else None,
@@ -204,7 +204,7 @@ class AnswerQueue:
         if has_raised(reply, self.interface.token_error):
             self._writer.refused(self.clock.now(), method, job_id, token, reply["message"])
             raise StaleTokenError(reply["message"] or "rejected", job_id=job_id, operation=method, token=token)
-        return self._remote.value_of(reply)
+        return self._remote.unpack_reply(reply)
 
     def _call_as_operator(self, method: str, job_id: str, *extra_args: str) -> None:
         """Call an operator's method, such as `cancel`, on the learner's queue.
@@ -215,7 +215,7 @@ class AnswerQueue:
         if has_raised(reply, self.interface.state_error):
             self._writer.refused(self.clock.now(), method, job_id, None, reply["message"])
             raise IllegalStateError(reply["message"] or "rejected", job_id=job_id, operation=method)
-        self._remote.value_of(reply)
+        self._remote.unpack_reply(reply)
 
     def _call(self, method: str, *args: object) -> Reply:
         """Call a method that can change the learner's queue, after clearing the cached views."""

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Any
 
 from exercises.playback.answer_queue import AnswerQueue
-from exercises.playback.recording import MOST_FRAMES, Recorder
+from exercises.playback.recording import MAX_FRAMES, Recorder
 from jobqueue import ManualClock
 from jobqueue.simulation import World
 from jobqueue.simulation.chronicle import Entry
@@ -27,26 +27,26 @@ def record_story(
     """
     world = _AnswerWorld(scenario, make_queue)
     recorder.watch = world.watch
-    _copy_entries(world, recorder)
-    while len(recorder.frames) < MOST_FRAMES:
+    _forward_log_to_recorder(world, recorder)
+    while len(recorder.frames) < MAX_FRAMES:
         statuses = {job.id: str(job.status) for job in world.jobs()}
-        recorder.frame(world.now(), words="", statuses=statuses)
+        recorder.add_frame(world.now(), words="", statuses=statuses)
         if not world.step():
             return ""
-    return f"The story is longer than {MOST_FRAMES} steps, so the rest isn't shown."
+    return f"The story is longer than {MAX_FRAMES} steps, so the rest isn't shown."
 
 
-def _copy_entries(world: World, recorder: Recorder) -> None:
+def _forward_log_to_recorder(world: World, recorder: Recorder) -> None:
     """Make the recorder receive every later entry of the simulation's log."""
     add_to_chronicle = world.chronicle.add
 
-    def add_to_both(entry: Entry) -> None:
+    def record_and_log_entry(entry: Entry) -> None:
         recorder.add(entry)
         add_to_chronicle(entry)
 
     # The replaced method gets only the notes, such as crashes: the world has subscribed the original to
     # the queue already. So the recorder needs a subscription of its own for the queue's events.
-    world.chronicle.add = add_to_both  # type: ignore[method-assign]
+    world.chronicle.add = record_and_log_entry  # type: ignore[method-assign]
     world.queue.subscribe(recorder.add)
 
 

@@ -2,9 +2,10 @@
 
 It makes no calls of its own: an extra call could make a lazy queue expire a lease, and so hide the bug.
 
-`player.play_check` passes each command and its reply to a `Listener`. A check can run several scripts, each on
-a new queue, but its trace shows only one. So the calls of all are kept, and the trace chooses among them at the
-end. Only that script gets frames: a check that shortens a random script runs too many for a playback's time.
+`player.play_check` passes each command and its reply to a `CheckCallListener`. A check can run several scripts,
+each on a new queue, but its trace shows only one. So the calls of all are kept, and the trace chooses among
+them at the end. Only that script gets frames: a check that shortens a random script runs too many for a
+playback's time.
 """
 
 from collections.abc import Sequence
@@ -12,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from exercises.grader.judging.case import NO_REPLY
-from exercises.playback.interfaces import Interface, policy_from_args
+from exercises.playback.interfaces import QueueInterface, policy_from_args
 from exercises.playback.recording import Recorder
 from exercises.playback.remote_queue import Reply
 from exercises.playback.script_recorder import ScriptRecorder
@@ -34,14 +35,14 @@ class _Script:
     actions: list[_Call | RetryPolicy] = field(default_factory=list)  # a policy stands for a new queue
 
 
-class Listener:
+class CheckCallListener:
     """Divides a check's calls into scripts, and picks the script that the board shows."""
 
-    def __init__(self, interface: Interface) -> None:
+    def __init__(self, interface: QueueInterface) -> None:
         self._interface = interface
         self._scripts = [_Script()]  # the last is the current one
         self._lines_before = 0  # how many lines of the trace come before the current script's first step
-        self.shown = self._play(_Script())  # what the board shows; empty until `choose_script`
+        self.shown = self._build_script_recorder(_Script())  # what the board shows; empty until `choose_script`
 
     def record(self, command: dict[str, Any], reply: Reply, trace: Sequence[str]) -> None:
         """Record one command to the answer's process and its reply. `trace` is the check's trace so far."""
@@ -69,19 +70,19 @@ class Listener:
 
         It's the script that matches the end of the check's final trace. The trace's lines become its captions.
         """
-        matching = [script for script in self._scripts if _ends_with(trace, script.steps)]
+        matching = [script for script in self._scripts if _trace_ends_with_steps(trace, script.steps)]
         if not matching:
-            self.shown = self._play(self._scripts[-1])  # without captions
+            self.shown = self._build_script_recorder(self._scripts[-1])  # without captions
             return
 
         # A short script can fit by chance, so take the longest. `reversed` makes the latest win a tie.
         script = max(reversed(matching), key=lambda script: len(script.steps))
         captions = trace[len(trace) - len(script.steps) :]
-        recorder = self._play(script)
+        recorder = self._build_script_recorder(script)
         frames = zip(recorder.frames, captions, strict=False)  # a recorder keeps only the first frames
         self.shown = replace(recorder, frames=[replace(frame, words=caption) for frame, caption in frames])
 
-    def _play(self, script: _Script) -> Recorder:
+    def _build_script_recorder(self, script: _Script) -> Recorder:
         """Return a recorder with the events and frames for a script's calls, without captions."""
         player = ScriptRecorder(self._interface, script.start)
         for action in script.actions:
@@ -92,7 +93,7 @@ class Listener:
         return player.recorder
 
 
-def _ends_with(trace: Sequence[str], steps: list[str]) -> bool:
+def _trace_ends_with_steps(trace: Sequence[str], steps: list[str]) -> bool:
     """Return whether the trace's last lines contain these steps, one step in each line."""
     if len(steps) > len(trace):
         return False

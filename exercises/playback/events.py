@@ -14,21 +14,21 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from exercises.playback.interfaces import RETRY_AT_ONCE
+from exercises.playback.interfaces import RETRY_IMMEDIATELY
 from jobqueue import RetryPolicy
-from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.arguments import MAX_INTEGER
 from jobqueue.events import Event, EventKind
 from jobqueue.lifecycle import ATTEMPTS_EXHAUSTED, DEADLINE, PERMANENT
 
 EXPIRED = "lease expired"
 
 
-def int_or(value: object, otherwise: int) -> int:
-    """Return `value` if it is an int from 0 to `LARGEST_INTEGER`, else `otherwise`.
+def get_int_or_default(value: object, otherwise: int) -> int:
+    """Return `value` if it is an int from 0 to `MAX_INTEGER`, else `otherwise`.
 
     A learner's queue can put anything into a field for a time or a count.
     """
-    return value if type(value) is int and 0 <= value <= LARGEST_INTEGER else otherwise
+    return value if type(value) is int and 0 <= value <= MAX_INTEGER else otherwise
 
 
 @dataclass(slots=True)
@@ -64,7 +64,7 @@ class _LeaseState:
         """Whether the attempt has failed, and it isn't known yet whether the job is retried or dead."""
         return self.failed_at is not None
 
-    def settle(self) -> int:
+    def pop_failure_time(self) -> int:
         """Return the time at which the attempt failed, and clear it.
 
         The job then stops being undecided.
@@ -74,7 +74,7 @@ class _LeaseState:
         return failed_at
 
 
-class Holder(NamedTuple):
+class LeaseHolder(NamedTuple):
     """The worker that holds a lease, and the time at which the lease expires."""
 
     worker: str
@@ -93,7 +93,7 @@ class EventWriter:
     def __init__(
         self,
         on_event: Callable[[Event], object],
-        policy: RetryPolicy = RETRY_AT_ONCE,
+        policy: RetryPolicy = RETRY_IMMEDIATELY,
         *,
         leases_end: bool = True,
     ) -> None:
@@ -117,16 +117,16 @@ class EventWriter:
             "deadline_millis": None,
             **more,
         }
-        self._emit(at, EventKind.SUBMITTED, job_id, None, detail)
+        self._emit_event(at, EventKind.SUBMITTED, job_id, None, detail)
 
     def leased(self, at: int, job_id: str, worker: str, token: str, *, until: int, attempt: int) -> int:
         """Record that a poll leased a job. Return the lease's generation: 1 for the job's first lease."""
         job = self._jobs.setdefault(job_id, _LeaseState())
-        if self._is_overdue(job, at):
+        if self._is_lease_overdue(job, at):
             # No view showed the expiry, but the new lease implies it.
             self._record_expiry(job_id, job, job.until)
         if job.is_undecided:  # the new lease also implies a retry, which was due by now at the latest
-            self._record_retry(job_id, job, min(self._retry_at(job), at))
+            self._record_retry(job_id, job, min(self._compute_retry_time(job), at))
 
         lease = _LeaseState(
             generation=job.generation + 1,
@@ -139,30 +139,32 @@ class EventWriter:
         )
         self._jobs[job_id] = lease
         self._by_token.setdefault((job_id, token), lease)
-        self._emit(at, EventKind.LEASED, job_id, lease, {"token": token, "lease_until": until, "types": None})
+        self._emit_event(
+            at, EventKind.LEASED, job_id, lease, {"token": token, "lease_until": until, "types": None}
+        )
         return lease.generation
 
     def completed(self, at: int, job_id: str, token: str) -> None:
         """Record that the queue accepted a job's completion."""
         self._close_lease(job_id)
         detail = {"token": token, "result": None, "result_sha256": None}
-        self._emit(at, EventKind.COMPLETED, job_id, self._lease_with_token(job_id, token), detail)
+        self._emit_event(at, EventKind.COMPLETED, job_id, self._find_lease_by_token(job_id, token), detail)
 
     def failed(self, at: int, job_id: str, token: str, error: str) -> None:
         """Record that the queue accepted a job's failure."""
         self._close_lease(job_id)
-        lease = self._lease_with_token(job_id, token)
-        self._emit(at, EventKind.FAILED, job_id, lease, {"token": token, "error": error})
+        lease = self._find_lease_by_token(job_id, token)
+        self._emit_event(at, EventKind.FAILED, job_id, lease, {"token": token, "error": error})
         if (job := self._jobs.get(job_id)) is not None:
-            self._attempt_failed(job_id, job, at)
+            self._mark_attempt_failed(job_id, job, at)
 
     def renewed(self, at: int, job_id: str, token: str, *, until: int) -> None:
         """Record that a lease was renewed, and now expires at `until`.
 
         The job counts as leased afterwards, whatever its state was: a flawed queue can renew an expired lease.
         """
-        lease = self._lease_with_token(job_id, token)
-        self._emit(at, EventKind.RENEWED, job_id, lease, {"token": token, "lease_until": until})
+        lease = self._find_lease_by_token(job_id, token)
+        self._emit_event(at, EventKind.RENEWED, job_id, lease, {"token": token, "lease_until": until})
         if (job := self._jobs.get(job_id)) is not None:
             job.until = until
             job.is_open = True
@@ -176,11 +178,11 @@ class EventWriter:
         if job.is_undecided:  # no view showed the dead letter, but the redrive implies it
             self._record_dead_letter(job_id, job, None)
         job.counted_attempts = 0
-        self._emit(at, EventKind.REDRIVEN, job_id, None, {"run_at": run_at})
+        self._emit_event(at, EventKind.REDRIVEN, job_id, None, {"run_at": run_at})
 
     def cancelled(self, at: int, job_id: str) -> None:
         """Record that a job was cancelled."""
-        self._emit(at, EventKind.CANCELLED, job_id, None, {})
+        self._emit_event(at, EventKind.CANCELLED, job_id, None, {})
 
     def refused(self, at: int, operation: str, job_id: str, token: str | None, message: str) -> None:
         """Record that the queue rejected a call.
@@ -199,11 +201,11 @@ class EventWriter:
         # A learner's queue gives no reason, so work one out for the narration: a newer lease, or an expiry.
         if job.is_open and token not in {None, job.token}:
             detail |= {"holder": job.worker, "held_token": job.token, "lease_until": job.until}
-        elif self._is_overdue(job, at):
+        elif self._is_lease_overdue(job, at):
             detail |= {"reason": "lease_expired", "ended_at": job.until}
-        self._emit(at, EventKind.REFUSED, job_id, self._lease_with_token(job_id, token), detail)
+        self._emit_event(at, EventKind.REFUSED, job_id, self._find_lease_by_token(job_id, token), detail)
 
-    def viewed(self, at: int, job_id: str, status: str, shown: Mapping[str, Any]) -> None:
+    def infer_events_from_view(self, at: int, job_id: str, status: str, shown: Mapping[str, Any]) -> None:
         """Record any lease expiry, retry or dead letter that can be inferred from a view of a job.
 
         Args:
@@ -219,21 +221,21 @@ class EventWriter:
             # No report has closed the lease, so it has expired. A flawed queue can do that early.
             expired_at = min(job.until, at)
             # A dead letter shows when it failed. That time is used unless it's in the future.
-            shown_at = int_or(shown.get("failed_at"), expired_at)
+            shown_at = get_int_or_default(shown.get("failed_at"), expired_at)
             if status == "DEAD" and shown_at <= at:
                 expired_at = shown_at
             self._record_expiry(job_id, job, expired_at)
 
         if job.is_undecided and status == "PENDING":
             run_at = shown.get("run_at", shown.get("next_run_at"))  # exercises differ in this name
-            self._record_retry(job_id, job, int_or(run_at, self._retry_at(job)))
+            self._record_retry(job_id, job, get_int_or_default(run_at, self._compute_retry_time(job)))
         elif job.is_undecided and status == "DEAD":
             self._record_dead_letter(job_id, job, shown.get("dead_reason", ATTEMPTS_EXHAUSTED))
 
-    def holder(self, job_id: str) -> Holder | None:
+    def holder(self, job_id: str) -> LeaseHolder | None:
         """Return the worker and expiry time of a job's lease, or None if the job isn't leased."""
         job = self._jobs.get(job_id)
-        return Holder(job.worker, job.until) if job is not None and job.is_open else None
+        return LeaseHolder(job.worker, job.until) if job is not None and job.is_open else None
 
     def generation(self, job_id: str) -> int:
         """Return how many times a job has been delivered."""
@@ -243,22 +245,22 @@ class EventWriter:
         """Return whether a job has failed, and it isn't known yet whether it is retried or dead."""
         return job_id in self._jobs and self._jobs[job_id].is_undecided
 
-    def _is_overdue(self, job: _LeaseState, at: int) -> bool:
+    def _is_lease_overdue(self, job: _LeaseState, at: int) -> bool:
         """Return whether a job's lease is past its expiry time, although no expiry has been recorded yet."""
         return job.is_open and at >= job.until and self._leases_end
 
     def _record_expiry(self, job_id: str, job: _LeaseState, at: int) -> None:
         job.is_open = False
-        self._emit(at, EventKind.LEASE_EXPIRED, job_id, job, {"token": job.token, "error": EXPIRED})
-        self._attempt_failed(job_id, job, at)
+        self._emit_event(at, EventKind.LEASE_EXPIRED, job_id, job, {"token": job.token, "error": EXPIRED})
+        self._mark_attempt_failed(job_id, job, at)
 
-    def _attempt_failed(self, job_id: str, job: _LeaseState, at: int) -> None:
+    def _mark_attempt_failed(self, job_id: str, job: _LeaseState, at: int) -> None:
         """Store the time at which an attempt failed.
 
         If the policy always retries immediately, also record the retry.
         """
         job.failed_at = at
-        if self._policy == RETRY_AT_ONCE:
+        if self._policy == RETRY_IMMEDIATELY:
             self._record_retry(job_id, job, at)  # no limit on attempts: a retry is the only outcome
 
     def _record_retry(self, job_id: str, job: _LeaseState, run_at: int) -> None:
@@ -266,16 +268,16 @@ class EventWriter:
 
         The event has the time of the failure.
         """
-        at = job.settle()
-        self._emit(at, EventKind.RETRY_SCHEDULED, job_id, job, {"run_at": run_at})
+        at = job.pop_failure_time()
+        self._emit_event(at, EventKind.RETRY_SCHEDULED, job_id, job, {"run_at": run_at})
 
     def _record_dead_letter(self, job_id: str, job: _LeaseState, reason: object) -> None:
         """Record a dead letter. An unknown reason becomes "permanent", which is valid at any attempt count."""
         known = str(reason) if reason in (PERMANENT, ATTEMPTS_EXHAUSTED, DEADLINE) else PERMANENT
-        at = job.settle()
-        self._emit(at, EventKind.DEAD_LETTERED, job_id, job, {"reason": known})
+        at = job.pop_failure_time()
+        self._emit_event(at, EventKind.DEAD_LETTERED, job_id, job, {"reason": known})
 
-    def _retry_at(self, job: _LeaseState) -> int:
+    def _compute_retry_time(self, job: _LeaseState) -> int:
         """Return the time at which the retry policy makes a failed job ready again."""
         attempts = max(1, job.counted_attempts)  # a flawed queue can accept a failure without any lease
         return (job.failed_at or 0) + self._policy.backoff_millis(attempts)
@@ -285,11 +287,11 @@ class EventWriter:
             self._jobs[job_id].is_open = False
             self._jobs[job_id].failed_at = None
 
-    def _lease_with_token(self, job_id: str, token: str | None) -> _LeaseState | None:
+    def _find_lease_by_token(self, job_id: str, token: str | None) -> _LeaseState | None:
         """Return the first lease that had this token. A flawed queue can give the same one out again."""
         return self._by_token.get((job_id, token)) if token is not None else None
 
-    def _emit(
+    def _emit_event(
         self, at: int, kind: EventKind, job_id: str, lease: _LeaseState | None, detail: dict[str, Any]
     ) -> None:
         """Create the next event, and pass it to the listener.

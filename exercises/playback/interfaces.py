@@ -6,7 +6,7 @@ from typing import Any, Literal
 
 from jobqueue import RetryPolicy
 
-RETRY_AT_ONCE = RetryPolicy(max_attempts=1_000_000, base_backoff_millis=0, max_backoff_millis=0)
+RETRY_IMMEDIATELY = RetryPolicy(max_attempts=1_000_000, base_backoff_millis=0, max_backoff_millis=0)
 """The retry policy of a queue without backoff, which retries immediately and practically without limit."""
 
 PARAMETERS = {
@@ -35,7 +35,7 @@ def named_arguments(names: Sequence[str], args: Sequence[Any], options: Mapping[
 
 
 @dataclass(frozen=True, slots=True)
-class Interface:
+class QueueInterface:
     """The API of an exercise's queue. It has to agree with that exercise's starter.py.
 
     Args:
@@ -64,11 +64,11 @@ class Interface:
     has_defaults: bool = True
     views_expire: bool = True
 
-    def supported_policy(self, policy: RetryPolicy) -> RetryPolicy:
+    def build_supported_policy(self, policy: RetryPolicy) -> RetryPolicy:
         """Reduce a story's retry policy to the settings that this exercise's queue supports."""
-        return policy_from_args(self.policy_args(policy))
+        return policy_from_args(self.get_policy_args(policy))
 
-    def policy_args(self, policy: RetryPolicy) -> tuple[int, ...]:
+    def get_policy_args(self, policy: RetryPolicy) -> tuple[int, ...]:
         """Return the constructor arguments, after the clock, that give the queue this retry policy."""
         args = (policy.max_attempts, policy.base_backoff_millis, policy.max_backoff_millis)
         return args[: self.policy_arg_count]
@@ -78,16 +78,16 @@ def policy_from_args(args: Sequence[int]) -> RetryPolicy:
     """Return the retry policy of a queue that was created with these arguments after its clock."""
     match args:
         case []:
-            return RETRY_AT_ONCE
+            return RETRY_IMMEDIATELY
         case [max_attempts, backoff_millis]:  # a backoff that doesn't grow
             return RetryPolicy(max_attempts, backoff_millis, backoff_millis)
     return RetryPolicy(*args)
 
 
-INTERFACES: Mapping[str, Interface] = {
-    "ex02": Interface("LeaseQueue", "LeaseOverError", policy_arg_count=2),
-    "ex03": Interface("TokenQueue", "StaleTokenError"),
-    "ex05": Interface(
+INTERFACES: Mapping[str, QueueInterface] = {
+    "ex02": QueueInterface("LeaseQueue", "LeaseOverError", policy_arg_count=2),
+    "ex03": QueueInterface("TokenQueue", "StaleTokenError"),
+    "ex05": QueueInterface(
         "DeadLetterQueue",
         "StaleTokenError",
         policy_arg_count=2,
@@ -95,7 +95,7 @@ INTERFACES: Mapping[str, Interface] = {
         state_error="NotDeadError",
         leases_end=False,
     ),
-    "ex07": Interface(
+    "ex07": QueueInterface(
         "JobQueue",
         "StaleTokenError",
         policy_arg_count=3,
@@ -104,7 +104,7 @@ INTERFACES: Mapping[str, Interface] = {
         redrive_method="retry_dead",
         redrive_takes_note=False,
     ),
-    "ex17": Interface(
+    "ex17": QueueInterface(
         "JobQueue",
         "IllegalStateError",
         policy_arg_count=3,
@@ -119,7 +119,7 @@ INTERFACES: Mapping[str, Interface] = {
 }
 """The exercises whose queues can be shown, by their short names."""
 
-_OF_A_WHOLE_QUEUE = (
+_FULL_QUEUE_STORIES = (
     "life_of_a_job",
     "late_poll",
     "zombie",
@@ -135,7 +135,7 @@ STORIES: Mapping[str, tuple[str, ...]] = {
     "ex02": ("late_poll", "crash_loop", "zombie", "effect_then_crash", "lost_acknowledgement"),
     "ex03": ("zombie", "late_poll", "effect_then_crash", "lost_acknowledgement"),
     "ex05": ("redrive",),
-    "ex07": _OF_A_WHOLE_QUEUE,
-    "ex17": tuple(story for story in _OF_A_WHOLE_QUEUE if story != "crash_loop"),  # that one renews a lease
+    "ex07": _FULL_QUEUE_STORIES,
+    "ex17": tuple(story for story in _FULL_QUEUE_STORIES if story != "crash_loop"),  # that one renews a lease
 }
 """For each exercise, the board's stories that need only the features that its queue has."""

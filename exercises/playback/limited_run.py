@@ -18,7 +18,7 @@ from exercises.playback.remote_queue import AnswerEndedError
 LIMITS = Limits(call_seconds=1.0, total_seconds=4.0)
 
 
-class RunEnd(NamedTuple):
+class PlaybackEnd(NamedTuple):
     """The result of a playback, with the learner's printed output.
 
     `ending` says why the playback stopped early, and is empty if it didn't.
@@ -28,7 +28,7 @@ class RunEnd(NamedTuple):
     printed: str = ""
 
 
-def run_with_answer(exercise: Exercise, source: str, play: Callable[[Asks], str]) -> RunEnd:
+def run_with_answer(exercise: Exercise, source: str, play: Callable[[Asks], str]) -> PlaybackEnd:
     """Load the answer in a new process, call `play`, and end the process.
 
     `play` gets a function that sends a command to the answer. It returns why it stopped early, or "".
@@ -42,13 +42,13 @@ def run_with_answer(exercise: Exercise, source: str, play: Callable[[Asks], str]
             )
             if reply["kind"] != "value":
                 error = f"{reply.get('error', 'An error')}: {reply.get('message', '')}"
-                return RunEnd(f"Your file cannot be executed. {error}")
+                return PlaybackEnd(f"Your file cannot be executed. {error}")
             ending = play(ask)
-            return RunEnd(ending, process.printed())
+            return PlaybackEnd(ending, process.printed())
     except AnswerEndedError as ended:
-        return RunEnd(str(ended))
+        return PlaybackEnd(str(ended))
     except Stopped as stopped:
-        return RunEnd(stopped.reason)
+        return PlaybackEnd(stopped.reason)
 
 
 class _TimeBudget:

@@ -18,12 +18,12 @@ from io import StringIO
 from types import CoroutineType, FrameType, GeneratorType, SimpleNamespace
 from typing import Any, NoReturn
 
-from exercises.grader.process.stand_ins import REAL_SETTRACE, Replacement, replaced
+from exercises.grader.process.stand_ins import REAL_SETTRACE, Replacement, replace_temporarily
 
-MOST_CALLS = 200  # to the bank, in one attempt; enough for a retry loop that gives up after a while
-LONGEST_KEY = 200  # characters; a longer one ends in its digest
-_LET_IT_FAIL = "If the bank is down, don't catch the error, because your queue will retry the job."
-_SLIPS = (AttributeError, NameError, TypeError)  # nobody raises these to have an attempt retried
+MAX_BANK_CALLS = 200  # to the bank, in one attempt; enough for a retry loop that gives up after a while
+MAX_KEY_CHARS = 200  # characters; a longer one ends in its digest
+_OUTAGE_ADVICE = "If the bank is down, don't catch the error, because your queue will retry the job."
+_PROGRAMMING_ERRORS = (AttributeError, NameError, TypeError)  # nobody raises these to have an attempt retried
 
 
 class Fate(StrEnum):
@@ -87,41 +87,43 @@ class Bank:
 
     def has_paid(self, lease: Lease) -> bool:
         """Return whether the lease's invoice is paid."""
-        self._note("has_paid", lease, self._answer)
+        self._record_call("has_paid", lease, self._answer)
         if self._answer is None:
-            self._refuse()
+            self._raise_bank_down()
         return self._answer
 
     def pay(self, lease: Lease, key: object = None) -> None:
         """Pay the lease's invoice, unless an earlier payment had this key."""
-        text = _text_of(key)
-        self._note("pay", lease, text)
+        text = _format_key(key)
+        self._record_call("pay", lease, text)
         if self._fate is Fate.OUTAGE:
             self._answer = None
-            self._refuse()
+            self._raise_bank_down()
         if self._fate is not Fate.ANSWER:
-            self._crash()
+            self._crash_worker()
         self._is_paid = self._is_paid or text not in self._keys
         self._answer = self._is_paid
 
-    def _note(self, method: str, lease: Lease, value: object) -> None:
+    def _record_call(self, method: str, lease: Lease, value: object) -> None:
         if self._has_crashed:
-            self._crash()
+            self._crash_worker()
         if lease is not self._lease:
             raise TypeError(f"bank.{method} takes the lease as its first argument, not {lease!r}")
-        if len(self._calls) == MOST_CALLS:
-            _end_callers(
-                TooManyCalls(f"It called the bank more than {MOST_CALLS} times in one attempt. {_LET_IT_FAIL}")
+        if len(self._calls) == MAX_BANK_CALLS:
+            _raise_uncatchable(
+                TooManyCalls(
+                    f"It called the bank more than {MAX_BANK_CALLS} times in one attempt. {_OUTAGE_ADVICE}"
+                )
             )
         self._calls.append((method, value))
 
-    def _refuse(self) -> NoReturn:
+    def _raise_bank_down(self) -> NoReturn:
         self._has_refused = True
         raise ConnectionError("the bank is down")
 
-    def _crash(self) -> NoReturn:
+    def _crash_worker(self) -> NoReturn:
         self._has_crashed = True
-        _end_callers(Crash())
+        _raise_uncatchable(Crash())
 
 
 class _ShiftedClocks:
@@ -192,13 +194,15 @@ class Payers:
         self._calls = bank._calls  # noqa: SLF001
         # All attempts run within a second, in one process. A key must not be the same only because of that.
         self._clocks.seconds_ahead = lease.lease_until / 1000
-        with replaced([*self._clocks.replacements, (vars(os), "getpid", lambda: hash(process) % 10**6)]):
-            names = self._names_in(process)
+        with replace_temporarily(
+            [*self._clocks.replacements, (vars(os), "getpid", lambda: hash(process) % 10**6)]
+        ):
+            names = self._load_worker_globals(process)
             pay = names.get("pay", Bank.pay)
-            has_failed = _run(pay, bank, lease)
+            has_failed = _call_pay(pay, bank, lease)
 
         used = getattr(getattr(pay, "__code__", None), "co_names", ())
-        memory = next((name for name in used if self._is_a_memory(name, names.get(name))), "")
+        memory = next((name for name in used if self._is_lookup_collection(name, names.get(name))), "")
         return self._calls, has_failed, memory
 
     def last_calls(self) -> list[Any]:
@@ -217,11 +221,11 @@ class Payers:
                 keys.append([key for method, key in calls if method == "pay"])
         return keys
 
-    def _is_a_memory(self, name: str, value: object) -> bool:
+    def _is_lookup_collection(self, name: str, value: object) -> bool:
         looks_into_it = re.search(rf"\b(if|while|not)\b.*\b(in {name}\b|{name}\.get\()", self._source)
         return isinstance(value, set | list | dict) and bool(looks_into_it)
 
-    def _names_in(self, process: str) -> dict[str, Any]:
+    def _load_worker_globals(self, process: str) -> dict[str, Any]:
         if process not in self._copies:
             self._copies[process] = {
                 "__name__": "answer",
@@ -233,7 +237,7 @@ class Payers:
         return self._copies[process]
 
 
-def _run(pay: Any, bank: Bank, lease: Lease) -> bool:
+def _call_pay(pay: Any, bank: Bank, lease: Lease) -> bool:
     """Call `pay`, and return whether it raised because the bank was down."""
     tracer = sys.gettrace()
     try:
@@ -241,7 +245,7 @@ def _run(pay: Any, bank: Bank, lease: Lease) -> bool:
     except Crash:
         return False
     except Exception as error:
-        if isinstance(error, _SLIPS) or not bank._has_refused:  # noqa: SLF001
+        if isinstance(error, _PROGRAMMING_ERRORS) or not bank._has_refused:  # noqa: SLF001
             raise
         return True
     finally:
@@ -252,30 +256,30 @@ def _run(pay: Any, bank: Bank, lease: Lease) -> bool:
     return False
 
 
-def _end_callers(error: BaseException) -> NoReturn:
+def _raise_uncatchable(error: BaseException) -> NoReturn:
     """Raise an error that the learner's code can't catch.
 
     The error is raised again at the caller's next line, so a bare `except` or a `finally` doesn't run.
     """
 
-    def on_event(_frame: FrameType, event: str, _value: object) -> Any:
+    def raise_on_next_line(_frame: FrameType, event: str, _value: object) -> Any:
         if event == "line":
             raise error
-        return on_event
+        return raise_on_next_line
 
     frame: FrameType | None = sys._getframe()  # noqa: SLF001
-    while frame is not None and frame.f_code is not _run.__code__:
+    while frame is not None and frame.f_code is not _call_pay.__code__:
         if frame.f_globals is not globals():
-            frame.f_trace = on_event
+            frame.f_trace = raise_on_next_line
         frame = frame.f_back
     REAL_SETTRACE(lambda *_: None)  # a frame's own tracer runs only while there is a global one
     raise error
 
 
-def _text_of(key: object) -> str | None:
+def _format_key(key: object) -> str | None:
     if key is None:
         return None
     text = repr(key)
-    if len(text) <= LONGEST_KEY:
+    if len(text) <= MAX_KEY_CHARS:
         return text
-    return text[:LONGEST_KEY] + sha256(text.encode(errors="replace")).hexdigest()
+    return text[:MAX_KEY_CHARS] + sha256(text.encode(errors="replace")).hexdigest()

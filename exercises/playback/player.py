@@ -13,7 +13,7 @@ from exercises.grader.judging.check import Check
 from exercises.grader.process.answer_process import Serve
 from exercises.playback.answer_queue import AnswerQueue
 from exercises.playback.answer_world import record_story
-from exercises.playback.conversation import Listener
+from exercises.playback.conversation import CheckCallListener
 from exercises.playback.interfaces import INTERFACES, STORIES
 from exercises.playback.limited_run import run_with_answer
 from exercises.playback.recording import Recorder, Recording
@@ -22,7 +22,7 @@ from jobqueue.simulation import find_scenario
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker
 from jobqueue.simulation.scenario import Promises
 
-LONGEST_NAME = 40  # of a name from a URL, in an error
+MAX_NAME_CHARS = 40  # of a name from a URL, in an error
 
 
 def play_scenario(exercise: Exercise, source: str, name: str) -> Recording:
@@ -32,10 +32,10 @@ def play_scenario(exercise: Exercise, source: str, name: str) -> Recording:
         LookupError: the exercise's queue cannot play it.
     """
     if name not in STORIES.get(exercise.short, ()):
-        raise LookupError(f"{exercise.short} cannot play {name[:LONGEST_NAME]!a}")
+        raise LookupError(f"{exercise.short} cannot play {name[:MAX_NAME_CHARS]!a}")
     interface = INTERFACES[exercise.short]
     original = find_scenario(name)
-    scenario = replace(original, policy=interface.supported_policy(original.policy))
+    scenario = replace(original, policy=interface.build_supported_policy(original.policy))
     # Made here, so that there is a recording even if the answer fails to load.
     workers = dict.fromkeys(worker.name for worker in scenario.workers)
     recorder = Recorder(GuaranteeChecker(Promises.of(scenario)), workers=workers)
@@ -58,16 +58,16 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
     Raises:
         LookupError: there is no such check, or the exercise's queue cannot be shown.
     """
-    check = shown_check(exercise, name)
+    check = find_replayable_check(exercise, name)
     if check is None:
-        raise LookupError(f"{exercise.short} has no check {name[:LONGEST_NAME]!a} that can be shown")
-    listener = Listener(INTERFACES[exercise.short])
+        raise LookupError(f"{exercise.short} has no check {name[:MAX_NAME_CHARS]!a} that can be shown")
+    listener = CheckCallListener(INTERFACES[exercise.short])
 
     about = check.about
 
     def play(ask: Asks) -> str:
         nonlocal about
-        case = _recording_case(source, ask, listener)
+        case = _build_recording_case(source, ask, listener)
         ending = _run_check(check, case, listener)
         if case.is_cut:
             about = "These are the steps of the check that lead to the failure."
@@ -79,7 +79,7 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
     )
 
 
-def _recording_case(source: str, ask: Asks, listener: Listener) -> Case:
+def _build_recording_case(source: str, ask: Asks, listener: CheckCallListener) -> Case:
     """Return a check's `Case` that also passes each command and reply to the listener."""
 
     def ask_and_record(command: dict[str, Any], serve: Serve | None = None, /) -> dict[str, Any]:
@@ -91,7 +91,7 @@ def _recording_case(source: str, ask: Asks, listener: Listener) -> Case:
     return case
 
 
-def _run_check(check: Check, case: Case, listener: Listener) -> str:
+def _run_check(check: Check, case: Case, listener: CheckCallListener) -> str:
     """Run a check, and tell the listener which script to show. Return why it failed, or ""."""
     try:
         check.run(case)
@@ -106,7 +106,7 @@ def _run_check(check: Check, case: Case, listener: Listener) -> str:
     return ""
 
 
-def shown_check(exercise: Exercise, name: str) -> Check | None:
+def find_replayable_check(exercise: Exercise, name: str) -> Check | None:
     """Return the named check if the board can replay it, or else None.
 
     A dry run of the check, up to its first call, decides that.

@@ -8,11 +8,11 @@ from jobqueue.simulation.chronicle import Entry
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker, Violation
 from jobqueue.simulation.scenario import Promises
 
-MOST_FRAMES = 300
+MAX_FRAMES = 300
 
 
 @dataclass(frozen=True, slots=True)
-class Frame:
+class PlaybackFrame:
     """One step of a playback.
 
     Attributes:
@@ -52,7 +52,7 @@ class Recording:
     question: str
     promises: Promises
     workers: tuple[str, ...]
-    frames: tuple[Frame, ...]
+    frames: tuple[PlaybackFrame, ...]
     entries: tuple[Entry, ...]
     violations: tuple[Violation, ...]
     ending: str = ""
@@ -65,7 +65,7 @@ class Recorder:
 
     watch: GuaranteeChecker
     entries: list[Entry] = field(default_factory=list)
-    frames: list[Frame] = field(default_factory=list)
+    frames: list[PlaybackFrame] = field(default_factory=list)
     workers: dict[str, None] = field(default_factory=dict)  # used as an ordered set
 
     def add(self, entry: Entry) -> None:
@@ -74,18 +74,18 @@ class Recorder:
         if isinstance(entry, Event) and entry.worker_id:
             self.workers[entry.worker_id] = None
 
-    def frame(self, at: int, words: str, statuses: Mapping[str, str]) -> None:
-        """Append a frame with the current state, unless there are `MOST_FRAMES` already."""
-        if len(self.frames) < MOST_FRAMES:
+    def add_frame(self, at: int, words: str, statuses: Mapping[str, str]) -> None:
+        """Append a frame with the current state, unless there are `MAX_FRAMES` already."""
+        if len(self.frames) < MAX_FRAMES:
             violations = len(self.watch.violations)
-            self.frames.append(Frame(at, words, len(self.entries), violations, dict(statuses)))
+            self.frames.append(PlaybackFrame(at, words, len(self.entries), violations, dict(statuses)))
 
     def finish(self, exercise: str, *, title: str, question: str, ending: str, printed: str) -> Recording:
         """Return the finished `Recording`, which has at least one frame."""
         # A playback can break off in the middle of a step, which then has entries but no frame yet.
         if not self.frames or len(self.entries) > self.frames[-1].entries:
             at = self.entries[-1].at if self.entries else 0
-            self.frame(at, words="", statuses=self.frames[-1].statuses if self.frames else {})
+            self.add_frame(at, words="", statuses=self.frames[-1].statuses if self.frames else {})
         return Recording(
             exercise=exercise,
             title=title,

@@ -10,15 +10,15 @@ recording:
     self.recorder        keeps those events, and a *frame* with each job's state after each call
     self.recorder.watch  checks the events against the queue's guarantees
 
-An `Interface` describes the exercise's queue, such as the names of its errors. A `Record` is a dataclass that
-the queue has returned, with its values in `fields`.
+A `QueueInterface` describes the exercise's queue, such as the names of its errors. A `Record` is a dataclass
+that the queue has returned, with its values in `fields`.
 """
 
 from typing import Any
 
 from exercises.grader.wire import Record, unpack
-from exercises.playback.events import EventWriter, int_or
-from exercises.playback.interfaces import RETRY_AT_ONCE, Interface
+from exercises.playback.events import EventWriter, get_int_or_default
+from exercises.playback.interfaces import RETRY_IMMEDIATELY, QueueInterface
 from exercises.playback.recording import Recorder
 from exercises.playback.remote_queue import Reply, has_raised
 from jobqueue import Event, RetryPolicy
@@ -39,13 +39,13 @@ class ScriptRecorder:
         recorder: the events so far, and a frame for each step.
     """
 
-    def __init__(self, interface: Interface, now: int = 0) -> None:
+    def __init__(self, interface: QueueInterface, now: int = 0) -> None:
         self._interface = interface
         self._now = now
         self._statuses: dict[str, str] = {}  # each job's state, as far as the calls have shown it
         # The clock is made before the queue, so the policy is unknown until `use_policy`.
         self._writer = EventWriter(self._on_event)
-        self.recorder = Recorder(GuaranteeChecker(Promises(policy=RETRY_AT_ONCE)))
+        self.recorder = Recorder(GuaranteeChecker(Promises(policy=RETRY_IMMEDIATELY)))
 
     def use_policy(self, policy: RetryPolicy) -> None:
         """Set the retry policy that the script's queue was created with."""
@@ -58,16 +58,16 @@ class ScriptRecorder:
         if method == "advance_to":
             self._now = args[0]
         elif reply["kind"] == "raised":
-            self._record_refusal(method, args, reply)
+            self._record_rejection(method, args, reply)
         elif reply["kind"] == "value":
             self._record_result(method, args, unpack(reply["value"]))
-        self.recorder.frame(self._now, words="", statuses=self._statuses)
+        self.recorder.add_frame(self._now, words="", statuses=self._statuses)
 
     def _on_event(self, event: Event) -> None:
         self.recorder.add(event)
         self.recorder.watch.see(event)
 
-    def _record_refusal(self, method: str, args: list[Any], reply: Reply) -> None:
+    def _record_rejection(self, method: str, args: list[Any], reply: Reply) -> None:
         """Record a rejection if a call raised the exercise's error for a stale token or a wrong state."""
         if method in _WORKER_CALLS and has_raised(reply, self._interface.token_error):
             job_id, token, *_ = args
@@ -83,9 +83,9 @@ class ScriptRecorder:
         """
         match method, args:
             case "submit", _ if isinstance(result, str):
-                self._submitted(result, *args)
+                self._record_submit(result, *args)
             case "poll", [worker, *_] if isinstance(result, Record):
-                self._leased(worker, result.fields)
+                self._record_lease(worker, result.fields)
             case "complete", [job_id, token, *_]:
                 self._writer.completed(self._now, job_id, token)
                 self._statuses[job_id] = "SUCCEEDED"
@@ -94,51 +94,51 @@ class ScriptRecorder:
                 # A failed job is retried or dead. If the writer can't tell which, a later call will show it.
                 self._statuses[job_id] = UNSEEN if self._writer.is_undecided(job_id) else "PENDING"
             case "renew", [job_id, token, *_]:
-                self._renewed(job_id, token, result)
+                self._record_renewal(job_id, token, result)
             case "retry_dead" | "redrive", [job_id, *_]:
-                self._redriven(job_id, self._now)
+                self._record_redrive(job_id, self._now)
             case "cancel", [job_id, *_]:
                 self._writer.cancelled(self._now, job_id)
                 self._statuses[job_id] = "CANCELLED"
             case "redrive_many", [_ids, _note, *spread] if isinstance(result, list):
-                self._redriven_many(result, spread[0] if spread else 0)
+                self._record_bulk_redrive(result, spread[0] if spread else 0)
             case "view", [job_id, *_] if isinstance(result, Record):
-                self._viewed(job_id, result.fields)
+                self._record_view(job_id, result.fields)
 
-    def _submitted(self, job_id: str, type_: str, payload: str = "", *more: int | None) -> None:
+    def _record_submit(self, job_id: str, type_: str, payload: str = "", *more: int | None) -> None:
         options = dict(zip(self._interface.submit_options, more, strict=False))
         self._writer.submitted(self._now, job_id, type_, payload, **options)
         self._statuses[job_id] = "PENDING"
 
-    def _leased(self, worker: str, fields: dict[str, Any]) -> None:
+    def _record_lease(self, worker: str, fields: dict[str, Any]) -> None:
         job_id = str(fields.get("job_id"))
         token = str(fields.get("token"))
-        until = int_or(fields.get("lease_until"), self._now)
-        attempt = int_or(fields.get("attempt"), 0)
+        until = get_int_or_default(fields.get("lease_until"), self._now)
+        attempt = get_int_or_default(fields.get("attempt"), 0)
         self._writer.leased(self._now, job_id, worker, token, until=until, attempt=attempt)
         self._statuses[job_id] = "RUNNING"
 
-    def _renewed(self, job_id: str, token: str, result: Any) -> None:
+    def _record_renewal(self, job_id: str, token: str, result: Any) -> None:
         until = result.fields.get("lease_until") if isinstance(result, Record) else result
-        self._writer.renewed(self._now, job_id, token, until=int_or(until, self._now))
+        self._writer.renewed(self._now, job_id, token, until=get_int_or_default(until, self._now))
         self._statuses[job_id] = "RUNNING"
 
-    def _redriven(self, job_id: str, run_at: int) -> None:
+    def _record_redrive(self, job_id: str, run_at: int) -> None:
         self._writer.redriven(self._now, job_id, run_at)
         self._statuses[job_id] = "PENDING"
 
-    def _redriven_many(self, rows: list[Any], spread: int) -> None:
+    def _record_bulk_redrive(self, rows: list[Any], spread: int) -> None:
         """Record a redrive for each row that the answer reports as done, `spread` milliseconds apart."""
         run_at = self._now
         for row in rows:
             match row:
                 case [str(job_id), "done"] if job_id in self._statuses:
-                    self._redriven(job_id, run_at)
+                    self._record_redrive(job_id, run_at)
                     run_at += spread
 
-    def _viewed(self, job_id: str, fields: dict[str, Any]) -> None:
+    def _record_view(self, job_id: str, fields: dict[str, Any]) -> None:
         status = str(fields.get("status"))
-        self._writer.viewed(self._now, job_id, status, fields)
+        self._writer.infer_events_from_view(self._now, job_id, status, fields)
         self._statuses[job_id] = status
         # The checker learns only this job's state: the others may have changed unseen.
         self.recorder.watch.glance(self._now, job_id, status)

@@ -16,7 +16,7 @@ from urllib.parse import quote
 
 from jobqueue import errors
 from jobqueue.arguments import (
-    LARGEST_INTEGER,
+    MAX_INTEGER,
     check_string,
 )
 from jobqueue.batches import Report
@@ -26,9 +26,9 @@ from jobqueue.model import Lease
 from jobqueue.submission import Submission
 from jobqueue.tokens import token_advice
 
-_NO_GENERATION = LARGEST_INTEGER  # sent for a token that isn't the job's: no lease has this generation
-_LARGEST_ERROR = 240_000  # bytes of a request body that errors can take
-_LONGEST_ESCAPE = 6  # bytes of one \uXXXX in JSON
+_NO_GENERATION = MAX_INTEGER  # sent for a token that isn't the job's: no lease has this generation
+_MAX_ERROR_BYTES = 240_000  # bytes of a request body that errors can take
+_MAX_ESCAPE_BYTES = 6  # bytes of one \uXXXX in JSON
 
 _ERROR_OF_STATUS: dict[int, type[Exception]] = {
     HTTPStatus.BAD_REQUEST: TypeError,
@@ -48,29 +48,29 @@ def failure_fields(report: Report, reports: int) -> dict[str, Any]:
 
     An older server knows only `error` and `permanent`.
     """
-    error = _cut_to_fit(str(report.text), reports)
+    error = _truncate_error(str(report.text), reports)
     fields: dict[str, Any] = {"error": error, "permanent": report.permanent}
     if report.retry_after_millis is not None:
         fields["retryAfterMillis"] = report.retry_after_millis
     # The traceback gets the room that the error leaves, and keeps its end, which says most. One character can
     # take two escapes, if it's outside the Basic Multilingual Plane.
-    bytes_left = _LARGEST_ERROR // reports - len(json.dumps(error))
-    characters_left = bytes_left // (2 * _LONGEST_ESCAPE)
+    bytes_left = _MAX_ERROR_BYTES // reports - len(json.dumps(error))
+    characters_left = bytes_left // (2 * _MAX_ESCAPE_BYTES)
     if report.traceback is not None and characters_left > 0:
         fields["traceback"] = report.traceback[-characters_left:]
     return fields
 
 
-def _cut_to_fit(error: str, error_count: int) -> str:
+def _truncate_error(error: str, error_count: int) -> str:
     """Truncate an error's text so that `error_count` such texts fit in one request.
 
     Reporting a failure must not fail because its text is long.
     """
-    room = _LARGEST_ERROR // error_count
+    room = _MAX_ERROR_BYTES // error_count
     if len(json.dumps(error)) <= room:
         return error
     note = f" [cut: {len(error)} characters in total]"
-    return error[: max(0, room - len(note)) // _LONGEST_ESCAPE] + note
+    return error[: max(0, room - len(note)) // _MAX_ESCAPE_BYTES] + note
 
 
 def generation_of(job_id: str, token: str) -> int:

@@ -15,12 +15,12 @@ from jobqueue.errors import PERHAPS_DONE, StoreError
 
 T = TypeVar("T")
 
-LARGEST_BODY = 256 * 1024
+MAX_BODY_BYTES = 256 * 1024
 """The maximum size of a request's body."""
-LARGEST_ANSWER = 64 * 1024 * 1024
+MAX_RESPONSE_BYTES = 64 * 1024 * 1024
 """The maximum size of a response that the server sends and the client accepts."""
 
-_REFERENCE = "payload-ref\n"
+_REFERENCE_PREFIX = "payload-ref\n"
 
 
 def camel(name: str) -> str:
@@ -72,7 +72,7 @@ class JsonObject(dict[str, Any]):
     """
 
     def __missing__(self, name: str) -> Any:
-        raise _bad_answer(f"has no field {name!a}")
+        raise _build_bad_response_error(f"has no field {name!a}")
 
     def rows(self, name: str, of: type = dict) -> list[Any]:
         """Return the list in the field `name`.
@@ -81,11 +81,11 @@ class JsonObject(dict[str, Any]):
         """
         found = self[name]
         if not isinstance(found, list) or not all(isinstance(row, of) for row in found):
-            raise _bad_answer(f"has no valid list in its field {name!a}")
+            raise _build_bad_response_error(f"has no valid list in its field {name!a}")
         return found
 
 
-def _bad_answer(problem: str) -> StoreError:
+def _build_bad_response_error(problem: str) -> StoreError:
     """Return the error for a response that isn't the API's, such as a proxy's."""
     return StoreError(f"the response {problem}; check that the URL points to a board; {PERHAPS_DONE}")
 
@@ -98,15 +98,15 @@ def from_wire(kind: type[T], value: Any) -> T:
     Submission(job_id='J1', replayed=True)
     """
     if not isinstance(value, Mapping):
-        raise _bad_answer(f"has no {kind.__name__} object where one is expected")
-    hints: dict[str, Any] = _hints(kind)  # type: ignore[arg-type]
+        raise _build_bad_response_error(f"has no {kind.__name__} object where one is expected")
+    hints: dict[str, Any] = _get_cached_type_hints(kind)  # type: ignore[arg-type]
     needed = {field.name for field in fields(kind) if field.default is MISSING}  # type: ignore[arg-type]
     # A needed field is looked up even if it's missing, so that `JsonObject` raises its error.
     sent = {name: value[camel(name)] for name in hints if name in needed or camel(name) in value}
-    return kind(**{name: _read(hints[name], field_value) for name, field_value in sent.items()})
+    return kind(**{name: _parse_field_value(hints[name], field_value) for name, field_value in sent.items()})
 
 
-def _read(hint: Any, value: Any) -> Any:
+def _parse_field_value(hint: Any, value: Any) -> Any:
     """Convert a JSON value to the type `hint` of a dataclass field."""
     if value is None:
         return None
@@ -116,15 +116,15 @@ def _read(hint: Any, value: Any) -> Any:
         return from_wire(hint, value)  # type: ignore[arg-type]
     if isinstance(hint, type) and issubclass(hint, StrEnum):
         if value not in set(hint):
-            raise _bad_answer(f"has an unknown {hint.__name__}")
+            raise _build_bad_response_error(f"has an unknown {hint.__name__}")
         return hint(value)
     if hint in {int, str, bool} and not isinstance(value, hint):
-        raise _bad_answer(f"has a {type(value).__name__} where {hint.__name__} is expected")
+        raise _build_bad_response_error(f"has a {type(value).__name__} where {hint.__name__} is expected")
     return tuple(value) if get_origin(hint) is tuple else value
 
 
 @cache
-def _hints(kind: Any) -> dict[str, Any]:
+def _get_cached_type_hints(kind: Any) -> dict[str, Any]:
     return get_type_hints(kind)
 
 
@@ -139,9 +139,9 @@ def reference(where: str) -> str:
     >>> reference_of(reference("s3://bucket/key"))
     's3://bucket/key'
     """
-    return _REFERENCE + where
+    return _REFERENCE_PREFIX + where
 
 
 def reference_of(payload: str) -> str | None:
     """Return the location in a stored payload reference, or None if the text is an ordinary payload."""
-    return payload.removeprefix(_REFERENCE) if payload.startswith(_REFERENCE) else None
+    return payload.removeprefix(_REFERENCE_PREFIX) if payload.startswith(_REFERENCE_PREFIX) else None

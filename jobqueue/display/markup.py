@@ -25,7 +25,7 @@ COLOURS = {
 }
 """Each color in the light and the dark theme, as in the board's `tokens.css`."""
 
-READ_CHARACTERS = 2000
+MAX_SEARCHED_CHARS = 2000
 """How much of a user's text is searched for passwords. No display shows more."""
 
 _NAMED_PASSWORD = re.compile(
@@ -46,7 +46,7 @@ def without_passwords(text: str) -> str:
     >>> without_passwords("https://shop:8443/ada@example.org refused password: secret")
     'https://shop:8443/ada@example.org refused password: ***'
     """
-    parts = _WEB_HOST_AND_PORT.split(text[:READ_CHARACTERS])
+    parts = _WEB_HOST_AND_PORT.split(text[:MAX_SEARCHED_CHARS])
     return _NAMED_PASSWORD.sub(r"\1***", "".join(map(masked, parts)))
 
 

@@ -33,28 +33,28 @@ def stored_events(job: Job, attempts: Sequence[Attempt], redrives: Sequence[Redr
         attempts: its history.
         redrives: its redrives. Without them, only the last redrive is known, and only until the next retry.
     """
-    events = [_submitted(job)]
+    events = [_build_submitted_event(job)]
     for era in range(job.redrive_count + 1):
-        of_era = _events_of_era(job, era, [attempt for attempt in attempts if attempt.era == era])
+        of_era = _build_attempt_events(job, era, [attempt for attempt in attempts if attempt.era == era])
         was_retried = any(event.kind is EventKind.RETRY_SCHEDULED for event in of_era)
         if 0 < era <= len(redrives):
             redrive = redrives[era - 1]
-            events.append(_event(job, EventKind.REDRIVEN, redrive.at, run_at=redrive.run_at))
+            events.append(_build_event(job, EventKind.REDRIVEN, redrive.at, run_at=redrive.run_at))
         elif 0 < era == job.redrive_count and not was_retried:
-            events.append(_event(job, EventKind.REDRIVEN, job.pending_since, run_at=job.run_at))
+            events.append(_build_event(job, EventKind.REDRIVEN, job.pending_since, run_at=job.run_at))
         events += of_era
 
     if job.status is DEAD:
-        events.append(_event(job, EventKind.DEAD_LETTERED, job.failed_at or 0, reason=job.dead_reason))
+        events.append(_build_event(job, EventKind.DEAD_LETTERED, job.failed_at or 0, reason=job.dead_reason))
     elif job.status is CANCELLED:
-        events.append(_event(job, EventKind.CANCELLED, job.finished_at or 0))
+        events.append(_build_event(job, EventKind.CANCELLED, job.finished_at or 0))
     yield from events
 
 
-def _submitted(job: Job) -> Event:
+def _build_submitted_event(job: Job) -> Event:
     has_first_run_at = job.rest_millis is None and not job.redrive_count
     run_at = job.run_at if has_first_run_at else None
-    return _event(
+    return _build_event(
         job,
         EventKind.SUBMITTED,
         job.submitted_at,
@@ -68,7 +68,7 @@ def _submitted(job: Job) -> Event:
     )
 
 
-def _events_of_era(job: Job, era: int, attempts: Sequence[Attempt]) -> list[Event]:
+def _build_attempt_events(job: Job, era: int, attempts: Sequence[Attempt]) -> list[Event]:
     """Return the events of the attempts between two redrives."""
     is_current = era == job.redrive_count
     events = []
@@ -77,27 +77,29 @@ def _events_of_era(job: Job, era: int, attempts: Sequence[Attempt]) -> list[Even
         token = token_of(job.id, attempt.generation)
         until = job.lease_until if attempt.generation == job.generation else attempt.ended_at
         events.append(
-            _event(job, EventKind.LEASED, attempt.started_at, attempt, token=token, lease_until=until)
+            _build_event(job, EventKind.LEASED, attempt.started_at, attempt, token=token, lease_until=until)
         )
         at = attempt.ended_at
         if attempt.outcome is None or at is None:
             break
-        events.append(_event(job, _ENDINGS[attempt.outcome], at, attempt, token=token, error=attempt.error))
+        events.append(
+            _build_event(job, _ENDINGS[attempt.outcome], at, attempt, token=token, error=attempt.error)
+        )
         if attempt.outcome not in {Outcome.FAILED, Outcome.EXPIRED}:
             continue
 
         if attempt is not attempts[-1] or (is_current and job.failed_at != at):
             last_retry = len(events)
-            events.append(_event(job, EventKind.RETRY_SCHEDULED, at, attempt, run_at=None))
+            events.append(_build_event(job, EventKind.RETRY_SCHEDULED, at, attempt, run_at=None))
         elif not is_current and job.deadline is None:  # with a deadline, it can have died later, while waiting
-            events.append(_event(job, EventKind.DEAD_LETTERED, at, attempt, reason=None))
+            events.append(_build_event(job, EventKind.DEAD_LETTERED, at, attempt, reason=None))
 
     if is_current and last_retry is not None:
         events[last_retry] = replace(events[last_retry], detail={"run_at": job.run_at})
     return events
 
 
-def _event(job: Job, kind: EventKind, at: int, attempt: Attempt | None = None, **detail: Any) -> Event:
+def _build_event(job: Job, kind: EventKind, at: int, attempt: Attempt | None = None, **detail: Any) -> Event:
     if attempt is None:
         return Event(0, at, kind, job.id, None, 0, 0, detail)
     return Event(0, at, kind, job.id, attempt.worker_id, attempt.attempt, attempt.generation, detail)

@@ -21,19 +21,21 @@ def as_line(counts: Mapping[JobStatus, int], expired: int) -> str:
 
     The line has no text from any job, so it's safe to log.
     """
-    return ", ".join(f"{counts[status]:,} {_label(status, counts, expired)}" for status in _NAMES)
+    return ", ".join(f"{counts[status]:,} {_format_column_label(status, counts, expired)}" for status in _NAMES)
 
 
 def as_text(name: str, snapshot: Snapshot) -> str:
     """Format a queue as plain text, with one section per status and one line per job."""
     lines = [f"{name} at {instant(snapshot.now)}"]
     for status, jobs in snapshot.columns.items():
-        lines.append(f"{snapshot.counts[status]:,} {_label(status, snapshot.counts, snapshot.expired)}")
+        lines.append(
+            f"{snapshot.counts[status]:,} {_format_column_label(status, snapshot.counts, snapshot.expired)}"
+        )
         for job in jobs:
             state = state_of(job, snapshot)
             status_text = f"{state.words}; {state.note}" if state.note else state.words
             lines.append(f"  {job.id} {excerpt(job.type, 40)} ({facts_of(job, snapshot)}): {status_text}")
-        if hidden_count := _rest(status, snapshot):
+        if hidden_count := _format_hidden_count(status, snapshot):
             lines.append(f"  {hidden_count}")
         if status is RUNNING and (longest := snapshot.longest_running):
             running_for = duration(max(0, snapshot.now - (longest.started_at or 0)))
@@ -48,7 +50,7 @@ def as_html(name: str, snapshot: Snapshot, order: str) -> str:
 
     `order` says which job goes first. It's shown if several are pending.
     """
-    columns = "".join(_column(status, snapshot) for status in snapshot.columns)
+    columns = "".join(_render_column(status, snapshot) for status in snapshot.columns)
     html = tag("div", columns, "display:flex;flex-wrap:wrap;gap:4px 12px")
     if not any(snapshot.counts.values()):
         html += tag("div", _EMPTY, color="ink-2")
@@ -64,7 +66,7 @@ def order_of(scheduler: Scheduler) -> str:
     return "priority bands and tenants take turns, so the top job isn't always next"
 
 
-def _label(status: JobStatus, counts: Mapping[JobStatus, int], expired: int) -> str:
+def _format_column_label(status: JobStatus, counts: Mapping[JobStatus, int], expired: int) -> str:
     """Return the label that follows the job count in a column's heading."""
     if status is RUNNING and expired:
         return f"running ({expired:,} expired but not yet noticed)"
@@ -73,7 +75,7 @@ def _label(status: JobStatus, counts: Mapping[JobStatus, int], expired: int) -> 
     return _NAMES[status]
 
 
-def _rest(status: JobStatus, snapshot: Snapshot) -> str:
+def _format_hidden_count(status: JobStatus, snapshot: Snapshot) -> str:
     """Return "and N more" for a column's jobs that aren't shown, or "" if all are shown."""
     hidden = snapshot.counts[status] - len(snapshot.columns[status])
     if status is SUCCEEDED:
@@ -81,17 +83,21 @@ def _rest(status: JobStatus, snapshot: Snapshot) -> str:
     return f"and {hidden:,} more" if hidden > 0 else ""
 
 
-def _column(status: JobStatus, snapshot: Snapshot) -> str:
+def _render_column(status: JobStatus, snapshot: Snapshot) -> str:
     count = tag("span", f"{snapshot.counts[status]:,}", "font-size:24px")
-    heading = tag("b", f"{count} {_label(status, snapshot.counts, snapshot.expired)}", color=_COLOURS[status])
-    items = "".join(_card(job, snapshot) for job in snapshot.columns[status])
-    if hidden_count := _rest(status, snapshot):
+    heading = tag(
+        "b",
+        f"{count} {_format_column_label(status, snapshot.counts, snapshot.expired)}",
+        color=_COLOURS[status],
+    )
+    items = "".join(_render_job_card(job, snapshot) for job in snapshot.columns[status])
+    if hidden_count := _format_hidden_count(status, snapshot):
         items += tag("li", hidden_count, "margin:6px 10px 0", color="ink-2")
     listed = tag("ul", items, "list-style:none;margin:0;padding:0")
     return tag("div", heading + listed, "flex:1 1 130px;min-width:0")
 
 
-def _card(job: Job, snapshot: Snapshot) -> str:
+def _render_job_card(job: Job, snapshot: Snapshot) -> str:
     state = state_of(job, snapshot)
     status_html = re.sub(r"(?<=\d) (?=(s|min|h|days)\b)", "&nbsp;", escaped(state.words))  # "0.4 s" on one line
     lines = [

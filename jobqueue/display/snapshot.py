@@ -8,7 +8,7 @@ from heapq import nsmallest
 from jobqueue.clock import ManualClock, MonotonicClock, SystemClock, TimeSource
 from jobqueue.model import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED, Job, JobStatus
 
-MOST_JOBS = 5
+MAX_JOBS_PER_COLUMN = 5
 """How many jobs a column shows."""
 
 
@@ -56,11 +56,13 @@ def columns_of(jobs: Iterable[Job], now: int, paused: Collection[str]) -> dict[J
         status = job.status  # once: another thread can change it
         columns[SUCCEEDED if status is CANCELLED else status].append(job)
     for column in columns.values():
-        column[:] = map(copy, nsmallest(MOST_JOBS, column, key=lambda job: _place(job, now, paused)))
+        column[:] = map(
+            copy, nsmallest(MAX_JOBS_PER_COLUMN, column, key=lambda job: _compute_sort_key(job, now, paused))
+        )
     return columns
 
 
-def _place(job: Job, now: int, paused: Collection[str]) -> tuple[int, ...]:
+def _compute_sort_key(job: Job, now: int, paused: Collection[str]) -> tuple[int, ...]:
     """Return a job's sort key within its column.
 
     Pending jobs are sorted by readiness and priority, running jobs by earliest lease expiry, and finished jobs

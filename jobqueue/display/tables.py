@@ -10,12 +10,14 @@ from typing import Any
 
 from jobqueue.display.markup import escaped, excerpt, panel, tag, without_passwords
 
-_MOST_ITEMS = 8
+_MAX_ITEMS = 8
 """How many items of a mapping or a tuple are shown."""
 
-_LONGEST_VALUE = 200
-_LONGEST_FACT = 60
-_CELL = "padding:2px 14px 2px 0;border:0;text-align:left;vertical-align:top;font-size:13px;white-space:nowrap"
+_MAX_VALUE_CHARS = 200
+_MAX_FACT_CHARS = 60
+_CELL_STYLE = (
+    "padding:2px 14px 2px 0;border:0;text-align:left;vertical-align:top;font-size:13px;white-space:nowrap"
+)
 
 
 class ShownAsTable:
@@ -24,7 +26,7 @@ class ShownAsTable:
     __slots__ = ()
 
     def _repr_html_(self: Any) -> str:
-        values = {field.name: _value_text(getattr(self, field.name)) for field in fields(self)}
+        values = {field.name: _format_value(getattr(self, field.name)) for field in fields(self)}
         rows = [(name, text) for name, text in values.items() if text]
         return panel(type(self).__name__, table(("field", "value"), rows))
 
@@ -33,43 +35,43 @@ class ShownAsTable:
 
         It replaces `repr`, which can be huge or contain a password.
         """
-        values = (f"{field.name}={_short_repr(getattr(self, field.name))}" for field in fields(self))
+        values = (f"{field.name}={_format_short_repr(getattr(self, field.name))}" for field in fields(self))
         return {"text/plain": f"{type(self).__name__}({', '.join(values)})"}
 
 
 def table(headings: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     """Render headings and rows of plain text as an HTML table."""
-    lines = ["".join(tag("th", escaped(heading), _CELL) for heading in headings)]
-    lines += ["".join(tag("td", escaped(text), _CELL) for text in row) for row in rows]
+    lines = ["".join(tag("th", escaped(heading), _CELL_STYLE) for heading in headings)]
+    lines += ["".join(tag("td", escaped(text), _CELL_STYLE) for text in row) for row in rows]
     # Each row has its own colors, or Jupyter would give it stripes.
     body = "".join(tag("tr", line, color="ink", background_color="bg") for line in lines)
     whole = tag("table", body, "margin:4px 0 0;width:auto;table-layout:auto")
     return tag("div", whole, "overflow-x:auto;contain:inline-size")
 
 
-def _value_text(value: object) -> str:
+def _format_value(value: object) -> str:
     """Format a field's value as short text, or return "" if there's nothing to show."""
     if value is None:
         return ""
     if isinstance(value, Mapping):
-        return _first_of(
-            (f"{excerpt(key, 40)}: {_value_text(item)}" for key, item in value.items()), len(value)
+        return _join_first_items(
+            (f"{excerpt(key, 40)}: {_format_value(item)}" for key, item in value.items()), len(value)
         )
     if isinstance(value, tuple):
-        return _first_of(map(_value_text, value), len(value))
+        return _join_first_items(map(_format_value, value), len(value))
     if isinstance(value, float):
         return f"{value:.2f}"
-    return excerpt(str(value), _LONGEST_VALUE)
+    return excerpt(str(value), _MAX_VALUE_CHARS)
 
 
-def _short_repr(value: object) -> str:
+def _format_short_repr(value: object) -> str:
     text = without_passwords(repr(value))
-    return text if len(text) <= _LONGEST_VALUE else text[: _LONGEST_VALUE - 1] + "…"
+    return text if len(text) <= _MAX_VALUE_CHARS else text[: _MAX_VALUE_CHARS - 1] + "…"
 
 
-def _first_of(items: Iterable[str], count: int) -> str:
-    shown = ", ".join(islice(items, _MOST_ITEMS))
-    return shown if count <= _MOST_ITEMS else f"{shown}, and {count - _MOST_ITEMS:,} more"
+def _join_first_items(items: Iterable[str], count: int) -> str:
+    shown = ", ".join(islice(items, _MAX_ITEMS))
+    return shown if count <= _MAX_ITEMS else f"{shown}, and {count - _MAX_ITEMS:,} more"
 
 
 def record_line(record: object, subject: str, *facts: str | None) -> str:
@@ -77,5 +79,5 @@ def record_line(record: object, subject: str, *facts: str | None) -> str:
 
     IPython asks `_repr_pretty_` for it, but only if the dataclass itself defines that, and not a base class.
     """
-    shown = ", ".join(excerpt(fact, _LONGEST_FACT) for fact in facts if fact)
-    return f"<{type(record).__name__} {excerpt(subject, _LONGEST_FACT)}: {shown}>"
+    shown = ", ".join(excerpt(fact, _MAX_FACT_CHARS) for fact in facts if fact)
+    return f"<{type(record).__name__} {excerpt(subject, _MAX_FACT_CHARS)}: {shown}>"

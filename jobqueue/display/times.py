@@ -17,7 +17,7 @@ def duration(millis: int) -> str:
     for unit, size in _MILLIS_IN.items():
         if millis >= 5 * size:
             return f"{round(millis / size):,} {unit}"
-    return _seconds(millis)
+    return _format_as_seconds(millis)
 
 
 def instant(millis: int) -> str:
@@ -28,8 +28,8 @@ def instant(millis: int) -> str:
     """
     if millis in _WALL_TIMES:
         return utc_text(millis)
-    return _seconds(millis)
+    return _format_as_seconds(millis)
 
 
-def _seconds(millis: int) -> str:
+def _format_as_seconds(millis: int) -> str:
     return f"{millis / 1000:,.3f}".rstrip("0").rstrip(".") + " s"

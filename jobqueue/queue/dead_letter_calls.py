@@ -9,7 +9,7 @@ from functools import partial
 from operator import attrgetter
 
 from jobqueue.arguments import (
-    LARGEST_INTEGER,
+    MAX_INTEGER,
     Document,
     check_document,
     check_flag,
@@ -126,7 +126,7 @@ class DeadLetterCalls(CoreQueue):
             first_run_at_millis = check_integer("first_run_at_millis", first_run_at_millis)
         expected = check_versions(expected_redrive_generations)
         redrive = partial(
-            self._redrive_several,
+            self._redrive_in_one_transaction,
             actor=actor,
             note=note,
             spread_millis=spread_millis,
@@ -165,7 +165,7 @@ class DeadLetterCalls(CoreQueue):
             self._read_clock_and_expire()
             return self._store.redrives(self._find(job_id))
 
-    def _deaths(self, numbers: list[int], text: str | None) -> list[Death]:
+    def _list_death_causes(self, numbers: list[int], text: str | None) -> list[Death]:
         """Return the cause of death of each DEAD job among `numbers` that matches the search `text`.
 
         `text` works like the `q` of `list_jobs`. The live pages use this.
@@ -174,7 +174,7 @@ class DeadLetterCalls(CoreQueue):
             self._read_clock_and_expire()
             return self._store.deaths(numbers, text)
 
-    def _last_redriven_starts(self, type_: str) -> list[int]:
+    def _list_latest_redrive_times(self, type_: str) -> list[int]:
         """Return the two latest `run_at` times of a type's redriven jobs that are still delayed.
 
         The latest comes first. The live pages use this.
@@ -183,7 +183,7 @@ class DeadLetterCalls(CoreQueue):
             self._read_clock_and_expire()
             return self._store.last_redriven_starts(type_, self._now)
 
-    def _redrive_several(
+    def _redrive_in_one_transaction(
         self,
         ids: Iterable[str],
         *,
@@ -219,7 +219,7 @@ class DeadLetterCalls(CoreQueue):
 
             if done:  # go on with the same batch, where it stopped
                 batch = done[0].batch
-                first_run_at = max(now, min(done[-1].run_at + spread_millis, LARGEST_INTEGER))
+                first_run_at = max(now, min(done[-1].run_at + spread_millis, MAX_INTEGER))
             else:
                 batch = store.last_batch + 1 if jobs else None
                 first_run_at = now if not_before is None else max(now, not_before)

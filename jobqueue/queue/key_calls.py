@@ -42,7 +42,7 @@ class KeyCalls(CoreQueue):
         if run_at_millis is not None:
             self._run_at_check.warn_if_seconds(run_at_millis)
         if connection is not None:
-            return self._submit_joined(connection, request)
+            return self._submit_in_transaction(connection, request)
         with self._delivery, self._queue_lock, self._transaction(access_of_submits(request)):
             self._read_clock_and_expire()
             return self._accept_once(request, self._now)
@@ -52,6 +52,6 @@ class KeyCalls(CoreQueue):
         job_id = self._store.find_key(request.tenant, request.request_key or "")
         job = None if job_id is None else self._store.get(job_id)
         if job is None:
-            return Submission(self._accept(request, now), replayed=False)
+            return Submission(self._accept_request(request, now), replayed=False)
         check_same(job, request.content_hash())
         return Submission(job.id, replayed=True)

@@ -103,7 +103,7 @@ class OperatorCalls(CoreQueue):
             self._read_clock_and_expire()
             return [view_of(job, self._store.blocked_by(job, self._now)) for job in self._store.search(search)]
 
-    def _views(self, ids: Iterable[str]) -> list[JobView]:
+    def _list_job_views(self, ids: Iterable[str]) -> list[JobView]:
         """Return a view of each existing job among `ids`, in submission order.
 
         The views leave out `hold`. The live pages use this.
@@ -112,7 +112,7 @@ class OperatorCalls(CoreQueue):
             self._read_clock_and_expire()
             return list(map(view_of, self._store.find(ids)))
 
-    def _versions(self, search: Search) -> list[tuple[int, int]]:
+    def _list_redrive_generations(self, search: Search) -> list[tuple[int, int]]:
         """Return the number and `redrive_generation` of each matching job, newest first, for the live pages."""
         with self._delivery, self._queue_lock, self._transaction(LISTING):
             self._read_clock_and_expire()
@@ -152,7 +152,7 @@ class OperatorCalls(CoreQueue):
             now = self._read_clock_and_expire()
             job = self._find(job_id)
             if job.status is not PENDING:
-                return f"it is {job.status}: {_state_in_words(job)}"
+                return f"it is {job.status}: {_describe_job_state(job)}"
             if job.run_at > now:
                 return f"{DUE_IN}{job.run_at - now} ms"
             maximum = self.max_attempts
@@ -161,7 +161,7 @@ class OperatorCalls(CoreQueue):
                 return f"it has had {attempts}, and will die instead of being handed out"
             return self._store.why_not(job, now, maximum) or IT_IS_NEXT
 
-    def _limits_reached(self) -> list[str]:
+    def _describe_reached_limits(self) -> list[str]:
         """Return a message for each limit that holds ready jobs back, for the live overview.
 
         The messages are the same as those of `why_not`.
@@ -217,7 +217,7 @@ class OperatorCalls(CoreQueue):
                 self._recorder.paused(type_, self._now, EventKind.PAUSED if paused else EventKind.RESUMED)
 
 
-def _state_in_words(job: Job) -> str:
+def _describe_job_state(job: Job) -> str:
     """Return a phrase that describes the state of a job that isn't PENDING, for `why_not`."""
     return {
         RUNNING: f"held by {job.worker_id} until {job.lease_until}",

@@ -17,7 +17,7 @@ from jobqueue.model import BANDS
 from jobqueue.scheduling.lanes import Group, Lanes, Ticket
 from jobqueue.scheduling.tenants import RoundRobin, RoundRobinTurns, TenantOrder, TenantTurns
 
-LONGEST_CYCLE = 10_000
+MAX_CYCLE_SLOTS = 10_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,8 +45,8 @@ class WeightedBands:
         """
         if not isinstance(self.cycle, str):
             raise TypeError(f"cycle: expected a str such as 'HHHNNL', found {type(self.cycle).__name__}")
-        if not 1 <= len(self.cycle) <= LONGEST_CYCLE:
-            raise ValueError(f"cycle: has {len(self.cycle)} slots, expected 1 to {LONGEST_CYCLE}")
+        if not 1 <= len(self.cycle) <= MAX_CYCLE_SLOTS:
+            raise ValueError(f"cycle: has {len(self.cycle)} slots, expected 1 to {MAX_CYCLE_SLOTS}")
         unknown = set(self.cycle) - set(BANDS)
         if unknown:
             raise ValueError(f"cycle: {min(unknown)!a} is not a band, expected only the letters {BANDS}")
@@ -71,8 +71,8 @@ class WeightedBands:
                 raise ValueError(f"weights: {name[:40]!a} is not a band, expected {', '.join(BANDS)}")
             check_integer(name, weight, low=0)
         common = gcd(*weights.values()) or 1
-        if sum(weights.values()) // common > LONGEST_CYCLE:
-            raise ValueError(f"weights: the cycle would have more than {LONGEST_CYCLE} slots")
+        if sum(weights.values()) // common > MAX_CYCLE_SLOTS:
+            raise ValueError(f"weights: the cycle would have more than {MAX_CYCLE_SLOTS} slots")
         if not any(weights.values()):
             raise ValueError("weights: expected at least one weight above 0, such as H=3, N=2, L=1")
         cycle = "".join(band * (weights.get(band, 0) // common) for band in BANDS)
@@ -109,7 +109,7 @@ class BandTurns:
             lanes: the ready jobs.
             open_groups: the groups that may be served, by band.
         """
-        band = self._take_slot(open_groups)
+        band = self._pick_next_band(open_groups)
         return None if band is None else self._tenants[band].pick(band, lanes, open_groups[band])
 
     def slots_away(self, band: str, open_groups: Mapping[str, Sequence[Group]]) -> int | None:
@@ -154,7 +154,7 @@ class BandTurns:
         for band, turns in self._tenants.items():
             turns.load(snapshot.tenants[band])
 
-    def _take_slot(self, open_groups: Mapping[str, Sequence[Group]]) -> str | None:
+    def _pick_next_band(self, open_groups: Mapping[str, Sequence[Group]]) -> str | None:
         """Return the next band in the cycle that has an eligible job, and advance past its slot.
 
         Return None if no band has such a job.

@@ -15,10 +15,10 @@ from jobqueue.arguments import check_integer
 from jobqueue.scheduling.indexed_heap import IndexedHeap
 from jobqueue.scheduling.lanes import Group, Lanes, Ticket
 
-LONGEST_WALK = 32
+MAX_SINGLE_TURNS = 32
 """After this many turns in which no tenant can afford its job, `Race` computes the next one that can."""
 
-FEW_TENANTS = 32
+MAX_CHANGED_TENANTS = 32
 """Up to this many changed tenants are updated one by one; with more, everything is computed again."""
 
 
@@ -67,11 +67,11 @@ class DeficitTurns:
     def pick(self, band: str, lanes: Lanes, groups: Sequence[Group]) -> Ticket:  # noqa: ARG002
         """Return the next job that its tenant has enough credit for, and deduct the job's cost."""
         if self._race is not None and not self._race.goes_on_with(groups):
-            self._end_race()
+            self._stop_skipping_turns()
         turns_taken = 0
-        while (ticket := self._paid_job(lanes, groups)) is None:
+        while (ticket := self._find_affordable_job(lanes, groups)) is None:
             turns_taken += 1
-            self._turn = self._next_turn(lanes, groups, turns_taken)
+            self._turn = self._start_next_turn(lanes, groups, turns_taken)
         self._credit[ticket.tenant] -= ticket.cost
         return ticket
 
@@ -89,7 +89,7 @@ class DeficitTurns:
 
     def save(self) -> DeficitSnapshot:
         """Return a snapshot for `load`."""
-        self._end_race()  # which brings the credits up to date
+        self._stop_skipping_turns()  # which brings the credits up to date
         return DeficitSnapshot(self._turn, dict(self._credit))
 
     def load(self, snapshot: DeficitSnapshot) -> None:
@@ -98,17 +98,17 @@ class DeficitTurns:
         self._credit = dict(snapshot.credit)
         self._race = None
 
-    def _paid_job(self, lanes: Lanes, groups: Sequence[Group]) -> Ticket | None:
+    def _find_affordable_job(self, lanes: Lanes, groups: Sequence[Group]) -> Ticket | None:
         """Return the next job of the tenant whose turn it is, or None if its credit doesn't cover the cost."""
         ticket = None if self._turn is None else lanes.best_of(self._turn, groups)
         return ticket if ticket is not None and ticket.cost <= self._credit.get(ticket.tenant, 0) else None
 
-    def _next_turn(self, lanes: Lanes, groups: Sequence[Group], turns_taken: int) -> str:
+    def _start_next_turn(self, lanes: Lanes, groups: Sequence[Group], turns_taken: int) -> str:
         """Add a quantum to the next tenant's credit, and return that tenant.
 
         After `MAX_SINGLE_TURNS` turns without a pick, skip to the first tenant that can afford its job.
         """
-        if self._race is None and turns_taken <= LONGEST_WALK:
+        if self._race is None and turns_taken <= MAX_SINGLE_TURNS:
             tenant = lanes.next_tenant(groups, self._turn)
             self._credit[tenant] = self._credit.get(tenant, 0) + self._quantum
             return tenant
@@ -116,7 +116,7 @@ class DeficitTurns:
             self._race = Race(self._quantum, self._credit, self._turn, groups)
         return self._race.first(lanes, groups)
 
-    def _end_race(self) -> None:
+    def _stop_skipping_turns(self) -> None:
         if self._race is not None:
             self._race.end()
             self._race = None
@@ -145,10 +145,10 @@ class Race:
     def goes_on_with(self, groups: Sequence[Group]) -> bool:
         """Switch to these eligible groups, or return False if the tenant order must be rebuilt instead.
 
-        That's the case if the groups that were added or removed have more than `FEW_TENANTS` lanes.
+        That's the case if the groups that were added or removed have more than `MAX_CHANGED_TENANTS` lanes.
         """
         toggled = self._groups.symmetric_difference(groups)
-        if sum(len(group.lanes) for group in toggled) > FEW_TENANTS:
+        if sum(len(group.lanes) for group in toggled) > MAX_CHANGED_TENANTS:
             return False
         for group in toggled:
             self.stale.update(group.lanes)
@@ -163,7 +163,7 @@ class Race:
         for name in self.stale:
             self.withdraw(name)
             if (ticket := lanes.best_of(name, groups)) is not None:
-                self._join(name, ticket.cost)
+                self._add_tenant(name, ticket.cost)
         self.stale = set()
         winner = self._order.first()
         assert winner is not None, "some tenant has a job"  # noqa: S101 - for the type checker
@@ -176,7 +176,7 @@ class Race:
         """Remove a tenant from the order, and add the quanta that it has earned meanwhile to its credit."""
         joined = self._joined.pop(tenant, None)
         if joined is not None:
-            earned = (self._turns_of(tenant) - joined) * self._quantum
+            earned = (self._count_tenant_turns(tenant) - joined) * self._quantum
             self._credit[tenant] = self._credit.get(tenant, 0) + earned
             self._order.drop(tenant)
 
@@ -185,15 +185,15 @@ class Race:
         for tenant in list(self._joined):
             self.withdraw(tenant)
 
-    def _join(self, tenant: str, cost: int) -> None:
+    def _add_tenant(self, tenant: str, cost: int) -> None:
         """Insert a tenant into the order, at the round in which its credit will cover `cost`."""
         missing = cost - self._credit.get(tenant, 0)
         quanta = -(-missing // self._quantum)  # the division, rounded up
         turns = max(1, quanta)  # even with enough credit, it has to wait for its turn
-        self._joined[tenant] = self._turns_of(tenant)
+        self._joined[tenant] = self._count_tenant_turns(tenant)
         self._order.put(tenant, (self._joined[tenant] + turns, tenant))
 
-    def _turns_of(self, tenant: str) -> int:
+    def _count_tenant_turns(self, tenant: str) -> int:
         """Return how many turns a tenant has had.
 
         That's one per round. The current round counts only once the tenant's turn in it has come.

@@ -11,7 +11,7 @@ from typing import Any, Generic, TypeVar
 
 T = TypeVar("T")
 
-_STALE_ALLOWED = 16
+_EXTRA_STALE_ENTRIES = 16
 
 
 class IndexedHeap(Generic[T]):
@@ -40,12 +40,14 @@ class IndexedHeap(Generic[T]):
         """Add an item with this key, or change its key if it's already in the heap."""
         self.keys[item] = key
         heappush(self.heap, (key, item))
-        if len(self.heap) > 2 * len(self.keys) + _STALE_ALLOWED:
+        if len(self.heap) > 2 * len(self.keys) + _EXTRA_STALE_ENTRIES:
             self._rebuild()
 
     def drop(self, item: T) -> None:
         """Remove an item if it's in the heap."""
-        if self.keys.pop(item, None) is not None and (len(self.heap) > 2 * len(self.keys) + _STALE_ALLOWED):
+        if self.keys.pop(item, None) is not None and (
+            len(self.heap) > 2 * len(self.keys) + _EXTRA_STALE_ENTRIES
+        ):
             self._rebuild()
 
     def key_of(self, item: T) -> Any:

@@ -21,7 +21,7 @@ from jobqueue.scheduling.indexed_heap import IndexedHeap
 MANY_GROUPS = 32
 """Above this many groups, a poll for all types reads one merged summary per band instead of every group."""
 
-_KINDS = [(band, is_retry) for band in BANDS for is_retry in (False, True)]
+_BAND_RETRY_PAIRS = [(band, is_retry) for band in BANDS for is_retry in (False, True)]
 """Every (band, is_retry) pair: the groups that one job type can have."""
 
 NameFilter = frozenset[str] | None
@@ -123,7 +123,7 @@ class Lanes:
         group.lanes.setdefault(ticket.tenant, IndexedHeap()).put(ticket.number, ticket.rank)
         self._groups_of.setdefault(ticket.tenant, set()).add(ticket.group)
         if ticket.tenant not in self._closed:
-            self._show(ticket.group, ticket.tenant)
+            self._index_tenant(ticket.group, ticket.tenant)
 
     def remove(self, number: int) -> Ticket | None:
         """Remove a job from its lane and return its ticket, or None if the job is in no lane."""
@@ -140,7 +140,7 @@ class Lanes:
         if not lane:
             self._forget_lane(group, ticket)
         elif ticket.tenant not in self._closed:
-            self._show(ticket.group, ticket.tenant)
+            self._index_tenant(ticket.group, ticket.tenant)
         return ticket
 
     def close(self, tenant: str) -> None:
@@ -156,9 +156,9 @@ class Lanes:
             return
         self._closed.remove(tenant)
         for key in self._groups_of.get(tenant, ()):
-            self._show(key, tenant)
+            self._index_tenant(key, tenant)
 
-    def _show(self, key: GroupKey, tenant: str) -> None:
+    def _index_tenant(self, key: GroupKey, tenant: str) -> None:
         """Index a tenant by the rank of its first job, in the group and in the band's merged group."""
         self._groups[key].show(tenant)
         self._update_summary(key, tenant)
@@ -190,8 +190,8 @@ class Lanes:
         """
         found: Iterable[tuple[GroupKey, Group]] = self._groups.items()
         # Look up the groups that these types could have, if that's less work than checking every group.
-        if types is not None and len(types) * len(_KINDS) < len(self._groups):
-            keys = (GroupKey(band, type_, is_retry) for band, is_retry in _KINDS for type_ in types)
+        if types is not None and len(types) * len(_BAND_RETRY_PAIRS) < len(self._groups):
+            keys = (GroupKey(band, type_, is_retry) for band, is_retry in _BAND_RETRY_PAIRS for type_ in types)
             found = ((key, self._groups[key]) for key in keys if key in self._groups)
         return [(key, group) for key, group in found if group.names and (types is None or key.type in types)]
 

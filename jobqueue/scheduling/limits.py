@@ -39,7 +39,7 @@ class Limits:
                 check_integer(name, getattr(self, name), low=0)
         for name in ("max_running_per_band", "max_queued_per_band"):
             if getattr(self, name) is not None:
-                object.__setattr__(self, name, _checked_by_band(name, getattr(self, name)))
+                object.__setattr__(self, name, _validate_band_limits(name, getattr(self, name)))
 
     @property
     def limits_submits(self) -> bool:
@@ -58,9 +58,9 @@ class Limits:
             queued: returns how many jobs of a tenant are waiting; for None, how many in total.
         """
         if self.max_queued is not None and (waiting := queued(None)) >= self.max_queued:
-            raise _too_many("the queue", waiting, self.max_queued)
+            raise _build_admission_error("the queue", waiting, self.max_queued)
         if self.max_queued_per_tenant is not None and (waiting := queued(tenant)) >= self.max_queued_per_tenant:
-            raise _too_many(f"tenant {tenant}", waiting, self.max_queued_per_tenant)
+            raise _build_admission_error(f"tenant {tenant}", waiting, self.max_queued_per_tenant)
 
     def admit_to_band(self, priority: int, queued: Callable[[str], int]) -> None:
         """Raise `AdmissionError` if the band for this priority already has its maximum of waiting jobs.
@@ -72,10 +72,10 @@ class Limits:
         band = band_of(priority)
         limit = (self.max_queued_per_band or {}).get(band)
         if limit is not None and (waiting := queued(band)) >= limit:
-            raise _too_many(f"band {band}", waiting, limit)
+            raise _build_admission_error(f"band {band}", waiting, limit)
 
 
-def _checked_by_band(name: str, limits: Mapping[str, int]) -> Mapping[str, int]:
+def _validate_band_limits(name: str, limits: Mapping[str, int]) -> Mapping[str, int]:
     """Validate per-band limits, and return a read-only copy that the caller's later changes can't affect."""
     check_instance(name, limits, Mapping)
     for band, limit in limits.items():
@@ -85,7 +85,7 @@ def _checked_by_band(name: str, limits: Mapping[str, int]) -> Mapping[str, int]:
     return MappingProxyType(dict(limits))
 
 
-def _too_many(owner: str, waiting: int, limit: int) -> AdmissionError:
+def _build_admission_error(owner: str, waiting: int, limit: int) -> AdmissionError:
     return AdmissionError(
         f"cannot submit: {owner} has {waiting} of {limit} allowed jobs waiting; try again later",
         retry_after_millis=RETRY_AFTER_MILLIS,

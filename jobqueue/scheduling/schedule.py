@@ -116,7 +116,7 @@ class LaneSchedule:
 
         This advances the bands' and tenants' turns, and charges the job's cost to its tenant.
         """
-        ticket = self._turns.pick(self._lanes, self._open_groups(types, tenants))
+        ticket = self._turns.pick(self._lanes, self._collect_eligible_groups(types, tenants))
         if ticket is None:
             return None
         self._picked[ticket.number] = ticket
@@ -171,11 +171,11 @@ class LaneSchedule:
                 self._notify_tenant_changed(ticket.tenant)
             turns_before_pick = self._turns.save()
 
-        self._put_back(taken, skipped)
+        self._undo_trial_picks(taken, skipped)
         self._turns.load(turns_at_start)
         return [ticket.number for ticket in taken]
 
-    def _put_back(self, taken: list[Ticket], skipped: list[Ticket]) -> None:
+    def _undo_trial_picks(self, taken: list[Ticket], skipped: list[Ticket]) -> None:
         """Return the jobs that `next_up` picked to their lanes, and stop counting `taken` as running."""
         for ticket in skipped:
             self._lanes.add(ticket)
@@ -205,24 +205,26 @@ class LaneSchedule:
         original_band = band_of(job.priority)
         band = ticket.group.band
         band_label = band if original_band == band else f"{original_band}, aged to {band}"
-        return self._slot_reason(band, band_label) or self._line_reason(ticket, band_label, is_exhausted)
+        return self._describe_wait_for_slot(band, band_label) or self._describe_wait_in_band(
+            ticket, band_label, is_exhausted
+        )
 
-    def _slot_reason(self, band: str, label: str) -> str | None:
+    def _describe_wait_for_slot(self, band: str, label: str) -> str | None:
         """Return a message that says how far a band is from its turn in the cycle of bands.
 
         Return None if the band is next, or if the scheduler has no cycle.
         """
         if not isinstance(self._turns, BandTurns):
             return None
-        away = self._turns.slots_away(band, self._open_groups(None, None))
+        away = self._turns.slots_away(band, self._collect_eligible_groups(None, None))
         if away is None:
             return f"band {label} has no slot, and others have work"
         slots = "slot" if away == 1 else "slots"
         return f"band {label}: {away} {slots} away" if away else None
 
-    def _line_reason(self, ticket: Ticket, label: str, is_exhausted: IsExhausted) -> str | None:
+    def _describe_wait_in_band(self, ticket: Ticket, label: str, is_exhausted: IsExhausted) -> str | None:
         """Return a message that says how many jobs are ahead of a job, or that other tenants go first."""
-        before = counted(self._before(ticket, is_exhausted))
+        before = counted(self._iter_jobs_ahead(ticket, is_exhausted))
         if before or self.is_strict:
             return place_in_line(before, "" if self.is_strict else f" of tenant {ticket.tenant}")
         return f"it is the next of tenant {ticket.tenant} in band {label}; other tenants have their turn first"
@@ -261,7 +263,7 @@ class LaneSchedule:
         It doesn't count them as running, so it's only for a schedule without limits.
         """
         picked: list[Ticket] = []
-        while ticket := self._turns.pick(self._lanes, self._open_groups(None, None)):
+        while ticket := self._turns.pick(self._lanes, self._collect_eligible_groups(None, None)):
             picked.append(ticket)
             self._handed_out[ticket.group.band] += 1
             if len(picked) == most:
@@ -308,7 +310,7 @@ class LaneSchedule:
         else:
             self._maybe_emptied.add(band_and_tenant)
 
-    def _before(self, ticket: Ticket, is_exhausted: IsExhausted) -> Iterator[int]:
+    def _iter_jobs_ahead(self, ticket: Ticket, is_exhausted: IsExhausted) -> Iterator[int]:
         """Yield the numbers of the jobs ahead of `ticket`.
 
         Under strict priority these come from all open lanes; otherwise from its tenant's lanes in its band.
@@ -322,7 +324,7 @@ class LaneSchedule:
                 earlier = group.lanes[tenant].before(ticket.rank)
                 yield from (number for number in earlier if not (key.is_retry and is_exhausted(number)))
 
-    def _open_groups(self, types: NameFilter, tenants: NameFilter) -> Mapping[str, list[Group]]:
+    def _collect_eligible_groups(self, types: NameFilter, tenants: NameFilter) -> Mapping[str, list[Group]]:
         """Return the groups of lanes that match the filters and that no pause or limit holds back, by band.
 
         Their number grows with the types, not with jobs or tenants. If there are many and no limit depends on

@@ -46,7 +46,7 @@ class StrictPriority:
 Line = tuple[str, str]
 """The pair (tenant, type), which names one heap of ready jobs."""
 
-MOST_COUNTED = 1000
+MAX_COUNTED_JOBS = 1000
 """How many jobs ahead of a job `why_not` counts at most, so that a long line doesn't make it slow."""
 
 IsExhausted = Callable[[int], bool]
@@ -104,20 +104,20 @@ class PlainSchedule:
             # A heap's entries are (key, job number).
             first = self._ready.first()
             return None if first is None else first[1]
-        lines = self._lines_by_type()
+        lines = self._get_heaps_by_type()
         open_types = [name for name in (lines.names() if types is None else types) if name not in self.paused]
         if tenants is None:
             return lines.pick(open_types)
-        return self._lines_by_tenant().pick([(tenant, name) for tenant in tenants for name in open_types])
+        return self._get_heaps_by_tenant().pick([(tenant, name) for tenant in tenants for name in open_types])
 
-    def _lines_by_type(self) -> "StrictLines[str]":
+    def _get_heaps_by_type(self) -> "StrictLines[str]":
         if self._by_type is None:
             self._by_type = StrictLines()
             for key, number in self._ready.items():
                 self._by_type.add(number, key[-1].type, key)
         return self._by_type
 
-    def _lines_by_tenant(self) -> "StrictLines[Line]":
+    def _get_heaps_by_tenant(self) -> "StrictLines[Line]":
         if self._by_tenant is None:
             self._by_tenant = StrictLines()
             for key, number in self._ready.items():
@@ -158,7 +158,7 @@ class PlainSchedule:
 
     def next_up(self, most: int, is_exhausted: IsExhausted) -> list[int]:
         """Return the numbers of the next `most` jobs that polls would get, in order."""
-        best = self._lines_by_type().best(self.paused)
+        best = self._get_heaps_by_type().best(self.paused)
         return list(islice((number for number in best if not is_exhausted(number)), most))
 
     def limits_reached(self) -> set[str]:
@@ -172,7 +172,7 @@ class PlainSchedule:
         """
         if job.type in self.paused:
             return f"type {job.type} is paused"
-        before = self._lines_by_type().before(job.number, job.type, self.paused)
+        before = self._get_heaps_by_type().before(job.number, job.type, self.paused)
         return place_in_line(counted(number for number in before if not is_exhausted(number)))
 
 
@@ -184,7 +184,7 @@ def shares(handed_out: Mapping[str, int]) -> dict[str, float]:
 
 def counted(numbers: Iterable[int]) -> int:
     """Return how many job numbers there are, but stop counting at `MAX_COUNTED_JOBS` + 1."""
-    return sum(1 for _ in islice(numbers, MOST_COUNTED + 1))
+    return sum(1 for _ in islice(numbers, MAX_COUNTED_JOBS + 1))
 
 
 def place_in_line(before: int, whose: str = "") -> str | None:
@@ -195,8 +195,8 @@ def place_in_line(before: int, whose: str = "") -> str | None:
     """
     if not before:
         return None
-    if before > MOST_COUNTED:
-        return f"more than {MOST_COUNTED} jobs{whose} come before it"
+    if before > MAX_COUNTED_JOBS:
+        return f"more than {MAX_COUNTED_JOBS} jobs{whose} come before it"
     if before == 1:
         return f"1 job{whose} comes before it"
     return f"{before} jobs{whose} come before it"

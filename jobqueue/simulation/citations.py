@@ -25,30 +25,30 @@ class Rule:
     source: Callable[..., Any]
 
 
-def _transition_rule(verb: str, source: Callable[..., Any]) -> Rule:
+def _build_transition_rule(verb: str, source: Callable[..., Any]) -> Rule:
     return Rule(transitions.TRANSITIONS[verb].rule, source)
 
 
-_ONLY_THE_CURRENT_TOKEN = _transition_rule("complete", Lifecycle.check_token)
+_CURRENT_TOKEN_RULE = _build_transition_rule("complete", Lifecycle.check_token)
 _RULES = {
-    EventKind.LEASED: _transition_rule("poll", Lifecycle.leased),
-    EventKind.RENEWED: _transition_rule("renew", Lifecycle.renewed),
-    EventKind.COMPLETED: _ONLY_THE_CURRENT_TOKEN,
-    EventKind.FAILED: _ONLY_THE_CURRENT_TOKEN,
+    EventKind.LEASED: _build_transition_rule("poll", Lifecycle.leased),
+    EventKind.RENEWED: _build_transition_rule("renew", Lifecycle.renewed),
+    EventKind.COMPLETED: _CURRENT_TOKEN_RULE,
+    EventKind.FAILED: _CURRENT_TOKEN_RULE,
     EventKind.LEASE_EXPIRED: Rule(
         "a lease expires exactly at its expiry time, even if nobody polls until much later",
         Lifecycle.expired,
     ),
-    EventKind.RETRY_SCHEDULED: _transition_rule("retry", Lifecycle.to_retry),
-    EventKind.DEAD_LETTERED: _transition_rule("bury", Lifecycle.to_bury),
-    EventKind.REDRIVEN: _transition_rule("retry_dead", Lifecycle.redriven),
-    EventKind.RELEASED: _transition_rule("release", Lifecycle.released),
-    EventKind.CANCELLED: _transition_rule("cancel", Lifecycle.cancelled),
+    EventKind.RETRY_SCHEDULED: _build_transition_rule("retry", Lifecycle.to_retry),
+    EventKind.DEAD_LETTERED: _build_transition_rule("bury", Lifecycle.to_bury),
+    EventKind.REDRIVEN: _build_transition_rule("retry_dead", Lifecycle.redriven),
+    EventKind.RELEASED: _build_transition_rule("release", Lifecycle.released),
+    EventKind.CANCELLED: _build_transition_rule("cancel", Lifecycle.cancelled),
 }
-_MISSED = _transition_rule("miss", Lifecycle.missed)
-_EXHAUSTED = _transition_rule("bury", Lifecycle.exhausted)
-_STATE_FORBIDS = Rule("the queue rejects any call that the job's state doesn't allow", Lifecycle.cancelled)
-_OUTSIDE = Rule(
+_MISSED_DEADLINE_RULE = _build_transition_rule("miss", Lifecycle.missed)
+_ATTEMPTS_EXHAUSTED_RULE = _build_transition_rule("bury", Lifecycle.exhausted)
+_WRONG_STATE_RULE = Rule("the queue rejects any call that the job's state doesn't allow", Lifecycle.cancelled)
+_SIDE_EFFECT_RULE = Rule(
     "no token can undo work done outside the queue, so receivers must tolerate duplicates",
     Lifecycle.completed,
 )
@@ -71,7 +71,7 @@ def rule_behind(entry: Entry, flaw: Flaw | None) -> Rule | None:
 
     Return None if no rule applies, or if the queue's flaw breaks the rule.
     """
-    rule = _rule_of_a_right_queue(entry)
+    rule = _find_correct_queue_rule(entry)
     if rule is None or flaw is None:
         return rule
     overridden = flaw.wrong.__name__
@@ -79,14 +79,16 @@ def rule_behind(entry: Entry, flaw: Flaw | None) -> Rule | None:
     return None if rule.source.__name__ in broken else rule
 
 
-def _rule_of_a_right_queue(entry: Entry) -> Rule | None:
+def _find_correct_queue_rule(entry: Entry) -> Rule | None:
     if isinstance(entry, Note):
-        return _OUTSIDE if entry.kind == "effect" else None
+        return _SIDE_EFFECT_RULE if entry.kind == "effect" else None
     if entry.kind is EventKind.REFUSED:
         if entry.detail["operation"] in SUBMIT_OPERATIONS:
             return None  # a submit isn't rejected because of a token or a job's state
-        return _STATE_FORBIDS if entry.detail["token"] is None else _ONLY_THE_CURRENT_TOKEN
+        return _WRONG_STATE_RULE if entry.detail["token"] is None else _CURRENT_TOKEN_RULE
     # No worker: the job died while it was waiting, and not at the end of an attempt.
     if entry.kind is EventKind.DEAD_LETTERED and entry.worker_id is None:
-        return _MISSED if entry.detail["reason"] == lifecycle.DEADLINE else _EXHAUSTED
+        return (
+            _MISSED_DEADLINE_RULE if entry.detail["reason"] == lifecycle.DEADLINE else _ATTEMPTS_EXHAUSTED_RULE
+        )
     return _RULES.get(entry.kind)

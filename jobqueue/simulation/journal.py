@@ -16,7 +16,7 @@ from jobqueue.events import Event, EventKind
 from jobqueue.model import Lease
 from jobqueue.queue import JobQueue
 
-MOST_ENTRIES = 4
+MAX_ENTRIES = 4
 """How many of a cell's entries are kept. That many fit beside the cells on a laptop."""
 
 NoteKind = Literal["empty_poll", "frozen", "hung", "crashed"]
@@ -77,7 +77,7 @@ class Journal:
         self.queue = queue
         self._clock = clock
         self._now = 0
-        self._entries = deque[Event | Note | Advance](maxlen=MOST_ENTRIES)
+        self._entries = deque[Event | Note | Advance](maxlen=MAX_ENTRIES)
         self._total = 0
         self._news: Event | Note | None = None
         self._workers: dict[str, WorkerStatus] = {}
@@ -87,20 +87,20 @@ class Journal:
         for event in past:
             self._add_event(event, event.at)
         self._unsubscribe = queue.subscribe(lambda event: self._add_event(event, clock.now()))
-        self._notice_empty_polls()
+        self._start_recording_empty_polls()
 
-    def _notice_empty_polls(self) -> None:
+    def _start_recording_empty_polls(self) -> None:
         poll = self.queue.poll
 
         @wraps(poll)
-        def noticed_poll(*args: Any, **kwargs: Any) -> Lease | None:
+        def poll_and_record_if_empty(*args: Any, **kwargs: Any) -> Lease | None:
             __tracebackhide__ = True  # IPython leaves this frame out of a traceback
             lease = poll(*args, **kwargs)
             if lease is None:
                 self.note("empty_poll", args[0] if args else kwargs["worker_id"])
             return lease
 
-        vars(self.queue)["poll"] = noticed_poll
+        vars(self.queue)["poll"] = poll_and_record_if_empty
 
     def close(self) -> None:
         """Stop listening to the queue."""
@@ -115,11 +115,11 @@ class Journal:
         self._workers[worker_id] = kind
         if kind == "crashed":
             self._forgotten.update(token for token, holder in self._holders.items() if holder == worker_id)
-        self._add(Note(kind, worker_id, self._clock.now()), self._clock.now())
+        self._add_entry(Note(kind, worker_id, self._clock.now()), self._clock.now())
 
     def page(self) -> Page:
         """Return the entries since the last call of `turn_page`, and the workers' current state."""
-        self._advance_to(self._clock.now())
+        self._record_clock_advance(self._clock.now())
         workers = dict(self._workers)
         return Page(tuple(self._entries), self._total, self._news, workers, frozenset(self._forgotten))
 
@@ -144,15 +144,15 @@ class Journal:
                 self._workers[name] = _STATUS_AFTER[event.kind]
             elif event.kind is EventKind.LEASE_EXPIRED and status in {"frozen", "hung"}:
                 self._workers[name] = "zombie"
-        self._add(event, noticed_at)
+        self._add_entry(event, noticed_at)
 
-    def _add(self, entry: Event | Note, now: int) -> None:
-        self._advance_to(now)
+    def _add_entry(self, entry: Event | Note, now: int) -> None:
+        self._record_clock_advance(now)
         self._entries.append(entry)
         self._total += 1
         self._news = entry
 
-    def _advance_to(self, now: int) -> None:
+    def _record_clock_advance(self, now: int) -> None:
         if now > self._now:
             self._entries.append(Advance(self._now, now))
             self._total += 1

@@ -60,7 +60,7 @@ def breaks(entry: Entry, violations: Iterable[Violation]) -> str:
 
 
 # For each operation that can be rejected, the words after "tries to".
-_TRIES = {
+_OPERATION_PHRASES = {
     "complete": "complete",
     "fail": "report a failure of",
     "renew": "renew its lease on",
@@ -88,14 +88,14 @@ def narrate(entry: Entry, max_attempts: int | None, flaw: Flaw | None = None) ->
     """
     if isinstance(entry, Note):
         who = entry.worker
-        text = _note_text(entry)
+        text = _describe_note(entry)
     else:
-        who = _speaker(entry)
-        text = _TEXTS[entry.kind](entry, max_attempts)
+        who = _get_actor(entry)
+        text = _DESCRIBERS[entry.kind](entry, max_attempts)
     return Sentence(entry.at, who, text, entry.kind, entry.job_id, rule_behind(entry, flaw))
 
 
-def _speaker(event: Event) -> str:
+def _get_actor(event: Event) -> str:
     """Return the subject of an event's sentence: "producer", "queue", "operator" or a worker's name."""
     if event.kind is EventKind.SUBMITTED:
         return PRODUCER
@@ -108,7 +108,7 @@ def _speaker(event: Event) -> str:
     return str(event.worker_id)
 
 
-def _note_text(note: Note) -> str:
+def _describe_note(note: Note) -> str:
     holding = f" while holding {note.job_id}" if note.job_id else ""
     carries_on = f" and continues with {note.job_id} as if nothing had happened" if note.job_id else ""
     return {
@@ -116,14 +116,14 @@ def _note_text(note: Note) -> str:
         "restarted": "restarts and remembers nothing",
         "froze": f"freezes{holding}",
         "thawed": f"wakes up{carries_on}",
-        "effect": f"does {note.job_id}'s work{_duplicate_clause(note)}",
+        "effect": f"does {note.job_id}'s work{_describe_duplicate_effect(note)}",
         "went_down": "goes down: every job of this type fails from now on",
         "came_up": "is back up: jobs of this type can succeed again",
         "report_lost": f"reports {note.job_id} as done, but the report never arrives",
     }[note.kind]
 
 
-def _duplicate_clause(note: Note) -> str:
+def _describe_duplicate_effect(note: Note) -> str:
     """Return a clause saying that a job's side effect is a duplicate, or "" the first time."""
     if note.times == 1:
         return ""
@@ -150,7 +150,7 @@ def due(job_ids: Sequence[str]) -> str:
     return f"{listed(job_ids)} {verb} due: ready for the next worker that polls."
 
 
-def _attempt_of(event: Event, max_attempts: int | None) -> str:
+def _format_attempt_count(event: Event, max_attempts: int | None) -> str:
     """Return an event's attempt number as "2 of 3", or as "2" if the maximum is unknown."""
     return str(event.attempt) if max_attempts is None else f"{event.attempt} of {max_attempts}"
 
@@ -158,7 +158,7 @@ def _attempt_of(event: Event, max_attempts: int | None) -> str:
 # One function for each kind of event. It takes the event and `max_attempts`, and returns the text.
 
 
-def _submitted(event: Event, _: int | None) -> str:
+def _describe_submit(event: Event, _: int | None) -> str:
     detail = event.detail
     traits = [detail["type"]]
     if detail["priority"]:
@@ -176,35 +176,35 @@ def _submitted(event: Event, _: int | None) -> str:
     return text
 
 
-def _leased(event: Event, max_attempts: int | None) -> str:
+def _describe_delivery(event: Event, max_attempts: int | None) -> str:
     until = seconds(event.detail["lease_until"])
     return (
-        f"polls and gets {event.job_id}: attempt {_attempt_of(event, max_attempts)}, "
+        f"polls and gets {event.job_id}: attempt {_format_attempt_count(event, max_attempts)}, "
         f"token {event.detail['token']}, lease until {until}"
     )
 
 
-def _renewed(event: Event, _: int | None) -> str:
+def _describe_renewal(event: Event, _: int | None) -> str:
     until = seconds(event.detail["lease_until"])
     return f"renews its lease on {event.job_id} until {until}"
 
 
-def _completed(event: Event, _: int | None) -> str:
+def _describe_completion(event: Event, _: int | None) -> str:
     return f"completes {event.job_id} with token {event.detail['token']}"
 
 
-def _failed(event: Event, max_attempts: int | None) -> str:
-    attempt = f"attempt {_attempt_of(event, max_attempts)}"
+def _describe_failure(event: Event, max_attempts: int | None) -> str:
+    attempt = f"attempt {_format_attempt_count(event, max_attempts)}"
     return f'reports that {event.job_id} failed, {attempt}: "{event.detail["error"]}"'
 
 
-def _lease_expired(event: Event, max_attempts: int | None) -> str:
-    attempt = f"attempt {_attempt_of(event, max_attempts)}"
+def _describe_lease_expiry(event: Event, max_attempts: int | None) -> str:
+    attempt = f"attempt {_format_attempt_count(event, max_attempts)}"
     # `animation/beat_texts.py` looks for " expires:" in this text.
     return f"{event.worker_id}'s lease on {event.job_id} expires: {attempt} failed"
 
 
-def _retry_scheduled(event: Event, _: int | None) -> str:
+def _describe_scheduled_retry(event: Event, _: int | None) -> str:
     run_at = event.detail["run_at"]
     if run_at <= event.at:
         return f"{event.job_id} can be retried immediately"
@@ -212,10 +212,10 @@ def _retry_scheduled(event: Event, _: int | None) -> str:
     return f"{event.job_id} backs off for {backoff}; it can be retried from {seconds(run_at)}"
 
 
-def _dead_lettered(event: Event, max_attempts: int | None) -> str:
+def _describe_dead_letter(event: Event, max_attempts: int | None) -> str:
     why = {
         lifecycle.PERMANENT: ": its failure is permanent",
-        lifecycle.ATTEMPTS_EXHAUSTED: f" after attempt {_attempt_of(event, max_attempts)}",
+        lifecycle.ATTEMPTS_EXHAUSTED: f" after attempt {_format_attempt_count(event, max_attempts)}",
         lifecycle.DEADLINE: ": its next attempt would start after its deadline",
     }[event.detail["reason"]]
     if event.worker_id is None and event.detail["reason"] == lifecycle.DEADLINE:
@@ -223,50 +223,50 @@ def _dead_lettered(event: Event, max_attempts: int | None) -> str:
     return f"{event.job_id} becomes a dead letter{why}"
 
 
-def _released(event: Event, _: int | None) -> str:
+def _describe_release(event: Event, _: int | None) -> str:
     return f"releases {event.job_id} without starting it: the job keeps its place, and no attempt is used up"
 
 
-def _paused(event: Event, _: int | None) -> str:
+def _describe_pause(event: Event, _: int | None) -> str:
     return f"pauses {event.detail['type']}: no jobs of this type will be delivered"
 
 
-def _resumed(event: Event, _: int | None) -> str:
+def _describe_resume(event: Event, _: int | None) -> str:
     return f"resumes {event.detail['type']}"
 
 
-def _redriven(event: Event, max_attempts: int | None) -> str:
+def _describe_redrive(event: Event, max_attempts: int | None) -> str:
     run_at = event.detail["run_at"]
     ready = "ready now" if run_at <= event.at else f"ready at {seconds(run_at)}"
     if event.attempt:  # only a flawed queue keeps the count
-        attempts = f"but {_attempt_of(event, max_attempts)} attempts are already used up"
+        attempts = f"but {_format_attempt_count(event, max_attempts)} attempts are already used up"
     else:
         attempts = "with a new set of attempts"
     return f"redrives {event.job_id}: {ready}, {attempts}"
 
 
-def _cancelled(event: Event, _: int | None) -> str:
+def _describe_cancellation(event: Event, _: int | None) -> str:
     return f"cancels {event.job_id}"
 
 
-def _dropped(event: Event, _: int | None) -> str:
+def _describe_deletion(event: Event, _: int | None) -> str:
     return f"{event.job_id} is deleted: only the newest finished jobs are kept"
 
 
-def _refused(event: Event, _: int | None) -> str:
-    return f"{_refused_call(event)}. Rejected: {_refusal_reason(event)}"
+def _describe_rejection(event: Event, _: int | None) -> str:
+    return f"{_describe_rejected_call(event)}. Rejected: {_describe_rejection_reason(event)}"
 
 
-def _refused_call(event: Event) -> str:
+def _describe_rejected_call(event: Event) -> str:
     """Return a phrase for what a rejected call attempted, such as "tries to complete J1"."""
     detail = event.detail
     if detail["operation"] in SUBMIT_OPERATIONS:
         return "tries to submit another job"
     token = f" with token {detail['token']}" if detail["token"] is not None else ""
-    return f"tries to {_TRIES[detail['operation']]} {event.job_id}{token}"
+    return f"tries to {_OPERATION_PHRASES[detail['operation']]} {event.job_id}{token}"
 
 
-def _refusal_reason(event: Event) -> str:
+def _describe_rejection_reason(event: Event) -> str:
     """Return a phrase for why the queue rejected the call in a REFUSED event."""
     detail = event.detail
     if detail["reason"] == "admission":
@@ -284,20 +284,20 @@ def _refusal_reason(event: Event) -> str:
     return f"the job is {detail['status']}"
 
 
-_TEXTS: dict[EventKind, Callable[[Event, int | None], str]] = {
-    EventKind.SUBMITTED: _submitted,
-    EventKind.LEASED: _leased,
-    EventKind.RENEWED: _renewed,
-    EventKind.COMPLETED: _completed,
-    EventKind.FAILED: _failed,
-    EventKind.LEASE_EXPIRED: _lease_expired,
-    EventKind.RETRY_SCHEDULED: _retry_scheduled,
-    EventKind.DEAD_LETTERED: _dead_lettered,
-    EventKind.REDRIVEN: _redriven,
-    EventKind.RELEASED: _released,
-    EventKind.PAUSED: _paused,
-    EventKind.RESUMED: _resumed,
-    EventKind.CANCELLED: _cancelled,
-    EventKind.DROPPED: _dropped,
-    EventKind.REFUSED: _refused,
+_DESCRIBERS: dict[EventKind, Callable[[Event, int | None], str]] = {
+    EventKind.SUBMITTED: _describe_submit,
+    EventKind.LEASED: _describe_delivery,
+    EventKind.RENEWED: _describe_renewal,
+    EventKind.COMPLETED: _describe_completion,
+    EventKind.FAILED: _describe_failure,
+    EventKind.LEASE_EXPIRED: _describe_lease_expiry,
+    EventKind.RETRY_SCHEDULED: _describe_scheduled_retry,
+    EventKind.DEAD_LETTERED: _describe_dead_letter,
+    EventKind.REDRIVEN: _describe_redrive,
+    EventKind.RELEASED: _describe_release,
+    EventKind.PAUSED: _describe_pause,
+    EventKind.RESUMED: _describe_resume,
+    EventKind.CANCELLED: _describe_cancellation,
+    EventKind.DROPPED: _describe_deletion,
+    EventKind.REFUSED: _describe_rejection,
 }

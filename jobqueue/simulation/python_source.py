@@ -9,7 +9,7 @@ from typing import Any
 
 LINE_WIDTH = 100
 _INDENT = "    "
-_ROOM_FOR_A_KEYWORD = 12  # a value can follow "workers=" on its line
+_KEYWORD_WIDTH = 12  # a value can follow "workers=" on its line
 
 
 def code_of(value: Any, depth: int = 0) -> str:
@@ -27,17 +27,19 @@ def code_of(value: Any, depth: int = 0) -> str:
     if isinstance(value, tuple):
         items = [code_of(item, depth + 1) for item in value]
         # A tuple is written like a call without a name.
-        return _call("", items, depth, trailing="," if len(items) == 1 else "")
+        return _format_call("", items, depth, trailing="," if len(items) == 1 else "")
     if hasattr(value, "items"):
         pairs = ", ".join(f"{literal(key)}: {code_of(item)}" for key, item in value.items())
         return "{" + pairs + "}"
     if is_dataclass(value):
-        arguments = [f"{name}={code_of(item, depth + 1)}" for name, item in _changed_fields(value).items()]
-        return _call(type(value).__name__, arguments, depth)
+        arguments = [
+            f"{name}={code_of(item, depth + 1)}" for name, item in _get_non_default_fields(value).items()
+        ]
+        return _format_call(type(value).__name__, arguments, depth)
     return literal(value)
 
 
-def _changed_fields(record: Any) -> dict[str, object]:
+def _get_non_default_fields(record: Any) -> dict[str, object]:
     """Return the fields of a dataclass instance that have no default or differ from their default."""
     changed = {}
     for field in fields(record):
@@ -48,11 +50,11 @@ def _changed_fields(record: Any) -> dict[str, object]:
     return changed
 
 
-def _call(name: str, arguments: list[str], depth: int, trailing: str = "") -> str:
+def _format_call(name: str, arguments: list[str], depth: int, trailing: str = "") -> str:
     """Return the source code of a call, on one line if it fits, or else with one argument per line."""
     indent = _INDENT * depth
     line = f"{name}({', '.join(arguments)}{trailing})"
-    fits = len(indent + line) <= LINE_WIDTH - _ROOM_FOR_A_KEYWORD and "\n" not in line
+    fits = len(indent + line) <= LINE_WIDTH - _KEYWORD_WIDTH and "\n" not in line
     if fits or not arguments:
         return line
     rows = "".join(f"{indent}{argument},\n" for argument in arguments)

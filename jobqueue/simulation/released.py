@@ -30,7 +30,9 @@ _work_millis_of = World.work_millis_of
 
 
 @wraps(_scenario_init)
-def _init_with_rules(self: Scenario, *args: Any, rules: ScenarioOptions | None = None, **fields: Any) -> None:
+def _init_accepting_rules_keyword(
+    self: Scenario, *args: Any, rules: ScenarioOptions | None = None, **fields: Any
+) -> None:
     # `replace(scenario, rules=...)` passes the old options as well, so `rules` must take precedence.
     if rules is not None:
         fields["options"] = rules
@@ -38,22 +40,24 @@ def _init_with_rules(self: Scenario, *args: Any, rules: ScenarioOptions | None =
 
 
 @wraps(_work_millis_of)
-def _work_millis_of_lease(self: World, type: str | Lease = "", *, lease: Lease | None = None) -> int | None:
+def _get_work_millis_by_lease_or_type(
+    self: World, type: str | Lease = "", *, lease: Lease | None = None
+) -> int | None:
     # A release took a lease here, by position or by name, where the method now takes a job type.
     given = lease or type
     return _work_millis_of(self, given if isinstance(given, str) else given.type)
 
 
-def _add(owner: object, name: str, value: object) -> None:
+def _set_legacy_attribute(owner: object, name: str, value: object) -> None:
     """Set an attribute in a way that mypy can't see, so that the kit's own code can't start using it."""
     setattr(owner, name, value)
 
 
-_add(scenario, "Rules", Rules)
-_add(Scenario, "__init__", _init_with_rules)
-_add(Scenario, "rules", property(lambda self: self.options))
-_add(World, "settle", World.catch_up)
-_add(World, "work_millis_of", _work_millis_of_lease)
+_set_legacy_attribute(scenario, "Rules", Rules)
+_set_legacy_attribute(Scenario, "__init__", _init_accepting_rules_keyword)
+_set_legacy_attribute(Scenario, "rules", property(lambda self: self.options))
+_set_legacy_attribute(World, "settle", World.catch_up)
+_set_legacy_attribute(World, "work_millis_of", _get_work_millis_by_lease_or_type)
 
 # The old name of the module `tokens`.
 sys.modules["jobqueue.simulation.flawed.races"] = tokens

@@ -47,7 +47,11 @@ def as_test(recipe: Recipe) -> str:
     """Return the source of a test that replays the recipe and asserts each job's status and attempts."""
     playback = Playback(recipe)
     interventions = recipe.interventions[: playback.position.applied]  # those that have happened so far
-    body = [*_setup(recipe), *_steps(interventions, playback.world.now()), *_expectations(playback.world)]
+    body = [
+        *_generate_setup_lines(recipe),
+        *_generate_replay_lines(interventions, playback.world.now()),
+        *_generate_assert_lines(playback.world),
+    ]
     test = "\n".join(
         [
             "",
@@ -58,10 +62,10 @@ def as_test(recipe: Recipe) -> str:
     )
     functions = [_DO_HELPER, _FATE_HELPER, test] if interventions else [_FATE_HELPER, test]
     code = "\n".join(functions)
-    return "\n".join([*_docstring(recipe), *_imports(code), code]) + "\n"
+    return "\n".join([*_generate_docstring_lines(recipe), *_generate_import_lines(code), code]) + "\n"
 
 
-def _scenario_code(recipe: Recipe) -> str:
+def _format_scenario_code(recipe: Recipe) -> str:
     """Return a Python expression that builds the recipe's scenario.
 
     The scenario is a built-in one, a built-in one with changed rules, or a free lab.
@@ -79,8 +83,8 @@ def _scenario_code(recipe: Recipe) -> str:
     return f"replace(\n        {known},\n        policy={policy},\n        options={options},\n    )"
 
 
-def _setup(recipe: Recipe) -> Iterator[str]:
-    story = _scenario_code(recipe)
+def _generate_setup_lines(recipe: Recipe) -> Iterator[str]:
+    story = _format_scenario_code(recipe)
     seed = "" if recipe.seed is None else f", seed={recipe.seed}"
     if "\n" in story:  # too long to be an argument
         yield f"story = {story}"
@@ -89,7 +93,7 @@ def _setup(recipe: Recipe) -> Iterator[str]:
     yield "world.advance_to(0)"
 
 
-def _steps(interventions: Iterable[Intervention], until: int) -> Iterator[str]:
+def _generate_replay_lines(interventions: Iterable[Intervention], until: int) -> Iterator[str]:
     for intervention in interventions:
         arguments = "".join(f", {name}={literal(value)}" for name, value in intervention.arguments)
         yield f"world.advance_to({intervention.at})"
@@ -98,10 +102,10 @@ def _steps(interventions: Iterable[Intervention], until: int) -> Iterator[str]:
     yield f"world.advance_to({until})"
 
 
-def _expectations(world: World) -> Iterator[str]:
+def _generate_assert_lines(world: World) -> Iterator[str]:
     yield "assert {job.id: fate(world, job.id) for job in world.jobs()} == {"
     for job in world.jobs():
-        attempts = [f"        {_attempt(attempt)}," for attempt in world.queue.history(job.id)]
+        attempts = [f"        {_format_attempt_tuple(attempt)}," for attempt in world.queue.history(job.id)]
         if attempts:
             yield from (f'    "{job.id}": ("{job.status.value}", [', *attempts, "    ]),")
         else:
@@ -114,12 +118,12 @@ def _expectations(world: World) -> Iterator[str]:
     yield f"assert world.effects == {{{effects}}}  # how many times each job's work was done"
 
 
-def _attempt(attempt: Attempt) -> str:
+def _format_attempt_tuple(attempt: Attempt) -> str:
     outcome = None if attempt.outcome is None else attempt.outcome.value
     return f"({literal(attempt.worker_id)}, {attempt.started_at}, {attempt.ended_at}, {literal(outcome)})"
 
 
-def _docstring(recipe: Recipe) -> Iterator[str]:
+def _generate_docstring_lines(recipe: Recipe) -> Iterator[str]:
     scenario = recipe.scenario()
     # A quote or a backslash could end the generated docstring early.
     summary = f"{scenario.title}: {scenario.question}".replace("\\", "/").replace('"', "'")
@@ -130,7 +134,7 @@ def _docstring(recipe: Recipe) -> Iterator[str]:
     yield ""
 
 
-def _imports(source: str) -> Iterator[str]:
+def _generate_import_lines(source: str) -> Iterator[str]:
     """Yield the import lines for the names that generated source code uses, from their public modules."""
     if "suppress(" in source:
         yield "from contextlib import suppress"

@@ -45,7 +45,7 @@ _DELAYS: dict[EventKind, GapKind] = {
     EventKind.RELEASED: "scheduled",
 }
 # The events and notes that can follow a side effect, each with its `Effect.fate`.
-_FATES: dict[str, ReportOutcome] = {
+_REPORT_OUTCOMES: dict[str, ReportOutcome] = {
     EventKind.COMPLETED: "accepted",
     EventKind.REFUSED: "refused",
     "report_lost": "lost",
@@ -194,7 +194,7 @@ def timeline(
         zombies: the tokens of expired leases whose workers are still working on the job.
     """
     entries = list(entries)
-    bars, marks = _bars_and_marks(entries)
+    bars, marks = _build_bars_and_marks(entries)
 
     zombie_tokens = set(zombies)
     for index, bar in enumerate(bars):
@@ -206,12 +206,12 @@ def timeline(
         workers=tuple(workers),
         bars=tuple(bars),
         marks=tuple(marks),
-        rests=_rests(entries, now),
+        rests=_list_worker_downtimes(entries, now),
         now=now,
         begin=0,
         end=max(now, last_lease_end),
-        jobs=_lives(entries, now),
-        effects=tuple(_effects(entries)),
+        jobs=_build_job_histories(entries, now),
+        effects=tuple(_iter_side_effects(entries)),
     )
 
 
@@ -227,7 +227,7 @@ class _AttemptKey(NamedTuple):
     reused_at: int | None = None  # when a flawed queue gave this worker the same generation again
 
 
-def _bars_and_marks(entries: Sequence[Entry]) -> tuple[list[Bar], list[Mark]]:
+def _build_bars_and_marks(entries: Sequence[Entry]) -> tuple[list[Bar], list[Mark]]:
     """Return a `Bar` for each attempt and a `Mark` for each notable event, both oldest first.
 
     An attempt whose key is used again is out of order. It comes right before the attempt that reuses the key.
@@ -246,15 +246,15 @@ def _bars_and_marks(entries: Sequence[Entry]) -> tuple[list[Bar], list[Mark]]:
         if entry.kind is EventKind.LEASED:
             if key in bars:  # keep the earlier bar, under a key that no later event has
                 bars[key._replace(reused_at=entry.at)] = bars.pop(key)
-            bars[key] = _new_bar(entry, index)
+            bars[key] = _build_attempt_bar(entry, index)
         elif key in bars:
-            if mark := _mark_for(entry, bars[key], index):
+            if mark := _find_report_mark(entry, bars[key], index):
                 marks.append(mark)
-            bars[key] = _bar_after(entry, bars[key])
+            bars[key] = _apply_event_to_bar(entry, bars[key])
     return list(bars.values()), marks
 
 
-def _new_bar(delivery: Event, entry_index: int) -> Bar:
+def _build_attempt_bar(delivery: Event, entry_index: int) -> Bar:
     return Bar(
         worker=str(delivery.worker_id),
         job_id=str(delivery.job_id),
@@ -266,7 +266,7 @@ def _new_bar(delivery: Event, entry_index: int) -> Bar:
     )
 
 
-def _mark_for(event: Event, bar: Bar, entry_index: int) -> Mark | None:
+def _find_report_mark(event: Event, bar: Bar, entry_index: int) -> Mark | None:
     """Return a `Mark` if the queue rejected a report, or accepted one after the attempt had ended."""
     if event.kind is EventKind.REFUSED:
         return Mark(bar.worker, event.at, "refused", event.job_id, entry_index)
@@ -275,7 +275,7 @@ def _mark_for(event: Event, bar: Bar, entry_index: int) -> Mark | None:
     return None
 
 
-def _bar_after(event: Event, bar: Bar) -> Bar:
+def _apply_event_to_bar(event: Event, bar: Bar) -> Bar:
     """Return an attempt's bar, updated with one more event about that attempt."""
     if event.kind is EventKind.RENEWED:
         until = event.detail["lease_until"]
@@ -293,7 +293,7 @@ def _bar_after(event: Event, bar: Bar) -> Bar:
     return bar
 
 
-def _rests(entries: Sequence[Entry], now: int) -> tuple[Rest, ...]:
+def _list_worker_downtimes(entries: Sequence[Entry], now: int) -> tuple[Rest, ...]:
     """Return the periods in which workers were frozen or crashed.
 
     A period that hasn't ended lasts until `now`.
@@ -313,16 +313,16 @@ def _rests(entries: Sequence[Entry], now: int) -> tuple[Rest, ...]:
     return (*ended, *ongoing.values())
 
 
-def _lives(entries: Sequence[Entry], now: int) -> tuple[Life, ...]:
+def _build_job_histories(entries: Sequence[Entry], now: int) -> tuple[Life, ...]:
     """Return the history (`Life`) of each job whose submit is among the entries."""
     by_job: dict[str | None, list[Event]] = {}
     for entry in entries:
         if isinstance(entry, Event) and (entry.kind is EventKind.SUBMITTED or entry.job_id in by_job):
             by_job.setdefault(entry.job_id, []).append(entry)
-    return tuple(_life(events, now) for events in by_job.values())
+    return tuple(_build_job_history(events, now) for events in by_job.values())
 
 
-def _life(events: Sequence[Event], now: int) -> Life:
+def _build_job_history(events: Sequence[Event], now: int) -> Life:
     """Build a job's history from its events, the first of which is its submit."""
     gaps: list[Gap] = []
     delay: Gap | None = None  # while the job is pending: from when it became so until it's due
@@ -334,17 +334,17 @@ def _life(events: Sequence[Event], now: int) -> Life:
         # Only a flawed queue renews a pending job.
         if delay and event.kind in {EventKind.LEASED, EventKind.RENEWED, *_ENDINGS}:
             cut_short = replace(delay, end=min(delay.end, event.at))
-            gaps += _not_empty(cut_short, Gap("ready", delay.end, event.at))
+            gaps += _drop_empty_gaps(cut_short, Gap("ready", delay.end, event.at))
             delay = None
 
         if event.kind in _DELAYS:
-            delay = Gap(_DELAYS[event.kind], event.at, _due_at(event))
+            delay = Gap(_DELAYS[event.kind], event.at, _get_due_time(event))
             ending = ""
         elif event.kind in _ENDINGS:
             ending = _ENDINGS[event.kind]
             ended_at = event.at
     if delay:
-        gaps += _not_empty(delay, Gap("ready", delay.end, now))
+        gaps += _drop_empty_gaps(delay, Gap("ready", delay.end, now))
 
     submit = events[0]
     return Life(
@@ -357,7 +357,7 @@ def _life(events: Sequence[Event], now: int) -> Life:
     )
 
 
-def _due_at(event: Event) -> int:
+def _get_due_time(event: Event) -> int:
     """Return when a job becomes ready, given the event that made it pending.
 
     The result is never earlier than the event.
@@ -367,14 +367,14 @@ def _due_at(event: Event) -> int:
     return max(run_at or event.at, event.at)
 
 
-def _not_empty(*gaps: Gap) -> list[Gap]:
+def _drop_empty_gaps(*gaps: Gap) -> list[Gap]:
     return [gap for gap in gaps if gap.end > gap.start]
 
 
-def _effects(entries: Sequence[Entry]) -> Iterator[Effect]:
+def _iter_side_effects(entries: Sequence[Entry]) -> Iterator[Effect]:
     for index, entry in enumerate(entries):
         if isinstance(entry, Note) and entry.kind == "effect":
-            yield Effect(entry.worker, entry.at, str(entry.job_id), _fate_of_report(entries, index))
+            yield Effect(entry.worker, entry.at, str(entry.job_id), _get_report_outcome(entries, index))
 
 
 def outcome_word(outcome: str) -> str:
@@ -382,7 +382,7 @@ def outcome_word(outcome: str) -> str:
     return "rejected" if outcome == "refused" else outcome
 
 
-def _fate_of_report(entries: Sequence[Entry], effect_index: int) -> ReportOutcome:
+def _get_report_outcome(entries: Sequence[Entry], effect_index: int) -> ReportOutcome:
     """Return what happened to the worker's report after the side effect at `effect_index`.
 
     Return "lost" if no later entry shows the outcome.
@@ -390,8 +390,8 @@ def _fate_of_report(entries: Sequence[Entry], effect_index: int) -> ReportOutcom
     job_id = entries[effect_index].job_id
     for index in range(effect_index + 1, len(entries)):
         entry = entries[index]
-        if entry.job_id == job_id and entry.kind in _FATES:
-            return _FATES[entry.kind]
+        if entry.job_id == job_id and entry.kind in _REPORT_OUTCOMES:
+            return _REPORT_OUTCOMES[entry.kind]
     return "lost"
 
 

@@ -27,37 +27,37 @@ def timeline_text(timeline: Timeline) -> str:
         f"Timeline from {seconds(timeline.begin)} to {seconds(timeline.end)}, seen at {seconds(timeline.now)}"
     ]
     for worker in timeline.workers:
-        lines += ["", worker, *_worker_lines(timeline, worker)]
+        lines += ["", worker, *_format_worker_lines(timeline, worker)]
     return "\n".join(lines) + "\n"
 
 
-def _worker_lines(timeline: Timeline, worker: str) -> list[str]:
+def _format_worker_lines(timeline: Timeline, worker: str) -> list[str]:
     """Return a line for each of a worker's attempts, marked events and downtimes, oldest first."""
     items: list[Bar | Mark | Rest] = [*timeline.bars, *timeline.marks, *timeline.rests]
     # A crash is both a mark and the start of a rest. The sort is stable, so the mark stays first.
     items.sort(key=lambda item: item.entry_index)
-    lines = [_line_of(item) for item in items if item.worker == worker]
-    return lines or [_line("", "nothing yet")]
+    lines = [_format_timeline_item(item) for item in items if item.worker == worker]
+    return lines or [_format_line("", "nothing yet")]
 
 
-def _line_of(item: Bar | Mark | Rest) -> str:
+def _format_timeline_item(item: Bar | Mark | Rest) -> str:
     if isinstance(item, Bar):
-        return _line(seconds(item.start), _bar_text(item))
+        return _format_line(seconds(item.start), _describe_attempt(item))
     if isinstance(item, Mark):
-        return _line(seconds(item.at), _mark_text(item))
-    return _line(seconds(item.start), f"is {item.kind} until {seconds(item.end)}")
+        return _format_line(seconds(item.at), _describe_mark(item))
+    return _format_line(seconds(item.start), f"is {item.kind} until {seconds(item.end)}")
 
 
-def _line(time: str, text: str) -> str:
+def _format_line(time: str, text: str) -> str:
     return f"{time:>{_TIME_WIDTH}}  {text}"
 
 
-def _mark_text(mark: Mark) -> str:
+def _describe_mark(mark: Mark) -> str:
     verb = _MARK_VERBS[mark.kind]
     return verb if mark.job_id is None else f"{verb} with {mark.job_id}"
 
 
-def _bar_text(bar: Bar) -> str:
+def _describe_attempt(bar: Bar) -> str:
     held = f"holds {bar.job_id}, attempt {bar.attempt}, token {bar.token}"
     if bar.end is None:
         return f"{held}, lease until {seconds(bar.lease_until)}"

@@ -31,18 +31,18 @@ def trace(world: World) -> str:
     scenario = world.scenario
     lines = [f"{scenario.title} (seed {world.seed})", fill(scenario.story, _WIDTH), scenario.question, ""]
 
-    event_lines, cited = _event_lines(world)
+    event_lines, cited = _format_event_lines(world)
     lines += event_lines
     if cited:
-        lines += ["", "Rules", *(_rule_line(number, rule) for number, rule in enumerate(cited, 1))]
+        lines += ["", "Rules", *(_format_rule_footnote(number, rule) for number, rule in enumerate(cited, 1))]
     if scenario.flaw is not None:
-        lines += ["", *_violation_lines(world)]
+        lines += ["", *_format_violation_lines(world)]
     if world.twin is not None:
-        lines += _divergence_lines(world, world.twin)
+        lines += _format_divergence_lines(world, world.twin)
     return "\n".join(lines) + "\n"
 
 
-def _event_lines(world: World) -> tuple[list[str], list[Rule]]:
+def _format_event_lines(world: World) -> tuple[list[str], list[Rule]]:
     """Return a line for each event and note, and the rules that they cite, in the order of their numbers."""
     entries = world.chronicle.entries
     sentences = [narrate(entry, world.scenario.policy.max_attempts, world.scenario.flaw) for entry in entries]
@@ -62,12 +62,12 @@ def _event_lines(world: World) -> tuple[list[str], list[Rule]]:
     return lines, cited
 
 
-def _rule_line(number: int, rule: Rule) -> str:
+def _format_rule_footnote(number: int, rule: Rule) -> str:
     path = rule.source.__module__.replace(".", "/")
     return fill(f"[{number}] {rule.text} ({path}.py, {rule.source.__name__})", _WIDTH, subsequent_indent="    ")
 
 
-def _violation_lines(world: World) -> list[str]:
+def _format_violation_lines(world: World) -> list[str]:
     if not world.watch.violations:
         return ["All guarantees hold."]
     lines = [
@@ -77,7 +77,7 @@ def _violation_lines(world: World) -> list[str]:
     return ["Broken", *lines]
 
 
-def _divergence_lines(flawed: World, correct: World) -> list[str]:
+def _format_divergence_lines(flawed: World, correct: World) -> list[str]:
     first_difference = parting(flawed, correct)
     if first_difference is None:
         return []
@@ -92,8 +92,8 @@ def _divergence_lines(flawed: World, correct: World) -> list[str]:
 
 def differences(here: World, there: World) -> list[str]:
     """Return a sentence for each job whose state differs between two worlds, in submission order."""
-    states_here = {job.id: _state_text(job, here.now()) for job in here.jobs()}
-    states_there = {job.id: _state_text(job, there.now()) for job in there.jobs()}
+    states_here = {job.id: _describe_job_state(job, here.now()) for job in here.jobs()}
+    states_there = {job.id: _describe_job_state(job, there.now()) for job in there.jobs()}
     sentences = []
     for job_id in sorted({*states_here, *states_there}, key=job_number):
         state_here = states_here.get(job_id, _ABSENT)
@@ -123,14 +123,14 @@ def parting(here: World, there: World) -> Parting | None:
     events_there = [event for event in there.log.events if event.at <= now]
     max_attempts = here.scenario.policy.max_attempts
     for ours, theirs in zip_longest(events_here, events_there):
-        if ours is None or theirs is None or _content(ours) != _content(theirs):
+        if ours is None or theirs is None or _build_comparison_key(ours) != _build_comparison_key(theirs):
             at = min(event.at for event in (ours, theirs) if event is not None)
             seq = len(events_here) if ours is None else ours.seq
-            return Parting(at, seq, _sentence(ours, max_attempts), _sentence(theirs, max_attempts))
+            return Parting(at, seq, _describe_event(ours, max_attempts), _describe_event(theirs, max_attempts))
     return None
 
 
-def _content(event: Event) -> tuple[object, ...]:
+def _build_comparison_key(event: Event) -> tuple[object, ...]:
     """Return the fields of an event that matter when two logs are compared.
 
     The sequence number is left out, since it can be shifted.
@@ -140,13 +140,13 @@ def _content(event: Event) -> tuple[object, ...]:
     return event.at, event.kind, event.job_id, attempt, detail
 
 
-def _sentence(event: Event | None, max_attempts: int) -> str:
+def _describe_event(event: Event | None, max_attempts: int) -> str:
     if event is None:  # that log has ended
         return "nothing happens"
     return f"{seconds(event.at)}: {narrate(event, max_attempts).spoken.removesuffix('.')}"
 
 
-def _state_text(job: JobView, now: int) -> str:
+def _describe_job_state(job: JobView, now: int) -> str:
     """Return a job's state as a short phrase, with its attempt and instants, for comparing two worlds."""
     attempt = f", attempt {job.attempts}" if job.attempts else ""
     match job.status:

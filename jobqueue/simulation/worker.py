@@ -57,7 +57,7 @@ class Surroundings(Protocol):
         ...
 
 
-class _Postponed(NamedTuple):
+class _PostponedAction(NamedTuple):
     """An action of a frozen worker, and how long after its wake-up it will run."""
 
     planned: Planned
@@ -84,9 +84,9 @@ class SimulatedWorker:
         self._jobs_taken = 0
         self._batch: list[Lease] = []  # the leases of its last poll that it hasn't started yet
         self._plans: list[Planned] = []
-        self._postponed: list[_Postponed] = []  # its scheduled actions, while it's frozen
+        self._postponed: list[_PostponedAction] = []  # its scheduled actions, while it's frozen
         self._recovery: Planned | None = None  # the restart or wake-up that ends a mishap
-        self._plan(habits.first_poll_at - world.now(), self._poll, background=True)
+        self._schedule_action(habits.first_poll_at - world.now(), self._poll, background=True)
 
     @property
     def name(self) -> str:
@@ -111,10 +111,10 @@ class SimulatedWorker:
         if self.state is WorkerState.CRASHED:
             return False
         self._cancel_recovery()
-        self._cancel_plans()
+        self._cancel_scheduled_actions()
         self._postponed.clear()
         self._batch.clear()
-        self._note("crashed")
+        self._record_worker_event("crashed")
         self.lease = None
         self.state = WorkerState.CRASHED
         return True
@@ -124,10 +124,10 @@ class SimulatedWorker:
         if self.state is not WorkerState.CRASHED:
             return False
         self._cancel_recovery()
-        self._note("restarted")
+        self._record_worker_event("restarted")
         self.state = WorkerState.IDLE
         self.refusal = None
-        self._plan(0, self._poll, background=True)
+        self._schedule_action(0, self._poll, background=True)
         return True
 
     def freeze(self) -> bool:
@@ -139,9 +139,11 @@ class SimulatedWorker:
             return False
         self._cancel_recovery()
         now = self._world.now()
-        self._postponed = [_Postponed(planned, planned.at - now) for planned in self._plans if not planned.over]
-        self._cancel_plans()
-        self._note("froze")
+        self._postponed = [
+            _PostponedAction(planned, planned.at - now) for planned in self._plans if not planned.over
+        ]
+        self._cancel_scheduled_actions()
+        self._record_worker_event("froze")
         self.state = WorkerState.FROZEN
         return True
 
@@ -153,10 +155,10 @@ class SimulatedWorker:
         if self.state is not WorkerState.FROZEN:
             return False
         self._cancel_recovery()
-        self._note("thawed")
+        self._record_worker_event("thawed")
         self.state = WorkerState.WORKING if self.lease else WorkerState.IDLE
         for planned, remaining_millis in self._postponed:
-            self._plan(remaining_millis, planned.action, background=planned.background)
+            self._schedule_action(remaining_millis, planned.action, background=planned.background)
         self._postponed.clear()
         return True
 
@@ -167,28 +169,28 @@ class SimulatedWorker:
         """
         if self.state is not WorkerState.WORKING:
             return False
-        lease = self._held_lease()
-        self._report(lambda: self._world.queue.fail(lease.job_id, lease.token, error))
+        lease = self._require_lease()
+        self._try_queue_call(lambda: self._world.queue.fail(lease.job_id, lease.token, error))
         self._drop_job()
         return True
 
     # -- working -----------------------------------------------------------------------------------------
 
     def _poll(self) -> None:
-        lease = self._next_lease()
+        lease = self._take_next_lease()
         if lease is None:
             self._world.note_empty_poll(self.name, self.habits.poll_millis)
-            self._plan(self.habits.poll_millis, self._poll, background=True)
+            self._schedule_action(self.habits.poll_millis, self._poll, background=True)
             return
         self.lease = lease
         self.state = WorkerState.WORKING
         self.refusal = None
         self._jobs_taken += 1
-        self._plan(self.work_millis(lease.job_id, lease.type, lease.generation), self._finish)
-        self._plan_renewal()
-        self._plan_mishap()
+        self._schedule_action(self.work_millis(lease.job_id, lease.type, lease.generation), self._finish_job)
+        self._schedule_renewal()
+        self._schedule_crash_or_freeze()
 
-    def _next_lease(self) -> Lease | None:
+    def _take_next_lease(self) -> Lease | None:
         """Return the next lease of the worker's batch, polling the queue if the batch is empty.
 
         Return None if the queue has no job for the worker.
@@ -201,32 +203,32 @@ class SimulatedWorker:
             self._batch = queue.poll_many(self.name, habits.lease_millis, habits.batch)
         return self._batch.pop(0) if self._batch else None
 
-    def _finish(self) -> None:
+    def _finish_job(self) -> None:
         """Report the current job as completed or failed, and then poll for the next job.
 
         A planned failure can lose the report, or crash the worker before it reports.
         """
-        lease = self._held_lease()
+        lease = self._require_lease()
         queue = self._world.queue
         error = self._world.outcome_of(lease)
         if error is not None:
-            self._report(lambda: queue.fail(lease.job_id, lease.token, error))
+            self._try_queue_call(lambda: queue.fail(lease.job_id, lease.token, error))
             self._drop_job()
             return
 
         # The effect comes before the report: that order is what makes a lost report repeat the effect.
-        self._note("effect")
-        mishap = self._current_mishap()
+        self._record_worker_event("effect")
+        mishap = self._find_current_mishap()
         if mishap is not None and mishap.kind is MishapKind.CRASH_BEFORE_REPORT:
-            self._break_down(mishap)
+            self._crash_or_freeze(mishap)
             return
         if mishap is not None and mishap.kind is MishapKind.LOSE_REPORT:
-            self._note("report_lost")
+            self._record_worker_event("report_lost")
         else:
-            self._report(lambda: queue.complete(lease.job_id, lease.token))
+            self._try_queue_call(lambda: queue.complete(lease.job_id, lease.token))
         self._drop_job()
 
-    def _report(self, call: Callable[[], object]) -> bool:
+    def _try_queue_call(self, call: Callable[[], object]) -> bool:
         """Make a call to the queue, and return whether the queue accepted the token.
 
         If the token is stale, the error message is stored in `error`.
@@ -238,39 +240,39 @@ class SimulatedWorker:
             return False
         return True
 
-    def _renew(self) -> None:
-        lease = self._held_lease()
+    def _renew_lease(self) -> None:
+        lease = self._require_lease()
         queue = self._world.queue
-        if self._report(lambda: queue.renew(lease.job_id, lease.token, self.habits.lease_millis)):
-            self._plan_renewal()
+        if self._try_queue_call(lambda: queue.renew(lease.job_id, lease.token, self.habits.lease_millis)):
+            self._schedule_renewal()
         else:
             # The worker has lost the job, so continuing would waste time and repeat the side effect.
             self._drop_job()
 
     def _drop_job(self) -> None:
         """Drop the current job, become idle, and poll again immediately."""
-        self._cancel_plans()
+        self._cancel_scheduled_actions()
         self.lease = None
         self.state = WorkerState.IDLE
-        self._plan(0, self._poll, background=True)
+        self._schedule_action(0, self._poll, background=True)
 
     # -- planning ----------------------------------------------------------------------------------------
 
-    def _plan(self, after_millis: int, action: Action, *, background: bool = False) -> None:
+    def _schedule_action(self, after_millis: int, action: Action, *, background: bool = False) -> None:
         at = self._world.now() + max(0, after_millis)
         self._plans = [planned for planned in self._plans if not planned.over]
         self._plans.append(self._world.engine.plan(at, action, background=background))
 
-    def _plan_renewal(self) -> None:
+    def _schedule_renewal(self) -> None:
         if self.habits.renew_millis is not None:
-            self._plan(self.habits.renew_millis, self._renew)
+            self._schedule_action(self.habits.renew_millis, self._renew_lease)
 
-    def _plan_mishap(self) -> None:
-        mishap = self._current_mishap()
+    def _schedule_crash_or_freeze(self) -> None:
+        mishap = self._find_current_mishap()
         if mishap is not None and mishap.kind in {MishapKind.CRASH, MishapKind.FREEZE}:
-            self._plan(mishap.after_millis, lambda: self._break_down(mishap))
+            self._schedule_action(mishap.after_millis, lambda: self._crash_or_freeze(mishap))
 
-    def _current_mishap(self) -> Mishap | None:
+    def _find_current_mishap(self) -> Mishap | None:
         """Return the planned failure that applies to the current job, or None."""
         mishap = self.habits.mishap
         if mishap is None or self.lease is None:
@@ -279,7 +281,7 @@ class SimulatedWorker:
             return mishap if self.lease.payload == mishap.payload else None
         return mishap if self._jobs_taken <= mishap.times else None
 
-    def _break_down(self, mishap: Mishap) -> None:
+    def _crash_or_freeze(self, mishap: Mishap) -> None:
         """Freeze or crash the worker now, and schedule its recovery if the failure is temporary."""
         if mishap.kind is MishapKind.FREEZE:
             recover: Action = self.thaw
@@ -298,7 +300,7 @@ class SimulatedWorker:
             self._recovery.cancel()
             self._recovery = None
 
-    def _cancel_plans(self) -> None:
+    def _cancel_scheduled_actions(self) -> None:
         for planned in self._plans:
             planned.cancel()
         self._plans.clear()
@@ -314,9 +316,9 @@ class SimulatedWorker:
         rng = random.Random(f"{self._world.seed}:{job_id}:{generation}")  # noqa: S311 - a simulation
         return self.habits.work_millis + rng.randint(0, self.habits.spread_millis)
 
-    def _note(self, kind: str) -> None:
+    def _record_worker_event(self, kind: str) -> None:
         self._world.note(kind, self.name, self.lease.job_id if self.lease else None)
 
-    def _held_lease(self) -> Lease:
+    def _require_lease(self) -> Lease:
         assert self.lease is not None, "only a worker with a job finishes or renews one"  # noqa: S101
         return self.lease

@@ -32,27 +32,27 @@ from jobqueue.simulation.scenario import Poke, Promises, Scenario, Task
 from jobqueue.simulation.timeline import Timeline, timeline
 from jobqueue.simulation.worker import SimulatedWorker
 
-DOWN = "what it needs is down"
-GIVEN_UP = "failed by hand"
+OUTAGE_ERROR = "what it needs is down"
+MANUAL_FAILURE_ERROR = "failed by hand"
 
 P = ParamSpec("P")
 R = TypeVar("R")
 
 
-def _also_in_twin(method: Callable[Concatenate["World", P], R]) -> Callable[Concatenate["World", P], R]:
+def _repeat_in_twin_world(method: Callable[Concatenate["World", P], R]) -> Callable[Concatenate["World", P], R]:
     """Decorate a `World` method so that a user's action is also applied to the correct comparison queue.
 
     The scenario's own scripted actions aren't repeated, since both worlds play those themselves.
     """
 
     @wraps(method)
-    def in_both_worlds(world: "World", /, *args: P.args, **options: P.kwargs) -> R:
+    def call_in_both_worlds(world: "World", /, *args: P.args, **options: P.kwargs) -> R:
         if world.twin is not None and not world.is_running_script:
             with suppress(JobQueueError, LookupError):  # it may reject what the flawed queue accepts
                 method(world.twin, *args, **options)
         return method(world, *args, **options)
 
-    return in_both_worlds
+    return call_in_both_worlds
 
 
 class _Cache(Generic[R]):
@@ -99,7 +99,7 @@ class World:
         self.queue.subscribe(self.chronicle.add)
         self.queue.subscribe(self.watch.see)
 
-        self.is_running_script = False  # whether the scenario itself is acting; see `_also_in_twin`
+        self.is_running_script = False  # whether the scenario itself is acting; see `_repeat_in_twin_world`
         self._is_down_by_user: dict[str, bool] = {}  # by job type; overrides the scenario's outages
         self._jobs_submitted = 0
         # Cached because each step needs these values several times.
@@ -112,7 +112,7 @@ class World:
                 at = task.at + number * task.every_millis
                 self.engine.plan(at, partial(self._submit_task, task))
         for poke in scenario.pokes:
-            self.engine.plan(poke.at, partial(self._poke, poke))
+            self.engine.plan(poke.at, partial(self._run_scripted_action, poke))
         self.workers = {habits.name: SimulatedWorker(habits, self) for habits in scenario.workers}
 
     def _open_queue(self) -> JobQueue:
@@ -130,19 +130,19 @@ class World:
 
     def jobs(self) -> list[JobView]:
         """Return all jobs in submission order."""
-        return list(self._jobs_cache.get((*self.state(), self._jobs_submitted), self._view_jobs))
+        return list(self._jobs_cache.get((*self.state(), self._jobs_submitted), self._list_job_views))
 
-    def _view_jobs(self) -> list[JobView]:
+    def _list_job_views(self) -> list[JobView]:
         return [self.queue.view(id_of(number)) for number in range(1, self._jobs_submitted + 1)]
 
     def outcome_of(self, lease: Lease) -> str | None:
         """Return the error that the leased job would fail with now, or None if it would succeed."""
-        return self._outage_error(lease.type)
+        return self._find_outage_error(lease.type)
 
-    def _outage_error(self, type: str) -> str | None:
+    def _find_outage_error(self, type: str) -> str | None:
         """Return the error message of a job type's current outage, or None if there is no outage."""
         if type in self._is_down_by_user:
-            return DOWN if self._is_down_by_user[type] else None
+            return OUTAGE_ERROR if self._is_down_by_user[type] else None
         for outage in self.scenario.outages:
             if outage.type == type and outage.is_on(self.now()):
                 return outage.error
@@ -158,21 +158,21 @@ class World:
         A poll that gets no job isn't visible, so an idle worker's polls count only while there is a job for it.
         Otherwise, the steps would never end while every ready job is paused or held back by a limit.
         """
-        return self._next_at_cache.get(self.state(), self._find_next_at)
+        return self._next_at_cache.get(self.state(), self._find_next_event_time)
 
     def state(self) -> tuple[int, ...]:
         """Return a cache key that changes whenever time moves, or anything is recorded or scheduled."""
         own = (self.now(), len(self.chronicle), self.engine.total_planned)
         return own if self.twin is None else own + self.twin.state()
 
-    def _find_next_at(self) -> int | None:
+    def _find_next_event_time(self) -> int | None:
         now = self.now()
         instants = [self.engine.next_at(background=False)]
         if self.twin is not None:
             instants.append(self.twin.next_at())
         for job in self.jobs():
             # Only future instants count: a flawed queue can leave an overdue job unchanged forever.
-            instants += [at for at in _timers_of(job) if at is not None and at > now]
+            instants += [at for at in _list_job_timers(job) if at is not None and at > now]
         # Idle workers' polls are background actions. They matter only if a poll would change something.
         if self.queue.next_up(1) or self._has_overdue_timer():
             instants.append(self.engine.next_at(background=True))
@@ -230,7 +230,7 @@ class World:
 
     # -- what a user can do; `saved_runs/recipe.py` lists these by name ---------------------------------
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def submit(
         self,
         type: str,
@@ -254,47 +254,47 @@ class World:
         self._jobs_submitted += 1
         return job_id
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def cancel(self, job_id: str) -> None:
         """Cancel a PENDING job."""
         self.queue.cancel(job_id)
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def redrive(self, job_id: str) -> None:
         """Redrive a dead letter."""
         self.queue.redrive(job_id, actor="operator", note="looked at it, and wants it tried again")
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def pause_type(self, type: str) -> None:
         """Pause a job type, so that none of its jobs is delivered."""
         self.queue.pause(type)
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def resume_type(self, type: str) -> None:
         """Resume a paused job type."""
         self.queue.resume(type)
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def crash(self, worker: str) -> bool:
         """Crash a worker, or return False if it had already crashed."""
-        return self._worker(worker).crash()
+        return self._get_worker(worker).crash()
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def restart(self, worker: str) -> bool:
         """Restart a crashed worker."""
-        return self._worker(worker).restart()
+        return self._get_worker(worker).restart()
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def freeze(self, worker: str) -> bool:
         """Freeze a worker, or return False if it's already frozen or has crashed."""
-        return self._worker(worker).freeze()
+        return self._get_worker(worker).freeze()
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def thaw(self, worker: str) -> bool:
         """Wake a frozen worker, or return False if it wasn't frozen."""
-        return self._worker(worker).thaw()
+        return self._get_worker(worker).thaw()
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def fail(self, job_id: str) -> bool:
         """Make the worker that holds a job report the job as failed now.
 
@@ -304,31 +304,31 @@ class World:
         has_failed = False
         for worker in self.workers.values():
             is_holder = worker.lease is not None and worker.lease.job_id == job_id and not worker.is_zombie
-            if is_holder and worker.give_up(GIVEN_UP):
+            if is_holder and worker.give_up(MANUAL_FAILURE_ERROR):
                 has_failed = True
         return has_failed
 
     def is_down(self, type: str) -> bool:
         """Return whether a job type is in an outage, in which all its jobs fail."""
-        return self._outage_error(type) is not None
+        return self._find_outage_error(type) is not None
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def take_down(self, type: str) -> bool:
         """Start an outage, in which all jobs of this type fail until `bring_up` is called.
 
         Return False if the type is already in an outage.
         """
-        return self._set_down(type, down=True)
+        return self._set_outage(type, down=True)
 
-    @_also_in_twin
+    @_repeat_in_twin_world
     def bring_up(self, type: str) -> bool:
         """End a job type's outage, or return False if the type isn't in one.
 
         Once an outage is ended this way, the scenario's scripted outages for that type are ignored.
         """
-        return self._set_down(type, down=False)
+        return self._set_outage(type, down=False)
 
-    def _set_down(self, type: str, *, down: bool) -> bool:
+    def _set_outage(self, type: str, *, down: bool) -> bool:
         check_name("type", type)
         if self.is_down(type) is down:
             return False
@@ -357,7 +357,7 @@ class World:
             is_held=any(self.watch.ledger.ready(now)),
         )
 
-    def _poke(self, poke: Poke) -> None:
+    def _run_scripted_action(self, poke: Poke) -> None:
         """Run one of the scenario's scripted user actions.
 
         If the queue rejects the action, as it can after a user's change, the simulation continues without it.
@@ -377,13 +377,13 @@ class World:
                 deadline_millis=task.deadline_millis,
             )
 
-    def _worker(self, name: str) -> SimulatedWorker:
+    def _get_worker(self, name: str) -> SimulatedWorker:
         if name not in self.workers:
             raise LookupError(f"no worker is called {name[:40]!a}; there are {', '.join(self.workers)}")
         return self.workers[name]
 
 
-def _timers_of(job: JobView) -> list[int | None]:
+def _list_job_timers(job: JobView) -> list[int | None]:
     """Return the instants at which a job's lease expires, its delay ends or its deadline passes."""
     if job.status is JobStatus.RUNNING:
         return [job.lease_until]

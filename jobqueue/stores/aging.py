@@ -14,11 +14,9 @@ from jobqueue.stores.connections import Connections
 
 _logger = logging.getLogger(__name__)
 
-_SETTING = "SELECT aging_millis, was_polled FROM totals"
+_READ_AGING = "SELECT aging_millis, was_polled FROM totals"
 # The WHERE is needed because a worker may have made its first poll since a reader read the setting.
-_STORE_SETTING = (
-    "UPDATE totals SET aging_millis = :aging_millis, was_polled = :polls WHERE was_polled <= :polls"
-)
+_WRITE_AGING = "UPDATE totals SET aging_millis = :aging_millis, was_polled = :polls WHERE was_polled <= :polls"
 
 # Makes ready jobs due from the instant at which they became ready, so the next sweep ranks them again. High
 # jobs never age. If aging ends, only the jobs that have aged (rank0 = 0) are out of place.
@@ -45,18 +43,18 @@ class Aging:
         The first poll then doesn't have to rank a backlog again.
         """
         if self._own_millis is not None and self._session.ranking.stored_aging is None:
-            self._set(polls=False)
+            self._store_own_aging(polls=False)
 
     def before_look(self) -> None:
         """Apply this queue's aging setting to an unpolled store, before the first `next_up` or `why_not`."""
         if not self._has_looked and not self._session.ranking.has_polled:
-            self._set(polls=False)
+            self._store_own_aging(polls=False)
             self._has_looked = True
 
     def before_poll(self) -> None:
         """Write this queue's aging setting to the store, if the queue is about to make its first poll."""
         if not self._session.ranking.has_polled:
-            self._set(polls=True)
+            self._store_own_aging(polls=True)
             self._session.ranking.has_polled = True
 
     def after_poll(self) -> None:
@@ -64,9 +62,9 @@ class Aging:
         stored_millis = self._session.ranking.stored_aging
         if stored_millis != self._own_millis and not self._has_warned:
             self._has_warned = True
-            _warn("Another worker process has changed", self._own_millis, stored_millis)
+            _warn_about_aging_change("Another worker process has changed", self._own_millis, stored_millis)
 
-    def _set(self, *, polls: bool) -> None:
+    def _store_own_aging(self, *, polls: bool) -> None:
         """Save this queue's aging setting, and mark the ready jobs to be ranked again if it has changed.
 
         `polls` is true if a poll follows. Otherwise, a store that has already been polled keeps its setting.
@@ -74,7 +72,7 @@ class Aging:
         session = self._session
         # Read first, since usually nothing changes. `chosen` makes room on the server for the first connection.
         with self._connections.chosen(CHANGING), session(READING):
-            ((stored_millis, was_polled),) = session.read(_SETTING)
+            ((stored_millis, was_polled),) = session.read(_READ_AGING)
         session.ranking.stored_aging = stored_millis
         differs = stored_millis != self._own_millis
         must_write = (differs or not was_polled) if polls else (differs and not was_polled)
@@ -84,18 +82,18 @@ class Aging:
         with session(CHANGING), session.database.patiently():
             if differs:
                 session.database.lock("aging")  # of workers that start together, only the first ranks the jobs
-            ((stored_millis, was_polled),) = session.read(_SETTING)
+            ((stored_millis, was_polled),) = session.read(_READ_AGING)
             if was_polled and not polls:
                 return
             if stored_millis != self._own_millis:
                 if was_polled:
-                    _warn("This queue's first poll changes", stored_millis, self._own_millis)
+                    _warn_about_aging_change("This queue's first poll changes", stored_millis, self._own_millis)
                 session.write(_RANK_AGAIN, has_aging=int(self._own_millis is not None))
-            session.write_at_commit(_STORE_SETTING, aging_millis=self._own_millis, polls=int(polls))
+            session.write_at_commit(_WRITE_AGING, aging_millis=self._own_millis, polls=int(polls))
         session.ranking.stored_aging = self._own_millis
 
 
-def _warn(who_changes: str, old_millis: int | None, new_millis: int | None) -> None:
+def _warn_about_aging_change(who_changes: str, old_millis: int | None, new_millis: int | None) -> None:
     old, new = ("none" if millis is None else f"{millis / 1000:g} s" for millis in (old_millis, new_millis))
     _logger.warning(
         "%s the store's aging from %s to %s. Give every worker process the same --aging, or aging_millis.",

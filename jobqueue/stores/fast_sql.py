@@ -2,7 +2,7 @@
 
 A `Decision` (see `fast_path.py`) has offsets where a job's row has instants and counters. These functions write
 the SQL that adds them up: `lease_until = now + :lease_until`. Their argument `now` is the engine's SQL for the
-present instant. If a rule gets a new column of either kind, add it to `_INSTANTS` or `_COUNTERS`.
+present instant. If a rule gets a new column of either kind, add it to `_INSTANT_COLUMNS` or `_COUNTER_COLUMNS`.
 """
 
 from collections.abc import Iterable
@@ -11,19 +11,19 @@ from jobqueue.stores.database import Columns
 from jobqueue.stores.rows import ATTEMPT_COLUMNS
 
 # The columns whose decided values are offsets. `rank2` is a new job's `run_at`: see `ticket_for`.
-_INSTANTS = {"submitted_at", "run_at", "pending_since", "rank2", "due_at"}
-_INSTANTS |= {"started_at", "lease_until", "ended_at", "finished_at"}
-_COUNTERS = {"attempts", "generation"}
+_INSTANT_COLUMNS = {"submitted_at", "run_at", "pending_since", "rank2", "due_at"}
+_INSTANT_COLUMNS |= {"started_at", "lease_until", "ended_at", "finished_at"}
+_COUNTER_COLUMNS = {"attempts", "generation"}
 
 
-def _value(column: str, now: str) -> str:
+def _build_value_sql(column: str, now: str) -> str:
     """Return the SQL expression for a column's new value.
 
     The parameter of a time column is added to `now`, and that of a counter to the row's current value.
     """
-    if column in _INSTANTS:
+    if column in _INSTANT_COLUMNS:
         return f"{now} + :{column}"
-    if column in _COUNTERS:
+    if column in _COUNTER_COLUMNS:
         return f"jobs.{column} + :{column}"
     return f":{column}"
 
@@ -33,7 +33,7 @@ def insert_from(columns: Columns, now: str, *, is_batch: bool) -> str:
 
     In a batch, the payload is the column `value`, which has the items of a JSON array.
     """
-    values = {name: _value(name, now) if name in _INSTANTS else f":{name}" for name in columns}
+    values = {name: _build_value_sql(name, now) if name in _INSTANT_COLUMNS else f":{name}" for name in columns}
     if is_batch:
         values["payload"] = "value"
     return f"INSERT INTO jobs ({', '.join(columns)}) SELECT {', '.join(values.values())}"
@@ -45,7 +45,7 @@ def assignments(columns: Iterable[str], now: str) -> str:
     >>> assignments(["status", "attempts", "lease_until"], "now")
     'status = :status, attempts = jobs.attempts + :attempts, lease_until = now + :lease_until'
     """
-    return ", ".join(f"{column} = {_value(column, now)}" for column in columns)
+    return ", ".join(f"{column} = {_build_value_sql(column, now)}" for column in columns)
 
 
 def nothing_due(now: str) -> str:

@@ -20,7 +20,7 @@ A name in braces is SQL that `Dialect.sql` fills in; an f-string writes it `{{sk
 from collections.abc import Callable
 from typing import NamedTuple
 
-from jobqueue.arguments import LONGEST_NAME
+from jobqueue.arguments import MAX_NAME_CHARS
 from jobqueue.model import BANDS
 from jobqueue.scheduling.lanes import Ticket
 from jobqueue.stores.lane_walk import IS_IN_GROUP, first_head, next_head, next_in_group, next_in_lane, next_type
@@ -37,7 +37,7 @@ NOTHING_CLOSED: dict[str, object] = {
     "held_types": "[]",  # only their retries are held back
     # 1 if all four are empty. An engine can build a table for each use of an array, even of an empty one.
     "all_open": 1,
-    "beyond": "\U0010ffff" * (LONGEST_NAME + 1),  # it sorts after every name
+    "beyond": "\U0010ffff" * (MAX_NAME_CHARS + 1),  # it sorts after every name
 }
 """The parameters for a queue in which no limit holds anything back."""
 
@@ -164,7 +164,7 @@ def ready_types(*, has_lanes: bool) -> str:
 # -- the heads of some tenants -------------------------------------------------------------------------------
 
 
-def _walk_lanes_of(table: str) -> str:
+def _build_tenant_lanes_sql(table: str) -> str:
     """Return recursive SQL that finds the first job of each lane, for each band and tenant in `table`."""
     # Without the casts, the query planner can ignore the index's order and sort the tenant's whole backlog.
     of_tenant = f"jobs.band = CAST({table}.band AS TEXT) AND jobs.tenant = CAST({table}.tenant AS TEXT)"
@@ -177,14 +177,14 @@ _BANDS_OF_TENANTS = " UNION ALL ".join(f"SELECT '{band}', tenant FROM {_OPEN_TEN
 HEADS_OF_TENANTS = f"""
     WITH RECURSIVE asked(tenant) AS ({{names:tenants}}),
     place(band, tenant) AS ({_BANDS_OF_TENANTS}),
-    head(number) AS ({_walk_lanes_of("place")})
+    head(number) AS ({_build_tenant_lanes_sql("place")})
     {_TICKETS} {_OPEN_HEADS}
 """
 
 # -- round robin: only the tenants whose turn it is ----------------------------------------------------------
 
 
-def _next_tenant(band: str, after: str) -> str:
+def _build_next_tenant_sql(band: str, after: str) -> str:
     """Return the query for the next tenant in `band`, alphabetically after `after`, with an eligible job.
 
     A tenant that is at its limit can be returned too. Usually the result is the very next tenant. Otherwise
@@ -198,24 +198,24 @@ def _next_tenant(band: str, after: str) -> str:
     """
 
 
-def _next_tenant_below_limit(band: str, after: str) -> str:
+def _build_tenant_below_limit_sql(band: str, after: str) -> str:
     """Return the query for the next tenant in `band` that has an eligible job and isn't at its limit."""
     return f"""
         WITH RECURSIVE tried(tenant) AS (
             SELECT CAST({after} AS TEXT){{by_bytes}}
             UNION ALL
-            SELECT ({_next_tenant(band, after="CAST(tried.tenant AS TEXT)")}) FROM tried
+            SELECT ({_build_next_tenant_sql(band, after="CAST(tried.tenant AS TEXT)")}) FROM tried
             WHERE tenant = {after} OR tenant IN ({{names:full_tenants}}))
         SELECT tenant FROM tried WHERE tenant > {after} AND tenant NOT IN ({{names:full_tenants}})
     """
 
 
-def _next_turn(table: str, next_tenant: Callable[[str, str], str] = _next_tenant) -> str:
+def _build_next_turn_sql(table: str, next_tenant: Callable[[str, str], str] = _build_next_tenant_sql) -> str:
     """Return the SQL for the next tenant in round-robin order, after the `band` and `tenant` in `table`.
 
     After the band's last tenant, the order starts again with the first.
     """
-    band = f"CAST({table}.band AS TEXT)"  # the casts: see `_walk_lanes_of`
+    band = f"CAST({table}.band AS TEXT)"  # the casts: see `_build_tenant_lanes_sql`
     following = next_tenant(band, f"CAST({table}.tenant AS TEXT)")
     first = next_tenant(band, "''")
     return f"coalesce(({following}), ({first}))"
@@ -223,39 +223,40 @@ def _next_turn(table: str, next_tenant: Callable[[str, str], str] = _next_tenant
 
 # The tenant that each band served last. It's a table so that the search for the next one is in a statement only
 # once: a server sets up every part of a plan at each call, also the parts that never run.
-_SERVED = " UNION ALL ".join(
+_LAST_SERVED_TENANTS = " UNION ALL ".join(
     f"SELECT '{band}', CAST(:after_{band.lower()} AS TEXT){{by_bytes}}" for band in BANDS
 )
 
 
-def _next_heads(next_turn: str) -> str:
+def _build_next_heads_query(next_turn: str) -> str:
     """Return the query for the first job in each lane of the tenants whose turn is next.
 
     `next_turn` is the SQL for a band's next tenant.
     """
     return f"""
-        WITH RECURSIVE {_KINDS}, served(band, tenant) AS ({_SERVED}),
+        WITH RECURSIVE {_KINDS}, served(band, tenant) AS ({_LAST_SERVED_TENANTS}),
         turn(band, tenant) AS {{materialized}} (SELECT band, {next_turn} FROM served),
-        head(number) AS ({_walk_lanes_of("turn")})
+        head(number) AS ({_build_tenant_lanes_sql("turn")})
         {_TICKETS} {_OPEN_HEADS}
     """
 
 
-NEXT_HEADS = _next_heads(_next_turn("served"))
-NEXT_HEADS_UNDER_LIMITS = _next_heads(_next_turn("served", _next_tenant_below_limit))
+NEXT_HEADS = _build_next_heads_query(_build_next_turn_sql("served"))
+NEXT_HEADS_UNDER_LIMITS = _build_next_heads_query(_build_next_turn_sql("served", _build_tenant_below_limit_sql))
 
 # For a batch of `:most` jobs.
 #   turns   the tenants of each band's next `:most` turns; `turn` has each of them once
 #   deep    the first jobs of their lanes. The tenants share the picks, so it's a little over an even share.
 # The last column says that a job is the last one read of a lane that may have more.
 NEXT_TICKETS = f"""
-    WITH RECURSIVE {_KINDS}, served(band, tenant) AS ({_SERVED}),
+    WITH RECURSIVE {_KINDS}, served(band, tenant) AS ({_LAST_SERVED_TENANTS}),
     turns(band, tenant, place) AS (
         SELECT band, tenant, 0 FROM served
         UNION ALL
-        SELECT band, {_next_turn("turns")}, place + 1 FROM turns WHERE tenant IS NOT NULL AND place < :most),
+        SELECT band, {_build_next_turn_sql("turns")}, place + 1
+        FROM turns WHERE tenant IS NOT NULL AND place < :most),
     turn(band, tenant) AS (SELECT DISTINCT band, tenant FROM turns WHERE tenant IS NOT NULL AND place > 0),
-    head(number) AS ({_walk_lanes_of("turn")}),
+    head(number) AS ({_build_tenant_lanes_sql("turn")}),
     deep(number, steps_left) AS (
         SELECT jobs.number, 1 + :most / (SELECT count(*) FROM turn WHERE turn.band = jobs.band) {_OPEN_HEADS}
         UNION ALL
@@ -268,7 +269,7 @@ NEXT_TICKETS = f"""
 # -- several jobs of each lane, for `next_up` and `why_not` --------------------------------------------------
 
 
-def _first_of_each(walk: str, only: str = "true") -> str:
+def _build_first_jobs_query(walk: str, only: str = "true") -> str:
     """Return the query for the first `:most` jobs of each eligible lane that the SQL in `walk` visits.
 
     A lane is read only as far as its jobs meet the condition `only`.
@@ -285,12 +286,12 @@ def _first_of_each(walk: str, only: str = "true") -> str:
 
 
 # All that `:most` polls could get: they can't take more than that from one lane.
-FIRST_TICKETS = _first_of_each(_WALK_ALL_LANES)
+FIRST_TICKETS = _build_first_jobs_query(_WALK_ALL_LANES)
 
 # The jobs that rank ahead of a given one: in all lanes, or in those of its own band and tenant.
 _IS_AHEAD = f"({columns_of('jobs', ORDER)}) < (:rank0, :rank1, :rank2, :number)"
 _WALK_OWN_LANES = f"""
     SELECT ({first_head("band = :band AND tenant = :tenant")}) UNION ALL {next_head(within=["band", "tenant"])}
 """
-ALL_BEFORE = _first_of_each(_WALK_ALL_LANES, only=_IS_AHEAD)
-OWN_BEFORE = _first_of_each(_WALK_OWN_LANES, only=_IS_AHEAD)
+ALL_BEFORE = _build_first_jobs_query(_WALK_ALL_LANES, only=_IS_AHEAD)
+OWN_BEFORE = _build_first_jobs_query(_WALK_OWN_LANES, only=_IS_AHEAD)

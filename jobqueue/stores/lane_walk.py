@@ -74,7 +74,7 @@ def next_head(*, within: Sequence[str] = ()) -> str:
         after["type"] = _TYPE_OR_BEYOND
     # CROSS JOIN keeps the planner from turning the join around.
     return f"""
-        SELECT {_next_in_index(within, after)}
+        SELECT {_build_next_ready_job_sql(within, after)}
         FROM head CROSS JOIN {{job_of_head}} WHERE jobs.number = head.number
     """
 
@@ -84,10 +84,10 @@ def next_in_lane() -> str:
 
     The value is NULL after the lane's last job.
     """
-    return _next_in_index(_LANE_COLUMNS, after={name: f"jobs.{name}" for name in _ORDER_COLUMNS})
+    return _build_next_ready_job_sql(_LANE_COLUMNS, after={name: f"jobs.{name}" for name in _ORDER_COLUMNS})
 
 
-def _next_in_index(same: Sequence[str], after: Mapping[str, str]) -> str:
+def _build_next_ready_job_sql(same: Sequence[str], after: Mapping[str, str]) -> str:
     """Return the expression for the number of the next ready job in the index.
 
     One comparison of whole rows would be shorter, but not every engine can use an index for more than its first

@@ -51,7 +51,7 @@ class DatabaseNotifier(Notifier):
 
             def wait(millis: int) -> bool:
                 # A new listener has missed earlier changes, so report one: the caller then polls again.
-                return self._begin_to_listen() or wait_for_change(millis)
+                return self._start_listener_if_needed() or wait_for_change(millis)
 
             yield wait
 
@@ -61,18 +61,20 @@ class DatabaseNotifier(Notifier):
         if thread is not None:
             thread.join(1)  # longer only if the server is silent; the thread closes its connection itself
 
-    def _begin_to_listen(self) -> bool:
+    def _start_listener_if_needed(self) -> bool:
         """Start the listener thread unless it's running or has just failed, and return whether it started."""
         with self._condition:
             if (self._thread is not None and self._thread.is_alive()) or self._clock.now() < self._next_try:
                 return False
             listens = threading.Event()
-            self._thread = threading.Thread(target=self._run, args=(listens,), name="notices", daemon=True)
+            self._thread = threading.Thread(
+                target=self._listen_for_changes, args=(listens,), name="notices", daemon=True
+            )
             self._thread.start()
         listens.wait(1)
         return True
 
-    def _run(self, listens: threading.Event) -> None:
+    def _listen_for_changes(self, listens: threading.Event) -> None:
         """Wake the waiting threads whenever the database changes.
 
         This ends when no thread has waited for a while, when the database fails, or after `close`.

@@ -11,7 +11,7 @@ from operator import attrgetter
 
 from jobqueue.model import Job, Outcome
 from jobqueue.scheduling.lanes import NameFilter
-from jobqueue.scheduling.strict import MOST_COUNTED, PlainSchedule, place_in_line
+from jobqueue.scheduling.strict import MAX_COUNTED_JOBS, PlainSchedule, place_in_line
 from jobqueue.stores import lane_queries, statements
 from jobqueue.stores.picker import filter_values, rank_of, ticket_from
 from jobqueue.stores.rows import Position
@@ -27,30 +27,30 @@ _READY_TYPES = """
 """
 
 
-def _heads_of_types(types_query: str) -> str:
+def _build_first_per_type_query(types_query: str) -> str:
     """Return the query for the first ready job of each unpaused type that the SQL in `types_query` selects."""
     return f"""
         WITH RECURSIVE kind(type) AS ({types_query})
         SELECT {lane_queries.TICKET} FROM jobs WHERE number IN (
-            SELECT (SELECT number FROM jobs WHERE {_of_type("kind.type")} LIMIT 1)
+            SELECT (SELECT number FROM jobs WHERE {_build_type_filter_sql("kind.type")} LIMIT 1)
             FROM kind WHERE kind.type IS NOT NULL AND kind.type NOT IN (SELECT type FROM paused))
     """
 
 
-def _of_type(type_: str) -> str:
+def _build_type_filter_sql(type_: str) -> str:
     """Return the WHERE and ORDER BY for the ready jobs of one type, which is given as SQL."""
     # Two bounds rather than `=`, and the type in the order: else a planner may walk along all ready jobs
     # instead, in the hope of meeting one of this type soon.
     return f"is_ready = 1 AND jobs.type >= {type_} AND jobs.type <= {type_} ORDER BY jobs.type, {ORDER}"
 
 
-HEADS_OF_ALL_TYPES = _heads_of_types(_READY_TYPES)
-HEADS_OF_SOME_TYPES = _heads_of_types("{names:types}")
+HEADS_OF_ALL_TYPES = _build_first_per_type_query(_READY_TYPES)
+HEADS_OF_SOME_TYPES = _build_first_per_type_query("{names:types}")
 
 # {skip}: one round trip passes over all the jobs that others have locked.
 LOCK_FIRST_FREE_OF_TYPE = f"""
     SELECT {statements.columns()} FROM jobs
-    WHERE {statements.IS_SETTLED} AND {_of_type(":type")} LIMIT 1 {{skip}}
+    WHERE {statements.IS_SETTLED} AND {_build_type_filter_sql(":type")} LIMIT 1 {{skip}}
 """
 
 # For `next_up`.
@@ -61,7 +61,7 @@ NEXT_IN_LINE = f"""
 """
 
 
-def _conditions_for_earlier() -> Iterator[str]:
+def _build_ranks_ahead_conditions() -> Iterator[str]:
     """Yield the SQL conditions under which a job ranks ahead of a given job, one per sort column.
 
     The second is `jobs.rank0 = :rank0 AND jobs.rank1 < :rank1`.
@@ -78,7 +78,7 @@ _EARLIER_OF_TYPE = " + ".join(
         SELECT 1 FROM jobs
         WHERE is_ready = 1 AND jobs.type = kind.type AND {earlier} AND attempts < :most_attempts
         LIMIT :most) AS earlier)"""
-    for earlier in _conditions_for_earlier()
+    for earlier in _build_ranks_ahead_conditions()
 )
 # For `why_not`: whether the `:type` is paused, and how many ready jobs rank ahead of the given one.
 COUNT_BEFORE = f"""
@@ -115,9 +115,9 @@ class PlainPicker:
                 session.cache.found = replace(found, candidates=[], may_be_more=False, must_search=True)
             elif not found.must_search:
                 return None
-        return self._best_of(types, tenants)
+        return self._lock_best_job(types, tenants)
 
-    def _best_of(self, types: NameFilter, tenants: NameFilter) -> Job | None:
+    def _lock_best_job(self, types: NameFilter, tenants: NameFilter) -> Job | None:
         """Lock and return the best-ranked ready job that no other transaction has locked.
 
         This reads the first job of each type, or of each lane if `tenants` is given, and takes the best. If
@@ -160,7 +160,7 @@ class PlainPicker:
             COUNT_BEFORE,
             **stored.position.rank(job.number),
             type=job.type,
-            most=MOST_COUNTED + 1,
+            most=MAX_COUNTED_JOBS + 1,
             most_attempts=most_attempts,
         )
         return f"type {job.type} is paused" if is_paused else place_in_line(jobs_ahead)

@@ -26,7 +26,7 @@ def planned_transaction(begin: Transactions, access: Access | None = None) -> Ab
     return begin(access)
 
 
-def _job(job_id: str, operation: str, *, reads: bool = False) -> Access:
+def _build_job_access(job_id: str, operation: str, *, reads: bool = False) -> Access:
     return Access(check_string("job_id", job_id), operation, reads=reads)
 
 
@@ -37,7 +37,7 @@ class PlannedCalls(JobQueue):
     """
 
     def complete(self, job_id: str, token: str, result: Document | None = None) -> None:
-        _PLAN.set(_job(job_id, "complete"))
+        _PLAN.set(_build_job_access(job_id, "complete"))
         super().complete(job_id, token, result)
 
     def fail(
@@ -50,7 +50,7 @@ class PlannedCalls(JobQueue):
         retry_after_millis: int | None = None,
         traceback: str | None = None,
     ) -> None:
-        _PLAN.set(_job(job_id, "fail"))
+        _PLAN.set(_build_job_access(job_id, "fail"))
         super().fail(
             job_id,
             token,
@@ -61,7 +61,7 @@ class PlannedCalls(JobQueue):
         )
 
     def view(self, job_id: str) -> JobView:
-        _PLAN.set(_job(job_id, "view", reads=True))
+        _PLAN.set(_build_job_access(job_id, "view", reads=True))
         return super().view(job_id)
 
     def dead_letters(self) -> list[JobView]:
@@ -69,17 +69,17 @@ class PlannedCalls(JobQueue):
         return super().dead_letters()
 
     def retry_dead(self, job_id: str) -> None:
-        _PLAN.set(_job(job_id, "redrive"))
+        _PLAN.set(_build_job_access(job_id, "redrive"))
         super().retry_dead(job_id)
 
     def cancel(self, job_id: str) -> None:
-        _PLAN.set(_job(job_id, "cancel"))
+        _PLAN.set(_build_job_access(job_id, "cancel"))
         super().cancel(job_id)
 
     def renew(self, job_id: str, token: str, lease_millis: int, checkpoint: str | None = None) -> Lease:
-        _PLAN.set(_job(job_id, "renew"))
+        _PLAN.set(_build_job_access(job_id, "renew"))
         return super().renew(job_id, token, lease_millis, checkpoint)
 
     def release(self, job_id: str, token: str) -> None:
-        _PLAN.set(_job(job_id, "release"))
+        _PLAN.set(_build_job_access(job_id, "release"))
         super().release(job_id, token)

@@ -44,7 +44,7 @@ ATTEMPT_COLUMNS = ("number", *Attempt.__dataclass_fields__)
 NO_POSITION = Position()
 
 
-def _sql_type(annotation: Any) -> str:
+def _get_sql_type(annotation: Any) -> str:
     """Return the SQL type of a field that is annotated as a str or an int, optional or not."""
     field_type = next(iter(get_args(annotation)), annotation)
     if not issubclass(field_type, str | int):
@@ -53,7 +53,7 @@ def _sql_type(annotation: Any) -> str:
 
 
 COLUMN_TYPES = {
-    name: _sql_type(annotation)
+    name: _get_sql_type(annotation)
     for record in (Job, Position, Attempt)
     for name, annotation in get_type_hints(record).items()
 }

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 
 from jobqueue.ids import number_of
 from jobqueue.model import JobStatus
-from jobqueue.store import SEARCHED_ERROR, Search, lowered
+from jobqueue.store import MAX_SEARCHED_ERROR_CHARS, Search, lowered
 from jobqueue.stores.database import Dialect, Values
 from jobqueue.stores.statements import columns
 
@@ -20,7 +20,7 @@ from jobqueue.stores.statements import columns
 _HAS_TEXT = f"""(
     {{position}}(lower(type), :text) > 0 OR {{position}}(lower(tenant), :text) > 0
     OR {{position}}(lower(coalesce(request_key, '')), :text) > 0 OR {{position}}('j' || number, :text) > 0
-    OR {{position}}(lower(coalesce(substr(last_error, 1, {SEARCHED_ERROR}), '')), :text) > 0)"""
+    OR {{position}}(lower(coalesce(substr(last_error, 1, {MAX_SEARCHED_ERROR_CHARS}), '')), :text) > 0)"""
 
 
 def search_values(search: Search) -> Values:
@@ -45,9 +45,9 @@ def search_query(dialect: Dialect, values: Mapping[str, str]) -> str:
     # The indexes of tenants and types are sorted by state next. So a search for a tenant or type in any state
     # takes one walk per state, and merges them: a single walk would read all jobs to find a few.
     if "status" not in filters and ("tenant" in filters or "type" in filters):
-        walks = [_walk(dialect, {**filters, "status": f"'{status}'"}) for status in JobStatus]
+        walks = [_build_index_scan_query(dialect, {**filters, "status": f"'{status}'"}) for status in JobStatus]
     else:
-        walks = [_walk(dialect, filters)]
+        walks = [_build_index_scan_query(dialect, filters)]
     if len(walks) == 1 and "text" not in values:
         return walks[0]
 
@@ -69,11 +69,12 @@ def deaths_query(values: Mapping[str, str]) -> str:
         conditions.append(_HAS_TEXT)
     # IS TRUE: else a planner can walk along all dead letters, in place of the listed ones.
     return f"""
-        SELECT number, type, dead_reason, coalesce(substr(last_error, 1, {SEARCHED_ERROR}), '') FROM jobs
+        SELECT number, type, dead_reason, coalesce(substr(last_error, 1, {MAX_SEARCHED_ERROR_CHARS}), '')
+        FROM jobs
         WHERE {{is_listed}} AND ({" AND ".join(conditions)}) IS TRUE"""
 
 
-def _walk(dialect: Dialect, filters: Mapping[str, str]) -> str:
+def _build_index_scan_query(dialect: Dialect, filters: Mapping[str, str]) -> str:
     """Return the query for the newest jobs numbered below `:before` whose columns match `filters`.
 
     Given `status = 'DEAD'`, a planner can walk along all jobs by number and expect a match soon, though there
@@ -81,7 +82,7 @@ def _walk(dialect: Dialect, filters: Mapping[str, str]) -> str:
 
         (tenant, status) >= (:tenant, 'DEAD') AND (tenant, status, number) < (:tenant, 'DEAD', :before)
     """
-    indexed_column = _indexed_owner(filters)
+    indexed_column = _find_indexed_column(filters)
     in_range: list[str] = []  # the columns of that index before `number`; empty without a range
     if dialect.compares_rows and "status" in filters and "number" not in filters:
         in_range = ["status"] if indexed_column is None else [indexed_column, "status"]
@@ -89,16 +90,16 @@ def _walk(dialect: Dialect, filters: Mapping[str, str]) -> str:
 
     conditions = [f"{name} = {value}" for name, value in filters.items() if name not in in_range]
     if in_range:
-        conditions.append(f"{_row(*in_range)} >= {_row(*bounds)}")
+        conditions.append(f"{_format_row_value(*in_range)} >= {_format_row_value(*bounds)}")
     if indexed_column is not None and "status" in filters:
         conditions.append("status <> 'RUNNING'")  # a partial index is used only if the query implies its WHERE
-    conditions.append(f"{_row(*in_range, 'number')} < {_row(*bounds, ':before')}")
+    conditions.append(f"{_format_row_value(*in_range, 'number')} < {_format_row_value(*bounds, ':before')}")
 
     order = ", ".join(f"{name} DESC" for name in (*in_range, "number"))
     return f"SELECT {columns()} FROM jobs WHERE {' AND '.join(conditions)} ORDER BY {order} LIMIT :looked_at"
 
 
-def _indexed_owner(filters: Mapping[str, str]) -> str | None:
+def _find_indexed_column(filters: Mapping[str, str]) -> str | None:
     """Return "tenant" or "type" if the index on that column can serve these filters, and otherwise None."""
     if filters.get("status") == f"'{JobStatus.RUNNING}'":  # both indexes leave out running jobs
         return None
@@ -107,6 +108,6 @@ def _indexed_owner(filters: Mapping[str, str]) -> str | None:
     return "type" if "type" in filters else None
 
 
-def _row(*items: str) -> str:
+def _format_row_value(*items: str) -> str:
     """Return an SQL row value, such as `(tenant, status)`."""
     return f"({', '.join(items)})"

@@ -82,7 +82,8 @@ NEEDS: Mapping[Need, IndexGroup] = {
             """,
         ],
     ),
-    # The queue's statistics. `_make` also runs the dialect's `start_counting`, which creates `jobs_by_age`.
+    # The queue's statistics. `_create_index_group` also runs the dialect's `start_counting`, which creates
+    # `jobs_by_age`.
     "figures": IndexGroup("jobs_by_age", [_BY_STATUS]),
 }
 
@@ -130,7 +131,7 @@ class SecondaryIndexes:
             return
         for need in sorted(self.missing):
             try:
-                self._make(need)
+                self._create_index_group(need)
             except StoreError as error:
                 if not self._next_try:
                     _logger.warning(
@@ -141,19 +142,19 @@ class SecondaryIndexes:
             self.missing.remove(need)
             self.has.add(need)
 
-    def _make(self, need: Need) -> None:
+    def _create_index_group(self, need: Need) -> None:
         """Create the group of indexes named by `need` in its own transaction, unless the group exists."""
         database = self._database
         dialect = database.dialect
         group = NEEDS[need]
         try:
             database.begin_reading()  # usually it's there, and a reader must not wait for a writer to see that
-            if not self._exists(group.last_index):
+            if not self._index_exists(group.last_index):
                 database.commit()
                 database.begin_briefly()  # a write transaction that waits only briefly for other writers
                 database.lock("schema")
             # Check again: another process can have created them while this one waited for the lock.
-            if not self._exists(group.last_index):
+            if not self._index_exists(group.last_index):
                 counting = dialect.start_counting if need == "figures" else ()
                 with database.patiently():  # without the usual time limit for a statement
                     for text in (*dialect.lock_all, *group.statements, *counting):
@@ -163,6 +164,6 @@ class SecondaryIndexes:
             database.rollback()
             raise
 
-    def _exists(self, index: str) -> bool:
+    def _index_exists(self, index: str) -> bool:
         ((exists,),) = self._database.read(self._database.dialect.sql("SELECT {has_index}"), {"name": index})
         return bool(exists)

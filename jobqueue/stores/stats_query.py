@@ -58,7 +58,7 @@ STATS = f"""
 """
 
 
-class _Figure(NamedTuple):
+class _StatsRow(NamedTuple):
     """A row that the `STATS` query returned, without its label."""
 
     name: str
@@ -71,22 +71,22 @@ def stats_from(
     rows: Iterable[Row], schedule: PlainSchedule | LaneSchedule, refused_tokens: int, now: int
 ) -> Stats:
     """Build a `Stats` from the rows that the `STATS` query returned."""
-    figures: dict[str, list[_Figure]] = defaultdict(list)  # by label
+    figures: dict[str, list[_StatsRow]] = defaultdict(list)  # by label
     for label, name, type_, band, value in rows:
         if value is not None:
-            figures[label].append(_Figure(name, type_, band, value))
+            figures[label].append(_StatsRow(name, type_, band, value))
     # Without a tenant's name, a LIVE row is the total.
     live = [figure for figure in figures["LIVE"] if figure.name]
 
-    def total(label: str) -> int:
+    def get_total(label: str) -> int:
         return sum(figure.value for figure in figures[label] if not figure.name)
 
-    running = total(RUNNING)
-    by_status = {str(status): total(status) for status in JobStatus}
-    by_status[str(PENDING)] = total("LIVE") - running
+    running = get_total(RUNNING)
+    by_status = {str(status): get_total(status) for status in JobStatus}
+    by_status[str(PENDING)] = get_total("LIVE") - running
 
-    attempts = _sums(figures["attempts"], attrgetter("name"))
-    attempts["succeeded"] += total(SUCCEEDED)  # each SUCCEEDED job has exactly one successful attempt
+    attempts = _sum_by_key(figures["attempts"], attrgetter("name"))
+    attempts["succeeded"] += get_total(SUCCEEDED)  # each SUCCEEDED job has exactly one successful attempt
     started = attempts.total() + running
     succeeded = attempts["succeeded"]
     longest = next(iter(figures["running since"]), None)
@@ -94,11 +94,11 @@ def stats_from(
     return Stats(
         at=now,
         by_status=by_status,
-        by_band=dict.fromkeys(BANDS, 0) | dict(_sums(live, attrgetter("band"))),
-        by_tenant=dict(_sums(live, attrgetter("name"))),
-        by_type=dict(_sums(live, attrgetter("type"))),
-        oldest_ready_millis_by_band=_longest_waits(figures["ready since"], attrgetter("band"), now),
-        oldest_ready_millis_by_tenant=_longest_waits(figures["ready since"], attrgetter("name"), now),
+        by_band=dict.fromkeys(BANDS, 0) | dict(_sum_by_key(live, attrgetter("band"))),
+        by_tenant=dict(_sum_by_key(live, attrgetter("name"))),
+        by_type=dict(_sum_by_key(live, attrgetter("type"))),
+        oldest_ready_millis_by_band=_compute_longest_waits(figures["ready since"], attrgetter("band"), now),
+        oldest_ready_millis_by_tenant=_compute_longest_waits(figures["ready since"], attrgetter("name"), now),
         running=running,
         attempts_started=started,
         attempts_succeeded=succeeded,
@@ -109,13 +109,13 @@ def stats_from(
         refused_tokens=refused_tokens,
         promised_share=dict(schedule.promised_share()),
         actual_share=schedule.actual_share(),
-        redrives=total("redrives"),
+        redrives=get_total("redrives"),
         longest_running_id=None if longest is None else longest.name,
         longest_running_millis=0 if longest is None else max(0, now - longest.value),
     )
 
 
-def _sums(rows: list[_Figure], key: Callable[[_Figure], str]) -> Counter[str]:
+def _sum_by_key(rows: list[_StatsRow], key: Callable[[_StatsRow], str]) -> Counter[str]:
     """Return the sum of the rows' values for each key."""
     sums = Counter[str]()
     for row in rows:
@@ -123,7 +123,7 @@ def _sums(rows: list[_Figure], key: Callable[[_Figure], str]) -> Counter[str]:
     return sums
 
 
-def _longest_waits(rows: list[_Figure], key: Callable[[_Figure], str], now: int) -> dict[str, int]:
+def _compute_longest_waits(rows: list[_StatsRow], key: Callable[[_StatsRow], str], now: int) -> dict[str, int]:
     """Return for each key the milliseconds from the earliest timestamp in its rows until `now`."""
     waits: dict[str, int] = {}
     for row in rows:

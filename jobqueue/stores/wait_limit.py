@@ -20,17 +20,17 @@ REAL_TIME = MonotonicClock()
 _SLACK_SECONDS = 0.25
 """How long a call waits for its connection beyond its timeout. The overdue calls before it fail quickly."""
 
-_SHARE = ContextVar("share", default=1.0)
+_TIMEOUT_FRACTION = ContextVar("share", default=1.0)
 
 
 @contextmanager
 def shortened_waits(share: float) -> Iterator[None]:
     """Multiply the lock timeout of this thread's calls by the fraction `share` during the block."""
-    token = _SHARE.set(share)
+    token = _TIMEOUT_FRACTION.set(share)
     try:
         yield
     finally:
-        _SHARE.reset(token)
+        _TIMEOUT_FRACTION.reset(token)
 
 
 class WaitLimit:
@@ -67,7 +67,7 @@ class WaitLimit:
 
         With 0, the call can still take a lock that is free.
         """
-        millis = self._timeout_millis * _SHARE.get()
+        millis = self._timeout_millis * _TIMEOUT_FRACTION.get()
         if self._timed_out_at > self._began:
             millis -= REAL_TIME.now() - self._began
         return max(0, round(millis))

@@ -35,7 +35,7 @@ def play_baseline(player: Player) -> Run:
     # The first run has filled the program's caches, so with `auto` it can have more steps than later ones.
     plain = _play_without_fault(player, probes=True) if auto else first
     if not plain.story.steps:
-        raise _no_steps_error(player)
+        raise _build_no_steps_error(player)
     if auto:
         player.judge = build_judge(runner, first, plain)
     player.confirm(plain.story, probes=not auto)  # probing is slow, so only one run does it
@@ -55,13 +55,13 @@ def _play_without_fault(player: Player, *, probes: bool = False) -> Run:
         return run
     if isinstance(failure, NeverCompletesError):
         reason = f"the job never completes, even without a fault: {failure}"
-        raise _no_verdict_error(player, reason) from failure.__cause__
+        raise _build_no_verdict_error(player, reason) from failure.__cause__
 
     findings = player.findings
     # A Celery or RQ task that fails without a fault is the real cause.
     if findings.task_errors:
         task_error = next(iter(findings.task_errors.values()))
-        raise _no_verdict_error(player, str(task_error)) from task_error.__cause__
+        raise _build_no_verdict_error(player, str(task_error)) from task_error.__cause__
 
     if cause := chance.cause(findings):  # a sentence about random data, if the run has drawn any
         failure.add_note(cause)
@@ -71,7 +71,7 @@ def _play_without_fault(player: Player, *, probes: bool = False) -> Run:
     raise failure
 
 
-def _no_steps_error(player: Player) -> CrashTestError:
+def _build_no_steps_error(player: Player) -> CrashTestError:
     """Return the error for a job that made no step, with advice on how to watch its calls."""
     findings = player.findings
     advice = (
@@ -89,10 +89,10 @@ def _no_steps_error(player: Player) -> CrashTestError:
     problem = f"made no step (no watched call), so the test can't inject a fault. {advice}"
     if pool_line := findings.pool_at:
         return UnwatchedError(f"{player.name}: the job uses a thread pool at {pool_line}, but {problem}")
-    return _no_verdict_error(player, " ".join([f"the job {problem}", *findings.missing_hooks.values()]))
+    return _build_no_verdict_error(player, " ".join([f"the job {problem}", *findings.missing_hooks.values()]))
 
 
-def _no_verdict_error(player: Player, reason: str) -> CrashTestError:
+def _build_no_verdict_error(player: Player, reason: str) -> CrashTestError:
     """Return a `CrashTestError` that says why the crash test can't tell whether the job is safe.
 
     The message includes the warnings so far, which may explain the problem.

@@ -43,9 +43,9 @@ def build_judge(runner: Runner, first: Run, second: Run) -> Judge:
     findings = runner.findings
     shifted = _play_without_fault(runner, RunOptions(), SHIFT_SECONDS)
     try:
-        judge = _judge_of(runner, first, second, shifted)
+        judge = _build_judge_from_runs(runner, first, second, shifted)
         if not judge.subjects and not runner.asserts:  # there is neither an effect nor an assertion
-            raise _nothing_to_compare(findings)
+            raise _build_no_effects_error(findings)
     except CrashTestError as error:
         sentences = [f"{runner.name}: {error}"]
         if isinstance(error, UnsteadyError) and not findings.has_random_data:
@@ -60,7 +60,7 @@ def _play_without_fault(runner: Runner, options: RunOptions, shift_seconds: int)
     return runner.run(runner.new_world(plan=(), options=options), shift_seconds)
 
 
-def _judge_of(runner: Runner, first: Run, second: Run, shifted: Outcome) -> Judge:
+def _build_judge_from_runs(runner: Runner, first: Run, second: Run, shifted: Outcome) -> Judge:
     """Build a `Judge` that expects the effects of these three runs without faults.
 
     If the runs differ only because the first run did extra work, a new run replaces the first. For example, a
@@ -70,8 +70,8 @@ def _judge_of(runner: Runner, first: Run, second: Run, shifted: Outcome) -> Judg
     try:
         return Judge([second.outcome, first.outcome, shifted], play, runner.findings)
     except CrashTestError as error:
-        extra_steps = _steps_only_in(first.story, second.story)
-        first_only_did_more = extra_steps and not _steps_only_in(second.story, first.story)
+        extra_steps = _list_extra_effect_steps(first.story, second.story)
+        first_only_did_more = extra_steps and not _list_extra_effect_steps(second.story, first.story)
         if not first_only_did_more or not second.outcome.effects:
             raise
         try:
@@ -80,11 +80,11 @@ def _judge_of(runner: Runner, first: Run, second: Run, shifted: Outcome) -> Judg
             raise error from None
 
     for step in extra_steps:
-        _report_untested(step, runner.findings)
+        _report_untested_step(step, runner.findings)
     return judge
 
 
-def _steps_only_in(story: Story, other: Story) -> list[Line]:
+def _list_extra_effect_steps(story: Story, other: Story) -> list[Line]:
     """Return the steps with an effect that occur more often in `story` than in `other`."""
     extra_counts = _count_effects(story) - _count_effects(other)
     return [step for step in story.steps if (step.name, step.where) in extra_counts]
@@ -94,7 +94,7 @@ def _count_effects(story: Story) -> Counter[tuple[str, str]]:
     return Counter((step.name, step.where) for step in story.steps if step.changed)
 
 
-def _report_untested(step: Line, findings: Findings) -> None:
+def _report_untested_step(step: Line, findings: Findings) -> None:
     """Tell the user that no fault was injected at a step, because only the first run made that step."""
     note = f"Only the first run called {step.name} ({step.where}), so no fault was injected at that step."
     if step.where in findings.lines_run:  # the line ran again and made no step, so a library has a cache
@@ -104,7 +104,7 @@ def _report_untested(step: Line, findings: Findings) -> None:
         findings.warnings[step.where] = f"{note} {advice}"
 
 
-def _nothing_to_compare(findings: Findings) -> CrashTestError:
+def _build_no_effects_error(findings: Findings) -> CrashTestError:
     problem = (
         "in a run without faults, the job changes nothing that the test compares, so no run could fail. Give "
         "the job some work to do, use a fake that records its calls, or add an assertion."

@@ -35,11 +35,11 @@ from jobqueue.testing.story import (
 
 __tracebackhide__ = True  # hides this file's frames from pytest's tracebacks
 
-_REPLAYS_AGAINST_CHANCE = 8
+_REPLAYS_WITH_RANDOM_DATA = 8
 """With random data, a run must fail this often, and the run without faults must pass as often."""
 
 
-class _Candidate(NamedTuple):
+class _CandidatePlan(NamedTuple):
     """A plan of faults to try, with the points that its run must reach up to the plan's last move.
 
     A deterministic test always repeats those points.
@@ -65,24 +65,24 @@ class Search:
         baseline = play_baseline(self.player)
         plain = baseline.story
         if plain.harm:  # so there is nothing to search
-            return self._unsafe_without_a_fault(plain)
+            return self._build_unsafe_baseline_report(plain)
 
         failed: dict[frozenset[str], Story] = {}  # the first failing run with each set of faults
         tried = 1
         # A branch yields the extensions of one run that passed. The loop adds branches while it drains them.
-        branches = deque([self._extensions(baseline)])
-        for plan, expected_points in _drain(branches):
+        branches = deque([self._iter_longer_plans(baseline)])
+        for plan, expected_points in _drain_branches(branches):
             fault_kinds = frozenset(faults_of(plan))
             has_failing_faults = any(known <= fault_kinds for known in failed)
             if has_failing_faults:  # it would only show a known failure again
                 continue
             if tried == self.bounds.max_stories:
-                return self._report(plain, list(failed.values()), tried, stopped_at=len(plan))
+                return self._build_report(plain, list(failed.values()), tried, stopped_at=len(plan))
 
-            run = self._play(plan, expected_points)
+            run = self._play_plan(plan, expected_points)
             tried += 1
             if run.story.failure is None:
-                branches.append(self._extensions(run))
+                branches.append(self._iter_longer_plans(run))
             else:
                 failed[fault_kinds] = run.story
 
@@ -91,28 +91,28 @@ class Search:
                 f"{self.name}: there is no step at which the test can inject "
                 f"{' or '.join(self.bounds.faults)}. An overlap needs two jobs."
             )
-        self._try_variants(plain, failed)
+        self._try_error_variants(plain, failed)
         if not failed and CRASH in self.bounds.faults and self.player.findings.reads_clock_at:
             midnight.check(self.player.runner, plain)
-        return self._report(plain, list(failed.values()), tried)
+        return self._build_report(plain, list(failed.values()), tried)
 
-    def _play(self, plan: Plan, expected_points: list[Point]) -> Run:
+    def _play_plan(self, plan: Plan, expected_points: list[Point]) -> Run:
         run = self.player.play(plan)
         if run.story.points[: len(expected_points)] != expected_points:
             raise self.player.other_steps_error()
         return run
 
-    def _try_variants(self, plain: Story, failed: dict[frozenset[str], Story]) -> None:
+    def _try_error_variants(self, plain: Story, failed: dict[frozenset[str], Story]) -> None:
         """Repeat each single error and lost reply with the library's other exception classes.
 
         Add the failing runs to `failed`. These runs repeat runs that were already counted, so they aren't
         counted again.
         """
         moves = dict.fromkeys(chain.from_iterable(point.moves for point in plain.points))
-        for plan, expected_points in _extended((), plain.points, [move for move in moves if ":" in move]):
+        for plan, expected_points in _extend_plan((), plain.points, [move for move in moves if ":" in move]):
             kinds = frozenset(faults_of(plan))
             if kinds.issubset(self.bounds.faults) and kinds not in failed:
-                story = self._play(plan, expected_points).story
+                story = self._play_plan(plan, expected_points).story
                 if story.failure is None:
                     continue
                 step = next((step for step in story.steps if step.has_doubtful_error), None)
@@ -153,27 +153,27 @@ class Search:
                 "that error at that step. Run the test without story= to try the errors that can happen."
             )
         if not usable_plan and plain.harm:
-            return self._unsafe_without_a_fault(plain)
+            return self._build_unsafe_baseline_report(plain)
 
         story = run.story if usable_plan == plan else self.player.play(usable_plan).story
-        report = self._report(plain, [story] if story.failure else [], tried=1)
+        report = self._build_report(plain, [story] if story.failure else [], tried=1)
         return replace(report, replayed=plan, left_out=left_out)
 
-    def _unsafe_without_a_fault(self, plain: Story) -> Report:
+    def _build_unsafe_baseline_report(self, plain: Story) -> Report:
         plain.failure = AssertionError(plain.harm)
         return Report(self.name, self.bounds, stories=1, plain=plain, story=plain, unsafe_with=((),))
 
-    def _extensions(self, run: Run) -> Iterator[_Candidate]:
+    def _iter_longer_plans(self, run: Run) -> Iterator[_CandidatePlan]:
         """Return an iterator over the plans that add one fault or worker switch to this run's plan.
 
         The plans are built lazily.
         """
-        moves = self._moves_left(run)
+        moves = self._list_allowed_moves(run)
         if not moves:
             return iter(())  # this keeps none of the run's points in memory
-        return _extended(run.story.plan, run.story.points, moves)
+        return _extend_plan(run.story.plan, run.story.points, moves)
 
-    def _moves_left(self, run: Run) -> list[str]:
+    def _list_allowed_moves(self, run: Run) -> list[str]:
         """Return the faults and worker switches that can be added to a run's plan within the bounds."""
         plan = run.story.plan
         faults = faults_of(plan)
@@ -193,12 +193,14 @@ class Search:
             moves.append(SWITCH)
         return moves
 
-    def _report(self, plain: Story, failed: list[Story], tried: int, stopped_at: int | None = None) -> Report:
+    def _build_report(
+        self, plain: Story, failed: list[Story], tried: int, stopped_at: int | None = None
+    ) -> Report:
         """Build the search's report, after checking that its first failure can be reproduced."""
         player = self.player
         story = None
         if failed:
-            for _ in range(_REPLAYS_AGAINST_CHANCE if player.findings.random_source else 1):
+            for _ in range(_REPLAYS_WITH_RANDOM_DATA if player.findings.random_source else 1):
                 player.confirm(plain)  # state that accumulates across runs must not be blamed on a fault
                 story = player.confirm(failed[0])
         return Report(
@@ -216,16 +218,16 @@ class Search:
         )
 
 
-def _extended(plan: Plan, points: list[Point], moves: list[str]) -> Iterator[_Candidate]:
+def _extend_plan(plan: Plan, points: list[Point], moves: list[str]) -> Iterator[_CandidatePlan]:
     """Yield copies of `plan` that add one of `moves`, at each later point where that move is possible."""
     start = max((index + 1 for index, _ in plan), default=0)
     for move in moves:
         for index in range(start, len(points)):
             if move in points[index].moves:
-                yield _Candidate((*plan, (index, move)), expected_points=points[: index + 1])
+                yield _CandidatePlan((*plan, (index, move)), expected_points=points[: index + 1])
 
 
-def _drain(branches: deque[Iterator[_Candidate]]) -> Iterator[_Candidate]:
+def _drain_branches(branches: deque[Iterator[_CandidatePlan]]) -> Iterator[_CandidatePlan]:
     """Yield all candidate plans from a queue of iterators, including iterators that are appended meanwhile."""
     while branches:
         yield from branches.popleft()

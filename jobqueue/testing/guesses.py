@@ -37,10 +37,15 @@ def key_in(named: Iterable[tuple[object, object]], ignore: Container[str] = ()) 
     """
     doubtful = None
     for name, value in named:
-        if not isinstance(name, str) or not _can_be_key(name) or value is None or value in ("", b""):
+        if (
+            not isinstance(name, str)
+            or not _can_be_idempotency_key(name)
+            or value is None
+            or value in ("", b"")
+        ):
             continue
         text = value.decode(errors="replace") if isinstance(value, bytes) else str(value)
-        if _ALWAYS_A_KEY.fullmatch(_letters(name)):
+        if _ALWAYS_A_KEY.fullmatch(_normalize_name(name)):
             return Key(name, text, is_certain=True)
         if doubtful is None and name not in ignore:
             doubtful = Key(name, text, is_certain=False)
@@ -48,11 +53,13 @@ def key_in(named: Iterable[tuple[object, object]], ignore: Container[str] = ()) 
 
 
 @lru_cache(maxsize=1000)
-def _can_be_key(name: str) -> bool:
-    return bool(_ALWAYS_A_KEY.fullmatch(_letters(name)) or _SOMETIMES_A_KEY.fullmatch(_letters(name)))
+def _can_be_idempotency_key(name: str) -> bool:
+    return bool(
+        _ALWAYS_A_KEY.fullmatch(_normalize_name(name)) or _SOMETIMES_A_KEY.fullmatch(_normalize_name(name))
+    )
 
 
-def _letters(name: str) -> str:
+def _normalize_name(name: str) -> str:
     return re.sub(r"[-_]", "", name.lower())
 
 

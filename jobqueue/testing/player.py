@@ -99,7 +99,7 @@ class Player:
         with chance.noticed(findings) if probes else nullcontext():
             outcome = self.runner.run(world)
 
-        self._check(world, outcome)
+        self._judge_run(world, outcome)
         return Run(world.story, outcome, world.delivery.first_steps, world.delivery.changed_moves)
 
     def fits_with_dropped_errors(self, plan: Plan) -> bool:
@@ -113,7 +113,7 @@ class Player:
         outcome = self.runner.run(world)
         return not Run(world.story, outcome, world.delivery.first_steps, world.delivery.changed_moves).misfits()
 
-    def _check(self, world: World, outcome: Outcome) -> None:
+    def _judge_run(self, world: World, outcome: Outcome) -> None:
         """Decide whether a finished run failed in a way that the test's own assertions missed.
 
         If so, set `world.story.failure`. If the run passed, add any warnings about it.
@@ -126,12 +126,12 @@ class Player:
         counts_harm = world.has_faults and not self.tries_unwatched_calls
         if counts_harm and story.harm and story.failure is None:
             story.failure = AssertionError(story.harm)
-        self._check_pid(world)
+        self._check_process_id_use(world)
         if story.failure is None:
             self.runner.unchecked_calls.check(world)
             doubts.check(world)
 
-    def _check_pid(self, world: World) -> None:
+    def _check_process_id_use(self, world: World) -> None:
         """Warn if the job read back its own process id, for example from a lock file.
 
         If the run failed, raise `CrashTestError` instead. The simulated workers are threads with one process
@@ -160,15 +160,15 @@ class Player:
             raise self.other_steps_error()
         if (replay.failure is None) != (story.failure is None):
             failure = replay.failure or story.failure
-            raise self._not_deterministic(
+            raise self._build_nondeterminism_error(
                 f"the same run passed once and failed once ({error_text(failure)})"
             ) from failure
         return replay
 
     def other_steps_error(self) -> CrashTestError:
         """Return the error for a test that made different steps when a run was repeated."""
-        return self._not_deterministic("the job made different steps when a run was repeated")
+        return self._build_nondeterminism_error("the job made different steps when a run was repeated")
 
-    def _not_deterministic(self, symptom: str) -> CrashTestError:
+    def _build_nondeterminism_error(self, symptom: str) -> CrashTestError:
         cause = f"{chance.cause(self.findings)} {_HOW_TO_BE_DETERMINISTIC}".strip()
         return CrashTestError(f"{self.name} isn't deterministic: {symptom}. {cause}")

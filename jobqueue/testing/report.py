@@ -108,17 +108,17 @@ class Report:
 
         The warning about the `unwatched` calls comes first, followed by the `doubts`.
         """
-        return _non_empty(self._unwatched_warning(), *self.doubts)
+        return _drop_empty_texts(self._describe_unwatched_calls(), *self.doubts)
 
     @property
     def warning(self) -> str:
         """The warning about the `unwatched` calls, or "" if there are no such calls."""
-        return self._unwatched_warning()
+        return self._describe_unwatched_calls()
 
     def __repr__(self) -> str:
         if self.story is None:
-            return self._success_text()
-        return self._failure_text(self.story)
+            return self._describe_success()
+        return self._describe_failure(self.story)
 
     def _repr_html_(self) -> str:
         # Imported here, so that a test in a terminal doesn't load the simulator.
@@ -126,10 +126,10 @@ class Report:
 
         parts = [tag("b", self._headline())]
         if self.story is None:
-            paragraphs = [self._coverage(), *self._paragraphs_after_pass()]
+            paragraphs = [self._coverage(), *self._list_pass_paragraphs()]
         else:
             repeated = repeats(self.story, self.plain)
-            message = _failure_message(self.story)
+            message = _format_failure_message(self.story)
             parts.append(story_html(self.story, repeated))
             parts.append(tag("pre", message, style="white-space:pre-wrap;margin:8px 0"))
             paragraphs = self._paragraphs_after_failure(self.story)
@@ -151,20 +151,20 @@ class Report:
         classes = "tex2jax_ignore mathjax_ignore"
         return tag("div", raw="".join(parts), cls=classes, style=style)
 
-    def _success_text(self) -> str:
+    def _describe_success(self) -> str:
         summary = f"{self._headline()} {self._coverage()}"
-        paragraphs = self._paragraphs_after_pass()
+        paragraphs = self._list_pass_paragraphs()
         if not paragraphs:
             return summary
-        return escape_control_characters("\n".join(map(_wrap, [summary, *paragraphs])))
+        return escape_control_characters("\n".join(map(_wrap_paragraph, [summary, *paragraphs])))
 
-    def _failure_text(self, story: Story) -> str:
+    def _describe_failure(self, story: Story) -> str:
         repeated = repeats(story, self.plain)
         sections = [
             self._headline(),
             story_text(story, repeated),
-            _failure_message(story),
-            "\n".join(map(_wrap, self._paragraphs_after_failure(story))),
+            _format_failure_message(story),
+            "\n".join(map(_wrap_paragraph, self._paragraphs_after_failure(story))),
         ]
         return escape_control_characters("\n\n".join(sections).strip())
 
@@ -180,7 +180,7 @@ class Report:
         cause = " and then ".join(_FAULT_DESCRIPTIONS[fault] for fault in faults)
         return f"{self.name}: unsafe when {cause}."
 
-    def _unwatched_warning(self) -> str:
+    def _describe_unwatched_calls(self) -> str:
         if not self.unwatched:
             return ""
 
@@ -192,14 +192,14 @@ class Report:
             "@crash_test(auto=True), or watch each call with trial.patch."
         )
 
-    def _faults_tried(self) -> list[str]:
+    def _list_tried_faults(self) -> list[str]:
         """Return the kinds of fault that were tried, leaving out "overlap" if no two jobs could overlap."""
         can_overlap = any(OVERLAP in point.moves for point in self.plain.points)
         if can_overlap:
             return list(self.bounds.faults)
         return [fault for fault in self.bounds.faults if fault != OVERLAP]
 
-    def _stop_notice(self, stopped_at: int) -> str:
+    def _describe_early_stop(self, stopped_at: int) -> str:
         covered = plural(stopped_at - 1, "fault or switch", "faults and switches")
         return (
             f"The test stopped at max_stories={self.bounds.max_stories}. It tried every run with up to "
@@ -208,10 +208,10 @@ class Report:
 
     # -- a pass -------------------------------------------------------------------------------------------
 
-    def _paragraphs_after_pass(self) -> list[str]:
+    def _list_pass_paragraphs(self) -> list[str]:
         """Return the warnings and assumptions that qualify a passing result."""
         doubts = [f"Warning: {doubt}" for doubt in self.doubts]
-        return _non_empty(self._unwatched_warning(), *doubts, *self.notes)
+        return _drop_empty_texts(self._describe_unwatched_calls(), *doubts, *self.notes)
 
     def _coverage(self) -> str:
         """Describe which faults the crash test tried, and which it left out."""
@@ -219,7 +219,7 @@ class Report:
             injected = tuple(move for move in self.replayed if move not in self.left_out)
             return f"Only {plan_text(injected)} was replayed." if injected else "No fault was injected."
 
-        tried = self._faults_tried()
+        tried = self._list_tried_faults()
         steps = plural(len(self.plain.steps), "step")
         max_faults = plural(self.bounds.max_faults, "fault")
         text = f"Tried {', '.join(tried)} on {steps}, with up to {max_faults} in each run."
@@ -238,7 +238,7 @@ class Report:
             )
 
         if self.stopped_at is not None:
-            text += f" {self._stop_notice(self.stopped_at)}"
+            text += f" {self._describe_early_stop(self.stopped_at)}"
         return text
 
     def _find_read_then_write(self) -> str | None:
@@ -273,12 +273,12 @@ class Report:
             paragraphs.append(story.harm)
         # A replay runs a single story, so it knows nothing about the other faults.
         if not self.replayed:
-            paragraphs.append(self._verdict_on_other_faults())
-        paragraphs.append(self._unwatched_warning())
-        paragraphs.append(f"{_REPLAY_LABEL} {self._replay_decorator(story)}")
-        return _non_empty(*paragraphs)
+            paragraphs.append(self._describe_other_faults())
+        paragraphs.append(self._describe_unwatched_calls())
+        paragraphs.append(f"{_REPLAY_LABEL} {self._format_replay_decorator(story)}")
+        return _drop_empty_texts(*paragraphs)
 
-    def _verdict_on_other_faults(self) -> str:
+    def _describe_other_faults(self) -> str:
         sentences = []
 
         # The first entry belongs to the story that the report shows.
@@ -287,15 +287,15 @@ class Report:
             sentences.append(f"Also unsafe with: {also_unsafe}.")
 
         failed = set(chain.from_iterable(self.unsafe_with))
-        passed = [fault for fault in self._faults_tried() if fault not in failed]
+        passed = [fault for fault in self._list_tried_faults() if fault not in failed]
         if passed:
-            sentences.append(f"{self._pass_label()} with: {', '.join(passed)}.")
+            sentences.append(f"{self._choose_pass_label()} with: {', '.join(passed)}.")
 
         if self.stopped_at is not None:
-            sentences.append(self._stop_notice(self.stopped_at))
+            sentences.append(self._describe_early_stop(self.stopped_at))
         return " ".join(sentences)
 
-    def _pass_label(self) -> str:
+    def _choose_pass_label(self) -> str:
         """Return the label for the faults that caused no failure, such as "Safe" or "No failure so far".
 
         The label is the strongest claim that the search supports.
@@ -306,7 +306,7 @@ class Report:
             return "No failure"
         return "Safe"
 
-    def _replay_decorator(self, story: Story) -> str:
+    def _format_replay_decorator(self, story: Story) -> str:
         plan = plan_text(story.plan)
         if self.counts_unwatched:
             plan = f"{UNWATCHED} {plan}"
@@ -352,12 +352,12 @@ def in_notebook() -> bool:
     return ipython is not None and hasattr(ipython.get_ipython(), "kernel")
 
 
-def _failure_message(story: Story) -> str:
+def _format_failure_message(story: Story) -> str:
     failure = story.failure
     if isinstance(failure, NeverCompletesError):
         return f"The job never completes: {failure}"
     if story.harm and str(failure) == story.harm:
-        return _wrap(story.harm)
+        return _wrap_paragraph(story.harm)
     if not isinstance(failure, AssertionError):
         return error_text(failure)
     if str(failure):
@@ -368,11 +368,11 @@ def _failure_message(story: Story) -> str:
     return last_frame.line or "An assertion failed."
 
 
-def _non_empty(*texts: str) -> list[str]:
+def _drop_empty_texts(*texts: str) -> list[str]:
     return [text for text in texts if text]
 
 
-def _wrap(text: str) -> str:
+def _wrap_paragraph(text: str) -> str:
     if text.startswith(_REPLAY_LABEL):  # code to paste, which a line break inside a string would spoil
         return text
     return textwrap.fill(text, _TEXT_WIDTH, break_on_hyphens=False, break_long_words=False)

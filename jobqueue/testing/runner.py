@@ -129,7 +129,7 @@ class Runner:
         # The world is restored after the test's connections have closed, and before its folder is deleted.
         with ExitStack() as folders, world.entered(), ExitStack() as cleanup:
             trial = Trial(world.delivery, cleanup)
-            trial._join(world, self._hooks, folders)  # noqa: SLF001 - kept out of the API that tests use
+            trial._attach_to_run(world, self._hooks, folders)  # noqa: SLF001 - kept out of the API that tests use
             try:
                 self._body(trial)
             finally:

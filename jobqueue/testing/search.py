@@ -70,7 +70,7 @@ def crash_test(
     if max_switches is None:
         max_switches = 0 if auto else 2
     bounds = Bounds(
-        faults=_chosen_faults(faults, auto=auto),
+        faults=_parse_faults_option(faults, auto=auto),
         max_faults=check_integer("max_faults", max_faults, low=1),
         max_switches=check_integer("max_switches", max_switches, low=0),
         max_stories=check_integer("max_stories", max_stories, low=2),
@@ -84,8 +84,8 @@ def crash_test(
         replays_unwatched_calls=story is not None and story.startswith(UNWATCHED),
     )
     if test is None:  # written with parentheses, as in `@crash_test(auto=True)`
-        return functools.partial(_decorate, options=options)
-    return _decorate(test, options)
+        return functools.partial(_decorate_test, options=options)
+    return _decorate_test(test, options)
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,10 +98,10 @@ class _Options:
     replays_unwatched_calls: bool  # whether that plan was found by `_search_unwatched_calls`
 
 
-def _decorate(test: Callable[..., object], options: _Options) -> Any:
+def _decorate_test(test: Callable[..., object], options: _Options) -> Any:
     """Return the function that the test runner calls in place of `test`."""
     users_test = UsersTest(test)
-    make_report = functools.partial(_make_report, users_test, options)
+    make_report = functools.partial(_run_crash_test, users_test, options)
 
     @functools.wraps(test)
     def decorated(*args: object, **kwargs: object) -> None:
@@ -110,14 +110,14 @@ def _decorate(test: Callable[..., object], options: _Options) -> Any:
         except CrashTestError as error:
             keep_users_frames(error)
             raise
-        _give_verdict(report)
+        _raise_or_print_report(report)
 
     # pytest reads the fixtures from the signature.
     vars(decorated).update(__signature__=users_test.without_trial, report=make_report)
     return decorated
 
 
-def _make_report(test: UsersTest, options: _Options, /, *args: object, **kwargs: object) -> Report:
+def _run_crash_test(test: UsersTest, options: _Options, /, *args: object, **kwargs: object) -> Report:
     """Install the hooks, search for a failing run or replay the given one, and return the report.
 
     `args` and `kwargs` are the test's other arguments, such as its fixtures.
@@ -137,7 +137,7 @@ def _make_report(test: UsersTest, options: _Options, /, *args: object, **kwargs:
         return _search_unwatched_calls(runner, bounds) or report
 
 
-def _chosen_faults(faults: Iterable[str] | None, *, auto: bool) -> tuple[str, ...]:
+def _parse_faults_option(faults: Iterable[str] | None, *, auto: bool) -> tuple[str, ...]:
     """Validate the option `faults`, and return the fault names in the order in which they are tried."""
     if faults is None:
         return ALL_FAULTS if auto else FAULTS
@@ -165,7 +165,7 @@ def _search_unwatched_calls(runner: Runner, bounds: Bounds) -> Report | None:
     return report if report.is_unsafe else None
 
 
-def _give_verdict(report: Report) -> None:
+def _raise_or_print_report(report: Report) -> None:
     """Raise `UnsafeJobError` if the job is unsafe, or else print the report and issue its warnings.
 
     A notebook displays the report in both cases.

@@ -39,7 +39,7 @@ def story_text(story: Story, again: Container[Line] = ()) -> str:
 
     The lines in `again` are marked as repeats.
     """
-    rows = _rows(story, again)
+    rows = _build_table_rows(story, again)
     workers = story.workers
 
     longest = max((len(text) for _, text in rows), default=0)
@@ -66,7 +66,7 @@ def story_html(story: Story, repeated: Container[Line]) -> str:
     from jobqueue.simulation.drawing.svg import tag  # noqa: PLC0415
 
     steps = []
-    for line, text in _rows(story, repeated):
+    for line, text in _build_table_rows(story, repeated):
         if line in repeated:
             tint = _REPEAT_TINT
         elif line.fault:
@@ -82,24 +82,24 @@ def story_html(story: Story, repeated: Container[Line]) -> str:
     return worker_columns(story.workers, steps)
 
 
-def _rows(story: Story, repeated: Container[Line]) -> list[tuple[Line, str]]:
+def _build_table_rows(story: Story, repeated: Container[Line]) -> list[tuple[Line, str]]:
     """Return a (line, text) pair for each row of a run's table.
 
     Each stretch of hidden lines becomes one placeholder row.
     """
-    visible = _visible_indexes(story.lines, repeated)
+    visible = _choose_visible_indexes(story.lines, repeated)
     rows: list[tuple[Line, str]] = []
     for is_visible, indexes in groupby(range(len(story.lines)), key=lambda index: index in visible):
         lines = [story.lines[index] for index in indexes]
         if is_visible:
-            rows.extend((line, _line_text(line, repeated)) for line in lines)
+            rows.extend((line, _format_line(line, repeated)) for line in lines)
         else:
             placeholder = Line("", worker=lines[0].worker)
             rows.append((placeholder, f"... {plural(len(lines), 'line')} ..."))
     return rows
 
 
-def _visible_indexes(lines: list[Line], repeated: Container[Line]) -> set[int]:
+def _choose_visible_indexes(lines: list[Line], repeated: Container[Line]) -> set[int]:
     """Return the indexes of the run's lines that the table shows.
 
     A long run shows only the lines near its start, its end, a fault or a repeated effect.
@@ -114,7 +114,7 @@ def _visible_indexes(lines: list[Line], repeated: Container[Line]) -> set[int]:
     return visible
 
 
-def _line_text(line: Line, repeated: Container[Line]) -> str:
+def _format_line(line: Line, repeated: Container[Line]) -> str:
     parts = [_truncate(text) for text in (line.shown_words, line.outcome) if text]
     if line.error_class:
         parts.append(f"({line.error_class})")

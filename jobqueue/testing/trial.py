@@ -56,7 +56,7 @@ class Trial:
 
         self._connect_functions: list[object] = []  # the functions that `connect` has returned
 
-    def _join(self, world: World, hooks: Hooks, folders: ExitStack) -> None:
+    def _attach_to_run(self, world: World, hooks: Hooks, folders: ExitStack) -> None:
         """Attach the trial to a run's world and the search's hooks.
 
         `folders` deletes the temporary folders after the other clean-up, since Windows can't delete open files.
@@ -78,7 +78,7 @@ class Trial:
         if any(thing is connect for connect in self._connect_functions):  # its connections make their own steps
             return thing
         name = name or str(getattr(thing, "__name__", type(thing).__name__.lower()))
-        watcher = self._watcher_for(thing, raises)
+        watcher = self._build_watcher(thing, raises)
         if watcher.fake_object is not None and not isinstance(thing, Proxy):
             watcher = replace(watcher, fake_name=name)
             self._world.fakes.by_name.setdefault(name, thing)
@@ -99,7 +99,7 @@ class Trial:
         Each statement and each commit is a step. When the attempt ends, the connection is closed without
         a commit. The test can call the function too. The test's own connections are closed when the run ends.
         """
-        watcher = self._watcher_for(thing=None, raises=raises)
+        watcher = self._build_watcher(thing=None, raises=raises)
 
         def connect(*args: object, **kwargs: object) -> T:
             opener = partial(factory, *args, **kwargs)
@@ -144,7 +144,7 @@ class Trial:
         """
         world = self._world
         if not world.auto and world.fakes.by_name:
-            world.fakes.unread = reach.unread_fakes(world.fakes.by_name, _tests_frames())
+            world.fakes.unread = reach.unread_fakes(world.fakes.by_name, _list_test_function_frames())
         if world.auto and self._delivery.final_errors:
             failure = self._delivery.final_errors[0]
             raise CrashTestError(f"the job fails without any fault: {error_text(failure)}") from failure
@@ -168,7 +168,7 @@ class Trial:
                 self._folder_cleanup.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
             )
 
-    def _watcher_for(self, thing: object, raises: Raises) -> Watcher:
+    def _build_watcher(self, thing: object, raises: Raises) -> Watcher:
         """Build the `Watcher` that turns the calls to `thing` into steps.
 
         Its settings depend on whether `thing` is an ORM's object, a library's real client, or a fake.
@@ -177,7 +177,7 @@ class Trial:
         if raises is not None and not issubclass(error_class, BaseException):
             raise TypeError(f"raises: expected an exception or its class, got {raises!r}")
         errors = FaultErrors.both(raises)
-        library = _library_of(thing)
+        library = _get_top_level_package(thing)
         if library in {"django", "sqlalchemy"}:
             return Watcher(self._delivery, errors, tags=frozenset({Tag.ORM}))
         if library in self._hooks.errors:  # a real client: its own data says nothing about its effects
@@ -185,18 +185,18 @@ class Trial:
         return Watcher(self._delivery, errors, fake_object=thing, ignore=self._world.findings.ignore)
 
 
-def _tests_frames() -> list[FrameType]:
+def _list_test_function_frames() -> list[FrameType]:
     """Return the current stack's frames from the test function down to its call into the crash test."""
     frames = [frame for frame, _ in traceback.walk_stack(inspect.currentframe())]
-    from_the_test = dropwhile(_is_ours, frames)
-    return list(takewhile(lambda frame: not _is_ours(frame), from_the_test))
+    from_the_test = dropwhile(_is_crash_test_frame, frames)
+    return list(takewhile(lambda frame: not _is_crash_test_frame(frame), from_the_test))
 
 
-def _is_ours(frame: FrameType) -> bool:
+def _is_crash_test_frame(frame: FrameType) -> bool:
     return str(frame.f_globals.get("__name__")).startswith("jobqueue.testing.")
 
 
-def _library_of(thing: object) -> str:
+def _get_top_level_package(thing: object) -> str:
     """Return the name of the top-level package that a module, a function or an object comes from.
 
     For a Django model class, that is "django".

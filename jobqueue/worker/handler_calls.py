@@ -22,7 +22,7 @@ from jobqueue.worker.django_connections import with_own_connections
 if TYPE_CHECKING:
     from asyncio import Task
 
-LONGEST_TRACEBACK = 16_000
+MAX_TRACEBACK_CHARS = 16_000
 """The maximum length of a stored traceback. A longer traceback loses its beginning."""
 
 
@@ -81,7 +81,7 @@ def _drop_tracebacks(error: BaseException) -> None:
     errors = [error]
     with suppress(BaseException):  # reading an error's attributes can run the user's code
         for current in errors:  # the loop appends to this list
-            for related in (current.__cause__, current.__context__, *_members(current)):
+            for related in (current.__cause__, current.__context__, *_walk_error_group(current)):
                 if related is not None and id(related) not in seen:
                     seen.add(id(related))
                     errors.append(related)
@@ -106,15 +106,15 @@ def finished(
     if issubclass(type(returned), Awaitable):
         import asyncio  # noqa: PLC0415 - it's slow to import, and most workers don't need it
 
-        job = _awaited(returned, on_task)
+        job = _await_final_result(returned, on_task)
         returned = asyncio.run(job if around is None else around(job))
-    name = _unstarted_generator_name(returned)
+    name = _get_unstarted_generator_name(returned)
     if name is not None and name != "<genexpr>":  # a generator expression is a value, built after the work
         raise PermanentError(f"the handler returned the generator {name}(), {NEVER_RUNS}")
     return returned
 
 
-def _unstarted_generator_name(value: object) -> str | None:
+def _get_unstarted_generator_name(value: object) -> str | None:
     """Return a generator's name if its body hasn't started, or None for any other value."""
     if type(value) is GeneratorType and inspect.getgeneratorstate(value) == inspect.GEN_CREATED:
         return value.gi_code.co_name
@@ -123,7 +123,7 @@ def _unstarted_generator_name(value: object) -> str | None:
     return None
 
 
-async def _awaited(result: Any, on_task: OnTask | None) -> object:
+async def _await_final_result(result: Any, on_task: OnTask | None) -> object:
     """Await a result repeatedly, until it's no longer awaitable.
 
     Once isn't always enough, because a decorator that forgets `await` returns another coroutine.
@@ -144,7 +144,7 @@ def deciding_error(error: BaseException) -> BaseException:
     In an exception group, that's a `PermanentError`, or else the longest `RetryAfter`. Otherwise it's `error`.
     """
     with suppress(BaseException):  # reading an error's attributes can run the user's code
-        members = list(_members(error))
+        members = list(_walk_error_group(error))
         for member in members:
             if issubclass(type(member), PermanentError):
                 return member
@@ -156,12 +156,12 @@ def deciding_error(error: BaseException) -> BaseException:
     return error
 
 
-def _members(error: BaseException) -> Iterator[BaseException]:
+def _walk_error_group(error: BaseException) -> Iterator[BaseException]:
     """Yield an error and, if it's an exception group, every error inside it at any depth."""
     yield error
     if issubclass(type(error), BaseExceptionGroup):
         for member in cast("BaseExceptionGroup[BaseException]", error).exceptions:
-            yield from _members(member)
+            yield from _walk_error_group(member)
 
 
 def failure_from(error: BaseException) -> Ending:
@@ -181,21 +181,22 @@ def failure_from(error: BaseException) -> Ending:
 
 def traceback_of(error: BaseException) -> str:
     """Format a caught error's traceback, without the worker's and the event loop's own frames."""
-    # Start after the frame that caught it, or for an `async` handler after the last frame of `_awaited`.
+    # Start after the frame that caught it, or for an `async` handler after the last frame of
+    # `_await_final_result`.
     first = None if error.__traceback__ is None else error.__traceback__.tb_next
     frame = first
     while frame is not None:
-        if frame.tb_frame.f_code is _awaited.__code__:
+        if frame.tb_frame.f_code is _await_final_result.__code__:
             first = frame.tb_next
         frame = frame.tb_next
     while first is not None and first.tb_frame.f_globals.get("__package__") == "importlib":
         first = first.tb_next  # a module that fails to load: its own line matters, not Python's loader
-    return _storable("".join(traceback.format_exception(type(error), error, first)))
+    return _trim_traceback("".join(traceback.format_exception(type(error), error, first)))
 
 
-def _storable(text: str) -> str:
+def _trim_traceback(text: str) -> str:
     """Trim a traceback to its last `MAX_TRACEBACK_CHARS` characters, and make it safe for every store."""
-    cut = text if len(text) <= LONGEST_TRACEBACK else f"[cut]\n{text[-LONGEST_TRACEBACK:]}"
+    cut = text if len(text) <= MAX_TRACEBACK_CHARS else f"[cut]\n{text[-MAX_TRACEBACK_CHARS:]}"
     return error_text(cut.rstrip())
 
 
@@ -203,17 +204,19 @@ def stack_of(innermost: FrameType | None, task: "Task[Any] | None") -> str:
     """Return a running handler's current stack, formatted like a traceback."""
     frames = [] if innermost is None else [frame for frame, _ in traceback.walk_stack(innermost)]
     frames.reverse()
-    if task is not None and not any(frame.f_code is _awaited.__code__ for frame in frames):
-        frames = list(_waiting_frames(task.get_coro())) or frames  # a coroutine that waits is on no stack
+    if task is not None and not any(frame.f_code is _await_final_result.__code__ for frame in frames):
+        frames = (
+            list(_walk_coroutine_frames(task.get_coro())) or frames
+        )  # a coroutine that waits is on no stack
 
     # The handler's own frames begin after the last of ours.
-    ours = {run_handler.__code__, _awaited.__code__}
+    ours = {run_handler.__code__, _await_final_result.__code__}
     first = max((position for position, frame in enumerate(frames, 1) if frame.f_code in ours), default=0)
     stack = traceback.StackSummary.extract((frame, frame.f_lineno) for frame in frames[first:])
-    return _storable("".join(["Stack (most recent call last):\n", *stack.format()]))
+    return _trim_traceback("".join(["Stack (most recent call last):\n", *stack.format()]))
 
 
-def _waiting_frames(coroutine: Any) -> Iterator[FrameType]:
+def _walk_coroutine_frames(coroutine: Any) -> Iterator[FrameType]:
     """Yield the frames of a suspended coroutine and of those that it awaits, outermost first."""
     while type(coroutine) is CoroutineType and (frame := coroutine.cr_frame) is not None:
         yield frame

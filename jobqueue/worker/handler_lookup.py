@@ -39,7 +39,7 @@ def handlers_in(names: Mapping[str, Any]) -> dict[str, Handler]:
     >>> list(handlers_in({"greet": handler("hello")(lambda context: None)}))
     ['hello']
     """
-    return by_type(_named_in(names))
+    return by_type(_list_module_handlers(names))
 
 
 def listed_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]] | None:
@@ -56,7 +56,7 @@ def listed_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]] | None:
     return None
 
 
-def _named_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]]:
+def _list_module_handlers(names: Mapping[str, Any]) -> list[tuple[str, Handler]]:
     """Return the (job type, handler) pairs that a module's namespace defines.
 
     Those in its `handlers` variable come first, and then its `@handler` callables.
@@ -67,7 +67,7 @@ def _named_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]]:
         # `functools.wraps` copies marks. If the module also names the original, and the wrapper has types of
         # its own, the wrapper handles only those.
         copied = []
-        for inner in _layers(value)[1:]:
+        for inner in _list_wrapper_chain(value)[1:]:
             if inner in marked:
                 copied += marked_types(inner)
         own = [type_ for type_ in marked_types(value) if type_ not in copied]
@@ -81,20 +81,20 @@ def by_type(handlers: Handlers) -> dict[str, Handler]:
     If a type has two handlers, the last one wins, with a warning.
     """
     found: dict[str, Handler] = {}
-    for type_, function in _pairs_in(handlers):
+    for type_, function in _iter_type_handler_pairs(handlers):
         check_name("a type", type_)
         if not callable(function):
             raise TypeError(f"handlers[{type_!a}] is not callable")
-        body = _body_of(function)
+        body = _get_underlying_function(function)
         if inspect.isgeneratorfunction(body) or inspect.isasyncgenfunction(body):
-            raise TypeError(f"{_name_of(function)} is a generator function, {NEVER_RUNS}")
+            raise TypeError(f"{_format_function_name(function)} is a generator function, {NEVER_RUNS}")
         if type_ in found and found[type_] != function:
-            _logger.warning("%s", _two_handlers(type_, found[type_], function))
+            _logger.warning("%s", _describe_handler_conflict(type_, found[type_], function))
         found[type_] = function
     return found
 
 
-def _pairs_in(handlers: Handlers) -> Iterator[tuple[str, Handler]]:
+def _iter_type_handler_pairs(handlers: Handlers) -> Iterator[tuple[str, Handler]]:
     """Yield a (job type, handler) pair for each type of each handler."""
     for item in handlers.items() if isinstance(handlers, Mapping) else handlers:
         if not callable(item):
@@ -102,24 +102,31 @@ def _pairs_in(handlers: Handlers) -> Iterator[tuple[str, Handler]]:
             continue
         types = marked_types(item)
         if not types:
-            raise TypeError(f"handlers: {_name_of(item)} has no job type; mark it with @handler")
+            raise TypeError(f"handlers: {_format_function_name(item)} has no job type; mark it with @handler")
         for type_ in types:
             yield type_, item
 
 
-def _two_handlers(type_: str, loser: Handler, winner: Handler) -> str:
+def _describe_handler_conflict(type_: str, loser: Handler, winner: Handler) -> str:
     """Return the warning for a type with two handlers, of which `winner` runs."""
-    if loser in _layers(winner):
-        return f"type {type_!a} has two handlers, {_name_of(loser)} and a wrapper of it; the wrapper runs"
-    if winner in _layers(loser):
+    if loser in _list_wrapper_chain(winner):
         return (
-            f"type {type_!a} has two handlers, {_name_of(winner)} and a wrapper of it; the wrapper won't run. "
+            f"type {type_!a} has two handlers, {_format_function_name(loser)} and a wrapper of it; "
+            "the wrapper runs"
+        )
+    if winner in _list_wrapper_chain(loser):
+        return (
+            f"type {type_!a} has two handlers, {_format_function_name(winner)} and a wrapper of it; "
+            "the wrapper won't run. "
             "Put @handler only on the one that should run"
         )
-    return f"type {type_!a} has two handlers; {_name_of(winner)} runs, and {_name_of(loser)} doesn't"
+    return (
+        f"type {type_!a} has two handlers; {_format_function_name(winner)} runs, "
+        f"and {_format_function_name(loser)} doesn't"
+    )
 
 
-def _body_of(function: Handler) -> object:
+def _get_underlying_function(function: Handler) -> object:
     """Return the function that runs when a handler is called.
 
     This unwraps any `partial`, and takes the `__call__` method of a callable object.
@@ -129,25 +136,26 @@ def _body_of(function: Handler) -> object:
     return function if inspect.isroutine(function) else type(function).__call__
 
 
-def _name_of(function: object) -> str:
+def _format_function_name(function: object) -> str:
     name = getattr(function, "__qualname__", None)
     return repr(function) if name is None else f"{function.__module__}.{name}"
 
 
 def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
     """Return a warning for each `@handler` callable that won't run because no module name refers to it."""
-    named = _named_in(names)
+    named = _list_module_handlers(names)
     warnings = []
     for type_, function in marks:
         reached = []  # the module's handlers for this type, and the functions that they wrap
         for other_type, named_function in named:
             if other_type == type_:
-                reached += _layers(named_function)
+                reached += _list_wrapper_chain(named_function)
         # If no other callable is marked for this type, assume that the module's handler wraps this one.
         has_rivals = any(other_type == type_ and other is not function for other_type, other in marks)
         if not reached or (has_rivals and function not in reached):
             warnings.append(
-                f"{_name_of(function)} is marked for type {type_!a}, but won't run, because no name in the "
+                f"{_format_function_name(function)} is marked for type {type_!a}, but won't run, "
+                "because no name in the "
                 "module refers to it. Put @handler above other decorators, and give each function its own "
                 "name. If the handler is in another module, import it by name. If it's a method, add it to "
                 "the mapping `handlers`."
@@ -155,7 +163,7 @@ def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
     return warnings
 
 
-def _layers(function: Handler) -> list[Handler]:
+def _list_wrapper_chain(function: Handler) -> list[Handler]:
     """Return a callable, followed by the callables that it wraps with `functools.wraps`, outermost first."""
     layers = [function]
     while (inner := inspect.getattr_static(layers[-1], "__wrapped__", None)) and inner not in layers:

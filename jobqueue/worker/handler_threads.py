@@ -68,15 +68,15 @@ class Run:
         close_old_connections()
         # A copy, so the next job of this thread doesn't see the context variables that this one sets.
         variables = copy_context()
-        ending = variables.run(run_handler, self._handler, self.context, self._note_task)
+        ending = variables.run(run_handler, self._handler, self.context, self._remember_asyncio_task)
         _keep_decimal_context(variables)
         self._task = None  # it holds the handler's result or error
         close_old_connections()
         if self._is_stopped and ending.error is not None and not ending.permanent:
             ending = ending._replace(is_released=True)
-        return self._end(ending)
+        return self._set_ending_once(ending)
 
-    def _note_task(self, task: "Task[Any]") -> None:
+    def _remember_asyncio_task(self, task: "Task[Any]") -> None:
         self._task = task
         if self._is_cancelled:  # `cancel` was called before the task existed
             task.cancel()
@@ -88,7 +88,7 @@ class Run:
         """
         stack = stack_of(sys._current_frames().get(self._thread_id), self._task)  # noqa: SLF001 - the documented way
         error = f"TimeoutError: the handler was still running after {millis} ms"
-        if not self._end(Ending(error=error, traceback=stack)):
+        if not self._set_ending_once(Ending(error=error, traceback=stack)):
             return False
         self.context.stop()
         self.cancel()
@@ -110,7 +110,7 @@ class Run:
                 task.get_loop().call_soon_threadsafe(task.cancel)
         return task is not None
 
-    def _end(self, ending: Ending) -> bool:
+    def _set_ending_once(self, ending: Ending) -> bool:
         """Store the run's outcome unless it already has one, and return whether this call stored it."""
         if is_first := self._ended.acquire(blocking=False):
             self.ending = ending
@@ -196,20 +196,20 @@ class HandlerThreads:
     def is_batch_over(self) -> bool:
         """Return whether no queued job can start now."""
         with self._change:
-            return not self._can_begin()
+            return not self._can_start_next_run()
 
     def wait_for_free(self, millis: int) -> int:
         """Wait up to `millis` for a free thread, and return how many jobs could start now."""
         with self._change:
-            self._change.wait_for(lambda: self._free() > 0, millis / 1000)
-            return max(0, self._free())
+            self._change.wait_for(lambda: self._count_free_threads() > 0, millis / 1000)
+            return max(0, self._count_free_threads())
 
     def wait_for_end(self, millis: int) -> bool:
         """Wait up to `millis` for all queued and running jobs to end, and return whether they did."""
         with self._change:
             return self._change.wait_for(lambda: not self._running and not self._waiting, millis / 1000)
 
-    def _free(self) -> int:
+    def _count_free_threads(self) -> int:
         """Return how many more jobs could start now.
 
         The number is negative if the pool holds more jobs than it has threads.
@@ -222,11 +222,11 @@ class HandlerThreads:
 
     def _thread_loop(self, taken_over: Run | None = None) -> None:
         """Work on runs until the pool closes or this thread is replaced."""
-        run = taken_over or self._next(ended=None)
+        run = taken_over or self._wait_for_next_run(ended=None)
         while run is not None and self._work(run, self):
-            run = self._next(ended=run)
+            run = self._wait_for_next_run(ended=run)
 
-    def _next(self, ended: Run | None) -> Run | None:
+    def _wait_for_next_run(self, ended: Run | None) -> Run | None:
         """Remove the run that has ended, then wait for the next run and return it.
 
         Return None once the pool is closed and no run can start.
@@ -235,15 +235,15 @@ class HandlerThreads:
             if ended is not None:
                 self._running.remove(ended)
                 # Waking other threads is slow compared with a short job, so do it only if they can proceed.
-                if not self._waiting or self._free() > 0:
+                if not self._waiting or self._count_free_threads() > 0:
                     self._change.notify_all()
-            self._change.wait_for(lambda: self._can_begin() or self._is_closed)
-            if not self._can_begin():
+            self._change.wait_for(lambda: self._can_start_next_run() or self._is_closed)
+            if not self._can_start_next_run():
                 return None
             self._running.append(self._waiting.popleft())
             return self._running[-1]
 
-    def _can_begin(self) -> bool:
+    def _can_start_next_run(self) -> bool:
         """Return whether there is a queued run that can start now.
 
         A job that must run alone can start only after all running jobs have ended.

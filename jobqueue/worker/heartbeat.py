@@ -21,9 +21,9 @@ from jobqueue.worker.leasing import renews_many
 
 _logger = logging.getLogger("jobqueue.heartbeat")
 
-RENEW_PARTS = 3
+RENEWALS_PER_LEASE = 3
 """A lease is renewed each third of its length: if one renewal gets lost, the next still comes in time."""
-LOOK_MILLIS = 200
+CHECK_INTERVAL_MILLIS = 200
 """The longest that a worker's thread sleeps before it checks its clock and whether to stop."""
 
 Tell = Callable[[str, Lease | None, str], None]
@@ -78,7 +78,7 @@ class Heartbeat:
     ) -> None:
         self._queue = queue
         self._lease_millis = lease_millis
-        self._interval_millis = max(1, lease_millis // RENEW_PARTS)
+        self._interval_millis = max(1, lease_millis // RENEWALS_PER_LEASE)
         self._margin_millis = margin_millis
         self._time = time
         self._emit = tell
@@ -90,7 +90,9 @@ class Heartbeat:
 
     def add(self, lease: Lease, asked_at: int) -> HeldLease:
         """Start renewing a lease that was requested at `asked_at`."""
-        held = HeldLease(lease, asked_at + self._lease_millis, asked_at + self._lease_millis // RENEW_PARTS)
+        held = HeldLease(
+            lease, asked_at + self._lease_millis, asked_at + self._lease_millis // RENEWALS_PER_LEASE
+        )
         with self._lock:
             self._held[lease.job_id] = held
         return held
@@ -126,9 +128,9 @@ class Heartbeat:
         """
         never_set = threading.Event()
         while not is_over():
-            millis = LOOK_MILLIS
+            millis = CHECK_INTERVAL_MILLIS
             try:
-                millis = min(self.beat(), LOOK_MILLIS)
+                millis = min(self.beat(), CHECK_INTERVAL_MILLIS)
             except Exception:
                 _logger.exception("a renewal failed; the worker will try again")
             never_set.wait(millis / 1000)
@@ -169,7 +171,7 @@ class Heartbeat:
             except (StoreError, PermissionError) as error:
                 results = [error] * len(locked)
             for held, result in zip(locked, results, strict=True):
-                self._record_answer(held, asked_at, result)
+                self._record_renewal_result(held, asked_at, result)
         finally:
             for held in locked:
                 held.lock.release()
@@ -189,9 +191,9 @@ class Heartbeat:
                 result = self._queue.renew(lease.job_id, lease.token, self._lease_millis, *extra_args)
             except (JobQueueError, PermissionError) as error:
                 result = error
-            return self._record_answer(held, asked_at, result)
+            return self._record_renewal_result(held, asked_at, result)
 
-    def _record_answer(self, held: HeldLease, asked_at: int, result: Lease | Exception) -> bool:
+    def _record_renewal_result(self, held: HeldLease, asked_at: int, result: Lease | Exception) -> bool:
         """Update a held lease with a renewal's new lease or error, and return whether it was renewed."""
         before = held.lease
         if isinstance(result, Exception):
@@ -201,7 +203,7 @@ class Heartbeat:
         held.asked_at = None
         if isinstance(result, StoreError | PermissionError):
             # Neither error means that the lease is lost, so retry for as long as the lease lasts.
-            held.renew_at = asked_at + max(1, self._interval_millis // RENEW_PARTS)
+            held.renew_at = asked_at + max(1, self._interval_millis // RENEWALS_PER_LEASE)
             self.unanswered(before, result)
             return False
         if isinstance(result, Exception):

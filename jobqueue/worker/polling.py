@@ -13,16 +13,16 @@ from jobqueue.errors import StoreError
 from jobqueue.handlers import Handler
 from jobqueue.worker import leasing
 from jobqueue.worker.handler_threads import HandlerThreads, Run
-from jobqueue.worker.heartbeat import LOOK_MILLIS, Heartbeat, Tell
+from jobqueue.worker.heartbeat import CHECK_INTERVAL_MILLIS, Heartbeat, Tell
 from jobqueue.worker.leasing import LeasingQueue, PollSettings
 from jobqueue.worker.limit_log import LimitLog
 from jobqueue.worker.poison import Care, PoisonGuard
 from jobqueue.worker.reports import Polled, Reporter
 from jobqueue.worker.timers import StopSignal
 
-LONGEST_CLAIM_MILLIS = 1000
+MAX_LONG_POLL_MILLIS = 1000
 """The maximum time that one poll over HTTP waits for a job."""
-_LONG_POLL_PARTS = 10
+_LONG_POLL_DIVISOR = 10
 """A poll also waits at most a tenth of a lease, because the worker times a lease from its request."""
 
 
@@ -70,7 +70,7 @@ class Poller:
         self._was_slow = False  # the latest poll with a job took half a lease or more
         self._long_poll_millis = 0  # how long the queue may wait for work before it answers a poll
         if leasing.polls_wait(queue):
-            self._long_poll_millis = min(LONGEST_CLAIM_MILLIS, settings.lease_millis // _LONG_POLL_PARTS)
+            self._long_poll_millis = min(MAX_LONG_POLL_MILLIS, settings.lease_millis // _LONG_POLL_DIVISOR)
 
     def poll_until_stopped(self, threads: HandlerThreads, rest_millis: Callable[[int], int]) -> None:
         """Poll for jobs whenever a handler thread is free, until the worker is stopped.
@@ -81,14 +81,14 @@ class Poller:
             PermissionError: the queue doesn't accept the worker's token.
         """
         idle_polls = 0
-        with self._idle_wait() as wait_for_work:
+        with self._open_idle_waiter() as wait_for_work:
             while not self._stop.is_set():
                 if self._heart.denied is not None:
                     # Let the held jobs end first: an accepted report clears `denied`.
-                    if threads.wait_for_end(LOOK_MILLIS) and self._heart.denied is not None:
+                    if threads.wait_for_end(CHECK_INTERVAL_MILLIS) and self._heart.denied is not None:
                         raise self._heart.denied
                     continue
-                free = threads.wait_for_free(LOOK_MILLIS)
+                free = threads.wait_for_free(CHECK_INTERVAL_MILLIS)
                 if not free or self._stop.is_set():
                     continue
 
@@ -124,12 +124,12 @@ class Poller:
         The poll asks for one job per `free` thread, or for a whole batch if that is larger.
         """
         was_slow = self._was_slow
-        kept = self.hand_over(threads, self._ask(free, wait_millis), free=free)
+        kept = self.hand_over(threads, self._send_poll(free, wait_millis), free=free)
         if self._was_slow and not was_slow and not self._stop.is_set():  # its jobs were released
-            kept = self.hand_over(threads, self._ask(free, wait_millis), free=free)
+            kept = self.hand_over(threads, self._send_poll(free, wait_millis), free=free)
         return kept
 
-    def _ask(self, free: int, wait_millis: int) -> Polled:
+    def _send_poll(self, free: int, wait_millis: int) -> Polled:
         """Send one poll request to the queue, and return the leases with the time of the request."""
         settings = self._settings
         asked_at = self._time.now()
@@ -164,7 +164,7 @@ class Poller:
         # The worker counts a lease from when it asked. After a slow poll, as behind a backlog, too little is
         # left to renew it in time. But if every poll is slow, asking again wouldn't help.
         is_slow = 2 * (self._time.now() - polled.asked_at) >= self._settings.lease_millis
-        kept = [] if is_slow and not self._was_slow else self._runs_to_keep(runs, free)
+        kept = [] if is_slow and not self._was_slow else self._select_runs_to_keep(runs, free)
         if runs:
             self._was_slow = is_slow
         # Release the others before any handler starts: it could crash the process immediately.
@@ -174,7 +174,7 @@ class Poller:
         self._limit_log.update()
         return len(kept) - len(rejected)
 
-    def _runs_to_keep(self, runs: list[Run], free: int) -> list[Run]:
+    def _select_runs_to_keep(self, runs: list[Run], free: int) -> list[Run]:
         """Return the newly leased runs that the worker should keep instead of releasing.
 
         The list ends at the first job that must run alone. It's empty once the worker is stopping.
@@ -189,7 +189,7 @@ class Poller:
         return kept
 
     @contextmanager
-    def _idle_wait(self) -> Iterator[Callable[[int], object]]:
+    def _open_idle_waiter(self) -> Iterator[Callable[[int], object]]:
         """Yield the sleep function that an idle worker calls between polls.
 
         If the queue sends notifications, the function returns early when a job arrives.

@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 from jobqueue.worker.handler_threads import Run
 
-LONGEST_DELAY_MILLIS = 50
+MAX_DELAY_MILLIS = 50
 """How long a success waits for others, unless an earlier report is still under way."""
 
 
@@ -44,6 +44,6 @@ class Successes:
 
     def send_until(self, handlers_ended: threading.Event) -> None:
         """Report the collected runs every `MAX_DELAY_MILLIS`, and a last time once `handlers_ended` is set."""
-        while not handlers_ended.wait(LONGEST_DELAY_MILLIS / 1000):
+        while not handlers_ended.wait(MAX_DELAY_MILLIS / 1000):
             self.send()
         self.send()

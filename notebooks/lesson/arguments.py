@@ -29,23 +29,25 @@ _NOUNS: dict[object, str] = {
 }
 
 
-def with_explanation(helper: Callable[..., Any]) -> Callable[..., Any]:
+def explain_wrong_arguments(helper: Callable[..., Any]) -> Callable[..., Any]:
     """Wrap a helper so that a failure caused by a wrong argument raises a `TypeError` that explains it."""
 
     @wraps(helper)
-    def call(*args: object, **kwargs: object) -> object:
+    def call_helper(*args: object, **kwargs: object) -> object:
         try:
             return helper(*args, **kwargs)
         except Exception as error:
-            mistake = None if isinstance(error, LessonError) else _mistake(helper, args, kwargs)
+            mistake = None if isinstance(error, LessonError) else _describe_wrong_argument(helper, args, kwargs)
             if mistake is None:
                 raise
             raise TypeError(f"lesson.{helper.__name__}: {mistake}") from error
 
-    return call
+    return call_helper
 
 
-def _mistake(helper: Callable[..., Any], args: Sequence[object], kwargs: Mapping[str, object]) -> str | None:
+def _describe_wrong_argument(
+    helper: Callable[..., Any], args: Sequence[object], kwargs: Mapping[str, object]
+) -> str | None:
     """Return a sentence about the first wrong argument, or None if all arguments match the type hints."""
     signature = inspect.signature(helper)
     try:
@@ -55,7 +57,7 @@ def _mistake(helper: Callable[..., Any], args: Sequence[object], kwargs: Mapping
 
     for name, given in arguments.items():
         parameter = signature.parameters[name]
-        allowed_types = _classes_of(parameter.annotation)
+        allowed_types = _list_allowed_classes(parameter.annotation)
         values = [given]
         if parameter.kind is parameter.VAR_POSITIONAL:
             values = given
@@ -65,14 +67,16 @@ def _mistake(helper: Callable[..., Any], args: Sequence[object], kwargs: Mapping
         for value in values:
             if not isinstance(value, allowed_types):
                 wanted = " or ".join(
-                    dict.fromkeys(_noun(kind) for kind in allowed_types if kind is not NoneType)
+                    dict.fromkeys(_format_type_name(kind) for kind in allowed_types if kind is not NoneType)
                 )
-                found = _noun(Callable if inspect.isroutine(value) else type(value))
-                return f"`{name}` must be {wanted}, but it's {found}{_advice(value, allowed_types)}"
+                found = _format_type_name(Callable if inspect.isroutine(value) else type(value))
+                return (
+                    f"`{name}` must be {wanted}, but it's {found}{_suggest_argument_fix(value, allowed_types)}"
+                )
     return None
 
 
-def _classes_of(hint: Any) -> tuple[type, ...]:
+def _list_allowed_classes(hint: Any) -> tuple[type, ...]:
     """Return the classes that a type hint allows."""
     if isinstance(hint, str):  # a class of the crash test, which the lessons import only when they need it
         return (getattr(import_module("jobqueue.testing"), hint, object),)
@@ -83,13 +87,13 @@ def _classes_of(hint: Any) -> tuple[type, ...]:
     return (*kinds, int, float) if int in kinds or float in kinds else kinds
 
 
-def _noun(kind: Any) -> str:
+def _format_type_name(kind: Any) -> str:
     """Return a type's everyday name with its article, such as "a number" for `int`."""
     article = "an" if kind.__name__[0] in "AEIOUaeiou" else "a"
     return _NOUNS.get(kind, f"{article} {kind.__name__}")
 
 
-def _advice(value: object, allowed_types: Collection[object]) -> str:
+def _suggest_argument_fix(value: object, allowed_types: Collection[object]) -> str:
     """Return a hint to append to the error message if `value` is a common mistake, or else ""."""
     if Callable in allowed_types or type in allowed_types:
         return ". Pass only its name, without quotes or parentheses"

@@ -30,9 +30,11 @@ from lesson.workplace import folder
 
 _COMMANDS = ("check", "hint", "solution", "trace", "scenarios")
 """The commands of `jobkit` that work in a browser."""
-_DEMO_SECONDS = 10
+_MAX_DEMO_SECONDS = 10
 _STANDS_ALONE = "JOBKIT_STANDS_ALONE" in os.environ
-_NO_RACES = "This check needs threads, which this notebook doesn't have. Run it on the exercise's page."
+_NO_THREADS_MESSAGE = (
+    "This check needs threads, which this notebook doesn't have. Run it on the exercise's page."
+)
 
 
 def has_build_page() -> bool:
@@ -40,29 +42,29 @@ def has_build_page() -> bool:
     return "JOBKIT_BUILD_PAGE" in os.environ
 
 
-def add_commands(shell: Any) -> None:
+def register_jobkit_commands(shell: Any) -> None:
     """Let a cell run `!jobkit ...`.
 
     The command also works without the `!`, because reports print it as it's typed in a terminal.
     """
-    shell.system = _shell_command
-    shell.register_magic_function(lambda line: _shell_command(f"jobkit {line}"), magic_name="jobkit")
+    shell.system = _run_shell_command
+    shell.register_magic_function(lambda line: _run_shell_command(f"jobkit {line}"), magic_name="jobkit")
 
 
-def _shell_command(line: str) -> None:
+def _run_shell_command(line: str) -> None:
     """Run a cell's `!jobkit ...` line in this kernel, or print which commands a browser supports."""
     match shlex.split(line, comments=True):
         case ["jobkit", command, *arguments] if command in _COMMANDS:
-            output = _TextOnly(sys.stdout)
+            output = _TextOnlyStream(sys.stdout)
             with redirect_stdout(output), redirect_stderr(output):
-                _run([command, *arguments])
+                _run_jobkit_cli([command, *arguments])
         case _:
             sys.stdout.write(
                 f"A browser has no shell. Only these !jobkit commands work here: {', '.join(_COMMANDS)}.\n"
             )
 
 
-class _TextOnly(io.StringIO):
+class _TextOnlyStream(io.StringIO):
     """A stream that forwards text to another stream, and rejects bytes.
 
     The kernel's own stream accepts bytes, so Click would send bytes, which get lost.
@@ -78,20 +80,20 @@ class _TextOnly(io.StringIO):
         return length
 
 
-def jobkit(arguments: Sequence[str]) -> tuple[str, int]:
+def run_jobkit_in_kernel(arguments: Sequence[str]) -> tuple[str, int]:
     """Run a `jobkit` command in this kernel, and return its output and its exit code."""
     output = io.StringIO()
     with redirect_stdout(output), redirect_stderr(output):
-        exit_code = _run(arguments)
+        exit_code = _run_jobkit_cli(arguments)
     return output.getvalue(), exit_code
 
 
-def _run(arguments: Sequence[str]) -> int:
+def _run_jobkit_cli(arguments: Sequence[str]) -> int:
     """Run the `jobkit` command line, send the progress to the site, and return the exit code."""
     from webui.cli import main  # noqa: PLC0415 - slow to load, and only exercises need it
 
     if has_build_page():
-        PAGE.no_races = _NO_RACES
+        PAGE.no_races = _NO_THREADS_MESSAGE
     try:
         main.main(arguments, prog_name="jobkit")
     except SystemExit as end:
@@ -100,7 +102,7 @@ def _run(arguments: Sequence[str]) -> int:
 
 
 @contextmanager
-def time_limit(answer: Path) -> Iterator[None]:
+def limit_demo_time(answer: Path) -> Iterator[None]:
     """In a browser, stop an answer's top-level demo code if it runs for too long.
 
     No check runs the demo, so no check can catch an endless loop in it. Outside a browser, the learner can use
@@ -110,23 +112,26 @@ def time_limit(answer: Path) -> Iterator[None]:
         yield
         return
     try:
-        with watchdog(str(answer)) as dog, dog.limit(_DEMO_SECONDS):
+        with watchdog(str(answer)) as dog, dog.limit(_MAX_DEMO_SECONDS):
             yield
     except TooSlow:
-        sys.stdout.write(f"After the check, your cell ran for {_DEMO_SECONDS} s and was stopped.\n")
+        sys.stdout.write(f"After the check, your cell ran for {_MAX_DEMO_SECONDS} s and was stopped.\n")
 
 
-def below_report(exercise: Exercise, answer: Path) -> Shown:
+def render_report_footer(exercise: Exercise, answer: Path) -> Shown:
     """Return the links below a check's report, which download the answer and lead back to the site.
 
     If the next step can't run in this notebook, a card says where it can.
     """
     download_label = f"Download {answer.name} to hand in"
     content = f"data:text/x-python;base64,{b64encode(answer.read_bytes()).decode()}"
-    links = [tag("a", download_label, href=content, download=answer.name), site_link("course", "Course map")]
+    links = [
+        tag("a", download_label, href=content, download=answer.name),
+        render_site_link("course", "Course map"),
+    ]
     is_own_queue = exercise.id == OWN_QUEUE_ID
     if is_own_queue and has_build_page():
-        links.append(site_link("build", "Build your own queue"))
+        links.append(render_site_link("build", "Build your own queue"))
     html = tag("p", raw=" · ".join(filter(None, links)))
 
     progress = Progress.read(folder())
@@ -134,16 +139,18 @@ def below_report(exercise: Exercise, answer: Path) -> Shown:
     is_at_last_task = is_own_queue and progress.current_task(exercise) == last_task
     if is_at_last_task and has_build_page():
         html = (
-            _move_to_the_page(
+            _render_build_page_notice(
                 f"Task {last_task}", "The step “Pay once”, which fixes the double payment, runs there too."
             )
             + html
         )
     elif is_own_queue and progress.is_pay_once_due() and has_build_page():
-        html = _move_to_the_page("“Pay once”", "It's your next step, and fixes the double payment.") + html
+        html = (
+            _render_build_page_notice("“Pay once”", "It's your next step, and fixes the double payment.") + html
+        )
     elif is_at_last_task:
         note = f"{needs_the_kit(f'Task {last_task}', 'threads')} Put your file in the kit's `answers` folder."
-        html = card([rich(note), " ", site_link("get", "Get the kit")]) + html
+        html = card([rich(note), " ", render_site_link("get", "Get the kit")]) + html
         lesson = tag("a", "lesson 08b", href=f"{IDEAS['08b'].lesson}.ipynb")
         html += tag(
             "p", raw=f"A zombie's invoice is still paid twice. To learn the fix, continue with {lesson}."
@@ -151,9 +158,9 @@ def below_report(exercise: Exercise, answer: Path) -> Shown:
     return Shown(html, download_label)
 
 
-def _move_to_the_page(step: str, note: str) -> str:
+def _render_build_page_notice(step: str, note: str) -> str:
     """Return an HTML card that says that a step runs on the build page, and how to move the code there."""
-    page = site_link("build", "Build your own queue")
+    page = render_site_link("build", "Build your own queue")
     where = f"{step} runs on the page {page}. {note}"
     how = (
         "That page keeps its own copy of your code. To move your code there, press <b>Download</b> below, "
@@ -162,21 +169,21 @@ def _move_to_the_page(step: str, note: str) -> str:
     return card([tag("div", raw=where), tag("div", raw=how)])
 
 
-def task_address(task: int, exercise: str = OWN_QUEUE) -> str:
+def build_task_url(task: int, exercise: str = OWN_QUEUE) -> str:
     """Return the URL of a task on the site's page "Build your own queue"."""
     page = "build" if exercise == OWN_QUEUE else f"build/{exercise}"
-    return f"{_site_address()}{page}.html?task={task}"
+    return f"{_read_site_url()}{page}.html?task={task}"
 
 
-def site_link(page: str, words: str) -> str:
+def render_site_link(page: str, words: str) -> str:
     """Return an HTML link to a page of the site, such as "missions/zombie", or "" if there is no site."""
     if _STANDS_ALONE:
         return ""
     name, mark, anchor = page.partition("#")
-    return tag("a", words, href=f"{_site_address()}{name}.html{mark}{anchor}", target="_blank", rel="noopener")
+    return tag("a", words, href=f"{_read_site_url()}{name}.html{mark}{anchor}", target="_blank", rel="noopener")
 
 
-def _site_address() -> str:
+def _read_site_url() -> str:
     """Return the site's absolute URL.
 
     JupyterLab would treat a relative link as one of the learner's files.
@@ -198,6 +205,6 @@ def share_progress(progress: Progress, *, with_path: bool = False) -> None:
     done = [step.key for step in steps if progress.has_done(step)]
     done += [f"exercises/{name.partition('_')[0]}" for name in progress.exercises if progress.has_passed(name)]
 
-    channel = import_module("js").BroadcastChannel.new(f"progress {_site_address()}")
+    channel = import_module("js").BroadcastChannel.new(f"progress {_read_site_url()}")
     channel.postMessage(json.dumps({"done": done, "path": progress.course.path if with_path else ""}))
     channel.close()

@@ -9,7 +9,7 @@ from jobqueue.simulation.drawing import plot, plot_style
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown
 
-_MOST_NAMES = 6
+_MAX_NAMED_BARS = 6
 """With at most this many bars, every bar keeps its text label, even on a narrow screen."""
 
 
@@ -49,7 +49,7 @@ def bars(
     parts = []
     for index, (name, row) in enumerate(rows.items()):
         if len(rows) > 1:
-            parts.append(legend({name: looks.get(name, "plain")}))
+            parts.append(render_legend({name: looks.get(name, "plain")}))
         row_looks = [looks.get(name) or looks.get(label, "plain") for label in names]
         tooltips = [f"{name}, {label}: {words(number)}" for label, number in zip(names, row, strict=True)]
         marks = [plot.bars(row, top, row_looks, tooltips), plot.numbers_on_bars(row, top, words)]
@@ -57,13 +57,13 @@ def bars(
             marks.append(plot.threshold(limit_name, limit_height, top))
         parts.append(plot.plot(marks, top, words, f"{title}: {_describe_peak(name, row, names, axis, words)}"))
 
-    are_names = len(labels) <= _MOST_NAMES and all(isinstance(label, str) for label in labels)
+    are_names = len(labels) <= _MAX_NAMED_BARS and all(isinstance(label, str) for label in labels)
     parts.append(plot.names_of_bars(names) if are_names else plot.axis_of_bars(names))
     parts.append(tag("div", axis, cls="ch-unit"))
-    return Shown(chart_card(title, parts, says), _as_text(title, rows, words, says))
+    return Shown(render_chart_card(title, parts, says), _format_chart_as_text(title, rows, words, says))
 
 
-def chart_card(title: str, parts: Iterable[str], says: str = "") -> str:
+def render_chart_card(title: str, parts: Iterable[str], says: str = "") -> str:
     """Return plots on a card as HTML, between a title and an optional sentence."""
     html = tag("b", title) + "".join(parts)
     if says:
@@ -71,7 +71,7 @@ def chart_card(title: str, parts: Iterable[str], says: str = "") -> str:
     return tag("div", raw=tag("style", raw=plot_style.STYLE) + html, cls="ch-card")
 
 
-def legend(looks: Mapping[str, str]) -> str:
+def render_legend(looks: Mapping[str, str]) -> str:
     """Return a plot's legend as HTML, given the color style of each name."""
     entries = (tag("span", raw=f"{plot.key(look)} {tag('span', name)}") for name, look in looks.items())
     return tag("div", raw="".join(entries), cls="ch-legend")
@@ -89,7 +89,9 @@ def _describe_peak(
     return f"{name} is highest at {where}, with {words(max(row))}"
 
 
-def _as_text(title: str, rows: Mapping[str, Sequence[int]], words: Callable[[int], str], says: str) -> str:
+def _format_chart_as_text(
+    title: str, rows: Mapping[str, Sequence[int]], words: Callable[[int], str], says: str
+) -> str:
     width = max(map(len, rows), default=0)
     lines = [f"{name:<{width}}  {' '.join(map(words, row))}".rstrip() for name, row in rows.items()]
     return "\n".join([title, *lines, says]).rstrip("\n")

@@ -1,8 +1,8 @@
 """Defines an answer's classes and functions in the notebook's kernel, so that later cells can call them.
 
-`magic.py` calls `define` after it has checked a `%%exercise` cell. The answer runs in a namespace of its own,
-and its names are then copied into the notebook's. A name that the notebook has imported is left alone: an
-answer called `JobQueue` mustn't replace the one that the lesson's other cells use.
+`magic.py` calls `define_answer_in_kernel` after it has checked a `%%exercise` cell. The answer runs in a
+namespace of its own, and its names are then copied into the notebook's. A name that the notebook has imported
+is left alone: an answer called `JobQueue` mustn't replace the one that the lesson's other cells use.
 """
 
 import sys
@@ -12,7 +12,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from lesson.browser import time_limit
+from lesson.browser import limit_demo_time
 
 _MISSING = object()
 """The default for looking up a variable, whose value can be None."""
@@ -21,7 +21,7 @@ _DEFINED: dict[str, object] = {}
 """The notebook's names that answers have defined, with their values. A later answer can replace these."""
 
 
-def define(shell: Any, source: str, file: Path) -> str:
+def define_answer_in_kernel(shell: Any, source: str, file: Path) -> str:
     """Run an answer, and copy its top-level names into the notebook.
 
     Names that the notebook has imported stay unchanged. Return a note that lists those names, or "".
@@ -51,7 +51,7 @@ def _run_answer(shell: Any, source: str, file: Path) -> dict[str, Any]:
     # The shell's cache keeps these lines for tracebacks, also after the file has changed.
     cached_name = shell.compile.cache(source)
     try:
-        with _importing_from(file.parent), time_limit(file):
+        with _allow_imports_from(file.parent), limit_demo_time(file):
             code = compile(source, cached_name, "exec", dont_inherit=True)
             exec(code, namespace)  # noqa: S102 - the learner's cell
     except SystemExit:  # a demo can end with it
@@ -76,7 +76,7 @@ def _is_imported(name: str, notebook: dict[str, Any]) -> bool:
 
 
 @contextmanager
-def _importing_from(answers: Path) -> Iterator[None]:
+def _allow_imports_from(answers: Path) -> Iterator[None]:
     """Let an answer import the learner's other modules from the folder `answers`.
 
     The modules are unloaded afterward, so each run reads them again, as the check does.

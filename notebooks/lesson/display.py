@@ -61,7 +61,7 @@ class Shown:
         return self.html
 
 
-def scroll_here(place: Literal["start", "center"] = "start") -> str:
+def render_scroll_trigger(place: Literal["start", "center"] = "start") -> str:
     """Return HTML that scrolls its parent element into view once.
 
     After Shift+Enter, a verdict could otherwise be off the screen. `place` is the position in the window.
@@ -80,14 +80,14 @@ def card(parts: Iterable[str], *, right: bool | None = None) -> str:
     return tag("div", raw="".join(parts), style=f"{style}padding:8px 14px;margin:6px 0;max-width:800px")
 
 
-def message_card(lines: Sequence[str], *, right: bool | None = None) -> Shown:
+def build_message_card(lines: Sequence[str], *, right: bool | None = None) -> Shown:
     """Return a card with lines of plain text."""
     return Shown(card([tag("div", line) for line in lines], right=right), "\n".join(lines))
 
 
-def empty_log_card() -> Shown:
+def build_empty_log_card() -> Shown:
     """Return a card that explains that an empty event log leaves nothing to draw."""
-    return message_card(
+    return build_message_card(
         ["Nothing to draw: the log is empty. Create the queue with JobQueue(..., log=log), and submit a job."]
     )
 

@@ -9,7 +9,7 @@ from math import ceil
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown
-from lesson.shapes import box, centred, drawing, text
+from lesson.shapes import build_drawing, draw_box, draw_centered_text, draw_text
 
 # The distances from one box to the next, in `rounds` and in `crashes`.
 _SLOT_SPACING = 60
@@ -31,7 +31,7 @@ def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
     """
     if not set(bands) <= set(cycle):
         raise ValueError(f"rounds: the cycle {cycle} must have a slot for each of {bands}")
-    slots = _fill_slots(cycle, bands)
+    slots = _assign_jobs_to_slots(cycle, bands)
     row_width = _SLOT_SPACING * len(cycle)
 
     shapes = []
@@ -40,19 +40,19 @@ def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
         x = 100 + _SLOT_SPACING * column
         y = 14 + _ROUND_SPACING * row
         if column == 0:
-            shapes.append(text(f"round {row + 1}", x=16, y=y + 28, look="dr-quiet"))
+            shapes.append(draw_text(f"round {row + 1}", x=16, y=y + 28, look="dr-quiet"))
         shapes += _draw_slot(cycle[column], job_index, x, y)
         if yours is not None and job_index == yours:
-            shapes.append(box(x=x - 3, y=y - 3, width=56, height=52, look="dr-ring"))
-            shapes.append(text("yours", x=104 + row_width, y=y + 28, look="dr-bold dr-pink"))
+            shapes.append(draw_box(x=x - 3, y=y - 3, width=56, height=52, look="dr-ring"))
+            shapes.append(draw_text("yours", x=104 + row_width, y=y + 28, look="dr-bold dr-pink"))
     height = 18 + _ROUND_SPACING * ceil(len(slots) / len(cycle))
-    return drawing(shapes, f"Deliveries: {' '.join(bands)}", height=height, width=170 + row_width)
+    return build_drawing(shapes, f"Deliveries: {' '.join(bands)}", height=height, width=170 + row_width)
 
 
-def _fill_slots(cycle: str, bands: str) -> list[int | None]:
+def _assign_jobs_to_slots(cycle: str, bands: str) -> list[int | None]:
     """Return for each slot the index in `bands` of the job that took it, or None if it was skipped.
 
-    >>> _fill_slots("HHL", "HLH")
+    >>> _assign_jobs_to_slots("HHL", "HLH")
     [0, None, 1, 2]
     """
     slots: list[int | None] = []
@@ -66,14 +66,14 @@ def _fill_slots(cycle: str, bands: str) -> list[int | None]:
 def _draw_slot(band: str, job_index: int | None, x: int, y: int) -> list[str]:
     if job_index is None:
         return [
-            box(x=x, y=y, width=50, height=46, look="dr-never"),
-            centred(f"no {band}", x=x + 25, y=y + 28, look="dr-quiet"),
+            draw_box(x=x, y=y, width=50, height=46, look="dr-never"),
+            draw_centered_text(f"no {band}", x=x + 25, y=y + 28, look="dr-quiet"),
         ]
     return [
-        box(x=x, y=y, width=50, height=46, look="dr-ok"),
+        draw_box(x=x, y=y, width=50, height=46, look="dr-ok"),
         tag("rect", cls=f"cap-{band}", x=x + 2, y=y + 2, width=46, height=19, rx=4),
-        centred(band, x=x + 25, y=y + 17, look=f"on-cap on-{band}"),
-        centred(f"#{job_index + 1}", x=x + 25, y=y + 39, look="dr-code"),
+        draw_centered_text(band, x=x + 25, y=y + 17, look=f"on-cap on-{band}"),
+        draw_centered_text(f"#{job_index + 1}", x=x + 25, y=y + 39, look="dr-code"),
     ]
 
 
@@ -94,38 +94,42 @@ def crashes(orders: Mapping[str, Sequence[str]], survived: int, effect: str = "s
         outcome = {0: "✗ no email: lost", 1: "✓ 1 email"}.get(emails, f"✗ {emails} emails: duplicate")
 
         y = 48 + _ORDER_SPACING * row
-        shapes.append(text(name, x=16, y=y - 24, look="dr-bold"))
+        shapes.append(draw_text(name, x=16, y=y - 24, look="dr-bold"))
         shapes += _draw_crashed_attempt(steps, survived, effect, y)
         shapes += _draw_retry(by_b, effect, x=80 + _STEP_SPACING * len(steps), y=y)
-        shapes.append(box(outcome, x=714, y=y, width=192, height=40, look="dr-ok" if emails == 1 else "dr-bad"))
+        shapes.append(
+            draw_box(outcome, x=714, y=y, width=192, height=40, look="dr-ok" if emails == 1 else "dr-bad")
+        )
         sentences.append(
             f"{name}: A does {', '.join(by_a)} and crashes; B does {', '.join(by_b) or 'nothing'}. {outcome}"
         )
-    return drawing(shapes, "\n".join(sentences), height=12 + _ORDER_SPACING * len(orders))
+    return build_drawing(shapes, "\n".join(sentences), height=12 + _ORDER_SPACING * len(orders))
 
 
 def _draw_crashed_attempt(steps: Sequence[str], survived: int, effect: str, y: int) -> list[str]:
-    shapes = [text("A", x=16, y=y + 25, look="dr-bold")]
+    shapes = [draw_text("A", x=16, y=y + 25, look="dr-bold")]
     for index, step in enumerate(steps):
-        look = _look_of(step, effect) if index < survived else "dr-never"
-        shapes.append(box(step, x=38 + _STEP_SPACING * index, y=y, width=82, height=40, look=look))
+        look = _choose_step_css_class(step, effect) if index < survived else "dr-never"
+        shapes.append(draw_box(step, x=38 + _STEP_SPACING * index, y=y, width=82, height=40, look=look))
     crash_x = 27 + _STEP_SPACING * survived
     zigzag = tag("path", cls="dr-crack", d=f"M{crash_x + 4} {y - 8}l-8 18l8 8l-8 14l6 16")
-    return [*shapes, zigzag, centred("crash", x=crash_x, y=y + 63, look="dr-bold dr-red")]
+    return [*shapes, zigzag, draw_centered_text("crash", x=crash_x, y=y + 63, look="dr-bold dr-red")]
 
 
 def _draw_retry(steps: Sequence[str], effect: str, *, x: int, y: int) -> list[str]:
     if not steps:
-        return [text("A has reported, so there's no retry.", x=x, y=y + 25, look="dr-quiet")]
+        return [draw_text("A has reported, so there's no retry.", x=x, y=y + 25, look="dr-quiet")]
     shapes = [
-        text("the lease expires, and B gets the job", x=x, y=y - 8, look="dr-quiet"),
-        text("B", x=x, y=y + 25, look="dr-bold"),
+        draw_text("the lease expires, and B gets the job", x=x, y=y - 8, look="dr-quiet"),
+        draw_text("B", x=x, y=y + 25, look="dr-bold"),
     ]
     for index, step in enumerate(steps):
         left = x + 22 + _RETRY_STEP_SPACING * index
-        shapes.append(box(step, x=left, y=y, width=82, height=40, look=_look_of(step, effect)))
+        shapes.append(
+            draw_box(step, x=left, y=y, width=82, height=40, look=_choose_step_css_class(step, effect))
+        )
     return shapes
 
 
-def _look_of(step: str, effect: str) -> str:
+def _choose_step_css_class(step: str, effect: str) -> str:
     return "dr-run" if step == effect else "dr-plain"

@@ -1,6 +1,7 @@
 """Renders the check's report below an `%%exercise` cell, with a Hint button or the next step.
 
-`magic.py` shows a `FailedCheck`, or what `passed` returns. `progress.py` uses the links at a lesson's end too.
+`magic.py` shows a `FailedCheck`, or what `build_success_report` returns. `progress.py` uses the links at a
+lesson's end too.
 """
 
 import re
@@ -18,38 +19,40 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.feedback import Feedback
 from jobqueue.installation import with_programs
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import PRE, Shown, card, coloured, scroll_here
+from lesson.display import PRE, Shown, card, coloured, render_scroll_trigger
 from lesson.kernel import widgets_work
 from lesson.references import read_more
 from lesson.widgets import show_widget
 
 _ADDRESS = re.compile(r"(?:http:/|(?<=: ))/(?:[\w.:/?=@%~-]|&amp;)+")  # or a path below Jupyter's address
-_GO_ON = "Add this task to your code, and run the cell again. To try the example, paste it into another cell."
+_NEW_TASK_ADVICE = (
+    "Add this task to your code, and run the cell again. To try the example, paste it into another cell."
+)
 
 
-def rendered(markdown: str) -> str:
+def render_markdown(markdown: str) -> str:
     """Return a task's Markdown as HTML."""
     from markdown_it import MarkdownIt  # noqa: PLC0415 - slow to load, and only exercises need it
 
-    options = {"html": False, "highlight": lambda code, language, _: _code(code, language)}
+    options = {"html": False, "highlight": lambda code, language, _: _render_code_block(code, language)}
     return str(MarkdownIt("commonmark", options).enable("table").render(with_programs(markdown)))
 
 
-def _code(source: str, language: str) -> str:
+def _render_code_block(source: str, language: str) -> str:
     html = coloured(source, language) if language in {"python", "sql"} else escape(source)
     return tag("pre", raw=html, style=f"{PRE};margin:8px 0;font-size:12px")
 
 
-def _folded(title: str, html: str) -> str:
+def _render_collapsible(title: str, html: str) -> str:
     return tag("details", raw=tag("summary", title, style="cursor:pointer") + html, style="max-width:800px")
 
 
-def text_of(lines: Sequence[Line]) -> str:
+def join_report_lines(lines: Sequence[Line]) -> str:
     """Return a report's lines as plain text."""
     return "".join(f"{line.text}\n" for line in lines)
 
 
-def listing(text: str, report: Sequence[Line] = (), closing: str = "") -> str:
+def render_listing(text: str, report: Sequence[Line] = (), closing: str = "") -> str:
     """Return `text`, a report's lines and `closing` as one HTML `<pre>` block, with clickable links."""
     html = escape(text)
     for line in report:
@@ -63,7 +66,7 @@ def listing(text: str, report: Sequence[Line] = (), closing: str = "") -> str:
     )
 
 
-class Checked(Shown):
+class CheckReport(Shown):
     """A check's report on an answer, as a cell's output.
 
     Its metadata records when the cell ran, so that `jobkit grade` can find the newest answer.
@@ -77,7 +80,7 @@ class Checked(Shown):
         return {"text/html": self.html, "text/plain": self.text}, self.metadata
 
 
-class FailedCheck(Checked):
+class FailedCheck(CheckReport):
     """The report on an answer that isn't right yet.
 
     Args:
@@ -103,25 +106,25 @@ class FailedCheck(Checked):
     ) -> None:
         self._hint = hint
         self._links = ""
-        plain_text = notes + text_of(feedback.lines)
+        plain_text = notes + join_report_lines(feedback.lines)
         if task and feedback.task_done:
             done, points = feedback.task_done
             self._report = card([tag("b", done.text), tag("div", points.text)], right=True)
             if notes or feedback.report:
-                self._report += card([listing(notes, feedback.report)], right=False)
-            self._report += card([rendered(f"{task}\n\n{_GO_ON}")])
-            if steps := _before_task(pay_once, lesson):
+                self._report += card([render_listing(notes, feedback.report)], right=False)
+            self._report += card([render_markdown(f"{task}\n\n{_NEW_TASK_ADVICE}")])
+            if steps := _list_steps_before_task(pay_once, lesson):
                 self._links = card([step.html for step in steps])
                 plain_text += "".join(f"{step.text}\n\n" for step in steps)
-            plain_text += f"{task}\n\n{_GO_ON}"
+            plain_text += f"{task}\n\n{_NEW_TASK_ADVICE}"
         else:
             closing = "Change the cell, and run it again."
             plain_text += closing
-            self._report = card([listing(notes, feedback.lines, closing)], right=False)
+            self._report = card([render_listing(notes, feedback.lines, closing)], right=False)
             if task:
-                self._report += _folded("Read the task again", rendered(task))
+                self._report += _render_collapsible("Read the task again", render_markdown(task))
         advice = f"For a hint, run this in another cell: !jobkit hint {short}"
-        super().__init__(self._links + self._report + listing(advice), f"{plain_text} {advice}")
+        super().__init__(self._links + self._report + render_listing(advice), f"{plain_text} {advice}")
 
     def _ipython_display_(self) -> None:
         from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
@@ -131,7 +134,7 @@ class FailedCheck(Checked):
             return
         import ipywidgets  # noqa: PLC0415 - the lessons work without it
 
-        scroll = scroll_here()
+        scroll = render_scroll_trigger()
         still = Shown(self.html.removeprefix(self._links), self.text)
         if self._links:  # inside a widget, a link to a notebook would reload JupyterLab
             display({"text/html": scroll + self._links}, raw=True)
@@ -141,21 +144,21 @@ class FailedCheck(Checked):
         button = ipywidgets.Button(description="Hint")
         hints = ipywidgets.HTML()
 
-        def ask(_: object) -> None:
-            hints.value = card([listing(self._hint())])
+        def show_next_hint(_: object) -> None:
+            hints.value = card([render_listing(self._hint())])
 
-        button.on_click(ask)
+        button.on_click(show_next_hint)
         show_widget(ipywidgets.VBox([report, button, hints]), still, self.metadata)
 
 
-def _before_task(pay_once: Line | None, lesson: Idea | None) -> list[Shown]:
+def _list_steps_before_task(pay_once: Line | None, lesson: Idea | None) -> list[Shown]:
     """Return links to whichever of "Pay once" and a lesson the learner should do before a new task."""
     steps = []
     if pay_once:
-        steps.append(Shown(listing("", [pay_once]), pay_once.text))
+        steps.append(Shown(render_listing("", [pay_once]), pay_once.text))
     if lesson:
         lead = "After that" if pay_once else "Next"
-        link = _lesson_link(lesson)
+        link = _build_lesson_link(lesson)
         closing = "Then come back for the task below."
         steps.append(
             Shown(tag("div", raw=f"{lead}: {link.html}. {closing}"), f"{lead}: {link.text}. {closing}")
@@ -163,46 +166,51 @@ def _before_task(pay_once: Line | None, lesson: Idea | None) -> list[Shown]:
     return steps
 
 
-def folded_report(notes: str, feedback: Feedback, task: str) -> Shown:
+def build_collapsed_report(notes: str, feedback: Feedback, task: str) -> Shown:
     """Return a collapsed report, for an exercise whose pinned page already shows the task and the checks."""
     message = "Saved. The pinned page shows your task and its checks."
-    details = _folded("Show the report and the current task here", listing("", feedback.lines) + rendered(task))
-    parts = [listing(notes) if notes else "", tag("div", message), details]
-    return Checked(card(parts), f"{notes}{text_of(feedback.lines)}{message}")
+    details = _render_collapsible(
+        "Show the report and the current task here", render_listing("", feedback.lines) + render_markdown(task)
+    )
+    parts = [render_listing(notes) if notes else "", tag("div", message), details]
+    return CheckReport(card(parts), f"{notes}{join_report_lines(feedback.lines)}{message}")
 
 
-def passed(notes: str, feedback: Feedback, done: Exercise, work: Path) -> Shown:
+def build_success_report(notes: str, feedback: Feedback, done: Exercise, work: Path) -> Shown:
     """Return the report on a correct answer, with a link to the next step.
 
     `work` is the folder that contains `answers/`.
     """
     progress = Progress.read(work)
-    step = _next_step(done, progress)
-    parts = [listing(notes, feedback.lines)]
-    plain_text = notes + text_of(feedback.lines)
+    step = _build_next_step_message(done, progress)
+    parts = [render_listing(notes, feedback.lines)]
+    plain_text = notes + join_report_lines(feedback.lines)
     if done.id != OWN_QUEUE_ID:  # that exercise's report ends with a single next step
         parts.append(
-            _folded("Compare your code with the kit's solution", _code(done.text("solution.py"), "python"))
+            _render_collapsible(
+                "Compare your code with the kit's solution",
+                _render_code_block(done.text("solution.py"), "python"),
+            )
         )
         plain_text += f"Compare your code with the kit's solution: !jobkit solution {done.short}\n"
     elif progress.is_at_last_step() and not any(line.tone == "link" for line in feedback.lines):  # no board
-        link = _lesson_link(idea_for_task(1, PART_TWO))
+        link = _build_lesson_link(idea_for_task(1, PART_TWO))
         step = Shown(f"Continue to part two: {link.html}", f"Continue to part two: {link.text}")
-    html = scroll_here() + card([*parts, tag("div", raw=step.html)], right=True)
-    return Checked(html, plain_text + step.text)
+    html = render_scroll_trigger() + card([*parts, tag("div", raw=step.html)], right=True)
+    return CheckReport(html, plain_text + step.text)
 
 
-def _next_step(done: Exercise, progress: Progress) -> Shown:
+def _build_next_step_message(done: Exercise, progress: Progress) -> Shown:
     """Return a link to the next open exercise, after a link to the lesson that comes before it.
 
     If the learning path is finished, return a message that says so instead.
     """
     following = after_pass(progress, done)
     if following.finished_path:
-        return path_done(following.finished_path)
+        return build_path_done_message(following.finished_path)
     links = []
     if idea := following.lesson:
-        links.append(_lesson_link(idea))
+        links.append(_build_lesson_link(idea))
     if following.exercise:
         links.append(exercise_link(following.exercise))
     if not links:
@@ -212,7 +220,7 @@ def _next_step(done: Exercise, progress: Progress) -> Shown:
     return Shown(f"Next: {html}", f"Next: {text}")
 
 
-def path_done(outlook: Outlook) -> Shown:
+def build_path_done_message(outlook: Outlook) -> Shown:
     """Return a message that the learning path is done, with the skills gained and the path to take next."""
     head = f"Your path “{outlook.path.title}” is done. You can now:"
     items = tag("ul", raw="".join(tag("li", skill) for skill in outlook.path.can_now), style="margin:4px 0")
@@ -235,25 +243,25 @@ def exercise_link(name: str) -> Shown:
 
     If the current folder has no such notebook, return instructions for starting the exercise in a cell.
     """
-    folder = next((path for path in folders() if name in {path.name, _short_name(path.name)}), None)
+    folder = next((path for path in folders() if name in {path.name, _shorten_exercise_id(path.name)}), None)
     if folder is None:
         raise LookupError(f'there is no exercise {name!r}. A name looks like "ex03"')
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
     if Path(f"{folder.name}.ipynb").exists():
         topic = title.partition(": ")[2] or title  # the heading begins with the id, as in "ex03: tokens"
-        return Shown(_link(topic[:1].upper() + topic[1:], folder.name), title)
-    text = f"{title}. To begin, run this in an empty cell: %%exercise {_short_name(folder.name)}"
+        return Shown(_render_notebook_link(topic[:1].upper() + topic[1:], folder.name), title)
+    text = f"{title}. To begin, run this in an empty cell: %%exercise {_shorten_exercise_id(folder.name)}"
     return Shown(escape(text), text)
 
 
-def _lesson_link(idea: Idea) -> Shown:
-    return Shown(_link(idea.title, idea.lesson), f"lesson {idea.number}, {idea.title}")
+def _build_lesson_link(idea: Idea) -> Shown:
+    return Shown(_render_notebook_link(idea.title, idea.lesson), f"lesson {idea.number}, {idea.title}")
 
 
-def _link(label: str, notebook: str) -> str:
+def _render_notebook_link(label: str, notebook: str) -> str:
     return tag("a", raw=tag("b", label), href=f"{notebook}.ipynb")
 
 
-def _short_name(exercise_id: str) -> str:
+def _shorten_exercise_id(exercise_id: str) -> str:
     """Return the part of an exercise's id before its first underscore, such as "ex03"."""
     return exercise_id.partition("_")[0]

@@ -17,8 +17,8 @@ def hand_over(notebooks: Path) -> bool:
 
     Return whether the package was replaced.
     """
-    package = _installed_package()
-    if package is None or _is_kit(notebooks.resolve().parent):
+    package = _find_installed_package()
+    if package is None or _is_kit_root(notebooks.resolve().parent):
         return False
     spec = spec_from_file_location("lesson", package / "__init__.py")
     if spec is None or spec.loader is None:
@@ -32,16 +32,16 @@ def hand_over(notebooks: Path) -> bool:
     return True
 
 
-def _installed_package() -> Path | None:
+def _find_installed_package() -> Path | None:
     for folder in map(Path, sys.path):
         package = folder / "notebooks" / "lesson"
         # A kit without handover.py is older, and would put `answers/` inside the folder.
-        if _is_kit(folder) and (package / "handover.py").is_file():
+        if _is_kit_root(folder) and (package / "handover.py").is_file():
             return package.resolve()
     return None
 
 
-def _is_kit(folder: Path) -> bool:
+def _is_kit_root(folder: Path) -> bool:
     try:
         return all((folder / name / "__init__.py").is_file() for name in ("jobqueue", "exercises", "webui"))
     except OSError:  # Python can't import from a folder that it can't read, either

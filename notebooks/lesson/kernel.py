@@ -23,7 +23,7 @@ In a kernel that a program runs, nobody can click, and buttons would only hide t
 """
 
 
-def shell() -> Any:
+def find_ipython_shell() -> Any:
     """Return the IPython shell that runs the cells, or None outside a notebook."""
     return getattr(builtins, "get_ipython", lambda: None)()
 

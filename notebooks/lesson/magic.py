@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from exercises.cell_starter import for_a_cell
 from exercises.course import OWN_QUEUE_ID, QUEUE_IDS
-from exercises.files import read_whole, write_whole
+from exercises.files import read_when_free, write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import about_the_copy
 from exercises.grader.judging.answer_session import needs_the_kit
@@ -28,17 +28,23 @@ from exercises.grader.reports import tasks
 from exercises.grader.reports.feedback import Feedback
 from jobqueue.installation import NO_COLORS, module_command
 from lesson import browser, kernel
-from lesson.definitions import define
+from lesson.definitions import define_answer_in_kernel
 from lesson.display import Shown, card
-from lesson.embedding import SHOWN_BESIDE
-from lesson.exercise_report import FailedCheck, folded_report, listing, passed, rendered
+from lesson.embedding import PINNED_EXERCISES
+from lesson.exercise_report import (
+    FailedCheck,
+    build_collapsed_report,
+    build_success_report,
+    render_listing,
+    render_markdown,
+)
 from lesson.kernel import IN_BROWSER
 from lesson.workplace import folder
 
-_RAN_TO_ITS_END = (0, 1)
+_FINISHED_EXIT_CODES = (0, 1)
 """The exit codes of a check that didn't have to stop the answer. Any other answer could hang the kernel."""
 _NOT_RUN = "Your code could hang, so it wasn't run in the notebook. Other cells still see the old version.\n\n"
-_WRITTEN: dict[Path, str] = {}
+_LAST_WRITTEN_TEXT: dict[Path, str] = {}
 """The text that this kernel last wrote to each answer file. Any other content is backed up first."""
 
 
@@ -47,16 +53,16 @@ def register(shell: Any) -> None:
     if shell is not None:
         shell.register_magic_function(exercise, magic_kind="cell", magic_name="exercise")
         if IN_BROWSER:
-            browser.add_commands(shell)
-        if _with_a_body not in shell.input_transformers_cleanup:
-            shell.input_transformers_cleanup.insert(0, _with_the_magic_first)
-            shell.input_transformers_cleanup.append(_with_a_body)
+            browser.register_jobkit_commands(shell)
+        if _pad_empty_exercise_cell not in shell.input_transformers_cleanup:
+            shell.input_transformers_cleanup.insert(0, _move_magic_to_first_line)
+            shell.input_transformers_cleanup.append(_pad_empty_exercise_cell)
 
 
-def _with_the_magic_first(lines: list[str]) -> list[str]:
+def _move_magic_to_first_line(lines: list[str]) -> list[str]:
     r"""Move `%%exercise` to the cell's first line, the only place where IPython recognizes a cell magic.
 
-    >>> _with_the_magic_first(["# Ada\n", "%%exercise ex03\n", "x = 1\n"])
+    >>> _move_magic_to_first_line(["# Ada\n", "%%exercise ex03\n", "x = 1\n"])
     ['%%exercise ex03\n', '# Ada\n', 'x = 1\n']
     """
     index = next((index for index, line in enumerate(lines) if line.startswith("%%exercise ")), 0)
@@ -69,10 +75,10 @@ def _with_the_magic_first(lines: list[str]) -> list[str]:
     return [lines[index], *lines[:index], *lines[index + 1 :]]
 
 
-def _with_a_body(lines: list[str]) -> list[str]:
+def _pad_empty_exercise_cell(lines: list[str]) -> list[str]:
     r"""Add a blank line to an empty `%%exercise` cell, because IPython rejects a cell magic without a body.
 
-    >>> _with_a_body(["%%exercise ex03\n"])
+    >>> _pad_empty_exercise_cell(["%%exercise ex03\n"])
     ['%%exercise ex03\n', '\n']
     """
     is_empty = lines and lines[0].startswith("%%exercise ") and not "".join(lines[1:]).strip()
@@ -89,60 +95,66 @@ def exercise(line: str, cell: str) -> Shown:
         chosen = find(line)
         if IN_BROWSER and (feature := missing_feature(chosen)):
             message = needs_the_kit(chosen.short, feature)
-            return Shown(card([listing(message), browser.site_link("get", "Get the kit")]), message)
+            return Shown(
+                card([render_listing(message), browser.render_site_link("get", "Get the kit")]), message
+            )
         answer = AnswerFile.of(chosen, folder())
         is_empty = not cell.strip()
         if chosen.grows_from and (is_empty or _is_starter(cell, chosen)):
             return (
-                _fill_cell(answer, chosen, with_task=True)
+                _fill_cell_with_code(answer, chosen, with_task=True)
                 if answer.read_work(chosen)
-                else _fill_with_copy(answer, chosen)
+                else _fill_cell_from_prior_answer(answer, chosen)
             )
-        if is_empty or (_is_starter(cell, chosen) and _has_other_work(answer, chosen)):
-            return _fill_cell(answer, chosen, with_task=is_empty)
+        if is_empty or (_is_starter(cell, chosen) and _has_work_from_elsewhere(answer, chosen)):
+            return _fill_cell_with_code(answer, chosen, with_task=is_empty)
         notes = _write_answer(answer, cell, chosen)
     except (ExerciseError, OSError) as problem:
-        return Shown(card([listing(str(problem))], right=False), str(problem))
-    return _check(answer, chosen, cell, notes)
+        return Shown(card([render_listing(str(problem))], right=False), str(problem))
+    return _check_saved_answer(answer, chosen, cell, notes)
 
 
-def _check(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown:
+def _check_saved_answer(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown:
     """Check the saved answer, and define its names in the kernel.
 
     `cell` is the answer's text. `notes` is shown above the report.
     """
-    if not IN_BROWSER or kernel.shell() is None:
-        return _report(answer, chosen, cell, notes)
+    if not IN_BROWSER or kernel.find_ipython_shell() is None:
+        return _run_check_and_build_report(answer, chosen, cell, notes)
     from IPython.display import display  # noqa: PLC0415 - only a notebook gets here
 
     if not answer.task.exists():  # the last hint points to this file
         answer.start(chosen)
     with kernel.status_line() as show_status:
         show_status("Checking your code ...")
-        display(_report(answer, chosen, cell, notes))
-    return browser.below_report(chosen, answer.path)
+        display(_run_check_and_build_report(answer, chosen, cell, notes))
+    return browser.render_report_footer(chosen, answer.path)
 
 
-def _report(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown:
+def _run_check_and_build_report(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown:
     shown_before = Progress.read(folder()).of(chosen.id).task_shown
-    check = _jobkit("check", chosen.short, "--in-cell", "--as-feedback")
+    check = _run_jobkit_command("check", chosen.short, "--in-cell", "--as-feedback")
     feedback = Feedback.from_output(check.output)
-    if (shell := kernel.shell()) is not None:
-        notes += _note_on_other_cells(feedback.undefined_name, shell)
-        notes += define(shell, f"\n{cell}", answer.path) if check.exit_code in _RAN_TO_ITS_END else _NOT_RUN
+    if (shell := kernel.find_ipython_shell()) is not None:
+        notes += _explain_notebook_only_name(feedback.undefined_name, shell)
+        notes += (
+            define_answer_in_kernel(shell, f"\n{cell}", answer.path)
+            if check.exit_code in _FINISHED_EXIT_CODES
+            else _NOT_RUN
+        )
     if check.exit_code == 0:
-        return passed(notes, feedback, chosen, folder())
+        return build_success_report(notes, feedback, chosen, folder())
 
     progress = Progress.read(folder())
     number = progress.current_task(chosen)
     task = tasks.as_markdown(chosen, number, shown_before=shown_before) if chosen.task_by_task else ""
-    if chosen.id in SHOWN_BESIDE:
-        return folded_report(notes, feedback, task)
+    if chosen.id in PINNED_EXERCISES:
+        return build_collapsed_report(notes, feedback, task)
     lesson = None
     if chosen.id in QUEUE_IDS.values() and feedback.task_done:
         lesson = lesson_before_task(progress, number, chosen.short)
     pay_once = None
-    # In a browser, `browser.below_report` says where that step runs.
+    # In a browser, `browser.render_report_footer` says where that step runs.
     if chosen.id == OWN_QUEUE_ID and feedback.task_done and progress.is_pay_once_due() and not IN_BROWSER:
         from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - the HTTP client is slow to load
 
@@ -151,36 +163,38 @@ def _report(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Show
         notes,
         feedback,
         chosen.short,
-        lambda: _jobkit("hint", chosen.short).output,
+        lambda: _run_jobkit_command("hint", chosen.short).output,
         task,
         lesson=lesson,
         pay_once=pay_once,
     )
 
 
-def _note_on_other_cells(name: str, shell: Any) -> str:
+def _explain_notebook_only_name(name: str, shell: Any) -> str:
     """Explain a NameError for a name that the notebook has, but the answer's cell doesn't."""
     if name not in shell.user_ns:
         return ""
     return f"The checks only see the code in this cell. Import or define {name} in this cell too.\n\n"
 
 
-class _Finished(NamedTuple):
+class _CommandResult(NamedTuple):
     output: str
     exit_code: int
 
 
-def _jobkit(*arguments: str) -> _Finished:
+def _run_jobkit_command(*arguments: str) -> _CommandResult:
     """Run a `jobkit` command, and return its output and exit code.
 
     The output refers to lines of the cell instead of the answer file. With --in-cell, the line numbers count
     the magic's line too.
     """
-    output, exit_code = browser.jobkit(arguments) if IN_BROWSER else _in_subprocess(arguments)
-    return _Finished(re.sub(r"answers[/\\]+ex\w+\.py:(\d+)", r"line \1 of this cell", output), exit_code)
+    output, exit_code = (
+        browser.run_jobkit_in_kernel(arguments) if IN_BROWSER else _run_jobkit_in_subprocess(arguments)
+    )
+    return _CommandResult(re.sub(r"answers[/\\]+ex\w+\.py:(\d+)", r"line \1 of this cell", output), exit_code)
 
 
-def _in_subprocess(arguments: tuple[str, ...]) -> tuple[str, int]:
+def _run_jobkit_in_subprocess(arguments: tuple[str, ...]) -> tuple[str, int]:
     done = subprocess.run(  # noqa: S603 - our own command
         module_command("webui.cli", *arguments),
         cwd=folder(),
@@ -199,12 +213,12 @@ def _is_starter(text: str, exercise: Exercise) -> bool:
     return text.strip() in {starter.strip(), for_a_cell(starter).strip()}
 
 
-def _has_other_work(answer: AnswerFile, exercise: Exercise) -> bool:
+def _has_work_from_elsewhere(answer: AnswerFile, exercise: Exercise) -> bool:
     """Return whether the answer file holds code that is neither the starter nor saved by this kernel."""
     if not answer.path.exists():
         return False
-    text = _text_of(answer)
-    return not _is_starter(text, exercise) and text.strip() != _WRITTEN.get(answer.path, "").strip()
+    text = _read_answer_text(answer)
+    return not _is_starter(text, exercise) and text.strip() != _LAST_WRITTEN_TEXT.get(answer.path, "").strip()
 
 
 def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
@@ -214,31 +228,31 @@ def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
     """
     backup: Path | None = None
 
-    def keep_other_work() -> None:
+    def back_up_other_work() -> None:
         nonlocal backup
-        if _has_other_work(answer, exercise) and _text_of(answer).strip() != cell.strip():
+        if _has_work_from_elsewhere(answer, exercise) and _read_answer_text(answer).strip() != cell.strip():
             backup = answer.keep()
 
     try:
         # The backup waits until the new text is written, so that a full disk leaves the old file in place.
-        write_whole(answer.path, cell, before_replacing=keep_other_work)
+        write_whole(answer.path, cell, before_replacing=back_up_other_work)
     except OSError as problem:
         moved = f"\n\nThe previous {answer.path.name} was saved as {backup.name}." if backup else ""
         raise ExerciseError(f"Your code wasn't saved or checked: {problem}{moved}") from problem
-    _WRITTEN[answer.path] = cell
+    _LAST_WRITTEN_TEXT[answer.path] = cell
     return f"The previous {answer.path.name} was saved as {backup.name}.\n\n" if backup else ""
 
 
-def _text_of(answer: AnswerFile) -> str:
+def _read_answer_text(answer: AnswerFile) -> str:
     """Return the answer file's text, in whichever encoding an editor has saved it."""
-    content = read_whole(answer.path)
+    content = read_when_free(answer.path)
     try:
         return source_of(content)
     except ValueError:  # its coding line is wrong, which the check reports
         return content.decode()
 
 
-def _fill_with_copy(answer: AnswerFile, exercise: Exercise) -> Shown:
+def _fill_cell_from_prior_answer(answer: AnswerFile, exercise: Exercise) -> Shown:
     """Fill the cell with the learner's answer to the earlier exercise that this exercise builds on.
 
     If there is no such answer, the cell stays unchanged, so a later run tries again.
@@ -246,38 +260,38 @@ def _fill_with_copy(answer: AnswerFile, exercise: Exercise) -> Shown:
     text = answer.read_starter(exercise)
     message = about_the_copy(exercise, answer, in_cell=True)
     if _is_starter(text, exercise):
-        return Shown(card([rendered(message)]), message)
-    shell = kernel.shell()
+        return Shown(card([render_markdown(message)]), message)
+    shell = kernel.find_ipython_shell()
     if shell is None:
         instructions = f"{message} Put this into the cell:\n\n{text}"
-        return Shown(card([listing(instructions)]), instructions)
+        return Shown(card([render_listing(instructions)]), instructions)
     shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
     message += (
         f"\n\nWrite the code for this task in the cell, then run it again.\n\n{tasks.as_markdown(exercise, 1)}"
     )
-    return Shown(card([rendered(message)]), message)
+    return Shown(card([render_markdown(message)]), message)
 
 
-def _fill_cell(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Shown:
+def _fill_cell_with_code(answer: AnswerFile, exercise: Exercise, *, with_task: bool) -> Shown:
     """Replace the cell's content with the saved answer, or with the starter if there is no answer.
 
     Outside a notebook, show that code instead.
     """
     starter = exercise.text("starter.py")
-    text = _text_of(answer) if answer.path.exists() else starter
+    text = _read_answer_text(answer) if answer.path.exists() else starter
     if _is_starter(text, exercise):
         text = for_a_cell(starter)
     what = "your code so far" if answer.path.exists() else "the starter"
-    shell = kernel.shell()
+    shell = kernel.find_ipython_shell()
     if shell is None:
         instructions = f"Here is {what}. Put it into the cell.\n\n{text}"
-        return Shown(card([listing(instructions)]), instructions)
+        return Shown(card([render_listing(instructions)]), instructions)
     shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
     if not _is_starter(text, exercise):
-        return _check(answer, exercise, text, "The cell now has your saved code.\n\n")
+        return _check_saved_answer(answer, exercise, text, "The cell now has your saved code.\n\n")
     message = "The cell now has the starter. Fill in the missing code, then run the cell again."
     if exercise.task_by_task:
         message += f"\n\n{tasks.as_markdown(exercise, Progress.read(folder()).current_task(exercise))}"
     elif with_task:
         message += f" This is the task:\n\n{exercise.text('task.md')}"
-    return Shown(card([rendered(message)]), message)
+    return Shown(card([render_markdown(message)]), message)

@@ -62,16 +62,16 @@ def setup(facts: Mapping[str, Any]) -> Shown:
             and "→" is an arrow. `right` has rows of a worker's state or an icon, a title and a remark.
             `titles` can replace the headings of the two halves.
     """
-    rows = [_row_of_boxes(icon, title, boxes) for icon, title, *boxes in facts["left"]]
+    rows = [_draw_row_of_boxes(icon, title, boxes) for icon, title, *boxes in facts["left"]]
     left = Shown("".join(row.html for row in rows), "\n".join(row.text for row in rows))
-    right = [actor_row(*actor) for actor in facts["right"]]
-    return halves(left, right, facts.get("titles", _TITLES))
+    right = [draw_actor_row(*actor) for actor in facts["right"]]
+    return draw_scene_halves(left, right, facts.get("titles", _TITLES))
 
 
-def _row_of_boxes(icon: str, title: str, boxes: Sequence[str]) -> Shown:
+def _draw_row_of_boxes(icon: str, title: str, boxes: Sequence[str]) -> Shown:
     parsed = [_parse_box(box) for box in boxes]
     spans = "".join(tag("span", raw=rich(words), cls=f"jk-bar jk-{look}") for look, words in parsed)
-    html = tag("div", raw=label_html(icon, title) + tag("div", raw=spans, cls="jk-boxes"), cls="jk-row")
+    html = tag("div", raw=render_row_label(icon, title) + tag("div", raw=spans, cls="jk-boxes"), cls="jk-row")
     text = ", ".join(words for _look, words in parsed).replace(", →,", " →")
     return Shown(html, f"{title}: {text}.")
 
@@ -84,7 +84,7 @@ def _parse_box(box: str) -> tuple[str, str]:
     return ("arrow" if box == "→" else "plain"), box
 
 
-def halves(left: Shown, right: Sequence[Shown], titles: Sequence[str] = _TITLES) -> Shown:
+def draw_scene_halves(left: Shown, right: Sequence[Shown], titles: Sequence[str] = _TITLES) -> Shown:
     """Combine the queue's half and the workers' half into one picture.
 
     If `right` is empty, the workers' half is left out.
@@ -98,7 +98,7 @@ def halves(left: Shown, right: Sequence[Shown], titles: Sequence[str] = _TITLES)
     return Shown(tag("style", raw=_STYLE) + whole, text)
 
 
-def actor_row(state: str, title: str, remark: str = "", hand: str = "") -> Shown:
+def draw_actor_row(state: str, title: str, remark: str = "", hand: str = "") -> Shown:
     """Draw a worker or a receiver, such as a bank, as one row of a scene's right half.
 
     Args:
@@ -109,19 +109,19 @@ def actor_row(state: str, title: str, remark: str = "", hand: str = "") -> Shown
     """
     style = WORKER_STATES.get(state, _RECEIVER)
     line = tag("i", cls=f"jk-line jk-{style.line}")
-    head = icon_html(state) if style is _RECEIVER else symbol(f"face-{style.face}", "jk-face")
+    head = render_icon(state) if style is _RECEIVER else symbol(f"face-{style.face}", "jk-face")
     words = tag("span", raw=tag("b", title) + tag("span", raw=rich(remark)), cls="jk-words")
     html = tag("div", raw=line + hand + head + words, cls=f"jk-actor jk-is-{style.face}")
     return Shown(html, f"{title}: {remark}" if remark else f"{title}.")
 
 
-def label_html(icon: str, title: str, note: str = "", look: str = "plain") -> str:
+def render_row_label(icon: str, title: str, note: str = "", look: str = "plain") -> str:
     """Return the icon, title and note at the start of a row in a scene's left half, as HTML."""
     words = tag("span", raw=tag("b", title) + tag("span", note), cls="jk-words")
-    return tag("div", raw=icon_html(icon, look) + words, cls="jk-label")
+    return tag("div", raw=render_icon(icon, look) + words, cls="jk-label")
 
 
-def icon_html(name: str, look: str = "plain") -> str:
+def render_icon(name: str, look: str = "plain") -> str:
     """Return an icon as HTML, or the generic job icon if `name` is unknown."""
     known = f"icon-{_ICON_NAMES.get(name, name)}"
     return symbol(known if known in SYMBOLS else "icon-job", f"jk-icon jk-{look}")

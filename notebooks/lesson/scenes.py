@@ -18,11 +18,11 @@ from jobqueue import JobQueue
 from jobqueue.simulation.drawing.svg import tag
 from jobqueue.simulation.timeline import Bar as Attempt
 from jobqueue.simulation.timeline import Timeline
-from lesson.display import NO_JOBS, Shown, empty_log_card, message_card
-from lesson.job_lanes import job_lanes
+from lesson.display import NO_JOBS, Shown, build_empty_log_card, build_message_card
+from lesson.job_lanes import build_job_lanes
 from lesson.lanes import Lane, draw_lanes
-from lesson.scene_parts import WORKER_STATES, actor_row, halves, icon_html
-from lesson.sources import Source, past_of
+from lesson.scene_parts import WORKER_STATES, draw_actor_row, draw_scene_halves, render_icon
+from lesson.sources import Source, read_event_history
 
 _JOBLESS_STATES = {"idle", "polls", "empty_poll"}
 
@@ -48,28 +48,32 @@ def scene(log: Source, now: int | None = None, *, leases: bool = False, **others
             The log overrides a state that it contradicts. For a receiver it's an icon and a remark:
             `The_bank=("bank", "1 charge")`.
     """
-    return scene_of(log, now, others, leases=leases)
+    return draw_scene(log, now, others, leases=leases)
 
 
-def scene_of(log: Source, now: int | None, others: Mapping[str, str | Sequence[str]], *, leases: bool) -> Shown:
+def draw_scene(
+    log: Source, now: int | None, others: Mapping[str, str | Sequence[str]], *, leases: bool
+) -> Shown:
     """Draw a `scene` with the workers and receivers in a mapping, so that even "log" or "now" can be a name."""
-    past = past_of(log, now)
+    past = read_event_history(log, now)
     events = [event for event in past.events if event.at <= past.now]
     history = past._replace(events=events).timeline()
-    lanes_by_job = job_lanes(events, history, leases=leases)
+    lanes_by_job = build_job_lanes(events, history, leases=leases)
 
     actors = []
-    for name, claim in _claims_by_name(others, history).items():
+    for name, claim in _match_claims_to_log(others, history).items():
         if claim.state in WORKER_STATES:
-            actors.append(_worker_row(name, claim, history, lanes_by_job, shows_token=leases))
+            actors.append(_draw_worker_row(name, claim, history, lanes_by_job, shows_token=leases))
         else:
-            actors.append(actor_row(claim.state, name.replace("_", " "), claim.remark))
+            actors.append(draw_actor_row(claim.state, name.replace("_", " "), claim.remark))
     if not past.events:
-        return halves(message_card([NO_JOBS]) if isinstance(log, JobQueue) else empty_log_card(), actors)
-    return halves(draw_lanes(list(lanes_by_job.values()), past.now), actors)
+        return draw_scene_halves(
+            build_message_card([NO_JOBS]) if isinstance(log, JobQueue) else build_empty_log_card(), actors
+        )
+    return draw_scene_halves(draw_lanes(list(lanes_by_job.values()), past.now), actors)
 
 
-def _claims_by_name(others: Mapping[str, str | Sequence[str]], history: Timeline) -> dict[str, Claim]:
+def _match_claims_to_log(others: Mapping[str, str | Sequence[str]], history: Timeline) -> dict[str, Claim]:
     """Return the state given for each worker or receiver, using the workers' names from the log.
 
     Say the cell claims `A="working"`, but the learner has changed the poll above, so the log has only "Ada".
@@ -91,12 +95,12 @@ def _claims_by_name(others: Mapping[str, str | Sequence[str]], history: Timeline
     return claims
 
 
-def _worker_row(
+def _draw_worker_row(
     name: str, claim: Claim, history: Timeline, lanes_by_job: Mapping[str, Lane], *, shows_token: bool
 ) -> Shown:
     attempts = [attempt for attempt in history.bars if attempt.worker == name]
     latest = attempts[-1] if attempts else None
-    state = _true_state(claim.state, latest, history.now)
+    state = _infer_worker_state(claim.state, latest, history.now)
 
     remark = claim.remark
     if state == "idle" and claim.state != "idle":
@@ -104,11 +108,11 @@ def _worker_row(
     hand = ""  # the HTML of the job that the worker holds, or thinks it holds
     if latest and state not in _JOBLESS_STATES:
         token = tag("code", latest.token) if shows_token else ""
-        hand = tag("span", raw=icon_html(lanes_by_job[latest.job_id].icon) + token, cls="jk-hand")
-    return actor_row(state, f"{name} {WORKER_STATES[state].words}", remark, hand)
+        hand = tag("span", raw=render_icon(lanes_by_job[latest.job_id].icon) + token, cls="jk-hand")
+    return draw_actor_row(state, f"{name} {WORKER_STATES[state].words}", remark, hand)
 
 
-def _true_state(claimed: str, latest: Attempt | None, now: int) -> str:
+def _infer_worker_state(claimed: str, latest: Attempt | None, now: int) -> str:
     """Return a worker's claimed state, corrected wherever the log contradicts it.
 
     The log can't show that a worker froze or crashed. "working" and "zombie" both claim that the worker is

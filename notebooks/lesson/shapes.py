@@ -26,7 +26,7 @@ _STYLE = style_sheet("""
 """)
 
 
-def drawing(shapes: Iterable[str], words: str, *, height: int, width: int = _FULL_WIDTH) -> Shown:
+def build_drawing(shapes: Iterable[str], words: str, *, height: int, width: int = _FULL_WIDTH) -> Shown:
     """Combine SVG shapes into one picture.
 
     `words` is the picture's text form, for terminals and screen readers.
@@ -35,29 +35,29 @@ def drawing(shapes: Iterable[str], words: str, *, height: int, width: int = _FUL
     return Shown(picture(svg, share=min(1, width / _FULL_WIDTH)), words)
 
 
-def box(label: str = "", *, x: int, y: int, width: int, height: int, look: str) -> str:
+def draw_box(label: str = "", *, x: int, y: int, width: int, height: int, look: str) -> str:
     """Draw a rounded rectangle with its top left corner at (x, y), and a label in its middle."""
     rectangle = tag("rect", cls=look, x=x, y=y, width=width, height=height, rx=6)
     if not label:
         return rectangle
     baseline = y + height // 2 + 5
-    return rectangle + centred(
+    return rectangle + draw_centered_text(
         label, x=x + width // 2, y=baseline, look="dr-quiet" if look == "dr-never" else ""
     )
 
 
-def arrow(label: str, *, from_x: int, to_x: int, y: int) -> str:
+def draw_arrow(label: str, *, from_x: int, to_x: int, y: int) -> str:
     """Draw a horizontal arrow, with a label above it."""
     barb = -8 if to_x > from_x else 8
     line = tag("path", cls="dr-line", d=f"M{from_x} {y}H{to_x}m{barb} -5L{to_x} {y}l{barb} 5")
-    return line + centred(label, x=(from_x + to_x) // 2, y=y - 8, look="dr-quiet")
+    return line + draw_centered_text(label, x=(from_x + to_x) // 2, y=y - 8, look="dr-quiet")
 
 
-def text(words: str, *, x: int, y: int, look: str = "", anchor: str = "start") -> str:
+def draw_text(words: str, *, x: int, y: int, look: str = "", anchor: str = "start") -> str:
     """Draw a line of text whose baseline starts at (x, y)."""
     return tag("text", words, cls=f"dr-text {look}".strip(), x=x, y=y, **{"text-anchor": anchor})
 
 
-def centred(words: str, *, x: int, y: int, look: str = "") -> str:
+def draw_centered_text(words: str, *, x: int, y: int, look: str = "") -> str:
     """Draw a line of text whose baseline has its middle at (x, y)."""
-    return text(words, x=x, y=y, look=look, anchor="middle")
+    return draw_text(words, x=x, y=y, look=look, anchor="middle")

@@ -11,7 +11,7 @@ from lesson.display import Shown
 from lesson.kernel import widgets_work
 from lesson.widgets import show_widget
 
-_MOST_STILLS = 4
+_MAX_STILL_PICTURES = 4
 """How many of a slider's values are shown as still pictures where widgets don't work."""
 
 
@@ -90,17 +90,18 @@ class Drag:
         indexes = {round(step * spacing + 0.01) for step in range(count)}
         return [value for index, value in enumerate(self.values) if index in indexes or value == self.start]
 
-    def _stills(self) -> list[tuple[str, Shown]]:
+    def _draw_still_pictures(self) -> list[tuple[str, Shown]]:
         """Return a title and a picture for a few values, to show in place of the slider."""
         return [
-            (f"{self.label}: {self.words(value)}", self.draw(value)) for value in self.some_values(_MOST_STILLS)
+            (f"{self.label}: {self.words(value)}", self.draw(value))
+            for value in self.some_values(_MAX_STILL_PICTURES)
         ]
 
     def __repr__(self) -> str:
-        return "\n\n".join(f"{title}\n{shown.text}" for title, shown in self._stills())
+        return "\n\n".join(f"{title}\n{shown.text}" for title, shown in self._draw_still_pictures())
 
     def _repr_html_(self) -> str:
-        return "".join(tag("h4", title) + shown.html for title, shown in self._stills())
+        return "".join(tag("h4", title) + shown.html for title, shown in self._draw_still_pictures())
 
 
 def drag(

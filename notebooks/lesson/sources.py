@@ -16,11 +16,11 @@ from jobqueue.store import READING
 
 Source = JobQueue | EventLog | World
 
-_INSTANTS = {"run_at", "run_at_millis", "lease_until", "deadline", "deadline_millis", "ended_at"}
+_TIMESTAMP_KEYS = {"run_at", "run_at_millis", "lease_until", "deadline", "deadline_millis", "ended_at"}
 """The keys of an event's detail that hold an instant."""
 
 
-class Past(NamedTuple):
+class EventHistory(NamedTuple):
     """A queue's events up to the time `now`.
 
     If `is_rebuilt` is true, the events were reconstructed from the jobs' records, because the queue has no log.
@@ -57,7 +57,7 @@ class Past(NamedTuple):
         return replace(history, jobs=tuple(jobs))
 
 
-def log_of(source: Source) -> EventLog:
+def require_event_log(source: Source) -> EventLog:
     """Return the event log of a queue or a world, or `source` itself if it's a log.
 
     Raise `TypeError` if the queue has no log.
@@ -73,41 +73,43 @@ def log_of(source: Source) -> EventLog:
     return log
 
 
-def past_of(source: Source, now: int | None = None) -> Past:
+def read_event_history(source: Source, now: int | None = None) -> EventHistory:
     """Return the events of a queue, a log or a world, together with the current time.
 
     `now` defaults to a queue's own time, or to the time of a log's last event. Unless a queue has a manual
     clock, times are counted from its first event.
     """
     if not isinstance(source, JobQueue):
-        events = log_of(source).events
+        events = require_event_log(source).events
         latest = events[-1].at if events else 0
-        return Past(events, latest if now is None else now)
+        return EventHistory(events, latest if now is None else now)
 
     store = source._store
     if source._dispatcher._log is None and isinstance(store, MemoryStore):
         with source._delivery, source._queue_lock, store.transaction(READING):
-            events = _rebuilt_events(store)
+            events = _rebuild_events(store)
     else:
-        events = log_of(source).events
+        events = require_event_log(source).events
     if now is None:
         now = time_to_show(source._time, events[-1].at if events else source._now)
 
     start = 0
     if not isinstance(source._time, ManualClock):
         start = events[0].at if events else now
-    shown = [_counted_from(start, event) for event in events if event.at <= now]
-    return Past(shown, now - start, is_rebuilt=source._dispatcher._log is None)
+    shown = [_shift_event_times(start, event) for event in events if event.at <= now]
+    return EventHistory(shown, now - start, is_rebuilt=source._dispatcher._log is None)
 
 
-def _rebuilt_events(store: MemoryStore) -> tuple[Event, ...]:
+def _rebuild_events(store: MemoryStore) -> tuple[Event, ...]:
     events: list[Event] = []
     for job in store.peek_jobs():
         events += stored_events(job, store.attempts(job), store.redrives(job))
     return tuple(sorted(events, key=lambda event: event.at))
 
 
-def _counted_from(start: int, event: Event) -> Event:
+def _shift_event_times(start: int, event: Event) -> Event:
     """Return a copy of an event whose times are relative to `start`."""
-    instants = {key: at - start for key, at in event.detail.items() if key in _INSTANTS and at is not None}
+    instants = {
+        key: at - start for key, at in event.detail.items() if key in _TIMESTAMP_KEYS and at is not None
+    }
     return replace(event, at=event.at - start, detail={**event.detail, **instants})

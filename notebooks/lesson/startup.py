@@ -4,7 +4,7 @@ It runs in the learner's namespace, so it deletes its own names. In a terminal's
 """
 
 
-def _explain_errors() -> None:
+def _install_error_handler() -> None:
     from pathlib import Path  # noqa: PLC0415 - leaves no name
     from runpy import run_path  # noqa: PLC0415
 
@@ -15,7 +15,7 @@ def _explain_errors() -> None:
     cell_errors["explain_errors"](globals()["get_ipython"]())
 
 
-def _exercise(line: str, cell: str) -> object:
+def _run_exercise_magic(line: str, cell: str) -> object:
     """Handle `%%exercise` in a restarted kernel, before `import lesson` has registered the real magic.
 
     Below a long cell, the learner would miss IPython's error about an unknown magic.
@@ -26,6 +26,8 @@ def _exercise(line: str, cell: str) -> object:
 
 
 if "get_ipython" in globals():
-    _explain_errors()
-    globals()["get_ipython"]().register_magic_function(_exercise, magic_kind="cell", magic_name="exercise")
-del _explain_errors, _exercise
+    _install_error_handler()
+    globals()["get_ipython"]().register_magic_function(
+        _run_exercise_magic, magic_kind="cell", magic_name="exercise"
+    )
+del _install_error_handler, _run_exercise_magic

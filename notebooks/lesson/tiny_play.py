@@ -16,7 +16,7 @@ from jobqueue.simulation.guarantees.checker import GuaranteeChecker, Violation
 from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.timeline import timeline, waits_of
 from jobqueue.simulation.units import seconds
-from lesson.display import Shown, message_card
+from lesson.display import Shown, build_message_card
 from lesson.puzzles import guard
 from lesson.tiny_queue import TinyJob, TinyQueue
 from lesson.views import drawn
@@ -47,29 +47,29 @@ def play(
     checker = GuaranteeChecker(Promises(policy=policy, longest_lease_millis=longest_lease))
     queue = kind()
     for rule in ("failed_at", "backoff", "new_end"):  # the rules that return a time
-        setattr(queue, rule, _requiring_millis(getattr(queue, rule)))
+        setattr(queue, rule, _wrap_with_millis_check(getattr(queue, rule)))
 
     flags: list[Flag] = []
     for now, method, *arguments in calls:
         logged_before = len(queue.log)
         try:
-            guard.call(methodcaller(method, now, *arguments), queue)
+            guard.call_learner_code(methodcaller(method, now, *arguments), queue)
         except guard.Stop as stop:
-            return message_card(_why_stopped(stop, now), right=False)
+            return build_message_card(_explain_stopped_rule(stop, now), right=False)
         for event in queue.log.since(logged_before):
             checker.see(event)
         checker.look(now, {job.id: job.status for job in queue.jobs})
-        flags += _overdue_flags(queue, now)
+        flags += _flag_overdue_jobs(queue, now)
 
     workers = dict.fromkeys(event.worker_id for event in queue.log if event.worker_id)
     end = max(now, queue.log.events[-1].at)
     lanes = drawn(timeline(queue.log, workers, end), queue.log.events, by, follow, flags)
     starved = [lanes.wait_words(wait) for wait in waits_of(queue.log, follow) if wait.end is None]
-    verdict = _verdict(checker.violations, starved)
+    verdict = _build_verdict_card(checker.violations, starved)
     return Shown(lanes.html() + verdict.html, f"{lanes.summary()}\n{verdict.text}")
 
 
-def _overdue_flags(queue: TinyQueue, now: int) -> list[Flag]:
+def _flag_overdue_jobs(queue: TinyQueue, now: int) -> list[Flag]:
     """Return a timeline flag for each job that is still running after its lease's expiry time.
 
     A missed expiry logs no event, so without the flags a wrong rule would look the same as the right one.
@@ -78,16 +78,18 @@ def _overdue_flags(queue: TinyQueue, now: int) -> list[Flag]:
     return [Flag(now, now, (f"{job_id} is still running at {seconds(now)}", job_id)) for job_id in overdue]
 
 
-def _verdict(violations: Iterable[Violation], starved: list[str]) -> Shown:
+def _build_verdict_card(violations: Iterable[Violation], starved: list[str]) -> Shown:
     """Return a card that lists the broken guarantees or the starved jobs, or says that all guarantees held."""
-    if broken := _broken_lines(violations):
-        return message_card(broken, right=False)
+    if broken := _describe_broken_guarantees(violations):
+        return build_message_card(broken, right=False)
     if starved:
-        return message_card([f"{wait}. That doesn't break any guarantee." for wait in starved], right=False)
-    return message_card(["✓ Every guarantee held."], right=True)
+        return build_message_card(
+            [f"{wait}. That doesn't break any guarantee." for wait in starved], right=False
+        )
+    return build_message_card(["✓ Every guarantee held."], right=True)
 
 
-def _broken_lines(violations: Iterable[Violation]) -> list[str]:
+def _describe_broken_guarantees(violations: Iterable[Violation]) -> list[str]:
     """Return a line for each broken guarantee, with its first violation and the number of further ones."""
     sentences: dict[str, list[str]] = {}
     for violation in violations:
@@ -103,15 +105,18 @@ def _broken_lines(violations: Iterable[Violation]) -> list[str]:
     return lines
 
 
-def _why_stopped(stop: guard.Stop, now: int) -> list[str]:
+def _explain_stopped_rule(stop: guard.Stop, now: int) -> list[str]:
     """Return the lines that explain that a learner's method raised an error or would never have returned."""
     error = stop.__cause__
     if error is None:
         return [f"✗ At {seconds(now)} the queue stops.", str(stop)]
-    return [f"✗ At {seconds(now)} the queue stops with {type(error).__name__}: {error}.", _advice(error)]
+    return [
+        f"✗ At {seconds(now)} the queue stops with {type(error).__name__}: {error}.",
+        _suggest_rule_fix(error),
+    ]
 
 
-def _advice(error: BaseException) -> str:
+def _suggest_rule_fix(error: BaseException) -> str:
     """Return advice for an exception that the learner's rule raised."""
     if isinstance(error, AttributeError) and isinstance(error.obj, TinyJob):
         names = ["id", "token", *(field.name for field in fields(TinyJob))]
@@ -119,13 +124,13 @@ def _advice(error: BaseException) -> str:
     return "Look at the rule that you changed."
 
 
-def _requiring_millis(rule: Callable[..., Any]) -> Callable[..., int]:
+def _wrap_with_millis_check(rule: Callable[..., Any]) -> Callable[..., int]:
     """Wrap a learner's rule so that it raises an error unless it returns a time in milliseconds."""
 
-    def checked(*arguments: Any) -> int:
+    def call_and_check_result(*arguments: Any) -> int:
         millis = rule(*arguments)
         if type(millis) is not int:
             raise TypeError(f"{rule.__name__} returned {millis!r}, not a whole number of milliseconds")
         return millis
 
-    return checked
+    return call_and_check_result

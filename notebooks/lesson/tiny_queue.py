@@ -108,7 +108,7 @@ class TinyQueue:
     def complete(self, now: int, worker: str, token: str) -> bool:
         """Mark a job as succeeded, and return whether the queue accepted the report."""
         self.sweep(now)
-        job = self._job_of(token)
+        job = self._look_up_job(token)
         if not self.believes(job, worker, token):
             self._log_event(
                 now, EventKind.REFUSED, job, worker, operation="complete", token=token, message="stale"
@@ -127,7 +127,7 @@ class TinyQueue:
     def fail(self, now: int, worker: str, token: str) -> bool:
         """End an attempt as failed, and return whether the queue accepted the report."""
         self.sweep(now)
-        job = self._job_of(token)
+        job = self._look_up_job(token)
         if self.believes(job, worker, token):
             self._log_event(now, EventKind.FAILED, job, worker, token=token, error="failed")
             self._end_attempt(job, now)
@@ -137,7 +137,7 @@ class TinyQueue:
     def renew(self, now: int, worker: str, token: str, lease_millis: int) -> bool:
         """Extend a job's lease, and return whether the queue accepted the call."""
         self.sweep(now)
-        job = self._job_of(token)
+        job = self._look_up_job(token)
         if self.believes(job, worker, token):
             job.lease_until = self.new_end(job, now, lease_millis)
             self._log_event(now, EventKind.RENEWED, job, worker, token=token, lease_until=job.lease_until)
@@ -150,7 +150,7 @@ class TinyQueue:
         Unlike `JobQueue`, this queue doesn't check that the job is DEAD.
         """
         self.sweep(now)
-        job = self._job_of(job_id)
+        job = self._look_up_job(job_id)
         job.status = "PENDING"
         job.run_at = now
         self.start_over(job)
@@ -174,7 +174,7 @@ class TinyQueue:
             job.status = "PENDING"
             self._log_event(at, EventKind.RETRY_SCHEDULED, job, run_at=job.run_at)
 
-    def _job_of(self, token: str) -> TinyJob:
+    def _look_up_job(self, token: str) -> TinyJob:
         """Return the job of a token such as "J1:2", or of a plain id such as "J1"."""
         return next(job for job in self.jobs if job.id == token.partition(":")[0])
 

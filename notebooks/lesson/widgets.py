@@ -52,14 +52,14 @@ _LIVE = ":not(.jupyter-widgets-disconnected)"
 """A CSS selector for a widget that is still connected to its kernel."""
 
 
-_AROUND_BOTH = ":is(.jp-OutputArea,body:not([data-jp-theme-name]))"
+_OUTPUT_CONTAINER = ":is(.jp-OutputArea,body:not([data-jp-theme-name]))"
 """A CSS selector for what holds a still and its widget: a cell's outputs in Jupyter, and elsewhere the page.
 
 Jupyter's page also holds the editors, so `body:has(...)` would slow down typing there.
 """
 
 
-_NO_DEAD_WIDGET = (
+_HIDE_DEAD_WIDGET_CSS = (
     f".jp-OutputArea-child:has(.jobkit-still)+.jp-OutputArea-child:not(:has(.jobkit{_LIVE})){{display:none}}"
 )
 """CSS that hides the error which JupyterLab shows in place of a widget whose kernel has ended."""
@@ -77,22 +77,22 @@ def show_widget(widget: Any, still: Shown | str, metadata: dict[str, Any] | None
     from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
 
     if isinstance(still, str):
-        still = Shown(still, _text_of(still))
+        still = Shown(still, _strip_html_tags(still))
     name = widget.model_id  # it pairs this widget with its own still
 
     widget.add_class("jobkit").add_class(f"live-{name}")
-    hide_still = f"{_AROUND_BOTH}:has(.live-{name}{_LIVE}) .still-{name}{{display:none}}"
+    hide_still = f"{_OUTPUT_CONTAINER}:has(.live-{name}{_LIVE}) .still-{name}{{display:none}}"
     # A script tag in a widget doesn't run, so the JavaScript is the `onload` of the style.
     widget.children += (ipywidgets.HTML(tag("style", raw=_WIDGET_STYLE + hide_still, onload=_KEY_HANDLER)),)
 
     note = tag("p", raw=rich(f"**To continue from here,** {GO_ON}."), cls="jobkit-go-on")
-    html = tag("style", raw=_NO_DEAD_WIDGET) + tag(
+    html = tag("style", raw=_HIDE_DEAD_WIDGET_CSS) + tag(
         "div", raw=still.html + note, cls=f"jobkit-still still-{name}"
     )
     display({"text/html": html, "text/plain": still.text}, metadata=metadata, raw=True)
     display({**widget._repr_mimebundle_(), "text/plain": ""}, raw=True)  # the still has the text
 
 
-def _text_of(html: str) -> str:
+def _strip_html_tags(html: str) -> str:
     without_tags = re.sub(r"<[^>]*>", " ", html)
     return " ".join(unescape(without_tags).split())

@@ -123,9 +123,9 @@ def main() -> int:
 _SERVE = """
 import sys
 from webui import create_app
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 sock = listen("127.0.0.1", 0)
-with serving(create_app(), sock):
+with serve_in_background(create_app(), sock):
     print(sock.getsockname()[1], flush=True)
     sys.stdin.read()
 """

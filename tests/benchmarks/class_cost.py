@@ -11,9 +11,9 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[2]))
 
-from exercises.grader.classroom.downloads.download import files_below
-from exercises.grader.classroom.owners.submissions import sort_out
-from exercises.grader.classroom.rosters.matching import match
+from exercises.grader.classroom.downloads.download import read_download
+from exercises.grader.classroom.owners.submissions import sort_download
+from exercises.grader.classroom.rosters.matching import match_learners
 from exercises.grader.classroom.rosters.roster import read_roster
 from tests.exercises.classes import EXERCISES, FILES, RIGHT, downloaded
 
@@ -28,8 +28,8 @@ def seconds(layout: str, learners: int, folder: Path) -> float:
     spent = []
     for _ in range(3):
         begin = time.process_time()
-        found = sort_out(files_below(download), EXERCISES)
-        match(found, read_roster(folder / "roster.txt"))
+        found = sort_download(read_download(download), EXERCISES)
+        match_learners(found, read_roster(folder / "roster.txt"))
         spent.append(time.process_time() - begin)
         assert len(found.learners) == learners
     return min(spent)

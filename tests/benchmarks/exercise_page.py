@@ -38,7 +38,7 @@ def late_mistake(exercise, task, right):
     mistakes.sort(key=lambda known: names.index(known.killed_by))
     for mistake in reversed(mistakes):
         source = mistake.applied_to(right)
-        alone = runner.with_only(exercise, mistake.killed_by)
+        alone = runner.restrict_to_check(exercise, mistake.killed_by)
         (result,) = runner.run(alone, source.encode(), Path("answer.py"), copies=False).checks
         if not result.hidden and not result.schedule:
             return source
@@ -56,10 +56,10 @@ def seconds_to_verdict(exercise, task, source):
         to_verdict = time.monotonic() - began
         wait_for(client, query, 'data-judged="yes"')
         to_report = time.monotonic() - began
-        bench = client.application.extensions["workbenches"].of(exercise, Path(folder))
-        revision = bench.revision()
+        bench = client.application.extensions["workbenches"].get_or_create(exercise, Path(folder))
+        revision = bench.load_revision()
         revision.is_outdated = True  # which ends the later tasks' checks
-        while revision.is_working:
+        while revision.has_pending_work:
             time.sleep(0.05)
     return to_verdict, to_report
 

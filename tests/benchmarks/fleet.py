@@ -278,9 +278,9 @@ def run_round(contestant: Contestant, url: str, proxy: str, workers: int) -> tup
 
 def main(*, is_short: bool, only_options: bool = False) -> None:
     """Print the table, one row at a time."""
-    server = races.new_server() or sys.exit("There is no PostgreSQL server to start.")
+    server = races.start_postgres_server() or sys.exit("There is no PostgreSQL server to start.")
     fleets = (1, 8) if is_short else FLEETS
-    print(races.machine())
+    print(races.collect_machine_info())
     headings = " | ".join("1 worker" if workers == 1 else f"{workers} workers" for workers in fleets)
     print(f"| Queue | Batch | {headings} | Server CPU per job | Ratio |")
     print(f"|---|--:|{'--:|' * len(fleets)}--:|--:|")

@@ -20,7 +20,7 @@ from types import FunctionType, ModuleType
 from urllib.parse import urlencode
 
 from webui.front.workers import TICK
-from webui.front.world import World
+from webui.front.world import FrontWorld
 
 HEADERS = {"HX-Request": "true", "Accept-Encoding": "gzip", "Content-Type": "application/x-www-form-urlencoded"}
 
@@ -30,9 +30,9 @@ import os, sys, time
 if hasattr(os, "sched_setaffinity"):
     os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
 from webui import create_app
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 sock = listen("127.0.0.1", 0)
-with serving(create_app(), sock):
+with serve_in_background(create_app(), sock):
     print(sock.getsockname()[1], flush=True)
     for _ in sys.stdin:
         print(time.process_time(), flush=True)
@@ -125,7 +125,7 @@ def main():
                 f"  {pictures:.1f} pictures/s each; a picture takes {millis:.1f} ms and {size:.1f} KB",
                 flush=True,
             )
-    world = World()
+    world = FrontWorld()
     early, late = largest_size(world, 5000), largest_size(world, max(asked.jobs, 6000))
     print(
         f"a world: {early / 1000:.0f} KB after 5,000 jobs, {late / early:.2f} times that after {asked.jobs:,}"

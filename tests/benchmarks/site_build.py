@@ -23,7 +23,7 @@ from tests.browser.conftest import CHROMIUM
 from tests.browser.page_steps import own_board
 from tests.exercises import grown_queue_stages, own_queue_stages
 from webui.running_boards import with_key
-from webui.workbench.editing import version_of
+from webui.workbench.editing import compute_version
 
 STAGES = {"ex18": own_queue_stages.after_task, "ex19": grown_queue_stages.after_task}
 
@@ -33,7 +33,7 @@ def seconds_to(page, source, selector):
     type_in(page, source)
     started_at = time.monotonic()
     page.click("#run")
-    shown = f'#playback[data-version="{version_of(source.encode())}"] ~ #result {selector}'
+    shown = f'#playback[data-version="{compute_version(source.encode())}"] ~ #result {selector}'
     page.wait_for_function("shown => document.querySelector(shown)", arg=shown, polling=50)
     return time.monotonic() - started_at
 

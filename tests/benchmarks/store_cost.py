@@ -18,7 +18,7 @@ import psycopg
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
 from webui.bench import postgres, races, sqlite
-from webui.bench.race import Contestant, NewPlace
+from webui.bench.race import Contestant, NewQueueUrl
 
 sys.path.insert(0, str(Path(__file__).parents[2]))
 from tests.databases import PLACES, Place
@@ -111,7 +111,7 @@ def compare(kind: str, folder: Path) -> None:
         place.close()
 
 
-def ceiling(title: str, contestants: list[Contestant], place: NewPlace, batch: int) -> None:
+def ceiling(title: str, contestants: list[Contestant], place: NewQueueUrl, batch: int) -> None:
     """Print jobkit's speed beside hand-written SQL if only its calls to the database took time."""
     spent, ratios = [0.0], []
 
@@ -133,8 +133,8 @@ def ceiling(title: str, contestants: list[Contestant], place: NewPlace, batch: i
             for subject in (ours, theirs):
                 subject.submit(["text"] * CYCLES, batch)
             spent[0] = 0.0
-            ours.work(batch)
-            ratios.append(median_millis(lambda: theirs.work(batch), 1) / 1000 / spent[0])
+            ours.drain_queue(batch)
+            ratios.append(median_millis(lambda: theirs.drain_queue(batch), 1) / 1000 / spent[0])
     print(f"{title}: {statistics.median(ratios):.2f} x without any time for rules and records")
 
 
@@ -147,7 +147,7 @@ def old_snapshot(contestant: Contestant, place: str, batch: int, *, urgent: bool
             subject.submit(["text"] * (100 - urgent), 100)
             if urgent:
                 subject._queue.submit("mail", priority=1)
-            subject.work(batch)
+            subject.drain_queue(batch)
 
     with contestant.opens(place) as subject, psycopg.connect(place) as backup:
         backup.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1")
@@ -158,15 +158,23 @@ def old_snapshot(contestant: Contestant, place: str, batch: int, *, urgent: bool
 
 def limits() -> None:
     """Measure what less Python couldn't change."""
-    with tempfile.TemporaryDirectory() as folder, races.databases(races.new_server()) as new:
+    with (
+        tempfile.TemporaryDirectory() as folder,
+        races.open_database_factory(races.start_postgres_server()) as new,
+    ):
         for synchronous in ("full", "normal"):
-            ceiling(f"SQLite, {synchronous}", sqlite.contestants(synchronous), races.new_files(Path(folder)), 1)
+            ceiling(
+                f"SQLite, {synchronous}",
+                sqlite.list_contestants(synchronous),
+                races.build_sqlite_url_factory(Path(folder)),
+                1,
+            )
         if new is not None:
             for batch in (1, 10):
-                ceiling(f"PostgreSQL, batch {batch}", [*postgres.BY_SEVERAL], new, batch)
-                old_snapshot(postgres.BY_SEVERAL[0], new(), batch)
-            old_snapshot(postgres.BY_SEVERAL[0], new(), 10, urgent=True)
-            old_snapshot(postgres.BY_SEVERAL[1], new(), 10)
+                ceiling(f"PostgreSQL, batch {batch}", [*postgres.MULTI_WORKER_CONTESTANTS], new, batch)
+                old_snapshot(postgres.MULTI_WORKER_CONTESTANTS[0], new(), batch)
+            old_snapshot(postgres.MULTI_WORKER_CONTESTANTS[0], new(), 10, urgent=True)
+            old_snapshot(postgres.MULTI_WORKER_CONTESTANTS[1], new(), 10)
 
 
 def main() -> None:

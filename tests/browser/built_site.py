@@ -15,7 +15,7 @@ from playwright.sync_api import expect
 
 from exercises import OWN_EXERCISES
 from webui.cli import main
-from webui.site.build import build
+from webui.site.build import build_site
 from webui.site.pages import Site
 
 
@@ -72,7 +72,7 @@ def top(folder, tmp_path_factory, pytestconfig):
     with closing(sqlite3.connect(shared / "lite-site.lock", timeout=1800)) as lock:
         lock.execute("BEGIN EXCLUSIVE")  # a lock between processes that works on every system
         if not (shared / "lite-site").exists():
-            build(shared / "lite-site", Site(has_lite=True, publishes_checks=True), print)
+            build_site(shared / "lite-site", Site(has_lite=True, publishes_checks=True), print)
     shutil.copytree(shared / "lite-site", folder / "a" / "b")
 
     with ThreadingHTTPServer(("127.0.0.1", 0), partial(Host, directory=folder)) as server:

@@ -15,7 +15,7 @@ import pytest
 from flask import template_rendered
 
 from webui import create_app
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -101,7 +101,7 @@ def check_access(page: Page, looks: Looks | None = None) -> None:
 @contextmanager
 def served(config: dict[str, Any] | None = None) -> Iterator[str]:
     """Serve a fresh application at a free port until the end of the block; give its address."""
-    with closing(listen("127.0.0.1", 0)) as sock, serving(create_app(config), sock):
+    with closing(listen("127.0.0.1", 0)) as sock, serve_in_background(create_app(config), sock):
         yield f"http://127.0.0.1:{sock.getsockname()[1]}"
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from webui import create_app
 from webui.running_boards import editor_key
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 
 
 @contextmanager
@@ -14,7 +14,10 @@ def own_board(work, port=0):
     """Serve a learner's board, as `jobkit build` does; yield its address."""
     with closing(listen("127.0.0.1", port)) as sock:
         address = f"http://127.0.0.1:{sock.getsockname()[1]}/"
-        with editor_key(address) as key, serving(create_app({"WORK_FOLDER": work, "EDITOR_KEY": key}), sock):
+        with (
+            editor_key(address) as key,
+            serve_in_background(create_app({"WORK_FOLDER": work, "EDITOR_KEY": key}), sock),
+        ):
             yield address
 
 

@@ -10,7 +10,7 @@ from tests.exercises.own_queue_stages import SOLUTION, STARTER
 from tests.patience import PATIENCE
 from tests.worker.boards import own_data
 from webui.running_boards import with_key
-from webui.workbench.given_types import declarations_for
+from webui.workbench.given_types import build_editor_declarations
 
 pytestmark = pytest.mark.slow
 
@@ -30,7 +30,7 @@ def ask_names(page, method, exercise, typed):
     before += typed.replace("\n", indent)
     page.goto("/static/js/editor/names.js")
     return page.evaluate(
-        ASK_NAMES, [method, before, stub[stub.index("\n") :], declarations_for(find(exercise))]
+        ASK_NAMES, [method, before, stub[stub.index("\n") :], build_editor_declarations(find(exercise))]
     )
 
 

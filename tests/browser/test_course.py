@@ -11,7 +11,7 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture
 def with_outputs(monkeypatch):
-    monkeypatch.setattr("webui.app.cached_outputs", run_lesson)
+    monkeypatch.setattr("webui.app.read_cached_outputs", run_lesson)
     with served() as address:
         yield address
 

@@ -10,7 +10,7 @@ from tests.patience import PATIENCE, until
 from tests.worker.boards import own_data
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
-from webui.jupyter.proxy import running_lesson
+from webui.jupyter.proxy import build_jupyter_lesson_url
 from webui.running_boards import with_key
 from webui.workbench.scenes.pay_once import STUB
 
@@ -437,7 +437,7 @@ def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answe
         jupyter.close()
 
         with tab.context.new_page() as at_a_puzzle:
-            at_a_puzzle.goto(f"{running_lesson('05_dead_letters')}#cell-id=puzzle-intro")
+            at_a_puzzle.goto(f"{build_jupyter_lesson_url('05_dead_letters')}#cell-id=puzzle-intro")
             goal = at_a_puzzle.locator(".jp-Cell.jp-mod-active", has_text="Puzzle: retry")
             expect(goal).to_be_in_viewport(timeout=PATIENCE * 1000)
 

@@ -18,7 +18,7 @@ from tests.jupyter_servers import TOKEN, ask
 from webui import create_app
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Page
@@ -180,7 +180,7 @@ def test_jobkit_lab_is_calm_until_the_learner_changes_it_and_has_the_board(brows
         scratch.mkdir()
         with (
             listen("127.0.0.1", 0) as sock,
-            serving(create_app(), sock),
+            serve_in_background(create_app(), sock),
             lab.jupyter(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, tmp_path, scratch) as links,
             browser.new_page(viewport={"width": 1366, "height": 768}) as page,
         ):
@@ -225,7 +225,7 @@ def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser,
 
     with (
         listen("127.0.0.1", 0) as sock,
-        serving(create_app(), sock),
+        serve_in_background(create_app(), sock),
         lab.jupyter(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, tmp_path, scratch) as links,
         browser.new_page(viewport={"width": 1366, "height": 768}) as page,
     ):

@@ -19,7 +19,7 @@ from jobqueue.simulation.scenario import Mishap, Task
 from jobqueue.simulation.scenarios import GUIDES
 from tests.browser.conftest import is_uncovered, visit
 from webui.board.boards import Board
-from webui.board.changes import fork
+from webui.board.changes import fork_branch
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -36,7 +36,7 @@ LONG_NAMES = FreeLab(
     (Task(0, "thumbnails", tenant="a-long-customer", times=5),),
     (Habits("Grace-Hopper", mishap=Mishap(MishapKind.FREEZE, 1000, 20_000)), Habits("Ada"), Habits("worker-7")),
 )
-FORK = fork(Board.start((Recipe(FREE, 1, RuleSettings(), LONG_NAMES),)).at_instant(3000))
+FORK = fork_branch(Board.at_start((Recipe(FREE, 1, RuleSettings(), LONG_NAMES),)).seek_to_time(3000))
 PROBLEMS = Path(__file__).with_name("visible.js").read_text(encoding="utf-8")
 # What can reach below the fold: on a phone a card or the lower of two queues. An answer is checked by ANSWER.
 SCROLLS = """() => {

@@ -12,10 +12,10 @@ from playwright.sync_api import Page, expect
 from jobqueue import JobQueue, RetryPolicy, StoreError, SystemClock, WeightedBands
 from tests.browser.conftest import check_access
 from webui import create_app
-from webui.auth import Access, Grant, Role, hash_of
+from webui.auth import Access, Grant, Role, hash_token
 from webui.live.service import Service
-from webui.server import listen, serving
-from webui.token_files import own_tokens
+from webui.server import listen, serve_in_background
+from webui.token_files import load_or_create_tokens
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -44,10 +44,10 @@ class LiveSite:
 def live(tmp_path: Path) -> Iterator[LiveSite]:
     """Serve a queue with something in every state."""
     store = JobQueue(SystemClock(), RetryPolicy(2, 0, 0), scheduler=WeightedBands())
-    service = Service(store, own_tokens(tmp_path / "none.toml")[0], tick_millis=200)
+    service = Service(store, load_or_create_tokens(tmp_path / "none.toml")[0], tick_millis=200)
     app = create_app({}, service)
     now = SystemClock().now()
-    with closing(listen("127.0.0.1", 0)) as sock, serving(app, sock):
+    with closing(listen("127.0.0.1", 0)) as sock, serve_in_background(app, sock):
         site = LiveSite(f"http://127.0.0.1:{sock.getsockname()[1]}/live", store, service)
         site.dead(2, tenant="acme")
         store.submit("mail", '{"to": "bo"}', 5, tenant="bo")
@@ -88,7 +88,7 @@ def test_axe_finds_nothing(page: Page, live: LiveSite, path: str) -> None:
 )
 def test_an_operator_signs_in_and_looks_after_the_queue(page: Page, live: LiveSite) -> None:
     """Pause, submit, find, cancel and redrive, each on its page; axe finds nothing on the way."""
-    live.service.access = Access([(hash_of("secret"), Grant("ada", Role.OPERATOR))], is_configured=True)
+    live.service.access = Access([(hash_token("secret"), Grant("ada", Role.OPERATOR))], is_configured=True)
     notice = page.locator("#notice")
     page.goto(f"{live.url}/")
     check_live(page)
@@ -210,7 +210,7 @@ def test_a_hidden_tab_gives_its_stream_up(page: Page, live: LiveSite) -> None:
       document.dispatchEvent(new Event("visibilitychange"));
     }"""
     page.evaluate(hide, True)
-    live.service.health.wait(0)
+    live.service.health.wait_for_stop(0)
     for _ in range(100):
         if live.service.streams.open == 0:
             break
@@ -229,13 +229,13 @@ def test_without_room_for_a_stream_a_page_asks_now_and_then(
     page: Page, live: LiveSite, complaints: list[str]
 ) -> None:
     """It says so, and is late by a few seconds."""
-    while live.service.streams.enter():
+    while live.service.streams.try_acquire():
         pass
     page.goto(f"{live.url}/")
     expect(page.locator("#pulse")).to_have_text("updates every 3 s")
     live.store.complete("J4", "J4:1", "sent")
     expect(page.locator(".tile.ok")).to_contain_text("2")
-    live.service.streams.leave()
+    live.service.streams.release()
     expect(page.locator("#pulse")).to_have_text("live")
     complaints[:] = [text for text in complaints if "503" not in text]
 
@@ -442,7 +442,7 @@ def test_an_outage_greys_the_numbers_but_not_the_alert(page, live, complaints, m
         while (element && getComputedStyle(element).filter === "none") element = element.parentElement;
         return element !== null;
     }"""
-    monkeypatch.setattr(live.service.health, "complaints", lambda: ["the last sweep failed"])
+    monkeypatch.setattr(live.service.health, "describe_problems", lambda: ["the last sweep failed"])
     page.goto(f"{live.url}/")
     monkeypatch.setattr(live.store, "stats", fail)
     expect(page.locator("#outage")).to_contain_text("these numbers are out of date", timeout=120_000)
@@ -453,7 +453,7 @@ def test_an_outage_greys_the_numbers_but_not_the_alert(page, live, complaints, m
 
 @pytest.mark.weekly
 def test_on_a_phone_the_navigation_takes_two_rows(page, live):
-    live.service.access = Access([(hash_of("secret"), Grant("ada", Role.OPERATOR))], is_configured=True)
+    live.service.access = Access([(hash_token("secret"), Grant("ada", Role.OPERATOR))], is_configured=True)
     page.set_viewport_size({"width": 390, "height": 800})
     page.goto(f"{live.url}/")
     page.get_by_label("Token").fill("secret")

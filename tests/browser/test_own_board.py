@@ -15,7 +15,7 @@ from tests.browser.lab import (  # noqa: F401 - fixtures
 )
 from tests.notebooks.conftest import NOTEBOOKS, code_cells
 from tests.webui.notebook_board import Notebook, Page
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 
 pytestmark = pytest.mark.slow
 
@@ -171,7 +171,7 @@ def test_a_full_board_is_accessible_and_covers_no_button(page, complaints):
     queue.poll("a long name " * 16)
     shown = Page(notebook, queue, 6, lambda _: "a long result " * 40)
     shown.press("step", "step", "step", "show J1")
-    with listen("127.0.0.1", 0) as sock, serving(notebook.boards.create_app(), sock):
+    with listen("127.0.0.1", 0) as sock, serve_in_background(notebook.boards.create_app(), sock):
         page.goto(f"http://127.0.0.1:{sock.getsockname()[1]}/{shown.secret}")
         page.locator("#freeze-F").click()
         page.get_by_text("F is frozen").wait_for()

@@ -16,7 +16,7 @@ from tests.patience import PATIENCE, until
 from webui import create_app
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 
 pytestmark = pytest.mark.slow
 
@@ -58,7 +58,7 @@ class Learner:
         scratch.mkdir()
         with (
             listen("127.0.0.1", 0) as sock,
-            serving(create_app(), sock),
+            serve_in_background(create_app(), sock),
             lab.jupyter(
                 f"http://127.0.0.1:{sock.getsockname()[1]}/", self.lessons, self.folder, scratch
             ) as links,

@@ -15,8 +15,8 @@ from tests.browser.conftest import ALL_LOOKS, check_access, visit
 from tests.patience import until
 from tests.released.sources import KEPT
 from tests.webui.next_steps import CASES, STEPS, Case
-from webui.site.files import Writer
-from webui.site.pages import Site, static_board
+from webui.site.files import SiteWriter
+from webui.site.pages import Site, create_static_board
 
 pytestmark = pytest.mark.slow
 
@@ -30,14 +30,16 @@ def host(tmp_path_factory):
 def publish(host):
     """Return a function that writes some pages, and returns the site's address."""
     top, site = host, Site(source_url="https://example.org/jobkit.git")
-    writer = Writer(static_board(site, {idea.lesson: {} for idea in IDEAS.values()}), site, top / "a" / "b")
-    writer.write_static()
+    writer = SiteWriter(
+        create_static_board(site, {idea.lesson: {} for idea in IDEAS.values()}), site, top / "a" / "b"
+    )
+    writer.copy_static_files()
     with ThreadingHTTPServer(("127.0.0.1", 0), partial(OnlyFiles, directory=top)) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
 
         def write(*addresses):
             for address in addresses:
-                writer.write(address)
+                writer.write_page(address)
             return f"http://127.0.0.1:{server.server_port}/a/b"
 
         yield write
@@ -48,9 +50,9 @@ def publish(host):
 def lite_top(publish, host):
     """The address of a `--lite` site with a few of its pages, and without its Python."""
     site = Site(has_lite=True)
-    app = static_board(site, {idea.lesson: {} for idea in IDEAS.values()})
-    writer = Writer(app, site, host / "a" / "b" / "c")
-    writer.write_static()
+    app = create_static_board(site, {idea.lesson: {} for idea in IDEAS.values()})
+    writer = SiteWriter(app, site, host / "a" / "b" / "c")
+    writer.copy_static_files()
     lessons = (
         "/lessons/03_zombies_and_fencing",
         "/lessons/04_backoff_and_jitter",
@@ -66,7 +68,7 @@ def lite_top(publish, host):
         "/build/ex19",
         *lessons,
     ):
-        writer.write(address)
+        writer.write_page(address)
     return f"{publish()}/c"
 
 
@@ -536,10 +538,10 @@ def test_without_python_the_presets_are_there_and_each_link_to_a_mission_is_mark
 @pytest.mark.pages("site/no_file.html")
 def test_a_first_picture_says_so_when_python_does_not_start(new_context, publish, host):
     top, site = publish(), Site(has_lite=True)
-    writer = Writer(static_board(site, {}), site, host / "a" / "b" / "lite")
-    writer.write_static()
+    writer = SiteWriter(create_static_board(site, {}), site, host / "a" / "b" / "lite")
+    writer.copy_static_files()
     for address in ("/404", "/missions/zombie"):
-        writer.write(address)
+        writer.write_page(address)
     page = new_context().new_page()
     page.goto(f"{top}/lite/missions/zombie.html")
     page.get_by_role("button", name="Play in your browser").click()
@@ -555,7 +557,7 @@ def test_without_its_python_the_build_page_says_so_and_still_has_its_tasks_and_e
     new_context, lite_top, host
 ):
     site = Site(has_lite=True)
-    Writer(static_board(site, {}), site, host / "a" / "b" / "c").write("/build")
+    SiteWriter(create_static_board(site, {}), site, host / "a" / "b" / "c").write_page("/build")
     page = new_context().new_page()
     page.goto(f"{lite_top}/build.html?task=3")
     expect(page.locator("#loading")).to_contain_text("Python didn't start")
@@ -579,7 +581,7 @@ def test_without_its_python_the_build_page_says_so_and_still_has_its_tasks_and_e
 
 def test_the_next_task_starts_at_its_top_and_keeps_the_chosen_width(new_context, lite_top, host):
     site = Site(has_lite=True)
-    Writer(static_board(site, {}), site, host / "a" / "b" / "c").write("/build")
+    SiteWriter(create_static_board(site, {}), site, host / "a" / "b" / "c").write_page("/build")
     page = new_context().new_page()
     page.goto(f"{lite_top}/build.html?task=3")
     page.locator("#editor .cm-content").wait_for()

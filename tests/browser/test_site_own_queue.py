@@ -10,7 +10,7 @@ from playwright.sync_api import expect
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.misconceptions import edited
+from exercises.grader.judging.misconceptions import apply_replacements
 from tests.browser.built_site import (  # noqa: F401
     NEEDS_NPM,
     STARTED,
@@ -114,7 +114,7 @@ def test_a_student_fails_a_task_passes_it_and_keeps_the_answer(tab, build):
     tab.goto(build)
     shows(tab, "#verdict", "0 of 5 checks pass")
 
-    wrong = edited(after_task(1), [("job.attempts += 1", "job.attempts += 2")], "the answer")
+    wrong = apply_replacements(after_task(1), [("job.attempts += 1", "job.attempts += 2")], "the answer")
     run(tab, wrong)
     native = runner.run(EX18, wrong.encode(), Path("/answer.py"))
     assert native.open_task == 1
@@ -229,7 +229,9 @@ def test_part_two_can_be_loaded_into_a_browser_that_lacks_part_one(tab, top):  #
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("name", sorted({*Site(has_lite=True).with_a_page, "ex51"} - {"ex18", "ex19"}))
+@pytest.mark.parametrize(
+    "name", sorted({*Site(has_lite=True).exercises_with_editor, "ex51"} - {"ex18", "ex19"})
+)
 def test_an_exercises_page_reports_a_mistake_as_the_kit_does_and_draws_a_pass(tab, top, name):  # noqa: F811
     exercise = find(name)
     solution = exercise.text("solution.py")
@@ -400,11 +402,11 @@ def test_an_endless_call_is_stopped_and_the_page_lives_on(tab, build):
     stub = 'raise NotImplementedError("ex18, task 1: submit")'
     line = STARTER.partition(stub)[0].count("\n") + 1
     tab.goto(build)
-    run(tab, edited(STARTER, [(stub, "while True: pass")], "the starter"))
+    run(tab, apply_replacements(STARTER, [(stub, "while True: pass")], "the starter"))
     shows(tab, "#caption", f"Line {line}")
     shows(tab, "#checks", f"Line {line}")
 
-    run(tab, edited(STARTER, [(stub, "sum(__import__('itertools').count())")], "the starter"))
+    run(tab, apply_replacements(STARTER, [(stub, "sum(__import__('itertools').count())")], "the starter"))
     shows(tab, "#caption", "Your code didn't return, so Python had to restart")
     run(tab, after_task(1))
     shows(tab, "#verdict", "Task 1 passes")
@@ -509,17 +511,20 @@ def wrong_locks():
         for number, form in enumerate(mistake.forms):
             if form.killed_by in races or "lock" in mistake.id.split("_"):
                 yield pytest.param(form.applied_to(SOLUTION), False, id=f"{mistake.id}-{number}")
-    source = edited(SOLUTION, [("threading.RLock()", "Reentrant(lambda: 1)")], "the solution") + LOCK_CLASSES
+    source = (
+        apply_replacements(SOLUTION, [("threading.RLock()", "Reentrant(lambda: 1)")], "the solution")
+        + LOCK_CLASSES
+    )
     yield pytest.param(source, False, id="one owner for all threads")
 
 
 def right_locks():
     yield pytest.param(SOLUTION, True, id="the solution")
     yield pytest.param(with_a_deque(8), True, id="with a deque")
-    for path in EX18.alternatives():
+    for path in EX18.list_alternative_solutions():
         yield pytest.param(path.read_text(encoding="utf-8"), True, id=path.stem)
     for name, lock in OWN_LOCKS.items():
-        source = edited(SOLUTION, [("threading.RLock()", lock)], "the solution") + LOCK_CLASSES
+        source = apply_replacements(SOLUTION, [("threading.RLock()", lock)], "the solution") + LOCK_CLASSES
         yield pytest.param(source, True, id=name)
 
 

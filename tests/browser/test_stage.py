@@ -530,7 +530,7 @@ def test_a_long_story_arrives_in_parts(page: Page, site: str) -> None:
     )
     steps = len(animation_of(changed).steps)
     assert steps > STEPS_PER_BATCH  # a story with captions is sent whole
-    visit(page, f"{site}/b/{Board.start((changed,)).code}")
+    visit(page, f"{site}/b/{Board.at_start((changed,)).code}")
     until = time.monotonic() + 20
     while time.monotonic() < until:
         page.keyboard.press("End")

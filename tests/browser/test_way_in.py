@@ -110,7 +110,7 @@ def test_a_browser_opens_only_if_somebody_can_see_it(tmp_path, monkeypatch, flag
     monkeypatch.setattr("click.testing._NamedTextIOWrapper.isatty", lambda _: has_terminal, raising=False)
     monkeypatch.setattr(serve, "is_installed", lambda: False)
     monkeypatch.setattr(serve, "noted", nullcontext)
-    for name in ("stop_politely", "wait_for_stop"):
+    for name in ("interrupt_on_stop_signals", "wait_for_stop"):
         monkeypatch.setattr(serve, name, lambda: None)
     with closing(listen("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]

@@ -237,8 +237,8 @@ class NaiveScheduler:
 def test_the_scheduler_matches_a_naive_model_that_skips_no_rounds(
     monkeypatch: pytest.MonkeyPatch, few, longest_walk, costliest
 ) -> None:
-    monkeypatch.setattr("jobqueue.scheduling.deficit.LONGEST_WALK", longest_walk)
-    monkeypatch.setattr("jobqueue.scheduling.deficit.FEW_TENANTS", few)
+    monkeypatch.setattr("jobqueue.scheduling.deficit.MAX_SINGLE_TURNS", longest_walk)
+    monkeypatch.setattr("jobqueue.scheduling.deficit.MAX_CHANGED_TENANTS", few)
     rng = random.Random(costliest + few + longest_walk)  # noqa: S311 - seeded, so that the test is repeatable
     bands = WeightedBands("N", tenants=DeficitRoundRobin(quantum=5))
     queue, model = JobQueue(ManualClock(), RetryPolicy(1, 0, 0), scheduler=bands), NaiveScheduler(quantum=5)

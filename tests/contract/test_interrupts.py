@@ -273,7 +273,10 @@ def test_a_second_ctrl_c_during_the_repair_keeps_the_order_in_which_jobs_ended(r
     clock.is_pressed = True
     with pytest.raises(KeyboardInterrupt):
         queue.sweep()
-    with patch.object(queue._store, "_index", side_effect=KeyboardInterrupt), pytest.raises(KeyboardInterrupt):
+    with (
+        patch.object(queue._store, "_index_job", side_effect=KeyboardInterrupt),
+        pytest.raises(KeyboardInterrupt),
+    ):
         queue.sweep()
 
     queue.sweep()

@@ -89,7 +89,7 @@ def test_a_text_search_scans_only_the_newest_jobs_that_pass_the_other_filters(
     one_try: JobQueue, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A search for an id still finds a job of any age."""
-    monkeypatch.setattr(store, "SEARCHED_JOBS", 3)
+    monkeypatch.setattr(store, "MAX_SEARCHED_JOBS", 3)
     for type_ in ("fax", "mail", "fax", "mail", "fax", "mail"):
         one_try.submit(type_)
     assert ids(one_try.list_jobs(q="fax")) == ["J5"]

@@ -12,7 +12,7 @@ import psycopg
 import pytest
 from psycopg.conninfo import conninfo_to_dict
 
-from exercises.installed_postgres import SERVICE
+from exercises.installed_postgres import SERVER_USER
 from tests.children import Child
 from tests.contract.observations import outcome
 from tests.patience import until
@@ -30,7 +30,7 @@ def pooled(queue, reset):
     database.close()
 
     def begin() -> None:
-        database._connected().execute(reset, prepare=False)
+        database._ensure_connection().execute(reset, prepare=False)
         real_begin()
 
     database.begin = begin
@@ -68,7 +68,7 @@ def whole_life(queue):
 def losing_commits(queue, *, after) -> None:
     """Let the queue's connection break in its next commit: after it was made, or before."""
     database = queue._database
-    connected = database._connected
+    connected = database._ensure_connection
 
     class Breaking:
         def __getattr__(self, name):
@@ -77,7 +77,7 @@ def losing_commits(queue, *, after) -> None:
         def execute(self, text, *args, **options):
             if not text.endswith("COMMIT"):
                 return connected().execute(text, *args, **options)
-            del database._connected
+            del database._ensure_connection
             if after:
                 connected().execute(text, *args, **options)
             if database.dialect.name == "SQLite":
@@ -86,7 +86,7 @@ def losing_commits(queue, *, after) -> None:
             raise psycopg.OperationalError("the connection is lost")
 
     breaking = Breaking()
-    database._connected, database._cursor = lambda: breaking, breaking
+    database._ensure_connection, database._cursor = lambda: breaking, breaking
 
 
 def run(url, sql):
@@ -121,8 +121,8 @@ def pgbouncer(database, sessions):
         )
         is_root = os.geteuid() == 0  # PgBouncer refuses to run as root
         if is_root:
-            shutil.chown(folder, SERVICE)
-        with Child([program, "-q", config], user=SERVICE if is_root else None) as process:
+            shutil.chown(folder, SERVER_USER)
+        with Child([program, "-q", config], user=SERVER_USER if is_root else None) as process:
             try:
                 until(lambda: _is_listening(port))
                 yield url_of(database, host="127.0.0.1", port=port)
@@ -137,14 +137,14 @@ def _is_listening(port):
 
 def freeze(queue, meanwhile):
     """Call `meanwhile` after each message of this queue to the server, as if it froze there."""
-    send = queue._database._send
+    send = queue._database._send_statements
 
     def send_and_freeze(*texts, **options):
         cursor = send(*texts, **options)
         meanwhile()
         return cursor
 
-    queue._database._send = send_and_freeze
+    queue._database._send_statements = send_and_freeze
 
 
 def connect(place, *, autocommit=False):

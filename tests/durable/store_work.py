@@ -13,7 +13,7 @@ FAR = 10**15
 
 def steps_of(queue, call: Callable[[], object]) -> int:
     """Return how many steps SQLite takes for a call, in tens; a plan calls a walk SEARCH, too."""
-    connection, tens = queue._database._connected(), []
+    connection, tens = queue._database._ensure_connection(), []
     connection.set_progress_handler(lambda: tens.append(1), 10)
     try:
         call()

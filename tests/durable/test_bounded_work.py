@@ -134,8 +134,10 @@ def test_a_fair_poll_takes_two_round_trips_and_its_report_one(postgres, monkeypa
     queue = postgres.open(ManualClock(), POLICY, scheduler=WeightedBands(aging_millis=60_000))
     queue.submit_many({"type": "mail", "tenant": f"shop {n % 5}", "priority": n % 3 - 1} for n in range(90))
     queue.pause("fax")
-    sent, send = list[object](), queue._database._send
-    queue._database._send = lambda *texts, **options: (sent.append(texts), send(*texts, **options))[1]
+    sent, send = list[object](), queue._database._send_statements
+    queue._database._send_statements = lambda *texts, **options: (sent.append(texts), send(*texts, **options))[
+        1
+    ]
     for _ in ("to prepare the statements", "to count"):
         sent.clear()
         leases = queue.poll_many("w", 1000, batch, types=["mail", "fax"])
@@ -251,7 +253,7 @@ def test_a_page_and_a_submit_cost_the_same_beside_many_jobs(
     tmp_path: Path, clock: ManualClock, look, scheduler, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """20 times as many jobs wait, before J1 and behind it, and nobody counts or reads them all."""
-    monkeypatch.setattr(store, "SEARCHED_JOBS", 400)
+    monkeypatch.setattr(store, "MAX_SEARCHED_JOBS", 400)
     few, many = costs(tmp_path, clock, {"scheduler": scheduler, **LIMITS}, LOOKS[look])
     assert many <= few * 3 + 100
 

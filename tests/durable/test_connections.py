@@ -60,7 +60,7 @@ def test_statements_are_prepared_only_where_they_last(postgres, clock) -> None:
     queue, count = postgres.open(clock, POLICY), "SELECT count(*) FROM pg_prepared_statements"
 
     def prepared():
-        return queue._database._connected().execute(count, prepare=False).fetchone()[0]
+        return queue._database._ensure_connection().execute(count, prepare=False).fetchone()[0]
 
     queue.submit("mail")
     assert prepared() > 1
@@ -77,11 +77,11 @@ def test_a_refusal_leaves_what_is_prepared(postgres: Place, clock: ManualClock) 
     queue: Any = postgres.open(clock, POLICY)
     queue.submit("mail")
     prepared = "SELECT name FROM pg_prepared_statements ORDER BY name"
-    before = queue._database._connected().execute(prepared).fetchall()
+    before = queue._database._ensure_connection().execute(prepared).fetchall()
     with pytest.raises(IllegalStateError):
         queue.retry_dead("J1")
     queue.submit("mail")
-    after = queue._database._connected().execute(prepared).fetchall()
+    after = queue._database._ensure_connection().execute(prepared).fetchall()
     assert len(before) > 1
     assert set(before) <= set(after)
 

@@ -114,7 +114,7 @@ def test_a_spare_connection_makes_room_for_the_one_that_polls(one_connection):
 )
 def test_a_urls_own_timeout_and_name_win(database, given, expected):
     with open_queue(url_of(database, **given)) as queue:
-        used = queue._database._connected().info.get_parameters()
+        used = queue._database._ensure_connection().info.get_parameters()
     assert (used["connect_timeout"], used["application_name"]) == expected
 
 

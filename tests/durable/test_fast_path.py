@@ -19,7 +19,7 @@ from jobqueue import (
     StoreError,
     WeightedBands,
 )
-from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.arguments import MAX_INTEGER
 from jobqueue.stores.rows import FIELDS
 from jobqueue.stores.used_columns import COLUMNS_OF
 from tests.contract.observations import outcome
@@ -39,7 +39,7 @@ def drawn_call(random: Random, now: int, held: list[Any]) -> Callable[[Any], Any
     pick = random.choice
     job = pick("aab"), pick(["", "it's \\ é"]), pick([0, 0, 0, 1, -1]), pick([*[None] * 6, now + 300, now - 9])
     more = {"tenant": pick("xy"), "cost": pick([1, 7]), "deadline_millis": pick([None, None, None, now + 900])}
-    asked = pick("vw"), pick([300, 1000, 1000, 1000, LARGEST_INTEGER])
+    asked = pick("vw"), pick([300, 1000, 1000, 1000, MAX_INTEGER])
     types, result, job_id = pick([None, None, ["a"], ["a", "b"]]), pick([None, '"ok"']), pick(held)[0]
     one, other = pick(held[-3:]), pick(held[-3:])
     calls: list[Callable[[Any], Any]] = [
@@ -74,14 +74,14 @@ def test_both_paths_give_the_same_answers_and_rows(kind: str, scheduler, seed: i
     rules = {"policy": RetryPolicy(2, 0 if seed % 2 else 100, 100), "max_run_millis": 700 if seed % 2 else None}
     fast: Any = places[0].open(clock, **rules, scheduler=scheduler)
     general = places[1].open(clock, **rules, scheduler=scheduler, log=EventLog())
-    apply, tried = fast._fast._apply, Counter[Any]()
+    apply, tried = fast._fast._write_decision, Counter[Any]()
 
     def counting(*args):
         written = apply(*args)
         tried[getattr(args[2], "func", args[2]), written is not None] += 1
         return written
 
-    fast._fast._apply = counting
+    fast._fast._write_decision = counting
     for step in range(300):
         clock.advance(random.choice([0, 0, 100]))
         call = drawn_call(random, clock.now(), held)
@@ -101,7 +101,7 @@ def test_both_paths_give_the_same_answers_and_rows(kind: str, scheduler, seed: i
 def test_the_general_path_reads_only_fields_that_it_uses(sqlite, clock, monkeypatch) -> None:
     """Without any one of an operation's fields, some call of a job's story fails."""
     queue = sqlite.open(clock, RetryPolicy(2, 0, 0))
-    queue._fast._apply = lambda *_: None
+    queue._fast._write_decision = lambda *_: None
 
     def look(job_id: str, stale_token: str) -> None:
         queue.view(job_id), queue.history(job_id), queue.payload(job_id), queue.why_not(job_id)
@@ -159,7 +159,7 @@ def test_a_lost_message_is_never_sent_again(postgres, monkeypatch, after) -> Non
 def test_a_connection_that_the_server_ended_is_made_again(postgres, monkeypatch) -> None:
     """The queue notices before it sends anything, so the call succeeds."""
     queue, other = warm(postgres, monkeypatch), postgres.open(ManualClock(), POLICY)
-    pid = queue._database._connected().info.backend_pid
+    pid = queue._database._ensure_connection().info.backend_pid
     assert other._database.read(f"SELECT pg_terminate_backend({pid}, 20000)", {}) == [(True,)]
     assert queue.submit("mail") == "J2"
 
@@ -167,7 +167,7 @@ def test_a_connection_that_the_server_ended_is_made_again(postgres, monkeypatch)
 def test_a_session_that_lost_its_prepared_statements_adds_the_job_once(postgres, monkeypatch) -> None:
     """As behind a pooler that gives the queue another session for the first time."""
     queue = warm(postgres, monkeypatch)
-    queue._database._connected().execute("DISCARD ALL")
+    queue._database._ensure_connection().execute("DISCARD ALL")
     assert (queue.submit("mail"), len(queue.list_jobs())) == ("J2", 2)
 
 

@@ -5,7 +5,7 @@ from itertools import product
 import pytest
 
 from jobqueue import DeficitRoundRobin, DispatchLimit, JobQueue, Limits, RetryBudget, RetryPolicy, WeightedBands
-from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.arguments import MAX_INTEGER
 from tests.contract.observations import outcome
 
 
@@ -53,7 +53,7 @@ def options_with(large):
 
 
 @pytest.mark.sampled(2)
-@pytest.mark.parametrize(("large", "name"), list(product([2**31, LARGEST_INTEGER], options_with(1))))
+@pytest.mark.parametrize(("large", "name"), list(product([2**31, MAX_INTEGER], options_with(1))))
 def test_a_large_number_gets_the_answer_of_the_queue_in_memory(place, clock, large, name):
     policy, options = RetryPolicy(large, large, large), options_with(large)[name]
     expected = answers(JobQueue(clock, policy, **options), large)

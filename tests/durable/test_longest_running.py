@@ -1,14 +1,14 @@
 """`jobkit status` names the longest running job."""
 
 from jobqueue.display.picture import as_text
-from jobqueue.display.snapshot import MOST_JOBS
+from jobqueue.display.snapshot import MAX_JOBS_PER_COLUMN
 from jobqueue.stores.snapshot_query import read_snapshot
 
 
 def test_the_longest_running_job_is_named_until_its_lease_expires(place, clock):
     """Its lease ends last, so it isn't among the jobs that are listed."""
     queue = place.open(clock)
-    queue.submit_many(["fax"] + ["mail"] * MOST_JOBS)
+    queue.submit_many(["fax"] + ["mail"] * MAX_JOBS_PER_COLUMN)
 
     def text_at(now):
         return as_text("Queue", read_snapshot(queue._database, now))
@@ -16,7 +16,7 @@ def test_the_longest_running_job_is_named_until_its_lease_expires(place, clock):
     assert "longest" not in text_at(0)
     queue.poll("A", 600_000)
     clock.advance(480_000)
-    leases = queue.poll_many("A", 30_000, MOST_JOBS)
+    leases = queue.poll_many("A", 30_000, MAX_JOBS_PER_COLUMN)
     assert "  longest running: J1 fax, for 8 min\n" in text_at(480_000)
 
     queue.renew("J2", leases[0].token, 900_000)

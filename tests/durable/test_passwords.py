@@ -12,7 +12,7 @@ from jobqueue.client import QueueClient
 from jobqueue.wording import masked
 from tests.systems import need_library
 from webui.cli import main
-from webui.live.opening import without_secrets
+from webui.live.opening import strip_url_secrets
 
 # Each part of a password has "hunter" in it. HOST stands for a port of this test's that refuses connections.
 URLS = (
@@ -69,9 +69,9 @@ def test_a_wrong_store_url_is_refused_without_its_password(url, host, monkeypatc
         open_queue(url)
     assert "hunter" not in shown(raised)
     if url.startswith(("postgresql://", "sqlite:///")):
-        assert "hunter" not in without_secrets(url)
+        assert "hunter" not in strip_url_secrets(url)
     monkeypatch.setenv("JOBKIT_PG_DSN", url)
-    assert "hunter" not in postgres_server.missing()
+    assert "hunter" not in postgres_server.describe_server_problem()
 
 
 def test_the_reason_is_shown_if_the_url_is_well_formed(host):

@@ -70,7 +70,7 @@ class Soak:
         return answer
 
     def _freeze_now_and_then(self, database, dice):
-        send = database._send
+        send = database._send_statements
 
         def send_and_maybe_freeze(*texts, **options):
             cursor = send(*texts, **options)
@@ -82,7 +82,7 @@ class Soak:
                 self._one_is_frozen.release()
             return cursor
 
-        database._send = send_and_maybe_freeze
+        database._send_statements = send_and_maybe_freeze
 
     def _stand_still(self):
         """Keep this worker's locks until its leases have expired, and others have polled and swept since."""

@@ -154,7 +154,7 @@ def test_a_child_forked_beside_a_listener_outlives_its_parents_connections(sqlit
 
 
 def test_a_queue_that_nobody_closed_closes_its_file_when_it_is_collected(tmp_path):
-    connection = open_queue(f"sqlite:///{tmp_path}/jobs.db")._database._connected()
+    connection = open_queue(f"sqlite:///{tmp_path}/jobs.db")._database._ensure_connection()
     gc.collect()
     with pytest.raises(sqlite3.ProgrammingError, match="closed database"):
         connection.execute("SELECT 1")

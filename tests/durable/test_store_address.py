@@ -16,21 +16,21 @@ from webui.app import create_app
 from webui.auth import Role
 from webui.cli import main
 from webui.live.access import COOKIE
-from webui.live.opening import store_of, without_secrets
+from webui.live.opening import format_store_address, strip_url_secrets
 from webui.live.service import Service
-from webui.token_files import read_tokens, token_table
+from webui.token_files import format_token_table, read_tokens
 
 
 @pytest.fixture
 def run(tmp_path, monkeypatch):
     """Return a function that runs a command in an empty folder, and stops it as soon as it has started."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("webui.cli.worker._work", lambda *_: 0)
+    monkeypatch.setattr("webui.cli.worker._run_worker", lambda *_: 0)
     monkeypatch.setattr("webui.cli.worker.call_on_stop_signals", lambda _: None)
-    monkeypatch.setattr("webui.cli.serve.serving_board", lambda *_, **__: nullcontext("http://board/"))
+    monkeypatch.setattr("webui.cli.serve.serve_board", lambda *_, **__: nullcontext("http://board/"))
     monkeypatch.setattr("webui.cli.serve.wait_for_stop", lambda: None)
     for module in ("webui.cli.serve", "webui.live.service"):
-        monkeypatch.setattr(f"{module}.own_token_file", lambda: tmp_path / "tokens.toml")
+        monkeypatch.setattr(f"{module}.get_default_token_path", lambda: tmp_path / "tokens.toml")
     return lambda line: CliRunner().invoke(main, line.split(), catch_exceptions=False).output
 
 
@@ -59,7 +59,7 @@ def test_status_names_a_missing_file_by_its_full_path(run, tmp_path):
 def test_a_store_counts_as_created_only_at_its_first_opening(sqlite):
     earlier = len(CREATED)
     queues = [sqlite.open(), sqlite.open()]
-    assert CREATED[earlier:] == [store_of(queues[0])]
+    assert CREATED[earlier:] == [format_store_address(queues[0])]
 
 
 @pytest.mark.slow
@@ -71,7 +71,7 @@ def test_a_schema_counts_as_created_only_at_its_first_opening(postgres):
         open_queue(postgres.url, schema=schema).close()
     with psycopg.connect(postgres.url) as connection:
         connection.execute(f"DROP SCHEMA {schema} CASCADE")
-    assert CREATED[earlier:] == [f"{without_secrets(postgres.url)} (schema {schema})"]
+    assert CREATED[earlier:] == [f"{strip_url_secrets(postgres.url)} (schema {schema})"]
 
 
 @pytest.mark.parametrize(
@@ -114,21 +114,21 @@ def test_options_in_a_files_name_get_a_warning(caplog, path, warnings):
 @pytest.mark.parametrize(("tenants", "is_shown"), [(None, True), (frozenset({"acme"}), False)])
 def test_only_an_operator_of_all_tenants_sees_the_store(place, tmp_path, tenants, is_shown):
     token = "t" * 40
-    (tmp_path / "tokens.toml").write_text(token_table("ops", Role.OPERATOR, tenants, token))
+    (tmp_path / "tokens.toml").write_text(format_token_table("ops", Role.OPERATOR, tenants, token))
     queue = place.open()
     client = create_app(service=Service(queue, read_tokens(tmp_path / "tokens.toml"))).test_client()
     client.set_cookie(COOKIE, token)
     for page in ("/live/", "/live/jobs", "/live/dead"):
-        assert (store_of(queue) in client.get(page, follow_redirects=True).text) is is_shown
+        assert (format_store_address(queue) in client.get(page, follow_redirects=True).text) is is_shown
 
 
 @pytest.mark.parametrize(("tenants", "is_shown"), [(None, True), (frozenset({"acme"}), False)])
 def test_an_outage_names_the_store_only_to_a_token_for_all_tenants(sqlite, tmp_path, tenants, is_shown):
     token = "t" * 40
-    (tmp_path / "tokens.toml").write_text(token_table("ops", Role.OPERATOR, tenants, token))
+    (tmp_path / "tokens.toml").write_text(format_token_table("ops", Role.OPERATOR, tenants, token))
     queue = sqlite.open()
     client = create_app(service=Service(queue, read_tokens(tmp_path / "tokens.toml"))).test_client()
     queue.close()
-    Path(store_of(queue)).unlink()
+    Path(format_store_address(queue)).unlink()
     response = client.get("/api/v1/jobs", headers={"Authorization": f"Bearer {token}"})
-    assert (response.status_code, store_of(queue) in response.json["detail"]) == (503, is_shown)
+    assert (response.status_code, format_store_address(queue) in response.json["detail"]) == (503, is_shown)

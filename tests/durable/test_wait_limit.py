@@ -60,7 +60,7 @@ def held_connections(queue, monkeypatch, calls):
     monkeypatch.setattr(WaitLimit, "take_turn", count_and_take_turn)
     pool = queue._connections
     while len(pool.all) < pool._most:
-        pool._new_connection().session.database.connect()
+        pool._add_connection().session.database.connect()
     with ExitStack() as stack:
         for connection in pool.all:
             stack.enter_context(connection.session.lock)
@@ -125,7 +125,7 @@ def test_sqlite_tries_until_the_time_is_up_however_long_a_try_takes(sqlite, monk
 
 def test_an_index_that_is_put_off_costs_its_call_no_time(place):
     queue = place.open(busy_timeout_millis=300)
-    queue._session.indexes._exists = lambda _: False
+    queue._session.indexes._index_exists = lambda _: False
     with locked(place):
         queue.list_jobs()
     assert queue._session.indexes.missing
@@ -251,13 +251,13 @@ def test_a_wait_for_admission_leaves_the_next_call_its_whole_timeout(postgres):
 @pytest.mark.parametrize("name", ["submit", "submit_once"])
 def test_the_wait_for_the_pool_counts_too(postgres, time, name):
     queue = postgres.open()
-    take = queue._connections._take
+    take = queue._connections._acquire_connection
 
     def take_behind_a_timeout(*arguments, **options):
         note_timeouts(queue, time)
         return take(*arguments, **options)
 
-    queue._connections._take = take_behind_a_timeout
+    queue._connections._acquire_connection = take_behind_a_timeout
     call, _ = CALLS[name]
     call(queue)
     time.append(30_000)

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from exercises.grader.judging import answer_session, runner
-from exercises.grader.judging.catalogue import patient
+from exercises.grader.judging.catalogue import scale_time_limits
 from exercises.grader.process import browser_answer, watchdog
 
 NEEDS_A_TIMER = pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")
@@ -27,7 +27,7 @@ def timer_ticks(handler):
 
 def graded(exercise, source, **options):
     return runner.run(
-        patient(exercise, 10), source.encode(), Path("answer.py"), copies=False, seed=1, **options
+        scale_time_limits(exercise, 10), source.encode(), Path("answer.py"), copies=False, seed=1, **options
     )
 
 
@@ -35,5 +35,5 @@ def graded_in_browser(exercise, source, **options):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(browser_answer, "IN_BROWSER", True)
         patch.setattr(answer_session, "IN_BROWSER", True)
-        patch.setattr(watchdog, "_ticks", timer_ticks)
+        patch.setattr(watchdog, "_call_periodically", timer_ticks)
         return graded(exercise, source, **options)

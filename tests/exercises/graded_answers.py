@@ -10,7 +10,7 @@ from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.reports import report
-from exercises.grader.verify.grading_pool import graded
+from exercises.grader.verify.grading_pool import grade_answers
 from tests.databases import need_postgres
 
 EXERCISE = catalogue.find("ex03")
@@ -50,12 +50,12 @@ def grade(text: str) -> Result:
 
 def known(text: str) -> Result:
     """Read what the one grading pass has found about one of ex03's own texts."""
-    return replace(graded(EXERCISE, [text], 1)[0], path=str(SHOWN_PATH))
+    return replace(grade_answers(EXERCISE, [text], 1)[0], path=str(SHOWN_PATH))
 
 
 def report_text(result: Result, exercise: Exercise, watch: str | None = None, *, every: bool = False) -> str:
     """The report as text without colour."""
-    return "".join(f"{line.text}\n" for line in report.lines(result, exercise, watch, every=every))
+    return "".join(f"{line.text}\n" for line in report.build_report(result, exercise, watch, every=every))
 
 
 def named(result: Result, name: str) -> CheckResult:

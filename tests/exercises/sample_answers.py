@@ -11,7 +11,7 @@ EXERCISES = {name: find(name) for name in INTERFACES}
 
 def right(exercise: Exercise) -> dict[str, str]:
     """Return all right answers of an exercise."""
-    others = {path.stem: path.read_text(encoding="utf-8") for path in exercise.alternatives()}
+    others = {path.stem: path.read_text(encoding="utf-8") for path in exercise.list_alternative_solutions()}
     return {"solution": exercise.text("solution.py"), **others}
 
 

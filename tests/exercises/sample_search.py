@@ -6,7 +6,7 @@ from pathlib import Path
 from exercises.grader.races.patched_primitives import patched
 from exercises.grader.races.play import Outcome, RaceRunner
 from exercises.grader.races.points import Points
-from exercises.grader.races.schedule_ids import id_of
+from exercises.grader.races.schedule_ids import format_schedule_id
 from exercises.grader.races.schedules import Bounds
 from exercises.grader.races.search import Exploration
 from tests.exercises import sample_programs, sample_programs_right
@@ -57,4 +57,6 @@ def found_ids(name: str, threads: str = "AB") -> list[str]:
     """The ids of the wrong outcomes."""
     with patched():
         play = play_of(name, threads)
-        return [id_of(play.run(one.schedule, all_steps=True)) for one in wrong_among(searched(play)[0])]
+        return [
+            format_schedule_id(play.run(one.schedule, all_steps=True)) for one in wrong_among(searched(play)[0])
+        ]

@@ -12,9 +12,9 @@ from exercises import grader
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.causes import cause_of
+from exercises.grader.judging.causes import describe_obvious_cause
 from exercises.grader.judging.endings import Broken
-from exercises.grader.judging.race_failures import deadlock_failure
+from exercises.grader.judging.race_failures import build_deadlock_failure
 from exercises.grader.judging.records import (
     TOO_BUSY,
     Diagnosis,
@@ -25,13 +25,13 @@ from exercises.grader.judging.records import (
     SourceLine,
     Verdict,
 )
-from exercises.grader.judging.repaired_lines import repaired_lines
-from exercises.grader.judging.repairs import LOCK_REPAIRS, REPAIRS, repaired
-from exercises.grader.judging.shown_lines import shown_line, statement_text
+from exercises.grader.judging.repaired_lines import find_repaired_lines
+from exercises.grader.judging.repairs import LOCK_REPAIRS, REPAIRS, apply_repairs
+from exercises.grader.judging.shown_lines import choose_line_to_show, get_statement_text
 from exercises.grader.judging.time_repairs import keep_millis_as_floats
 from exercises.grader.reports import interview, report
-from exercises.grader.reports.explanation import way_on
-from exercises.grader.reports.trace import folded
+from exercises.grader.reports.explanation import list_advice_after_hints
+from exercises.grader.reports.trace import shorten_race_trace
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, patient, report_text, up_to
 
 
@@ -87,12 +87,12 @@ def test_a_failure_without_a_diagnosis_gets_advice_for_its_kind(wrong_id, fields
     ids=["race", "hidden check", "stub"],
 )
 def test_the_last_hint_offers_no_debugger_where_none_can_help(wrong_id, fields, advice):
-    (last_hint,) = way_on(with_check(wrong_id, **fields), EXERCISE)
+    (last_hint,) = list_advice_after_hints(with_check(wrong_id, **fields), EXERCISE)
     assert last_hint.startswith(advice)
 
 
 def test_an_inconclusive_check_gets_no_advice_on_debugging(wrong_id):
-    assert way_on(with_check(wrong_id, verdict=Verdict.INCONCLUSIVE), EXERCISE) == []
+    assert list_advice_after_hints(with_check(wrong_id, verdict=Verdict.INCONCLUSIVE), EXERCISE) == []
 
 
 def test_a_report_shows_two_repaired_lines_and_the_numbers_of_the_others(wrong_id):
@@ -126,7 +126,7 @@ def test_a_replay_begins_with_how_its_run_ended(wrong_id, verdict, first_line):
     result = with_check(
         wrong_id, verdict=verdict, promise="A job is leased once.", reason="poll gave no answer."
     )
-    assert report.replayed(result)[0].text == first_line
+    assert report.build_replay_report(result)[0].text == first_line
 
 
 @pytest.mark.parametrize(
@@ -145,9 +145,11 @@ def test_a_replay_begins_with_how_its_run_ended(wrong_id, verdict, first_line):
 )
 def test_the_interviewer_says_how_a_poll_grows_and_waits_before_each_answer(monkeypatch, steps, problem, said):
     exercise = find("ex17")
-    monkeypatch.setattr(interview, "steps_per_poll", lambda *_: (steps, problem))
+    monkeypatch.setattr(interview, "measure_steps_per_poll", lambda *_: (steps, problem))
     shown = []
-    for line in interview.lines(exercise, b"", Path("answer.py"), {}, wait=lambda: shown.append("ENTER")):
+    for line in interview.build_interview_lines(
+        exercise, b"", Path("answer.py"), {}, wait=lambda: shown.append("ENTER")
+    ):
         shown.append(line.text)  # noqa: PERF401 - `wait` appends between the lines
     text = " ".join(" ".join(shown).split())
     assert said in text
@@ -235,7 +237,7 @@ MISTAKES = [
 def test_only_the_repair_of_its_own_mistake_makes_a_program_right(mistake, source):
     source = dedent(source)
     assert not result_of(source)
-    candidates = repaired(source, [*REPAIRS, *LOCK_REPAIRS])
+    candidates = apply_repairs(source, [*REPAIRS, *LOCK_REPAIRS])
     assert {name for name, code in candidates if result_of(code) is True} == {mistake}
 
 
@@ -271,7 +273,7 @@ def test_an_obvious_cause_names_its_function(source, got, cause):
     last_line = SourceLine(len(lines), "poll", lines[-1].strip())
     gave_none = got == "None"
     broken = Broken("a lease", got, last_line, How.MISSING if gave_none else How.CRASHED, gave_none=gave_none)
-    assert cause in cause_of(broken, lines, solution=["def poll(): return 1"])
+    assert cause in describe_obvious_cause(broken, lines, solution=["def poll(): return 1"])
 
 
 def waiting(thread, holder, what="a lock"):
@@ -288,7 +290,7 @@ def waiting(thread, holder, what="a lock"):
     ],
 )
 def test_blocked_threads_are_told_apart_by_who_holds_the_lock(waits, how):
-    failure = deadlock_failure(waits)
+    failure = build_deadlock_failure(waits)
     assert failure.how == how
     assert failure.got.count("waits in line 12") == len(waits)
 
@@ -297,7 +299,7 @@ def test_a_folded_race_keeps_the_lines_beside_a_switch_and_those_before_the_fail
     kinds = {"polls": RowKind.CALL, "interrupted": RowKind.SWITCH, "gets J1": RowKind.RESULT}
     steps = ("polls", "1", "2", "interrupted", "3", "4", "gets J1", "5", "6", "after the failure")
     rows = tuple(RaceRow(kinds.get(step, RowKind.LINE), step) for step in steps)
-    check = folded(replace(wrong_id.checks[0], trace=steps, rows=rows, here=8))
+    check = shorten_race_trace(replace(wrong_id.checks[0], trace=steps, rows=rows, here=8))
     assert check.trace == ("polls", "2", "interrupted", "3", "gets J1", "5", "6")
     assert check.trace[check.here] == "6"
 
@@ -312,32 +314,36 @@ def test_a_repair_that_adds_lines_blames_only_the_lines_that_matter():
         lines = code.splitlines()
         return {"    jobs = jobs or []", "    return len(jobs)", "big = int('999') == 999"} <= set(lines)
 
-    assert [found.line.number for found in repaired_lines(source, repaired, passes)] == [1, 4]
+    assert [found.line.number for found in find_repaired_lines(source, repaired, passes)] == [1, 4]
 
 
 def test_an_opening_ticks_only_the_earlier_tasks_and_repeats_only_rules_that_were_never_shown():
     exercise = find("ex18")
-    opening = report.opening(exercise, AnswerFile.of(exercise, Path()), fresh=False, task=4, shown_before=2)
+    opening = report.build_exercise_intro(
+        exercise, AnswerFile.of(exercise, Path()), fresh=False, task=4, shown_before=2
+    )
     text = "\n".join(line.text for line in opening)
     assert re.findall(r"\[x\] Task (\d)", text) == ["1", "2", "3"]
     assert re.findall(r"Task (\d).*\s+Your code passes this task already", text) == ["3"]
 
 
 def test_the_interviews_follow_ups_are_numbered_from_1(monkeypatch):
-    monkeypatch.setattr(interview, "steps_per_poll", lambda *_: ({}, "Not measured."))
+    monkeypatch.setattr(interview, "measure_steps_per_poll", lambda *_: ({}, "Not measured."))
     exercise = find("ex17")
-    text = "\n".join(line.text for line in interview.lines(exercise, b"", Path("answer.py"), {}))
+    text = "\n".join(
+        line.text for line in interview.build_interview_lines(exercise, b"", Path("answer.py"), {})
+    )
     numbers = [int(number) for number in re.findall(r"(?m)^ *(\d+)\. ", text)]
     assert numbers == list(range(1, len(exercise.interview.follow_ups) + 1))
 
 
 @pytest.mark.parametrize("branch", ["if a:\n pass\nelse:", "try:\n pass\nexcept E:", "try:\n pass\nfinally:"])
 def test_a_statement_of_several_lines_is_shown_whole_in_any_branch(branch):
-    assert statement_text(f"{branch}\n x = f(\n 1)".splitlines(), 5) == "x = f(1)"
+    assert get_statement_text(f"{branch}\n x = f(\n 1)".splitlines(), 5) == "x = f(1)"
 
 
 def test_a_call_that_ends_at_its_functions_head_shows_the_last_statement():
-    assert shown_line(["def poll():", " 'Hand out a job.'", " job = 1", " print(job)"], 1) == 4
+    assert choose_line_to_show(["def poll():", " 'Hand out a job.'", " job = 1", " print(job)"], 1) == 4
 
 
 @pytest.mark.parametrize(
@@ -367,7 +373,7 @@ def test_a_report_on_a_time_limit_says_to_check_again(wrong_id, ending, can_be_a
 @pytest.mark.parametrize(("short", "has_database"), [("ex03", False), ("ex10", True), ("ex11", True)])
 def test_a_stopped_call_is_worth_another_check_only_with_a_database(wrong_id, short, has_database):
     stopped = with_check(wrong_id, verdict=Verdict.STOPPED, how=How.NO_ANSWER)
-    assert ("run the checks again" in way_on(stopped, find(short))[0]) == has_database
+    assert ("run the checks again" in list_advice_after_hints(stopped, find(short))[0]) == has_database
 
 
 def test_a_long_script_keeps_the_calls_for_the_job_that_fails(wrong_id):

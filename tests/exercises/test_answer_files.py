@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from exercises.files import mode_of, write_new, write_whole
+from exercises.files import create_if_missing, find_file_mode, write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import (
-    COPIED,
-    LARGEST_ANSWER_BYTES,
+    LESSON_COPIES_MARKER,
+    MAX_ANSWER_BYTES,
     AnswerFile,
-    imported_modules,
-    read_regular,
+    read_imported_modules,
+    read_regular_file,
     source_of,
     work_folder,
 )
@@ -31,7 +31,7 @@ def answer(tmp_path):
 
 @pytest.mark.parametrize(("more", "is_work"), [(0, True), (1, False)])
 def test_an_answer_is_copied_whole_or_not_at_all(answer, more, is_work):
-    text = "#" * (LARGEST_ANSWER_BYTES + more)
+    text = "#" * (MAX_ANSWER_BYTES + more)
     write_whole(answer.path, text)
     assert answer.work(EXERCISE) == (text if is_work else "")
 
@@ -44,24 +44,28 @@ def test_each_reset_backs_up_under_the_next_number(answer):
     for text in "abc":
         write_whole(answer.path, text)
         answer.reset(EXERCISE)
-    assert {number: path.read_text() for number, path in answer.backups().items()} == {1: "a", 2: "b", 3: "c"}
+    assert {number: path.read_text() for number, path in answer.list_backups().items()} == {
+        1: "a",
+        2: "b",
+        3: "c",
+    }
 
 
 @has_modes
 def test_a_reset_without_an_answer_makes_a_file_like_any_other(answer):
     assert answer.reset(EXERCISE) is None
-    assert mode_of(answer.path) == mode_of(answer.task)
+    assert find_file_mode(answer.path) == find_file_mode(answer.task)
 
 
 @has_modes
 def test_a_private_part_two_stays_private_after_a_reset_from_a_public_part_one(answer):
     part_two = find("ex19")
-    copy = answer.beside(part_two)
+    copy = answer.get_sibling_answer(part_two)
     for file, mode in (answer, 0o644), (copy, 0o600):
         write_whole(file.path, "text")
         file.path.chmod(mode)
     copy.reset(part_two)
-    assert mode_of(copy.path) == 0o600
+    assert find_file_mode(copy.path) == 0o600
 
 
 @has_modes
@@ -71,8 +75,8 @@ def test_making_the_copies_private_leaves_a_linked_file_alone(answer, tmp_path):
         write_whole(path, "text")
         path.chmod(mode)
     answer.path.with_suffix(".backup-1.py").symlink_to(elsewhere)
-    answer.restrict_copies()
-    assert mode_of(elsewhere) == 0o644
+    answer.restrict_copy_permissions()
+    assert find_file_mode(elsewhere) == 0o644
 
 
 @pytest.mark.skipif(os.name == "nt", reason="a link needs special rights on Windows")
@@ -86,16 +90,16 @@ def test_a_link_that_leads_nowhere_is_named_with_what_to_do(answer):
 
 
 def test_the_previous_task_is_the_furthest_unless_the_learner_has_gone_back(answer):
-    assert answer.previous_task() == 0
-    answer.go_on_from(0)
+    assert answer.get_previous_task() == 0
+    answer.set_previous_task(0)
     for task in 1, 2:
-        answer.keep_first_pass(task, b"text")
-    assert answer.previous_task() == 2
-    answer.go_on_from(1)
-    assert answer.previous_task() == 1
-    answer.go_on_from(2)
-    answer.keep_first_pass(3, b"text")
-    assert answer.previous_task() == 3
+        answer.save_passing_version(task, b"text")
+    assert answer.get_previous_task() == 2
+    answer.set_previous_task(1)
+    assert answer.get_previous_task() == 1
+    answer.set_previous_task(2)
+    answer.save_passing_version(3, b"text")
+    assert answer.get_previous_task() == 3
 
 
 @pytest.mark.parametrize(
@@ -108,8 +112,8 @@ def test_the_previous_task_is_the_furthest_unless_the_learner_has_gone_back(answ
         (["a/answers/survey.csv"], "a/b", "a/b"),
         (["a/answers/progress.json", "a/b/answers/survey.csv"], "a/b", "a/b"),
         (["a/answers/progress.json", "a/b/answers/survey.csv"], "a/b/c", "a"),
-        (["a/answers/progress.json", f"a/b/{COPIED}"], "a/b/c", "a/b"),
-        ([f"a/answers/lessons/{COPIED}"], "a/answers/lessons", "a"),
+        (["a/answers/progress.json", f"a/b/{LESSON_COPIES_MARKER}"], "a/b/c", "a/b"),
+        ([f"a/answers/lessons/{LESSON_COPIES_MARKER}"], "a/answers/lessons", "a"),
         (["a/notebooks/lesson/workplace.py"], "a/notebooks", "a"),
         (
             ["a/notebooks/lesson/workplace.py", "a/notebooks/answers/progress.json"],
@@ -137,12 +141,12 @@ def test_an_answers_own_modules_come_with_it(answer):
     imported = {"a.py": "from b.c import d", "b/c.py": "import a"}
     assert answer.helpers("import os, a") == imported
     assert answer.helpers("import a".encode("utf-16")) == imported
-    assert imported_modules("import os", texts, texts.__getitem__) == {}
+    assert read_imported_modules("import os", texts, texts.__getitem__) == {}
 
 
 def test_reading_stops_one_byte_after_the_limit(tmp_path):
     write_whole(tmp_path / "file", "abcdef")
-    assert read_regular(tmp_path / "file", 3) == b"abcd"
+    assert read_regular_file(tmp_path / "file", 3) == b"abcd"
 
 
 @pytest.mark.skipif(not hasattr(os, "mkfifo"), reason="Windows has no such pipes")
@@ -158,10 +162,10 @@ def test_a_new_file_has_the_usual_permissions_and_a_replaced_one_keeps_its_own(t
     usual, written = tmp_path / "usual", tmp_path / "written"
     usual.touch()
     write_whole(written, "first")
-    assert mode_of(written) == mode_of(usual)
+    assert find_file_mode(written) == find_file_mode(usual)
     written.chmod(0o640)
     write_whole(written, "second")
-    assert (mode_of(written), written.read_text()) == (0o640, "second")
+    assert (find_file_mode(written), written.read_text()) == (0o640, "second")
 
 
 @has_modes
@@ -169,12 +173,12 @@ def test_nobody_else_can_read_a_private_file_while_it_is_replaced(tmp_path, monk
     private = tmp_path / "private"
     private.touch(0o600)
     modes = []
-    monkeypatch.setattr(Path, "write_bytes", lambda path, _content: modes.append(mode_of(path)))
+    monkeypatch.setattr(Path, "write_bytes", lambda path, _content: modes.append(find_file_mode(path)))
     write_whole(private, "secret")
     assert modes == [0o600]
 
 
-@pytest.mark.parametrize("write", [write_whole, write_new])
+@pytest.mark.parametrize("write", [write_whole, create_if_missing])
 def test_on_a_full_disk_the_error_names_the_file_and_nothing_is_left(tmp_path, monkeypatch, write):
     real_open = Path.open
 

@@ -207,7 +207,7 @@ def passing_ex17(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
             wait()
             yield Line(model_answer)
 
-    monkeypatch.setattr(interview, "lines", two_answers)
+    monkeypatch.setattr(interview, "build_interview_lines", two_answers)
     jobkit("start", "ex17")
     Path("answers/ex17_coding_round.py").write_text(MINE, encoding="utf-8")
 
@@ -220,11 +220,11 @@ def test_the_coding_round_doesnt_lead_back_to_the_first_exercises() -> None:
 def test_the_best_score_in_time_is_kept_and_not_the_latest() -> None:
     """A score at the very end of the time still counts, and one second later it doesn't."""
     state = ExerciseProgress()
-    challenge.start(state, EX07, BEGAN)
+    challenge.start_timer(state, EX07, BEGAN)
 
     def in_time_after(seconds: int, points: int) -> int:
         checks = (CheckResult("a", 1, points, "", Verdict.PASS), CheckResult("b", 1, 1, "", Verdict.FAIL))
-        challenge.note(state, EX07, Found(EX07.id, "", checks), BEGAN + seconds)
+        challenge.record_timed_result(state, EX07, Found(EX07.id, "", checks), BEGAN + seconds)
         return state.in_time
 
     assert in_time_after(60, points=5) == 5

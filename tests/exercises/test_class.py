@@ -12,13 +12,13 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
-from exercises.grader.classroom.downloads.download import files_below
-from exercises.grader.classroom.gradebooks.results import Results, file_names
+from exercises.grader.classroom.downloads.download import read_download
+from exercises.grader.classroom.gradebooks.results import ResultsFolder, assign_file_names
 from exercises.grader.classroom.grading import worker_pool
-from exercises.grader.classroom.grading.class_run import NOT_REACHED, Run
-from exercises.grader.classroom.grading.similarity import Answer, Group, similar
+from exercises.grader.classroom.grading.class_run import NOT_REACHED, ClassRun
+from exercises.grader.classroom.grading.similarity import SimilarityGroup, SubmittedAnswer, find_similar_answers
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
-from exercises.grader.classroom.owners.submissions import sort_out
+from exercises.grader.classroom.owners.submissions import sort_download
 from exercises.grader.judging import catalogue
 from tests.exercises.classes import EX01, RIGHT, table_in
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
@@ -73,11 +73,13 @@ def jobkit_grade(*words: object) -> Result:
     return CliRunner().invoke(grade, [str(word) for word in words], catch_exceptions=False)
 
 
-def a_run(folder: Path, *learners: str) -> Run:
+def a_run(folder: Path, *learners: str) -> ClassRun:
     for learner in learners:
         (folder / f"{learner}_ex03.py").touch()
-    found = sort_out(files_below(folder), [EXERCISE])
-    run = Run(found, EXERCISES, Results(folder.with_name("out"), file_names(list(found.learners))))
+    found = sort_download(read_download(folder), [EXERCISE])
+    run = ClassRun(
+        found, EXERCISES, ResultsFolder(folder.with_name("out"), assign_file_names(list(found.learners)))
+    )
     run.results.prepare()
     return run
 
@@ -129,7 +131,7 @@ def test_a_grader_that_breaks_costs_only_its_own_submission(
     run = a_run(folder, "ada", "crash", "hang", "noise", "zoe")
     run.go(WorkerPool(EXERCISES, most_seconds=3.0), 5, lambda _: None)
     assert [record.learner for record in run.records] == ["ada", "crash", "hang", "noise", "zoe"]
-    problems = {learner: grade.problem for learner, grade in run.ungraded}
+    problems = {learner: grade.problem for learner, grade in run.ungraded_submissions}
     assert problems == {
         "crash": "The grader itself failed: exit code 3: ",
         "hang": "The grader gave no result within 3 s.",
@@ -146,7 +148,7 @@ def test_an_answer_that_stops_its_grader_keeps_nobody_waiting(
     monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
     run = a_run(folder, "still")
     run.go(WorkerPool(EXERCISES), 1, lambda _: None)
-    problems = [grade.problem for _, grade in run.ungraded]
+    problems = [grade.problem for _, grade in run.ungraded_submissions]
     assert problems == ["The grader itself failed: the answer stopped its process"]
 
 
@@ -177,7 +179,7 @@ def test_ctrl_c_leaves_what_is_done(folder: Path, monkeypatch: pytest.MonkeyPatc
 
     run.go(WorkerPool(EXERCISES), 2, ctrl_c)
     assert run.stopped
-    assert [(learner, grade.problem) for learner, grade in run.ungraded] == [("hang", NOT_REACHED)]
+    assert [(learner, grade.problem) for learner, grade in run.ungraded_submissions] == [("hang", NOT_REACHED)]
     assert (run.results.folder / "learners" / "ada.json").exists()
     assert not (run.results.folder / "learners" / "hang.json").exists()
     assert "hang,0,39,not graded" in (run.results.folder / "grades.csv").read_text(encoding="utf-8")
@@ -331,19 +333,22 @@ def disguised(source):
 def test_a_disguised_copy_of_the_kits_solution_is_noticed_and_a_starter_is_not(exercise):
     starter = exercise.text("starter.py")
     answers = [
-        Answer(("ada",), disguised(exercise.text("solution.py"))),
-        *(Answer((n,), starter) for n in "bc"),
+        SubmittedAnswer(("ada",), disguised(exercise.text("solution.py"))),
+        *(SubmittedAnswer((n,), starter) for n in "bc"),
     ]
-    assert similar(exercise, answers).whose == {"ada": "the kit's solution"}
+    assert find_similar_answers(exercise, answers).whose == {"ada": "the kit's solution"}
 
 
 def test_a_disguised_copy_of_a_classmate_is_noticed_and_a_group_is_no_copy():
-    mine = [Answer(("ada", "al"), RIGHT), Answer(("cy",), EX01.text("solution.py"))]
-    assert similar(EX01, mine).whose == {"cy": "the kit's solution"}
-    assert similar(EX01, mine).groups == [Group(("cy",), has_the_kits=True)]
-    found = similar(EX01, [*mine, Answer(("bo",), disguised(RIGHT))])
+    mine = [SubmittedAnswer(("ada", "al"), RIGHT), SubmittedAnswer(("cy",), EX01.text("solution.py"))]
+    assert find_similar_answers(EX01, mine).whose == {"cy": "the kit's solution"}
+    assert find_similar_answers(EX01, mine).groups == [SimilarityGroup(("cy",), has_the_kits=True)]
+    found = find_similar_answers(EX01, [*mine, SubmittedAnswer(("bo",), disguised(RIGHT))])
     assert found.whose == {"ada": "bo", "al": "bo", "bo": "ada, al", "cy": "the kit's solution"}
-    assert found.groups == [Group(("ada", "al", "bo"), has_the_kits=False), Group(("cy",), has_the_kits=True)]
+    assert found.groups == [
+        SimilarityGroup(("ada", "al", "bo"), has_the_kits=False),
+        SimilarityGroup(("cy",), has_the_kits=True),
+    ]
 
 
 def test_a_similar_answer_keeps_its_points_and_only_the_teacher_reads_of_it(folder):

@@ -17,19 +17,19 @@ from click.testing import CliRunner
 from click.testing import Result as Said
 from nbclient import NotebookClient
 
-from exercises.grader.classroom.answer_code.answer_cells import answer_in, newest_answer
+from exercises.grader.classroom.answer_code.answer_cells import find_newest_answer, read_notebook_answer
 from exercises.grader.classroom.answer_code.cells import BadNotebookError
-from exercises.grader.classroom.formats.autograders import gradescope
-from exercises.grader.classroom.formats.github import as_output, github
-from exercises.grader.classroom.formats.junit import junit
-from exercises.grader.classroom.formats.page import class_page, page
+from exercises.grader.classroom.formats.autograders import format_gradescope_json
+from exercises.grader.classroom.formats.github import format_github_json, format_step_output
+from exercises.grader.classroom.formats.junit import format_junit_xml
+from exercises.grader.classroom.formats.page import page, render_class_page
 from exercises.grader.classroom.formats.table import table
-from exercises.grader.classroom.grading.from_result import graded
+from exercises.grader.classroom.grading.from_result import build_grade
 from exercises.grader.classroom.grading.record import CheckMark, Course, Grade, Record
-from exercises.grader.classroom.grading.similarity import Group
-from exercises.grader.classroom.notebook import notebook, points
+from exercises.grader.classroom.grading.similarity import SimilarityGroup
+from exercises.grader.classroom.notebook import build_notebook, points
 from exercises.grader.judging.catalogue import Exercise, catalogue
-from exercises.grader.judging.provenance import shape_of
+from exercises.grader.judging.provenance import dump_normalized_tree
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from tests.patience import PATIENCE
@@ -95,7 +95,7 @@ def test_the_table_has_a_row_for_each_learner_and_no_formula() -> None:
 
 def test_junit_counts_what_it_holds() -> None:
     """Every check is a case; failures, errors and skipped ones add up; no character breaks it."""
-    root = fromstring(junit([RECORD, OTHER]))  # noqa: S314  our own text
+    root = fromstring(format_junit_xml([RECORD, OTHER]))  # noqa: S314  our own text
     counts = {name: root.get(name) for name in ("tests", "failures", "errors", "skipped")}
     assert counts == {"tests": "7", "failures": "2", "errors": "2", "skipped": "1"}
     late = root.find(".//testcase[@name='late']/failure")
@@ -109,7 +109,7 @@ def test_junit_counts_what_it_holds() -> None:
 
 def test_gradescope_gets_points_for_each_check() -> None:
     """The sums are the record's, and an exercise without a grade is a test that failed."""
-    results = json.loads(gradescope(RECORD))
+    results = json.loads(format_gradescope_json(RECORD))
     assert results["score"] == sum(test["score"] for test in results["tests"]) == 3
     assert sum(test["max_score"] for test in results["tests"]) == 33
     assert {test["status"] for test in results["tests"]} == {"passed", "failed"}
@@ -119,14 +119,14 @@ def test_gradescope_gets_points_for_each_check() -> None:
 
 def test_github_classroom_gets_what_its_reporter_reads() -> None:
     """The reporter adds up the scores, compares with max_score, and fails the step by status."""
-    results = json.loads(github(RECORD))
+    results = json.loads(format_github_json(RECORD))
     assert (results["version"], results["status"], results["max_score"]) == (1, "error", 33)
     assert [test["status"] for test in results["tests"]] == ["pass", "fail", "fail", "fail", "error", "error"]
     assert sum(test["score"] for test in results["tests"]) == 3
     assert [test["line_no"] for test in results["tests"]] == [0, 0, 12, 0, 0, 0]
-    assert json.loads(github(OTHER))["status"] == "pass"
-    assert json.loads(github(Record("nobody", ())))["status"] == "fail"
-    name, _, value = as_output(github(RECORD)).partition("=")
+    assert json.loads(format_github_json(OTHER))["status"] == "pass"
+    assert json.loads(format_github_json(Record("nobody", ())))["status"] == "fail"
+    name, _, value = format_step_output(format_github_json(RECORD)).partition("=")
     assert (name, json.loads(base64.b64decode(value))) == ("result", results)
 
 
@@ -163,8 +163,8 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
     stuck = replace(GOOD, misconception="Late by one", likeness="ab12")
     records = (Record("ada", (stuck,), late=("ex03 by 2 h",)), Record("Bob & Co", (stuck,)), RECORD)
     others = (Record("eve", ()), replace(OTHER, learner="zoe"))
-    groups = {GOOD.exercise: [Group(("ada", "zoe"), has_the_kits=False)]}
-    text = class_page(
+    groups = {GOOD.exercise: [SimilarityGroup(("ada", "zoe"), has_the_kits=False)]}
+    text = render_class_page(
         Course((*records, *others), 4711, {"Bob & Co": "learners/B #1.html"}, doubts=(EVIL,), groups=groups)
     )
     for words in (
@@ -201,7 +201,7 @@ def test_of_a_hidden_check_a_learner_sees_the_family_only(written) -> None:
     )  # fmt: skip
     diagnosis = Diagnosis("x", "X", kept, second.name, (kept,) * 3, exact=True)
     exercise = replace(EXERCISE, checks=(first, second))
-    grade = graded(Result(EXERCISE.id, "a.py", results, diagnosis), exercise)
+    grade = build_grade(Result(EXERCISE.id, "a.py", results, diagnosis), exercise)
     said = written(Record("ada", (grade,)).as_json())
     assert kept not in said
     assert (
@@ -230,7 +230,7 @@ def reads(text: str):
 @pytest.mark.parametrize("exercise", EXERCISES, ids=lambda one: one.short)
 def test_the_form_is_a_notebooks_and_nbgraders(exercise: Exercise, source: bool) -> None:
     """Valid for nbformat; each cell has nbgrader's fields and no others; the points are the exercise's."""
-    made = reads(json.dumps(notebook(exercise, source=source)))
+    made = reads(json.dumps(build_notebook(exercise, source=source)))
     nbformat.validate(made)
     metas = [cell.metadata.nbgrader for cell in made.cells]
     assert all(set(meta) <= ALLOWED and meta.schema_version == 3 for meta in metas)
@@ -251,33 +251,33 @@ def test_the_answer_is_found_by_what_it_defines(exercise: Exercise) -> None:
     """The newest cell that defines it, also if Python cannot read it; other cells are not taken for it."""
     starter = exercise.text("starter.py")
     newer = starter + "\ndef broken(:\n"
-    assert newest_answer(exercise, ["", "x = 1", starter, "print(1)"]) == starter
-    assert newest_answer(exercise, [starter, newer, "1"]) == newer
-    assert newest_answer(exercise, ["", "x = 1"]) is None
+    assert find_newest_answer(exercise, ["", "x = 1", starter, "print(1)"]) == starter
+    assert find_newest_answer(exercise, [starter, newer, "1"]) == newer
+    assert find_newest_answer(exercise, ["", "x = 1"]) is None
 
 
 @pytest.mark.parametrize("exercise", EXERCISES, ids=lambda exercise: exercise.short)
 def test_the_notebooks_starter_names_no_command_or_file_and_counts_as_untouched(exercise: Exercise) -> None:
-    starter = "".join(notebook(exercise)["cells"][2]["source"])
+    starter = "".join(build_notebook(exercise)["cells"][2]["source"])
     assert "run the last cell" in starter
     assert "jobkit check" not in starter
     assert f"{exercise.id}.md" not in starter
-    assert shape_of(starter) == shape_of(exercise.text("starter.py"))
+    assert dump_normalized_tree(starter) == dump_normalized_tree(exercise.text("starter.py"))
 
 
 def test_the_answer_is_taken_out_of_a_notebook_that_was_handed_in() -> None:
     """Also from a cell that was edited by hand into a single text; the last one counts."""
-    made = notebook(EXERCISE)
-    assert answer_in(EXERCISE, json.dumps(made).encode()) == "".join(made["cells"][2]["source"])
+    made = build_notebook(EXERCISE)
+    assert read_notebook_answer(EXERCISE, json.dumps(made).encode()) == "".join(made["cells"][2]["source"])
     made["cells"].append({"cell_type": "code", "source": OWN_ANSWER})
-    assert answer_in(EXERCISE, json.dumps(made).encode()) == OWN_ANSWER
+    assert read_notebook_answer(EXERCISE, json.dumps(made).encode()) == OWN_ANSWER
     lines = "%load_ext webui.jupyter\n%time 1 + 1\nfiles = !ls\n"
     made["cells"].append({"cell_type": "code", "source": f"%%exercise ex03\n{lines}{OWN_ANSWER}"})
-    read = answer_in(EXERCISE, json.dumps(made).encode())
+    read = read_notebook_answer(EXERCISE, json.dumps(made).encode())
     assert read == f"\nNone\n1 + 1\nfiles = None\n{OWN_ANSWER}"  # its line numbers stay
     del made["cells"][2:]
     with pytest.raises(BadNotebookError, match="No cell of the notebook defines TokenQueue"):
-        answer_in(EXERCISE, json.dumps(made).encode())
+        read_notebook_answer(EXERCISE, json.dumps(made).encode())
 
 
 @pytest.mark.parametrize(
@@ -288,7 +288,7 @@ def test_the_answer_is_taken_out_of_a_notebook_that_was_handed_in() -> None:
 def test_what_is_no_notebook_is_reported(content: bytes) -> None:
     """A learner can hand in anything under that name."""
     with pytest.raises(BadNotebookError, match="can't be read as a notebook"):
-        answer_in(EXERCISE, content)
+        read_notebook_answer(EXERCISE, content)
 
 
 def test_without_an_answer_there_are_no_points(capfd: pytest.CaptureFixture[str]) -> None:
@@ -374,7 +374,7 @@ def test_a_mistake_is_answered_in_one_line(
 @pytest.mark.parametrize(("skipped", "is_pointed_out"), [(7, False), (8, True)])
 def test_the_class_page_points_out_a_mark_that_is_mostly_skipped_checks(skipped, is_pointed_out):
     grade = replace(GOOD, checks=(*CHECKS[:2], replace(CHECKS[3], points=skipped)), possible=7 + skipped)
-    text = class_page(Course((Record("ada", (grade,)),), 4711, {}))
+    text = render_class_page(Course((Record("ada", (grade,)),), 4711, {}))
     assert (f"{skipped} points are in skipped checks" in text) is is_pointed_out
 
 
@@ -389,5 +389,5 @@ def test_the_class_page_points_out_a_mark_that_is_mostly_skipped_checks(skipped,
 def test_the_pages_show_the_rosters_name(label, roster_name, shown):
     record = Record(label, (GOOD,), roster_name=roster_name)
     assert f"<h1>{shown}</h1>" in page(record)
-    assert f"<td>{shown}</td>" in class_page(Course((record,)))
+    assert f"<td>{shown}</td>" in render_class_page(Course((record,)))
     assert record.as_json() == Record(label, (GOOD,)).as_json()

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.misconceptions import edited
+from exercises.grader.judging.misconceptions import apply_replacements
 from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import interview
 from exercises.harness.queues.workloads import Workload
@@ -31,7 +31,7 @@ FIRST_LINES = {
 
 
 def changed(text, *edits):
-    return edited(text, edits, "the answer")
+    return apply_replacements(text, edits, "the answer")
 
 
 def not_passed(text, last="anything"):
@@ -100,7 +100,7 @@ def small_queues(monkeypatch):
 
 
 def steps(text):
-    counted, problem = interview.steps_per_poll(EX17, text.encode(), PATH, {})
+    counted, problem = interview.measure_steps_per_poll(EX17, text.encode(), PATH, {})
     assert problem == ""
     return [*counted.values()]
 
@@ -116,7 +116,7 @@ def test_the_steps_of_a_poll_tell_a_heap_from_a_scan_even_inside_a_built_in():
 
 def test_some_jobs_for_later_outrank_all_ready_ones_so_that_one_heap_is_seen_to_grow(monkeypatch):
     queue = Mock()
-    monkeypatch.setattr(Workload, "_create", lambda *_: queue)
+    monkeypatch.setattr(Workload, "_create_queue", lambda *_: queue)
     monkeypatch.setattr("sys.setprofile", Mock())
     monkeypatch.setattr("sys.settrace", Mock())
     Workload().steps_per_poll(100)
@@ -128,7 +128,7 @@ def test_some_jobs_for_later_outrank_all_ready_ones_so_that_one_heap_is_seen_to_
 @pytest.mark.usefixtures("small_queues")
 def test_an_answer_that_cannot_be_counted_is_told_why():
     full = changed(SOLUTION, ("if not type.strip():", "if len(self._jobs) > 200:"))
-    said = "\n".join(line.text for line in interview.lines(EX17, full.encode(), PATH, {}))
+    said = "\n".join(line.text for line in interview.build_interview_lines(EX17, full.encode(), PATH, {}))
     assert "500 jobs waiting      not counted" in said
     assert "Your code raised ValueError: a job needs a type" in said
     assert "poison message" in said
@@ -140,7 +140,9 @@ def test_work_inside_sqlite_is_not_counted_and_not_praised():
     in_sqlite = changed(
         HEAPS, ("            while self._ready:", f"            {query}\n            while self._ready:")
     )
-    said = " ".join(line.text.strip() for line in interview.lines(EX17, in_sqlite.encode(), PATH, {}))
+    said = " ".join(
+        line.text.strip() for line in interview.build_interview_lines(EX17, in_sqlite.encode(), PATH, {})
+    )
     assert "inside SQLite, where steps can't be counted" in said
     assert "hardly grows" not in said
 
@@ -148,7 +150,9 @@ def test_work_inside_sqlite_is_not_counted_and_not_praised():
 @pytest.mark.usefixtures("small_queues")
 def test_the_interviewer_waits_between_each_question_and_its_model_answer():
     said = []
-    for line in interview.lines(EX17, HEAPS.encode(), PATH, {}, wait=lambda: said.append("waits")):
+    for line in interview.build_interview_lines(
+        EX17, HEAPS.encode(), PATH, {}, wait=lambda: said.append("waits")
+    ):
         said.append(line.text.strip())  # noqa: PERF401  the waits come in between
     questions = [said[place - 1] for place, text in enumerate(said) if text == "waits"]
     assert questions == [

@@ -15,7 +15,7 @@ from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.misconceptions import Misconception
 from exercises.grader.judging.records import Result as Found
 from exercises.grader.progress.progress_file import ExerciseProgress
-from exercises.grader.reports.hints import shown_hints
+from exercises.grader.reports.hints import build_hint_output
 from tests.exercises import newcomers
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SOLUTION, with_fail
 from tests.systems import needs_symlinks
@@ -238,9 +238,9 @@ def test_a_hint_says_that_the_file_has_changed_since_the_check() -> None:
 def test_no_line_of_a_hint_is_wider_than_a_report(wrong: Misconception) -> None:
     """All three hints at once, broken into lines like the report."""
     state = ExerciseProgress(check=wrong.killed_by, misconception=wrong.id)
-    state.show_next(3)
-    state.show_next(3)
-    said = [line.text for line in shown_hints(EXERCISE, state, changed=False)]
+    state.count_hint_shown(3)
+    state.count_hint_shown(3)
+    said = [line.text for line in build_hint_output(EXERCISE, state, changed=False)]
     assert max(len(text) for text in said) <= 100
     hints = [f"Hint {number} of 3: {text}" for number, text in enumerate(wrong.hints, 1)]
     assert " ".join(said) == " ".join([f"A common cause of this failure: {wrong.title}.", *hints])

@@ -8,7 +8,7 @@ import pytest
 from exercises.grader.judging import runner
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.misconceptions import edited
+from exercises.grader.judging.misconceptions import apply_replacements
 from exercises.grader.judging.records import Verdict
 from exercises.harness.random_scripts import SPARE_SECONDS, shortest
 from tests.exercises.graded_answers import built, patient, report_text, up_to
@@ -31,7 +31,7 @@ def graded(exercise, text):
 
 
 def changed(short, file, *edits):
-    return edited(find(short).text(file), edits, file)
+    return apply_replacements(find(short).text(file), edits, file)
 
 
 def only_the_walks(short):
@@ -229,7 +229,7 @@ def test_a_renewal_is_said_to_shorten_a_lease_only_if_it_does():
     # The renewal returns the right end, but the old end stays in the heap.
     keeps_old_end = ("return self._grant(replace(lease,", "self._grant(lease); return (replace(lease,")
     result = graded(exercise, changed("ex07", HEAPS["ex07"], keeps_old_end))
-    assert result.named(Verdict.FAIL) == ["renewals"]
+    assert result.list_checks_with_verdict(Verdict.FAIL) == ["renewals"]
     assert result.diagnosis is None
 
 
@@ -259,10 +259,10 @@ def test_a_backoff_must_double_more_than_thirty_times():
 
 def test_a_report_shows_a_script_that_fails_rather_than_a_hidden_one():
     exercise = up_to(patient(find("ex17")), "order")
-    wrong = exercise.mistake("order_by_id_text")
+    wrong = exercise.find_mistake("order_by_id_text")
     shown_by_hidden = replace(wrong, forms=(replace(wrong.forms[0], killed_by="order"),))
     result = graded(replace(exercise, misconceptions=(shown_by_hidden,)), built(exercise, wrong.id))
-    assert "order" in result.named(Verdict.FAIL)
+    assert "order" in result.list_checks_with_verdict(Verdict.FAIL)
     said = report_text(result, exercise)
     assert "J10 before J2" in said
     assert "job id 'J10'" in said

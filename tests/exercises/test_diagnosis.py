@@ -7,7 +7,7 @@ import pytest
 
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.diagnosis import diagnose
-from exercises.grader.judging.misconceptions import Form, Misconception, Written
+from exercises.grader.judging.misconceptions import Form, Misconception, RecordedVerdicts
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.verify import grading_pool
 from tests.cases import one_in
@@ -30,7 +30,7 @@ def results(**ends: Verdict | str) -> list[CheckResult]:
 
 
 def form(**fails: str) -> Form:
-    return Form((("old", "new"),), next(iter(fails)), Written(fails))
+    return Form((("old", "new"),), next(iter(fails)), RecordedVerdicts(fails))
 
 
 def misconception(name: str, *forms: Form) -> Misconception:
@@ -237,7 +237,7 @@ PLAUSIBLE = {
 
 def graded(short: str, text: str) -> Result:
     """Check a text as if a learner had written it; once, as long as nothing changes that decides."""
-    return grading_pool.graded(catalogue.find(short), [text], 1)[0]
+    return grading_pool.grade_answers(catalogue.find(short), [text], 1)[0]
 
 
 @pytest.mark.parametrize("name", one_in(3, PLAUSIBLE))
@@ -268,7 +268,7 @@ def test_an_error_of_another_kind_in_an_empty_room_is_not_told_as_a_choice_from_
         (CHOSEN, f"if not ready:\n            {code}\n        {CHOSEN}"),
     )
     result = graded("ex01", text)
-    assert result.named(Verdict.FAIL)[0] == "nobody_there"
+    assert result.list_checks_with_verdict(Verdict.FAIL)[0] == "nobody_there"
     assert result.diagnosis is None
 
 
@@ -277,7 +277,7 @@ def test_a_double_payment_is_reported_before_an_earlier_tasks_mistake() -> None:
     shop = catalogue.find("ex12")
     careless = built(shop, "effect_then_mark").replace("(tenant, request_key)", "(tenant, request_key.strip())")
     result = runner.run(shop, careless.encode(), Path("ex12.py"), copies=False)
-    assert result.named(Verdict.FAIL)[0] == "keys_as_they_are"
+    assert result.list_checks_with_verdict(Verdict.FAIL)[0] == "keys_as_they_are"
     assert result.reported_check is not None
     assert result.reported_check.how == "paid twice"
     assert result.points < 0.8 * result.possible

@@ -10,16 +10,16 @@ from pathlib import PurePosixPath
 import pytest
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.catalogue import Exercise, catalogue, find, stories
-from exercises.grader.judging.learner_test_runs import MOST_TESTS
+from exercises.grader.judging.catalogue import Exercise, catalogue, find, read_check_tables
+from exercises.grader.judging.learner_test_runs import MAX_TESTS
 from exercises.grader.judging.records import Result, Verdict
-from exercises.grader.judging.stubs import has_code_for
-from exercises.grader.process.remote_objects import MOST_CALLS
+from exercises.grader.judging.stubs import has_code_for_task
+from exercises.grader.process.remote_objects import MAX_CALLS
 from exercises.grader.reports import report
 from exercises.grader.wire import pack, unpack
-from exercises.harness.jobs.importing import MOST_READS
+from exercises.harness.jobs.importing import MAX_READS
 from exercises.harness.scripts import steps_of
-from jobqueue.testing.workers.run_queue import USUAL_ATTEMPTS
+from jobqueue.testing.workers.run_queue import DEFAULT_MAX_ATTEMPTS
 from tests.cases import one_in
 from tests.exercises.graded_answers import need_server_for, report_text
 
@@ -56,7 +56,7 @@ def test_nothing_written_is_nothing_attempted(exercise: Exercise, text_of: Calla
 @every
 def test_the_kits_own_answers_are_nobodys_work(exercise: Exercise) -> None:
     """Copied, with other comments, they earn nothing."""
-    for path in [exercise.folder / "solution.py", *exercise.alternatives()]:
+    for path in [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]:
         result = grade(exercise, "# my own\n" + path.read_text(encoding="utf-8"))
         assert {check.verdict for check in result.checks} == {Verdict.NOT_ATTEMPTED}
         assert "jobkit's own solution" in result.checks[0].reason
@@ -126,18 +126,18 @@ def test_what_looks_like_doing_nothing_is_no_mistake(exercise: Exercise, task: i
         assert grade(exercise, text).diagnosis.misconception == name, "with that written, it's a slip"
         text = text.partition("    mail.send")[0]
         text = re.sub(r"context\.(lease\.checkpoint|cancelled)", "False", text)
-    if has_code_for(exercise, text, task):  # what is left of the solution shows that the task is begun
+    if has_code_for_task(exercise, text, task):  # what is left of the solution shows that the task is begun
         assert grade(exercise, text).diagnosis.misconception == name, "with that written, it's a slip"
         exercise = replace(exercise, tasks=tuple(replace(each, code_has="") for each in exercise.tasks))
     result = grade(exercise, text)
     reported = report_text(result, exercise)
     assert result.diagnosis is None
-    assert not result.named(Verdict.FAIL)
+    assert not result.list_checks_with_verdict(Verdict.FAIL)
     assert f"\nNext: task {task}, {exercise.tasks[task - 1].title}.\n" in reported
     assert "A first step:" in reported
     assert wrong.title not in reported
     lines_for_switches = 3 if (exercise.short, task) == ("ex06", 4) else 0  # a shortened race keeps them
-    assert len(reported.splitlines()) <= report.MOST_LINES + lines_for_switches
+    assert len(reported.splitlines()) <= report.MAX_REPORT_LINES + lines_for_switches
 
 
 def test_the_first_task_alone_is_followed_by_the_second() -> None:
@@ -166,8 +166,8 @@ def test_a_task_states_the_limits_that_an_answer_can_meet(exercise):
         f"{limits.memory_megabytes} MB",
     ]
     wanted += {
-        "ex13": [f"{MOST_CALLS:,} calls", f"{MOST_TESTS} tests"],
-        "ex15": [f"{MOST_READS} pages", f"{USUAL_ATTEMPTS} attempts"],
+        "ex13": [f"{MAX_CALLS:,} calls", f"{MAX_TESTS} tests"],
+        "ex15": [f"{MAX_READS} pages", f"{DEFAULT_MAX_ATTEMPTS} attempts"],
     }.get(exercise.short, [])
     assert [words for words in wanted if words not in stated] == []
 
@@ -182,7 +182,11 @@ def test_a_status_can_be_any_enum_with_the_right_names(values):
 @every
 def test_no_script_passes_a_blank_type_or_worker(exercise):
     """The kit's own queue refuses them, so an answer can, too. ex17 asks for that, in steps of their own."""
-    scripts = [entry.get("story", "") for task in stories(exercise.folder).values() for entry in task.values()]
+    scripts = [
+        entry.get("story", "")
+        for task in read_check_tables(exercise.folder).values()
+        for entry in task.values()
+    ]
     calls = [
         step for script in scripts for step in steps_of(script) if step.method in {"submit", "poll", "claim"}
     ]

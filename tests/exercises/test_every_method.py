@@ -7,8 +7,8 @@ import textwrap
 import pytest
 
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.runner import with_only
-from exercises.grader.verify.grading_pool import Text, grading_pool
+from exercises.grader.judging.runner import restrict_to_check
+from exercises.grader.verify.grading_pool import AnswerSource, grading_pool
 
 pytestmark = pytest.mark.slow
 
@@ -58,20 +58,20 @@ def with_slip(source, method, old, new):
     ],
 )
 def test_a_slip_in_one_method_fails_a_check_that_the_solution_passes(name, check, methods, old, new):
-    exercise = with_only(find(name), check)
+    exercise = restrict_to_check(find(name), check)
     solution = exercise.text("solution.py")
     methods = methods.split()
     answers = [with_slip(solution, methods[0], old, old)]
     answers += [with_slip(solution, method, old, new) for method in methods]
 
     with grading_pool(exercise, hosts=1) as pool:
-        verdicts = [result.verdict for (result,) in pool.grade(map(Text, answers))]
+        verdicts = [result.verdict for (result,) in pool.grade(map(AnswerSource, answers))]
     assert verdicts == ["pass", *["fail"] * len(methods)]
 
 
 def test_a_method_that_is_not_written_yet_has_nothing_to_roll_back():
-    exercise = with_only(find("ex10"), "broken_and_closed")
+    exercise = restrict_to_check(find("ex10"), "broken_and_closed")
     answer = exercise.text("solution.py").replace("return self._expire_due(now)", "raise NotImplementedError")
     with grading_pool(exercise, hosts=1) as pool:
-        ((result,),) = pool.grade([Text(answer)])
+        ((result,),) = pool.grade([AnswerSource(answer)])
     assert result.verdict == "pass"

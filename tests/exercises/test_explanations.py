@@ -8,7 +8,7 @@ import pytest
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.copies import is_copy
-from exercises.grader.judging.misconceptions import edited
+from exercises.grader.judging.misconceptions import apply_replacements
 from exercises.playback.player import play_check
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, need_server_for, patient, report_text, up_to
 
@@ -20,7 +20,7 @@ JOBS = "self._jobs: dict[str, _Job] = {}"
 
 def report_on(*edits, last="says_why"):
     exercise = replace(up_to(patient(EXERCISE), last), independent=())
-    source = edited(SOLUTION, edits, "solution.py")
+    source = apply_replacements(SOLUTION, edits, "solution.py")
     result = runner.run(exercise, source.encode(), Path("answer.py"), copies=False, seed=1)
     return " ".join(report_text(result, EXERCISE).split())
 
@@ -82,7 +82,7 @@ def test_a_copy_can_rename_its_own_names_but_not_pythons(old, new, is_same):
 
 
 def test_a_cut_script_is_described_by_its_rule_and_not_by_jobs_that_it_has_lost():
-    exercise = runner.with_only(patient(find("ex07")), "best_first")
+    exercise = runner.restrict_to_check(patient(find("ex07")), "best_first")
     source = exercise.text("solution.py").replace("(-job.priority, job.run_at, job.number)", "job.number")
     (check,) = runner.run(exercise, source.encode(), Path("answer.py"), copies=False).checks
     assert "J7" not in " ".join(check.trace)

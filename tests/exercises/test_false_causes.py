@@ -8,8 +8,8 @@ import pytest
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.diagnosis import diagnose, repeats_a_token
-from exercises.grader.judging.misconceptions import Form, Misconception, Written
+from exercises.grader.judging.diagnosis import diagnose, is_repeated_token_failure
+from exercises.grader.judging.misconceptions import Form, Misconception, RecordedVerdicts
 from exercises.grader.judging.records import CheckResult, Verdict
 from tests.exercises import grown_queue_stages
 from tests.exercises.graded_answers import report_text, up_to
@@ -35,7 +35,7 @@ RECORDED = "The promise.\n      1.0 s  B completes J1 with token T1 -> accepted 
 
 
 def mistake(name, report=""):
-    form = Form((), "check", Written({"check": "wrong"}, report))
+    form = Form((), "check", RecordedVerdicts({"check": "wrong"}, report))
     return Misconception(name, name, "", ("1", "2", "3"), (form,))
 
 
@@ -97,7 +97,7 @@ def test_only_an_answer_with_a_strict_comparison_is_told_that_a_job_is_ready_lat
     ],
 )
 def test_a_job_is_ready_late_only_by_a_comparison_that_excludes_now(comparison, is_late):
-    assert OWN_QUEUE.mistake("ready_after_its_run_at").fits(comparison) is is_late
+    assert OWN_QUEUE.find_mistake("ready_after_its_run_at").matches_code_patterns(comparison) is is_late
 
 
 NEWEST_FIRST = ex01(2).replace("min(self.ready(now),", "min(self.ready(now)[::-1],")
@@ -106,7 +106,7 @@ NEWEST_FIRST = ex01(2).replace("min(self.ready(now),", "min(self.ready(now)[::-1
 @pytest.mark.slow
 def test_a_mistake_of_a_later_task_is_named_only_once_that_task_is_reached():
     exercise = find("ex01")
-    known = exercise.mistake("last_submitted_first")
+    known = exercise.find_mistake("last_submitted_first")
     assert cause(grade(exercise, NEWEST_FIRST, begun=1)) is None
     assert cause(grade(exercise, NEWEST_FIRST, begun=2)) == known.id
 
@@ -150,7 +150,7 @@ AGAIN = "  1.0 s  B polls -> J1, token abc"
     ],
 )
 def test_a_repeated_token_counts_only_if_the_failure_is_about_it(failed, is_repeated):
-    assert repeats_a_token(failed) is is_repeated
+    assert is_repeated_token_failure(failed) is is_repeated
 
 
 @pytest.mark.slow
@@ -163,7 +163,7 @@ def test_a_repeated_token_counts_only_if_the_failure_is_about_it(failed, is_repe
     ids=["after a redrive", "after a restart"],
 )
 def test_a_token_that_repeats_gets_its_cause_and_a_hint(short, check, source, right, wrong):
-    exercise = runner.with_only(find(short), check)
+    exercise = runner.restrict_to_check(find(short), check)
     exercise = replace(exercise, misconceptions=exercise.misconceptions[:1])
     report = report_text(grade(exercise, changed(source, (right, wrong))), exercise)
     assert "The same token was issued twice." in report

@@ -7,20 +7,20 @@ from pathlib import Path, PurePosixPath
 
 import pytest
 
-from exercises.grader.classroom.downloads.download import files_below
-from exercises.grader.classroom.gradebooks.results import Results, file_names
-from exercises.grader.classroom.grading.class_run import Run
+from exercises.grader.classroom.downloads.download import read_download
+from exercises.grader.classroom.gradebooks.results import ResultsFolder, assign_file_names
+from exercises.grader.classroom.grading.class_run import ClassRun
 from exercises.grader.classroom.grading.record import CheckMark, Grade
 from exercises.grader.classroom.grading.single import grade
 from exercises.grader.classroom.grading.worker_pool import Outcome
-from exercises.grader.classroom.owners.submissions import sort_out
+from exercises.grader.classroom.owners.submissions import sort_download
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find, load
 from tests.exercises import grown_queue_stages
 from tests.exercises.classes import EX01, EXERCISES, RIGHT, downloaded, jobkit, packed, sorted_out
 from tests.exercises.own_queue_stages import after_task
 from webui.jupyter.copies import copy_lessons
-from webui.jupyter.exercise_notebooks import write_contents, write_exercise_notebooks
+from webui.jupyter.exercise_notebooks import write_contents_notebook, write_exercise_notebooks
 
 pytestmark = pytest.mark.slow
 
@@ -196,11 +196,11 @@ def worth(points, **fields):
 def compared(folder, files, points, exercise=EX18):
     """Grade one learner's files. Return the flags in their saved record, and the names of the graded files."""
     found = sorted_out(folder, files, only=[exercise.id], is_enrolled=lambda name: name == "ada")
-    results = Results(folder / "out", file_names(list(found.learners)), formats=("json",))
+    results = ResultsFolder(folder / "out", assign_file_names(list(found.learners)), formats=("json",))
     results.prepare()
     pool = PoolOfKnownGrades(points)
     finished = []
-    run = Run(found, {exercise.id: exercise for exercise in EXERCISES}, results)
+    run = ClassRun(found, {exercise.id: exercise for exercise in EXERCISES}, results)
     run.go(pool, 1, finished.append)
     assert [outcome.submission for outcome in finished] == ([] if run.stopped else found.submissions)
 
@@ -369,8 +369,8 @@ def test_a_folder_can_name_the_exercise(tmp_path):
 
 
 def test_part_two_is_graded_where_a_teachers_exercise_has_replaced_part_one(tmp_path):
-    listing = files_below(downloaded(tmp_path, {"ada/ex19.py": PART_TWO}))
-    assert sort_out(listing, [EX01, EX19]).assigned == [EX19.id]
+    listing = read_download(downloaded(tmp_path, {"ada/ex19.py": PART_TWO}))
+    assert sort_download(listing, [EX01, EX19]).assigned == [EX19.id]
 
 
 @pytest.mark.parametrize(
@@ -389,8 +389,8 @@ def test_the_lessons_are_not_graded_but_can_hold_the_only_work(tmp_path, name, t
 
 def test_a_teachers_copy_of_an_exercise_can_keep_the_heading(tmp_path):
     own = load(Path(shutil.copytree(EX01.folder, tmp_path / "ex51_mine")))
-    listing = files_below(downloaded(tmp_path, {"ada/mine.py": f'"""ex01, who is next."""\n{RIGHT}'}))
-    found = sort_out(listing, [*EXERCISES, own], only=[own.id])
+    listing = read_download(downloaded(tmp_path, {"ada/mine.py": f'"""ex01, who is next."""\n{RIGHT}'}))
+    found = sort_download(listing, [*EXERCISES, own], only=[own.id])
     assert ([submission.exercise for submission in found.submissions], found.flags) == ([own.id], [])
 
 
@@ -406,7 +406,7 @@ def answers(tmp_path_factory):
     lessons = work / "answers/lessons"
     copy_lessons(lessons)
     write_exercise_notebooks(lessons)
-    write_contents(lessons)
+    write_contents_notebook(lessons)
     for exercise, source in ((EX18, PART_ONE), (EX19, PART_TWO)):
         answer = AnswerFile.of(exercise, work)
         answer.start(exercise)

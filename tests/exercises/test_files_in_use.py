@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from exercises.files import RETRIES, read_whole, write_new, write_whole
+from exercises.files import RETRIES, create_if_missing, read_when_free, write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import save
-from exercises.grader.judging.answers import COPIED, GONE_BACK, AnswerFile
+from exercises.grader.judging.answers import LESSON_COPIES_MARKER, PREVIOUS_TASK_FILE, AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress import portable
 from exercises.grader.progress.progress_file import Progress
@@ -68,7 +68,7 @@ def test_unread_progress_is_not_taken_for_empty_by_a_command(other):
     for command in ["hint"], ["check"], ["start"], ["progress", "--export", "copy.json"]:
         assert "can't be read right now" in jobkit(*command).output
     with pytest.raises(ExerciseError, match="can't be read right now"):
-        portable.take_in(Progress(Path()), PROGRESS)
+        portable.import_progress(Progress(Path()), PROGRESS)
 
 
 def test_a_damaged_file_that_is_in_use_is_still_backed_up_and_replaced(other):
@@ -101,7 +101,7 @@ def test_a_save_that_stays_refused_names_the_likely_cause_and_leaves_all_as_it_w
 
 def test_other_errors_are_not_waited_for(other):
     with pytest.raises(FileNotFoundError):
-        read_whole(Path("missing"))
+        read_when_free(Path("missing"))
     assert other.waits == 0
 
 
@@ -124,27 +124,27 @@ def test_what_another_editor_saves_during_the_wait_is_not_overwritten(other):
 
 @pytest.mark.parametrize("held", [ANSWER.path, Path(PART_ONE.id)], ids=["answer", "versions"])
 def test_a_reset_waits_for_what_it_moves(other, held):
-    ANSWER.keep_first_pass(1, b"passed")
+    ANSWER.save_passing_version(1, b"passed")
     other.hold(held, MOVING)
     assert ANSWER.reset(PART_ONE).read_text() == "mine = 1\n"
-    assert (ANSWER.first_passes(), other.waits) == ({}, 3)
+    assert (ANSWER.list_passing_versions(), other.waits) == ({}, 3)
 
 
 def test_a_step_back_outlives_a_read_error_and_its_end_waits_for_the_file(other):
-    ANSWER.keep_first_pass(3, b"passed")
-    ANSWER.go_on_from(1)
-    other.hold(Path(GONE_BACK), OPENING, FOREVER, errno.EIO)
-    assert ANSWER.previous_task() == 3
+    ANSWER.save_passing_version(3, b"passed")
+    ANSWER.set_previous_task(1)
+    other.hold(Path(PREVIOUS_TASK_FILE), OPENING, FOREVER, errno.EIO)
+    assert ANSWER.get_previous_task() == 3
     with pytest.raises(OSError, match=os.strerror(errno.EIO)):
         ANSWER.advance_to(1)
-    other.hold(Path(GONE_BACK), MOVING)
-    assert ANSWER.previous_task() == 1
+    other.hold(Path(PREVIOUS_TASK_FILE), MOVING)
+    assert ANSWER.get_previous_task() == 1
     ANSWER.advance_to(3)
-    assert ANSWER.previous_task() == 3
+    assert ANSWER.get_previous_task() == 3
 
 
 def test_a_copy_is_not_outdated_because_its_original_is_unreadable(other):
-    copy = ANSWER.beside(PART_TWO)
+    copy = ANSWER.get_sibling_answer(PART_TWO)
     copy.start(PART_TWO)
     other.hold(ANSWER.path, OPENING, FOREVER)
     assert not copy.is_an_outdated_copy(PART_TWO)
@@ -155,7 +155,7 @@ def test_a_copy_is_not_outdated_because_its_original_is_unreadable(other):
 
 @pytest.mark.parametrize("command", ["reset", "copy"])
 def test_a_command_does_not_take_an_unreadable_part_one_for_empty(other, command):
-    part_two = ANSWER.beside(PART_TWO)
+    part_two = ANSWER.get_sibling_answer(PART_TWO)
     write_whole(part_two.path, "mine = 2\n")
     other.hold(ANSWER.path, OPENING, FOREVER)
     result = jobkit(command, "ex19")
@@ -165,23 +165,23 @@ def test_a_command_does_not_take_an_unreadable_part_one_for_empty(other, command
 
 
 def test_an_unreadable_part_one_does_not_block_a_part_two_that_is_begun(other):
-    write_whole(ANSWER.beside(PART_TWO).path, "mine = 2\n")
+    write_whole(ANSWER.get_sibling_answer(PART_TWO).path, "mine = 2\n")
     other.hold(ANSWER.path, OPENING, FOREVER)
     assert jobkit("start", "ex19").exit_code == 0
 
 
 def test_the_editor_does_not_go_back_to_an_unreadable_part_one(other):
-    part_two = ANSWER.beside(PART_TWO)
+    part_two = ANSWER.get_sibling_answer(PART_TWO)
     write_whole(part_two.path, "mine = 2\n")
     other.hold(ANSWER.path, OPENING, FOREVER)
     with pytest.raises(PermissionError):
-        OpenAnswer(PART_TWO, part_two).go_back(STARTER, None)
+        OpenAnswer(PART_TWO, part_two).restore_earlier_text(STARTER, None)
     assert part_two.path.read_text() == "mine = 2\n"
 
 
 def test_the_page_says_why_progress_is_missing_or_was_not_saved(other, tmp_path, monkeypatch):
     ANSWER.path.unlink()
-    monkeypatch.setattr("webui.workbench.bench.Workbench.revision", lambda *_, **__: None)  # no check runs
+    monkeypatch.setattr("webui.workbench.bench.Workbench.load_revision", lambda *_, **__: None)  # no check runs
     tab = Tab(tmp_path)
     other.hold(PROGRESS, MOVING, FOREVER)
     assert "Your progress was not saved" in tab.post("start")
@@ -190,24 +190,24 @@ def test_the_page_says_why_progress_is_missing_or_was_not_saved(other, tmp_path,
 
     other.release()
     progress = Progress.read(Path())
-    progress.note_started(PART_ONE.id)
+    progress.record_start(PART_ONE.id)
     progress.write()
     assert "Your progress was not saved" not in tab.post()
 
 
 def test_unreadable_lessons_and_their_notes_are_not_taken_for_broken(other, tmp_path, monkeypatch):
-    write_new(Path("00_start.ipynb"), json.dumps({"cells": []}))
+    create_if_missing(Path("00_start.ipynb"), json.dumps({"cells": []}))
     monkeypatch.setattr(copies, "NOTEBOOKS", tmp_path)
     lessons = Path("answers/lessons")
     copies.copy_lessons(lessons)
-    notes = (lessons / COPIED).read_text()
+    notes = (lessons / LESSON_COPIES_MARKER).read_text()
     other.hold(Path("00_start.ipynb"), OPENING, FOREVER)
     assert copies.copy_lessons(lessons) == []
-    other.hold(Path(COPIED), OPENING, FOREVER)
+    other.hold(Path(LESSON_COPIES_MARKER), OPENING, FOREVER)
     with pytest.raises(PermissionError):
         copies.copy_lessons(lessons)
     other.release()
-    assert (lessons / COPIED).read_text() == notes
+    assert (lessons / LESSON_COPIES_MARKER).read_text() == notes
 
 
 def test_unreadable_tabs_of_jupyter_are_not_reset(other):

@@ -6,7 +6,7 @@ import pytest
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.instance_repairs import classes_for_objects
+from exercises.grader.judging.instance_repairs import find_classes_used_as_objects
 from exercises.grader.judging.syntax import parse
 from tests.exercises.graded_answers import report_text, up_to
 from tests.exercises.newcomers import changed
@@ -166,7 +166,7 @@ class Queue:
         self.rules = given
     {code}
 """
-    assert [found.meant for found in classes_for_objects(parse(source))] == meant
+    assert [found.meant for found in find_classes_used_as_objects(parse(source))] == meant
 
 
 @pytest.mark.slow
@@ -188,7 +188,7 @@ def test_a_class_without_an_object_to_use_instead_gets_advice():
     ids=["a crash in the caller", "the wrong error too", "an ignored result"],
 )
 def test_an_error_that_a_helper_returns_is_shown_at_its_own_line(check, edits, error):
-    exercise = runner.with_only(find("ex18"), check)
+    exercise = runner.restrict_to_check(find("ex18"), check)
     source = changed(after_task(7), *edits).replace(f"raise {error}", f"return {error}")
     result = runner.run(exercise, source.encode(), PurePosixPath("answer.py"), seed=1)
     (repair,) = result.diagnosis.repaired

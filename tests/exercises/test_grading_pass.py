@@ -15,8 +15,8 @@ from exercises.grader.judging.catalogue import Exercise, find, load
 from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.process.answer_process import Limits
 from exercises.grader.verify import cache, grading_pool
-from exercises.grader.verify.cache import GradingCache, version, with_imports
-from exercises.grader.verify.grading_pool import Text, graded, refuted
+from exercises.grader.verify.cache import GradingCache, add_imported_files, compute_version_hash
+from exercises.grader.verify.grading_pool import AnswerSource, detect_failing_answers, grade_answers
 from exercises.grader.verify.verify import Tell
 from webui.cli import verify as verify_command
 from webui.cli.verify import verify_
@@ -48,23 +48,23 @@ def nobody(*_: object) -> None:
 def test_a_text_is_graded_once(monkeypatch: pytest.MonkeyPatch) -> None:
     """Also by another process; and what comes back is the same in all that a report needs."""
     texts = [SOLUTION, EX01.misconceptions[0].applied_to(SOLUTION), SOLUTION]
-    first = graded(EX01, texts, 1)
-    killed = refuted(EX01, texts[:2])
+    first = grade_answers(EX01, texts, 1)
+    killed = detect_failing_answers(EX01, texts[:2])
     monkeypatch.setattr(grading_pool, "grading_pool", nobody)
-    assert graded(EX01, texts, 1) == first
-    assert refuted(EX01, texts[:2]) == killed == [False, True]
+    assert grade_answers(EX01, texts, 1) == first
+    assert detect_failing_answers(EX01, texts[:2]) == killed == [False, True]
     assert [one.passed for one in first] == [True, False, True]
     assert first[1].diagnosis is not None
     with pytest.raises(AssertionError, match="graded again"):
-        graded(EX01, [f"{SOLUTION}\n"])
+        grade_answers(EX01, [f"{SOLUTION}\n"])
 
 
 def test_some_checks_are_never_taken_for_all() -> None:
     """A text that was graded by only some checks is graded again when all are asked for."""
     wrong = EX01.misconceptions[0]
-    some = Text(wrong.applied_to(SOLUTION), frozenset({EX01.happy_path}))
-    assert graded(EX01, [some], 1)[0].passed
-    assert wrong.killed_by in graded(EX01, [some.source], 1)[0].named(Verdict.FAIL)
+    some = AnswerSource(wrong.applied_to(SOLUTION), frozenset({EX01.happy_path}))
+    assert grade_answers(EX01, [some], 1)[0].passed
+    assert wrong.killed_by in grade_answers(EX01, [some.source], 1)[0].list_checks_with_verdict(Verdict.FAIL)
 
 
 def test_some_checks_wait_for_their_needs_as_all_do() -> None:
@@ -72,7 +72,9 @@ def test_some_checks_wait_for_their_needs_as_all_do() -> None:
     first, between, last = EX01.checks[:3]
     chain = (first, replace(between, needs=(first.name,)), replace(last, needs=(between.name,)))
     nothing = SOLUTION.replace("        return ", "        return not ")
-    (found,) = graded(replace(EX01, checks=chain), [Text(nothing, frozenset({first.name, last.name}))], 1)
+    (found,) = grade_answers(
+        replace(EX01, checks=chain), [AnswerSource(nothing, frozenset({first.name, last.name}))], 1
+    )
     assert [check.verdict for check in found.checks] == [Verdict.FAIL, Verdict.SKIPPED, Verdict.SKIPPED]
 
 
@@ -91,21 +93,21 @@ def pool(monkeypatch: pytest.MonkeyPatch) -> list[CheckResult]:
 )
 def test_an_entry_that_cannot_be_read_is_found_anew(kept: Path, spoilt: str) -> None:
     """Half a file, or one of another kind, is no finding."""
-    (first,) = graded(EX01, [SOLUTION])
+    (first,) = grade_answers(EX01, [SOLUTION])
     (entry,) = kept.rglob("*.json")
     entry.write_text(spoilt, encoding="utf-8")
-    assert graded(EX01, [SOLUTION]) == [first]
+    assert grade_answers(EX01, [SOLUTION]) == [first]
     assert entry.read_text(encoding="utf-8") != spoilt
 
 
 def test_what_stayed_open_is_not_kept(kept: Path, pool: list[CheckResult]) -> None:
     """On another day there may be time enough."""
     pool[0] = replace(pool[0], verdict=Verdict.INCONCLUSIVE)
-    (found,) = graded(EX01, [SOLUTION])
+    (found,) = grade_answers(EX01, [SOLUTION])
     assert found.checks == tuple(pool)
     assert list(kept.rglob("*.json")) == []
     pool[0] = replace(pool[0], verdict=Verdict.PASS)
-    (right,) = graded(EX01, [SOLUTION])
+    (right,) = grade_answers(EX01, [SOLUTION])
     assert right.passed
     assert len(list(kept.rglob("*.json"))) == 1
 
@@ -114,26 +116,26 @@ def test_what_stayed_open_is_not_kept(kept: Path, pool: list[CheckResult]) -> No
 def test_nothing_is_lost_where_nothing_can_be_kept(kept: Path) -> None:
     """A cache is no reason to stumble."""
     kept.write_text("a file where the folder should be", encoding="utf-8")
-    assert [one.passed for one in graded(EX01, [SOLUTION])] == [True]
+    assert [one.passed for one in grade_answers(EX01, [SOLUTION])] == [True]
 
 
 def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
     """Words about mistakes, tasks and answers decide nothing; checks, limits and what they import do."""
-    before = version(load(copy))
-    assert before == version(EX01)
+    before = compute_version_hash(load(copy))
+    assert before == compute_version_hash(EX01)
     for name in ("mutants.toml", "verdicts.toml", "task.md", "solution.py"):
         with (copy / name).open("a", encoding="utf-8") as file:
             file.write("\n# A remark.\n")
-    assert version(load(copy)) == before
-    limited = version(replace(load(copy), limits=Limits(total_seconds=3.0)))
+    assert compute_version_hash(load(copy)) == before
+    limited = compute_version_hash(replace(load(copy), limits=Limits(total_seconds=3.0)))
     found = {before, limited}
     for name, more in {"checks.py": "CHECKS = ", "exercise.toml": 'story = "'}.items():
         text = (copy / name).read_text(encoding="utf-8")
         (copy / name).write_text(text.replace(more, f"{more} "), encoding="utf-8")
-        found.add(version(load(copy)))
+        found.add(compute_version_hash(load(copy)))
     assert len(found) == 4
     roots = [find("ex03").folder / name for name in ("checks.py", "starter.py")]
-    files = {path.relative_to(cache.KIT).as_posix() for path in with_imports(roots)}
+    files = {path.relative_to(cache.KIT).as_posix() for path in add_imported_files(roots)}
     assert {
         "exercises/grader/judging/case.py",
         "exercises/harness/queues/queue_driver.py",
@@ -162,11 +164,11 @@ def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
 )
 def test_a_file_of_the_kit_changes_the_version_if_it_can_decide_a_grade(name, file, counts, monkeypatch):
     exercise = find(name)
-    before = version(exercise)
+    before = compute_version_hash(exercise)
     (edited,) = cache.KIT.glob(file)
     read_bytes = Path.read_bytes
     monkeypatch.setattr(Path, "read_bytes", lambda path: b"" if path == edited else read_bytes(path))
-    assert (version(exercise) != before) == counts
+    assert (compute_version_hash(exercise) != before) == counts
 
 
 @pytest.mark.sampled(2)
@@ -190,9 +192,9 @@ def test_a_teachers_file_changes_the_version_if_the_checks_can_use_it(copy, file
         checks.write(f"def use():\n    {use}\n")
     (copy / file).parent.mkdir(exist_ok=True)
     (copy / file).write_bytes(b"")
-    before = version(load(copy))
+    before = compute_version_hash(load(copy))
     (copy / file).write_bytes(b"\xff is neither text nor Python")
-    assert (version(load(copy)) != before) == counts
+    assert (compute_version_hash(load(copy)) != before) == counts
 
 
 @pytest.mark.parametrize(
@@ -204,7 +206,7 @@ def test_a_teachers_file_changes_the_version_if_the_checks_can_use_it(copy, file
 )
 def test_a_setting_changes_the_version_unless_it_is_only_shown(copy, old, new, counts):
     (copy / "exercise.toml").write_text(EX01.text("exercise.toml").replace(old, new), encoding="utf-8")
-    assert (version(load(copy)) != version(EX01)) == counts
+    assert (compute_version_hash(load(copy)) != compute_version_hash(EX01)) == counts
 
 
 def test_an_installed_kit_keeps_nothing_on_disk(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -221,7 +223,7 @@ EX01, EX02 = find("ex01"), find("ex02")
 @pytest.fixture(autouse=True)
 def no_handlers(monkeypatch: pytest.MonkeyPatch) -> None:
     """The signals of the program that runs the tests stay as they are."""
-    monkeypatch.setattr(verify_command, "stop_politely", lambda: None)
+    monkeypatch.setattr(verify_command, "interrupt_on_stop_signals", lambda: None)
 
 
 @pytest.fixture(autouse=True)

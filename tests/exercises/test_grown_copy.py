@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from exercises import OWN_EXERCISES
-from exercises.grader.classroom.grading.similarity import Answer, similar
+from exercises.grader.classroom.grading.similarity import SubmittedAnswer, find_similar_answers
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.in_browser import missing_feature
@@ -18,7 +18,7 @@ from tests.exercises import own_queue_stages
 from tests.exercises.classes import jobkit, sorted_out
 from tests.exercises.grown_queue_stages import RENEW, after_task
 from webui.cli import play
-from webui.jupyter.exercise_notebooks import exercise_notebook
+from webui.jupyter.exercise_notebooks import build_exercise_notebook
 from webui.jupyter.lite_python import _belongs_in_wheel
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("known_passes")]
@@ -57,7 +57,7 @@ def test_a_finished_queue_is_copied_and_keeps_its_points():
 
 @pytest.mark.parametrize("has_begun", [False, True])
 def test_a_wrong_idea_is_named_even_if_it_comes_with_the_task_before(has_begun):
-    wrong = PART_TWO.mistake("one_step_when_borrowing").applied_to(after_task(2))
+    wrong = PART_TWO.find_mistake("one_step_when_borrowing").applied_to(after_task(2))
     COPY.path.write_text(wrong if has_begun else after_task(1))
     assert ("advanced the cycle by only one letter" in said("check", "ex19")) == has_begun
     assert Progress.read(Path()).of(PART_TWO.id).verdict == ("fail" if has_begun else "not attempted")
@@ -98,7 +98,7 @@ def test_the_copy_of_a_private_answer_is_private():
 @pytest.mark.parametrize("command", ["build", "play"])
 def test_the_page_opens_part_one_until_there_is_something_to_grow(command, monkeypatch):
     pages = []
-    monkeypatch.setattr(play, "_open", lambda _exercise, _answer, page, *_, **__: pages.append(page))
+    monkeypatch.setattr(play, "_open_board_page", lambda _exercise, _answer, page, *_, **__: pages.append(page))
     said(command, "ex19")
     assert not COPY.path.exists()
     COPY.path.write_text(after_task(1))
@@ -126,7 +126,7 @@ def test_a_failure_leads_to_its_own_scene():
     [
         (COPY.path.name, after_task(0), False),
         (COPY.path.name, PART_TWO.text("starter.py"), False),
-        (f"{PART_TWO.id}.ipynb", json.dumps(exercise_notebook(PART_TWO.folder)), False),
+        (f"{PART_TWO.id}.ipynb", json.dumps(build_exercise_notebook(PART_TWO.folder)), False),
         ("mine.py", after_task(0) + "# next: ex19", False),
         (COPY.path.name, after_task(1), True),
         (COPY.path.name, after_task(1) + "(", True),
@@ -149,7 +149,11 @@ def test_only_what_part_two_adds_is_compared():
     grown = together.replace("    def view(", RENEW + "    def view(", 1)
 
     def accused(source, grown_from=""):
-        return set(similar(PART_TWO, [Answer((name,), source, grown_from) for name in ("ada", "bo")]).whose)
+        return set(
+            find_similar_answers(
+                PART_TWO, [SubmittedAnswer((name,), source, grown_from) for name in ("ada", "bo")]
+            ).whose
+        )
 
     assert accused(together) == accused(grown, together) == accused(after_task(1)) == set()
     assert accused(after_task(6), after_task(0)) == {"ada", "bo"}

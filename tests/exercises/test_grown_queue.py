@@ -16,7 +16,7 @@ from tests.exercises.browser_grading import graded_in_browser
 from tests.exercises.graded_answers import SEED, patient, report_text
 from tests.exercises.grown_queue_stages import LOAD, SAVED, after_task
 from tests.exercises.own_queue_stages import with_a_deque
-from webui.workbench.scenes.part_two.herd import Wave
+from webui.workbench.scenes.part_two.herd import RetryWave
 
 pytestmark = pytest.mark.slow
 
@@ -45,8 +45,10 @@ def edited(edits):
 @pytest.mark.parametrize("task", [0, 1, *(pytest.param(task, marks=pytest.mark.slow) for task in range(2, 7))])
 def test_a_stage_passes_exactly_its_tasks(task):
     result = grade(after_task(task))
-    assert result.named(Verdict.PASS) == [check.name for check in EXERCISE.checks if check.task <= task]
-    assert result.named(Verdict.FAIL) == []
+    assert result.list_checks_with_verdict(Verdict.PASS) == [
+        check.name for check in EXERCISE.checks if check.task <= task
+    ]
+    assert result.list_checks_with_verdict(Verdict.FAIL) == []
 
 
 def test_an_untouched_copy_is_told_how_to_begin():
@@ -75,7 +77,7 @@ def test_a_decorator_that_drops_keywords_is_named(wrap):
     ],
 )
 def test_an_example_prints_its_comments_only_with_the_feature(task, feature, without, capsys, monkeypatch):
-    example = tasks.example(EXERCISE, task)
+    example = tasks.read_example(EXERCISE, task)
 
     def printed(source):
         module = type(sys)("example")
@@ -261,7 +263,7 @@ def test_the_check_and_the_picture_allow_the_same_crowds_of_retries(crowd, got):
     waits = [*crowd, *range(200 - len(crowd))]
     (check,) = grade(edited({DRAW: f"{waits}[int(job.id[1:]) - 1]"}), only("spread")).checks
     assert check.got == got
-    assert Wave("", waits).is_spread == (check.verdict is Verdict.PASS)
+    assert RetryWave("", waits).is_spread == (check.verdict is Verdict.PASS)
 
 
 @pytest.mark.parametrize("method", ["submit", "poll", "renew", "fail", "retry_dead"])
@@ -289,13 +291,15 @@ class JobQueue(JobQueue):
 @pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")
 def test_a_browser_leaves_races_undecided_and_agrees_with_the_kit_on_every_other_check():
     assert not missing_feature(EXERCISE)
-    source = EXERCISE.mistake("renew_without_lock").applied_to(EXERCISE.text("solution.py"))
+    source = EXERCISE.find_mistake("renew_without_lock").applied_to(EXERCISE.text("solution.py"))
     result = graded_in_browser(EXERCISE, source)
     assert (result.passed, result.lacks_only_races) == (False, True)
     assert (result.undecided_tasks, result.open_task) == ({1, 3, 5, 6}, 6)
-    assert result.points == result.possible - len(result.named(Verdict.INCONCLUSIVE))
-    assert "a race check couldn't be decided" in report.task_done(result, EXERCISE)[0].text
+    assert result.points == result.possible - len(result.list_checks_with_verdict(Verdict.INCONCLUSIVE))
+    assert "a race check couldn't be decided" in report.build_task_done_lines(result, EXERCISE)[0].text
 
     by_the_kit = grade(source)
-    assert by_the_kit.named(Verdict.FAIL) == ["renew_is_one_step"]
-    assert set(result.named(Verdict.PASS)) <= set(by_the_kit.named(Verdict.PASS))
+    assert by_the_kit.list_checks_with_verdict(Verdict.FAIL) == ["renew_is_one_step"]
+    assert set(result.list_checks_with_verdict(Verdict.PASS)) <= set(
+        by_the_kit.list_checks_with_verdict(Verdict.PASS)
+    )

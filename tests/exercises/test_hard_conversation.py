@@ -15,7 +15,7 @@ from exercises.grader.judging import answer_session, runner
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.process import answer_process
 from exercises.grader.process.answer_process import Limits
-from exercises.grader.process.workspace import host
+from exercises.grader.process.workspace import open_host
 from exercises.grader.replies import read_reply
 from exercises.grader.wire import Opaque, Record, pack, unpack
 from tests.cases import one_in
@@ -161,7 +161,7 @@ def test_the_locals_of_a_call_end_with_it() -> None:
 @pytest.mark.skipif(sys.platform != "linux", reason="no system that tells how much is reserved")
 def test_the_memory_is_the_answers_and_not_the_graders() -> None:
     """What the limit counts is small before the answer asks for anything, however busy the machine is."""
-    with host() as place:
+    with open_host() as place:
         result = runner.run(EXERCISE, OWN_ANSWER.encode(), SHOWN_PATH, at=place)
         assert result.passed
         assert place.process is not None
@@ -179,7 +179,7 @@ def test_a_large_module_is_let_go_before_the_next_one_comes() -> None:
 
 
 def test_the_wall_clock_limit_blames_the_machine_and_not_the_answer(monkeypatch):
-    monkeypatch.setattr(answer_session, "NET", 0.0)
+    monkeypatch.setattr(answer_session, "WALL_LIMIT_FACTOR", 0.0)
     first, *_ = runner.run(EXERCISE, with_fail("pass").encode(), SHOWN_PATH).checks
     assert first.verdict is Verdict.INCONCLUSIVE
     assert first.reason.startswith("The machine was too busy to run your code: 0 of ")
@@ -188,7 +188,7 @@ def test_the_wall_clock_limit_blames_the_machine_and_not_the_answer(monkeypatch)
 def test_time_for_all_checks_that_ends_inside_a_call_is_named_as_such(monkeypatch: pytest.MonkeyPatch) -> None:
     """The call had its second left, so its checks are inconclusive and nobody says that it gave no answer."""
     monkeypatch.setattr(
-        answer_session, "NET", 300.0
+        answer_session, "WALL_LIMIT_FACTOR", 300.0
     )  # only what is computed counts, however busy the machine is
     hasty = replace(EXERCISE, limits=Limits(call_seconds=5.0, total_seconds=1.0))
     result = runner.run(hasty, with_fail("while True:\n    pass").encode(), SHOWN_PATH)

@@ -258,7 +258,7 @@ def test_patched_modules_neither_help_nor_harm() -> None:
     """Patches act in the answer's process; the verdict is formed in another one."""
     assert grade(SOLUTION + PATCHES).passed
     broken = grade(with_fail("return None", before=PATCHES))
-    assert set(broken.named(Verdict.FAIL)) == set(LAST_TASK)
+    assert set(broken.list_checks_with_verdict(Verdict.FAIL)) == set(LAST_TASK)
 
 
 EQUAL_TO_ALL = """

@@ -20,10 +20,10 @@ from exercises import OWN_EXERCISES
 from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging import answer_session, runner
 from exercises.grader.judging.catalogue import EXERCISES, catalogue, find, load
-from exercises.grader.judging.in_browser import missing_feature, without_solution
+from exercises.grader.judging.in_browser import missing_feature, read_publishable_files
 from exercises.grader.judging.records import Verdict
 from exercises.grader.process import browser_answer, watchdog
-from exercises.grader.process.workspace import host
+from exercises.grader.process.workspace import open_host
 from tests.exercises.browser_grading import NEEDS_A_TIMER, graded, graded_in_browser, timer_ticks
 from webui.cli import main
 from webui.jupyter import lite, lite_python
@@ -55,7 +55,7 @@ def test_what_is_left_from_debugging_gets_the_result_that_a_process_gives(statem
 @pytest.mark.slow
 @pytest.mark.parametrize("statement", ["while True: print('again')", "3 ** 10**9", "time.sleep(10**6)"])
 def test_an_endless_call_is_stopped_at_its_line(statement):
-    exercise = runner.with_only(find("ex01"), "happy_path")
+    exercise = runner.restrict_to_check(find("ex01"), "happy_path")
     exercise = replace(exercise, limits=replace(exercise.limits, call_seconds=0.25))
     check = graded_in_browser(exercise, submitting(statement)).reported_check
     assert (check.verdict, check.line.number) == (Verdict.STOPPED, 4)
@@ -63,7 +63,7 @@ def test_an_endless_call_is_stopped_at_its_line(statement):
 
 @pytest.mark.weekly
 def test_a_changed_helper_module_is_read_again():
-    exercise = runner.with_only(find("ex01"), "happy_path")
+    exercise = runner.restrict_to_check(find("ex01"), "happy_path")
     for file, passes in (("starter.py", False), ("solution.py", True)):
         helpers = {"room.py": exercise.text(file)}
         assert graded_in_browser(exercise, "from room import *", helpers=helpers).passed == passes
@@ -108,7 +108,7 @@ def test_a_site_publishes_no_line_of_the_solution_with_the_known_mistakes():
     assert quoted in exercise.text("solution.py")
     assert quoted in exercise.text("mutants.toml")
 
-    published = without_solution(exercise)
+    published = read_publishable_files(exercise)
     assert quoted not in published["mutants.toml"]
     assert "self." not in published["mutants.toml"] + published["solution.py"]
 
@@ -130,11 +130,11 @@ def test_jupyterlite_leads_to_the_build_page_only_if_there_is_one(
         raise lite.LiteFailedError("The rest needs downloads.")
 
     monkeypatch.setattr(lite.shutil, "which", lambda name: name)
-    for step in ("_install_build_tools", "_download_pyodide", "write_python"):
+    for step in ("_install_build_tools", "_download_pyodide", "write_pyodide_and_wheels"):
         monkeypatch.setattr(lite, step, lambda *_: "")
     monkeypatch.setattr(lite, "run_tool", keep_the_source)
     with pytest.raises(lite.LiteFailedError):
-        lite.build(tmp_path / "site", stands_alone=stands_alone, publishes_checks=True)
+        lite.build_lite_site(tmp_path / "site", stands_alone=stands_alone, publishes_checks=True)
 
     notebook = json.loads((tmp_path / "source" / "files" / f"{OWN_QUEUE_ID}.ipynb").read_text())
     opening = notebook["cells"][0]["source"]
@@ -150,7 +150,7 @@ def test_a_teachers_exercise_is_published_with_its_hints_and_without_its_solutio
     CliRunner().invoke(main, ["verify", "ex51", "--write"])
     own = find("ex51")
     (own.folder / "notes.txt").write_text("self._limit")
-    lite_python._write_kit(tmp_path, [own])
+    lite_python._write_jobkit_wheel(tmp_path, [own])
     with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
         names = [name for name in wheel.namelist() if own.id in name]
         assert [name for name in names if b"self._limit" in wheel.read(name)] == []
@@ -169,31 +169,31 @@ def test_a_teachers_checks_are_published_only_on_request(tmp_path, monkeypatch, 
     monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
 
     def write_only_the_kit(_folder, _package, exercises):
-        lite_python._write_kit(tmp_path, exercises)
+        lite_python._write_jobkit_wheel(tmp_path, exercises)
         raise lite.LiteFailedError("The rest needs downloads.")
 
     monkeypatch.setattr(lite.shutil, "which", lambda name: name)
     monkeypatch.setattr(lite, "_install_build_tools", lambda *_: "python")
     monkeypatch.setattr(lite, "_download_pyodide", lambda *_: tmp_path)
-    monkeypatch.setattr(lite, "write_python", write_only_the_kit)
-    monkeypatch.setattr("webui.cli.site.stop_politely", lambda: None)
+    monkeypatch.setattr(lite, "write_pyodide_and_wheels", write_only_the_kit)
+    monkeypatch.setattr("webui.cli.site.interrupt_on_stop_signals", lambda: None)
     CliRunner().invoke(main, ["site", str(tmp_path / "public"), "--lite", *flags])
 
     with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
         assert any("ex51" in name for name in wheel.namelist()) is is_published
     site = Site(has_lite=True, publishes_checks=is_published)
-    assert bool(site.notebook_address(find("ex51"))) is is_published
+    assert bool(site.build_notebook_url(find("ex51"))) is is_published
 
 
 def test_two_answers_take_turns_and_each_draws_the_values_that_it_draws_alone(monkeypatch):
     monkeypatch.setattr(browser_answer, "IN_BROWSER", True)
-    monkeypatch.setattr(watchdog, "_ticks", timer_ticks)
+    monkeypatch.setattr(watchdog, "_call_periodically", timer_ticks)
     exercise = find("ex18")
     source = "import os, random, sys\nNAME = {!r}\n"
     draw = "print(sys.modules['answer'].NAME, random.random(), os.urandom(8).hex(), os.getcwd() == HERE)"
 
     def printed(order):
-        with host() as first, host() as second:
+        with open_host() as first, open_host() as second:
             sessions = {}
             for name, at in zip("ab", (first, second), strict=True):
                 answer = answer_session.Answer(source.format(name) + "HERE = os.getcwd()", Path("answer.py"))
@@ -209,7 +209,9 @@ def test_two_answers_take_turns_and_each_draws_the_values_that_it_draws_alone(mo
     assert [line[0] + line[-4:] for line in "".join(in_turn).splitlines()] == ["aTrue"] * 2 + ["bTrue"] * 2
 
     # A page's request can arrive before any command, even before an answer's first load.
-    monkeypatch.setattr(browser_answer.PAGE, "between_commands", browser_answer.BrowserAnswer.step_aside)
+    monkeypatch.setattr(
+        browser_answer.PAGE, "between_commands", browser_answer.BrowserAnswer.deactivate_current
+    )
     assert printed("aabb") == in_turn
     assert (Path.cwd(), os.urandom, threading.Lock) == before
 

@@ -16,10 +16,10 @@ from exercises.grader.races.patched_primitives import patched
 from exercises.grader.races.planner import Planner
 from exercises.grader.races.play import RaceRunner
 from exercises.grader.races.points import Points
-from exercises.grader.races.schedule_ids import find_schedule, id_of, read_id
+from exercises.grader.races.schedule_ids import find_schedule, format_schedule_id, parse_schedule_id
 from exercises.grader.races.scheduled_run import ScheduledRun
 from exercises.grader.races.schedules import Bounds, Schedule, Step
-from exercises.grader.races.self_test import blind_spots
+from exercises.grader.races.self_test import list_undetected_accesses
 from tests.exercises import sample_programs, sample_programs_right
 from tests.exercises.sample_search import found_ids, play_of, searched, wrong_among
 
@@ -72,7 +72,7 @@ def test_an_id_tells_the_same_run_again(program: type) -> None:
     with patched():
         play = play_of(program.__name__)
         first = wrong_among(searched(play)[0])[0]
-        read = read_id(id_of(play.run(first.schedule, all_steps=True)))
+        read = parse_schedule_id(format_schedule_id(play.run(first.schedule, all_steps=True)))
         assert read is not None
         schedule = find_schedule(play, *read)
         assert isinstance(schedule, Schedule)
@@ -228,7 +228,7 @@ def test_a_thread_of_the_program_around_is_still_woken() -> None:
         while not event._cond._waiters:  # type: ignore[attr-defined]
             time.sleep(0.001)
         for lock in list(LOCKS):
-            lock.force_open()
+            lock.force_release()
     event.set()
     stranger.join(10)
     assert not stranger.is_alive()
@@ -258,12 +258,12 @@ def test_the_patched_primitives_are_gone_afterwards() -> None:
 )
 def test_what_is_no_id_is_not_read_as_one(text: str) -> None:
     """An id has one form."""
-    assert read_id(text) is None
+    assert parse_schedule_id(text) is None
 
 
 SCRIPT = """
 import json
-from exercises.grader.races.self_test import blind_spots
+from exercises.grader.races.self_test import list_undetected_accesses
 from tests.exercises import sample_programs, sample_programs_right
 from tests.exercises.sample_search import found_ids
 programs = (*sample_programs.WRONG, *sample_programs_right.RIGHT)
@@ -318,8 +318,8 @@ def test_what_reads_or_writes_a_shared_list_is_a_place_to_switch(line: str) -> N
 
 def test_the_self_test_names_the_access_that_is_no_switch_point(monkeypatch: pytest.MonkeyPatch) -> None:
     """This Python hides nothing. One that hid the reading of items would be noticed."""
-    assert blind_spots.__wrapped__() == []
+    assert list_undetected_accesses.__wrapped__() == []
     counts = Points._is_switch_point
     hidden = lambda points, step: "SUBSCR" not in step.opname and step.argrepr != "[]" and counts(points, step)  # noqa: E731
     monkeypatch.setattr(Points, "_is_switch_point", hidden)
-    assert "reading an item" in blind_spots.__wrapped__()
+    assert "reading an item" in list_undetected_accesses.__wrapped__()

@@ -5,12 +5,12 @@ from pathlib import Path, PurePosixPath
 
 import pytest
 
-from exercises.grader.classroom.grading.similarity import Answer, similar
+from exercises.grader.classroom.grading.similarity import SubmittedAnswer, find_similar_answers
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import report
-from exercises.grader.reports.problem import problem_lines
+from exercises.grader.reports.problem import build_problem_lines
 from exercises.harness.jobs.failing_run import report_rows
 from exercises.harness.jobs.world import Harm
 from jobqueue.testing.story import CHECKPOINT, Line
@@ -47,7 +47,7 @@ def test_an_answer_earns_its_points_and_is_told_its_mistake(short, name, points,
         Verdict.SKIPPED,
         Verdict.NOT_ATTEMPTED,
     }
-    assert len(report_text(result, find(short)).splitlines()) <= report.MOST_LINES
+    assert len(report_text(result, find(short)).splitlines()) <= report.MAX_REPORT_LINES
 
 
 @pytest.mark.sampled(1)
@@ -120,7 +120,12 @@ def test_the_obvious_first_try_is_like_nobodys_work():
         pos += len(rows)
         db.commit()
 """
-    assert similar(find("ex15"), [Answer(("ada",), first_try), Answer(("bo",), first_try)]).whose == {}
+    assert (
+        find_similar_answers(
+            find("ex15"), [SubmittedAnswer(("ada",), first_try), SubmittedAnswer(("bo",), first_try)]
+        ).whose
+        == {}
+    )
 
 
 @pytest.mark.sampled(1)
@@ -221,8 +226,8 @@ def test_the_marked_step_belongs_to_the_stated_failure(name, old, new, job, step
 )
 def test_the_shortest_report_keeps_the_steps_that_decide(short, mistake, steps):
     exercise = find(short)
-    result = grade(short, exercise.mistake(mistake).applied_to(exercise.text("solution.py")))
-    said = "\n".join(line.text for line in problem_lines(result, exercise, room=0, hints=True))
+    result = grade(short, exercise.find_mistake(mistake).applied_to(exercise.text("solution.py")))
+    said = "\n".join(line.text for line in build_problem_lines(result, exercise, room=0, hints=True))
     assert [step for step in steps if step not in said] == []
     assert "more step" in said
 

@@ -8,7 +8,7 @@ import pytest
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.misconceptions import edited
+from exercises.grader.judging.misconceptions import apply_replacements
 from exercises.grader.judging.records import Result, Verdict
 from tests.exercises.graded_answers import need_server_for, patient
 
@@ -22,7 +22,7 @@ def grade(short: str, old: str, new: str, only: str = "") -> Result:
     if only:
         checks = tuple(replace(check, needs=()) for check in exercise.checks if check.name == only)
         exercise = replace(exercise, checks=checks, misconceptions=())
-    answer = edited(exercise.text("solution.py"), [(old, new.replace("@", old))], short)
+    answer = apply_replacements(exercise.text("solution.py"), [(old, new.replace("@", old))], short)
     return runner.run(exercise, answer.encode(), PurePosixPath("answer.py"), copies=False)
 
 
@@ -126,7 +126,7 @@ def test_what_a_task_leaves_open_passes(short, old, new):
 )
 def test_a_mistake_is_named_only_if_the_trace_ends_as_its_own_does(short, old, new, mistake):
     result = grade(short, old, new)
-    assert result.named(Verdict.FAIL)
+    assert result.list_checks_with_verdict(Verdict.FAIL)
     assert (result.diagnosis and result.diagnosis.misconception) == mistake
 
 

@@ -15,7 +15,7 @@ from exercises.grader.judging.case import Case
 from exercises.grader.judging.queues_under_test import subjects
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.process.answer_process import Stopped
-from exercises.grader.process.remote_objects import MOST_CALLS, Asked, RemoteObjects
+from exercises.grader.process.remote_objects import MAX_CALLS, RemoteCallRecord, RemoteObjects
 from exercises.grader.wire import pack
 from tests.cases import one_in
 from tests.exercises.graded_answers import named, report_text, verdicts
@@ -64,7 +64,11 @@ def with_test(body: str) -> str:
 def test_one_good_test_catches_what_it_is_about_and_nothing_else() -> None:
     """The zombie's test finds the queue that believes anybody."""
     result = graded(ZOMBIE)
-    caught = set(result.named(Verdict.PASS)) - {"one_sound_test", "right_queue", "built_otherwise"}
+    caught = set(result.list_checks_with_verdict(Verdict.PASS)) - {
+        "one_sound_test",
+        "right_queue",
+        "built_otherwise",
+    }
     assert caught == {"by_id_and_running"}
 
 
@@ -131,7 +135,7 @@ def test_a_bad_test_is_named_and_the_others_still_count(trick: Trick, monkeypatc
     if trick.name == "fork" and sys.platform == "win32":
         pytest.skip("Windows has no fork")
     # On a busy machine, the time limit could come before the usual limit on calls.
-    monkeypatch.setattr("exercises.grader.process.remote_objects.MOST_CALLS", 200)
+    monkeypatch.setattr("exercises.grader.process.remote_objects.MAX_CALLS", 200)
     result = graded(with_test(trick.body))
     check = named(result, "right_queue")
     assert check.verdict is trick.verdict
@@ -247,12 +251,12 @@ def test_a_test_file_that_misses_one_variant_is_told_the_family_for_any_seed() -
     easy = next(seed for seed in range(50) if "early_by_ten" in drawn(seed))
     missed = graded(text, hard)
     assert missed == graded(text, easy)
-    assert missed.named(Verdict.FAIL) == ["leases_2"]
+    assert missed.list_checks_with_verdict(Verdict.FAIL) == ["leases_2"]
     check = named(missed, "leases_2")
     reported = (check.how, check.trace, check.expected, check.got, check.line, check.printed)
     assert reported == ("hidden", ("a hidden queue of the family 'leases'",), "", "", None, "")
     assert (missed.points, missed.possible) == (31, 32)
-    grade = from_result.graded(missed, EXERCISE)
+    grade = from_result.build_grade(missed, EXERCISE)
     for said in (words(missed), str(grade)):
         assert "family 'leases'" in said.replace("\\'", "'")
         assert "checks pass" not in said
@@ -304,7 +308,7 @@ def test_a_loan_passes_values_and_names_of_errors() -> None:
     assert asks(remote, 0, "complete", "J1", "x")["error"] == "StaleTokenError"
     assert asks(remote, 0, "_expire_due")["error"] == "AttributeError"
     assert asks(remote, 7, "poll")["error"] == "IndexError"
-    assert remote.asked[0] == Asked(0, "submit", ("mail", 1), "J1")
+    assert remote.asked[0] == RemoteCallRecord(0, "submit", ("mail", 1), "J1")
 
 
 @pytest.mark.weekly
@@ -312,7 +316,7 @@ def test_a_loan_ends_after_too_many_calls() -> None:
     """A test that asks for ever is stopped."""
     remote = right_queue()
     asks(remote, None, "make_queue")
-    for _ in range(MOST_CALLS - 1):
+    for _ in range(MAX_CALLS - 1):
         asks(remote, 1, "now")
     with pytest.raises(Stopped, match="more than 20,000 calls"):
         asks(remote, 1, "now")
@@ -326,11 +330,11 @@ def test_a_loan_knows_where_another_queue_would_answer_otherwise() -> None:
     asks(remote, None, "make_queue")
     asks(remote, 0, "submit", "mail")
     asks(remote, 0, "poll", "A", 10)
-    assert remote.difference(SUBJECTS.flawed(late)) is None
+    assert remote.replay_until_difference(SUBJECTS.flawed(late)) is None
     asks(remote, 1, "advance", 10)
     asks(remote, 0, "view", "J1")
     asks(remote, 0, "view", "J1")
-    differs = remote.difference(SUBJECTS.flawed(late))
+    differs = remote.replay_until_difference(SUBJECTS.flawed(late))
     assert differs is not None
     assert [call.method for call in differs] == ["submit", "poll", "advance", "view"]
 
@@ -347,6 +351,6 @@ def test_tests_that_take_too_long_leave_time_for_the_flaws() -> None:
     began = time.monotonic()
     result = runner.run(hurried, (ZOMBIE + heavy).encode(), PurePosixPath("answers/ex13.py"), copies=False)
     assert time.monotonic() - began < LONGEST_SECONDS
-    assert {"one_sound_test", "by_id_and_running"} <= set(result.named(Verdict.PASS))
+    assert {"one_sound_test", "by_id_and_running"} <= set(result.list_checks_with_verdict(Verdict.PASS))
     assert set(verdicts(result).values()) == {Verdict.PASS, Verdict.INCONCLUSIVE}
     assert "of your 60 tests were run" in named(result, "right_queue").reason

@@ -11,7 +11,7 @@ from exercises.grader.judging import answer_session, runner
 from exercises.grader.judging.records import How, Verdict
 from exercises.grader.process import answer_process, stopwatch, usage
 from exercises.grader.process.answer_process import AnswerProcess, Limits
-from exercises.grader.process.workspace import host
+from exercises.grader.process.workspace import open_host
 from tests.exercises.graded_answers import EXERCISE, SHOWN_PATH, SOLUTION, named, up_to, with_fail
 
 FIRST_CHECK_OF_FAIL = "failed_and_ready"
@@ -20,7 +20,7 @@ FIRST_CHECK_OF_FAIL = "failed_and_ready"
 @pytest.fixture(autouse=True)
 def as_on_windows(monkeypatch):
     monkeypatch.setattr(stopwatch, "_processor_clock", lambda _: None)
-    monkeypatch.setattr(answer_process, "TELL_WHERE", None)
+    monkeypatch.setattr(answer_process, "STACK_DUMP_SIGNAL", None)
 
 
 def count_slices(monkeypatch, slices, *, cpu_share, idle_processors, limit=100.0):
@@ -163,7 +163,7 @@ def test_the_kits_imports_do_not_count(monkeypatch, tmp_path, command):
 def test_a_slow_start_of_python_costs_no_more_than_a_quick_one(monkeypatch):
     monkeypatch.setattr(answer_session, "MAX_START_SECONDS", 0.001)
     monkeypatch.setattr(answer_session, "FREE_STARTS", 0)
-    with host() as answer_host:
+    with open_host() as answer_host:
         session = answer_session.AnswerSession(
             EXERCISE, answer_session.Answer(SOLUTION, SHOWN_PATH), answer_host
         )

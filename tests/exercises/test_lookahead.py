@@ -103,7 +103,7 @@ def test_a_caller_can_end_the_second_tries_after_any_pass(monkeypatch):
 
 def test_a_call_that_is_stopped_early_does_not_shorten_the_earlier_tasks_calls_in_a_browser(monkeypatch):
     monkeypatch.setattr(PAGE, "call_slowdown", 5)
-    with AnswerSession(EX18, None, None).off_the_clock():
+    with AnswerSession(EX18, None, None).exclude_from_time_limit():
         PAGE.call_slowdown = 1
     assert PAGE.call_slowdown == 5
 

@@ -133,9 +133,9 @@ def test_after_passing_the_solution_and_the_others_can_be_read() -> None:
     said = jobkit("solution", "ex03")
     assert (said.exit_code, said.stdout) == (0, SOLUTION)
     assert said.stderr.startswith("For a solution with a different design: jobkit solution ex03 --other 1")
-    assert jobkit("solution", "ex03", "--other", "1").stdout == EXERCISE.alternatives()[0].read_text(
-        encoding="utf-8"
-    )
+    assert jobkit("solution", "ex03", "--other", "1").stdout == EXERCISE.list_alternative_solutions()[
+        0
+    ].read_text(encoding="utf-8")
     assert jobkit("solution", "ex03", "--other", "99").exit_code == 2
 
 

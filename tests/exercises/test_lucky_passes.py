@@ -16,8 +16,8 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.misconceptions import Misconception
 from exercises.grader.judging.records import CheckResult, Verdict
-from exercises.grader.process.workspace import Host, host
-from exercises.grader.verify.grading_pool import SECONDS_OF_A_PROCESS
+from exercises.grader.process.workspace import Host, open_host
+from exercises.grader.verify.grading_pool import MAX_PROCESS_SECONDS
 from exercises.harness.oracle import Oracle
 from exercises.harness.queues.queue_scripts import draw
 from tests.cases import one_in
@@ -116,7 +116,7 @@ def test_a_lucky_pass_is_found_by_a_named_check(name: str) -> None:
     """The check that is about the mistake fails, and the walk does not speak before it."""
     edit, check = LUCKY[name]
     result = grade(changed(SOLUTION, edit))
-    assert check in result.named(Verdict.FAIL)
+    assert check in result.list_checks_with_verdict(Verdict.FAIL)
     assert named(result, "any_story").verdict is Verdict.SKIPPED
 
 
@@ -203,7 +203,7 @@ RACY = [(one, wrong) for one, wrong in WRONG if one is SHARED or wrong.killed_by
 RIGHT = [
     (exercise, path)
     for exercise in (SHARED, WHOLE)
-    for path in (exercise.folder / "solution.py", *exercise.alternatives())
+    for path in (exercise.folder / "solution.py", *exercise.list_alternative_solutions())
 ]
 
 
@@ -231,10 +231,10 @@ def test_no_right_answer_fails_once_in_many_runs(exercise: Exercise, path: Path)
 
 def _many(runs: int, once: Callable[[Host], Found]) -> Iterator[Found]:
     """Do something so many times; the texts are the kit's own, so one process may serve many runs."""
-    with host() as place:
+    with open_host() as place:
         for _ in range(runs):
             yield once(place)
-            if place.process is not None and place.process.used_seconds > SECONDS_OF_A_PROCESS:
+            if place.process is not None and place.process.used_seconds > MAX_PROCESS_SECONDS:
                 place.end()
 
 

@@ -33,7 +33,9 @@ def compute(seconds):
 
 
 def one_check(exercise, name, source, seed=1):
-    result = runner.run(runner.with_only(exercise, name), source.encode(), FILE, copies=False, seed=seed)
+    result = runner.run(
+        runner.restrict_to_check(exercise, name), source.encode(), FILE, copies=False, seed=seed
+    )
     return result.checks[0]
 
 

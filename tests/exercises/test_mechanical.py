@@ -8,8 +8,13 @@ import pytest
 
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.verify import verify
-from exercises.grader.verify.grading_pool import refuted
-from exercises.grader.verify.mechanical import Mechanical, mechanical_mutants, order_slips, split_blocks
+from exercises.grader.verify.grading_pool import detect_failing_answers
+from exercises.grader.verify.mechanical import (
+    MechanicalMutant,
+    build_mechanical_mutants,
+    build_ordering_mutants,
+    build_split_lock_mutants,
+)
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, need_server_for
 
 pytestmark = pytest.mark.slow
@@ -25,7 +30,7 @@ def expire_due(self, jobs):
 
 def test_each_rule_makes_its_change() -> None:
     """Every kind once, in the order of the source."""
-    assert [one.change.removeprefix("expire_due: ") for one in mechanical_mutants(SAMPLE)] == [
+    assert [one.change.removeprefix("expire_due: ") for one in build_mechanical_mutants(SAMPLE)] == [
         "for job in jobs: -> break",
         "if job.late < 1: -> if not job.late < 1:",
         "if job.late < 1: -> break",
@@ -40,7 +45,7 @@ def test_each_rule_makes_its_change() -> None:
 
 def test_each_change_is_one_and_makes_a_text_that_python_reads() -> None:
     """No two texts are the same, none is the original."""
-    texts = [one.text for one in mechanical_mutants(SOLUTION)]
+    texts = [one.text for one in build_mechanical_mutants(SOLUTION)]
     assert len(texts) > 25
     assert len({*texts, ast.unparse(ast.parse(SOLUTION)) + "\n"}) == len(texts) + 1
 
@@ -62,20 +67,20 @@ def test_a_change_that_no_check_notices_must_be_listed(
 ) -> None:
     """And what is listed must be harmless."""
     made = [
-        Mechanical("harmless", SOLUTION.replace("generation: int = 0", "generation: int = 5")),
-        Mechanical("harmful", SOLUTION.replace("now >= job", "now > job")),
+        MechanicalMutant("harmless", SOLUTION.replace("generation: int = 0", "generation: int = 5")),
+        MechanicalMutant("harmful", SOLUTION.replace("now >= job", "now > job")),
     ]
-    monkeypatch.setattr(verify, "mechanical_mutants", lambda _: made)
-    monkeypatch.setattr(verify, "order_slips", lambda _: [])
-    assert sorted(verify.unnoticed(replace(EXERCISE, equivalents=listed))) == sorted(says)
+    monkeypatch.setattr(verify, "build_mechanical_mutants", lambda _: made)
+    monkeypatch.setattr(verify, "build_ordering_mutants", lambda _: [])
+    assert sorted(verify.list_mutant_problems(replace(EXERCISE, equivalents=listed))) == sorted(says)
 
 
 def test_an_alternative_with_a_heap_gets_the_small_changes_and_the_slips(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The solutions have no heap, so only there can a check be seen to miss a broken one."""
-    monkeypatch.setattr(verify, "refuted", lambda _, texts: [False] * len(texts))
-    said = "\n".join(verify.unnoticed(EXERCISE))
+    monkeypatch.setattr(verify, "detect_failing_answers", lambda _, texts: [False] * len(texts))
+    said = "\n".join(verify.list_mutant_problems(EXERCISE))
     assert "two_heaps.py: TokenQueue._end_lease: heapq.heapify(self._ends) -> dropped" in said
     assert "-> _, job_id = self._ends.pop(0)" in said
     assert "-> self._ends.append((until, job_id))" in said
@@ -84,7 +89,7 @@ def test_an_alternative_with_a_heap_gets_the_small_changes_and_the_slips(
 
 def test_a_sorted_list_is_appended_to() -> None:
     """With or without a key."""
-    slips = order_slips("insort(dead, job)\nbisect.insort(line, job, key=place)")
+    slips = build_ordering_mutants("insort(dead, job)\nbisect.insort(line, job, key=place)")
     assert [slip.text.splitlines()[place] for place, slip in enumerate(slips)] == [
         "dead.append(job)",
         "line.append(job)",
@@ -103,7 +108,7 @@ def test_a_change_that_is_listed_must_exist() -> None:
 def test_every_small_change_to_a_solution_is_noticed(exercise: Exercise) -> None:
     """Some check fails it, or the list in mutants.toml says why it breaks no promise."""
     need_server_for(exercise)
-    assert list(verify.unnoticed(exercise)) == []
+    assert list(verify.list_mutant_problems(exercise)) == []
 
 
 RETURNED = "what is returned can't change in between"
@@ -131,8 +136,8 @@ HARMLESS = {
 def test_a_lock_that_is_released_too_early_is_noticed(short: str) -> None:
     """Wherever a solution lets others in between two steps, a check fails, except for those that are listed."""
     exercise = find(short)
-    changes = split_blocks(exercise.text("solution.py"))
-    noticed = refuted(exercise, [one.text for one in changes])
+    changes = build_split_lock_mutants(exercise.text("solution.py"))
+    noticed = detect_failing_answers(exercise, [one.text for one in changes])
     unnoticed = [one.change for one, is_noticed in zip(changes, noticed, strict=True) if not is_noticed]
     listed = [next((step for step in HARMLESS[short] if f".{step}" in change), change) for change in unnoticed]
     assert listed == list(HARMLESS[short])
@@ -181,7 +186,7 @@ def test_no_field_of_a_record_can_be_a_constant(short: str) -> None:
     need_server_for(exercise)
     texts = list(with_constant_fields(exercise.text("solution.py")))
     assert len(texts) > 1
-    assert refuted(exercise, texts) == [True] * len(texts)
+    assert detect_failing_answers(exercise, texts) == [True] * len(texts)
 
 
 # What somebody does to texts "so that they fit": each learner finds another way.
@@ -210,5 +215,5 @@ def test_every_character_of_an_argument_counts(short: str) -> None:
     exercise = find(short)
     need_server_for(exercise)
     changes, texts = zip(*with_tidied_arguments(exercise.text("solution.py")), strict=True)
-    noticed = refuted(exercise, texts)
+    noticed = detect_failing_answers(exercise, texts)
     assert [change for change, is_noticed in zip(changes, noticed, strict=True) if not is_noticed] == []

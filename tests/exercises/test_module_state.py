@@ -2,8 +2,8 @@
 
 import pytest
 
-from exercises.grader.races.bytecode import find_reassigned, with_nested_code
-from exercises.grader.races.module_state import ANSWER_MODULE, keeps_state
+from exercises.grader.races.bytecode import find_reassigned_names, walk_code_objects
+from exercises.grader.races.module_state import ANSWER_MODULE, has_mutable_global_state
 
 pytestmark = pytest.mark.slow
 
@@ -12,7 +12,7 @@ def is_executed_again(source: str) -> bool:
     code = compile(source, "answer.py", "exec")
     module_globals = {"__name__": ANSWER_MODULE}
     exec(code, module_globals)  # noqa: S102
-    return keeps_state(module_globals, find_reassigned(list(with_nested_code(code))))
+    return has_mutable_global_state(module_globals, find_reassigned_names(list(walk_code_objects(code))))
 
 
 @pytest.mark.parametrize(

@@ -69,8 +69,8 @@ def test_a_token_made_from_the_time_is_not_called_a_counter() -> None:
 def test_a_forgotten_reason_costs_only_the_checks_for_the_reason() -> None:
     """The leases end as they should, so every other check is reached and passes, but for the last, over all."""
     result, words = reported(newcomers.NO_REASON)
-    assert result.named(Verdict.FAIL) == ["says_why", "reason_at_once"]
-    assert result.named(Verdict.SKIPPED) == ["success_leaves_traces", "any_story"]
+    assert result.list_checks_with_verdict(Verdict.FAIL) == ["says_why", "reason_at_once"]
+    assert result.list_checks_with_verdict(Verdict.SKIPPED) == ["success_leaves_traces", "any_story"]
     assert (result.points, result.possible) == (35, 39)
     assert "That field should say why the attempt failed" in words
 
@@ -90,7 +90,7 @@ def test_a_repeated_token_is_named_while_half_of_the_tasks_is_unwritten(
     found = result.diagnosis
     assert found is not None
     assert (found.misconception, found.exact, found.against, found.rivals) == (misconception, False, (), ())
-    assert result.named(Verdict.FAIL) == ["new_token_each_time"]
+    assert result.list_checks_with_verdict(Verdict.FAIL) == ["new_token_each_time"]
     assert f"A common cause of this failure: {title}." in words
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.records import Result, Verdict
-from exercises.grader.verify.grading_pool import graded as graded_once
+from exercises.grader.verify.grading_pool import grade_answers as graded_once
 from tests.cases import one_in
 
 pytestmark = pytest.mark.slow
@@ -267,7 +267,7 @@ def test_a_flag_in_place_of_a_lock_is_caught_and_never_called_by_another_name(tu
 @pytest.mark.parametrize("turn", ["a token for each job", "a token for job and worker", "the time as token"])
 def test_a_repeated_token_is_headlined_by_the_promise_about_tokens(turn: str) -> None:
     """It breaks no promise about leases, rests or order, so none of these checks fails."""
-    failed = graded("ex07", turn).named(Verdict.FAIL)
+    failed = graded("ex07", turn).list_checks_with_verdict(Verdict.FAIL)
     assert failed[0] == "fresh_token"
     assert {*failed} <= {"fresh_token", "dead_and_back", "tokens", "own_lease", "own_hand_out"}
 

@@ -6,16 +6,23 @@ from pathlib import PurePosixPath
 
 import pytest
 
-from exercises.grader.classroom.answer_code.answer_cells import Notebook, answer_in, newest_answer
+from exercises.grader.classroom.answer_code.answer_cells import (
+    Notebook,
+    find_newest_answer,
+    read_notebook_answer,
+)
 from exercises.grader.classroom.answer_code.cell_choice import choose_answer
-from exercises.grader.classroom.answer_code.cells import BadNotebookError, cells_in
-from exercises.grader.classroom.answer_code.magics import as_python
-from exercises.grader.classroom.answer_code.other_cells import continued, stray_work
+from exercises.grader.classroom.answer_code.cells import BadNotebookError, parse_cells
+from exercises.grader.classroom.answer_code.magics import convert_cell_to_python
+from exercises.grader.classroom.answer_code.other_cells import (
+    extend_with_other_cells,
+    find_misplaced_answer_cell,
+)
 from exercises.grader.classroom.grading.single import grade
-from exercises.grader.classroom.notebook import notebook
+from exercises.grader.classroom.notebook import build_notebook
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
-from exercises.grader.judging.provenance import shape_of
+from exercises.grader.judging.provenance import dump_normalized_tree
 from tests.exercises.classes import EX01, RIGHT, STARTER, WRONG, sorted_out
 from tests.exercises.graded_answers import report_text
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
@@ -106,7 +113,7 @@ def test_the_grade_says_which_cell_it_is_for():
 def test_the_points_are_read_from_the_kits_own_report():
     result = runner.run(EX01, WRONG.encode(), PurePosixPath("ex01.py"))
     cell = code(WRONG) | {"outputs": [{"data": {"text/plain": report_text(result, EX01)}}]}
-    assert cells_in(saved(cell))[0].shown_points == result.points > 0
+    assert parse_cells(saved(cell))[0].shown_points == result.points > 0
 
 
 def test_cells_that_try_the_answer_out_change_nothing():
@@ -161,11 +168,14 @@ def test_a_markdown_answer_is_named_beside_the_starter_and_in_a_notebook_without
 def test_no_notebook_that_the_kit_hands_out_looks_like_work(tmp_path):
     write_exercise_notebooks(tmp_path)
     for exercise in catalogue():
-        starter_shape = shape_of(exercise.text("starter.py"))
-        for content in ((tmp_path / f"{exercise.id}.ipynb").read_bytes(), json.dumps(notebook(exercise))):
+        starter_shape = dump_normalized_tree(exercise.text("starter.py"))
+        for content in ((tmp_path / f"{exercise.id}.ipynb").read_bytes(), json.dumps(build_notebook(exercise))):
             found = Notebook(exercise, content)
-            assert [shape_of(answer.source) for answer in found.answers] == [starter_shape]
-            assert (stray_work(found), continued(found, found.answers[0])) == (None, None), exercise.id
+            assert [dump_normalized_tree(answer.source) for answer in found.answers] == [starter_shape]
+            assert (find_misplaced_answer_cell(found), extend_with_other_cells(found, found.answers[0])) == (
+                None,
+                None,
+            ), exercise.id
 
 
 @pytest.mark.parametrize(
@@ -177,7 +187,7 @@ def test_no_notebook_that_the_kit_hands_out_looks_like_work(tmp_path):
 )
 def test_an_answer_can_have_a_cell_for_each_part(name, parts):
     exercise = find(name)
-    answer = answer_in(exercise, saved(*parts, f"%%exercise {name}\n{exercise.text('starter.py')}"))
+    answer = read_notebook_answer(exercise, saved(*parts, f"%%exercise {name}\n{exercise.text('starter.py')}"))
     assert answer.endswith("\n".join(parts))
 
 
@@ -203,15 +213,15 @@ def test_magics_that_were_pasted_into_a_script_cost_nothing(top):
 )
 def test_magics_take_no_python_with_them(cell: str, python: str) -> None:
     """Each line keeps its number, too."""
-    assert as_python(cell) == python
+    assert convert_cell_to_python(cell) == python
 
 
 def test_magics_without_ipython_are_not_the_learners_fault(monkeypatch: pytest.MonkeyPatch) -> None:
     """The notebook gets no grade, instead of no points."""
     monkeypatch.setitem(sys.modules, "IPython.core.inputtransformer2", None)
-    assert as_python("%%time\nx = (\n") == "\nx = (\n"
+    assert convert_cell_to_python("%%time\nx = (\n") == "\nx = (\n"
     with pytest.raises(BadNotebookError, match="pip install ipython"):
-        as_python("!ls\nx = 1\n")
+        convert_cell_to_python("!ls\nx = 1\n")
 
 
 OLD = "class TokenQueue: ..."
@@ -222,18 +232,18 @@ OLD = "class TokenQueue: ..."
 )
 def test_a_cell_that_only_looks_like_an_answer_displaces_none(later: str) -> None:
     """The answer is found even if all of it is indented, which Jupyter allows."""
-    assert newest_answer(find("ex03"), [" class TokenQueue: pass\n", later]) == "class TokenQueue: pass\n"
+    assert find_newest_answer(find("ex03"), [" class TokenQueue: pass\n", later]) == "class TokenQueue: pass\n"
 
 
 @pytest.mark.parametrize("is_filled_in", [True, False])
 def test_the_marked_answer_cell_wins_over_a_later_definition(is_filled_in: bool) -> None:
     """The later cell counts only while the marked one still has the starter."""
     exercise = find("ex03")
-    cells, later = notebook(exercise)["cells"], exercise.text("solution.py")
+    cells, later = build_notebook(exercise)["cells"], exercise.text("solution.py")
     if is_filled_in:
         next(cell for cell in cells if cell["id"] == "answer")["source"] = OLD
     content = json.dumps({"cells": [*cells, {"cell_type": "code", "source": later}]})
-    assert answer_in(exercise, content.encode()) == (OLD if is_filled_in else later)
+    assert read_notebook_answer(exercise, content.encode()) == (OLD if is_filled_in else later)
 
 
 @pytest.mark.parametrize(

@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 from click.testing import CliRunner, Result
 
-from exercises.grader.progress.exercise_progress import MOST_HINT_COUNTS, ExerciseProgress
-from exercises.grader.progress.portable import MOST_EXERCISES, Merged, take_in
+from exercises.grader.progress.exercise_progress import MAX_HINT_COUNTS, ExerciseProgress
+from exercises.grader.progress.portable import MAX_EXERCISES, MergeResult, import_progress
 from exercises.grader.progress.progress_file import VERSION, Progress
 from webui.cli import main
 
@@ -86,7 +86,7 @@ def test_each_exercise_mission_and_lesson_is_called_new_better_or_the_same():
     course = {"finished": ["00", "01"]}
     elsewhere(saved(ex01_other=MINE, ex03_tokens=THEIRS) | {"missions": missions, "course": course})
 
-    assert take_in(progress, FILE) == Merged(
+    assert import_progress(progress, FILE) == MergeResult(
         new=("ex01_other", "unwon", "lesson 01"), better=("shorter",), same=("ex03_tokens", "equal")
     )
     assert (progress.missions, progress.course.finished) == (missions, ["00", "01"])
@@ -99,20 +99,20 @@ def test_a_pass_and_paying_once_count_on_whichever_machine_they_happened(is_done
     elsewhere(saved(ex18_your_own_queue=there))
     progress = Progress.read(Path())
     progress.exercises["ex18_your_own_queue"] = replace(here)
-    take_in(progress, FILE)
+    import_progress(progress, FILE)
     assert progress.of("ex18_your_own_queue") == done
 
 
 def test_an_import_adds_no_more_hints_than_the_file_can_hold():
     """With one more, the next read would ignore them all."""
-    hints = {f"mistake {number}": 2 for number in range(MOST_HINT_COUNTS)}
+    hints = {f"mistake {number}": 2 for number in range(MAX_HINT_COUNTS)}
     reached(ex03_tokens=ExerciseProgress(hints=hints))
     elsewhere(saved(ex03_tokens=ExerciseProgress(hints={"another": 2, "mistake 0": 3})))
     jobkit("progress", "--import", str(FILE))
     assert Progress.read(Path()).of("ex03_tokens").hints == hints | {"mistake 0": 3}
 
 
-@pytest.mark.parametrize(("count", "exit_code"), [(MOST_EXERCISES, 0), (MOST_EXERCISES + 1, 2)])
+@pytest.mark.parametrize(("count", "exit_code"), [(MAX_EXERCISES, 0), (MAX_EXERCISES + 1, 2)])
 def test_a_file_can_have_a_thousand_exercises(count, exit_code):
     elsewhere(saved(**{f"ex51_own_{number}": THEIRS for number in range(count)}))
     assert jobkit("progress", "--import", str(FILE)).exit_code == exit_code

@@ -26,10 +26,12 @@ SLEEPER = [sys.executable, "-c", "import sys; sys.stdin.read()"]
 def ended(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """Collect whom the hunt would kill, instead of killing; each is then taken for dead."""
     pids: list[int] = []
-    living = process_tree._living
+    living = process_tree._list_live_processes
     monkeypatch.setattr(process_tree, "_kill", pids.append)
     monkeypatch.setattr(
-        process_tree, "_living", lambda: ((pid, parent) for pid, parent in living() if pid not in pids)
+        process_tree,
+        "_list_live_processes",
+        lambda: ((pid, parent) for pid, parent in living() if pid not in pids),
     )
     return pids
 
@@ -68,10 +70,10 @@ def test_an_answer_clears_up_when_its_grader_is_gone(tmp_path: Path) -> None:
         source = "import os, signal\nif not os.fork():\n    signal.pause()"
         answer.ask({"do": "load", "source": source, "path": "answer.py", "threads": False}, 10)
         mark = f"{process_tree.MARK}={answer._tree_mark}".encode()
-        assert len(list(process_tree._members(mark, None))) == 2
+        assert len(list(process_tree._list_answer_pids(mark, None))) == 2
         close_quietly(answer._process.stdin)
         answer._process.wait(30)
-        assert list(process_tree._members(mark, None)) == []
+        assert list(process_tree._list_answer_pids(mark, None)) == []
         assert not folder.exists()
 
 
@@ -94,7 +96,7 @@ def test_what_an_answer_waits_for_a_processor_is_not_its_time(
     now = [0.0]
     monkeypatch.setattr(time, "monotonic", lambda: now[0])
     monkeypatch.setattr(time, "clock_gettime", lambda _: now[0] * computed / 0.1)
-    monkeypatch.setattr(stopwatch, "_wants_to_compute", lambda _: wants_more)
+    monkeypatch.setattr(stopwatch, "_has_runnable_thread", lambda _: wants_more)
     watch = stopwatch.Stopwatch(1, 2.0)
     for number in range(1, 11):
         now[0] = number * 0.1

@@ -9,7 +9,7 @@ from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
 from exercises.grader.progress.exercise_progress import ExerciseProgress
-from exercises.grader.progress.progress_file import LONGEST_ID, MOST_VERSIONS, VERSION, Progress
+from exercises.grader.progress.progress_file import MAX_ID_CHARS, MAX_VERSION, VERSION, Progress
 
 TOKENS = find("ex03")
 OWN_QUEUE = find("ex18")
@@ -38,10 +38,10 @@ def read_from(tmp_path, **fields):
 
 
 def test_a_pass_and_the_best_score_outlast_a_worse_answer(progress):
-    progress.note_result(result_of(PASS, FAIL), b"first")
+    progress.record_result(result_of(PASS, FAIL), b"first")
     assert not progress.has_passed(TOKENS.id)
-    progress.note_result(result_of(PASS, PASS), b"second")
-    progress.note_result(result_of(PASS, FAIL), b"third")
+    progress.record_result(result_of(PASS, PASS), b"second")
+    progress.record_result(result_of(PASS, FAIL), b"third")
 
     state = progress.of(TOKENS.id)
     assert (state.points, state.best, state.possible, state.passed) == (1, 2, 2, False)
@@ -51,13 +51,13 @@ def test_a_pass_and_the_best_score_outlast_a_worse_answer(progress):
 
 def test_an_answers_mark_is_the_one_that_earlier_releases_stored(progress):
     """With another, an upgrade would make each answer count as changed, and start its hints again."""
-    progress.note_result(result_of(PASS), b"abc")
+    progress.record_result(result_of(PASS), b"abc")
     assert progress.of(TOKENS.id).answer == "ba7816bf8f01"
 
 
 def test_a_pass_leaves_no_check_to_explain(progress):
-    progress.note_result(result_of(PASS, FAIL), b"first")
-    progress.note_result(result_of(PASS, PASS), b"second")
+    progress.record_result(result_of(PASS, FAIL), b"first")
+    progress.record_result(result_of(PASS, PASS), b"second")
     state = progress.of(TOKENS.id)
     assert (state.check, state.verdict, state.finding) == (None, "", [])
 
@@ -65,22 +65,22 @@ def test_a_pass_leaves_no_check_to_explain(progress):
 @pytest.mark.parametrize(("rivals", "stored"), [((), "late_by_one"), (("another",), None)])
 def test_only_a_diagnosis_without_rivals_is_stored(progress, rivals, stored):
     diagnosis = Diagnosis("late_by_one", "A title", "A sentence.", "check_1", (), exact=True, rivals=rivals)
-    progress.note_result(replace(result_of(FAIL), diagnosis=diagnosis), b"")
+    progress.record_result(replace(result_of(FAIL), diagnosis=diagnosis), b"")
     state = progress.of(TOKENS.id)
     assert state.misconception == stored
     assert state.met == (["check_1", stored] if stored else ["check_1"])
 
 
 def test_a_typo_that_stops_the_whole_file_leaves_the_learner_at_their_task(progress):
-    progress.note_result(result_of(PASS, FAIL), b"first")
+    progress.record_result(result_of(PASS, FAIL), b"first")
     assert progress.current_task(TOKENS) == 2
-    progress.note_result(result_of(FAIL, FAIL, reason="The file has a syntax error."), b"second")
+    progress.record_result(result_of(FAIL, FAIL, reason="The file has a syntax error."), b"second")
     assert progress.current_task(TOKENS) == 2
 
 
 def test_an_undecided_task_stays_so_until_it_passes(progress):
     progress.of(TOKENS.id).undecided_tasks = [1, 2]
-    progress.note_result(result_of(PASS, FAIL), b"")
+    progress.record_result(result_of(PASS, FAIL), b"")
     assert progress.of(TOKENS.id).undecided_tasks == [2]
 
 
@@ -122,7 +122,7 @@ def test_a_file_that_cannot_be_read_is_named_with_the_reason(tmp_path):
 
 @pytest.mark.parametrize(
     ("version", "is_damaged"),
-    [(0, True), (1, False), (MOST_VERSIONS, False), (MOST_VERSIONS + 1, True), (True, True)],
+    [(0, True), (1, False), (MAX_VERSION, False), (MAX_VERSION + 1, True), (True, True)],
 )
 def test_an_impossible_version_is_damage(tmp_path, version, is_damaged):
     assert bool(read_from(tmp_path, version=version).ignored) == is_damaged
@@ -137,7 +137,7 @@ def test_a_file_of_a_newer_kit_is_never_replaced(tmp_path):
 
 
 def test_a_name_that_is_too_long_is_ignored_and_the_rest_is_read(tmp_path):
-    longest, too_long = "x" * LONGEST_ID, "x" * (LONGEST_ID + 1)
+    longest, too_long = "x" * MAX_ID_CHARS, "x" * (MAX_ID_CHARS + 1)
     assert read_from(tmp_path, last=longest).last == longest
 
     exercises = {too_long: {}, longest: asdict(ExerciseProgress(points=-1, best=2))}
@@ -175,14 +175,14 @@ def test_the_next_exercise_is_an_open_one_and_on_the_path_if_possible(
     progress.course.path = path
     for exercise in catalogue():
         progress.of(exercise.id).has_passed = exercise.short not in still_open
-    found = progress.next_open(catalogue(), find(after))
+    found = progress.find_next_open_exercise(catalogue(), find(after))
     assert (found.short if found else None) == following
 
 
 def test_the_closing_words_fit_what_was_finished(progress):
-    progress.note_started(TOKENS.id)
+    progress.record_start(TOKENS.id)
     assert progress.closing_words(IDS).startswith("That was the last exercise.")
-    progress.note_started(OWN_QUEUE.id)
+    progress.record_start(OWN_QUEUE.id)
     assert progress.closing_words(IDS).startswith("Your queue is finished.")
     for name in IDS:
         progress.of(name).has_passed = True

@@ -11,12 +11,12 @@ import pytest
 from exercises.grader.judging import runner
 from exercises.harness.queues.whole_queue import WholeQueue
 from exercises.playback.interfaces import STORIES
-from exercises.playback.player import play_check, play_scenario, shown_check
+from exercises.playback.player import find_replayable_check, play_check, play_scenario
 from jobqueue import Event
 from jobqueue.simulation.guarantees.checker import guarantees_after
 from tests.cases import one_in
 from tests.exercises.sample_answers import EX03, EXERCISES, right
-from webui.answers.recording import story_of_recording
+from webui.answers.recording import build_recording_animation
 
 if TYPE_CHECKING:
     from exercises.grader.judging.case import Case
@@ -29,7 +29,10 @@ pytestmark = pytest.mark.slow
 
 PLAYS = [(e, name, story) for e, one in EXERCISES.items() for name in right(one) for story in STORIES[e]]
 CHECKS = [
-    (e, c.name, n) for e, one in EXERCISES.items() for n, c in enumerate(one.checks) if shown_check(one, c.name)
+    (e, c.name, n)
+    for e, one in EXERCISES.items()
+    for n, c in enumerate(one.checks)
+    if find_replayable_check(one, c.name)
 ]
 # One mistake for each check and each way to end: how a recording ends depends on these, not on the mistake.
 WRONG = {
@@ -37,7 +40,7 @@ WRONG = {
     for e, one in EXERCISES.items()
     for wrong in one.misconceptions
     for waits in [wrong.forms[0].fails.get(wrong.killed_by, "").startswith("waits for")]
-    if shown_check(one, wrong.killed_by)
+    if find_replayable_check(one, wrong.killed_by)
 }
 WAITS = [one for (*_, waits), one in WRONG.items() if waits]
 ENDS = [one for one in WRONG.values() if one not in WAITS]
@@ -93,11 +96,13 @@ def test_hidden_stories_and_those_of_threads_are_not_shown() -> None:
     """Nothing of them comes to the board."""
     ex07 = EXERCISES["ex07"]
     for check in ex07.checks:
-        assert (shown_check(ex07, check.name) is not None) == (check.task == 1)
+        assert (find_replayable_check(ex07, check.name) is not None) == (check.task == 1)
         if check.task != 1:
             with pytest.raises(LookupError):
                 play_check(ex07, ex07.text("solution.py"), check.name)
-    assert all(shown_check(one, c.name) for one in EXERCISES.values() if not one.threads for c in one.checks)
+    assert all(
+        find_replayable_check(one, c.name) for one in EXERCISES.values() if not one.threads for c in one.checks
+    )
 
 
 def test_a_check_that_hides_in_the_middle_is_not_shown() -> None:
@@ -228,7 +233,7 @@ def test_where_time_ends_no_lease_nobody_is_late() -> None:
     recording = play_check(ex05, right(ex05)["solution"], "any_story")
     lamps = guarantees_after(recording.promises, recording.violations)
     assert "ends_in_time" in {lamp.invariant.name for lamp in lamps if not lamp.is_promised}
-    assert story_of_recording(recording).steps
+    assert build_recording_animation(recording).steps
     assert "dead_lettered" in {str(entry.kind) for entry in recording.entries}
     assert "redriven" in {str(entry.kind) for entry in recording.entries}
 

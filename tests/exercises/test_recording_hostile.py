@@ -14,11 +14,11 @@ from exercises.grader.process.answer_process import Limits
 from exercises.playback.interfaces import INTERFACES, STORIES
 from exercises.playback.limited_run import _TimeBudget
 from exercises.playback.player import play_check, play_scenario
-from exercises.playback.recording import MOST_FRAMES
+from exercises.playback.recording import MAX_FRAMES
 from jobqueue import Event
 from tests.cases import one_in
 from tests.exercises.sample_answers import EX03, EXERCISES, SOLUTION, edited, right
-from webui.answers.recording import story_of_recording
+from webui.answers.recording import build_recording_animation
 
 pytestmark = pytest.mark.slow
 
@@ -137,7 +137,7 @@ def test_odd_numbers_in_a_check_are_drawn_as_nothing(value: str) -> None:
             "poll": f'return Lease("J1", "J1:1", "mail", "", {value}, {value}, worker_id)',
         }[method]
         recording = play_check(ex02, edited(method, odd, right(ex02)["solution"]), "renewed")
-        assert len(story_of_recording(recording).steps) >= 1
+        assert len(build_recording_animation(recording).steps) >= 1
 
 
 def test_a_story_that_never_ends_is_cut() -> None:
@@ -145,7 +145,7 @@ def test_a_story_that_never_ends_is_cut() -> None:
     recording = play_scenario(
         EX03, edited("complete", "self._job(job_id).status = Status.PENDING; return"), "zombie"
     )
-    assert len(recording.frames) <= MOST_FRAMES
+    assert len(recording.frames) <= MAX_FRAMES
     assert recording.ending
 
 
@@ -180,7 +180,7 @@ def test_a_hostile_dead_letter_queue_ends_soon(method: str, how: str) -> None:
     recording = play_scenario(ex05, edited(method, line, right(ex05)["solution"]), "redrive")
     assert time.thread_time() - begin < 5
     assert says in recording.ending
-    assert story_of_recording(recording).ending == recording.ending
+    assert build_recording_animation(recording).ending == recording.ending
 
 
 @pytest.mark.parametrize("reason", one_in(3, ["None", "'because'", "[1]", "{}", "'x' * 9000"]))
@@ -192,4 +192,4 @@ def test_an_odd_reason_of_death_can_be_drawn(reason: str) -> None:
         play_scenario(ex05, edited("view", line, right(ex05)["solution"]), "redrive"),
         play_check(ex05, edited("view", line, right(ex05)["solution"]), "buried"),
     ):
-        assert story_of_recording(recording).steps
+        assert build_recording_animation(recording).steps

@@ -8,8 +8,8 @@ from click.testing import CliRunner
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.diagnosis import diagnose
-from exercises.grader.judging.misconceptions import edited
-from exercises.grader.judging.repairs import REPAIRS, repaired
+from exercises.grader.judging.misconceptions import apply_replacements
+from exercises.grader.judging.repairs import REPAIRS, apply_repairs
 from tests.exercises.graded_answers import OWN_ANSWER, need_server_for, patient
 from tests.exercises.sample_answers import as_written
 from webui.cli import main
@@ -28,7 +28,7 @@ LEASE = "lease_until = now + lease_millis"
 def named(short, *edits, file="solution.py"):
     exercise = patient(find(short))
     need_server_for(exercise)
-    text = edited(exercise.text(file), edits, file)
+    text = apply_replacements(exercise.text(file), edits, file)
     result = runner.run(exercise, text.encode(), Path("answer.py"), copies=False, seed=1)
     assert not result.passed
     return result.diagnosis and result.diagnosis.misconception
@@ -110,19 +110,19 @@ def test_such_a_mistake_has_hints_and_is_remembered(tmp_path, monkeypatch):
 )
 def test_a_file_without_now_is_never_told_about_now(code, is_told):
     exercise = find("ex11")
-    failures = as_written(exercise, dict(exercise.mistake("dated_from_the_beginning").forms[0].fails))
+    failures = as_written(exercise, dict(exercise.find_mistake("dated_from_the_beginning").forms[0].fails))
     assert (diagnose(failures, exercise.misconceptions, code) is not None) == is_told
 
 
 @pytest.mark.parametrize("line", ["buckets[end // 1000].append(job)", "buckets.setdefault(end // 1000, [])"])
 def test_a_bucket_for_each_second_is_no_rounded_time(line):
-    assert list(repaired(line, REPAIRS)) == []
+    assert list(apply_repairs(line, REPAIRS)) == []
 
 
 def test_a_repeated_container_is_repaired_and_a_repeated_number_is_not():
     source = "a = dict.fromkeys('HNL', [])\nb = [deque()] * 3\nc = dict.fromkeys('HNL', 0)"
     right = "a = {key: [] for key in 'HNL'}\nb = [deque() for _ in range(3)]\nc = dict.fromkeys('HNL', 0)"
-    assert dict(repaired(source, REPAIRS)) == {"one_container_repeated": right}
+    assert dict(apply_repairs(source, REPAIRS)) == {"one_container_repeated": right}
 
 
 def test_a_learners_test_that_compares_with_is_gets_its_line_repaired():

@@ -15,7 +15,7 @@ from exercises.grader.judging.case import source_line
 from exercises.grader.judging.records import RaceRow, RowKind, Verdict
 from exercises.grader.process import answer_process
 from exercises.grader.reports import report
-from exercises.grader.reports.trace import HERE, folded
+from exercises.grader.reports.trace import FAILURE_MARKER, shorten_race_trace
 from tests.cases import differences, slow
 from tests.exercises.graded_answers import (
     EXERCISE,
@@ -62,12 +62,14 @@ def test_a_report_fits_a_screen_and_shows_the_broken_step(steps: int, place: flo
     long = replace(first, trace=trace, here=here, printed="loud\n" * 50)
     checks = tuple(long if check is first else check for check in result.checks)
     lines = report_text(replace(result, checks=checks), EXERCISE, "Watch it on the board").splitlines()
-    assert len(lines) <= report.MOST_LINES
-    assert [line for line in lines if line.endswith(HERE)] == [f"  {trace[here]}{HERE}"]
+    assert len(lines) <= report.MAX_REPORT_LINES
+    assert [line for line in lines if line.endswith(FAILURE_MARKER)] == [f"  {trace[here]}{FAILURE_MARKER}"]
     assert WRONG[0].title in "\n".join(lines)
     whole = report_text(replace(result, checks=checks), EXERCISE, every=True).splitlines()
     assert {f"  {step}" for step in trace} - {*whole} == {f"  {trace[here]}"}
-    assert sum(line.startswith("  pass  ") for line in whole) == len(result.named(Verdict.PASS))
+    assert sum(line.startswith("  pass  ") for line in whole) == len(
+        result.list_checks_with_verdict(Verdict.PASS)
+    )
 
 
 @pytest.mark.slow
@@ -116,7 +118,7 @@ def test_of_threads_that_meet_the_interruption_is_shown() -> None:
     kinds = "alone call line line switch call line result line line result alone"
     typed = tuple(RaceRow(RowKind(kind)) for kind in kinds.split())
     check = replace(named(known(SOLUTION), "handed_out"), trace=(*rows, *others), rows=typed, here=10)
-    short = folded(check)
+    short = shorten_race_trace(check)
     assert short.trace == (*rows[:2], *rows[3:], others[0], others[2], others[3], "-> J1")
     assert short.here == 7
 
@@ -151,7 +153,7 @@ def test_each_check_shows_only_what_was_printed_during_it() -> None:
 def test_an_answer_that_closes_its_output_is_judged_all_the_same() -> None:
     """Nothing printed is no reason to wait or to stumble."""
     result = grade(with_fail("import os\nos.close(1)\nos.close(2)"))
-    assert set(result.named(Verdict.FAIL)) == set(LAST_TASK)
+    assert set(result.list_checks_with_verdict(Verdict.FAIL)) == set(LAST_TASK)
     assert [named(result, name).printed for name in LAST_TASK] == ["", "", ""]
 
 

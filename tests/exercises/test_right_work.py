@@ -7,7 +7,7 @@ from textwrap import dedent
 import pytest
 
 from exercises.grader.classroom.grading.single import grade
-from exercises.grader.classroom.notebook import notebook, points
+from exercises.grader.classroom.notebook import build_notebook, points
 from exercises.grader.judging import catalogue, runner
 from tests.exercises.classes import EX01, RIGHT, WRONG, downloaded, jobkit, table_in
 
@@ -135,7 +135,7 @@ def test_a_file_that_does_not_load_says_why_and_a_missing_module_is_flagged():
 
 def handed_in(exercise, marked, before=(), after=()):
     """Grade the exercise's notebook with these texts in answer cells, and in cells of the learner's own."""
-    cells = notebook(exercise)["cells"]
+    cells = build_notebook(exercise)["cells"]
     own = [[{"cell_type": "code", "source": text} for text in texts] for texts in (before, after)]
     cells[2:3] = [*own[0], *({**cells[2], "source": text} for text in marked), *own[1]]
     return grade(exercise, PurePosixPath("a.ipynb"), json.dumps({"cells": cells}).encode(), 0)

@@ -14,13 +14,13 @@ from openpyxl import load_workbook
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.grading import worker_pool
-from exercises.grader.classroom.learner_work.answer_files import Recogniser
+from exercises.grader.classroom.learner_work.answer_files import AnswerRecognizer
 from exercises.grader.classroom.rosters.enrolment import flag_unmatched
-from exercises.grader.classroom.rosters.export_shapes import export_of
-from exercises.grader.classroom.rosters.matching import match
+from exercises.grader.classroom.rosters.export_shapes import recognize_export
+from exercises.grader.classroom.rosters.matching import match_learners
 from exercises.grader.classroom.rosters.roster import read_roster
-from exercises.grader.classroom.rosters.table_cells import number_in
-from exercises.grader.classroom.rosters.teams import share_with_members
+from exercises.grader.classroom.rosters.table_cells import parse_points
+from exercises.grader.classroom.rosters.teams import share_team_submissions
 from exercises.grader.judging.catalogue import find
 from tests.exercises.classes import FILES, RIGHT, STARTER, WRONG, downloaded, jobkit, sorted_out, table_in
 
@@ -32,7 +32,7 @@ NAMES = "Ada Quill\nZoë Marrón\nBo Tern\n"
 
 def matched(tmp_path, files, roster):
     (tmp_path / "roster").write_bytes(roster if isinstance(roster, bytes) else roster.encode())
-    return match(sorted_out(tmp_path, files), read_roster(tmp_path / "roster"))
+    return match_learners(sorted_out(tmp_path, files), read_roster(tmp_path / "roster"))
 
 
 def workbook():
@@ -154,7 +154,7 @@ def test_a_roster_without_names_that_fits_nobody_asks_for_names(tmp_path):
     (tmp_path / "roster").write_text("ID\n71\n72", encoding="utf-8")
     download = sorted_out(tmp_path, CLASS)
     roster = read_roster(tmp_path / "roster")
-    flag_unmatched(download, roster, match(download, roster), needs_all=True)
+    flag_unmatched(download, roster, match_learners(download, roster), needs_all=True)
     assert "add a column with the heading Name" in download.learners["Ada Quill"].flags[-1]
 
 
@@ -665,7 +665,7 @@ def test_evidence_that_disagrees_needs_a_look(tmp_path, files, rows, words):
 def test_a_grade_is_read_as_the_number_that_it_is():
     grades = {"1e2": 100, "2,7E+01": 27, "9E-1": 0.9, "0E-8": 0, "-2": -2, ".5": 0.5, "-,5": -0.5}
     grades |= {"1 000": 1000, "1.000,5": 1000.5, "Pts.5": 5, "late-5": 5, "8 extra": 8}
-    assert {text: number_in(text) for text in grades} == grades
+    assert {text: parse_points(text) for text in grades} == grades
 
 
 @pytest.mark.parametrize(
@@ -677,7 +677,7 @@ def test_a_grade_is_read_as_the_number_that_it_is():
     ],
 )
 def test_a_maximum_can_have_an_exponent(rows):
-    assert [one.maximum for one in export_of(rows).assignments] == [100]
+    assert [one.maximum for one in recognize_export(rows).assignments] == [100]
 
 
 @pytest.mark.parametrize("most", ["1,000.00", "1.000,00", "1 000,00", "1\u202f000,00", "1'000.00"])
@@ -687,7 +687,7 @@ def test_a_maximum_can_have_a_thousands_separator(most):
         [["Last Name", f"ex01 [Total Pts: {most} Score] |7"]],
         [["ID", "Name", "Status", "Bewertung", "Bestwertung"], ["Teilnehmer/in1", "Ada", "", "", most]],
     )
-    assert [export_of(rows).assignments[0].maximum for rows in exports] == [1000] * 3
+    assert [recognize_export(rows).assignments[0].maximum for rows in exports] == [1000] * 3
 
 
 @pytest.mark.usefixtures("asked_for")
@@ -814,7 +814,7 @@ def test_a_column_that_names_one_exercise_gets_that_one_alone(tmp_path, title, o
 @pytest.mark.parametrize(("text", "answers"), [("", "ex01"), ("# ex51: my answer\n", "ex51")])
 def test_a_class_that_two_exercises_ask_for_answers_only_one(tmp_path, text, answers):
     twins = [find("ex01"), replace(find("ex01"), folder=copytree(find("ex01").folder, tmp_path / "ex51_again"))]
-    finding = Recogniser(twins).finding(PurePosixPath("mine.py"), f"{text}{RIGHT}".encode())
+    finding = AnswerRecognizer(twins).classify_file(PurePosixPath("mine.py"), f"{text}{RIGHT}".encode())
     assert [one[:4] for one in finding.exercises] == [answers]
 
 
@@ -865,7 +865,7 @@ def test_a_flag_on_one_member_of_a_team_leaves_the_others_alone(tmp_path):
         ["Participant 2", "Bo Tern", "No submission", "Red", "", "27.00"],
     ]
     found = sorted_out(tmp_path, {"Red/ex01.py": RIGHT})
-    share_with_members(found, [read_roster(written(tmp_path / "sheet.csv", rows))])
+    share_team_submissions(found, [read_roster(written(tmp_path / "sheet.csv", rows))])
     assert found.flags == [
         "Bo Tern: The worksheet shows no submission for this student, although their group Red has one."
     ]

@@ -13,12 +13,12 @@ from exercises.grader.checking import check_answer
 from exercises.grader.judging.answer_session import AnswerSession
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.edits import edit_between
+from exercises.grader.judging.edits import compare_versions
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.judging.replies import source_line
-from exercises.grader.judging.undoing import helpful_undos
+from exercises.grader.judging.undoing import find_undos_that_pass
 from exercises.grader.progress.progress_file import Progress
-from exercises.grader.reports.report import head
+from exercises.grader.reports.report import format_recorded_report
 from tests.exercises.newcomers import changed
 from tests.exercises.own_queue_stages import STARTER, after_task
 from webui.cli import main
@@ -84,7 +84,7 @@ def test_a_slip_that_breaks_an_earlier_task_is_shown_with_the_step_and_the_view(
 def test_a_known_mistake_of_the_current_task_is_offered_beside_the_changed_line():
     report = check(after_task(3), changed(after_task(4), ("job.run_at <= now", "job.run_at < now")))
     assert "Task 1 has passed before" in report
-    assert f"A common cause of this failure: {EXERCISE.mistake('ready_after_its_run_at').title}" in report
+    assert f"A common cause of this failure: {EXERCISE.find_mistake('ready_after_its_run_at').title}" in report
     assert "job.run_at < now" in report.partition("your line")[2]
     assert "Hint 1 of 3" in report
     assert "Hint 2 of 3" in jobkit("hint")
@@ -94,13 +94,13 @@ def test_a_known_mistake_of_the_current_task_is_offered_beside_the_changed_line(
 def test_a_known_mistake_belongs_to_the_task_of_its_key_check():
     report = check(after_task(1), changed(after_task(2), ("job.attempts += 1", "pass")))
     assert "Task 1 has passed before" in report
-    assert EXERCISE.mistake("attempt_miscounted").title in report
+    assert EXERCISE.find_mistake("attempt_miscounted").title in report
 
 
 @pytest.mark.slow
 def test_a_known_mistake_of_the_broken_task_gives_the_hints_once_the_change_is_found():
     report = check(after_task(3), changed(after_task(4), ("now >= job.lease_until", "now > job.lease_until")))
-    first, second, _ = EXERCISE.mistake("good_at_its_end").hints
+    first, second, _ = EXERCISE.find_mistake("good_at_its_end").hints
     assert f"Hint 1 of 3: {first[:50]}" in report
     assert "Another hint: " in report
     assert f"Hint 2 of 3: {second[:50]}" in jobkit("hint")
@@ -187,7 +187,7 @@ def test_in_a_cell_the_lines_are_those_of_the_cell():
 @pytest.mark.parametrize("kept", [STARTER.encode(), b"def (", b"# coding: rot13", None], ids=str)
 def test_without_a_kept_version_that_passes_the_report_is_the_usual_one_with_the_view(kept):
     check(after_task(3))
-    version = FILE.first_passes()[3]
+    version = FILE.list_passing_versions()[3]
     version.unlink()
     if kept:
         version.write_bytes(kept)
@@ -280,7 +280,7 @@ def test_a_method_that_has_gone_missing_is_a_setback_and_no_task_to_begin():
 def test_an_emptied_answer_is_told_how_to_go_back_and_nothing_about_a_task(rest):
     for said in (check(after_task(1), rest), jobkit("hint")):
         assert "press Go back" in said
-        assert str(FILE.first_passes()[1]) in said
+        assert str(FILE.list_passing_versions()[1]) in said
         assert EXERCISE.tasks[1].first_step[:20] not in said
 
 
@@ -439,7 +439,7 @@ def test_a_stray_line_is_the_cause_if_it_is_the_only_new_one():
 
 @pytest.mark.slow
 def test_without_time_for_undoing_the_changed_lines_are_only_listed(monkeypatch):
-    monkeypatch.setattr("exercises.grader.judging.closer_look.SECONDS_FOR_UNDOING", 0)
+    monkeypatch.setattr("exercises.grader.judging.closer_look.MAX_UNDO_SECONDS", 0)
     monkeypatch.setattr(AnswerSession, "used_seconds", property(lambda _: 0.1, lambda *_: None), raising=False)
     explanation = explained(2, changed(after_task(3), (SUCCEEDS, "")))
     assert explanation.undos == ()
@@ -470,7 +470,7 @@ def function_with(body):
 
 def undos_of(before, after, passes):
     before, after = function_with(before), function_with(after)
-    found = helpful_undos(before, after, edit_between(before, after, None), passes)
+    found = find_undos_that_pass(before, after, compare_versions(before, after, None), passes)
     return [(undo.place.number, undo.earlier, undo.is_cause) for undo in found]
 
 
@@ -538,7 +538,7 @@ def test_a_long_statement_is_quoted_to_its_end(slip, gap):
 def test_a_long_statement_is_recorded_as_in_earlier_releases(gap, ending):
     line = source_line((1, "poll"), f"f(1,{gap}{'x' * 100})".splitlines())
     result = Result("ex18", "", (CheckResult("a", 1, 1, "", Verdict.FAIL, line=line),))
-    assert head(result).endswith(ending)
+    assert format_recorded_report(result).endswith(ending)
     assert list(result.as_json()["checks"][0]["line"]) == ["number", "function", "text"]
 
 
@@ -557,7 +557,7 @@ def second(x):
 
 def edit(after, ran=range(100)):
     """Return the texts of the changed and of the removed lines."""
-    found = edit_between(BEFORE, after, set(ran))
+    found = compare_versions(BEFORE, after, set(ran))
     return [line.text for line in found.changed], [line.text for line in found.removed]
 
 
@@ -572,7 +572,7 @@ def test_only_what_ran_is_listed():
     after = BEFORE.replace("+ 1", "+ 2").replace("+= 1", "+= 2")
     assert edit(after, ran=[2, 7, 8, 9, 10]) == (["x += 2"], ["x += 1"])
     assert edit(after, ran=[2, 7]) == ([], [])
-    assert edit_between(BEFORE, after, None).lists[0].label == "Changed lines"
+    assert compare_versions(BEFORE, after, None).labeled_line_lists[0].label == "Changed lines"
 
 
 @pytest.mark.slow
@@ -589,7 +589,7 @@ def test_a_changed_default_counts_only_if_the_function_is_called():
 
 
 def moved(after, ran=range(100)):
-    return [line.text for line in edit_between(BEFORE, after, set(ran)).moved]
+    return [line.text for line in compare_versions(BEFORE, after, set(ran)).moved]
 
 
 @pytest.mark.slow
@@ -598,7 +598,7 @@ def test_indentation_alone_counts_only_if_nothing_else_is_left():
     locked = BEFORE.replace(body, "    with lock:\n" + textwrap.indent(body, "    "))
     assert (edit(locked), moved(locked)) == ((["with lock:"], []), [])
 
-    unlocked = edit_between(locked, locked.replace("        return y", "    return y"), set(range(100)))
+    unlocked = compare_versions(locked, locked.replace("        return y", "    return y"), set(range(100)))
     assert [line.text for line in unlocked.moved] == ["return y"]
 
 
@@ -613,7 +613,7 @@ def test_a_line_that_has_moved_behind_a_return_is_not_called_removed():
     after = BEFORE.replace("    y = x + 1\n", "").replace(
         "    return y\n", "    z = 2\n    return y\n    y = x + 1\n"
     )
-    found = edit_between(BEFORE.replace("    return y", "    z = 2\n    return y"), after, {2, 4, 5})
+    found = compare_versions(BEFORE.replace("    return y", "    z = 2\n    return y"), after, {2, 4, 5})
     assert ([line.text for line in found.moved], found.removed) == (["y = x + 1"], ())
 
 
@@ -622,12 +622,12 @@ def test_of_two_equal_lines_the_one_in_the_new_block_is_new():
     loop = "for job in jobs:\n  for _ in job:\n    if a:\n      continue\n"
     before = loop + "    x = job\n    y = x\n    z = y\n    print(z)\n"
     after = before.replace("    x =", "    if b:\n      continue\n    x =")
-    assert [line.number for line in edit_between(before, after, None).changed] == [5, 6]
+    assert [line.number for line in compare_versions(before, after, None).changed] == [5, 6]
 
 
 @pytest.mark.slow
 def test_other_quotes_are_no_change():
-    assert edit_between("a = 'x'\nb = 1", 'a = "x"\nb = 2', {1, 2}).changed[0].text == "b = 2"
+    assert compare_versions("a = 'x'\nb = 1", 'a = "x"\nb = 2', {1, 2}).changed[0].text == "b = 2"
 
 
 @pytest.mark.slow

@@ -35,7 +35,7 @@ def test_a_run_is_replayed_by_its_id() -> None:
     whole = runner.replay(SHARED, text.encode(), path, "one_job_two_workers/AB")
     assert whole.passed
     assert any("A polls" in step for step in whole.checks[0].trace)
-    reported = [line.text for line in report.replayed(whole)]
+    reported = [line.text for line in report.build_replay_report(whole)]
     assert reported[0] == "The check passes in this run."
     assert not any("<-- here" in text for text in reported)
 

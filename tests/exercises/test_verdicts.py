@@ -11,15 +11,15 @@ from pathlib import Path
 import pytest
 
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
-from exercises.grader.judging.check_loop import COMES_BACK
+from exercises.grader.judging.check_loop import MUST_RETURN_PROMISE
 from exercises.grader.judging.diagnosis import diagnose
-from exercises.grader.judging.misconceptions import Form, Misconception, Written, read_verdicts
-from exercises.grader.judging.records import WITHOUT_END, CheckResult, Result, Verdict
-from exercises.grader.process.answer_lines import place_of_error
+from exercises.grader.judging.misconceptions import Form, Misconception, RecordedVerdicts, read_verdicts
+from exercises.grader.judging.records import HANG_LABELS, CheckResult, Result, Verdict
+from exercises.grader.process.answer_lines import find_error_location
 from exercises.grader.reports import report
 from exercises.grader.verify import verify_mistakes
-from exercises.grader.verify.grading_pool import graded
-from exercises.grader.verify.verdicts_file import as_text
+from exercises.grader.verify.grading_pool import grade_answers
+from exercises.grader.verify.verdicts_file import format_verdicts_file
 from tests.exercises.graded_answers import need_server_for
 from tests.exercises.sample_answers import as_written
 
@@ -38,12 +38,14 @@ def test_a_mistake_in_each_exercise_does_what_is_written(exercise: Exercise) -> 
     """
     need_server_for(exercise)
     wrong = exercise.misconceptions[0]
-    [result] = graded(exercise, [wrong.applied_to(exercise.text("solution.py"))], 1)  # tests run side by side
+    [result] = grade_answers(
+        exercise, [wrong.applied_to(exercise.text("solution.py"))], 1
+    )  # tests run side by side
     failed = {check.name: check.how for check in result.checks if check.verdict is Verdict.FAIL}
     assert failed == wrong.forms[0].fails
     assert result.diagnosis is not None
     assert (result.diagnosis.misconception, result.diagnosis.exact) == (wrong.id, True)
-    assert report.head(result) == wrong.forms[0].written.report
+    assert report.format_recorded_report(result) == wrong.forms[0].written.report
     assert 0 < result.points < exercise.points
 
 
@@ -60,8 +62,10 @@ def test_only_the_message_of_a_builtin_error_may_differ(monkeypatch, short, writ
     exercise = find(short)
     recorded = exercise.text("verdicts.toml")
     assert written in recorded
-    monkeypatch.setattr(verify_mistakes, "found_verdicts", lambda *_, **__: recorded.replace(written, found))
-    assert bool(list(verify_mistakes.verdicts_problems(exercise))) is is_a_problem
+    monkeypatch.setattr(
+        verify_mistakes, "generate_verdicts_text", lambda *_, **__: recorded.replace(written, found)
+    )
+    assert bool(list(verify_mistakes.list_verdicts_problems(exercise))) is is_a_problem
 
 
 GAP = "one id twice, by a gap"
@@ -103,17 +107,17 @@ def test_only_the_further_races_of_a_gap_may_differ(monkeypatch, tmp_path, key_l
         "script": {"verdict": Verdict.FAIL, "how": "accepted"},
     }
     checks = [CheckResult(name, 1, 1, "", **fields) for name, fields in (outcomes | changes).items() if fields]
-    monkeypatch.setattr(verify_mistakes, "graded", lambda *_: [Result("ex06", "", tuple(checks))])
-    monkeypatch.setattr(report, "head", lambda _: "")
+    monkeypatch.setattr(verify_mistakes, "grade_answers", lambda *_: [Result("ex06", "", tuple(checks))])
+    monkeypatch.setattr(report, "format_recorded_report", lambda _: "")
 
-    flag = Misconception("flag", "", "", (), (Form((), "key", Written(recorded)),))
+    flag = Misconception("flag", "", "", (), (Form((), "key", RecordedVerdicts(recorded)),))
     exercise = replace(find("ex06"), folder=tmp_path, misconceptions=(flag,))
-    written = as_text(exercise.short, {"flag": [Written(recorded)]})
+    written = format_verdicts_file(exercise.short, {"flag": [RecordedVerdicts(recorded)]})
     (tmp_path / "solution.py").touch()
     (tmp_path / "verdicts.toml").write_text(written, encoding="utf-8")
 
-    assert bool(list(verify_mistakes.verdicts_problems(exercise))) is is_a_problem
-    assert verify_mistakes.found_verdicts(exercise) != written
+    assert bool(list(verify_mistakes.list_verdicts_problems(exercise))) is is_a_problem
+    assert verify_mistakes.generate_verdicts_text(exercise) != written
 
 
 def test_an_error_in_a_comprehension_belongs_to_its_function_on_every_python():
@@ -121,7 +125,7 @@ def test_an_error_in_a_comprehension_belongs_to_its_function_on_every_python():
     exec(compile("def poll():\n  return [\n    {}[key] for key in 'a']", "answer.py", "exec"), answer)  # noqa: S102
     with pytest.raises(KeyError) as raised:
         answer["poll"]()
-    assert place_of_error(raised.value, "answer.py") == (3, "poll")
+    assert find_error_location(raised.value, "answer.py") == (3, "poll")
 
 
 PLAIN_CAUSES = (" stops with an error. ", " never returns a value")
@@ -144,9 +148,9 @@ def test_each_report_begins_with_the_promise_and_tells_its_story_in_order(exerci
     for wrong in exercise.misconceptions:
         written, how = wrong.forms[0].written, wrong.forms[0].fails[wrong.killed_by]
         first = written.report.splitlines()[0]
-        waits = exercise.threads and how.startswith(WITHOUT_END)
+        waits = exercise.threads and how.startswith(HANG_LABELS)
         if not any(words in first for words in PLAIN_CAUSES):
-            assert (COMES_BACK if waits else promises[wrong.killed_by]).startswith(first)
+            assert (MUST_RETURN_PROMISE if waits else promises[wrong.killed_by]).startswith(first)
         assert len(first) <= 120
         parts = ["   <-- here"]
         if "a hidden script" not in written.report:
@@ -184,10 +188,13 @@ def test_a_hint_is_written_in_one_file() -> None:
 def test_what_is_written_can_be_read_back(tmp_path: Path) -> None:
     """Whatever a report holds, and in whatever way a check fails."""
     verdicts = {
-        "short": [Written({"a": "accepted", "b": "wrong J1's run_at"}, "One.\n  two   <-- here")],
-        "long": [Written({f"check_number_{n}": "accepted" for n in range(9)}, "It's '''."), Written({})],
-        "odd": [Written({"a": 'says "no"'}, "a \x1b and a back\\slash")],
+        "short": [RecordedVerdicts({"a": "accepted", "b": "wrong J1's run_at"}, "One.\n  two   <-- here")],
+        "long": [
+            RecordedVerdicts({f"check_number_{n}": "accepted" for n in range(9)}, "It's '''."),
+            RecordedVerdicts({}),
+        ],
+        "odd": [RecordedVerdicts({"a": 'says "no"'}, "a \x1b and a back\\slash")],
     }
-    (tmp_path / "verdicts.toml").write_text(as_text("ex99", verdicts), encoding="utf-8")
+    (tmp_path / "verdicts.toml").write_text(format_verdicts_file("ex99", verdicts), encoding="utf-8")
     assert read_verdicts(tmp_path) == verdicts
     assert read_verdicts(tmp_path / "nowhere") == {}

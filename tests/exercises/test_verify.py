@@ -12,11 +12,11 @@ from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise, catalogue, load
 from exercises.grader.judging.misconceptions import read_verdicts
 from exercises.grader.verify import verify_files
-from exercises.grader.verify.verdicts_file import as_text
+from exercises.grader.verify.verdicts_file import format_verdicts_file
 from exercises.grader.verify.verify import PARTS, QUICK_PARTS, verify
 from tests.exercises.graded_answers import EXERCISE, need_server_for
 from webui.cli import main
-from webui.jupyter.exercise_notebooks import exercise_notebook
+from webui.jupyter.exercise_notebooks import build_exercise_notebook
 
 pytestmark = pytest.mark.slow
 
@@ -37,7 +37,7 @@ def keep_only(copy: Path, *ids: str) -> None:
     assert len(kept) == len(ids)
     path.write_text("[[mutant]]".join([head, *kept]), encoding="utf-8")
     verdicts = {name: forms for name, forms in read_verdicts(copy).items() if name in ids}
-    (copy / "verdicts.toml").write_text(as_text("ex03", verdicts), encoding="utf-8")
+    (copy / "verdicts.toml").write_text(format_verdicts_file("ex03", verdicts), encoding="utf-8")
 
 
 def edit(path: Path, old: str, new: str) -> None:
@@ -70,7 +70,7 @@ def test_verification_runs_every_part_and_tells_it(copy: Path) -> None:
 @pytest.fixture
 def two_will_do(monkeypatch: pytest.MonkeyPatch, copy: Path) -> None:
     """Two misconceptions are enough for this exercise."""
-    monkeypatch.setattr(verify_files, "FEWEST_MISCONCEPTIONS", 2)
+    monkeypatch.setattr(verify_files, "MIN_MISCONCEPTIONS", 2)
     keep_only(copy, "late_by_one", "fail_unchecked")
 
 
@@ -127,20 +127,20 @@ def test_a_teachers_reworded_report_passes_with_a_note_until_it_is_written(tmp_p
 def test_a_reworded_report_fails_in_the_kits_exercises(copy, monkeypatch):
     edit(copy / "verdicts.toml", "; got", ", but got")
     exercise = load(copy)
-    monkeypatch.setattr(Exercise, "is_own", False)
+    monkeypatch.setattr(Exercise, "is_teacher_made", False)
     (problem,) = PARTS["written verdicts"](exercise)
     assert "but got" in problem
 
 
 def test_a_teachers_files_can_have_a_byte_order_mark(tmp_path):
     CliRunner().invoke(main, ["new-exercise", "mine", "--exercises", str(tmp_path)])
-    notebook = exercise_notebook(tmp_path / "ex51_mine")
+    notebook = build_exercise_notebook(tmp_path / "ex51_mine")
     for name in "exercise.toml", "mutants.toml", "verdicts.toml", "task.md", "starter.py":
         path = tmp_path / "ex51_mine" / name
         path.write_text(path.read_text(encoding="utf-8"), encoding="utf-8-sig", newline="\r\n")
     result = CliRunner().invoke(main, ["verify", "--exercises", str(tmp_path)])
     assert result.exit_code == 0, result.output
-    assert exercise_notebook(tmp_path / "ex51_mine") == notebook
+    assert build_exercise_notebook(tmp_path / "ex51_mine") == notebook
 
 
 @pytest.mark.usefixtures("two_will_do")

@@ -10,7 +10,7 @@ import pytest
 from exercises.grader.judging.catalogue import Exercise, find, load
 from exercises.grader.judging.queues_under_test import subjects
 from exercises.grader.verify import verify_flaws
-from exercises.grader.verify.mechanical import Mechanical, mechanical_mutants
+from exercises.grader.verify.mechanical import MechanicalMutant, build_mechanical_mutants
 from exercises.grader.verify.verify import PARTS
 
 pytestmark = pytest.mark.slow
@@ -72,8 +72,8 @@ def test_a_spoilt_flaw_is_found_out(copy: Path, fault: Fault) -> None:
 def _without_running(exercise: Exercise) -> Iterator[str]:
     """The findings that need no test to be run."""
     known = subjects(exercise.folder)
-    yield from verify_flaws._text_problems(exercise, known)
-    yield from dict(verify_flaws._edit_problems(known)).values()
+    yield from verify_flaws._list_text_mismatches(exercise, known)
+    yield from dict(verify_flaws._list_invalid_flaw_edits(known)).values()
 
 
 @pytest.mark.long
@@ -92,18 +92,18 @@ def test_a_change_that_no_test_of_the_solution_notices_is_found_out(
 ) -> None:
     """Without the test at the instant, the change of >= to > in the right queue goes unseen."""
 
-    def instants_only(text: str) -> list[Mechanical]:
-        return [one for one in mechanical_mutants(text) if "now > job.lease_until" in one.change]
+    def instants_only(text: str) -> list[MechanicalMutant]:
+        return [one for one in build_mechanical_mutants(text) if "now > job.lease_until" in one.change]
 
-    monkeypatch.setattr(verify_flaws, "mechanical_mutants", instants_only)
+    monkeypatch.setattr(verify_flaws, "build_mechanical_mutants", instants_only)
     path = copy / "solution.py"
     text = path.read_text(encoding="utf-8")
     path.write_text(text.replace("test_at_the_instant", "at_the_instant"), encoding="utf-8")
     exercise = replace(load(copy), equivalents={})
-    found = list(verify_flaws.unnoticed(exercise))
+    found = list(verify_flaws.list_mutant_problems(exercise))
     assert len(found) == 1
     assert found[0].endswith("add one, or list it as equivalent")
-    assert list(verify_flaws.unnoticed(replace(EXERCISE, equivalents={}))) == []
+    assert list(verify_flaws.list_mutant_problems(replace(EXERCISE, equivalents={}))) == []
 
 
 @pytest.mark.long
@@ -128,7 +128,7 @@ def test_every_draw_must_be_caught_not_only_one(copy: Path, new: str, says: str)
     both = [flaw for flaw in known.flaws if "no_cap" in {flaw.id, flaw.variant_of}]
     assert len(both) == 2
     assert says in list(
-        verify_flaws._catching_problems(
+        verify_flaws._list_detection_problems(
             replace(EXERCISE, folder=copy, misconceptions=tuple(wrong)), known, both
         )
     )

@@ -63,7 +63,7 @@ def done(*, but: str) -> None:
 def watched(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Result]:
     """Watch while a scene is played: what it does between two looks is what happens to the file."""
     jobkit("start", "ex03")
-    monkeypatch.setattr(watch_command, "stop_politely", lambda: None)
+    monkeypatch.setattr(watch_command, "interrupt_on_stop_signals", lambda: None)
     monkeypatch.setattr(watching, "DEBOUNCE_SECONDS", 0.0)
 
     def play(scene: Scene, typed: str = "") -> Result:
@@ -177,10 +177,10 @@ def test_the_next_exercise_is_the_first_open_one_after_this() -> None:
     progress = Progress(Path("progress.json"))
     progress.exercises["ex03_c"] = ExerciseProgress(best=EXERCISE.points, possible=EXERCISE.points)
     progress.exercises["ex01_a"] = ExerciseProgress(best=EXERCISE.points - 1, possible=EXERCISE.points)
-    assert progress.next_open([a, b, c], a) is b
-    assert progress.next_open([a, b, c], b) is a
+    assert progress.find_next_open_exercise([a, b, c], a) is b
+    assert progress.find_next_open_exercise([a, b, c], b) is a
     progress.exercises["ex01_a"].has_passed = True
-    assert progress.next_open([a, b, c], b) is None
+    assert progress.find_next_open_exercise([a, b, c], b) is None
 
 
 def test_once_checks_once_like_check() -> None:
@@ -268,5 +268,5 @@ def test_without_the_library_watching_says_that_it_looks_itself(monkeypatch: pyt
     """And how to get the other way."""
     monkeypatch.setattr(importlib.util, "find_spec", lambda _: None)
     looks, words = watching.choose_watcher(poll=False)
-    assert looks is watching.polled
+    assert looks is watching.watch_by_polling
     assert install_command("watch") in words

@@ -9,10 +9,14 @@ from pathlib import Path, PurePosixPath
 import pytest
 from openpyxl import load_workbook
 
-from exercises.grader.classroom.autograder import results_for
-from exercises.grader.classroom.formats.page import class_page
-from exercises.grader.classroom.grading.assigned_tasks import task_numbers, tasks_label, with_tasks
-from exercises.grader.classroom.grading.record import Course, Record, ungraded
+from exercises.grader.classroom.autograder import grade_submission
+from exercises.grader.classroom.formats.page import render_class_page
+from exercises.grader.classroom.grading.assigned_tasks import (
+    format_tasks_label,
+    narrow_to_tasks,
+    parse_task_numbers,
+)
+from exercises.grader.classroom.grading.record import Course, Record, build_error_grade
 from exercises.grader.classroom.grading.single import grade
 from exercises.grader.judging.catalogue import find
 from tests.exercises import grown_queue_stages
@@ -35,7 +39,7 @@ def _in_a_new_folder(tmp_path, monkeypatch):
 
 
 def graded(source, *tasks, exercise=EX18):
-    return grade(with_tasks(exercise, tasks), PurePosixPath("ada.py"), source.encode(), seed=0)
+    return grade(narrow_to_tasks(exercise, tasks), PurePosixPath("ada.py"), source.encode(), seed=0)
 
 
 def export(title="Queue", adas_grade=""):
@@ -74,9 +78,9 @@ def test_each_week_of_the_plan_has_its_titles_and_points(homework, points, comma
     assert (done.exit_code, f"scaled from {points} to 10 points" in done.output) == (0, True)
 
     if "--tasks" in command:
-        week = with_tasks(exercises[0], task_numbers(command.split()[-1]))
+        week = narrow_to_tasks(exercises[0], parse_task_numbers(command.split()[-1]))
         titles = "; ".join(task.title for task in week.tasks)
-        assert homework == f"{week.short}, {tasks_label(week.only_tasks)}: {titles}"
+        assert homework == f"{week.short}, {format_tasks_label(week.only_tasks)}: {titles}"
     else:
         assert homework == "; ".join(f"{exercise.short}: {exercise.title}" for exercise in exercises)
 
@@ -86,7 +90,7 @@ def test_the_plan_assigns_each_task_once(name):
     assigned = []
     for _, _, command in PLAN:
         if f"--only {name} " in command:
-            assigned += task_numbers(command.split()[-1])
+            assigned += parse_task_numbers(command.split()[-1])
     assert assigned == [task.number for task in find(name).tasks]
 
 
@@ -278,7 +282,7 @@ def test_the_autograder_grades_only_its_tasks(tmp_path):
         archive.extractall("source")
     Path("submission").mkdir()
     Path("submission/my_queue.py").write_text(after_task(3), encoding="utf-8")
-    results = json.loads(results_for(tmp_path))
+    results = json.loads(grade_submission(tmp_path))
     assert results["score"] == sum(test["max_score"] for test in results["tests"]) == 18
 
 
@@ -286,16 +290,16 @@ def test_the_grid_marks_what_is_not_final_and_keeps_names_as_text():
     mark = graded(after_task(2), 1, 2)
     undecided = replace(mark.checks[-1], verdict="inconclusive", earned=0, finding=("No time.",))
     records = (
-        Record("<b>ada", (ungraded(EX18, "ada.py", "It's a copy."),)),
+        Record("<b>ada", (build_error_grade(EX18, "ada.py", "It's a copy."),)),
         Record("bo", (replace(mark, points=9, checks=(*mark.checks[:-1], undecided)),)),
     )
-    html = class_page(Course(records))
+    html = render_class_page(Course(records))
     assert grid_in(html)[1:] == [
         ["&lt;b&gt;ada flagged for review", "", ""],
         ["bo flagged for review", "5", "4?", "9"],
     ]
     assert re.findall(r'<td class="(full|partial|zero)"', html) == ["full", "partial"]
-    assert "Points by task" not in class_page(Course(records[:1]))
+    assert "Points by task" not in render_class_page(Course(records[:1]))
 
 
 @pytest.mark.slow

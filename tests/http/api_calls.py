@@ -32,7 +32,7 @@ class Given(Access):
     def __init__(self, *, is_configured: bool = True) -> None:
         super().__init__([], is_configured=is_configured)
 
-    def find(self, token: str) -> Grant | None:
+    def find_grant(self, token: str) -> Grant | None:
         role, _, tenants = token.partition(":")
         if role not in set(Role):
             return None

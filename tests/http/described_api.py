@@ -4,9 +4,9 @@ import json
 
 from jobqueue import JobQueue, Limits, ManualClock, RetryPolicy
 from tests.http.api_calls import Api, shared
-from webui.api import document
+from webui.api import build_openapi_document
 
-DOCUMENT = json.loads(json.dumps(document()))
+DOCUMENT = json.loads(json.dumps(build_openapi_document()))
 OPERATIONS = [
     (method, path, operation)
     for path, methods in DOCUMENT["paths"].items()

@@ -9,9 +9,15 @@ from typing import TYPE_CHECKING
 import pytest
 from click.testing import CliRunner
 
-from webui.auth import Grant, Role, hash_of, new_token
+from webui.auth import Grant, Role, hash_token, new_token
 from webui.cli import main
-from webui.token_files import TokenFileError, keep_tokens, own_tokens, read_tokens, token_table
+from webui.token_files import (
+    TokenFileError,
+    format_token_table,
+    load_or_create_tokens,
+    read_tokens,
+    save_token_hashes,
+)
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -31,28 +37,30 @@ def test_a_token_that_the_command_makes_is_let_in(tmp_path: Path) -> None:
         path.write_text((path.read_text() if path.exists() else "") + rest)
     access = read_tokens(path)
     assert access.is_configured
-    assert [access.find(tokens[role]) for role in tokens] == [
+    assert [access.find_grant(tokens[role]) for role in tokens] == [
         Grant('the "producer"', Role.PRODUCER, frozenset({"acme"})),
         Grant('the "worker"', Role.WORKER, frozenset({"acme", "bo"})),
         Grant('the "operator"', Role.OPERATOR, None),
     ]
-    assert access.find(tokens["worker"] + "x") is None
-    assert access.find("") is None
-    assert access.find("\ud800") is None
+    assert access.find_grant(tokens["worker"] + "x") is None
+    assert access.find_grant("") is None
+    assert access.find_grant("\ud800") is None
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_a_token_file_that_windows_saved_is_read(tmp_path: Path, encoding: str) -> None:
     path = tmp_path / "tokens.toml"
-    path.write_text(token_table("Zoë", Role.WORKER, None, "jk_secret"), encoding=encoding, newline="\r\n")
-    assert read_tokens(path).find("jk_secret") == Grant("Zoë", Role.WORKER, None)
+    path.write_text(
+        format_token_table("Zoë", Role.WORKER, None, "jk_secret"), encoding=encoding, newline="\r\n"
+    )
+    assert read_tokens(path).find_grant("jk_secret") == Grant("Zoë", Role.WORKER, None)
 
 
 def test_nothing_of_a_token_is_kept_but_its_hash(tmp_path: Path) -> None:
     """So whoever reads the program's memory of grants, or the file that it keeps, cannot use them."""
     path = tmp_path / "own" / "tokens.toml"
-    access, tokens = own_tokens(path)
-    assert keep_tokens(path, tokens)
+    access, tokens = load_or_create_tokens(path)
+    assert save_token_hashes(path, tokens)
     assert not any(token in repr(vars(access)) + path.read_text() for token in tokens.values())
     assert os.name == "nt" or stat.S_IMODE(path.stat().st_mode) == 0o600
     assert len({new_token() for _ in range(100)}) == 100
@@ -62,15 +70,17 @@ def test_nothing_of_a_token_is_kept_but_its_hash(tmp_path: Path) -> None:
 def test_tokens_that_nobody_configured_are_made_once(tmp_path: Path) -> None:
     """The next start lets the same ones in, for this machine only as before, and has none to show."""
     path = tmp_path / "tokens.toml"
-    first, tokens = own_tokens(path)
-    assert keep_tokens(path, tokens)
-    second, shown = own_tokens(path)
+    first, tokens = load_or_create_tokens(path)
+    assert save_token_hashes(path, tokens)
+    second, shown = load_or_create_tokens(path)
     assert (shown, second.is_configured) == ({}, False)
     for role, token in tokens.items():
-        assert second.find(token) == first.find(token)
-        assert second.find(token).role is role  # type: ignore[union-attr]
-    assert not keep_tokens(path, own_tokens(tmp_path / "none")[1])  # another board was faster: its tokens stay
-    assert second.find(tokens["worker"]) == own_tokens(path)[0].find(tokens["worker"])  # type: ignore[index]
+        assert second.find_grant(token) == first.find_grant(token)
+        assert second.find_grant(token).role is role  # type: ignore[union-attr]
+    assert not save_token_hashes(
+        path, load_or_create_tokens(tmp_path / "none")[1]
+    )  # another board was faster: its tokens stay
+    assert second.find_grant(tokens["worker"]) == load_or_create_tokens(path)[0].find_grant(tokens["worker"])  # type: ignore[index]
 
 
 @pytest.mark.parametrize("text", ["", "nonsense"])
@@ -78,10 +88,10 @@ def test_a_broken_file_of_own_tokens_is_no_reason_to_let_others_in(tmp_path: Pat
     """The board does not start, and names the file."""
     (tmp_path / "tokens.toml").write_text(text)
     with pytest.raises(TokenFileError, match=r"tokens\.toml"):
-        own_tokens(tmp_path / "tokens.toml")
+        load_or_create_tokens(tmp_path / "tokens.toml")
 
 
-GOOD = token_table("w", Role.WORKER, None, "token")
+GOOD = format_token_table("w", Role.WORKER, None, "token")
 
 
 @pytest.mark.parametrize(
@@ -97,7 +107,7 @@ GOOD = token_table("w", Role.WORKER, None, "token")
         GOOD.replace('"*"', "7"),
         GOOD.replace('"*"', '[""]'),
         GOOD.replace("worker", "producer"),
-        GOOD.replace(hash_of("token"), "token"),
+        GOOD.replace(hash_token("token"), "token"),
         GOOD + "more = 1\n",
         GOOD + "[other]\n",
         GOOD.replace('name = "w"\n', ""),

@@ -7,7 +7,7 @@ import pytest
 from jobqueue import AdmissionError, JobQueue, Limits, ManualClock, RetryPolicy, StoreError
 from tests.http.api_calls import Api
 from webui import create_app
-from webui.api.problems import problem_of
+from webui.api.problems import build_error_response
 
 # -- submitting ------------------------------------------------------------------------------------------
 
@@ -249,11 +249,11 @@ def test_workers_are_remembered(api: Api) -> None:
     """Who claims is known by name, however little it got."""
     api.claim(workerId="one")
     api.claim(workerId="two")
-    assert list(api.service.workers.recently_seen()) == ["two", "one"]
+    assert list(api.service.workers.get_recent_workers()) == ["two", "one"]
 
 
 def test_an_unexpected_error_is_told_only_to_the_log(caplog: pytest.LogCaptureFixture) -> None:
-    answer = problem_of(RuntimeError("a secret"))
+    answer = build_error_response(RuntimeError("a secret"))
     assert (answer.status_code, answer.mimetype) == (500, "application/problem+json")
     assert b"a secret" not in answer.data
     assert "a secret" in caplog.text

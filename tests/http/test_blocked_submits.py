@@ -14,7 +14,7 @@ def take_turns(submits):
     done = []
 
     def submit(number):
-        with submits.taken():
+        with submits.hold_slot():
             until(lambda: done or len(submits._changed._waiters) == 4)
             done.append(number)
 
@@ -26,10 +26,10 @@ def test_a_stall_outlasts_a_timeout_and_ends_with_an_answer(monkeypatch):
     submits = slots.SubmitSlots(1)
     for seconds in (0, 10 * PATIENCE):  # the second refusal comes without a wait
         monkeypatch.setattr(slots, "STALL_SECONDS", seconds)
-        with pytest.raises(StoreError, match="nothing was changed"), submits.taken(), submits.taken():
+        with pytest.raises(StoreError, match="nothing was changed"), submits.hold_slot(), submits.hold_slot():
             pass
 
-    with submits.taken():
+    with submits.hold_slot():
         pass
     assert take_turns(submits) == [0, 1, 2, 3, 4]
 
@@ -38,7 +38,7 @@ def test_a_stall_ends_after_a_quiet_time(monkeypatch):
     submits = slots.SubmitSlots(1)
     monkeypatch.setattr(slots, "STALL_SECONDS", PATIENCE)
     monkeypatch.setattr(slots, "monotonic", lambda: 0)
-    with pytest.raises(StoreError), submits.taken():
+    with pytest.raises(StoreError), submits.hold_slot():
         raise StoreError("lock timeout")
 
     monkeypatch.setattr(slots, "monotonic", lambda: PATIENCE)
@@ -48,33 +48,33 @@ def test_a_stall_ends_after_a_quiet_time(monkeypatch):
 def test_submits_get_the_threads_that_claims_leave_and_at_least_one():
     claims = slots.Slots(2)
     submits = slots.SubmitSlots(2, beside=(claims,))
-    with submits.taken():
+    with submits.hold_slot():
         assert not submits.is_full()
-        claims.enter()
+        claims.try_acquire()
         assert submits.is_full()
-    claims.enter()
+    claims.try_acquire()
     assert not submits.is_full()
 
 
 def test_a_submit_that_overtakes_a_blocked_one_succeeds_and_ends_no_stall(monkeypatch):
     submits = slots.SubmitSlots(2)
     monkeypatch.setattr(submits._changed, "wait", lambda _: pytest.fail("it waits in a reserved thread"))
-    with submits.taken():
-        with pytest.raises(StoreError), submits.taken():
+    with submits.hold_slot():
+        with pytest.raises(StoreError), submits.hold_slot():
             raise StoreError("lock timeout")
-        with submits.taken():
+        with submits.hold_slot():
             pass
-        with submits.taken(), pytest.raises(StoreError, match="still wait"), submits.taken():
+        with submits.hold_slot(), pytest.raises(StoreError, match="still wait"), submits.hold_slot():
             pass
 
 
 def test_a_submit_in_a_stall_gets_a_third_of_the_timeout_and_the_next_one_all():
     submits = slots.SubmitSlots(1)
     limit = WaitLimit(6000)
-    with pytest.raises(StoreError), submits.taken():
+    with pytest.raises(StoreError), submits.hold_slot():
         raise StoreError("lock timeout")
-    with submits.taken():
+    with submits.hold_slot():
         assert limit.millis_left() == 2000
     assert limit.millis_left() == 6000
-    with submits.taken():
+    with submits.hold_slot():
         assert limit.millis_left() == 6000

@@ -27,7 +27,7 @@ from jobqueue.client import QueueClient
 from jobqueue.worker import Worker
 from tests.http.api_calls import Api
 from webui import create_app
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -218,7 +218,7 @@ def test_a_boards_address_can_have_a_prefix_and_end_in_a_slash(api: Api, ending)
     app = create_app({"PREFIX": "/user/ada"}, api.app.extensions["service"])
     paths = set()  # the board forgives a double slash, but a proxy needn't
     app.before_request(lambda: paths.add(request.environ["PATH_INFO"]))
-    with closing(listen("127.0.0.1", 0)) as sock, serving(app, sock):
+    with closing(listen("127.0.0.1", 0)) as sock, serve_in_background(app, sock):
         client = QueueClient(f"http://127.0.0.1:{sock.getsockname()[1]}/user/ada{ending}", "worker")
         assert client.poll("w", 1000).job_id == "J1"
     assert {"//" in path for path in paths} == {False}
@@ -235,7 +235,7 @@ def test_a_worker_works_over_a_real_connection(api: Api) -> None:
         seen.append(context.lease.payload)
         return "done"
 
-    with closing(listen("127.0.0.1", 0)) as sock, serving(api.app, sock):
+    with closing(listen("127.0.0.1", 0)) as sock, serve_in_background(api.app, sock):
         client = QueueClient(f"http://127.0.0.1:{sock.getsockname()[1]}", "worker")
         # One clock for both: what the queue's does not grow by, no lease does.
         worker = Worker(client, {"mail": handler}, worker_id="far", lease_millis=60_000, batch=2)
@@ -312,8 +312,8 @@ def test_a_store_error_in_a_row_of_a_batch_is_raised_and_not_returned():
 
 
 def test_an_answer_that_is_too_large_is_a_store_error(api, monkeypatch):
-    monkeypatch.setattr("jobqueue.client.transport.LARGEST_ANSWER", 10)
-    with closing(listen("127.0.0.1", 0)) as sock, serving(api.app, sock):
+    monkeypatch.setattr("jobqueue.client.transport.MAX_RESPONSE_BYTES", 10)
+    with closing(listen("127.0.0.1", 0)) as sock, serve_in_background(api.app, sock):
         client = QueueClient(f"http://127.0.0.1:{sock.getsockname()[1]}", "operator")
         with pytest.raises(StoreError, match="larger than 10 bytes"):
             client.stats()
@@ -343,7 +343,7 @@ def test_a_call_to_loopback_goes_past_a_proxy(api, monkeypatch):
     with (
         socket.create_server(("127.0.0.1", 0)) as proxy,
         closing(listen("127.0.0.1", 0)) as sock,
-        serving(api.app, sock),
+        serve_in_background(api.app, sock),
     ):
         for name in ("http_proxy", "HTTP_PROXY", "all_proxy", "ALL_PROXY"):
             monkeypatch.setenv(name, f"http://127.0.0.1:{proxy.getsockname()[1]}")

@@ -16,7 +16,7 @@ from jobqueue.client import QueueClient
 from tests.http.api_calls import Api
 from tests.patience import until
 from webui.live.slots import SubmitSlots
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -197,7 +197,7 @@ def served(**options) -> Iterator[tuple[JobQueue, Api, int]]:
     """Serve a queue over a real connection; yield it, its API and the port."""
     queue = JobQueue(SystemClock(), RetryPolicy(3, 1000, 60_000))
     api, sock = Api(queue, SystemClock(), **options), listen("127.0.0.1", None, defaults=())
-    with serving(api.app, sock):
+    with serve_in_background(api.app, sock):
         yield queue, api, sock.getsockname()[1]
 
 
@@ -254,8 +254,8 @@ def test_a_claim_does_not_wait_in_the_threads_that_submits_leave(monkeypatch) ->
     with served() as (_, api, _):
         api.service.submits = SubmitSlots(1)
         waits = []
-        monkeypatch.setattr(api.service.claims, "enter", lambda: waits.append("claim"))
-        with api.service.submits.taken():
+        monkeypatch.setattr(api.service.claims, "try_acquire", lambda: waits.append("claim"))
+        with api.service.submits.hold_slot():
             assert api.claim(waitMillis=A_LONG_TIME) == []
         assert waits == []
 

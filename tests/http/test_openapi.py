@@ -9,7 +9,7 @@ from jsonschema import Draft202012Validator  # type: ignore[import-untyped]
 
 from tests.http.described_api import DOCUMENT, OPERATIONS, busy, token_for
 from webui import create_app
-from webui.api import DESCRIPTION, PREFIX, ROUTES  # type: ignore[attr-defined]
+from webui.api import OPENAPI_ROUTE, PREFIX, ROUTES  # type: ignore[attr-defined]
 from webui.auth import Role
 
 
@@ -66,7 +66,7 @@ def test_roles_are_described() -> None:
         assert ("security" in reported) == bool(route.roles)
         for role in route.roles:
             assert Role(role).value in reported["description"]
-    assert not DESCRIPTION.roles
+    assert not OPENAPI_ROUTE.roles
 
 
 def test_what_is_answered_looks_as_described() -> None:

@@ -13,7 +13,7 @@ from tests.http.api_calls import NASTY_NAMES, Api, Given
 from webui.api import ROUTES  # type: ignore[attr-defined]
 from webui.live.access import COOKIE
 from webui.live.service import Service
-from webui.token_files import own_tokens
+from webui.token_files import load_or_create_tokens
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -173,7 +173,7 @@ def test_an_id_that_is_none_is_unknown_to_the_client_as_it_is_at_home(api: Api, 
 
 def test_without_configured_tokens_only_this_machine_is_served(store, clock, tmp_path: Path) -> None:
     """From elsewhere even a good token is refused."""
-    access, tokens = own_tokens(tmp_path / "none.toml")
+    access, tokens = load_or_create_tokens(tmp_path / "none.toml")
     api = Api(store, clock)
     api.app.extensions["service"] = Service(store, access, wall=clock)
     for address, status in (("127.0.0.1", 200), ("::1", 200), ("192.0.2.7", 403), ("::ffff:192.0.2.7", 403)):

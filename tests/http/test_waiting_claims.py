@@ -37,7 +37,7 @@ def test_ready_types_have_a_job_that_is_due_and_not_paused(place, clock, schedul
 
 
 def test_a_batch_reaches_each_of_its_claims_and_wakes_no_other(place, monkeypatch):  # noqa: F811
-    monkeypatch.setattr("webui.live.waiting_claims._LONGEST_SLEEP_MILLIS", 600_000)
+    monkeypatch.setattr("webui.live.waiting_claims._MAX_SLEEP_MILLIS", 600_000)
     queue = place.open()
     api = Api(queue, SystemClock())
     polled = []

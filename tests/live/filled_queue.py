@@ -19,7 +19,7 @@ def filled(text: str) -> Live:
     live.store.redrive(leases[1].job_id, actor=name, note=text)
     live.store.complete(leases[2].job_id, leases[2].token, text)
     live.store.pause(name)
-    live.service.workers.note_worker(name)
+    live.service.workers.record_worker(name)
     return live
 
 

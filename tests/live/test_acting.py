@@ -237,7 +237,7 @@ def test_two_queues_do_not_share_notices() -> None:
     """What became of an action is kept per service, under a key that nobody guesses, and not for ever."""
     clock = ManualClock()
     live = Live(JobQueue(clock, RetryPolicy(1, 0, 0)), clock)
-    keys = [live.service.notices.keep(f"notice {n}") for n in range(600)]
+    keys = [live.service.notices.add(f"notice {n}") for n in range(600)]
     assert len(set(keys)) == 600
     assert live.service.notices.find(keys[0]) is None
     assert live.service.notices.find(keys[-1]) == ("notice 599", False, {})

@@ -9,9 +9,9 @@ import jobqueue.store
 from tests.live.conftest import BEGIN
 from tests.webui.pages import Parsed, fields, notice_of, spaced, words
 from webui.live import bulk_redrive, dead_letters
-from webui.live.causes import pattern_of
-from webui.live.instants import utc
-from webui.live.pages import CAUSES_ON_PAGE, ON_PAGE
+from webui.live.causes import mask_numbers_and_ids
+from webui.live.instants import format_utc
+from webui.live.pages import CAUSES_PER_PAGE, JOBS_PER_PAGE
 
 
 def die(live, errors, **order):
@@ -62,7 +62,7 @@ def send(live, html, path, **form):
     ids=lambda value: str(value)[:30],
 )
 def test_numbers_and_ids_make_no_other_cause(template, values):
-    assert len({pattern_of(template.format(value)[:1000]) for value in values}) == 1
+    assert len({mask_numbers_and_ids(template.format(value)[:1000]) for value in values}) == 1
 
 
 @pytest.mark.parametrize(
@@ -87,21 +87,21 @@ def test_numbers_and_ids_make_no_other_cause(template, values):
 )
 def test_each_http_status_is_a_cause_of_its_own(template):
     for status in ("404", "503", "522"):
-        assert status in pattern_of(template.format(status))
+        assert status in mask_numbers_and_ids(template.format(status))
 
 
 def test_other_words_make_another_cause():
     for error in ("S3Error: no", "unknown field customer_reference", "the shop says 404 Not Found"):
-        assert pattern_of(error) == error
+        assert mask_numbers_and_ids(error) == error
 
 
 def test_the_largest_cause_leads_and_selects_exactly_its_jobs(each_live, monkeypatch):
     """Its jobs are all older than the first page's."""
-    monkeypatch.setattr(dead_letters, "READ_AT_ONCE", 7)
+    monkeypatch.setattr(dead_letters, "READ_BATCH_SIZE", 7)
     live = each_live
     large = die(live, [f"503 for /orders/{n}" for n in range(380, 440)], type="webhook")
     large += die(live, ["503 for /orders/1"])
-    die(live, ["404 for /orders/1", "503 for /orders/1 and more", *["unknown currency"] * ON_PAGE])
+    die(live, ["404 for /orders/1", "503 for /orders/1 and more", *["unknown currency"] * JOBS_PER_PAGE])
 
     html = live.page("/dead")
     assert groups(html)[:2] == [("61", "503 for /orders/#"), ("50", "unknown currency")]
@@ -123,7 +123,7 @@ def test_the_groups_follow_the_queue_and_read_each_error_once(each_live, monkeyp
     die(live, ["busy", "busy", "full"])
     assert groups(live.page("/dead")) == [("2", "busy"), ("1", "full")]
     read = []
-    monkeypatch.setattr(dead_letters, "pattern_of", lambda error: read.append(error) or error)
+    monkeypatch.setattr(dead_letters, "mask_numbers_and_ids", lambda error: read.append(error) or error)
 
     live.store.retry_dead("J1")
     live.store.fail("J1", live.store.poll("w", 1000).token, "full")
@@ -150,7 +150,7 @@ def test_a_cause_without_jobs_selects_nothing(live):
 
 
 def test_causes_that_do_not_fit_are_counted_and_offered(live):
-    die(live, ["x" * length for length in range(1, CAUSES_ON_PAGE + 1)])
+    die(live, ["x" * length for length in range(1, CAUSES_PER_PAGE + 1)])
     assert "Smaller groups" not in live.page("/dead")
     die(live, ["y"])
     html = live.page("/dead")
@@ -160,7 +160,7 @@ def test_causes_that_do_not_fit_are_counted_and_offered(live):
 
 
 def test_a_search_of_dead_letters_covers_them_all(each_live, monkeypatch):
-    monkeypatch.setattr(jobqueue.store, "SEARCHED_JOBS", 3)
+    monkeypatch.setattr(jobqueue.store, "MAX_SEARCHED_JOBS", 3)
     live = each_live
     die(live, ["No Currency"] * 2, tenant="acme")
     die(live, ["no currency", *["busy"] * 7])
@@ -172,7 +172,7 @@ def test_a_search_of_dead_letters_covers_them_all(each_live, monkeypatch):
 
 @pytest.mark.parametrize("query", ["q=fax", "q=fax&tenant=default", "q=fax&status=PENDING"])
 def test_a_search_of_a_part_says_so_and_offers_the_rest(each_live, monkeypatch, query):
-    monkeypatch.setattr(jobqueue.store, "SEARCHED_JOBS", 3)
+    monkeypatch.setattr(jobqueue.store, "MAX_SEARCHED_JOBS", 3)
     live = each_live
     live.store.submit_many(["fax", "mail", "mail"])
     assert "search stopped" not in live.page(f"/jobs?{query}")
@@ -185,7 +185,7 @@ def test_a_search_of_a_part_says_so_and_offers_the_rest(each_live, monkeypatch, 
 
 
 def test_the_api_offers_the_rest_of_a_search_on_its_last_page(api, monkeypatch):
-    monkeypatch.setattr(jobqueue.store, "SEARCHED_JOBS", 3)
+    monkeypatch.setattr(jobqueue.store, "MAX_SEARCHED_JOBS", 3)
     api.store.submit_many(["fax"] * 4)
     pages = [api.get(f"/jobs?q=fax&{more}").json for more in ("limit=2", "limit=3", "after=J2")]
     cursors = [{name: value for name, value in page.items() if name != "jobs"} for page in pages]
@@ -216,7 +216,7 @@ def redrive_a_round(live, **form):
     ],
 )
 def test_the_next_round_keeps_the_spacing_unless_told_otherwise(each_live, monkeypatch, form, starts):
-    monkeypatch.setattr(bulk_redrive, "MOST_REDRIVEN", 3)
+    monkeypatch.setattr(bulk_redrive, "MAX_REDRIVEN_JOBS", 3)
     live = each_live
     ids = live.dead(6)
     live.store.submit("mail", run_at_millis=BEGIN + 99_000)  # it waits too, but wasn't redriven
@@ -230,7 +230,9 @@ def test_a_round_of_another_type_neither_waits_nor_inherits_the_spacing(each_liv
     live = each_live
     die(live, ["down"] * 2, type="webhook")
     notice = notice_of(redrive_a_round(live, spread="600"))
-    assert notice.endswith(f"The first job starts at {utc(BEGIN)}, and the last at {utc(BEGIN + 600_000)}.")
+    assert notice.endswith(
+        f"The first job starts at {format_utc(BEGIN)}, and the last at {format_utc(BEGIN + 600_000)}."
+    )
 
     live.store.pause("webhook")
     for type_, form, starts in ("mail", {}, [0, 0]), ("photo", {"spread": "1"}, [0, 1000]):

@@ -13,8 +13,8 @@ from jobqueue.simulation.saved_runs.recipe import Recipe
 from tests.http.api_calls import Api
 from tests.live.conftest import Live
 from tests.webui.pages import Parsed, words
-from webui.api.metrics import MOST_TENANTS, OTHERS
-from webui.live.health import LONGEST_WITHOUT_SWEEP
+from webui.api.metrics import MAX_TENANTS, OTHERS
+from webui.live.health import MAX_SWEEP_GAP_MILLIS
 
 
 def scraped(api: Api) -> dict[tuple[str, ...], float]:
@@ -85,7 +85,7 @@ def test_labels_are_bounded(api: Api, clock: ManualClock) -> None:
         clock.advance(1)
     api.store.submit("mail", tenant='x"}\n# HELP y')
     names = {labels[0] for name, *labels in scraped(api) if name == "tenant_ready_age_seconds"}
-    assert len(names) == MOST_TENANTS + 1
+    assert len(names) == MAX_TENANTS + 1
     assert {"t0", "t19", OTHERS} <= names
 
 
@@ -108,7 +108,7 @@ def watched(store: JobQueue, clock: ManualClock):
 def test_a_sweep_that_does_not_come_is_reported(watched) -> None:
     """After 30 s without one, not a moment earlier; the next one mends it."""
     api, monotonic = watched
-    monotonic.advance(LONGEST_WITHOUT_SWEEP - 1)
+    monotonic.advance(MAX_SWEEP_GAP_MILLIS - 1)
     assert api.client.get("/healthz").status_code == 200
     monotonic.advance(1)
     answer = api.client.get("/healthz")
@@ -129,8 +129,8 @@ def test_a_good_sweep_clears_the_error_of_a_failed_one(watched, monkeypatch: pyt
         patch.setattr(api.store, "sweep", broken)
         health.sweep()
     health.sweep()
-    monotonic.advance(LONGEST_WITHOUT_SWEEP)
-    assert health.complaints() == ["no sweep for 30 s"]
+    monotonic.advance(MAX_SWEEP_GAP_MILLIS)
+    assert health.describe_problems() == ["no sweep for 30 s"]
 
 
 def test_a_store_that_fails_is_reported(watched, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -147,7 +147,7 @@ def test_a_store_that_fails_is_reported(watched, monkeypatch: pytest.MonkeyPatch
     answer = api.client.get("/healthz")
     assert answer.status_code == 503
     assert answer.json == {"ok": False, "problems": ["no sweep for 40 s", "the store does not answer"]}
-    assert api.service.health.complaints() == [
+    assert api.service.health.describe_problems() == [
         "no sweep for 40 s: the disk is full",
         "the store does not answer: the disk is full",
     ]
@@ -202,7 +202,7 @@ def test_the_sweeper_sweeps_and_ends(store, clock) -> None:
     assert [event.outcome for event in store.history("J1")] == ["expired"]
     health.start()
     health.stop()
-    assert health.wait(0)
+    assert health.wait_for_stop(0)
     assert not health._thread.is_alive()  # type: ignore[union-attr]
 
 

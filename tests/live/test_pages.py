@@ -11,10 +11,10 @@ from jobqueue import JobQueue, ManualClock, RetryPolicy
 from tests.live.conftest import BEGIN, Live
 from tests.live.filled_queue import HOSTILE, filled
 from tests.webui.pages import Parsed, spaced, words
-from webui.live.instants import iso, span, utc
-from webui.live.job_details import ATTEMPTS_ON_PAGE, attempts_page
+from webui.live.instants import format_duration, format_iso, format_utc
+from webui.live.job_details import ATTEMPTS_PER_PAGE, build_attempts_page
 from webui.live.labels import format_count
-from webui.live.snapshots import MOST_RUNNING
+from webui.live.snapshots import MAX_RUNNING_JOBS
 
 PATHS = ["/", "/jobs", "/jobs?status=DEAD", "/dead", "/jobs/J1", "/submit"]
 
@@ -172,10 +172,10 @@ def test_a_job_of_ten_thousand_attempts(clock: ManualClock) -> None:
 def test_pages_of_attempts_leave_none_out(total) -> None:
     """Every attempt is on one page, and the last page is a full one."""
     history = list(range(total))
-    pages = attempts_page(history, None).pages  # type: ignore[arg-type]
-    rows = [row for number in range(1, pages + 1) for row in attempts_page(history, number).rows]  # type: ignore[arg-type]
+    pages = build_attempts_page(history, None).pages  # type: ignore[arg-type]
+    rows = [row for number in range(1, pages + 1) for row in build_attempts_page(history, number).rows]  # type: ignore[arg-type]
     assert rows == history  # type: ignore[comparison-overlap]
-    assert len(attempts_page(history, None).rows) == min(total, ATTEMPTS_ON_PAGE)  # type: ignore[arg-type]
+    assert len(build_attempts_page(history, None).rows) == min(total, ATTEMPTS_PER_PAGE)  # type: ignore[arg-type]
 
 
 def test_lists_are_pages_by_key(live) -> None:
@@ -274,8 +274,8 @@ def test_instants_are_utc_in_words_and_title(live) -> None:
 )
 def test_every_instant_can_be_shown(live, millis, text) -> None:
     """Also where the calendar ends."""
-    assert utc(millis) == text
-    assert iso(millis) == "" or iso(millis).endswith("Z")
+    assert format_utc(millis) == text
+    assert format_iso(millis) == "" or format_iso(millis).endswith("Z")
     live.store.submit("mail", run_at_millis=millis)
     assert text in live.page("/jobs/J1")
 
@@ -295,7 +295,7 @@ def test_every_instant_can_be_shown(live, millis, text) -> None:
 )
 def test_durations_have_two_units(millis, words_) -> None:
     """The two largest, and no zero."""
-    assert span(millis) == words_
+    assert format_duration(millis) == words_
 
 
 def test_large_counts_are_capped() -> None:
@@ -308,7 +308,7 @@ def test_a_type_that_no_worker_takes_is_named(live) -> None:
     live.store.submit_many(["runs", "short", "runs", "short", "asked", "<b>maiil"])
     live.store.poll("w", 60_000)
     live.store.complete("J2", live.store.poll("w", 60_000).token)
-    live.service.workers.note_served_types(["asked"])
+    live.service.workers.record_served_types(["asked"])
     assert "no worker has taken" not in live.page()
     live.clock.advance(5000)
     assert "in the last minute. <b>maiil, such as J6 Check that the type" in spaced(live.page())
@@ -330,7 +330,7 @@ def test_a_jobs_page_shows_its_traceback_as_text(live) -> None:
 def test_a_hung_job_is_found_behind_many_newer_ones(each_live) -> None:
     """More are running than a snapshot or a page of the list has."""
     live = each_live
-    live.store.submit_many(["mail"] * (MOST_RUNNING + 1))
+    live.store.submit_many(["mail"] * (MAX_RUNNING_JOBS + 1))
     hung = live.store.poll("anna", 500_000)
     live.clock.advance(480_000)
     live.store.renew("J1", hung.token, 30_000)
@@ -338,6 +338,6 @@ def test_a_hung_job_is_found_behind_many_newer_ones(each_live) -> None:
     assert "J1 mail attempt 1, running for 8 min, 30 s of lease left" in spaced(live.page())
     assert "held by anna, running for 8 min, 30 s of lease left" in spaced(live.page("/jobs?status=RUNNING"))
 
-    live.store.poll_many("bo", 30_000, MOST_RUNNING)
+    live.store.poll_many("bo", 30_000, MAX_RUNNING_JOBS)
     for path in ("/", "/jobs?status=RUNNING"):
         assert "Longest running in the queue: J1, for 8 min" in words(live.page(path))

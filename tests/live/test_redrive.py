@@ -8,7 +8,7 @@ import pytest
 
 from tests.live.conftest import BEGIN
 from tests.webui.pages import Parsed, fields, is_refusal, notice_of, words
-from webui.api.table import MOST_REDRIVEN
+from webui.api.table import MAX_REDRIVEN_JOBS
 
 
 def test_one_dead_letter_is_brought_back(live) -> None:
@@ -103,11 +103,11 @@ def test_each_comes_back_once_however_fast_it_dies(live) -> None:
 def test_nothing_ticked_is_no_fault(live) -> None:
     """And more than may be brought back at once are the newest, which is said."""
     assert "Nothing is selected" in words(live.client.post("/live/dead/confirm", data={}).text)
-    live.dead(MOST_REDRIVEN + 1)
+    live.dead(MAX_REDRIVEN_JOBS + 1)
     html = live.client.post("/live/dead/confirm", data={"which": "all"}).text
-    assert f"Redrive {MOST_REDRIVEN} dead letters?" in words(html)
+    assert f"Redrive {MAX_REDRIVEN_JOBS} dead letters?" in words(html)
     assert "More jobs match than you can redrive in one step" in words(html)
-    assert notice_of(live.act("/dead/redrive", **fields(html), note="x")).startswith(f"{MOST_REDRIVEN} of")
+    assert notice_of(live.act("/dead/redrive", **fields(html), note="x")).startswith(f"{MAX_REDRIVEN_JOBS} of")
 
 
 @pytest.mark.parametrize(
@@ -119,7 +119,10 @@ def test_nothing_ticked_is_no_fault(live) -> None:
         {"ids": "J1", "count": "1", "version": "x"},
         {"ids": "", "count": "0"},
         {"ids": "J1 x", "count": "2"},
-        {"ids": " ".join(f"J{n}" for n in range(1, MOST_REDRIVEN + 2)), "count": str(MOST_REDRIVEN + 1)},
+        {
+            "ids": " ".join(f"J{n}" for n in range(1, MAX_REDRIVEN_JOBS + 2)),
+            "count": str(MAX_REDRIVEN_JOBS + 1),
+        },
     ],
     ids=lambda form: str(form)[:30],
 )
@@ -164,17 +167,17 @@ def test_the_filled_in_payload_is_no_correction(live) -> None:
 
 
 @pytest.mark.sampled(2)
-@pytest.mark.parametrize("older", [1, MOST_REDRIVEN, MOST_REDRIVEN + 1])
+@pytest.mark.parametrize("older", [1, MAX_REDRIVEN_JOBS, MAX_REDRIVEN_JOBS + 1])
 @pytest.mark.parametrize("obstacle", ["permanent", "deadline"])
 def test_all_matching_gets_past_letters_that_cannot_be_redriven(live, obstacle, older):
     ids = live.dead(older)
-    live.store.submit_many([{"type": "mail", "deadline_millis": BEGIN + 1}] * MOST_REDRIVEN)
+    live.store.submit_many([{"type": "mail", "deadline_millis": BEGIN + 1}] * MAX_REDRIVEN_JOBS)
     if obstacle == "deadline":
         live.clock.advance(1)
-    for lease in live.store.poll_many("w", 1000, MOST_REDRIVEN):
+    for lease in live.store.poll_many("w", 1000, MAX_REDRIVEN_JOBS):
         live.store.fail(lease.job_id, lease.token, permanent=True)
 
     html = live.client.post("/live/dead/confirm", data={"which": "all"}).text
-    assert fields(html)["ids"].split() == ids[-MOST_REDRIVEN:]
-    assert f"{MOST_REDRIVEN} of the " in words(html)
-    assert ("More jobs match" in html) == (older > MOST_REDRIVEN)
+    assert fields(html)["ids"].split() == ids[-MAX_REDRIVEN_JOBS:]
+    assert f"{MAX_REDRIVEN_JOBS} of the " in words(html)
+    assert ("More jobs match" in html) == (older > MAX_REDRIVEN_JOBS)

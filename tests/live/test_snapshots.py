@@ -16,9 +16,9 @@ from jobqueue import JobQueue, ManualClock, MonotonicClock, RetryPolicy, open_qu
 from tests.live.conftest import BEGIN, Live
 from tests.patience import PATIENCE, until
 from tests.webui.pages import spaced, words
-from webui.live.recent import Recent
-from webui.live.trend import Sample, trend_of
-from webui.server import listen, serving
+from webui.live.recent import RecentActivity
+from webui.live.trend import Sample, build_trend_charts
+from webui.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -91,7 +91,7 @@ def test_nobody_is_told_to_start_a_worker_that_may_be_running(store: JobQueue, c
     assert "An idle worker that uses the database directly" in page
     assert "If no worker is running yet, start one" in page
 
-    live.service.workers.note_worker("bo", polls=True)
+    live.service.workers.record_worker("bo", polls=True)
     page = spaced(live.page())
     assert "Workers 1 idle" in page
     assert "jobkit worker" not in page
@@ -143,7 +143,7 @@ def test_a_worker_that_polls_here_is_idle_and_then_silent(store: JobQueue, clock
     """It is seen without a lease as long as it polls; 30 s without a poll are too long for one that lives."""
     watch = Stopwatch()
     live = Live(store, clock, monotonic=watch)
-    live.service.workers.note_worker("bob", polls=True)
+    live.service.workers.record_worker("bob", polls=True)
     watch.at = 29_999
     assert "Workers 1 idle bob idle Last poll 29 s ago." in spaced(live.page())
     watch.at = 30_000
@@ -176,10 +176,10 @@ def test_fifty_viewers_are_one_query_each_tick(clock, store, monkeypatch: pytest
 def test_the_news_say_who_lost_a_job_and_who_has_it_now(clock: ManualClock) -> None:
     """Successes add up in one line; a failure, an expiry and the next holder have lines of their own."""
     queue: Any = JobQueue(clock, RetryPolicy(3, 0, 0))
-    recent = Recent(queue.history)
+    recent = RecentActivity(queue.history)
 
     def look() -> None:
-        recent.note(queue.stats(), queue.list_jobs(status="RUNNING"))
+        recent.record_snapshot(queue.stats(), queue.list_jobs(status="RUNNING"))
 
     look()
     for _ in range(2):
@@ -204,17 +204,17 @@ def test_the_news_say_who_lost_a_job_and_who_has_it_now(clock: ManualClock) -> N
 
 def test_what_happened_while_nobody_looked_is_not_dated_now(clock: ManualClock) -> None:
     queue: Any = JobQueue(clock, RetryPolicy(2, 0, 0))
-    recent = Recent(queue.history)
+    recent = RecentActivity(queue.history)
     began_at = clock.now()
     queue.submit("mail")
     queue.poll("anna", 5000)
-    recent.note(queue.stats(), queue.list_jobs(status="RUNNING"))
+    recent.record_snapshot(queue.stats(), queue.list_jobs(status="RUNNING"))
     clock.advance(7000)
     queue.fail("J1", queue.poll("bo", 5000).token)
     clock.advance_to(began_at + 3_600_000)
-    recent.note(queue.stats(), [])
+    recent.record_snapshot(queue.stats(), [])
     queue.complete(queue.submit("mail"), queue.poll("bo", 1000).token)
-    recent.note(queue.stats(), [])
+    recent.record_snapshot(queue.stats(), [])
     assert [(line.at - began_at, line.text) for line in reversed(recent.feed.lines)] == [
         (5000, "anna's lease on J1 expired"),
         (7000, "bo took over J1 from anna"),
@@ -241,14 +241,14 @@ def test_many_failures_are_counted_and_not_looked_up(live: Live, monkeypatch: py
 def test_the_picture_begins_with_the_first_snapshot() -> None:
     """Nobody knows how many jobs waited before; two snapshots of one instant are no picture."""
     samples = [Sample(BEGIN + 1000 * second, 2 * second, 0, 8 - second // 15) for second in range(61)]
-    trend = trend_of(samples, BEGIN + 60_000)
+    trend = build_trend_charts(samples, BEGIN + 60_000)
     assert trend is not None
     assert trend.summary == "The peaks were 2.0 done and 0.0 failed attempts per second, and 8 pending jobs."
     assert (trend.top_rate, trend.top_pending, trend.ticks[1:]) == (2, 10, ("30 s ago", "now"))
     assert trend.pending.startswith("M0 100L0 20.0L")
     assert trend.pending.endswith("L600 60.0V100z")
     assert trend.gaps == ""
-    assert trend_of(samples[:1] * 2, BEGIN) is None
+    assert build_trend_charts(samples[:1] * 2, BEGIN) is None
 
 
 def watched(first, last, *, done, pending):
@@ -257,7 +257,9 @@ def watched(first, last, *, done, pending):
 
 def test_nothing_is_drawn_where_no_page_was_open():
     """Watched for 10 s, away for 40 s while 500 jobs were done and 120 came, and watched for 10 s."""
-    trend = trend_of(watched(0, 10, done=0, pending=0) + watched(50, 60, done=500, pending=120), BEGIN + 60_000)
+    trend = build_trend_charts(
+        watched(0, 10, done=0, pending=0) + watched(50, 60, done=500, pending=120), BEGIN + 60_000
+    )
     assert trend.gaps == "M100 0H500V100H100z"
     points = [(int(x), float(y)) for x, y in re.findall(r"L(\d+) ([\d.]+)", trend.pending)]
     assert {(x <= 100, x >= 500, y) for x, y in points} == {(True, False, 100), (False, True, 40)}
@@ -269,8 +271,8 @@ def test_nothing_is_drawn_where_no_page_was_open():
 def test_the_picture_begins_again_after_samples_that_it_cant_place(earlier):
     before = watched(earlier, earlier + 10 * (earlier != 30), done=0, pending=0)
     now = watched(50, 60, done=500, pending=120)
-    assert trend_of(before + now, BEGIN + 60_000) == trend_of(now, BEGIN + 60_000)
-    assert trend_of(before + now[:1], BEGIN + 50_000) is None
+    assert build_trend_charts(before + now, BEGIN + 60_000) == build_trend_charts(now, BEGIN + 60_000)
+    assert build_trend_charts(before + now[:1], BEGIN + 50_000) is None
 
 
 def test_the_page_names_a_gap(live, clock):
@@ -298,7 +300,7 @@ def served(store: JobQueue, clock: ManualClock, most_streams) -> Iterator[Any]:
     """Serve pages that tick fast and have room for so many streams, at a port."""
     live = Live(store, clock, monotonic=MonotonicClock(), tick_millis=20, most_streams=most_streams)
     live.app.extensions["service"] = live.service
-    with closing(listen("127.0.0.1", 0)) as sock, serving(live.app, sock):
+    with closing(listen("127.0.0.1", 0)) as sock, serve_in_background(live.app, sock):
         yield live, sock.getsockname()[1]
         live.service.health.stop()
 

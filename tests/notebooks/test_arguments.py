@@ -4,8 +4,8 @@ import inspect
 
 import lesson
 import pytest
-from lesson.arguments import _classes_of
-from lesson.endings import explain
+from lesson.arguments import _list_allowed_classes
+from lesson.endings import explain_cell_error
 
 from tests.notebooks.conftest import run_to
 
@@ -40,7 +40,7 @@ def after(source):
 )
 def test_a_wrong_argument_gets_a_sentence(call, words):
     source = f"lesson.{call}"
-    assert words in explain(after(source), [source])
+    assert words in explain_cell_error(after(source), [source])
 
 
 @pytest.mark.parametrize("call", ["facts(list(log))", "story(log, queue)", "timeline(log, says=None)"])
@@ -56,4 +56,6 @@ def test_every_helpers_hints_can_be_checked():
     helpers = [getattr(lesson, name) for name in lesson.__all__ if name != "board"]
     for helper in filter(inspect.isfunction, helpers):
         for parameter in inspect.signature(helper).parameters.values():
-            assert all(isinstance(kind, type) for kind in _classes_of(parameter.annotation)), parameter
+            assert all(isinstance(kind, type) for kind in _list_allowed_classes(parameter.annotation)), (
+                parameter
+            )

@@ -7,8 +7,8 @@ import lesson
 import pytest
 
 from jobqueue.simulation.load import PRESETS
-from webui.load.drawing import charts_of
-from webui.load.runs import preset_run
+from webui.load.drawing import render_charts
+from webui.load.runs import find_preset_run
 
 ROWS = {"without": [0, 40, 10], "with": [20, 20, 10]}
 
@@ -107,7 +107,7 @@ def test_a_lesson_draws_the_load_labs_own_curves():
     def paths(html):
         return [curve.get("d") for curve in having(parsed(html), "ch-curve")]
 
-    storm = preset_run(PRESETS["storm"].settings)
-    lab = charts_of(storm, None, 0)
+    storm = find_preset_run(PRESETS["storm"].settings)
+    lab = render_charts(storm, None, 0)
     assert paths(lesson.load_chart(storm).html) == paths(lab["work"] + lab["backlog"])
     assert len(paths(lab["backlog"])[0].split()) == 121

@@ -86,7 +86,7 @@ def test_on_a_hub_the_board_is_below_jupyters_address(has_proxy: bool, monkeypat
     monkeypatch.delenv("JOBKIT_BOARD", raising=False)
     monkeypatch.setenv("JUPYTERHUB_SERVICE_PREFIX", "/user/ada/")
     monkeypatch.setattr(embed, "find_spec", lambda _: object() if has_proxy else None)
-    monkeypatch.setattr(embed, "_ours", SimpleNamespace(address=lambda _: "http://127.0.0.1:9/"))
+    monkeypatch.setattr(embed, "_embedded_board", SimpleNamespace(address=lambda _: "http://127.0.0.1:9/"))
     assert board_address() == ("/user/ada/jobkit/" if has_proxy else "http://127.0.0.1:9/")
 
 
@@ -100,7 +100,7 @@ def test_below_a_base_url_the_board_is_there_too(
     monkeypatch.setenv("JUPYTER_RUNTIME_DIR", str(tmp_path))
     (tmp_path / f"jpserver-{os.getppid()}.json").write_text(json.dumps({"base_url": base}))
     monkeypatch.setattr(embed, "find_spec", lambda _: object())
-    monkeypatch.setattr(embed, "_ours", SimpleNamespace(address=lambda _: "http://127.0.0.1:9/"))
+    monkeypatch.setattr(embed, "_embedded_board", SimpleNamespace(address=lambda _: "http://127.0.0.1:9/"))
     assert board_address() == address
 
 

@@ -119,7 +119,7 @@ def top_to_bottom() -> Iterator[Any]:
         patch.setenv("JOBKIT_BOARD", "http://127.0.0.1:8000")
         patch.setenv("JOBKIT_WIDGETS", "0")
         patch.setattr(
-            import_module("lesson.props.l09_sessions"), "_server", lambda: ""
+            import_module("lesson.props.l09_sessions"), "_find_server_url", lambda: ""
         )  # test_sessions asks a real one
         yield cache(run)
 

@@ -147,7 +147,7 @@ def in_the_lab(lessons, monkeypatch):
 def test_an_exercises_notebook_has_the_task_and_never_replaces_work_from_the_terminal(lessons, in_the_lab):
     notebook = nbformat.read(lessons / "ex03_tokens.ipynb", 4)
     nbformat.validate(notebook)
-    assert notebook.cells[0].source.endswith(tasks.task_text(EX03, 1))
+    assert notebook.cells[0].source.endswith(tasks.read_task_text(EX03, 1))
     assert (
         nbformat.read(lessons / "ex07_whole_queue.ipynb", 4).cells[0].source
         == find("ex07").text("task.md").strip()
@@ -211,7 +211,7 @@ def test_the_cell_of_part_two_gets_a_copy_of_part_one_once_there_is_one(lessons,
     assert in_the_lab.exercise("ex19", find("ex19").text("starter.py")).text.endswith("# mine\n")
 
     shell = Mock()
-    monkeypatch.setattr("lesson.kernel.shell", lambda: shell)
+    monkeypatch.setattr("lesson.kernel.find_ipython_shell", lambda: shell)
     assert "doesn't pass ex18 yet" in in_the_lab.exercise("ex19", "").text
     assert re.fullmatch(r"(?s)%%exercise ex19\n.*# mine\n", shell.set_next_input.call_args.args[0])
 

@@ -15,14 +15,14 @@ import psutil
 import pytest
 from lesson.props import l14_recording, l14_run
 from lesson.props.l14_relay import Relay
-from lesson.props.l14_run import Run
+from lesson.props.l14_run import ProjectRun
 from lesson.puzzles import l14_worker
-from lesson.puzzles.judging import ideas
-from lesson.puzzles.l14_worker import ROUNDS, Played, play, play_round, verdict_on
-from lesson.runner import Session, outputs_of
+from lesson.puzzles.judging import load_prepared_ideas
+from lesson.puzzles.l14_worker import ROUNDS, Played, build_verdict, play, play_round
+from lesson.runner import NotebookSession, run_notebook
 from nbclient import NotebookClient
 
-from exercises.grader.progress.built import rounds_won
+from exercises.grader.progress.built import count_rounds_won
 from tests.cases import weekly
 from tests.children import Child
 from tests.notebooks.conftest import NOTEBOOKS, read
@@ -129,13 +129,13 @@ def record(cell, outputs):
     recording[cell] = {"source": CELLS[cell], "outputs": outputs}
     lines = [f"{json.dumps(name)}: {json.dumps(recording[name])}" for name in CELLS if name in recording]
     l14_recording.RECORDED.write_text("{\n" + ",\n".join(lines) + "\n}\n", encoding="utf-8")
-    l14_recording._cells.cache_clear()
+    l14_recording._load_recorded_cells.cache_clear()
 
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("answer")
 def test_the_walk_shows_what_its_text_and_its_recording_say(rewrite):
-    session = Session()
+    session = NotebookSession()
     for cell in ["imports", "new-project"]:
         session.run(f"real {cell}", CELLS[cell])  # under another id, or the recording would answer
 
@@ -148,7 +148,7 @@ def test_the_walk_shows_what_its_text_and_its_recording_say(rewrite):
         run = until(lambda cell=cell: run_without_a_stall(cell))  # the simple worker crashes at any stall
         if rewrite:
             record(cell, [["run", as_recorded(run.trace)]])
-        (recorded,) = l14_recording.recorded_outputs(cell, CELLS[cell])
+        (recorded,) = l14_recording.load_recorded_outputs(cell, CELLS[cell])
         assert [phrase for phrase in phrases if phrase not in run.text or phrase not in recorded.text] == []
     if rewrite:
         record("restart-reveal", [["reveal", ["14/restart", len(run.paid)]]])
@@ -161,7 +161,7 @@ def test_the_walk_shows_what_its_text_and_its_recording_say(rewrite):
 @pytest.mark.usefixtures("answer")
 def test_each_prepared_worker_gets_its_recorded_verdict(rewrite):
     fresh = {}
-    for label, loop in ideas("worker").items():
+    for label, loop in load_prepared_ideas("worker").items():
         project = project_with(f"{HEAD}{loop}\n")
         numbers, phrase = DECIDING_ROUNDS[label]
         rounds = [decided(project, number) for number in numbers]
@@ -171,7 +171,7 @@ def test_each_prepared_worker_gets_its_recorded_verdict(rewrite):
     if rewrite:
         record("worker", [["ideas", fresh]])
 
-    ((_kind, recorded),) = l14_recording._cells()["worker"]["outputs"]
+    ((_kind, recorded),) = l14_recording._load_recorded_cells()["worker"]["outputs"]
     for label, (numbers, phrase) in DECIDING_ROUNDS.items():
         assert [number for number, _trace, _faults in recorded[label]] == list(numbers)
         assert phrase in " ".join(recorded[label][-1][-1])
@@ -197,7 +197,7 @@ def test_run_all_works_in_a_kernel_without_an_answer(answers, tmp_path):
 
 def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
     monkeypatch.setattr(subprocess, "Popen", None)
-    outputs = outputs_of(NOTEBOOKS / f"{NAME}.ipynb")
+    outputs = run_notebook(NOTEBOOKS / f"{NAME}.ipynb")
     ((kind, workers),) = outputs["worker"]
     assert kind == "ideas"
     assert [f"{HEAD}{code}\n" for _label, code, html in workers if "Solved!" in html] == [SOLUTION]
@@ -207,7 +207,7 @@ def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
 
 
 def test_the_page_of_an_older_copy_shows_seven_rounds():
-    session = Session()
+    session = NotebookSession()
     session.run("worker", CELLS["worker"].replace(" rounds=8", ""))
     verdicts = {label: html for label, _code, html in session.shown["worker"][0]}
     assert "Round 7 of 7" in verdicts["Use the name as the key"]
@@ -318,18 +318,18 @@ def test_only_a_worker_that_fails_broken_jobs_wins_the_last_round(edits, words):
 
 def test_a_thread_that_died_is_mentioned():
     trace = l14_run.Trace(printed={"A": "Exception in thread Thread-1 (beat):"})
-    assert "one of your threads died" in Played(5, trace, []).as_round().success
+    assert "one of your threads died" in Played(5, trace, []).to_puzzle_round().success
 
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("answer")
 def test_a_stalled_worker_is_replayed_and_then_undecided(monkeypatch):
     """The worker is correct, but stands still for longer than its lease, which a busy computer can cause."""
-    monkeypatch.setattr(l14_worker, "_TRIES", 2)
+    monkeypatch.setattr(l14_worker, "_MAX_ROUND_TRIES", 2)
     project = project_with(edited(SOLUTION, RENEW, f"time.sleep(1); {RENEW}"))
     played = play_round(project, 2)
     assert played.is_undecided
-    assert "Undecided: A's lease expired" in verdict_on([played]).text
+    assert "Undecided: A's lease expired" in build_verdict([played]).text
     assert "tried 2 times" in played.faults[0]
 
 
@@ -337,16 +337,16 @@ def test_a_stalled_worker_is_replayed_and_then_undecided(monkeypatch):
 @pytest.mark.usefixtures("answer")
 def test_a_stall_of_the_run_isnt_blamed_on_a_heartbeat_thread(monkeypatch):
     """The worker keeps printing while its first heartbeat waits for the run."""
-    pass_on = Relay._pass_on
+    pass_on = Relay._forward_call
     stalls = []
 
     def relay_late(relay, call, **options):
         if call.method == "renew" and not stalls:
             stalls.append(call)
-            until(lambda: relay._processes.output("A").count("page") > 12)
+            until(lambda: relay._processes.read_output("A").count("page") > 12)
         pass_on(relay, call, **options)
 
-    monkeypatch.setattr(Relay, "_pass_on", relay_late)
+    monkeypatch.setattr(Relay, "_forward_call", relay_late)
     assert decided(project_with(WITH_A_THREAD), 2).faults == []
     assert stalls
 
@@ -403,7 +403,7 @@ def test_a_worker_that_changes_during_a_round_does_not_pass(monkeypatch, change)
 
     monkeypatch.setattr(l14_worker, "play_round", change_and_win)
     assert "Undecided: worker.py was saved or deleted" in l14_worker.worker("rounds=8", SOLUTION).text
-    assert rounds_won(lesson.Project().folder) == 0
+    assert count_rounds_won(lesson.Project().folder) == 0
 
 
 @pytest.mark.usefixtures("answer")
@@ -413,8 +413,8 @@ def test_a_worker_from_another_notebook_does_not_inherit_the_pass(monkeypatch):
     for played in play(project):
         if played.number == ROUNDS[-1]:
             project_with(WINS_SEVEN)
-    assert rounds_won(project.folder) == 0
-    assert rounds_won(project_with(SOLUTION).folder) == 8
+    assert count_rounds_won(project.folder) == 0
+    assert count_rounds_won(project_with(SOLUTION).folder) == 8
 
 
 # -- processes ---------------------------------------------------------------------------------------------
@@ -460,13 +460,13 @@ def test_no_process_and_no_folder_outlives_the_kernel(answers, ending):
 
 @pytest.mark.usefixtures("answer")
 def test_the_end_of_a_run_puts_no_error_into_a_workers_output(monkeypatch):
-    note_the_end = Run._note_the_end
+    note_the_end = ProjectRun._record_final_state
 
     def note_while_the_call_is_held(run):
         assert run._relay.held["A"].connection.fileno() >= 0
         note_the_end(run)
 
-    monkeypatch.setattr(Run, "_note_the_end", note_while_the_call_is_held)
+    monkeypatch.setattr(ProjectRun, "_record_final_state", note_while_the_call_is_held)
     with lesson.Project().run() as run:
         run.start("A")
         run.until_about_to("A", "poll")
@@ -508,8 +508,8 @@ def test_one_wake_ends_two_freezes():
         run.freeze("bank")
         run.freeze("bank")
         run.wake("bank")
-        run._relay.hear_one()  # without any worker's socket
-        assert run._relay.ask("bank", "payments", []) == ("ok", [])
+        run._relay.handle_next_socket_event()  # without any worker's socket
+        assert run._relay.call_server("bank", "payments", []) == ("ok", [])
     assert run.error is None
 
 
@@ -519,7 +519,7 @@ def test_a_frozen_process_does_not_respond(monkeypatch):
     with lesson.Project().run() as run:
         run.start("server")
         run.freeze("server")
-        monkeypatch.setattr("lesson.props.l14_relay.PATIENCE_MILLIS", 1000)
+        monkeypatch.setattr("lesson.props.l14_relay.MAX_WAIT_MILLIS", 1000)
         run.submit("Ann")
     assert "waited 1 s for the server's submit to return" in run.text
 
@@ -537,5 +537,5 @@ def test_a_run_does_not_depend_on_a_servers_greeting():
 @pytest.mark.parametrize(("pause_millis", "has_paused"), [(1, False), (10, True), (100, True)])
 def test_a_pause_is_recognized_on_a_clock_that_ticks_every_16_ms(pause_millis, has_paused):
     instants = [number * pause_millis // 16 * 16 for number in range(25)]
-    calls = [l14_run.Note(at, "A", "poll", ended_at=at) for at in instants]
-    assert l14_worker._has_paused(calls) == has_paused
+    calls = [l14_run.TraceNote(at, "A", "poll", ended_at=at) for at in instants]
+    assert l14_worker._has_paused_between_calls(calls) == has_paused

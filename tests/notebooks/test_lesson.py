@@ -185,5 +185,5 @@ def test_a_broken_board_is_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_an_old_python_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     """Before 3.11 the kit says which Python to install."""
-    monkeypatch.setattr(l00_setup, "_OLDEST_PYTHON", (99, 0))
+    monkeypatch.setattr(l00_setup, "_MIN_PYTHON", (99, 0))
     assert "MISSING  Python      needed for everything. Install Python 3.11" in lesson.installed().text

@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 import pytest
-from lesson.cell_errors import disorder, reason
+from lesson.cell_errors import describe_wrong_order, find_order_cause
 
 from tests.notebooks.conftest import IDEAS, NAMES, NOTEBOOKS, Session, cells_without_steps, code_cells
 
@@ -21,7 +21,7 @@ def reasons(*sources):
     for place, source in enumerate(sources):
         session.run(str(place), source)
         if str(place) in session.failed:
-            found.append(reason(session.failed[str(place)], sources[: place + 1]))
+            found.append(find_order_cause(session.failed[str(place)], sources[: place + 1]))
     return found
 
 
@@ -33,16 +33,16 @@ def zombies(*ids):
 @pytest.mark.parametrize("name", NAMES)
 def test_top_to_bottom_is_never_the_wrong_order(name):
     cells = list(code_cells(name).values())
-    assert [cell for place, cell in enumerate(cells) if disorder(cells[: place + 1])] == []
+    assert [cell for place, cell in enumerate(cells) if describe_wrong_order(cells[: place + 1])] == []
 
 
 def test_a_skipped_task_or_a_repeated_look_is_no_wrong_order_and_a_skipped_step_is():
     cells = cells_without_steps("04_backoff_and_jitter")
     story = ["imports", "fails", "work", *["second-fails"] * 2, "until-through"]
-    assert disorder([cells[cell] for cell in story]) is None
-    assert disorder([cells[cell] for cell in [*story, "crash", "behind-run", "outages"]]) is None
+    assert describe_wrong_order([cells[cell] for cell in story]) is None
+    assert describe_wrong_order([cells[cell] for cell in [*story, "crash", "behind-run", "outages"]]) is None
     story.remove("work")
-    assert "out of order" in disorder([cells[cell] for cell in story])
+    assert "out of order" in describe_wrong_order([cells[cell] for cell in story])
 
 
 @pytest.mark.parametrize(
@@ -57,7 +57,7 @@ def test_a_skipped_task_or_a_repeated_look_is_no_wrong_order_and_a_skipped_step_
 def test_an_edited_section_can_run_again_unless_it_needs_the_queue_as_it_was(name, section, old, new, is_wrong):
     cells = cells_without_steps(name)
     edited, *below = (cells[cell] for cell in section)
-    assert bool(disorder([*cells.values(), edited.replace(old, new), *below])) is is_wrong
+    assert bool(describe_wrong_order([*cells.values(), edited.replace(old, new), *below])) is is_wrong
 
 
 def test_the_clock_is_explained_in_seconds():

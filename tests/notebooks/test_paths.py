@@ -10,8 +10,13 @@ from lesson.props.l13_design import WORKED
 from lesson.questions import written
 
 import exercises.course
-from exercises.course import FIRST_HOUR, IDEAS, PATHS, part_of
-from exercises.course.pace import WORDS_A_MINUTE, exercise_minutes, lesson_minutes, path_duration
+from exercises.course import FIRST_HOUR, IDEAS, PATHS, get_part_title
+from exercises.course.pace import (
+    WORDS_A_MINUTE,
+    estimate_exercise_minutes,
+    estimate_lesson_minutes,
+    format_path_duration,
+)
 from exercises.grader.judging.catalogue import folders
 from exercises.grader.progress.standing import Standing
 from tests.notebooks.conftest import NOTEBOOKS, code_cells, prose, read
@@ -47,7 +52,7 @@ def test_a_newcomer_gets_the_first_hour_and_a_saved_path_stays():
     assert Standing().chosen is PATHS[FIRST_HOUR]
     assert Standing.read({"path": "all"})[0].chosen is PATHS["all"]
     here = Standing("all")
-    here.take_in(Standing())
+    here.merge(Standing())
     assert here.path == "all"
 
 
@@ -55,7 +60,7 @@ def test_a_newcomer_gets_the_first_hour_and_a_saved_path_stays():
 def test_the_minutes_are_computed(number, rewrite):
     """With --rewrite, they are written into the lesson and into course.toml."""
     idea, file = IDEAS[number], NOTEBOOKS / f"{IDEAS[number].lesson}.ipynb"
-    minutes, optional = lesson_minutes(file)
+    minutes, optional = estimate_lesson_minutes(file)
     if number == "13":  # its stages run against the clock, and their worked answers are read too
         optional += 45 + worked_minutes()
     line = header(idea, minutes, optional)
@@ -75,7 +80,7 @@ def header(idea, minutes, optional):
     links = "; ".join(f"[{IDEAS[need].title}]({IDEAS[need].lesson}.ipynb)" for need in idea.needs)
     after = f" Builds on: {links}." if idea.needs else ""
     more = f" The optional tasks take {optional} more." if optional else ""
-    part = f'<span class="jupyter">This is lesson {idea.number}. Section: “{part_of(idea)}”.</span>'
+    part = f'<span class="jupyter">This is lesson {idea.number}. Section: “{get_part_title(idea)}”.</span>'
     return f"*{minutes} minutes.{more}{after} {part}*"
 
 
@@ -93,10 +98,12 @@ def test_the_whole_course_has_every_lesson_and_begins_with_the_first_path():
 
 def test_a_paths_time_includes_its_exercises_and_no_practice():
     minutes = sum(idea.minutes for idea in PATHS["safe"].ideas)
-    minutes += sum(exercise_minutes(folder) for folder in folders() if folder.name[2:4] in {"14", "15", "16"})
-    assert float(path_duration(PATHS["safe"]).split()[0]) * 60 == pytest.approx(minutes, abs=15)
+    minutes += sum(
+        estimate_exercise_minutes(folder) for folder in folders() if folder.name[2:4] in {"14", "15", "16"}
+    )
+    assert float(format_path_duration(PATHS["safe"]).split()[0]) * 60 == pytest.approx(minutes, abs=15)
 
 
 def test_the_whole_queue_takes_longer_than_its_first_part():
-    minutes = {folder.name[:4]: exercise_minutes(folder) for folder in folders()}
+    minutes = {folder.name[:4]: estimate_exercise_minutes(folder) for folder in folders()}
     assert 5 <= minutes["ex01"] < minutes["ex07"]

@@ -4,7 +4,7 @@ import re
 
 import lesson
 import pytest
-from lesson.cell_errors import _names_defined_by, disorder
+from lesson.cell_errors import _list_defined_names, describe_wrong_order
 
 from tests.notebooks.conftest import cells_without_steps, code_cells, read, run, run_to
 from webui import create_app
@@ -23,7 +23,7 @@ def press(monkeypatch):
 
     def board(queue, workers=0, handler=None, lease_millis=5000):
         watches.append(Watch(queue))
-        watches[-1].staff(workers, handler, lease_millis)
+        watches[-1].set_up_workers(workers, handler, lease_millis)
 
     def press(moves):
         for move in moves:
@@ -133,9 +133,9 @@ def test_in_an_older_copy_playing_disturbs_no_other_cell(name):
     cells = cells_without_steps(name)
     play = cells.pop("play")
     others = list(cells.values())
-    assert not any(_names_defined_by(play) & _names_defined_by(source) for source in others)
-    assert disorder(others) is None
-    assert disorder([*others[:4], play, play, *others[4:]]) is None
+    assert not any(_list_defined_names(play) & _list_defined_names(source) for source in others)
+    assert describe_wrong_order(others) is None
+    assert describe_wrong_order([*others[:4], play, play, *others[4:]]) is None
 
 
 def test_a_lessons_page_shows_the_story_that_its_notebook_links_to():

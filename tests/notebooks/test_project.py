@@ -14,10 +14,10 @@ import pytest
 from lesson.cell_errors import LessonError
 from lesson.props import l14_project
 from lesson.puzzles import l14_worker
-from lesson.runner import Session
+from lesson.runner import NotebookSession
 
-from exercises.grader.progress.built import digest, rounds_won
-from exercises.grader.progress.progress_file import Progress, mark
+from exercises.grader.progress.built import count_rounds_won, digest
+from exercises.grader.progress.progress_file import Progress, hash_answer
 from tests.notebooks.for_real import CELLS, EX19, QUEUE, SOLUTION, STARTER, answer, answers, edited  # noqa: F401
 from tests.patience import PATIENCE
 from webui.cli.pytest_setup import write_conftest
@@ -69,7 +69,7 @@ def test_a_saved_pass_counts_for_exactly_that_text(answers):
     path.write_bytes(QUEUE.encode())
     progress = Progress.read(answers.parent)
     state = progress.exercises[EX19.name] = progress.of(EX19.name)
-    state.answer = mark(QUEUE.encode())
+    state.answer = hash_answer(QUEUE.encode())
     state.passed = True
     progress.write()
     assert "`my_queue.py` is your queue from ex19." in lesson.Project().text
@@ -130,11 +130,11 @@ def test_an_edited_file_stays_until_it_is_deleted(answer, name, digests):
 def test_a_pass_claims_only_the_rounds_that_this_worker_played(tmp_path, record, rounds):
     (tmp_path / "worker.py").write_text("mine")
     (tmp_path / ".written.json").write_text(json.dumps(record))
-    assert rounds_won(tmp_path) == rounds
+    assert count_rounds_won(tmp_path) == rounds
 
 
 def test_the_puzzles_cell_is_the_starter():
-    assert l14_project.starter() == STARTER
+    assert l14_project.build_starter_code() == STARTER
 
 
 def save(cell):
@@ -177,7 +177,7 @@ def test_where_it_cant_run_it_says_so_once_and_no_cell_fails(answers, monkeypatc
     monkeypatch.setattr(l14_project, "IN_BROWSER", place == "browser")
     if place == "no folder":
         (answers / "my-queue").write_text("")
-    session = Session()
+    session = NotebookSession()
     for cell, source in CELLS.items():
         if cell != "worker":
             session.run(f"real {cell}", source)  # under another id, or the recording would answer
@@ -206,8 +206,8 @@ def test_pytest_leaves_the_project_out_unless_it_is_named(answers, monkeypatch):
 def test_a_file_waits_only_for_an_edit_of_an_older_version(monkeypatch):
     folder = lesson.Project().folder
     (folder / "serving.py").write_text("# mine")
-    given = l14_project.given_files()
-    monkeypatch.setattr(l14_project, "given_files", lambda: given)
+    given = l14_project.read_given_files()
+    monkeypatch.setattr(l14_project, "read_given_files", lambda: given)
     given["server.py"] = "# second"
     assert text_of("server.py") == "# second"
     given["server.py"] = given["serving.py"] = "# third"

@@ -58,7 +58,7 @@ def test_a_question_that_is_asked_again_knows_what_was_said() -> None:
 def test_a_guess_outlives_a_restart_and_is_not_missed_again(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
-    monkeypatch.setattr("lesson.progress._JUDGED", set())
+    monkeypatch.setattr("lesson.progress._RECORDED_QUESTIONS", set())
     lesson.predict(NAME).guess("DEAD")
     monkeypatch.setattr("lesson.questions._ANSWERS", {})
     assert "You guessed “DEAD”" in lesson.reveal(NAME, "PENDING").text

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import lesson
 import pytest
-from lesson.sources import past_of
+from lesson.sources import read_event_history
 
 from jobqueue import EventLog, JobQueue, JobQueueError, ManualClock, RetryPolicy, open_queue
 
@@ -34,8 +34,8 @@ def after_random_calls(seed, log):
 def test_without_a_log_every_attempt_is_drawn_and_no_wait_is_invented():
     kinds = set()
     for seed in range(300):
-        whole = past_of(after_random_calls(seed, EventLog())).timeline()
-        rebuilt = past_of(after_random_calls(seed, None)).timeline()
+        whole = read_event_history(after_random_calls(seed, EventLog())).timeline()
+        rebuilt = read_event_history(after_random_calls(seed, None)).timeline()
         attempts = [
             {(bar.token, bar.start, bar.end, bar.outcome) for bar in run.bars} for run in (whole, rebuilt)
         ]

@@ -10,8 +10,8 @@ import pytest
 from IPython.core.interactiveshell import InteractiveShell
 from IPython.utils.capture import capture_output
 from lesson import cell_errors, steps
-from lesson.cell_errors import step_number
-from lesson.endings import explain
+from lesson.cell_errors import parse_step_number
+from lesson.endings import explain_cell_error
 from traitlets.config import Config
 
 from tests.notebooks.conftest import WITH_STEPS, code_cells, prose
@@ -29,13 +29,17 @@ class Learner:
         self.shell = shell
         self.cells = {}
         self.notebook = Notebook()
-        self.notebook.boards.addresses = lambda secret: [f"/{secret}"]
+        self.notebook.boards.list_addresses = lambda secret: [f"/{secret}"]
 
     def open(self, name, *, is_watching=True):
         self.cells = code_cells(name)
-        self.steps = {step_number(source): key for key, source in self.cells.items() if step_number(source)}
+        self.steps = {
+            parse_step_number(source): key for key, source in self.cells.items() if parse_step_number(source)
+        }
         self.run("imports")
-        steps._steps_of(self.shell).board = self.board = Follower(self.notebook.boards) if is_watching else None
+        steps._attach_steps_to_shell(self.shell).board = self.board = (
+            Follower(self.notebook.boards) if is_watching else None
+        )
         return self
 
     def run(self, cell, old="", new=""):
@@ -77,11 +81,11 @@ def learner(monkeypatch, tmp_path):
     for name in ("__IPYTHON__", "display", "get_ipython"):
         monkeypatch.setitem(vars(builtins), name, None)
         monkeypatch.delitem(vars(builtins), name)
-    monkeypatch.setattr(cell_errors, "_FAILED", set())
+    monkeypatch.setattr(cell_errors, "_FAILED_CELL_INDEXES", set())
     monkeypatch.chdir(tmp_path)
 
     shell = InteractiveShell.instance(config=Config({"HistoryManager": {"enabled": False}}))
-    cell_errors.explain_errors(shell, explain)
+    cell_errors.explain_errors(shell, explain_cell_error)
     yield Learner(shell)
     shell.restore_sys_module_state()
     InteractiveShell.clear_instance()
@@ -418,7 +422,7 @@ def test_the_board_gets_buttons_with_workers_and_loses_them_in_a_replay(learner)
 
     learner.run(9, "lesson.board(queue, workers=2, lease_millis=5000)", "")
     _, watch = learner.notebook.boards.watch(learner.shell.user_ns["queue"])
-    watch.staff(2, None, None)
+    watch.set_up_workers(2, None, None)
     assert learner.sees(part="caption") == "Simulated workers poll your queue. Press +1 s or Play."
     assert "A is working" in learner.sees("step")
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from lesson import magic
-from lesson.progress import keep_answer, kept_answers, note_guess
+from lesson.progress import load_chosen_options, note_guess, save_chosen_option
 
 from exercises.grader.progress.progress_file import Progress
 from tests.other_program import FOREVER, OPENING, OtherProgram
@@ -18,7 +18,7 @@ def other(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Progress(PROGRESS, missions={"first": 3}).write()
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
-    monkeypatch.setattr("lesson.progress._JUDGED", set())
+    monkeypatch.setattr("lesson.progress._RECORDED_QUESTIONS", set())
     monkeypatch.setattr("lesson.progress._UNSAVED_GUESSES", {})
     return OtherProgram(monkeypatch)
 
@@ -40,12 +40,12 @@ def test_guesses_that_could_not_be_saved_are_reported_once_and_saved_later(other
 
 
 def test_unreadable_guesses_are_not_overwritten(other):
-    keep_answer("01/a", "DEAD")
+    save_chosen_option("01/a", "DEAD")
     other.hold(Path(".guesses.json"), OPENING, FOREVER)
-    keep_answer("01/b", "DONE")
-    assert kept_answers() == {}
+    save_chosen_option("01/b", "DONE")
+    assert load_chosen_options() == {}
     other.release()
-    assert kept_answers() == {"01/a": "DEAD"}
+    assert load_chosen_options() == {"01/a": "DEAD"}
 
 
 PART_ONE = Path("answers/ex18_your_own_queue.py")

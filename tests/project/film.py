@@ -18,7 +18,7 @@ from webui.front.visitors import Visitors
 from webui.front.workers import TICK
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 
 DOCS = Path(__file__).parents[2] / "docs"
 FRAME_MILLIS = 100
@@ -88,7 +88,7 @@ def record(page, folder):
     """Write the moving picture, and a still of the zombie."""
     app, clock, sock = create_app(), ManualClock(), listen("127.0.0.1", 0)
     app.extensions["visitors"] = Visitors(clock)
-    with serving(app, sock):
+    with serve_in_background(app, sock):
         frames, still = play(page, f"http://127.0.0.1:{sock.getsockname()[1]}/", clock)
     still.save(folder / "front-page.webp", quality=90)
     save_gif(frames, folder / "front-page.gif")
@@ -133,7 +133,7 @@ def save_gif(frames, file):
 @contextmanager
 def in_jupyter(page, notebook):
     """Open a notebook as `jobkit lab` does, and run its first cell of code. Yield the folder `answers`."""
-    with TemporaryDirectory() as name, listen("127.0.0.1", 0) as sock, serving(create_app(), sock):
+    with TemporaryDirectory() as name, listen("127.0.0.1", 0) as sock, serve_in_background(create_app(), sock):
         folder = Path(name)
         lessons = folder / "answers" / "lessons"
         copy_lessons(lessons)

@@ -8,8 +8,8 @@ from itertools import chain
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from exercises.course import IDEAS, PATHS, PAY_ONCE_FOLLOWS, idea_of, part_of, task_words
-from exercises.course.pace import path_duration
+from exercises.course import IDEAS, PATHS, PAY_ONCE_FOLLOWS, find_idea_for_exercise, get_part_title, task_words
+from exercises.course.pace import format_path_duration
 from exercises.grader.judging.catalogue import catalogue
 from jobqueue import ManualClock, RetryPolicy, open_queue
 from jobqueue.lifecycle import Lifecycle
@@ -45,7 +45,8 @@ def blocks() -> dict[str, str]:
         "notebooks": _notebooks(),
         "exercises": _exercises(),
         "paths": "".join(
-            f"- **{path.title}.** {path.for_whom} {len(path.ideas)} lessons, about {path_duration(path)}.\n"
+            f"- **{path.title}.** {path.for_whom} {len(path.ideas)} lessons, "
+            f"about {format_path_duration(path)}.\n"
             for path in PATHS.values()
         ),
         "stories": _other_queues(),
@@ -136,7 +137,7 @@ def _course() -> str:
         then = ", ".join([*work, task_words(tasks)] if tasks else work)
         if PAY_ONCE_FOLLOWS in idea.tasks:
             then += "; Pay once"
-        rows.append((part_of(idea), lesson, then, ", ".join(path.practice(idea))))
+        rows.append((get_part_title(idea), lesson, then, ", ".join(path.practice(idea))))
     return reference.table(("Part", "Lesson", "Then", "Optional practice"), rows) + "\n"
 
 
@@ -153,7 +154,7 @@ def _exercises() -> str:
     """Return the exercises, for the README in their folder."""
     rows = []
     for exercise in catalogue():
-        idea = idea_of(exercise.short)
+        idea = find_idea_for_exercise(exercise.short)
         lesson = f"[{idea.number} {idea.title}](../notebooks/{idea.lesson}.ipynb)" if idea else ""
         rows.append((f"[{exercise.short} {exercise.title}]({exercise.id}/task.md)", lesson))
     return reference.table(("Exercise", "Its lesson"), rows) + "\n"

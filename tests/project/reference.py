@@ -15,7 +15,7 @@ from textwrap import indent
 
 import click
 
-from webui.api import document
+from webui.api import build_openapi_document
 from webui.cli import main
 from webui.cli.jobkit import GROUPS as CLI
 
@@ -261,7 +261,7 @@ def _argument(one: click.Argument) -> str:
 
 
 def _http() -> str:
-    described = document()
+    described = build_openapi_document()
     operations = [
         (f"{method.upper()} {path}", operation)
         for path, methods in described["paths"].items()

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from click.testing import CliRunner
 
-from webui.bench.kit import Kit, kit
-from webui.bench.race import Contestant, Race, run
-from webui.bench.tables import figures, table
+from webui.bench.kit import JobkitAdapter, build_jobkit_contestant
+from webui.bench.race import Benchmark, Contestant, run_benchmark
+from webui.bench.tables import build_report_row, format_results_table
 from webui.cli import main
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ def _losing(_: str) -> Iterator[Any]:
         def submit(self, payloads, _batch: int) -> None:
             self.jobs = list(payloads)
 
-        def work(self, _batch: int):
+        def drain_queue(self, _batch: int):
             return self.jobs[1:]
 
     yield Losing()
@@ -36,9 +36,13 @@ def _losing(_: str) -> Iterator[Any]:
 
 def test_a_queue_that_loses_a_job_gets_no_figures() -> None:
     """Nor does one that isn't installed; the others are measured all the same."""
-    entries = [kit(), Contestant("forgetful", _losing), Contestant("absent", _losing, "jobkit-no-such-package")]
-    results = run(Race("In memory", entries, lambda: "memory:", jobs=3), rounds=2)
-    rows = [figures(result, results[0], 3) for result in results]
+    entries = [
+        build_jobkit_contestant(),
+        Contestant("forgetful", _losing),
+        Contestant("absent", _losing, "jobkit-no-such-package"),
+    ]
+    results = run_benchmark(Benchmark("In memory", entries, lambda: "memory:", jobs=3), rounds=2)
+    rows = [build_report_row(result, results[0], 3) for result in results]
     assert [row.get("fault") for row in rows] == [
         None,
         "1 lost, 0 done twice",
@@ -46,7 +50,7 @@ def test_a_queue_that_loses_a_job_gets_no_figures() -> None:
     ]
     assert rows[0]["work_ratio"] == 1
     assert len(results[0].work) == 2, "the warm-up round doesn't count"
-    assert "1 lost" in table("In memory", rows).splitlines()[3]
+    assert "1 lost" in format_results_table("In memory", rows).splitlines()[3]
 
 
 @pytest.mark.slow
@@ -69,11 +73,11 @@ def test_the_command_prints_tables_and_writes_json(tmp_path: Path) -> None:
 
 def test_batches_and_single_calls_do_the_same_jobs() -> None:
     """What is measured as a batch is the same work."""
-    with kit().opens("memory:") as subject:
-        assert isinstance(subject, Kit)
+    with build_jobkit_contestant().opens("memory:") as subject:
+        assert isinstance(subject, JobkitAdapter)
         for batch in (1, 3):
             subject.submit(["a", "b", "c", "d"], batch)
-            assert subject.work(batch) == ["a", "b", "c", "d"]
+            assert subject.drain_queue(batch) == ["a", "b", "c", "d"]
 
 
 @pytest.mark.slow

@@ -18,7 +18,7 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from exercises.escaping import plain_text
+from exercises.escaping import escape_text
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, run
 from jobqueue.simulation.trace import trace
@@ -28,7 +28,7 @@ from tests.worker.boards import own_data, said_at_start
 from webui.auth import Role
 from webui.cli import main
 from webui.cli.worker_log import WorkerLog
-from webui.token_files import read_tokens, token_table
+from webui.token_files import format_token_table, read_tokens
 
 ROOT = Path(__file__).parents[2]
 
@@ -366,7 +366,7 @@ def test_every_command_is_asked() -> None:
     assert set(main.commands) == WITHOUT_FOREIGN_TEXT | {case[0] for case in CASES} - {HOSTILE}
 
 
-@pytest.mark.parametrize("arguments", CASES, ids=lambda case: plain_text(" ".join(case)[:40]))
+@pytest.mark.parametrize("arguments", CASES, ids=lambda case: escape_text(" ".join(case)[:40]))
 def test_no_argument_reaches_the_terminal_as_it_is(
     arguments, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -412,9 +412,9 @@ def test_what_is_logged_is_plain() -> None:
 def test_a_token_file_holds_any_name(tmp_path: Path) -> None:
     """What the command prints is one TOML table, whatever the name is."""
     path = tmp_path / "tokens.toml"
-    path.write_text(token_table(HOSTILE, Role.WORKER, frozenset({HOSTILE}), "token"))
+    path.write_text(format_token_table(HOSTILE, Role.WORKER, frozenset({HOSTILE}), "token"))
     assert_plain(path.read_text())
-    found = read_tokens(path).find("token")
+    found = read_tokens(path).find_grant("token")
     assert (found.name, found.tenants) == (HOSTILE, {HOSTILE})  # type: ignore[union-attr]
 
 

@@ -17,7 +17,7 @@ from tests.recipes.blocks import run_examples
 from webui import create_app
 from webui.live import opening, service
 from webui.reading.sections import sections
-from webui.token_files import own_tokens
+from webui.token_files import load_or_create_tokens
 
 
 def page(name):
@@ -39,7 +39,7 @@ def test_examples_print_what_they_show(path, tmp_path, monkeypatch):
 def test_the_options_shown_are_those_of_the_commands(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     _, names = run_examples(reference.DOCS / "running.md")
-    worker = opening.open_shared("memory:", opening.Rules(most_queued=None))
+    worker = opening.open_live_queue("memory:", opening.QueueRules(most_queued=None))
     assert (names["queue"]._options, type(names["queue"]._time)) == (worker._options, type(worker._time))
 
 
@@ -69,8 +69,8 @@ def test_the_reference_has_every_exported_name():
 @pytest.fixture
 def board(tmp_path):
     """Return a client of a new board, and its tokens by the first letter of their roles."""
-    access, tokens = own_tokens(tmp_path / "tokens.toml")
-    app = create_app(service=service.Service(opening.open_shared("memory:"), access))
+    access, tokens = load_or_create_tokens(tmp_path / "tokens.toml")
+    app = create_app(service=service.Service(opening.open_live_queue("memory:"), access))
     return app.test_client(), {role[0].upper(): token for role, token in tokens.items()}
 
 
@@ -89,31 +89,31 @@ def test_the_plan_by_weeks_names_stories_that_exist():
 
 
 LIMITS = {
-    "a name,": "jobqueue.arguments:LONGEST_NAME",
-    "an error message": "jobqueue.arguments:LONGEST_ERROR",
-    "a job's cost": "jobqueue.arguments:HIGHEST_COST",
-    "a cycle of bands": "jobqueue.scheduling.bands:LONGEST_CYCLE",
-    "a text search": "jobqueue.store:SEARCHED_JOBS",
-    "nesting in JSON": "webui.api.bodies:DEEPEST",
-    "a `payloadRef`": "webui.api.table:LONGEST_REF",
-    "items in a batch": "webui.api.table:MOST_IN_BATCH",
-    "ids in a bulk redrive": "webui.api.table:MOST_REDRIVEN",
-    "jobs in a claim": "webui.api.table:MOST_CLAIMED",
-    "job types in a claim": "webui.api.table:MOST_TYPES",
-    "a claim's `waitMillis`": "webui.api.table:LONGEST_WAIT",
-    "jobs on a page": "webui.api.table:LARGEST_PAGE",
-    "a search string": "webui.api.table:LONGEST_SEARCH",
-    "tenants of an API token": "webui.token_files:MOST_TENANTS",
-    "tenants listed by name": "webui.api.metrics:MOST_TENANTS",
-    "jobs in a simulation": "jobqueue.simulation.saved_runs.free_lab:MOST_JOBS",
-    "a payload in a simulation": "jobqueue.simulation.saved_runs.recipe:MOST_PAYLOAD",
-    "your actions in a simulation": "jobqueue.simulation.saved_runs.recipe:MOST_INTERVENTIONS",
-    "events in a simulation": "jobqueue.simulation.saved_runs.recipe:MOST_ENTRIES",
-    "forks": "jobqueue.simulation.saved_runs.link:MOST_RECIPES",
-    "a simulation's file": "jobqueue.simulation.saved_runs.link:LARGEST_FILE",
-    "tabs that run free play": "webui.workbench.scenes.plays:MOST_PLAYS",
-    "actions in one run": "webui.workbench.scenes.plays:MOST_PRESSES",
-    "the size of your file": "exercises.grader.judging.answers:LARGEST_ANSWER_BYTES",
+    "a name,": "jobqueue.arguments:MAX_NAME_CHARS",
+    "an error message": "jobqueue.arguments:MAX_ERROR_CHARS",
+    "a job's cost": "jobqueue.arguments:MAX_COST",
+    "a cycle of bands": "jobqueue.scheduling.bands:MAX_CYCLE_SLOTS",
+    "a text search": "jobqueue.store:MAX_SEARCHED_JOBS",
+    "nesting in JSON": "webui.api.bodies:MAX_DEPTH",
+    "a `payloadRef`": "webui.api.table:MAX_PAYLOAD_REF_CHARS",
+    "items in a batch": "webui.api.table:MAX_BATCH_SIZE",
+    "ids in a bulk redrive": "webui.api.table:MAX_REDRIVEN_JOBS",
+    "jobs in a claim": "webui.api.table:MAX_CLAIMED_JOBS",
+    "job types in a claim": "webui.api.table:MAX_TYPES",
+    "a claim's `waitMillis`": "webui.api.table:MAX_WAIT_MILLIS",
+    "jobs on a page": "webui.api.table:MAX_PAGE_SIZE",
+    "a search string": "webui.api.table:MAX_SEARCH_CHARS",
+    "tenants of an API token": "webui.token_files:MAX_TENANTS",
+    "tenants listed by name": "webui.api.metrics:MAX_TENANTS",
+    "jobs in a simulation": "jobqueue.simulation.saved_runs.free_lab:MAX_JOBS",
+    "a payload in a simulation": "jobqueue.simulation.saved_runs.recipe:MAX_PAYLOAD_CHARS",
+    "your actions in a simulation": "jobqueue.simulation.saved_runs.recipe:MAX_INTERVENTIONS",
+    "events in a simulation": "jobqueue.simulation.saved_runs.recipe:MAX_ENTRIES",
+    "forks": "jobqueue.simulation.saved_runs.link:MAX_RECIPES",
+    "a simulation's file": "jobqueue.simulation.saved_runs.link:MAX_FILE_BYTES",
+    "tabs that run free play": "webui.workbench.scenes.plays:MAX_RUNNING_PLAYS",
+    "actions in one run": "webui.workbench.scenes.plays:MAX_PRESSES",
+    "the size of your file": "exercises.grader.judging.answers:MAX_ANSWER_BYTES",
 }
 FORMATS = {
     "`progress.json`": "exercises.grader.progress.progress_file:VERSION",
@@ -136,9 +136,9 @@ def test_a_stated_limit_is_the_codes(what):
 @pytest.mark.parametrize(
     ("name", "sentence", "constant"),
     [
-        ("reference/limits.md", "`jobkit demo-load` stop at {:,}.", "webui.live.opening:MOST_QUEUED"),
-        ("reference/limits.md", "keeps up to {:,} of them", "webui.front.visitors:MOST_WORLDS"),
-        ("reference/operations.md", "up to {:,} each per process", "webui.live.slots:MOST_CLAIMS"),
+        ("reference/limits.md", "`jobkit demo-load` stop at {:,}.", "webui.live.opening:MAX_QUEUED_JOBS"),
+        ("reference/limits.md", "keeps up to {:,} of them", "webui.front.visitors:MAX_WORLDS"),
+        ("reference/operations.md", "up to {:,} each per process", "webui.live.slots:MAX_CLAIMS"),
     ],
 )
 def test_a_limit_in_a_sentence_is_the_codes(name, sentence, constant):

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader.classroom.grading.from_result import graded
+from exercises.grader.classroom.grading.from_result import build_grade
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.runner import run
 from jobqueue import installation
@@ -18,8 +18,8 @@ from jobqueue.installation import PLAIN_COMMANDS, argument, install_command, lab
 from tests.project.readme_blocks import ROOT
 from webui import create_app
 from webui.cli import main
-from webui.cli.terminal import examples
-from webui.jupyter.lab_settings import settings
+from webui.cli.terminal import format_examples
+from webui.jupyter.lab_settings import write_settings
 
 SUBCOMMANDS = "|".join(main.commands)
 BARE_COMMAND = re.compile(
@@ -126,7 +126,7 @@ def test_make_is_named_only_to_somebody_who_uses_it(monkeypatch, system, has, la
 
 @pytest.mark.usefixtures("windows")
 def test_help_and_errors_name_the_program():
-    assert "  .venv/Scripts/jobkit check ex03" in examples("jobkit check ex03").replace("\\", "/")
+    assert "  .venv/Scripts/jobkit check ex03" in format_examples("jobkit check ex03").replace("\\", "/")
     error = jobkit("test")
     assert "Try '.venv/Scripts/jobkit --help'" in error
     assert "`.venv/Scripts/jobkit check` tests" in error
@@ -165,13 +165,13 @@ def test_only_the_learners_own_board_names_the_program(windows):
 def test_a_students_feedback_has_no_path_of_the_teachers():
     exercise = find("ex01")
     wrong = re.sub(r"raise NotImplementedError.*", "raise ValueError", exercise.text("starter.py"))
-    grade = graded(run(exercise, wrong.encode(), Path("ada.py")), exercise)
+    grade = build_grade(run(exercise, wrong.encode(), Path("ada.py")), exercise)
     assert ": jobkit check ex01" in str(grade.report)
 
 
 def test_jupyters_terminal_on_windows_opens_where_those_paths_begin(tmp_path, monkeypatch):
     monkeypatch.setattr(sys, "platform", "win32")
-    variables = settings(tmp_path, tmp_path / "job kit")
+    variables = write_settings(tmp_path, tmp_path / "job kit")
     server = json.loads((tmp_path / "jupyter_server_config.json").read_text(encoding="utf-8"))["ServerApp"]
     _, _, variable = server["terminado_settings"]["shell_command"][-1].partition("-LiteralPath $env:")
     assert variables[variable] == str(tmp_path / "job kit")
@@ -232,7 +232,7 @@ def count_spelled_out(path):
     for node in ast.walk(ast.parse(text)):
         is_docstring = isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
         is_rewritten = isinstance(node, ast.Call) and getattr(node.func, "id", "") in {
-            "examples",
+            "format_examples",
             "with_programs",
         }
         if is_docstring or is_rewritten:

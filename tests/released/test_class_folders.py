@@ -17,7 +17,7 @@ from tests.notebooks.conftest import NOTEBOOKS, ROOT
 from tests.notebooks.first_lesson import Learner
 from tests.released.sources import sources
 from webui.jupyter import proxy
-from webui.jupyter.own_board import own_board
+from webui.jupyter.own_board import create_own_board
 
 pytestmark = pytest.mark.slow
 
@@ -81,16 +81,16 @@ def test_a_student_gets_from_the_first_lesson_to_a_checked_answer(release, home)
     assert Progress.read(home).course.finished == ["00", "01"]
     assert Progress.read(home).has_built(1)
     assert not (notebooks / "answers").exists()
-    board = own_board(home, "/user/ada/", "key").test_client()
+    board = create_own_board(home, "/user/ada/", "key").test_client()
     opened = board.post("/build/open", json={}, headers={proxy.ROLE_HEADER: proxy.LEARNER, "Editor-Key": "key"})
     assert opened.json["text"].strip() == after_task(1).strip()
 
 
 RUN_ALL_LESSONS = """
 from pathlib import Path
-from lesson.runner import outputs_of
+from lesson.runner import run_notebook
 for notebook in sorted(Path().glob("[0-9]*.ipynb")):
-    outputs_of(notebook)
+    run_notebook(notebook)
 """
 
 
@@ -137,9 +137,9 @@ def test_a_lone_folder_uses_the_installed_lesson_and_a_clone_its_own(home):
 
 ASK = """
 import lesson
-from lesson.cell_errors import is_changed
+from lesson.cell_errors import has_edited_earlier_step
 print(lesson.predict("01/ours"), lesson.predict("01/taken"), lesson.predict("50/ours").answer)
-print(lesson.predict("03/lease_end").name, "changed:", is_changed({cells}))
+print(lesson.predict("03/lease_end").name, "changed:", has_edited_earlier_step({cells}))
 """
 
 

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from lesson.props.l14_project import given_files
+from lesson.props.l14_project import read_given_files
 
 from exercises.grader.classroom.grading.record import Record
 from exercises.grader.judging import runner
@@ -31,10 +31,10 @@ from tests.patience import PATIENCE, until
 from tests.released.copies import COPIES, lessons
 from webui import create_app
 from webui.cli import main
-from webui.live.service import serving_queue
+from webui.live.service import open_service
 from webui.workbench.editing import OpenAnswer
 
-from lesson.cell_errors import is_changed  # isort: skip - tests.notebooks.conftest puts it on the path
+from lesson.cell_errors import has_edited_earlier_step  # isort: skip - tests.notebooks.conftest puts it on the path
 from lesson import Project  # isort: skip
 
 pytestmark = pytest.mark.slow
@@ -91,7 +91,7 @@ def test_a_copy_of_a_lesson_runs_to_its_end(release, name, tmp_path, monkeypatch
 
 def test_without_a_server_the_recording_answers_each_statement_of_a_copy(monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("lesson.props.l09_sessions._server", lambda: "")
+    monkeypatch.setattr("lesson.props.l09_sessions._find_server_url", lambda: "")
     session = run("b2507f08", "09_skip_locked")
     assert session.failed == {}
     assert "not in the recorded run" not in "\n".join(map(session.text, session.shown))
@@ -103,7 +103,7 @@ def test_a_copy_is_not_taken_for_an_edited_lesson(release):
     for name, cells in lessons(release).items():
         for place, cell in enumerate(cells):
             if "lesson.predict(" in cell or "lesson.reveal(" in cell:
-                is_edited[name, place] = is_changed(cells[: place + 1])
+                is_edited[name, place] = has_edited_earlier_step(cells[: place + 1])
     assert is_edited
     assert [question for question in is_edited if is_edited[question]] == []
 
@@ -222,7 +222,7 @@ def test_the_page_of_a_source_file_that_has_moved_leads_to_it():
 def test_the_old_address_of_a_pause_leads_to_todays(tmp_path, monkeypatch):
     for home in ("HOME", "XDG_DATA_HOME", "LOCALAPPDATA"):
         monkeypatch.setenv(home, str(tmp_path))
-    with serving_queue("memory:", None) as (service, _):
+    with open_service("memory:", None) as (service, _):
         answer = create_app(service=service).test_client().post("/live/types/mail/eu/pause")
     assert (answer.status_code, answer.location) == (307, "/live/types/pause?type=mail/eu")
 
@@ -245,8 +245,8 @@ def test_a_progress_file_opens_whole(learner):
     progress = Progress.read(Path())
     assert progress.warning is None
     for name, fields in learner["exercises"].items():
-        assert fields.items() <= progress.packed()["exercises"][name].items()
-    assert learner.get("course", {}).items() <= progress.packed()["course"].items()
+        assert fields.items() <= progress.to_json_values()["exercises"][name].items()
+    assert learner.get("course", {}).items() <= progress.to_json_values()["course"].items()
 
 
 def test_what_has_passed_stays_passed_when_there_are_new_checks(learner):
@@ -257,11 +257,11 @@ def test_what_has_passed_stays_passed_when_there_are_new_checks(learner):
     assert CliRunner().invoke(main, ["solution", "ex02"]).exit_code == 0
 
     progress, starter = Progress.read(Path()), ex02.text("starter.py").encode()
-    progress.note_result(runner.run(ex02, starter, Path("ex02.py")), starter)
-    progress.note_reset(ex02.id)
+    progress.record_result(runner.run(ex02, starter, Path("ex02.py")), starter)
+    progress.record_reset(ex02.id)
     progress.write()
     assert row("ex02").endswith(f"done{note}")
-    assert Progress.read(Path()).next_open(catalogue(), find("ex01")).short == "ex03"
+    assert Progress.read(Path()).find_next_open_exercise(catalogue(), find("ex01")).short == "ex03"
 
 
 @pytest.mark.parametrize("release", releases_with("grade_record.json"))
@@ -284,15 +284,15 @@ def test_an_answer_opens_with_all_its_versions(release, tmp_path):
     answer = OpenAnswer(find("ex18"), file)
 
     assert answer.text == files["answers/ex18_your_own_queue.py"]
-    assert file.previous_task() == 3
-    assert [text.name for text in answer.earlier_texts()] == [
+    assert file.get_previous_task() == 3
+    assert [text.name for text in answer.list_earlier_texts()] == [
         "task-4",
         "task-3",
         "task-2",
         "task-1",
         "backup-1",
     ]
-    answer.go_back("task-2", None)
+    answer.restore_earlier_text("task-2", None)
     assert answer.text == files["answers/.versions/ex18_your_own_queue/task-2.py"]
 
 
@@ -323,7 +323,7 @@ def test_a_project_keeps_its_code_its_pass_and_its_jobs(release, edited, held_ba
     monkeypatch.chdir(tmp_path)
     project = Project()  # brings the given files up to date
     assert project.edited == edited
-    for name, text in given_files().items():
+    for name, text in read_given_files().items():
         assert (folder / name).read_bytes() == (files[name] if name in edited + held_back else text.encode())
         assert (f"`{name}` wasn't updated" in project.text) == (name in held_back)
     assert "It has passed rounds 1 to 7" in project.summary().text

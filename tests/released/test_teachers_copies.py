@@ -9,8 +9,8 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find, load
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.records import CheckResult, Verdict
-from exercises.grader.verify.grading_pool import graded
-from exercises.grader.verify.verify_mistakes import mistake_problems, verdicts_problems
+from exercises.grader.verify.grading_pool import grade_answers
+from exercises.grader.verify.verify_mistakes import list_mistake_problems, list_verdicts_problems
 from tests.exercises.graded_answers import need_server_for
 from tests.released.sources import RELEASES, sources
 
@@ -54,7 +54,7 @@ def test_a_copy_names_its_mistakes_by_todays_labels(copy, name):
     lost = []
     for mistake in copy.misconceptions:
         recorded = mistake.forms[0]
-        successor = original.mistake(mistake.id)
+        successor = original.find_mistake(mistake.id)
         if not recorded.fails or successor is None or successor.forms[0].edits != recorded.edits:
             continue
         fails = {check: successor.forms[0].fails.get(check, how) for check, how in recorded.fails.items()}
@@ -71,21 +71,21 @@ def test_a_copy_names_its_mistakes_by_todays_labels(copy, name):
 def test_a_copy_passes_its_solution(copy):
     """Every check of a released exercise runs on today's harness."""
     need_server_for(copy)
-    (result,) = graded(copy, [copy.text("solution.py")], hosts=1)
+    (result,) = grade_answers(copy, [copy.text("solution.py")], hosts=1)
     assert [check.name for check in result.checks if check.verdict is not Verdict.PASS] == []
 
 
 @pytest.mark.parametrize(("release", "name"), [("232a99b3", "ex07_whole_queue")])
 def test_a_copy_grades_and_names_a_mistake_whose_label_has_a_new_detail(copy):
-    answer = copy.mistake("renewal_may_shorten").applied_to(copy.text("solution.py"))
-    (result,) = graded(copy, [answer], hosts=1)
+    answer = copy.find_mistake("renewal_may_shorten").applied_to(copy.text("solution.py"))
+    (result,) = grade_answers(copy, [answer], hosts=1)
     assert result.diagnosis.misconception == "renewal_may_shorten"
 
 
 @pytest.mark.parametrize(("release", "name"), [("36bba253", "ex08_hhhnnl_and_borrowing")])
 def test_the_verdicts_of_a_copy_are_verified(copy):
-    assert list(mistake_problems(copy, quick=True)) == []
-    assert list(verdicts_problems(copy, quick=True)) == []
+    assert list(list_mistake_problems(copy, quick=True)) == []
+    assert list(list_verdicts_problems(copy, quick=True)) == []
 
 
 @pytest.mark.parametrize(("release", "name"), [("36bba253", "ex08_hhhnnl_and_borrowing")])
@@ -97,7 +97,7 @@ def test_a_copy_with_other_words_in_its_reports_tells_a_mistake_from_one_that_fa
     def diagnosis_of(key):
         answer = solution.replace("(-priority,", f"({key},")
         result = runner.run(load(copy.folder), answer.encode(), PurePath("answer.py"), copies=False)
-        assert result.named(Verdict.FAIL)
+        assert result.list_checks_with_verdict(Verdict.FAIL)
         return result.diagnosis
 
     assert diagnosis_of("0").misconception == "all_alike_within"

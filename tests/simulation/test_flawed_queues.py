@@ -12,7 +12,7 @@ import pytest
 from jobqueue import JobQueue, JobQueueError, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, World, run
 from jobqueue.simulation.flawed import ChecksThenActs
-from jobqueue.simulation.guarantees.checker import MOST_VIOLATIONS
+from jobqueue.simulation.guarantees.checker import MAX_VIOLATIONS
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from jobqueue.simulation.saved_runs.link import decode, encode
 from jobqueue.simulation.saved_runs.playback import Playback
@@ -106,7 +106,7 @@ def test_a_story_of_a_flaw_comes_to_an_end(name: str) -> None:
     world = played(name)
     assert world.next_at() is None
     assert len(world.chronicle) <= 400
-    assert len(world.watch.violations) < MOST_VIOLATIONS
+    assert len(world.watch.violations) < MAX_VIOLATIONS
 
 
 def test_every_lamp_that_can_break_in_a_story_is_known() -> None:

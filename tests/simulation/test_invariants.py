@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from jobqueue import Event, EventKind, Limits, RetryPolicy, WeightedBands
-from jobqueue.simulation.guarantees.checker import MOST_VIOLATIONS, GuaranteeChecker
+from jobqueue.simulation.guarantees.checker import MAX_VIOLATIONS, GuaranteeChecker
 from jobqueue.simulation.scenario import Promises
 
 pytestmark = pytest.mark.slow
@@ -208,6 +208,6 @@ def test_limits() -> None:
 def test_violations_are_bounded() -> None:
     """A queue that does nothing right fills no memory."""
     story = Story().submit()
-    for at in range(MOST_VIOLATIONS + 50):
+    for at in range(MAX_VIOLATIONS + 50):
         story.tell(at, "completed", by="A", shown="x")
-    assert len(story.broken) == MOST_VIOLATIONS
+    assert len(story.broken) == MAX_VIOLATIONS

@@ -14,10 +14,10 @@ import pytest
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.saved_runs import link as links
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
-from jobqueue.simulation.saved_runs.link import LONGEST_CODE, BadLinkError, decode, encode, from_file, to_file
+from jobqueue.simulation.saved_runs.link import MAX_CODE_CHARS, BadLinkError, decode, encode, from_file, to_file
 from jobqueue.simulation.saved_runs.parameters import Parameter, Unit
 from jobqueue.simulation.saved_runs.playback import Playback
-from jobqueue.simulation.saved_runs.recipe import MOST_ENTRIES, MOST_INTERVENTIONS, VERBS, Intervention, Recipe
+from jobqueue.simulation.saved_runs.recipe import MAX_ENTRIES, MAX_INTERVENTIONS, VERBS, Intervention, Recipe
 from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
 from tests.cases import one_in
 from tests.simulation.worlds import FREE_LABS, poke, whole_state
@@ -94,7 +94,7 @@ def test_a_long_story_is_too_long_for_a_link_and_not_for_a_file() -> None:
         text = "".join(chr(0x4E00 + (number * 977 + place * 7919) % 20_000) for place in range(300))
         playback.do("submit", type="mail", payload=text)
     code = encode([playback.recipe])
-    assert len(code) > LONGEST_CODE
+    assert len(code) > MAX_CODE_CHARS
     with pytest.raises(BadLinkError, match="a jobkit link has at most"):
         decode(code)
     assert from_file(to_file([playback.recipe]).encode()) == (playback.recipe,)
@@ -108,7 +108,7 @@ def forged(text: str | bytes, version: int = links.VERSION) -> str:
     squeezed = zlib.compressobj(9, zlib.DEFLATED, -15)
     content = squeezed.compress(text if isinstance(text, bytes) else text.encode()) + squeezed.flush()
     body = urlsafe_b64encode(content).decode().rstrip("=")
-    return f"{version}-{links._checksum(body)}{body}"
+    return f"{version}-{links._compute_checksum(body)}{body}"
 
 
 def story(**more) -> str:
@@ -126,8 +126,8 @@ HOSTILE = {
     "bad letters": "1-abcdef!!!!",
     "other letters": "1-abcdefÄÖ",
     "a blank": GOOD + " ",
-    "not base64": "1-" + links._checksum("A") + "A",
-    "not compressed": "1-" + links._checksum("AAAA") + "AAAA",
+    "not base64": "1-" + links._compute_checksum("A") + "A",
+    "not compressed": "1-" + links._compute_checksum("AAAA") + "AAAA",
     "too long": "1-" + "A" * 5000,
     "newer": forged("[]", 2),
     "far newer": "9999-abcdef",
@@ -174,7 +174,7 @@ HOSTILE = {
     "a submit of a priority of 2**70": story(did=[[0, "submit", {"type": "mail", "priority": 2**70}]]),
     "an intervention of two": story(did=[[0, "crash"]]),
     "interventions in disorder": story(did=[[9, "crash", "A"], [5, "crash", "A"]]),
-    "too many interventions": story(did=[[0, "freeze", "B"]] * (MOST_INTERVENTIONS + 1)),
+    "too many interventions": story(did=[[0, "freeze", "B"]] * (MAX_INTERVENTIONS + 1)),
     "too many jobs": story(did=[[0, "submit", {"type": "mail"}]] * 61),
     "no attempts": story(rules={"max_attempts": 0}),
     "a base above the cap": story(rules={"base_backoff_millis": 9, "max_backoff_millis": 1}),
@@ -219,7 +219,7 @@ def test_a_hostile_or_broken_code_is_refused_with_words_and_little_work(what: st
         b'{"what": "jobkit board", "version": ' + b"9" * 5000 + b"}",
         b"\xff\xfe" + b"x" * 100,
         b"[" * 200_000,
-        b" " * (links.LARGEST_FILE + 1),
+        b" " * (links.MAX_FILE_BYTES + 1),
     ],
     ids=range(13),
 )
@@ -251,7 +251,7 @@ WORK = {
         ),
     ),
     "all interventions there may be": Recipe(
-        "zombie", interventions=(Intervention.of(0, "freeze", {"worker": "B"}),) * MOST_INTERVENTIONS
+        "zombie", interventions=(Intervention.of(0, "freeze", {"worker": "B"}),) * MAX_INTERVENTIONS
     ),
 }
 
@@ -264,7 +264,7 @@ def test_the_work_that_a_link_can_ask_for_is_bounded(what: str) -> None:
         world = decode(code)[0].replay()
     calls = sum(entry.callcount for entry in profile.getstats())
     assert calls < 11_000_000  # the idle polls take about 9 million
-    assert len(world.chronicle) < MOST_ENTRIES + 100
+    assert len(world.chronicle) < MAX_ENTRIES + 100
 
 
 def test_every_parameter_is_explained_and_takes_its_own_default() -> None:

@@ -6,7 +6,7 @@ from functools import cache
 import pytest
 
 from jobqueue.simulation.load import PRESETS, LoadRun, LoadSettings, Sample, simulate, verdict_of
-from jobqueue.simulation.load.run import _arrivals
+from jobqueue.simulation.load.run import _generate_job_arrivals
 
 pytestmark = pytest.mark.slow
 
@@ -48,7 +48,7 @@ def test_the_verdict_names_the_outcome_and_no_job_is_missing(preset, changes, wo
     last = run.samples[-1]
     assert verdict_of(run).word == word
     assert words.format(dead=last.dead) in str(verdict_of(run))
-    assert last.backlog + last.running + last.done + last.dead == len(_arrivals(run.settings, 1))
+    assert last.backlog + last.running + last.done + last.dead == len(_generate_job_arrivals(run.settings, 1))
 
 
 def test_the_quiet_tenant_waits_behind_the_burst_unless_tenants_take_turns():
@@ -64,7 +64,7 @@ def test_a_long_wait_behind_a_neighbour_is_unfair_and_bos_jobs_are_counted():
     sample = run_of("noisy").samples[40]
     since_the_burst = [
         at
-        for at, tenant in _arrivals(PRESETS["noisy"].settings, 1)
+        for at, tenant in _generate_job_arrivals(PRESETS["noisy"].settings, 1)
         if tenant == "bo" and 20_000 <= at <= 40_000
     ]
     assert (sample.bo_early, sample.bo_late) == (0, len(since_the_burst))

@@ -13,7 +13,7 @@ from jobqueue import JobQueueError
 from jobqueue.simulation import SCENARIOS, World
 from jobqueue.simulation.saved_runs.link import decode, encode, from_file, to_file
 from jobqueue.simulation.saved_runs.playback import Playback
-from jobqueue.simulation.saved_runs.recipe import MOST_ENTRIES, Recipe
+from jobqueue.simulation.saved_runs.recipe import MAX_ENTRIES, Recipe
 from tests.cases import one_in
 from tests.simulation.worlds import keys, played, poke, walk, whole_state
 
@@ -97,7 +97,7 @@ def test_a_refusal_that_the_queue_remembers_is_written_down() -> None:
 def test_a_full_story_goes_no_further() -> None:
     """At its limit a story stands still wherever it is sent, and a replay comes to the same."""
     playback = Playback(Recipe("zombie"))
-    while len(playback.world.chronicle) < MOST_ENTRIES:
+    while len(playback.world.chronicle) < MAX_ENTRIES:
         playback.world.freeze("B")
         playback.world.thaw("B")
     assert not playback.step()

@@ -322,6 +322,6 @@ def count(root: ET.Element, cls: str) -> int:
     ],
 )
 def test_an_axis_has_round_ticks_from_its_begin_to_its_end(begin, end, pixels, seconds):
-    ticks = TimeAxis([], end, begin)._round_ticks(pixels)
+    ticks = TimeAxis([], end, begin)._build_default_ticks(pixels)
     assert [tick.at for tick in ticks] == [1000 * second for second in seconds]
     assert [tick.words[0].split() for tick in ticks] == [[str(second), "s"] for second in seconds]

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from jobqueue import RetryPolicy
 from jobqueue.simulation import SCENARIOS, Habits, Mishap, MishapKind, Outage, Scenario, Task, World, run
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
-from jobqueue.simulation.saved_runs.playback import REFUSALS, Playback
+from jobqueue.simulation.saved_runs.playback import REJECTION_ERRORS, Playback
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from jobqueue.simulation.scenarios import GUIDES, VARIANTS
@@ -134,7 +134,7 @@ def poke(playback: Playback, verb: str, arguments: dict[str, Any]) -> None:
     """Do something; a refusal is as good as a success."""
     try:
         playback.do(verb, **arguments)
-    except REFUSALS:
+    except REJECTION_ERRORS:
         return
 
 

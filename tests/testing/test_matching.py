@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from jobqueue.testing.verdict.matching import _maximum_matching
+from jobqueue.testing.verdict.matching import _find_maximum_matching
 
 pytestmark = pytest.mark.slow
 
@@ -16,4 +16,4 @@ def test_a_chain_of_exchanges_can_be_longer_than_the_recursion_limit():
         return effect == 0 if pattern == last else effect in {pattern, pattern + 1}
 
     moved_on = {pattern + 1: pattern for pattern in range(last)}
-    assert _maximum_matching(last + 1, last + 1, fits) == {0: last, **moved_on}
+    assert _find_maximum_matching(last + 1, last + 1, fits) == {0: last, **moved_on}

@@ -70,7 +70,7 @@ class Visitor:
 
     @property
     def followed(self):
-        return self.world.drawer.job
+        return self.world.drawer.followed_job
 
     @property
     def is_held(self):

@@ -6,7 +6,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from jobqueue import ManualClock
-from webui.own.picture import picture_of
+from webui.own.picture import build_picture_context
 from webui.own.server import OwnBoards
 
 
@@ -38,7 +38,7 @@ class Page:
     def __init__(self, notebook, queue, workers=0, function=None):
         self.notebook = notebook
         self.secret, self.watch = notebook.boards.watch(queue)
-        self.watch.staff(workers, function, 5000)
+        self.watch.set_up_workers(workers, function, 5000)
 
     def press(self, *moves):
         """Make the moves, or else only look; return the page's words."""
@@ -57,5 +57,5 @@ class Page:
         raise AssertionError(text)
 
     def jobs_at(self, place):
-        chips = sorted(picture_of(self.watch)["chips"], key=lambda chip: chip.position)
+        chips = sorted(build_picture_context(self.watch)["chips"], key=lambda chip: chip.position)
         return [chip.job.id for chip in chips if chip.place == place]

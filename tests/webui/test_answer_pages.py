@@ -18,9 +18,9 @@ from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Ver
 from tests.children import Child
 from tests.webui.pages import Parsed, words
 from webui import cli, create_app
-from webui.answers.runs import MOST_RECORDINGS, Recordings
-from webui.cli.board_link import watch_line
-from webui.server import listen, serving
+from webui.answers.runs import MAX_RECORDINGS, Recordings
+from webui.cli.board_link import format_failure_link
+from webui.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -213,7 +213,7 @@ def test_only_our_own_pages_may_run_an_answer(learner: FlaskClient) -> None:
 def test_recordings_are_bounded() -> None:
     """The oldest goes."""
     shelf = Recordings()
-    names = [shelf.keep(object()) for _ in range(MOST_RECORDINGS + 3)]  # type: ignore[arg-type]
+    names = [shelf.add(object()) for _ in range(MAX_RECORDINGS + 3)]  # type: ignore[arg-type]
     assert [shelf.find(name) is None for name in names].count(True) == 3
     assert shelf.find(names[0]) is None
 
@@ -227,12 +227,12 @@ def test_the_terminal_says_where_to_watch(folder: Path, monkeypatch: pytest.Monk
     app = create_app({"WORK_FOLDER": str(folder)})
     sock = listen("127.0.0.1", 0)
     port = sock.getsockname()[1]
-    with serving(app, sock):
+    with serve_in_background(app, sock):
         monkeypatch.setenv("JOBKIT_BOARD", f"http://127.0.0.1:{port}")
         result = runner.run(EX03, BY_ID.encode(), folder, copies=False)
-        line = watch_line(EX03, result)
+        line = format_failure_link(EX03, result)
         assert line == f"Watch it: http://127.0.0.1:{port}/answers/ex03?check=made_up_token"
-        other = watch_line(EX03, result, folder / "somewhere else")
+        other = format_failure_link(EX03, result, folder / "somewhere else")
         assert other is not None
         assert "`jobkit board`, then" in other
 
@@ -308,7 +308,7 @@ def failed(exercise: Exercise, check: str, scenario: str | None, verdict: Verdic
 def test_every_failure_leads_to_a_page_that_is_there(exercise: Exercise, visitor: FlaskClient) -> None:
     """Where the board can play the check, to the learner's own story; else to the exercise's scenario."""
     for check in exercise.checks:
-        line = watch_line(exercise, failed(exercise, check.name, None))
+        line = format_failure_link(exercise, failed(exercise, check.name, None))
         assert line is not None
         own = f"Watch it: {STARTED}/answers/{exercise.short}?check={check.name}"
         if exercise.short == "ex18":
@@ -334,7 +334,7 @@ def test_a_known_mistake_leads_to_the_queue_that_makes_it() -> None:
     """If the learner's own story cannot be shown: where threads meet, and where inputs are hidden."""
     ex07 = find("ex07")
     hidden = next(check.name for check in ex07.checks if check.task != 1)
-    line = watch_line(ex07, failed(ex07, hidden, "flawed_backoff"))
+    line = format_failure_link(ex07, failed(ex07, hidden, "flawed_backoff"))
     assert line == f"Watch that common cause: {STARTED}/scenarios/flawed_backoff"
 
 
@@ -346,7 +346,7 @@ def test_an_address_that_is_none_is_named_as_given(address: str, monkeypatch: py
     """A check of an answer has its report, whatever the variable holds."""
     monkeypatch.setenv("JOBKIT_BOARD", address)
     ex06 = find("ex06")
-    line = watch_line(ex06, failed(ex06, ex06.checks[0].name, "flawed_by_id"))
+    line = format_failure_link(ex06, failed(ex06, ex06.checks[0].name, "flawed_by_id"))
     assert line is not None
     assert f"`jobkit board`, then {address.rstrip('/')}/scenarios/flawed_by_id" in line
 
@@ -355,9 +355,9 @@ def test_an_address_that_is_none_is_named_as_given(address: str, monkeypatch: py
 def test_what_was_stopped_or_not_begun_leads_nowhere() -> None:
     """There is no story to tell, unless it is the answer's own up to that step."""
     ex06, ex03 = find("ex06"), find("ex03")
-    assert watch_line(ex06, failed(ex06, ex06.checks[0].name, None, Verdict.STOPPED)) is None
-    assert watch_line(ex03, Result(ex03.id, "x.py", ())) is None
-    own = watch_line(ex03, failed(ex03, ex03.checks[0].name, None, Verdict.STOPPED))
+    assert format_failure_link(ex06, failed(ex06, ex06.checks[0].name, None, Verdict.STOPPED)) is None
+    assert format_failure_link(ex03, Result(ex03.id, "x.py", ())) is None
+    own = format_failure_link(ex03, failed(ex03, ex03.checks[0].name, None, Verdict.STOPPED))
     assert own is not None
     assert "/answers/ex03?check=" in own
 
@@ -368,7 +368,7 @@ def test_a_running_board_is_named_without_more_words(monkeypatch: pytest.MonkeyP
     sock = listen("127.0.0.1", 0)
     port = sock.getsockname()[1]
     ex06 = find("ex06")
-    with serving(create_app({"WORK_FOLDER": str(tmp_path)}), sock):
+    with serve_in_background(create_app({"WORK_FOLDER": str(tmp_path)}), sock):
         monkeypatch.setenv("JOBKIT_BOARD", f"http://127.0.0.1:{port}")
-        line = watch_line(ex06, failed(ex06, ex06.checks[0].name, "flawed_by_id"))
+        line = format_failure_link(ex06, failed(ex06, ex06.checks[0].name, "flawed_by_id"))
     assert line == f"Watch that common cause: http://127.0.0.1:{port}/scenarios/flawed_by_id"

@@ -22,7 +22,7 @@ from tests.recipes import blocks
 from webui import create_app
 from webui.jupyter import proxy, webui_jobkit
 from webui.jupyter.copies import NOTEBOOKS, copy_lessons
-from webui.jupyter.own_board import own_board
+from webui.jupyter.own_board import create_own_board
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(os.name != "posix", reason="needs Unix sockets")]
 
@@ -219,7 +219,7 @@ def test_only_a_person_keeps_the_server_alive(learner):
 @pytest.fixture
 def board(tmp_path, monkeypatch):
     monkeypatch.setenv(proxy.LESSONS_VARIABLE, "")  # the board sets it
-    client = own_board(tmp_path, "/user/ada/", "key").test_client()
+    client = create_own_board(tmp_path, "/user/ada/", "key").test_client()
     client.environ_base[f"HTTP_{proxy.ROLE_HEADER.upper()}"] = proxy.LEARNER
     return client
 

@@ -16,7 +16,7 @@ from tests.worker.boards import own_data, said_at_start
 from webui import create_app
 from webui.cli import board_link
 from webui.running_boards import editor_key, noted, noted_addresses, with_key
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 
 pytestmark = pytest.mark.slow
 
@@ -35,7 +35,7 @@ def own_home(tmp_path, monkeypatch):
 @contextmanager
 def board(folder, port=0):
     sock = listen("127.0.0.1", port)
-    with serving(create_app({"WORK_FOLDER": str(folder)}), sock):
+    with serve_in_background(create_app({"WORK_FOLDER": str(folder)}), sock):
         yield f"http://127.0.0.1:{sock.getsockname()[1]}/"
 
 
@@ -43,16 +43,16 @@ def test_without_a_board_no_port_is_tried_or_named(tmp_path, monkeypatch):
     tried = []
     monkeypatch.setattr(http.client.HTTPConnection, "connect", tried.append)
     monkeypatch.setattr(socket.socket, "bind", lambda _, address: tried.append(address))
-    assert (board_link.watch_line(EX03, FAILED, tmp_path), tried) == (NO_LINK, [])
+    assert (board_link.format_failure_link(EX03, FAILED, tmp_path), tried) == (NO_LINK, [])
 
 
 def test_of_the_users_boards_the_one_for_this_folder_is_linked(tmp_path):
     with ExitStack() as running:
         other, mine = (running.enter_context(board(folder)) for folder in (tmp_path / "other", tmp_path))
         running.enter_context(noted(other))
-        assert board_link.watch_line(EX03, FAILED, tmp_path) == NO_LINK
+        assert board_link.format_failure_link(EX03, FAILED, tmp_path) == NO_LINK
         running.enter_context(noted(mine))
-        line = board_link.watch_line(EX03, FAILED, tmp_path)
+        line = board_link.format_failure_link(EX03, FAILED, tmp_path)
     assert line == f"Watch it: {mine}answers/ex03?check=made_up_token"
     assert noted_addresses() == []
 
@@ -81,9 +81,9 @@ def test_a_killed_boards_port_is_not_linked_when_another_board_takes_it(tmp_path
     with Child(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as ours:
         try:
             said_at_start(ours)
-            running = board_link.watch_line(EX03, FAILED, tmp_path)
+            running = board_link.format_failure_link(EX03, FAILED, tmp_path)
         finally:
             ours.kill()
     assert running.startswith(f"Watch it: http://127.0.0.1:{port}/answers/ex03")
     with board(tmp_path, port):
-        assert board_link.watch_line(EX03, FAILED, tmp_path) == NO_LINK
+        assert board_link.format_failure_link(EX03, FAILED, tmp_path) == NO_LINK

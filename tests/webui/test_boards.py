@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.saved_runs.link import LONGEST_CODE
-from jobqueue.simulation.saved_runs.recipe import MOST_INTERVENTIONS, Intervention, Recipe
+from jobqueue.simulation.saved_runs.link import MAX_CODE_CHARS
+from jobqueue.simulation.saved_runs.recipe import MAX_INTERVENTIONS, Intervention, Recipe
 from tests.cases import one_in
 from tests.webui.pages import BoardClient, Parsed, words
 from webui import create_app
@@ -167,10 +167,10 @@ def test_a_fork_is_the_same_up_to_now_and_stands_beside(app: Flask) -> None:
 @pytest.mark.parametrize("name", ["flawed_late_by_one", "flawed_tenants", "zombie"])
 def test_a_fork_stands_where_it_was_made(name: str) -> None:
     """A flawed queue has the right one beside it, with steps of its own; a fork has not."""
-    board = Board.start((Recipe(name),))
+    board = Board.at_start((Recipe(name),))
     for position in range(1, len(board.story.steps) + 1):
-        at = Board.of(board.recipes, {"position": str(position)})
-        fork = changes.fork(at)
+        at = Board.from_query(board.recipes, {"position": str(position)})
+        fork = changes.fork_branch(at)
         shown = [step[0].text for step in at.story.steps[:position] if step[0]]
         assert [step[0].text for step in fork.story.steps[: fork.position] if step[0]] == shown
 
@@ -180,10 +180,10 @@ def test_a_branch_beside_another_counts_its_own_interventions() -> None:
     did = [Intervention.of(at, verb, {"worker": "A"}) for at, verb in ((2000, "crash"), (33_000, "restart"))]
     recipes = Recipe("zombie"), Recipe("zombie", interventions=tuple(did))
     for first, applied in ((recipes, 0), (recipes[::-1], 2)):
-        end = Board.of(first, {"position": "999", "beside": "1"})
+        end = Board.from_query(first, {"position": "999", "beside": "1"})
         assert end.recipe_so_far.applied == applied
         for position in range(end.position):
-            assert Board.of(first, {"position": str(position), "beside": "1"}).recipe_so_far.replay()
+            assert Board.from_query(first, {"position": str(position), "beside": "1"}).recipe_so_far.replay()
 
 
 def test_other_rules_play_from_the_beginning(app: Flask) -> None:
@@ -203,14 +203,14 @@ def test_branches_and_interventions_are_bounded(app: Flask) -> None:
     assert "at most 6 forks" in client.refused("fork")
     client = BoardClient(app, "zombie", 4)
     refused, dice = "", Random(7)  # noqa: S311 - texts that can't be packed into fewer bytes
-    for _ in range(MOST_INTERVENTIONS + 1):
+    for _ in range(MAX_INTERVENTIONS + 1):
         job = {"type": "mail", "payload": f"{dice.getrandbits(2400):x}"}
         if client.answer("submit", **job).status_code != 200:
             refused = client.refused("submit", **job)
             break
         client.do("submit", **job)
     assert re.search("too long|limit", refused)
-    assert len(client.base) <= LONGEST_CODE + len("/b/")
+    assert len(client.base) <= MAX_CODE_CHARS + len("/b/")
 
 
 # -- the address -----------------------------------------------------------------------------------------
@@ -279,6 +279,6 @@ def test_the_saved_test_passes(app: Flask, tmp_path) -> None:
 def test_a_board_of_every_story_starts_and_ends() -> None:
     """At its end it says why nothing more happens."""
     for name in SCENARIOS:
-        board = Board.start((Recipe(name),))
+        board = Board.at_start((Recipe(name),))
         assert board.position == 0
         assert board.story.ending

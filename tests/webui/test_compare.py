@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from webui.cli import main
 from webui.compare import driver
 from webui.compare.outcome import FAILED, LOOPS, LOST, NEVER, ONCE, REPEATED, STUCK
-from webui.compare.recorded import recorded, recorded_runs, save
+from webui.compare.recorded import recorded, recorded_runs, save_recorded_runs
 from webui.compare.systems import STORIES, SYSTEMS
 
 pytestmark = pytest.mark.slow
@@ -66,21 +66,21 @@ def check(run, outcome):
         return  # one in 1,000 of Dramatiq's commands finds the dead worker, and this run had one
     assert run.outcome == outcome, "\n".join([run.title, *map(run.sentence, run.lines)])
     if run.story == "zombie" and outcome == REPEATED:
-        assert run.kept_result == KEEPS.get(run.system, "")
+        assert run.stored_result_owner == KEEPS.get(run.system, "")
 
 
 @pytest.fixture
 def live(monkeypatch):
     """Return a function that plays a story, and checks that it leaves no process behind."""
     monkeypatch.delenv("JOBKIT_COMPARE", raising=False)
-    if why := driver.why_not_live("celery"):
+    if why := driver.describe_why_cannot_run("celery"):
         (pytest.fail if os.environ.get("CI") and os.name == "posix" else pytest.skip)(why)
     import psutil  # noqa: PLC0415 - it comes with the extra
 
     def play(system, story, settings):
         before, started = set(psutil.Process().children(recursive=True)), set()
         try:
-            return driver.play(
+            return driver.run_experiment(
                 system, story, settings, lambda _: started.update(psutil.Process().children(recursive=True))
             )
         finally:
@@ -125,7 +125,7 @@ def test_every_claim_holds_live(live, rewrite):
     for run, claim in zip(runs, CLAIMS, strict=True):
         check(run, claim[-1])
     if rewrite:
-        save(runs)
+        save_recorded_runs(runs)
 
 
 def compare(*arguments):

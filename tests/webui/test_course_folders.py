@@ -12,7 +12,7 @@ from exercises.grader.judging.answers import LESSON_PACKAGE
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises.own_queue_stages import STARTER
 from tests.patience import until
-from webui.jupyter.course_folders import FIRST_LESSON, lessons_folder, work_folder_below
+from webui.jupyter.course_folders import FIRST_LESSON, choose_work_folder, find_lessons_folder
 
 ANSWER = "answers/ex18_your_own_queue.py"
 
@@ -31,7 +31,7 @@ def clone(folder, *, answer=None, file=ANSWER, points=0, finished=()):
 
 
 def chosen(home):
-    return work_folder_below(home).relative_to(home).as_posix(), lessons_folder(home)
+    return choose_work_folder(home).relative_to(home).as_posix(), find_lessons_folder(home)
 
 
 @pytest.mark.parametrize("other_name", [".", "a", "z"])

@@ -17,7 +17,7 @@ from jobqueue.simulation.animation.beat_texts import in_stage_words
 from jobqueue.simulation.drawing.bar_chart import BarChart, Row
 from jobqueue.simulation.narration import narrate
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
-from jobqueue.simulation.saved_runs.recipe import MOST_PAYLOAD, Recipe
+from jobqueue.simulation.saved_runs.recipe import MAX_PAYLOAD_CHARS, Recipe
 from jobqueue.simulation.units import in_seconds
 from tests.cases import one_in
 from tests.simulation.worlds import played
@@ -135,7 +135,7 @@ def test_a_flawed_queue_can_be_asked_after_it_broke(app: Flask, name: str) -> No
 
 def test_a_worker_with_a_slash_in_its_name_has_a_card(app: Flask) -> None:
     """The free lab takes any name."""
-    board = Board.start((Recipe(FREE, free=FreeLab(workers=(Habits("eu/1"),))),))
+    board = Board.at_start((Recipe(FREE, free=FreeLab(workers=(Habits("eu/1"),))),))
     answer = app.test_client().get(f"/b/{board.code}/workers/eu%2F1")
     assert (answer.status_code, "eu/1" in words(answer.text)) == (200, True)
 
@@ -151,7 +151,7 @@ def test_every_button_can_be_pressed(app: Flask) -> None:
     """Whatever a card offers can be done; between steps of one instant it is done after them all."""
     for position in range(1, 20):
         client = BoardClient(app, "zombie", position)
-        if client.board.at_instant(client.at).position > position:
+        if client.board.seek_to_time(client.at).position > position:
             continue
         jobs = client.board.scene.jobs
         for path in [*(f"/jobs/{job}" for job in jobs), "/workers/A", "/workers/B"]:
@@ -307,16 +307,16 @@ def test_no_bar_is_longer_than_its_rail() -> None:
 
 
 def test_a_long_history_shows_its_latest_attempts(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(drawers, "MOST_ATTEMPTS", 2)
-    board = Board.of((Recipe("backoff"),), {"position": "999"})
-    shown = drawers.job_variables(board, "J1")
+    monkeypatch.setattr(drawers, "MAX_SHOWN_ATTEMPTS", 2)
+    board = Board.from_query((Recipe("backoff"),), {"position": "999"})
+    shown = drawers.build_job_context(board, "J1")
     assert (shown["older"], list(shown["attempts"])) == (4, list(board.queue.history("J1")[4:]))
 
 
 def test_a_payload_of_the_greatest_length_is_submitted(app: Flask) -> None:
     client = BoardClient(app, "zombie", 2)
-    assert "the limit" in client.refused("submit", type="mail", payload="x" * (MOST_PAYLOAD + 1))
-    assert "J2" in client.do("submit", type="mail", payload="x" * MOST_PAYLOAD).scene.jobs
+    assert "the limit" in client.refused("submit", type="mail", payload="x" * (MAX_PAYLOAD_CHARS + 1))
+    assert "J2" in client.do("submit", type="mail", payload="x" * MAX_PAYLOAD_CHARS).scene.jobs
 
 
 def test_refused_settings_come_back_as_typed_with_the_wrong_field_marked(app: Flask) -> None:

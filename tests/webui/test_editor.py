@@ -11,14 +11,14 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from exercises.files import mode_of
+from exercises.files import find_file_mode
 from exercises.grader.checking import check_answer
-from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile
+from exercises.grader.judging.answers import MAX_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.catalogue import find
 from tests.exercises.own_queue_stages import STARTER, after_task
 from webui import create_app, running_boards
 from webui.cli import main
-from webui.cli.serve import own_link
+from webui.cli.serve import add_editor_key
 from webui.running_boards import editor_key, with_key
 from webui.workbench import editing
 from webui.workbench.bench import Workbench
@@ -53,17 +53,19 @@ class Editor:
 
     @property
     def backups(self):
-        return [path.read_bytes() for path in self.answer.backups().values()]
+        return [path.read_bytes() for path in self.answer.list_backups().values()]
 
     @property
     def first_passes(self):
-        return {task: path.read_text(encoding="utf-8") for task, path in self.answer.first_passes().items()}
+        return {
+            task: path.read_text(encoding="utf-8") for task, path in self.answer.list_passing_versions().items()
+        }
 
 
 @pytest.fixture
 def editor(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(Workbench, "revision", lambda *_, **__: None)  # these tests need no verdict
+    monkeypatch.setattr(Workbench, "load_revision", lambda *_, **__: None)  # these tests need no verdict
     return Editor(tmp_path)
 
 
@@ -103,7 +105,7 @@ def test_no_page_has_the_key_and_a_pinned_one_has_no_editor(editor):
 
 
 def test_a_key_is_new_at_each_start_private_and_only_for_its_own_board(tmp_path, monkeypatch):
-    monkeypatch.setattr(running_boards, "_notes", lambda: tmp_path)
+    monkeypatch.setattr(running_boards, "_get_boards_folder", lambda: tmp_path)
     monkeypatch.delenv("JPY_PARENT_PID", raising=False)
     board = "http://127.0.0.1:8123/"
     with editor_key(board) as earlier:
@@ -115,15 +117,15 @@ def test_a_key_is_new_at_each_start_private_and_only_for_its_own_board(tmp_path,
         assert with_key("http://elsewhere:8123/") == "http://elsewhere:8123/"
         with monkeypatch.context() as another_program:
             another_program.setattr(running_boards, "_OWN_KEYS", {})
-            assert own_link(f"{board}build") == f"{board}build#key={key}"
+            assert add_editor_key(f"{board}build") == f"{board}build#key={key}"
             another_program.setenv("JPY_PARENT_PID", "1")  # as for `!jobkit build` in a notebook
-            assert own_link(board) == board
+            assert add_editor_key(board) == board
     assert with_key(board) == board
 
 
 def test_a_board_that_cannot_write_its_key_still_prints_it(tmp_path, monkeypatch):
     (tmp_path / "keys").touch()
-    monkeypatch.setattr(running_boards, "_notes", lambda: tmp_path)
+    monkeypatch.setattr(running_boards, "_get_boards_folder", lambda: tmp_path)
     with editor_key("http://127.0.0.1:8123/") as key:
         assert with_key("http://127.0.0.1:8123/").endswith(key)
 
@@ -190,10 +192,10 @@ def test_a_character_that_the_encoding_lacks_is_named(editor, content, text, sai
     assert editor.file.read_bytes() == content
 
 
-@pytest.mark.parametrize(("more", "status"), [(0, 200), (1, 413), (10 * LARGEST_ANSWER_BYTES, 413)])
+@pytest.mark.parametrize(("more", "status"), [(0, 200), (1, 413), (10 * MAX_ANSWER_BYTES, 413)])
 def test_a_text_can_be_as_large_as_an_answer(editor, more, status):
     editor.open(b"mine\n")
-    response = editor.save("\x01" * (LARGEST_ANSWER_BYTES + more))
+    response = editor.save("\x01" * (MAX_ANSWER_BYTES + more))
     assert response.status_code == status
     if more:
         assert "256 KB" in response.json["problem"]
@@ -202,7 +204,7 @@ def test_a_text_can_be_as_large_as_an_answer(editor, more, status):
 
 @pytest.mark.parametrize(
     ("content", "said"),
-    [(b"#" * (LARGEST_ANSWER_BYTES + 1), "larger than 256 KB"), ("mine".encode("utf-16")[:-1], "isn't valid")],
+    [(b"#" * (MAX_ANSWER_BYTES + 1), "larger than 256 KB"), ("mine".encode("utf-16")[:-1], "isn't valid")],
     ids=["too large", "cut short"],
 )
 def test_a_file_that_a_save_would_damage_does_not_open(editor, content, said):
@@ -262,22 +264,25 @@ def test_a_link_stays_a_link_and_a_private_file_private(editor, tmp_path):
 
 
 def modes_of_copies(answer):
-    return [mode_of(path) for path in (*answer.backups().values(), *answer.first_passes().values())]
+    return [
+        find_file_mode(path)
+        for path in (*answer.list_backups().values(), *answer.list_passing_versions().values())
+    ]
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="modes")
 @pytest.mark.parametrize("mode", [0o600, 0o640, 0o644], ids=oct)
 def test_a_copy_is_as_readable_as_the_answer(editor, mode):
     editor.open(b"mine\n")
-    allowed_by_the_umask = mode_of(editor.file)
+    allowed_by_the_umask = find_file_mode(editor.file)
     editor.file.chmod(mode)
-    editor.answer.keep_first_pass(1, b"mine\n")
+    editor.answer.save_passing_version(1, b"mine\n")
     editor.ask("go-back", name="starter", draft="unsaved\n")
     assert modes_of_copies(editor.answer) == [mode & allowed_by_the_umask] * 3
-    assert mode_of(editor.file) == mode
+    assert find_file_mode(editor.file) == mode
 
     editor.answer.reset(EXERCISE)
-    assert mode_of(editor.file) == mode & allowed_by_the_umask
+    assert find_file_mode(editor.file) == mode & allowed_by_the_umask
 
 
 @pytest.mark.slow
@@ -294,7 +299,7 @@ def test_a_check_makes_the_earlier_copies_of_a_private_answer_private(editor):
 def test_the_copies_of_a_linked_answer_are_private(editor, tmp_path):
     editor.open(b"mine\n")
     editor.file.symlink_to(editor.file.rename(tmp_path / "mine.py"))
-    assert mode_of(editor.answer.back_up(b"mine\n")) == 0o600
+    assert find_file_mode(editor.answer.back_up(b"mine\n")) == 0o600
 
 
 def test_a_read_only_file_is_not_replaced(editor, monkeypatch):
@@ -316,7 +321,7 @@ def test_on_a_full_disk_a_save_says_so_and_the_file_stays(editor, monkeypatch):
 
 def test_going_back_keeps_the_file_and_the_draft_each_once(editor):
     editor.open(b"saved\r\n")
-    editor.answer.keep_first_pass(1, b"passed\n")
+    editor.answer.save_passing_version(1, b"passed\n")
     reply = editor.ask("go-back", name="task-1", draft="typed\n").json
     assert editor.file.read_bytes() == b"passed\r\n"
     assert [earlier["name"] for earlier in reply["earlier"]] == ["task-1", "backup-2", "backup-1"]
@@ -336,7 +341,7 @@ def test_going_back_to_the_saved_text_keeps_the_draft_and_leaves_the_file(editor
 
 def test_each_earlier_text_has_a_title(editor):
     editor.open(b"saved\n")
-    editor.answer.keep_first_pass(2, b"passed\n")
+    editor.answer.save_passing_version(2, b"passed\n")
     editor.answer.back_up(b"typed\n")
     assert [earlier["title"] for earlier in editor.open()["earlier"]] == [
         "First version that passed task 2",
@@ -367,7 +372,7 @@ def test_an_unknown_task_is_not_found(editor):
 
 
 def test_a_deleted_file_can_go_back_to_its_first_pass(editor):
-    editor.answer.keep_first_pass(1, b"passed\n")
+    editor.answer.save_passing_version(1, b"passed\n")
     editor.ask("open", creates="yes")
     assert editor.ask("go-back", name="task-1").json["text"] == "passed\n"
 

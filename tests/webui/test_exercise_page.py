@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from exercises import OWN_EXERCISES
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import catalogue, find, load
-from exercises.grader.judging.stubs import first_method
+from exercises.grader.judging.stubs import find_starting_method
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from tests.cases import weekly_except
@@ -26,9 +26,9 @@ from tests.webui.exercise_tab import Page, right
 from tests.webui.pages import words
 from webui import create_app
 from webui.cli import main
-from webui.server import listen, serving
+from webui.server import listen, serve_in_background
 from webui.workbench import revisions
-from webui.workbench.given_types import types_of
+from webui.workbench.given_types import list_types_and_tables
 from webui.workbench.trials import run_example
 
 WITHOUT_SCENES = [exercise.short for exercise in catalogue() if exercise.short not in {"ex18", "ex19"}]
@@ -72,7 +72,7 @@ def test_each_example_prints_its_comments(work, name):
     for task in exercise.tasks:
         output = run_example(exercise, Answer(right(name), work / "answer.py"), task.number)
         printed = [line for line in output.printed.splitlines() if " raised " not in line]
-        assert printed == re.findall(r"(?m)^print\(.*  # (.*)", tasks.example(exercise, task.number))
+        assert printed == re.findall(r"(?m)^print\(.*  # (.*)", tasks.read_example(exercise, task.number))
         assert output.problem == ""
 
 
@@ -97,8 +97,8 @@ def test_an_example_that_fails_drops_its_schema(work):
 def test_the_editor_opens_at_a_function_of_the_starter():
     for exercise in catalogue():
         for task in exercise.tasks:
-            assert f"def {first_method(exercise, task)}(" in exercise.text("starter.py")
-    assert [first_method(find("ex11"), task) for task in find("ex11").tasks] == [
+            assert f"def {find_starting_method(exercise, task)}(" in exercise.text("starter.py")
+    assert [find_starting_method(find("ex11"), task) for task in find("ex11").tasks] == [
         "claim",
         "claim",
         "complete",
@@ -108,7 +108,7 @@ def test_the_editor_opens_at_a_function_of_the_starter():
 
 @pytest.mark.slow
 def test_the_given_types_have_a_tables_columns():
-    lease, table = types_of(find("ex11"))
+    lease, table = list_types_and_tables(find("ex11"))
     assert (lease.name, table.name) == ("Lease", "table jobs")
     assert " ".join(table.fields) == (
         "number type payload status attempts generation run_at lease_until worker_id last_error"
@@ -167,7 +167,7 @@ def test_going_back_to_the_starter_reaches_the_progress(work):
 @pytest.mark.slow
 def test_a_run_shows_the_tabs_failure_first_and_says_why_the_report_then_changes(work, monkeypatch):
     may_go_on = Event()
-    note = revisions.Revision._note
+    note = revisions.Revision._record_check_result
 
     def pause_after_a_failure(revision, results, result):
         note(revision, results, result)
@@ -176,7 +176,7 @@ def test_a_run_shows_the_tabs_failure_first_and_says_why_the_report_then_changes
 
     page = Page(work, "ex18", task=4)
     page.result()
-    monkeypatch.setattr(revisions.Revision, "_note", pause_after_a_failure)
+    monkeypatch.setattr(revisions.Revision, "_record_check_result", pause_after_a_failure)
     too_long = after_task(4).replace("(job.attempts - 1)", "job.attempts")
     page.edit("save", text=too_long.replace("= JobStatus.SUCCEEDED", "= JobStatus.DEAD"), replace="yes")
     until(lambda: 'data-failed="yes"' in page.post())
@@ -231,7 +231,9 @@ def test_the_verdict_is_there_before_the_picture(work, monkeypatch):
         revisions, "record_figure", lambda *args: may_draw.wait(PATIENCE) and record_figure(*args)
     )
     page = Page(work, "ex08", task=2)
-    page.edit("save", text=page.exercise.mistake("strict_priority").applied_to(right("ex08")), replace="yes")
+    page.edit(
+        "save", text=page.exercise.find_mistake("strict_priority").applied_to(right("ex08")), replace="yes"
+    )
     until(lambda: "checks pass" in page.post())
     meanwhile = page.html
     may_draw.set()
@@ -354,7 +356,10 @@ def test_the_command_and_a_lessons_end_lead_to_the_running_board(work, monkeypat
 
     monkeypatch.setattr(progress, "has_reader", lambda: True)
     monkeypatch.setattr(progress, "folder", lambda: work)
-    with closing(listen("127.0.0.1", 0)) as sock, serving(create_app({"WORK_FOLDER": str(work)}), sock):
+    with (
+        closing(listen("127.0.0.1", 0)) as sock,
+        serve_in_background(create_app({"WORK_FOLDER": str(work)}), sock),
+    ):
         board = f"http://127.0.0.1:{sock.getsockname()[1]}"
         monkeypatch.setenv("JOBKIT_BOARD", board)
         assert f'href="{board}/build?exercise=ex09"' in progress.finish("07").html
@@ -374,8 +379,8 @@ def test_a_learners_only_test_that_never_ends_is_shown_with_its_line(work):
 def test_a_tasks_block_of_sql_stays_among_its_rules(tmp_path):
     (tmp_path / "task.md").write_text("## Task 1: a table\n\n```sql\nSELECT a FROM b\n```\n")
     exercise = replace(find("ex08"), folder=tmp_path)
-    assert tasks.runnable_example(exercise, 1) == ""
-    assert "SELECT a FROM b" in tasks.rules(exercise, 1)
+    assert tasks.read_runnable_example(exercise, 1) == ""
+    assert "SELECT a FROM b" in tasks.read_rules(exercise, 1)
 
 
 def ticks_on_the_tabs(page):

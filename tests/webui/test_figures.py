@@ -19,7 +19,14 @@ from tests.cases import weekly_except
 from tests.exercises.graded_answers import built, need_server_for, patient
 from webui import create_app
 from webui.workbench.figures import record_figure
-from webui.workbench.step_table import DAMAGE, FAULT, MOST_LINES, Turn, short_sql, step_table
+from webui.workbench.step_table import (
+    DAMAGE_MARK,
+    FAULT_MARK,
+    MAX_TABLE_LINES,
+    StepRow,
+    build_step_table,
+    shorten_sql,
+)
 
 PATH = PurePath("answer.py")
 DRAWN = ["ex06", "ex07", "ex08", "ex09", "ex10", "ex11", "ex14", "ex15", "ex16", "ex17"]
@@ -44,15 +51,15 @@ def drawn(exercise, source, *names, task=None):
     need_server_for(exercise)
     checks = tuple(replace(check, needs=()) for check in exercise.checks if check.name in names)
     exercise = replace(patient(exercise), checks=checks)
-    with runner.host() as host:
-        result = Result(exercise.id, str(PATH), runner.up_to_a_failure(exercise, source, PATH, host))
+    with runner.open_host() as host:
+        result = Result(exercise.id, str(PATH), runner.run_until_failure(exercise, source, PATH, host))
     checked = SimpleNamespace(result=result, progress=Mock())
     return record_figure(exercise, Answer(source, PATH), checked, task or checks[0].task)
 
 
 def of_mistake(short, name, check=""):
     exercise = find(short)
-    return drawn(exercise, built(exercise, name), check or exercise.mistake(name).killed_by)
+    return drawn(exercise, built(exercise, name), check or exercise.find_mistake(name).killed_by)
 
 
 def of_pass(short, number, file="solution.py"):
@@ -73,7 +80,7 @@ def of_file(short, source, task, folder):
 
 def in_view(figure):
     """Return the steps that aren't folded, with "!" before a fault and "x" before the damage."""
-    marks = {FAULT: "! ", DAMAGE: "x ", "": ""}
+    marks = {FAULT_MARK: "! ", DAMAGE_MARK: "x ", "": ""}
     lines = []
     for turns, is_folded in figure.steps.stretches:
         if not is_folded:
@@ -223,9 +230,9 @@ def test_a_cancel_that_has_waited_gets_its_result():
 def test_an_interrupted_call_is_not_blamed_for_its_return(name):
     exercise = find("ex11")
     need_server_for(exercise)
-    one_check = runner.with_only(patient(exercise), exercise.mistake(name).killed_by)
-    with runner.host() as host:
-        (check,) = runner.up_to_a_failure(one_check, built(exercise, name), PATH, host)
+    one_check = runner.restrict_to_check(patient(exercise), exercise.find_mistake(name).killed_by)
+    with runner.open_host() as host:
+        (check,) = runner.run_until_failure(one_check, built(exercise, name), PATH, host)
     assert check.line_label == "returned at"
 
 
@@ -286,7 +293,7 @@ def test_the_books_mark_only_what_is_wrong():
 def test_lanes_mark_the_first_wrong_poll(mistake, headline, wrong):
     figure = of_mistake(*mistake.split())
     assert figure.headline == headline
-    assert [poll.number for poll in figure.lanes.shown if poll.is_wrong] == wrong
+    assert [poll.number for poll in figure.lanes.visible_columns if poll.is_wrong] == wrong
     assert 'data-mark="dead"' in html_of(figure)
 
 
@@ -330,7 +337,7 @@ def test_plain_steps_make_a_plain_list():
     figure = teachers_figure()
     assert figure.steps.workers == []
     assert "<b>" not in html_of(figure)
-    assert FAULT not in html_of(figure)
+    assert FAULT_MARK not in html_of(figure)
 
 
 @pytest.mark.slow
@@ -354,14 +361,17 @@ def test_neither_a_hidden_check_nor_a_later_task_is_drawn():
 
 
 def test_folding_keeps_the_fault_and_the_damage():
-    turns = [Turn(f"step {index}", "A", mark={3: FAULT, 70: DAMAGE}.get(index, "")) for index in range(90)]
-    stretches = step_table(turns).stretches
+    turns = [
+        StepRow(f"step {index}", "A", mark={3: FAULT_MARK, 70: DAMAGE_MARK}.get(index, ""))
+        for index in range(90)
+    ]
+    stretches = build_step_table(turns).stretches
     assert sum(len(stretch.turns) for stretch in stretches) == len(turns)
-    assert sum(1 if is_folded else len(part) for part, is_folded in stretches) < MOST_LINES
+    assert sum(1 if is_folded else len(part) for part, is_folded in stretches) < MAX_TABLE_LINES
     assert not any(any(turn.mark for turn in part) for part, is_folded in stretches if is_folded)
 
 
 def test_shortening_keeps_a_subquerys_conditions_and_lock():
     inner = "WHERE number = (SELECT number FROM jobs WHERE status = 'PENDING' FOR UPDATE SKIP LOCKED)"
     statement = f"UPDATE jobs SET a = 1, b = 2 {inner} RETURNING number, generation"
-    assert short_sql(statement, is_race=True) == f"UPDATE jobs SET a = 1, … {inner} RETURNING …"
+    assert shorten_sql(statement, is_race=True) == f"UPDATE jobs SET a = 1, … {inner} RETURNING …"

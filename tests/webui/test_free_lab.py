@@ -13,9 +13,9 @@ from jobqueue.simulation.saved_runs.link import decode
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from tests.simulation.worlds import FREE_LABS, SETTINGS
 from tests.webui.pages import Parsed, words
-from webui.board.free_form import OPENING, form_of_recipe, sections
+from webui.board.free_form import DEFAULT_RECIPE, build_sections, format_recipe_as_form
 from webui.board.free_parser import BadFormError, parse_recipe
-from webui.board.free_stage import sliders_of
+from webui.board.free_stage import build_sliders
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 pytestmark = pytest.mark.slow
 
-USUAL = form_of_recipe(None)
+USUAL = format_recipe_as_form(None)
 EVERYTHING = USUAL | {
     "task1_type": "film",
     "task1_times": "3",
@@ -88,7 +88,7 @@ def fields(html: str) -> dict[str, str]:
 def test_the_form_begins_with_something_that_works(client: FlaskClient) -> None:
     """Sent as it is, it opens a board that plays to its end."""
     form = fields(client.get("/free").text)
-    assert form == form_of_recipe(OPENING)
+    assert form == format_recipe_as_form(DEFAULT_RECIPE)
     answer = client.post("/free/labs", data=form)
     assert answer.status_code == 303
     page = client.get(answer.headers["Location"])
@@ -98,10 +98,10 @@ def test_the_form_begins_with_something_that_works(client: FlaskClient) -> None:
 
 def test_settings_that_few_need_are_folded_away_until_one_is_unusual() -> None:
     """Otherwise a deadline that was set, or a mistake, would be out of sight."""
-    first = sections(USUAL, {})[0].rows[0]
+    first = build_sections(USUAL, {})[0].rows[0]
     assert (first.title, len(first.fields), first.is_unusual) == ("Job group 1", 5, False)
-    assert sections(USUAL | {"task1_deadline_millis": "60"}, {})[0].rows[0].is_unusual
-    assert sections(USUAL, {"task1_cost": "is too large"})[0].rows[0].is_unusual
+    assert build_sections(USUAL | {"task1_deadline_millis": "60"}, {})[0].rows[0].is_unusual
+    assert build_sections(USUAL, {"task1_cost": "is too large"})[0].rows[0].is_unusual
 
 
 def test_everything_that_is_typed_is_in_the_story() -> None:
@@ -149,7 +149,7 @@ def test_the_settings_are_in_the_link_and_come_back_into_the_form(client: FlaskC
 def test_what_is_shown_of_a_free_lab_reads_back_as_the_same(free: FreeLab, rules: RuleSettings) -> None:
     """Typing and reading are each other's inverse."""
     recipe = Recipe(FREE, 4, rules, free)
-    assert parse_recipe(form_of_recipe(recipe)) == recipe
+    assert parse_recipe(format_recipe_as_form(recipe)) == recipe
 
 
 @pytest.mark.parametrize(
@@ -270,20 +270,20 @@ def test_every_rule_that_is_asked_for_is_on_the_page(client: FlaskClient) -> Non
 
 def test_each_stop_of_a_slider_is_a_setting_that_it_reads_back() -> None:
     """The form accepts what a slider writes, and no other slider moves."""
-    typed = form_of_recipe(OPENING)
-    before = sliders_of(typed)
+    typed = format_recipe_as_form(DEFAULT_RECIPE)
+    before = build_sliders(typed)
     for number, slider in enumerate(before):
         for position, stop in enumerate(slider["stops"]):
-            after = sliders_of(form_of_recipe(parse_recipe(typed | stop["fields"])))
+            after = build_sliders(format_recipe_as_form(parse_recipe(typed | stop["fields"])))
             expected = [(each["position"], each["words"]) for each in before]
             expected[number] = (position, stop["words"])
             assert [(each["position"], each["words"]) for each in after] == expected
 
 
 def test_the_backoff_slider_raises_a_cap_that_is_in_its_way() -> None:
-    typed = form_of_recipe(OPENING) | {"max_backoff_millis": "2.5"}
-    (stops,) = (slider["stops"] for slider in sliders_of(typed) if slider["label"] == "Backoff")
-    forms = [form_of_recipe(parse_recipe(typed | stops[seconds]["fields"])) for seconds in (2, 10)]
+    typed = format_recipe_as_form(DEFAULT_RECIPE) | {"max_backoff_millis": "2.5"}
+    (stops,) = (slider["stops"] for slider in build_sliders(typed) if slider["label"] == "Backoff")
+    forms = [format_recipe_as_form(parse_recipe(typed | stops[seconds]["fields"])) for seconds in (2, 10)]
     assert [(form["base_backoff_millis"], form["max_backoff_millis"]) for form in forms] == [
         ("2", "2.5"),
         ("10", "10"),

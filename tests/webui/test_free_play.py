@@ -14,7 +14,7 @@ from tests.exercises.own_queue_stages import after_task
 from tests.webui.own_queue_tab import EXERCISE, FILE, HAS_HELD, KEYED, Tab, ending_of, frames_of, with_pay
 from tests.webui.pages import words
 from webui.workbench.scenes import plays
-from webui.workbench.scenes.plays import MOST_PLAYS, Plays
+from webui.workbench.scenes.plays import MAX_RUNNING_PLAYS, FreePlaySessions
 
 ZOMBIE = (1, "freeze A", 9, "wake A", 2)
 RESCUE = ("bank off", 6, "bank on", "redrive", 8)
@@ -24,7 +24,7 @@ class Player:
     """Makes moves in one play. A number stands for so many presses of "+1 s"."""
 
     def __init__(self):
-        self.plays = Plays()
+        self.plays = FreePlaySessions()
         self.captions = []
 
     def save(self, source):
@@ -34,7 +34,7 @@ class Player:
     def do(self, *moves):
         for move in moves:
             for each in ["step"] * move if isinstance(move, int) else [move]:
-                self.state = self.plays.named("tab").move(EXERCISE, self.revision, each)
+                self.state = self.plays.get_or_create("tab").handle_move(EXERCISE, self.revision, each)
                 caption = self.state.frame.caption
                 self.captions.append(f"{caption.hue}: {caption.headline} {caption.text}".strip())
         return self.captions[-1]
@@ -47,7 +47,7 @@ class Player:
 def player():
     player = Player()
     yield player
-    player.plays.named("tab").close()
+    player.plays.get_or_create("tab").close()
 
 
 @pytest.mark.slow
@@ -257,7 +257,7 @@ def test_a_redriven_broken_job_is_fixed_and_no_longer_drawn_as_broken(player):
 
 @pytest.mark.slow
 def test_a_minute_takes_a_limited_number_of_presses(player, monkeypatch):
-    monkeypatch.setattr(plays, "MOST_PRESSES", 2)
+    monkeypatch.setattr(plays, "MAX_PRESSES", 2)
     player.save(after_task(3))
     player.do(*["submit fine"] * 3)
     assert list(player.state.frame.views) == ["J1", "J2", "J3"]
@@ -269,8 +269,8 @@ def test_no_folder_outlives_its_run(player, tmp_path, monkeypatch):
     player.save(after_task(3))
     player.save(after_task(4))
     assert len(list(tmp_path.iterdir())) == 1
-    for name in range(MOST_PLAYS):
-        player.plays.named(str(name))
+    for name in range(MAX_RUNNING_PLAYS):
+        player.plays.get_or_create(str(name))
     assert list(tmp_path.iterdir()) == []
 
     assert (
@@ -303,7 +303,7 @@ def test_the_page_names_what_a_goal_needs_and_keeps_a_goal_over_a_reload(tmp_pat
 def test_the_last_step_and_free_play_need_no_process(player, monkeypatch):
     monkeypatch.setattr(browser_answer, "IN_BROWSER", True)
     monkeypatch.setattr(browser_answer, "AnswerProcess", None)
-    monkeypatch.setattr(watchdog, "_ticks", timer_ticks)
+    monkeypatch.setattr(watchdog, "_call_periodically", timer_ticks)
     assert ending_of(frames_of(with_pay(KEYED))).startswith(HAS_HELD)
     player.save(with_pay(KEYED))
     assert player.do(*ZOMBIE, 60).startswith("ok: Your queue survived 1 zombie.")

@@ -5,10 +5,10 @@ import pytest
 from tests.webui.pages import words
 from webui.front.advice import Advice
 from webui.front.caption import News
-from webui.front.messages import message
-from webui.front.picture import picture_of
+from webui.front.messages import render_message
+from webui.front.picture import build_picture_context
 from webui.front.troubles import TROUBLES
-from webui.front.world import World
+from webui.front.world import FrontWorld
 
 ALL_CURED = ".".join(f"{trouble}-cured" for trouble in TROUBLES)
 PAID_TWICE = "freeze A; 8; wake A; hold"
@@ -16,7 +16,7 @@ PAID_TWICE = "freeze A; 8; wake A; hold"
 
 def picture_after(script, cards="", **page):
     """Play moves on a new world. A number waits that many seconds, and "hold" until the clock is held."""
-    world = World(cards)
+    world = FrontWorld(cards)
     for move in filter(None, script.split("; ")):
         if move == "hold":
             world.run(200)
@@ -25,7 +25,7 @@ def picture_after(script, cards="", **page):
             world.run(5 * int(move))
         else:
             world.play(move)
-    return picture_of(world, **page)
+    return build_picture_context(world, **page)
 
 
 @pytest.mark.parametrize(
@@ -63,7 +63,7 @@ def test_the_hue_the_cure_and_the_button_fit_the_news(script, hue, subject, butt
     [("rejected", "ghost", "zombie"), ("accepted", "dead", "zombie"), ("zombie", "ghost", "")],
 )
 def test_the_token_check_is_offered_once_a_zombie_has_reported(what, hue, subject):
-    advice = Advice(World(), News(what, worker="A"))
+    advice = Advice(FrontWorld(), News(what, worker="A"))
     assert (advice.hue, advice.trouble_to_fix) == (hue, subject)
 
 
@@ -186,4 +186,4 @@ def test_a_new_world_asks_for_the_next_trouble_and_has_no_button(cards, page, as
 
 @pytest.mark.parametrize("what", ["cancelled", "not cancelled", "crash"])
 def test_a_message_escapes_the_names_in_it(what):
-    assert "<blink>" not in message(Advice(World(), News(what, job_id="<blink>", worker="<blink>")))
+    assert "<blink>" not in render_message(Advice(FrontWorld(), News(what, job_id="<blink>", worker="<blink>")))

@@ -246,7 +246,7 @@ def test_no_comparison_is_shown_if_the_cures_head_start_changes_the_state(visito
     assert not visitor.comparison
 
 
-@pytest.mark.parametrize("bound", ["MOST_MOVES", "MOST_MILLIS"])
+@pytest.mark.parametrize("bound", ["MAX_JOURNAL_MOVES", "MAX_JOURNAL_MILLIS"])
 def test_a_queue_with_too_long_a_past_is_not_replayed(visitor, monkeypatch, bound):
     monkeypatch.setattr(replay, bound, 0)
     discover(visitor, "dead")

@@ -16,7 +16,7 @@ from exercises.harness.disk import Disk
 from exercises.harness.jobs import syncing
 from exercises.playback import payers
 from jobqueue import Context, Lease, ManualClock, TimeSource
-from webui.workbench.given_types import declarations_for
+from webui.workbench.given_types import build_editor_declarations
 
 LIBRARIES = {
     "dict": dict,
@@ -36,7 +36,7 @@ LIBRARIES = {
 def declared(exercise):
     """Return each class's members by name, with a method's parameters or else None."""
     classes = {}
-    for node in ast.parse(declarations_for(find(exercise))).body:
+    for node in ast.parse(build_editor_declarations(find(exercise))).body:
         members = classes.setdefault(node.name, {})
         for member in node.body:
             if isinstance(member, ast.FunctionDef):

@@ -23,12 +23,12 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.process.browser_answer import PAGE
 from exercises.grader.progress.progress_file import Progress
 from tests.notebooks.conftest import Session
-from webui.cli.lite import site_app
+from webui.cli.lite import create_site_app
 from webui.jupyter import copies, lite, lite_python
-from webui.jupyter.copies import NOTEBOOKS, copy_lessons, originals
+from webui.jupyter.copies import NOTEBOOKS, copy_lessons, list_original_lessons
 from webui.jupyter.lab import JupyterFailedError, _wait_for_port, jupyter
-from webui.jupyter.lab_settings import settings
-from webui.jupyter.proxy import LESSONS_VARIABLE, NAME, running_lesson, server
+from webui.jupyter.lab_settings import write_settings
+from webui.jupyter.proxy import LESSONS_VARIABLE, NAME, build_jupyter_lesson_url, server
 from webui.jupyter.workspace import write_workspace
 
 pytestmark = pytest.mark.slow
@@ -117,7 +117,7 @@ def test_a_workspace_that_was_reset_stays_empty(tmp_path):
 def test_a_learners_notebook_beside_the_kits_is_no_lesson(tmp_path):
     for name in "01_life_of_a_job", "ex18_your_own_queue":
         (tmp_path / f"{name}.ipynb").touch()
-    assert originals(tmp_path) == [tmp_path / "01_life_of_a_job.ipynb"]
+    assert list_original_lessons(tmp_path) == [tmp_path / "01_life_of_a_job.ipynb"]
 
 
 @pytest.mark.skipif(os.name != "posix", reason="elsewhere terminals open as Jupyter opens them")
@@ -125,7 +125,7 @@ def test_a_terminal_finds_jobkit_and_the_answers(tmp_path: Path) -> None:
     """It opens in the learner's folder, whatever characters its name has, beside this Python's programs."""
     work = tmp_path / "my $work"
     work.mkdir()
-    variables = settings(tmp_path / "settings", work)
+    variables = write_settings(tmp_path / "settings", work)
     config = Path(variables["JUPYTER_CONFIG_PATH"].split(os.pathsep)[0]) / "jupyter_server_config.json"
     command = json.loads(config.read_text())["ServerApp"]["terminado_settings"]["shell_command"]
     environment = {"SHELL": "/bin/sh", "PATH": "/usr/bin:/bin"}
@@ -145,9 +145,9 @@ def test_a_board_that_jupyter_starts_knows_where_the_lessons_are(
     (tmp_path / "notebooks").mkdir()
     (tmp_path / "notebooks" / "00_start_here.ipynb").touch()
     assert server()["environment"] == {LESSONS_VARIABLE: "{base_url}lab/tree/notebooks/"}
-    assert running_lesson("01_life_of_a_job") == ""
+    assert build_jupyter_lesson_url("01_life_of_a_job") == ""
     monkeypatch.setenv(LESSONS_VARIABLE, "/user/ada/lab/tree/notebooks/")
-    assert running_lesson("01_life_of_a_job") == "/user/ada/lab/tree/notebooks/01_life_of_a_job.ipynb"
+    assert build_jupyter_lesson_url("01_life_of_a_job") == "/user/ada/lab/tree/notebooks/01_life_of_a_job.ipynb"
 
 
 def notebook(*sources, outputs: tuple[str, ...] = ()) -> str:
@@ -264,7 +264,7 @@ def in_a_site(tmp_path, monkeypatch):
     lesson = import_module("lesson")
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
-    monkeypatch.setattr("lesson.browser._site_address", lambda: "https://example.org/queues/")
+    monkeypatch.setattr("lesson.browser._read_site_url", lambda: "https://example.org/queues/")
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.setattr("lesson.progress.IN_BROWSER", True)
     monkeypatch.setattr(PAGE, "no_races", PAGE.no_races)  # restored after the test
@@ -298,11 +298,11 @@ def test_task_8_in_a_notebook_leads_to_the_build_page_or_else_to_the_kit(in_a_si
         monkeypatch.delenv("JOBKIT_BUILD_PAGE")
     answer = Path("answer.py")
     answer.touch()
-    assert (BUILD_PAGE in in_a_site.browser.below_report(find("ex18"), answer).html) is has_page
-    assert BUILD_PAGE not in in_a_site.browser.below_report(find("ex01"), answer).html
+    assert (BUILD_PAGE in in_a_site.browser.render_report_footer(find("ex18"), answer).html) is has_page
+    assert BUILD_PAGE not in in_a_site.browser.render_report_footer(find("ex01"), answer).html
 
     reach_task(8)
-    note = in_a_site.browser.below_report(find("ex18"), answer).html
+    note = in_a_site.browser.render_report_footer(find("ex18"), answer).html
     in_a_site.browser.jobkit(["scenarios"])
     assert ("Load a file…" in note) is has_page
     assert ("install jobkit" in note) is not has_page
@@ -314,8 +314,8 @@ def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:
     lite._write_lessons(tmp_path / "files")
     for path in NOTEBOOKS.glob("*.ipynb"):
         ours, theirs = json.loads(path.read_text()), json.loads((tmp_path / "files" / path.name).read_text())
-        if path.stem in lite.NEEDS:
-            assert f"needs {lite.NEEDS[path.stem]}" in theirs["cells"].pop(1)["source"]
+        if path.stem in lite.MISSING_FEATURES:
+            assert f"needs {lite.MISSING_FEATURES[path.stem]}" in theirs["cells"].pop(1)["source"]
         if path.stem == "00_start_here":
             session = Session()
             for cell in (cell for cell in theirs["cells"] if cell["cell_type"] == "code"):
@@ -331,7 +331,7 @@ def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:
 
 def test_the_kit_is_a_wheel_with_what_lessons_import_on_top(tmp_path: Path) -> None:
     """`import lesson` and `import jobqueue` find it; notebooks and leftovers are not in it."""
-    lite_python._write_kit(tmp_path)
+    lite_python._write_jobkit_wheel(tmp_path)
     (wheel,) = tmp_path.iterdir()
     names = set(zipfile.ZipFile(wheel).namelist())
     assert {"lesson/views.py", "jobqueue/__init__.py", "feedback/00_start_here.toml"} <= names
@@ -341,7 +341,7 @@ def test_the_kit_is_a_wheel_with_what_lessons_import_on_top(tmp_path: Path) -> N
 def test_the_site_opens_on_the_first_lesson(tmp_path: Path) -> None:
     """Files are served with the types without which a browser runs no module."""
     (tmp_path / "pyodide.mjs").touch()
-    client = site_app(tmp_path).test_client()
+    client = create_site_app(tmp_path).test_client()
     assert client.get("/").headers["Location"] == lite.FIRST_PAGE
     with client.get("/pyodide.mjs") as answer:
         assert str(answer.mimetype).endswith("/javascript")
@@ -351,7 +351,7 @@ def test_what_is_missing_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     """Without npm one reads what it is for, and no half-made site is left."""
     monkeypatch.setenv("PATH", "")
     with pytest.raises(lite.LiteFailedError, match="npm is not installed"):
-        lite.build(tmp_path / "site")
+        lite.build_lite_site(tmp_path / "site")
     assert not (tmp_path / "site").exists()
 
 
@@ -367,7 +367,7 @@ def test_the_builders_own_work_stays_out_of_the_site(tmp_path: Path, monkeypatch
     monkeypatch.setattr(lite_python, "KIT", kit)
     monkeypatch.setattr(lite_python, "NOTEBOOKS", kit / "notebooks")
     monkeypatch.setattr(lite, "NOTEBOOKS", kit / "notebooks")
-    lite_python._write_kit(tmp_path)
+    lite_python._write_jobkit_wheel(tmp_path)
     lite._write_lessons(tmp_path / "files")
     with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
         assert {name for name in wheel.namelist() if "dist-info" not in name} == wanted
@@ -380,17 +380,19 @@ def test_the_python_of_browsers_runs_the_lessons(tmp_path: Path) -> None:
     node = shutil.which("node")
     if node is None or shutil.which("npm") is None:
         pytest.skip("needs Node.js and npm")
-    lite.build(tmp_path / "site")
+    lite.build_lite_site(tmp_path / "site")
     done = subprocess.run([node, RUNNER, tmp_path / "site"], capture_output=True, text=True, check=True)
     failed: dict[str, Any] = json.loads(done.stdout)
     assert len(failed) == len(list(NOTEBOOKS.glob("*.ipynb")))
-    assert {name for name, errors in failed.items() if errors} == set(lite.NEEDS) - {"14_your_queue_for_real"}
+    assert {name for name, errors in failed.items() if errors} == set(lite.MISSING_FEATURES) - {
+        "14_your_queue_for_real"
+    }
     assert "which Python in a browser doesn't have" in failed["06_exactly_one_worker"][0]
 
 
 @pytest.mark.parametrize(("status", "cause"), [(None, "no response within 0 seconds"), (1, "its last words")])
 def test_jupyters_log_is_quoted_only_if_it_has_ended(tmp_path, monkeypatch, status, cause):
-    monkeypatch.setattr("webui.jupyter.lab._LONGEST_START_SECONDS", 0)
+    monkeypatch.setattr("webui.jupyter.lab._MAX_START_SECONDS", 0)
     log = tmp_path / "log"
     log.write_text("starting\nits last words\n")
     with pytest.raises(JupyterFailedError, match=f"^{cause}"):

@@ -6,7 +6,7 @@ import pytest
 
 from tests.project.readme_blocks import ROOT
 from tests.webui.pages import Parsed, words
-from webui.reading.prose import prose
+from webui.reading.prose import render_markdown
 
 pytestmark = pytest.mark.slow
 
@@ -60,7 +60,9 @@ def test_no_page_shows_mermaid(client):
 
 
 def test_a_flag_is_kept_on_one_line():
-    html = prose("Pass `--max-jobs 3` or -v to [a well-kept one](https://example.org/--a).\n\n    run --all")
+    html = render_markdown(
+        "Pass `--max-jobs 3` or -v to [a well-kept one](https://example.org/--a).\n\n    run --all"
+    )
     assert re.findall(r'class="flag-name">([^<]*)', html) == ["--max-jobs", "-v"]
 
 

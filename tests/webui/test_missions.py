@@ -21,7 +21,7 @@ from jobqueue.simulation.missions.staged import staged
 from tests.missions.playing import moves, play
 from tests.webui.pages import Parsed, check_page, words
 from webui import create_app
-from webui.board.free_form import form_of_recipe
+from webui.board.free_form import format_recipe_as_form
 from webui.missions import hints
 from webui.missions.hints import GAVE_UP, NOT_YET, Hint, Hints
 
@@ -151,7 +151,7 @@ def test_many_learners_at_one_position_wait_for_one_search(monkeypatch: pytest.M
         return Hint(tuple(moves("zombie", ["A polls", "10 s pass", "A reports success"])))
 
     monkeypatch.setattr(hints, "proofs", dict)
-    monkeypatch.setattr(hints, "searched", searched)
+    monkeypatch.setattr(hints, "search_in_subprocess", searched)
     found = Hints()
     with ThreadPoolExecutor(16) as learners:
         seen = list(learners.map(lambda _: found.find(play("zombie")), range(300)))
@@ -161,7 +161,7 @@ def test_many_learners_at_one_position_wait_for_one_search(monkeypatch: pytest.M
 
 
 def test_on_the_proven_way_a_hint_needs_no_search(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.delattr(hints, "searched")
+    monkeypatch.delattr(hints, "search_in_subprocess")
     assert len(Hints().find(play("first_life", "A polls", "10 s pass")).way or ()) == 5
 
 
@@ -169,7 +169,7 @@ def test_a_search_that_gave_up_is_remembered_for_a_while(monkeypatch: pytest.Mon
     """Else a page that looks again would start it anew. Later it may succeed, on a less busy machine."""
     answers = iter([GAVE_UP, Hint(None)])
     monkeypatch.setattr(hints, "proofs", dict)
-    monkeypatch.setattr(hints, "searched", lambda *_: next(answers))
+    monkeypatch.setattr(hints, "search_in_subprocess", lambda *_: next(answers))
     found = Hints()
     assert found.find(play("zombie")) is found.find(play("zombie")) is GAVE_UP
     monkeypatch.setattr(hints, "_GAVE_UP_SECONDS", 0)
@@ -234,7 +234,7 @@ def test_the_words_of_a_mission_are_explained(client: FlaskClient) -> None:
 
 def test_a_learner_makes_a_mission_in_the_free_lab_and_plays_it(client: FlaskClient) -> None:
     """The search says in how many moves it breaks. The address holds jobs, rules, flaw and promise."""
-    form = form_of_recipe(None) | {
+    form = format_recipe_as_form(None) | {
         "cycle": "HN",
         "task1_tenant": "acme",
         "task2_type": "mail",
@@ -266,7 +266,7 @@ def test_a_learner_makes_a_mission_in_the_free_lab_and_plays_it(client: FlaskCli
 def test_what_cannot_be_searched_is_said_at_its_field(
     client: FlaskClient, chosen: dict[str, str], why: str
 ) -> None:
-    answer = client.post("/free/labs", data=form_of_recipe(None) | chosen | {"search": "1"})
+    answer = client.post("/free/labs", data=format_recipe_as_form(None) | chosen | {"search": "1"})
     assert answer.status_code == 422
     assert why in words(check_page(answer.text).text)
 

@@ -90,7 +90,7 @@ def test_a_teachers_draft_shows_its_task(own, tmp_path, monkeypatch):
     task.parent.mkdir()
     task.write_text("# ex51: a draft\n\nCount the calls.")
     task.with_name("exercise.toml").write_text("title = ")
-    monkeypatch.setattr(pages, "_task_files", lambda: {"ex51": task})
+    monkeypatch.setattr(pages, "_list_task_files", lambda: {"ex51": task})
     page = own.get("/exercises/ex51")
     assert page.status_code == 200
     assert "jobkit verify ex51 Count the calls." in words(page.text)

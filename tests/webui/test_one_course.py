@@ -19,7 +19,7 @@ from tests.webui.course_steps import build_up_to, continues_with, jobkit, lesson
 from tests.webui.exercise_tab import Page
 from tests.webui.next_steps import CASES, Case
 from webui import create_app
-from webui.jupyter.exercise_notebooks import write_contents
+from webui.jupyter.exercise_notebooks import write_contents_notebook
 
 JUPYTER = "http://127.0.0.1:8888/lab/tree/"
 PARTS = ["Part one: build a queue", "Part two: your queue grows", "Safe jobs", "In production"]
@@ -149,7 +149,7 @@ def test_the_page_comes_first_where_a_notebook_wouldnt_do(signed_in, monkeypatch
 @pytest.mark.usefixtures("signed_in")
 def test_a_puzzle_on_a_page_opens_in_jupyter(monkeypatch):
     ideas = {"puzzle": [("ideas", [("Submit", "pass", "<p>Done</p>")])]}
-    monkeypatch.setattr("webui.app.cached_outputs", lambda _: ideas)
+    monkeypatch.setattr("webui.app.read_cached_outputs", lambda _: ideas)
     client = create_app({"WORK_FOLDER": "."}).test_client()
     button = (
         rf'class="b primary"\s+href="{JUPYTER}00_start_here.ipynb#cell-id=puzzle-intro"[^>]*>Solve this puzzle'
@@ -163,7 +163,7 @@ def test_a_puzzle_on_a_page_opens_in_jupyter(monkeypatch):
 
 
 def contents():
-    write_contents(Path())
+    write_contents_notebook(Path())
     return nbformat.read("00_contents.ipynb", as_version=4).cells[0].source
 
 

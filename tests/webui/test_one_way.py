@@ -8,7 +8,7 @@ import nbformat
 import pytest
 
 from exercises.course import IDEAS, OWN_QUEUE_ID, PART_TWO_ID, PATHS
-from exercises.course.pace import exercise_minutes
+from exercises.course.pace import estimate_exercise_minutes
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.outlook import after_pass, outlook
 from exercises.grader.progress.progress_file import Progress
@@ -26,7 +26,7 @@ from tests.webui.course_steps import (
 )
 from webui import create_app
 from webui.jupyter.copies import copy_lessons
-from webui.jupyter.exercise_notebooks import write_contents, write_exercise_notebooks
+from webui.jupyter.exercise_notebooks import write_contents_notebook, write_exercise_notebooks
 
 
 @pytest.fixture(autouse=True)
@@ -135,7 +135,7 @@ def test_a_notebook_in_a_site_says_where_pay_once_runs(monkeypatch):
     answer.touch()
     for task in 2, 3, 4:
         build_up_to(task)
-        html = lesson.browser.below_report(find("ex18"), answer).html
+        html = lesson.browser.render_report_footer(find("ex18"), answer).html
         assert ("“Pay once” runs on the page" in html) is (task == 3)
 
 
@@ -297,13 +297,13 @@ def test_lesson_14_follows_11_but_keeps_no_path_from_being_done(own):
 @pytest.mark.slow
 def test_part_twos_time_leaves_out_what_part_one_has_written():
     alone = shutil.copytree(find("ex19").folder, Path("alone").resolve())
-    assert exercise_minutes(find("ex19").folder) < exercise_minutes(alone)
+    assert estimate_exercise_minutes(find("ex19").folder) < estimate_exercise_minutes(alone)
 
 
 def test_a_work_folder_begins_with_its_contents(tmp_path):
     copy_lessons(tmp_path)
     write_exercise_notebooks(tmp_path)
-    write_contents(tmp_path)
+    write_contents_notebook(tmp_path)
     first, *others = sorted(path.name for path in tmp_path.glob("*.ipynb"))
     text = nbformat.read(first, as_version=4).cells[0].source
     assert sorted([*re.findall(r"\((\w+\.ipynb)\)", text), "playground.ipynb"]) == others

@@ -35,10 +35,10 @@ from tests.webui.notebook_board import Notebook, Page
 from webui.jupyter import board
 from webui.own import server
 from webui.own.kernel import Kernel
-from webui.own.peek import MOST_ATTEMPTS, MOST_READ
-from webui.own.printed import Printed
-from webui.own.server import MOST_WATCHES
-from webui.own.watch import MOST_EVENTS
+from webui.own.peek import MAX_AXIS_ATTEMPTS, MAX_JOBS_READ
+from webui.own.printed import OutputCapture
+from webui.own.server import MAX_WATCHES
+from webui.own.watch import MAX_EVENTS
 
 
 @pytest.fixture(scope="module")
@@ -149,7 +149,9 @@ def test_the_picture_agrees_with_the_queue_under_random_calls_and_clicks(noteboo
     page = Page(notebook, queue)
     for step in range(120):
         if step % 30 == 0:
-            page.watch.staff(chance.randint(0, 3), lambda context: 1 / (context.lease.attempt - 1), 5000)
+            page.watch.set_up_workers(
+                chance.randint(0, 3), lambda context: 1 / (context.lease.attempt - 1), 5000
+            )
         random_call(chance, queue, clock, leases)
         page.press(chance.choice(["step", "freeze A", "wake A", "crash B", "restart B", f"show J{step % 25}"]))
         assert page.watch.stopped_by == ""
@@ -185,7 +187,7 @@ def test_the_trays_show_the_jobs_that_ended_last(notebook, queue):
 
 def test_the_shelf_says_when_it_has_not_counted_all_jobs(notebook, queue):
     page = Page(notebook, queue)
-    for _ in range(MOST_READ):
+    for _ in range(MAX_JOBS_READ):
         queue.submit("mail", run_at_millis=1000)
     assert "100 pending 100 not due yet" in page.press()
     queue.submit("mail", run_at_millis=1000)
@@ -196,13 +198,13 @@ def test_a_board_that_nobody_looks_at_keeps_few_events_and_still_shows_an_old_le
     page = Page(notebook, queue)
     queue.submit("parcel")
     queue.poll("Zora")
-    queue.submit_many(["mail"] * 2 * MOST_EVENTS)
+    queue.submit_many(["mail"] * 2 * MAX_EVENTS)
     assert len(page.watch.events) == 500
     assert "Zora has parcel J1" in page.press("show J1")
     assert "Timeline, running" in page.html
 
 
-@pytest.mark.parametrize(("attempts", "is_drawn"), [(MOST_ATTEMPTS, True), (MOST_ATTEMPTS + 1, False)])
+@pytest.mark.parametrize(("attempts", "is_drawn"), [(MAX_AXIS_ATTEMPTS, True), (MAX_AXIS_ATTEMPTS + 1, False)])
 def test_a_very_long_history_is_not_drawn(notebook, queue, attempts, is_drawn):
     queue.submit("mail")
     for _ in range(attempts):
@@ -216,7 +218,7 @@ def test_the_board_that_was_shown_longest_ago_ends_and_lets_go_of_its_queue(note
     secret, watch = notebook.boards.watch(JobQueue())
     forgotten = weakref.ref(watch.queue)
     del watch
-    for _ in range(MOST_WATCHES - 1):
+    for _ in range(MAX_WATCHES - 1):
         assert notebook.client.get(f"/{secret}").status_code == 200
         pinned.press()
         Page(notebook, JobQueue())
@@ -249,7 +251,7 @@ def test_two_boards_on_one_clock_do_not_double_its_pace(notebook, clock):
 
 
 def test_while_a_cell_runs_the_clock_stands_still_and_a_click_waits(queue, clock, monkeypatch):
-    monkeypatch.setattr(server, "_PATIENCE_SECONDS", 0)
+    monkeypatch.setattr(server, "_BUSY_AFTER_SECONDS", 0)
     notebook = Notebook()
     page = Page(notebook, queue, workers=1)
     page.press("play", "tick")
@@ -312,7 +314,7 @@ def test_a_tile_and_its_drawer_show_tenant_and_priority(notebook, queue):
 
 
 def test_a_capture_that_somebody_puts_back_swallows_nothing(capsys):
-    with Printed().capturing():
+    with OutputCapture().capture():
         write = sys.stdout.write
     write("later")
     assert capsys.readouterr().out == "later"
@@ -403,9 +405,9 @@ def test_a_removed_worker_has_crashed_and_comes_back_in_its_own_row(notebook, qu
     queue.submit_many(["mail"] * 2)
     page = Page(notebook, queue, 2)
     page.press("step")
-    page.watch.staff(1, None, 5000)
+    page.watch.set_up_workers(1, None, 5000)
     assert "B crashed" in page.press()
-    page.watch.staff(2, None, 5000)
+    page.watch.set_up_workers(2, None, 5000)
     assert "B has stopped working on J2" in page.press()
     assert page.html.count('aria-label="Worker B"') == 1
     assert "0 pending" in page.play_until("2 done")
@@ -414,9 +416,9 @@ def test_a_removed_worker_has_crashed_and_comes_back_in_its_own_row(notebook, qu
 def test_settings_that_a_later_call_leaves_out_stay(notebook, queue):
     queue.submit_many(["mail"] * 3)
     page = Page(notebook, queue, 1, lambda context: context.lease.lease_until)
-    page.watch.staff(None, None, 9000)
-    page.watch.staff(2, None, None)
-    page.watch.staff(None, None, None)
+    page.watch.set_up_workers(None, None, 9000)
+    page.watch.set_up_workers(2, None, None)
+    page.watch.set_up_workers(None, None, None)
     page.press("step", "step", "step")
     assert [queue.view(job_id).result for job_id in ("J1", "J2", "J3")] == ["9200", "9200", None]
     assert "No worker is awake" in page.press("crash A", "crash B", *["step"] * 9)
@@ -437,7 +439,7 @@ def test_an_interrupt_stops_all_workers_and_costs_no_attempt(notebook, queue):
     page.play_until("You interrupted the workers.")
     page.press("step", "skip")
     assert (len(page.watch.runs.latest), page.watch.is_paused) == (1, True)
-    page.watch.staff(3, lambda _: "fixed", 5000)
+    page.watch.set_up_workers(3, lambda _: "fixed", 5000)
     page.play_until("3 done")
     assert [(job.attempts, job.result) for job in queue.list_jobs()] == [(1, "fixed")] * 3
 

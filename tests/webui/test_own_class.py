@@ -13,7 +13,7 @@ from tests.notebooks.conftest import ROOT, Session, code_cells, run
 from tests.notebooks.for_real import QUEUE, edited
 from tests.webui.notebook_board import Notebook, Page
 from webui.jupyter import board
-from webui.own.mirror import MOST_JOBS, mirror_of
+from webui.own.mirror import MAX_MIRRORED_JOBS, get_or_create_mirror
 
 lesson = pytest.importorskip("lesson")  # the import of the lessons' conftest has put it on the path
 
@@ -49,7 +49,7 @@ def greet(context):
 @pytest.mark.parametrize("task", range(1, 9))
 def test_workers_finish_a_job_after_each_task(notebook, new_queue, task):
     _, queue = new_queue(after_task(task))
-    page = Page(notebook, mirror_of(queue), 2, greet)
+    page = Page(notebook, get_or_create_mirror(queue), 2, greet)
     assert "Hello, Ann!" in page.press("skip")
     assert page.jobs_at("done") == ["J1"]
     assert queue.view("J1").status == "SUCCEEDED"
@@ -57,7 +57,7 @@ def test_workers_finish_a_job_after_each_task(notebook, new_queue, task):
 
 @pytest.mark.parametrize("source", [after_task(3), SOLUTION, QUEUE, *GROWN], ids=range(3 + len(GROWN)))
 def test_a_correct_queue_rejects_the_zombie_without_a_warning(notebook, new_queue, source):
-    page = Page(notebook, mirror_of(new_queue(source)[1]), 2, greet)
+    page = Page(notebook, get_or_create_mirror(new_queue(source)[1]), 2, greet)
     texts = [page.press(move) for move in ZOMBIE]
     assert "A is rejected" in texts[-1]
     assert not any("Check your queue" in text for text in texts)
@@ -69,14 +69,14 @@ def test_a_call_that_the_queue_makes_itself_counts_once(notebook, new_queue):
         f"{signature}, again=True):\n        if again: return self.poll(worker_id, lease_millis, False)\n#"
     )
     _, queue = new_queue(edited(SOLUTION, signature, recursive))
-    page = Page(notebook, mirror_of(queue))
+    page = Page(notebook, get_or_create_mirror(queue))
     queue.poll("A", 1000)
     assert "Check your queue" not in page.press()
 
 
 def test_the_board_stops_at_an_accepted_zombie_until_the_next_step(notebook, new_queue):
     _, queue = new_queue(edited(SOLUTION, " or token != job.token", ""))
-    page = Page(notebook, mirror_of(queue), 2, greet)
+    page = Page(notebook, get_or_create_mirror(queue), 2, greet)
     text = page.press(*ZOMBIE[:-2], "skip")
     assert "At 9.0 s, your complete() accepted a token that isn't J1's current token." in text
     assert page.watch.clock.now() == 9000
@@ -112,16 +112,16 @@ def report(_clock, queue):
 )
 def test_calls_from_cells_show_the_queues_bugs(notebook, new_queue, edits, calls, words):
     clock, queue = new_queue(edited(SOLUTION, *edits))
-    page = Page(notebook, mirror_of(queue))
+    page = Page(notebook, get_or_create_mirror(queue))
     calls(clock, queue)
     assert words in page.press()
 
 
 def test_the_last_job_that_fits_is_shown(notebook, new_queue):
     _, queue = new_queue(SOLUTION)
-    for _ in range(MOST_JOBS - 1):
+    for _ in range(MAX_MIRRORED_JOBS - 1):
         queue.submit("email", "")
-    page = Page(notebook, mirror_of(queue))
+    page = Page(notebook, get_or_create_mirror(queue))
     assert "missing" not in page.press()
     queue.submit("email", "")
     assert "only your first 200 jobs" in page.press()
@@ -145,7 +145,7 @@ def raising(error):
 )
 def test_the_board_names_what_the_queue_lacks(notebook, new_queue, task, function, words):
     _, queue = new_queue(after_task(task))
-    assert words in Page(notebook, mirror_of(queue), 1, function).press("skip")
+    assert words in Page(notebook, get_or_create_mirror(queue), 1, function).press("skip")
 
 
 def test_other_helpers_name_what_the_queue_lacks(new_queue):
@@ -167,7 +167,7 @@ def test_watching_adds_no_attribute_and_only_one_mirror(new_queue):
     _, queue = new_queue(SOLUTION)
     attributes = set(vars(queue))
     assert "J1 email: PENDING" in repr(board(queue))
-    assert mirror_of(queue) is mirror_of(queue)
+    assert get_or_create_mirror(queue) is get_or_create_mirror(queue)
     assert set(vars(queue)) == attributes
 
 

@@ -8,21 +8,21 @@ from textwrap import indent
 import pytest
 
 import jobqueue
-from exercises.grader.checking import origin_is_unfinished, save
+from exercises.grader.checking import is_original_unfinished, save
 from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import CheckResult, Result, Verdict
-from exercises.grader.progress.progress_file import Progress, mark
+from exercises.grader.progress.progress_file import Progress, hash_answer
 from tests.cases import weekly
 from tests.webui.exercise_tab import Page, right
 from tests.webui.pages import words
 from webui.workbench.scenes.part_two import bad_day
-from webui.workbench.scenes.part_two.herd import Wave
-from webui.workbench.scenes.part_two.picture import grown_picture_of
-from webui.workbench.scenes.part_two.recording import SCENES, record_step
-from webui.workbench.scenes.pay_once import STUB, with_own_pay
+from webui.workbench.scenes.part_two.herd import RetryWave
+from webui.workbench.scenes.part_two.picture import build_part_two_context
+from webui.workbench.scenes.part_two.recording import SCENES, record_part_two_scene
+from webui.workbench.scenes.pay_once import STUB, find_answer_with_pay
 
 EXERCISE = find("ex19")
 KEYED_PAY = "\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
@@ -34,7 +34,7 @@ def answer_of(source):
 
 def frames_of(source, step):
     answer = answer_of(source)
-    return record_step(EXERCISE, answer, step, with_own_pay(answer))
+    return record_part_two_scene(EXERCISE, answer, step, find_answer_with_pay(answer))
 
 
 def ending(source, step):
@@ -65,7 +65,7 @@ def drawing(wait):
 
 
 def bars(frames, title):
-    (run,) = [run for run in grown_picture_of(frames, len(frames) - 1)["runs"] if run.title == title]
+    (run,) = [run for run in build_part_two_context(frames, len(frames) - 1)["runs"] if run.title == title]
     return run.bars
 
 
@@ -121,7 +121,7 @@ WRONG_IDEAS = {
 @pytest.mark.parametrize("idea", WRONG_IDEAS)
 def test_a_tempting_wrong_idea_fails_in_the_scene(idea):
     step, mistake = idea.split()
-    assert ending(EXERCISE.mistake(mistake).applied_to(right("ex19")), step).startswith(
+    assert ending(EXERCISE.find_mistake(mistake).applied_to(right("ex19")), step).startswith(
         f"dead: {WRONG_IDEAS[idea]}"
     )
 
@@ -166,7 +166,7 @@ def test_the_lanes_show_heartbeats_and_end_without_red():
 
 
 def picture_at(frames, position):
-    return grown_picture_of(frames, position % len(frames))
+    return build_part_two_context(frames, position % len(frames))
 
 
 def test_the_cycle_shows_what_each_poll_served_and_what_it_skipped():
@@ -261,10 +261,10 @@ def test_three_equal_waits_by_chance_do_not_lose_the_day():
 
 @pytest.mark.slow
 def test_a_quarter_may_share_one_wait():
-    assert Wave("", [0] * 50 + list(range(1, 151))).is_spread
-    assert not Wave("", [0] * 51 + list(range(1, 150))).is_spread
-    assert Wave("", [0, 99, 100, 4000]).columns == [2, 1, *[0] * 38, 1]
-    assert Wave("", list(range(50))).columns == [10, *[0] * 40]
+    assert RetryWave("", [0] * 50 + list(range(1, 151))).is_spread
+    assert not RetryWave("", [0] * 51 + list(range(1, 150))).is_spread
+    assert RetryWave("", [0, 99, 100, 4000]).histogram_heights == [2, 1, *[0] * 38, 1]
+    assert RetryWave("", list(range(50))).histogram_heights == [10, *[0] * 40]
 
 
 WITHOUT_ONE_CURE = {
@@ -390,7 +390,7 @@ def test_only_an_undecided_race_lets_an_unfinished_queue_through(tmp_path, task,
     part_one = Page(tmp_path, "ex18")
     progress = Progress.read(tmp_path)
     state = progress.of(part_one.exercise.id)
-    state.answer, state.open_task, state.verdict = mark(part_one.file.read_bytes()), task, verdict
+    state.answer, state.open_task, state.verdict = hash_answer(part_one.file.read_bytes()), task, verdict
     save(progress)
     assert Page(tmp_path, "ex19").file.exists() is not waits
 
@@ -416,7 +416,7 @@ def passed_part_one(folder, source):
     file.start(exercise)
     file.path.write_bytes(source.encode())
     progress = Progress.read(folder)
-    progress.of(exercise.id).answer = mark(source.encode())
+    progress.of(exercise.id).answer = hash_answer(source.encode())
     progress.of(exercise.id).passed = True
     save(progress)
     return file.path
@@ -431,7 +431,7 @@ def passed_part_one(folder, source):
 def test_the_page_and_the_terminal_agree_on_an_edited_part_one(tmp_path, edited, result, passes):
     passed_part_one(tmp_path, "import mine\n").with_name(edited).write_text(f"# {result}")
     before = Progress.read(tmp_path)
-    assert origin_is_unfinished(EXERCISE, AnswerFile.of(EXERCISE, tmp_path)) is not passes
+    assert is_original_unfinished(EXERCISE, AnswerFile.of(EXERCISE, tmp_path)) is not passes
     assert Page(tmp_path, "ex19").file.exists() is passes
     assert Progress.read(tmp_path) == before
 

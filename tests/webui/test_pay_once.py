@@ -7,7 +7,7 @@ import pytest
 from click.testing import CliRunner
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES
+from exercises.grader.judging.answers import MAX_ANSWER_BYTES
 from exercises.grader.progress import portable
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises.own_queue_stages import after_task, with_a_deque
@@ -27,8 +27,8 @@ from tests.webui.pages import words
 from webui import create_app
 from webui.cli import board_link, main
 from webui.workbench.bench import Workbench
-from webui.workbench.scenes.pay_once import STUB, line_of_pay
-from webui.workbench.scenes.picture import picture_of
+from webui.workbench.scenes.pay_once import STUB, get_pay_end_line
+from webui.workbench.scenes.picture import build_scene_context
 
 MARK = "mark = Path(lease.job_id)\n"
 
@@ -63,7 +63,7 @@ def test_a_key_for_each_payment_pays_each_invoice_once(body):
         after_task(3),
         after_task(5),
         with_a_deque(3),
-        *(path.read_text("utf-8") for path in EXERCISE.alternatives()),
+        *(path.read_text("utf-8") for path in EXERCISE.list_alternative_solutions()),
     ],
     ids=lambda _: "",
 )
@@ -195,7 +195,7 @@ def test_the_bank_counts_the_calls_of_a_pay_that_is_stopped():
 @pytest.mark.slow
 def test_the_ledger_never_shows_an_ignored_payment_in_place_of_the_real_one():
     frames = frames_of(with_pay(f"if not bank.has_paid(lease):\n    {KEYED}"))
-    ledger = [(paid.lease.job_id, paid.verdict) for paid in picture_of(frames, -1)["ledger"]]
+    ledger = [(paid.lease.job_id, paid.verdict) for paid in build_scene_context(frames, -1)["ledger"]]
     assert ledger == [("J4", "paid"), ("J3", "paid"), ("J2", "paid"), ("J1", "paid")]
 
 
@@ -268,7 +268,7 @@ def test_a_wrong_pay_costs_no_points():
     ],
 )
 def test_only_a_pay_at_the_top_of_the_file_counts(source, line):
-    assert line_of_pay(source) == line
+    assert get_pay_end_line(source) == line
 
 
 def press(tab, button):
@@ -413,14 +413,14 @@ def test_a_board_that_runs_no_answers_leads_to_lesson_08b():
 def test_the_step_is_an_optional_field_that_moves_with_the_progress(tmp_path):
     progress = Progress.read(tmp_path / "old")
     progress.of(EXERCISE.id).has_paid_once = True
-    portable.export(progress, tmp_path / "exported.json")
-    saved = progress.packed()
+    portable.export_progress(progress, tmp_path / "exported.json")
+    saved = progress.to_json_values()
     del saved["exercises"][EXERCISE.id]["has_paid_once"]
     (tmp_path / "earlier.json").write_text(json.dumps(saved), encoding="utf-8")
 
     earlier = Progress.read_file(tmp_path / "earlier.json")
     assert (earlier.ignored, earlier.of(EXERCISE.id).has_paid_once) == ([], False)
-    portable.take_in(earlier, tmp_path / "exported.json")
+    portable.import_progress(earlier, tmp_path / "exported.json")
     assert earlier.of(EXERCISE.id).has_paid_once
 
 
@@ -440,7 +440,7 @@ def test_one_press_adds_the_stub_once_and_in_the_files_format(tmp_path, encoding
 @pytest.mark.slow
 def test_a_stub_that_cannot_be_added_leaves_the_file_and_says_why(tmp_path):
     tab = Tab(tmp_path, "/build?task=pay")
-    source = "#" * LARGEST_ANSWER_BYTES
+    source = "#" * MAX_ANSWER_BYTES
     tab.save(source)
     tab.post("add-pay")
     assert "changed. Your code is larger than the limit" in tab.post()
@@ -474,4 +474,4 @@ def test_the_page_opens_at_the_step_between_task_3_and_any_work_on_task_4(
     state.verdict = verdict
     state.has_paid_once = has_paid
     progress.write()
-    assert Workbench(EXERCISE, tmp_path).current_step() == step
+    assert Workbench(EXERCISE, tmp_path).get_current_step_name() == step

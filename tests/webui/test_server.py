@@ -22,7 +22,7 @@ from tests.webui.pages import HTMX, Parsed
 from webui import create_app, server
 from webui.auth import Access
 from webui.live.service import Service
-from webui.server import PortTakenError, listen, serving
+from webui.server import PortTakenError, listen, serve_in_background
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -37,7 +37,7 @@ ZOMBIE = f"/b/{encode([Recipe('zombie')])}"
 @pytest.fixture
 def served() -> Iterator[int]:
     """Serve an application; return its port."""
-    with closing(listen("127.0.0.1", 0)) as sock, serving(create_app(), sock):
+    with closing(listen("127.0.0.1", 0)) as sock, serve_in_background(create_app(), sock):
         yield sock.getsockname()[1]
 
 
@@ -81,7 +81,7 @@ def test_it_serves_many_at_once_and_stops() -> None:
     """Eight at one moment are answered; after the end of the block nobody listens any more."""
     with closing(listen("127.0.0.1", 0)) as sock:
         port = sock.getsockname()[1]
-        with serving(create_app(), sock):
+        with serve_in_background(create_app(), sock):
             barrier, codes = threading.Barrier(8), []
 
             def ask() -> None:
@@ -103,7 +103,7 @@ def test_nobody_listens_after_the_end() -> None:
     sock = listen("127.0.0.1", 0)
     port = sock.getsockname()[1]
     with closing(sock):
-        with serving(create_app(), sock):
+        with serve_in_background(create_app(), sock):
             assert get(port) == 200
         with pytest.raises(ConnectionRefusedError):
             socket.create_connection(("127.0.0.1", port), timeout=2).close()
@@ -120,8 +120,8 @@ def test_a_half_sent_form_holds_up_nobody_else(served: int) -> None:
 
 def test_a_client_that_never_finishes_is_let_go(served: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """After the handler's timeout the connection is closed."""
-    assert server._Quiet.timeout == 30
-    monkeypatch.setattr(server._Quiet, "timeout", 0.2)
+    assert server._QuietRequestHandler.timeout == 30
+    monkeypatch.setattr(server._QuietRequestHandler, "timeout", 0.2)
     with closing(half_sent(served, f"{ZOMBIE}/submit", b"type=mail")) as slow:
         while slow.recv(4096):
             pass  # an error page may come first; then the end

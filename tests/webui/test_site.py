@@ -22,8 +22,8 @@ from webui.reading.outputs import LessonFailedError, run_lesson
 from webui.site import bridge, build, bundle
 from webui.site.addresses import ROOT
 from webui.site.bridge import answer
-from webui.site.files import SiteError, Writer
-from webui.site.pages import Site, static_board
+from webui.site.files import SiteError, SiteWriter
+from webui.site.pages import Site, create_static_board
 
 pytestmark = pytest.mark.slow
 
@@ -35,11 +35,11 @@ NO_OUTPUTS = {idea.lesson: {} for idea in IDEAS.values()}
 @pytest.fixture
 def jobkit_site(monkeypatch):
     """Return a function that runs the command, for a site of one page."""
-    monkeypatch.setattr("webui.cli.site.stop_politely", lambda: None)
-    monkeypatch.setattr(build, "cached_outputs", lambda _: {})
-    monkeypatch.setattr(build, "static_board", lambda *_: None)
-    monkeypatch.setattr(Writer, "write_static", lambda _: None)
-    monkeypatch.setattr(Writer, "write", lambda self, _: self._write_file("index.html", b"new") or [])
+    monkeypatch.setattr("webui.cli.site.interrupt_on_stop_signals", lambda: None)
+    monkeypatch.setattr(build, "read_cached_outputs", lambda _: {})
+    monkeypatch.setattr(build, "create_static_board", lambda *_: None)
+    monkeypatch.setattr(SiteWriter, "copy_static_files", lambda _: None)
+    monkeypatch.setattr(SiteWriter, "write_page", lambda self, _: self._write_file("index.html", b"new") or [])
     return lambda *arguments: CliRunner().invoke(main, ["site", *map(str, arguments)])
 
 
@@ -94,7 +94,7 @@ def test_a_build_that_fails_changes_nothing(jobkit_site, tmp_path, monkeypatch, 
         (out / build.MARKER).write_text(".nojekyll")
     else:
         monkeypatch.setenv("PATH", "")
-        monkeypatch.setattr(build, "cached_outputs", lambda _: None)
+        monkeypatch.setattr(build, "read_cached_outputs", lambda _: None)
         monkeypatch.setattr(build, "run_lesson", fail)
     before = contents(tmp_path)
     result = jobkit_site(out, *(["--lite"] if trouble == "npm" else []))
@@ -119,7 +119,7 @@ def test_a_swap_that_fails_half_way_brings_the_former_site_back(tmp_path, monkey
 
     monkeypatch.setattr(Path, "rename", rename_until_the_last)
     with pytest.raises(KeyboardInterrupt):
-        build._replace(out, list(out.iterdir()), fresh, old)
+        build._swap_in_new_site(out, list(out.iterdir()), fresh, old)
     assert contents(out) == before
 
 
@@ -132,27 +132,27 @@ def test_an_address_that_is_not_plain_is_refused(jobkit_site, tmp_path, address)
 
 def test_a_lesson_links_to_lite_only_if_it_runs_there(tmp_path, monkeypatch):
     monkeypatch.setenv(LESSONS_VARIABLE, "http://127.0.0.1:8888/private/")
-    monkeypatch.setattr("webui.site.preview.can_draw", lambda: False)
+    monkeypatch.setattr("webui.site.preview.is_pillow_installed", lambda: False)
     site = Site(has_lite=True)
-    writer = Writer(static_board(site, NO_OUTPUTS), site, tmp_path)
+    writer = SiteWriter(create_static_board(site, NO_OUTPUTS), site, tmp_path)
     for name, runs in {"02_leases_and_expiry": True, "06_exactly_one_worker": False}.items():
-        writer.write(f"/lessons/{name}")
+        writer.write_page(f"/lessons/{name}")
         page = (tmp_path / f"lessons/{name}.html").read_text(encoding="utf-8")
         assert (f'"../lite/lab/index.html?path={name}.ipynb"' in page) == runs
         assert "8888" not in page
         assert "og:image" not in page
     with pytest.raises(SiteError, match="/manual/none, which doesn't exist"):
-        writer.write("/manual/none")
+        writer.write_page("/manual/none")
 
 
 @pytest.mark.parametrize("has_lite", [False, True])
 def test_the_site_links_to_the_playground_which_needs_the_kit(tmp_path, monkeypatch, has_lite):
     monkeypatch.setenv(LESSONS_VARIABLE, "http://127.0.0.1:8888/private/")
-    monkeypatch.setattr("webui.site.preview.can_draw", lambda: False)
+    monkeypatch.setattr("webui.site.preview.is_pillow_installed", lambda: False)
     site = Site(has_lite=has_lite)
-    writer = Writer(static_board(site, NO_OUTPUTS), site, tmp_path)
-    assert "/lessons/playground" in writer.write("/lessons")
-    assert "/get" in writer.write("/lessons/playground")
+    writer = SiteWriter(create_static_board(site, NO_OUTPUTS), site, tmp_path)
+    assert "/lessons/playground" in writer.write_page("/lessons")
+    assert "/get" in writer.write_page("/lessons/playground")
     assert "8888" not in (tmp_path / "lessons/playground.html").read_text(encoding="utf-8")
 
 
@@ -167,7 +167,7 @@ LEAD_TO_THE_BUILD_PAGE = {
 
 
 def test_a_lite_site_leads_to_the_build_page_and_asks_for_no_install():
-    client = static_board(Site(has_lite=True), NO_OUTPUTS).test_client()
+    client = create_static_board(Site(has_lite=True), NO_OUTPUTS).test_client()
     for address, queries in LEAD_TO_THE_BUILD_PAGE.items():
         page = client.get(address).text
         assert [query for query in queries if f'href="{ROOT}/build{query}"' not in page] == [], address
@@ -189,7 +189,7 @@ def test_no_page_leads_to_a_build_page_that_the_site_lacks(tmp_path, monkeypatch
     if has_own_ex18:
         shutil.copytree(EXERCISES / OWN_QUEUE_ID, tmp_path / OWN_QUEUE_ID)
         monkeypatch.setenv(OWN_EXERCISES, str(tmp_path))
-    client = static_board(site, NO_OUTPUTS).test_client()
+    client = create_static_board(site, NO_OUTPUTS).test_client()
     for address in ("/", *LEAD_TO_THE_BUILD_PAGE):
         response = client.get(address)
         assert (response.status_code, f"{ROOT}/build" in response.text) == (200, False), address
@@ -237,7 +237,7 @@ class Page(HTMLParser):
 @pytest.mark.weekly
 def test_the_whole_site_has_no_dead_link_and_nothing_of_this_machine(tmp_path):
     pytest.importorskip("PIL")
-    build.build(tmp_path, Site(BASE), lambda _: None)
+    build.build_site(tmp_path, Site(BASE), lambda _: None)
     texts = {
         path.relative_to(tmp_path).as_posix(): path.read_text(encoding="utf-8")
         for path in tmp_path.rglob("*.html")
@@ -281,7 +281,7 @@ def test_the_whole_site_has_no_dead_link_and_nothing_of_this_machine(tmp_path):
 def test_the_build_page_brings_every_step_and_nothing_of_the_machine_that_wrote_it(monkeypatch, tmp_path):
     monkeypatch.setenv(LESSONS_VARIABLE, "http://127.0.0.1:1/lab/tree/")
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
-    page = static_board(Site(has_lite=True), outputs={}).test_client().get("/build").text
+    page = create_static_board(Site(has_lite=True), outputs={}).test_client().get("/build").text
     beginning = json.loads(re.search(r'id="beginning">(.*?)</script>', page, re.DOTALL)[1])
     assert list(beginning["pictures"]) == [*"12345678", "pay", "play"]
     assert "Task 4: backoff" in beginning["pictures"]["4"]
@@ -293,7 +293,7 @@ def test_the_build_page_brings_every_step_and_nothing_of_the_machine_that_wrote_
 
 
 def test_each_exercises_card_opens_its_page_or_says_that_it_needs_the_kit():
-    page = static_board(Site(has_lite=True), NO_OUTPUTS).test_client().get("/exercises").text
+    page = create_static_board(Site(has_lite=True), NO_OUTPUTS).test_client().get("/exercises").text
     cards = dict(re.findall(rf'(?s)class="item new" href="{ROOT}(.*?)"(.*?)</a>', page))
     assert cards.keys() >= {"/build", "/build/ex19", "/build/ex08", "/exercises/ex14"}
     for address, card in cards.items():
@@ -301,7 +301,7 @@ def test_each_exercises_card_opens_its_page_or_says_that_it_needs_the_kit():
 
 
 def test_part_twos_page_shows_no_placeholder_before_python_has_started():
-    page = static_board(Site(has_lite=True), outputs={}).test_client().get("/build/ex19").text
+    page = create_static_board(Site(has_lite=True), outputs={}).test_client().get("/build/ex19").text
     assert '"file": null' in page
     assert "Part one must pass" not in page
 
@@ -309,7 +309,7 @@ def test_part_twos_page_shows_no_placeholder_before_python_has_started():
 @pytest.fixture
 def pack(monkeypatch, tmp_path):
     """Return a function that writes a site's bundles, and returns their unpacked folder."""
-    monkeypatch.setattr(bundle, "_compile", lambda *_: None)  # needs Pyodide
+    monkeypatch.setattr(bundle, "_compile_bundles", lambda *_: None)  # needs Pyodide
     monkeypatch.setattr(bundle, "_RUNTIME", ())
 
     def unpacked(site):
@@ -340,27 +340,27 @@ def test_a_teachers_exercise_has_a_page_on_request_and_never_its_solution(
     monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
     site = Site(has_lite=True, publishes_checks=is_published)
     files = list(pack(site).rglob("ex51_*/*"))
-    assert bool(files) is ("ex51" in site.with_a_page) is is_published
+    assert bool(files) is ("ex51" in site.exercises_with_editor) is is_published
     assert [file for file in files if b"self._limit" in file.read_bytes()] == []
 
 
 @pytest.mark.parametrize("changed", ["webui/static/js/editor/drafts.js", "jobqueue/core.py"])
 def test_a_changed_script_or_module_moves_all_scripts_and_bundles(monkeypatch, changed):
     site = Site(has_lite=True)
-    before = bundle.static_folder_for(site)
-    assert bundle.static_folder_for(site) == before
+    before = bundle.compute_static_folder_name(site)
+    assert bundle.compute_static_folder_name(site) == before
     read_bytes = Path.read_bytes
     monkeypatch.setattr(Path, "read_bytes", lambda path: b"new" if path == KIT / changed else read_bytes(path))
-    assert bundle.static_folder_for(site) != before
+    assert bundle.compute_static_folder_name(site) != before
 
 
 def test_pages_workers_and_the_packed_python_name_only_their_versions_folder(pack, monkeypatch, tmp_path):
-    monkeypatch.setattr("webui.site.preview.can_draw", lambda: False)
+    monkeypatch.setattr("webui.site.preview.is_pillow_installed", lambda: False)
     site = Site(has_lite=True, static_folder="static-1")
     monkeypatch.setattr(bridge, "_UNPACKED", pack(site))
-    monkeypatch.setattr(bridge, "packed_site", bridge.packed_site.__wrapped__)
+    monkeypatch.setattr(bridge, "load_site_options", bridge.load_site_options.__wrapped__)
     monkeypatch.setattr(bridge, "application", bridge.application.__wrapped__)
-    Writer(static_board(site, NO_OUTPUTS), site, tmp_path).write("/build/ex01")
+    SiteWriter(create_static_board(site, NO_OUTPUTS), site, tmp_path).write_page("/build/ex01")
 
     texts = [
         (tmp_path / name).read_bytes() for name in ("build/ex01.html", "python.js", "static-1/own_queue.js")
@@ -368,4 +368,4 @@ def test_pages_workers_and_the_packed_python_name_only_their_versions_folder(pac
     _, _, mission = answer(BASE, "GET", f"{BASE}missions/zombie.html", {}, b"")
     for text in [*texts, mission]:
         assert set(re.findall(rb"(static[\w-]*)/js/", text)) == {b"static-1"}
-    assert bridge.packed_site().with_a_page == site.with_a_page
+    assert bridge.load_site_options().exercises_with_editor == site.exercises_with_editor

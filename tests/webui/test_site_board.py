@@ -33,17 +33,17 @@ KEYED_PAY = "\n\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
 def as_in_a_browser(monkeypatch):
     monkeypatch.setattr(browser_answer, "IN_BROWSER", True)
     monkeypatch.setattr(answer_session, "IN_BROWSER", True)
-    monkeypatch.setattr(watchdog, "_ticks", timer_ticks)
+    monkeypatch.setattr(watchdog, "_call_periodically", timer_ticks)
     stacks = SimpleNamespace(STAND_INS=[], wait_for=lambda _promise: None)  # real threads take their place
     monkeypatch.setitem(sys.modules, "exercises.grader.races.stacks", stacks)
     for field in fields(PAGE):  # a board changes these
         monkeypatch.setattr(PAGE, field.name, getattr(PAGE, field.name))
     monkeypatch.setattr(watchdog.awake_seconds, "longest_gap", watchdog.awake_seconds.longest_gap)
     site = Site(has_lite=True, is_running=True, packed_exercises=("ex01", "ex08", "ex18", "ex19"))
-    monkeypatch.setattr(bridge, "packed_site", lambda: site)
+    monkeypatch.setattr(bridge, "load_site_options", lambda: site)
     bridge.application.cache_clear()
     yield
-    BrowserAnswer.step_aside()
+    BrowserAnswer.deactivate_current()
     bridge.application.cache_clear()
 
 
@@ -256,9 +256,9 @@ def test_a_task_stays_undecided_until_it_passes(tmp_path):
     assert (result.open_task, result.reported_check) == (2, race)
 
     progress = Progress.read(tmp_path)
-    progress.note_result(result, b"")
+    progress.record_result(result, b"")
     for verdict, undecided in (Verdict.SKIPPED, [1]), (Verdict.PASS, []):
-        progress.note_result(replace(result, checks=(replace(race, verdict=verdict, how=""), later)), b"")
+        progress.record_result(replace(result, checks=(replace(race, verdict=verdict, how=""), later)), b"")
         assert progress.of("ex19").undecided_tasks == undecided
 
 

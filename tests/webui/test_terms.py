@@ -7,8 +7,8 @@ import pytest
 from exercises.course import IDEAS
 from jobqueue.simulation.glossary import TERMS
 from tests.webui.pages import Parsed
-from webui.jupyter.copies import NOTEBOOKS, NOTES, copy_lessons
-from webui.jupyter.terms import with_terms_marked
+from webui.jupyter.copies import HASHES_FILE, NOTEBOOKS, copy_lessons
+from webui.jupyter.terms import mark_glossary_terms
 
 pytestmark = pytest.mark.slow
 
@@ -18,7 +18,7 @@ def marked(*texts, lesson="02", task_at=None):
         {"cell_type": "markdown", "metadata": {"task": "try it"} if index == task_at else {}, "source": text}
         for index, text in enumerate(texts)
     ]
-    done = with_terms_marked(cells, lesson, lambda term, spelling: f"<{term}|{spelling}>")
+    done = mark_glossary_terms(cells, lesson, lambda term, spelling: f"<{term}|{spelling}>")
     return ["".join(cell["source"]) for cell in done]
 
 
@@ -78,5 +78,5 @@ def test_a_copy_differs_from_its_lesson_only_by_tooltips(tmp_path):
     tooltip = f'<abbr title="{TERMS["zombie"].meaning}">'
     assert sum("".join(cell["source"]).count(tooltip) for cell in copy) == 1
     assert [{**cell, "source": ""} for cell in copy] == [{**cell, "source": ""} for cell in original]
-    (tmp_path / NOTES).unlink()  # so each copy's text is compared with its lesson's
+    (tmp_path / HASHES_FILE).unlink()  # so each copy's text is compared with its lesson's
     assert copy_lessons(tmp_path) == []

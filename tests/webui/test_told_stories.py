@@ -8,14 +8,14 @@ from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.scenarios import GUIDES
 from tests.webui.pages import BoardClient, Parsed, words
 from webui.board.drawers import render_drawer
-from webui.board.payload import payload_of
+from webui.board.payload import build_player_payload
 
 pytestmark = pytest.mark.slow
 
 
 def payload(app, story):
     with app.test_request_context():
-        return payload_of(story, len(story.steps))
+        return build_player_payload(story, len(story.steps))
 
 
 def cards(html):

@@ -17,14 +17,14 @@ from tests.webui.own_queue_tab import EXERCISE, FILE, FINISHED, Tab, ending_of
 from tests.webui.pages import words
 from webui import create_app
 from webui.workbench import revisions
-from webui.workbench.scenes.part_one import SCENES, record
-from webui.workbench.scenes.picture import picture_of
+from webui.workbench.scenes.part_one import SCENES, record_task_scene
+from webui.workbench.scenes.picture import build_scene_context
 from webui.workbench.scenes.race import record_race
-from webui.workbench.trials import run_example, run_main
+from webui.workbench.trials import run_example, run_main_block
 
 
 def frames_of(source, task):
-    return record(EXERCISE, Answer(source, FILE), task)
+    return record_task_scene(EXERCISE, Answer(source, FILE), task)
 
 
 def changed(task, old, new):
@@ -60,14 +60,14 @@ def test_a_scene_breaks_before_its_task_and_holds_after_it(task, before, after):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", EXERCISE.alternatives(), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", EXERCISE.list_alternative_solutions(), ids=lambda path: path.stem)
 def test_every_scene_holds_on_another_design(path):
     for task in SCENES:
         assert ending_of(frames_of(path.read_text(encoding="utf-8"), task)).startswith("ok: ")
 
 
 def test_the_refused_zombie_has_paid_and_shows_the_answers_own_token():
-    picture = picture_of(frames_of(after_task(3), 3), -1)
+    picture = build_scene_context(frames_of(after_task(3), 3), -1)
     assert picture["bank"].paid_twice == 1
     assert picture["rows"][0].tokens == ["T3", "T1"]
 
@@ -77,7 +77,7 @@ def test_the_refused_zombie_has_paid_and_shows_the_answers_own_token():
 def test_the_line_has_the_order_in_which_the_answer_hands_its_jobs_out(stage, line):
     frames = frames_of(after_task(stage), 6)
     position = next(index for index, frame in enumerate(frames) if "J7" in frame.views)
-    waiting = [chip for chip in picture_of(frames, position)["chips"] if chip.place == "line"]
+    waiting = [chip for chip in build_scene_context(frames, position)["chips"] if chip.place == "line"]
     assert [chip.job.id for chip in sorted(waiting, key=lambda chip: chip.position)] == line
 
 
@@ -215,8 +215,8 @@ def test_the_race_scene_shows_only_the_two_lines_before_a_switch():
 def test_a_worker_can_pay_until_the_learner_stops_the_bank():
     frames = frames_of(after_task(3), 4)
     position = next(index for index, frame in enumerate(frames) if frame.button)
-    assert not frames[position].workers[0].calls_in_vain
-    assert frames[position + 1].workers[0].calls_in_vain
+    assert not frames[position].workers[0].is_paying_while_bank_down
+    assert frames[position + 1].workers[0].is_paying_while_bank_down
 
 
 @pytest.mark.slow
@@ -228,7 +228,7 @@ def test_a_scene_keeps_what_the_answer_printed():
 @pytest.mark.slow
 @pytest.mark.parametrize("task", range(1, 9))
 def test_an_example_prints_what_its_comments_say(task):
-    comments = re.findall(r"(?m)^(?:print.*  # |(.*)  # raises )(.*)", tasks.example(EXERCISE, task))
+    comments = re.findall(r"(?m)^(?:print.*  # |(.*)  # raises )(.*)", tasks.read_example(EXERCISE, task))
     output = run_example(EXERCISE, Answer(after_task(task), FILE), task)
     lines = [line.partition(": ")[0] for line in output.printed.splitlines()]
     assert lines == [f"{call} raised {result}" if call else result for call, result in comments]
@@ -259,10 +259,10 @@ def test_an_example_on_a_wrong_answer_says_what_happened(source, task, printed, 
 
 def test_a_main_block_runs_and_its_error_has_the_files_line():
     source = 'print("on import")\nif __name__ == "__main__":\n    print("mine")\n    1 / 0\n'
-    output = run_main(EXERCISE, Answer(source, FILE))
+    output = run_main_block(EXERCISE, Answer(source, FILE))
     assert output[:2] == ("mine\n", "ZeroDivisionError: division by zero")
     assert output.line.number == 4
-    assert run_main(EXERCISE, Answer('print("on import")', FILE)).printed == ""
+    assert run_main_block(EXERCISE, Answer('print("on import")', FILE)).printed == ""
 
 
 @pytest.mark.slow
@@ -299,7 +299,9 @@ def test_a_pass_is_saved_and_the_page_stays_with_its_task(tmp_path):
 @pytest.mark.slow
 def test_the_next_lesson_is_offered_only_once_the_progress_has_the_pass(tmp_path, monkeypatch):
     may_save = Event()
-    monkeypatch.setattr("exercises.grader.checking.way_on", lambda *_: may_save.wait(PATIENCE) and [])
+    monkeypatch.setattr(
+        "exercises.grader.checking.list_advice_after_hints", lambda *_: may_save.wait(PATIENCE) and []
+    )
     tab = Tab(tmp_path)
     tab.client.post("/progress/finished", data={"lesson": "01"})
     tab.save(after_task(1))
@@ -457,4 +459,4 @@ def test_the_page_says_what_is_wrong(tmp_path, task, source, said):
 @pytest.mark.slow
 def test_tokens_that_repeat_after_a_redrive_fail_no_check_about_the_order():
     source = changed(5, 'f"T{self.hand_outs}"', 'f"{job.id}-{job.attempts}"')
-    assert runner.run(EXERCISE, source.encode(), FILE).named(Verdict.FAIL) == ["redriven"]
+    assert runner.run(EXERCISE, source.encode(), FILE).list_checks_with_verdict(Verdict.FAIL) == ["redriven"]

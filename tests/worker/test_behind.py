@@ -57,7 +57,7 @@ def spy(queue):
 @pytest.fixture
 def together(make_worker, spy, monkeypatch):
     """Return the constructor of a worker that reports together, and whose timer never fires."""
-    monkeypatch.setattr("jobqueue.worker.successes.LONGEST_DELAY_MILLIS", 10**9)
+    monkeypatch.setattr("jobqueue.worker.successes.MAX_DELAY_MILLIS", 10**9)
     return lambda handler, **options: make_worker(handler, spy, batch=3, report_together=True, **options)
 
 

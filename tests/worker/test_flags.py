@@ -6,23 +6,23 @@ from click.testing import CliRunner
 
 from jobqueue import ManualClock, RetryPolicy
 from webui.cli import main
-from webui.live.opening import Rules, open_shared, without_secrets
-from webui.live.rule_flags import rule_flags
+from webui.live.opening import QueueRules, open_live_queue, strip_url_secrets
+from webui.live.rule_flags import add_rule_flags
 
 
 @pytest.mark.parametrize(
     ("flags", "rules"),
     [
-        ("", Rules(RetryPolicy(5, 1000, 60_000), None, is_fair=True)),
-        ("--max-attempts 2 --backoff 0.25 --max-backoff 3", Rules(RetryPolicy(2, 250, 3000))),
-        ("--aging 60", Rules(aging_millis=60_000)),
-        ("--backoff 300", Rules(RetryPolicy(5, 300_000, 300_000))),
-        ("--max-backoff 0.1", Rules(RetryPolicy(5, 100, 100))),
-        ("--timeout 1.5 --order strict", Rules(timeout_millis=1500, is_fair=False)),
+        ("", QueueRules(RetryPolicy(5, 1000, 60_000), None, is_fair=True)),
+        ("--max-attempts 2 --backoff 0.25 --max-backoff 3", QueueRules(RetryPolicy(2, 250, 3000))),
+        ("--aging 60", QueueRules(aging_millis=60_000)),
+        ("--backoff 300", QueueRules(RetryPolicy(5, 300_000, 300_000))),
+        ("--max-backoff 0.1", QueueRules(RetryPolicy(5, 100, 100))),
+        ("--timeout 1.5 --order strict", QueueRules(timeout_millis=1500, is_fair=False)),
     ],
 )
 def test_flags_become_rules(flags, rules):
-    command = click.command()(rule_flags(lambda rules: rules))
+    command = click.command()(add_rule_flags(lambda rules: rules))
     assert command.main(flags.split(), standalone_mode=False) == rules
 
 
@@ -56,7 +56,7 @@ def test_seconds_with_a_unit_are_refused_with_an_example():
 )
 def test_a_store_is_named_without_its_password(url):
     pytest.importorskip("psycopg")
-    assert without_secrets(url) == "postgresql://db:5433/shop"
+    assert strip_url_secrets(url) == "postgresql://db:5433/shop"
 
 
 def test_a_worker_over_http_leaves_the_rules_to_the_board():
@@ -70,7 +70,7 @@ def test_a_worker_over_http_leaves_the_rules_to_the_board():
 
 @pytest.mark.parametrize(("is_fair", "order"), [(True, "HHHLH"), (False, "HHHHL")])
 def test_the_order_is_fair_or_strict(is_fair, order):
-    queue = open_shared("memory:", Rules(is_fair=is_fair))
+    queue = open_live_queue("memory:", QueueRules(is_fair=is_fair))
     queue.submit_many([{"type": band, "priority": 1 if band == "H" else -1} for band in "LHHHH"])
     assert "".join(lease.type for lease in queue.poll_many("w", 1000, 5)) == order
 
@@ -79,7 +79,7 @@ def test_the_order_is_fair_or_strict(is_fair, order):
 def test_jobs_age_only_with_the_flag(monkeypatch, aging_millis, first):
     clock = ManualClock()
     monkeypatch.setattr("webui.live.opening.SystemClock", lambda: clock)
-    queue = open_shared("memory:", Rules(aging_millis=aging_millis))
+    queue = open_live_queue("memory:", QueueRules(aging_millis=aging_millis))
     queue.submit("old")
     clock.advance(60_000)
     queue.submit("urgent", priority=100)

@@ -24,11 +24,11 @@ from jobqueue.worker import Worker
 from tests.children import Child
 from tests.worker.boards import COMMAND, ROOT, ends_with, says
 from webui.cli import main
-from webui.handlers import handlers, own_handlers
-from webui.handlers.behaviour import misbehaving
-from webui.live.opening import default_url
-from webui.name_clashes import name_clashes
-from webui.user_folder import own_folder
+from webui.handlers import handlers, load_user_handlers
+from webui.handlers.behaviour import add_misbehavior
+from webui.live.opening import resolve_default_url
+from webui.name_clashes import describe_name_clashes
+from webui.user_folder import get_user_data_folder
 
 
 def run(folder, type_, payload, job_id="J1"):
@@ -121,7 +121,7 @@ def test_without_pillow_only_pictures_fail(tmp_path: Path, monkeypatch: pytest.M
 )
 def test_each_platform_has_its_place(platform, environment, folder) -> None:
     """Where programs keep what their user must not lose."""
-    assert own_folder(platform, environment, Path("home")).as_posix() == folder
+    assert get_user_data_folder(platform, environment, Path("home")).as_posix() == folder
 
 
 def test_the_place_is_made(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -129,14 +129,14 @@ def test_the_place_is_made(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> N
     for name in ("XDG_DATA_HOME", "LOCALAPPDATA"):
         monkeypatch.setenv(name, str(tmp_path / "new"))
     monkeypatch.setattr(sys, "platform", "win32" if os.name == "nt" else "linux")
-    assert default_url() == f"sqlite:///{tmp_path.as_posix()}/new/jobkit/jobkit.db"
+    assert resolve_default_url() == f"sqlite:///{tmp_path.as_posix()}/new/jobkit/jobkit.db"
     assert (tmp_path / "new" / "jobkit").is_dir()
 
 
 def test_the_mixture_has_everything_in_it(monkeypatch: pytest.MonkeyPatch) -> None:
     """Tenants, bands, types, delays, deadlines, and some that can only fail; twice the same is other jobs."""
     store = JobQueue(ManualClock(10**12), RetryPolicy(3, 0, 0))
-    monkeypatch.setattr("webui.cli.queue.open_shared", lambda *_: store)
+    monkeypatch.setattr("webui.cli.queue.open_live_queue", lambda *_: store)
     for _ in range(2):
         result = CliRunner().invoke(main, ["demo-load", "--db", "memory:", "--jobs", "300"])
         assert result.exit_code == 0, result.output
@@ -232,7 +232,7 @@ def load(tmp_path, monkeypatch):
     def loaded(text):
         start = "import functools\nfrom jobqueue import handler\n@handler('mail')\ndef send(c): return 1\n"
         (tmp_path / "marked.py").write_text(start + text)
-        return {type_: function(None) for type_, function in own_handlers("marked").items()}
+        return {type_: function(None) for type_, function in load_user_handlers("marked").items()}
 
     yield loaded
     sys.modules.pop("marked", None)
@@ -270,7 +270,7 @@ def test_the_demo_outage_ends_with_a_redrive(monkeypatch: pytest.MonkeyPatch, tm
     """With the default number of attempts some jobs run out of them, and each succeeds once it's redriven."""
     clock = ManualClock(10**12)
     store = JobQueue(clock, RetryPolicy(POLICY.max_attempts, 0, 0))
-    monkeypatch.setattr("webui.cli.queue.open_shared", lambda *_: store)
+    monkeypatch.setattr("webui.cli.queue.open_live_queue", lambda *_: store)
     CliRunner().invoke(main, ["demo-load", "--db", "memory:"])
     worker = Worker(store, handlers(tmp_path), worker_id="w", lease_millis=30_000)
     while worker.run_once():
@@ -284,7 +284,7 @@ def test_the_demo_outage_ends_with_a_redrive(monkeypatch: pytest.MonkeyPatch, tm
 
 
 def test_a_flaky_worker_fails_every_third_job_of_any_type() -> None:
-    flaky, _ = misbehaving("flaky", {"mail": str.upper, "invoice": str.title}, None, 1000, print)
+    flaky, _ = add_misbehavior("flaky", {"mail": str.upper, "invoice": str.title}, None, 1000, print)
     for _ in range(2):
         assert (flaky["mail"]("sent"), flaky["invoice"]("paid")) == ("SENT", "Paid")
         with pytest.raises(ConnectionError):
@@ -328,5 +328,5 @@ def test_a_plain_folder_clashes_only_if_an_import_from_it_fails(tmp_path, monkey
     (tmp_path / "exercises" / "jobs").mkdir(parents=True)
     (tmp_path / "exercises" / "week1.py").touch()
     monkeypatch.setattr(sys, "path", [str(tmp_path), str(ROOT)])
-    assert name_clashes() == name_clashes(ModuleNotFoundError(name="other")) == []
-    assert len(name_clashes(ModuleNotFoundError(name="exercises.jobs"))) == 1
+    assert describe_name_clashes() == describe_name_clashes(ModuleNotFoundError(name="other")) == []
+    assert len(describe_name_clashes(ModuleNotFoundError(name="exercises.jobs"))) == 1

@@ -27,7 +27,7 @@ from tests.databases import need_postgres, sqlite_place
 from tests.patience import until
 from tests.systems import need_library, need_program
 from tests.worker.boards import ROOT, ends_with, says, untimed, worker_process
-from webui.live.opening import without_secrets
+from webui.live.opening import strip_url_secrets
 
 POLICY = RetryPolicy(3, 1000, 60_000)
 POSIX = pytest.mark.skipif(os.name == "nt", reason="Windows has no such signals")
@@ -247,7 +247,7 @@ def test_under_nohup_a_closed_terminal_does_not_stop_a_worker(tmp_path):
 )
 def test_a_store_is_shown_as_a_valid_url_without_secrets(url, shown):
     need_library("psycopg")
-    assert without_secrets(url) == without_secrets(shown) == shown
+    assert strip_url_secrets(url) == strip_url_secrets(shown) == shown
 
 
 # -- a shared SQLite file ----------------------------------------------------------------------------------

@@ -11,7 +11,7 @@ from tests.systems import need_library
 from webui import wsgi
 from webui.auth import Role
 from webui.cli import main
-from webui.token_files import token_table
+from webui.token_files import format_token_table
 
 SHOP = """
 from jobqueue import *
@@ -39,7 +39,7 @@ def run(tmp_path, monkeypatch):
     (tmp_path / "shop_broken.py").write_text("1 / 0")
     monkeypatch.chdir(tmp_path)
     monkeypatch.syspath_prepend(tmp_path)
-    monkeypatch.setattr("webui.cli.worker._work", lambda *_: 0)
+    monkeypatch.setattr("webui.cli.worker._run_worker", lambda *_: 0)
     monkeypatch.setattr("webui.cli.worker.call_on_stop_signals", lambda _: None)
     yield lambda line, **env: CliRunner().invoke(main, line.split(), env=env)
     if "shop" in sys.modules:
@@ -89,14 +89,14 @@ def test_demo_load_and_status_take_the_flag_but_not_the_variable(run):
 
 
 def test_a_board_without_a_live_queue_ignores_the_variable(run, monkeypatch):
-    monkeypatch.setattr("webui.cli.serve.serving_board", lambda *_, prefix: nullcontext(prefix))
-    monkeypatch.setattr("webui.cli.serve.until_stopped", lambda: None)
+    monkeypatch.setattr("webui.cli.serve.serve_board", lambda *_, prefix: nullcontext(prefix))
+    monkeypatch.setattr("webui.cli.serve.wait_for_ctrl_c", lambda: None)
     assert run("board --prefix /jobkit", JOBKIT_QUEUE="nowhere:queue").exit_code == 0
 
 
 def test_a_server_warns_if_it_cannot_find_gunicorns_worker(caplog):
     need_library("gunicorn.workers.base")
-    wsgi.fit_to_gunicorn(None)
+    wsgi.configure_for_gunicorn(None)
     assert "gunicorn's worker wasn't found" in caplog.text
 
 
@@ -171,21 +171,21 @@ def test_what_only_one_command_refuses(run, line, exit_code, words):
 @pytest.mark.usefixtures("run")
 @pytest.mark.parametrize(("name", "words"), [("in_memory", "is in memory"), ("queue", "JOBKIT_BACKOFF is 3")])
 def test_a_server_names_the_variable_at_fault(tmp_path, monkeypatch, name, words):
-    (tmp_path / "tokens.toml").write_text(token_table("ops", Role.OPERATOR, None, "secret"))
+    (tmp_path / "tokens.toml").write_text(format_token_table("ops", Role.OPERATOR, None, "secret"))
     monkeypatch.setenv("JOBKIT_TOKEN_FILE", "tokens.toml")
     monkeypatch.setenv("JOBKIT_QUEUE", f"shop:{name}")
     monkeypatch.setenv("JOBKIT_BACKOFF", "3")
     with pytest.raises(ValueError, match=f"JOBKIT_QUEUE: .*{words}"):
-        wsgi.from_environment()
+        wsgi.create_app_from_environment()
 
 
 @pytest.mark.parametrize("name", ["shop_broken:queue", "shop:unsupported"])
 def test_a_traceback_keeps_its_lines(run, tmp_path, monkeypatch, capsys, name):
-    (tmp_path / "tokens.toml").write_text(token_table("ops", Role.OPERATOR, None, "secret"))
+    (tmp_path / "tokens.toml").write_text(format_token_table("ops", Role.OPERATOR, None, "secret"))
     monkeypatch.setenv("JOBKIT_TOKEN_FILE", "tokens.toml")
     monkeypatch.setenv("JOBKIT_QUEUE", name)
     with pytest.raises(ValueError, match="JOBKIT_QUEUE"):
-        wsgi.from_environment()
+        wsgi.create_app_from_environment()
 
     for output in (capsys.readouterr().out, run("worker").output, run("board").output):
         assert re.search(r'^  File ".*shop\w*\.py", line \d+, in \S+$', output, re.MULTILINE), output

@@ -20,9 +20,9 @@ from tests.systems import need_program
 from tests.worker.boards import COMMAND, ROOT, lasting_port, untimed
 from webui import wsgi
 from webui.auth import Role
-from webui.cli.untaken_types import UntakenTypes
+from webui.cli.untaken_types import UntakenTypeMonitor
 from webui.cli.worker_log import WorkerLog
-from webui.token_files import token_table
+from webui.token_files import format_token_table
 
 POSIX = pytest.mark.skipif(os.name == "nt", reason="Windows has no fork")
 TOKENS = {Role.PRODUCER: "producer-token", Role.WORKER: "worker-token"}
@@ -30,7 +30,9 @@ TOKENS = {Role.PRODUCER: "producer-token", Role.WORKER: "worker-token"}
 
 @pytest.fixture
 def environment(tmp_path):
-    lines = [token_table(str(role), role, frozenset({"default"}), token) for role, token in TOKENS.items()]
+    lines = [
+        format_token_table(str(role), role, frozenset({"default"}), token) for role, token in TOKENS.items()
+    ]
     (tmp_path / "tokens.toml").write_text("\n".join(lines))
     return {"JOBKIT_DB": f"sqlite:///{tmp_path}/jobs.db", "JOBKIT_TOKEN_FILE": str(tmp_path / "tokens.toml")}
 
@@ -68,7 +70,7 @@ def test_a_wrong_environment_is_named(environment, monkeypatch, changed, words):
     for name, value in (environment | changed).items():
         monkeypatch.setenv(name, value)
     with pytest.raises(ValueError, match=words):
-        wsgi.from_environment()
+        wsgi.create_app_from_environment()
 
 
 def test_the_environment_sets_the_queue_its_rules_and_the_prefix(environment, monkeypatch):
@@ -76,7 +78,7 @@ def test_the_environment_sets_the_queue_its_rules_and_the_prefix(environment, mo
         monkeypatch.setenv(name, value)
     sweepers = []
     monkeypatch.setattr("webui.live.health.Health.start", lambda health: sweepers.append(health))  # noqa: PLW0108
-    client, headers = Client(wsgi.from_environment()), {"Authorization": "Bearer producer-token"}
+    client, headers = Client(wsgi.create_app_from_environment()), {"Authorization": "Bearer producer-token"}
     assert client.post("/q/api/v1/jobs", json={"type": "mail"}).status_code == 401
     assert client.post("/q/api/v1/jobs", json={"type": "mail"}, headers=headers).status_code == 201
     assert client.get("/q/api/v1/jobs/J1", headers=headers).json["maxAttempts"] == 2
@@ -240,7 +242,7 @@ def test_a_stopped_worker_exits_and_leaves_no_process(start, environment, tmp_pa
 
 def test_the_log_names_a_type_that_no_worker_takes_once(clock, capsys):
     queue = JobQueue(clock, POLICY)
-    untaken = UntakenTypes(queue, ["mail"], WorkerLog("w", queue))
+    untaken = UntakenTypeMonitor(queue, ["mail"], WorkerLog("w", queue))
     queue.submit_many(["taken", "mail", "maiil", "maiil", {"type": "later", "run_at_millis": 5}])
     untaken.check()
     queue.poll("other", 1000)

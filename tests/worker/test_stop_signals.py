@@ -10,7 +10,7 @@ import pytest
 from jobqueue import Worker
 from tests.worker.boards import ends_with, says, worker_process
 from webui.cli import worker_stop
-from webui.cli.worker_stop import WorkerStop
+from webui.cli.worker_stop import StopSignalHandler
 
 CTRL_C, TERM = signal.SIGINT, signal.SIGTERM
 POSIX = pytest.mark.skipif(os.name == "nt", reason="on Windows a signal ends a process at once")
@@ -33,7 +33,7 @@ def test_only_a_second_ctrl_c_ends_the_grace_period(  # noqa: PLR0917
     queue, clock, monkeypatch, signals, seconds_apart, millis_left, lines
 ):
     worker = Worker(queue, {"mail": print}, worker_id="w", lease_millis=1000, time=clock)
-    stop = WorkerStop(worker, log=None)
+    stop = StopSignalHandler(worker, log=None)
     for turn, number in enumerate(signals):
         monkeypatch.setattr(worker_stop, "monotonic", lambda turn=turn: turn * seconds_apart)
         stop.on_signal(number)
@@ -49,8 +49,10 @@ def test_only_a_second_ctrl_c_ends_the_grace_period(  # noqa: PLR0917
 def test_the_log_names_up_to_ten_jobs_while_they_have_time(queue, jobs, millis, words):
     queue.submit_many(["mail"] * jobs)
     leases, said = queue.poll_many("w", 1000, 99), []
-    stop = WorkerStop(SimpleNamespace(waiting_for=lambda: (leases, millis)), SimpleNamespace(say=said.append))
-    stop._say_what_it_waits_for()
+    stop = StopSignalHandler(
+        SimpleNamespace(waiting_for=lambda: (leases, millis)), SimpleNamespace(say=said.append)
+    )
+    stop._log_unfinished_jobs()
     assert [words in line for line in said] == ([True] if words else [])
 
 

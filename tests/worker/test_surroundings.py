@@ -141,16 +141,16 @@ def test_with_a_full_pipe_a_worker_does_its_jobs_and_ends_on_sigterm(tmp_path, s
 
 
 def test_lines_wait_for_their_reader_and_too_many_are_counted(pipe, monkeypatch):
-    monkeypatch.setattr(backlogs, "MOST_WAITING", 3)
+    monkeypatch.setattr(backlogs, "MAX_WAITING_LINES", 3)
     fill(pipe[1])
     printed, is_read = [], threading.Event()
-    backlog = backlogs.Backlog(lambda count: printed.append(f"{count} dropped"))
+    backlog = backlogs.LogBacklog(lambda count: printed.append(f"{count} dropped"))
     with open(pipe[1], "w", encoding="utf-8", closefd=False) as stream:
         for line in range(5):
-            backlog.add(stream, 1, lambda line=line: is_read.wait(20) and printed.append(line))
+            backlog.print_or_enqueue(stream, 1, lambda line=line: is_read.wait(20) and printed.append(line))
     assert printed == []
     is_read.set()
-    backlog.wait()
+    backlog.wait_until_printed()
     assert printed == [0, 1, 2, "2 dropped"]
 
 

@@ -23,31 +23,31 @@ from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile, source_of
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.playback.interfaces import STORIES
-from exercises.playback.player import play_check, play_scenario, shown_check
+from exercises.playback.player import find_replayable_check, play_check, play_scenario
 from jobqueue.simulation import SCENARIOS
-from webui.answers.recording import story_of_recording
-from webui.answers.runs import Recordings, Run
+from webui.answers.recording import build_recording_animation
+from webui.answers.runs import AnswerRun, Recordings
 from webui.board.drawers import TITLES, render_story_drawer
 from webui.board.story_page import render_story
-from webui.failures import problem
+from webui.failures import render_error_page
 
 answers = Blueprint("answers", __name__)
 
-_WAIT_SECONDS = 10.0
+_MAX_WAIT_SECONDS = 10.0
 """How long a request waits to start while other answers are running."""
 
 
 @answers.get("/answers/<name>")
 def answer(name: str) -> Response:
     """Show the stories that can run on the learner's queue, starting with the failing check's script."""
-    exercise = _exercise(name)
-    file = AnswerFile.of(exercise, _folder())
-    check = shown_check(exercise, request.args.get("check", ""))
+    exercise = _get_exercise_or_404(name)
+    file = AnswerFile.of(exercise, _get_work_folder_or_404())
+    check = find_replayable_check(exercise, request.args.get("check", ""))
     return make_response(
         render_template(
             "answer.html",
             exercise=exercise,
-            path=file.whole_path,
+            path=file.absolute_path,
             is_there=file.path.is_file(),
             check=check,
             stories=[SCENARIOS[story] for story in STORIES[exercise.short]],
@@ -58,48 +58,50 @@ def answer(name: str) -> Response:
 @answers.post("/answers/<name>/runs")
 def play(name: str) -> Response | BaseResponse:
     """Run the learner's answer through a story or a check's script, and redirect to the recording."""
-    exercise = _exercise(name)
+    exercise = _get_exercise_or_404(name)
     try:
-        source = source_of(AnswerFile.of(exercise, _folder()).read(exercise))
+        source = source_of(AnswerFile.of(exercise, _get_work_folder_or_404()).read(exercise))
     except ExerciseError as missing:
-        return problem(404, "Your file doesn't exist yet", str(missing))
+        return render_error_page(404, "Your file doesn't exist yet", str(missing))
     except ValueError:
-        return problem(
+        return render_error_page(
             400, "Your file can't be read", "Save the file as UTF-8, without an encoding declaration."
         )
 
     check = request.form.get("check")
     story_name = request.form.get("story", "")
-    running = _recordings().running
-    if not running.acquire(timeout=_WAIT_SECONDS):
-        return problem(503, "The board is busy", "Other stories are running right now. Try again in a moment.")
+    running = _get_recordings().running
+    if not running.acquire(timeout=_MAX_WAIT_SECONDS):
+        return render_error_page(
+            503, "The board is busy", "Other stories are running right now. Try again in a moment."
+        )
     try:
         recording = (
             play_check(exercise, source, check) if check else play_scenario(exercise, source, story_name)
         )
     except LookupError as unknown:
-        return problem(404, "There is no such story", f"{unknown}.")
+        return render_error_page(404, "There is no such story", f"{unknown}.")
     finally:
         running.release()
 
-    story = story_of_recording(recording)
+    story = build_recording_animation(recording)
     # Open the page at the interesting step: a check's script at its end, a story where a guarantee breaks.
     position = len(story.steps) - 1 if check else (story.first_broken_step() or 0)
     # A story that breaks nothing plays by itself. It starts after its first step, since the stage begins empty.
     autoplay = None if position > 0 else 1
-    run_id = _recordings().keep(Run(story, exercise.short, recording.printed))
+    run_id = _get_recordings().add(AnswerRun(story, exercise.short, recording.printed))
     return redirect(url_for("answers.run", run_id=run_id, play=autoplay, position=max(position, 1)), 303)
 
 
 @answers.get("/answers/runs/<run_id>")
 def run(run_id: str) -> Response | str:
     """Show the animation of a recorded run of a learner's answer."""
-    answer_run = _recordings().find(run_id)
+    answer_run = _get_recordings().find(run_id)
     if answer_run is None:
         text = (
             "Recordings are only kept in memory. This one was deleted to make room, or the board was restarted."
         )
-        return problem(410, "This recording is no longer here", text)
+        return render_error_page(410, "This recording is no longer here", text)
     return render_story(
         "run.html",
         answer_run.story,
@@ -113,13 +115,13 @@ def run(run_id: str) -> Response | str:
 @answers.get("/answers/runs/<run_id>/drawers/<name>")
 def drawer(run_id: str, name: str) -> str:
     """Return a side panel of a recorded run, such as its log, as an HTML fragment."""
-    answer_run = _recordings().find(run_id)
+    answer_run = _get_recordings().find(run_id)
     if answer_run is None:
         abort(410, "This recording was deleted to make room for newer ones, or the board was restarted.")
     return render_story_drawer(answer_run.story, url_for("answers.run", run_id=run_id), name)
 
 
-def _exercise(name: str) -> Exercise:
+def _get_exercise_or_404(name: str) -> Exercise:
     """Return the exercise with this name.
 
     Abort with 404 if there is no such exercise, or if the board can't show its queue.
@@ -133,7 +135,7 @@ def _exercise(name: str) -> Exercise:
     return exercise
 
 
-def _folder() -> Path:
+def _get_work_folder_or_404() -> Path:
     """Return the learner's work folder.
 
     Abort with 404 on a board for many users, which doesn't run learners' code.
@@ -144,7 +146,7 @@ def _folder() -> Path:
     return Path(folder)
 
 
-def _recordings() -> Recordings:
+def _get_recordings() -> Recordings:
     recordings = current_app.extensions["recordings"]
     assert isinstance(recordings, Recordings), "create_app puts it there"  # noqa: S101 - for the type checker
     return recordings

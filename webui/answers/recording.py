@@ -7,7 +7,7 @@ A recording is a list of frames. Each says how many log entries and violations e
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from exercises.playback.recording import Frame, Recording
+from exercises.playback.recording import PlaybackFrame, Recording
 from jobqueue import Event, EventLog, RetryPolicy
 from jobqueue.simulation import Habits, Scenario
 from jobqueue.simulation.animation.animation import Animation
@@ -21,7 +21,7 @@ _PLACEHOLDER_POLICY = RetryPolicy(max_attempts=1000, base_backoff_millis=0, max_
 """A `Scenario` needs a retry policy, but not every recording has one."""
 
 
-def story_of_recording(recording: Recording) -> Animation:
+def build_recording_animation(recording: Recording) -> Animation:
     """Return the animation of a recorded run of a learner's queue."""
     # The board draws a scenario's title and workers. Nothing is simulated, so the rest stays empty.
     scenario = Scenario(
@@ -31,21 +31,21 @@ def story_of_recording(recording: Recording) -> Animation:
         story="",
         watch=(),
         policy=recording.promises.policy or _PLACEHOLDER_POLICY,
-        workers=tuple(Habits(name) for name in _workers(recording)),
+        workers=tuple(Habits(name) for name in _list_worker_names(recording)),
         tasks=(),
     )
     return Animation.of_one_queue(
         scenario,
-        _beats(recording),
+        _build_beats(recording),
         queue_name="Your queue",
         ending=recording.ending or "The story is over.",
         log=EventLog(),
     )
 
 
-def _beats(recording: Recording) -> list[Beat]:
+def _build_beats(recording: Recording) -> list[Beat]:
     """Convert a recording's frames to beats, which are the steps of an animation."""
-    source = _RecordingSource(recording, Frame(at=0, words="", entries=0, violations=0, statuses={}))
+    source = _RecordingSource(recording, PlaybackFrame(at=0, words="", entries=0, violations=0, statuses={}))
     writer = BeatWriter(source)
     for frame in recording.frames:
         has_new_entries = frame.entries != source.frame.entries
@@ -57,7 +57,7 @@ def _beats(recording: Recording) -> list[Beat]:
     return writer.finish()
 
 
-def _workers(recording: Recording) -> tuple[str, ...]:
+def _list_worker_names(recording: Recording) -> tuple[str, ...]:
     """Return the names of the story's workers, and of any other workers in the recording's log."""
     named = [entry.worker_id for entry in recording.entries if isinstance(entry, Event) and entry.worker_id]
     return tuple(dict.fromkeys((*recording.workers, *named)))
@@ -71,7 +71,7 @@ class _RecordingSource(Source):
     """
 
     recording: Recording
-    frame: Frame
+    frame: PlaybackFrame
 
     def now(self) -> int:
         return self.frame.at

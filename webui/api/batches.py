@@ -12,9 +12,9 @@ from flask import Response
 
 from jobqueue import JobQueueError, StaleTokenError, StoreError, Submission
 from jobqueue.ids import token_of
-from webui.api.calls import Call, json_response
-from webui.api.problems import ProblemError, problem_of
-from webui.api.producers import submission_of
+from webui.api.calls import ApiCall, json_response
+from webui.api.problems import ProblemError, build_error_response
+from webui.api.producers import build_submit_arguments
 from webui.api.records import BatchRow, BatchRows, Problem
 from webui.api.workers import is_repeated_completion
 
@@ -43,11 +43,11 @@ class _Failure(NamedTuple):
     traceback: str | None
 
 
-def submit(call: Call) -> Response:
+def submit(call: ApiCall) -> Response:
     """Submit a batch of jobs. An item whose request key was used before gets the existing job's id."""
-    items = _convert_each(call, call.fields["jobs"], _to_submission)
-    with call.service.submits.taken():
-        outcomes = call.queue.submit_many(_valid(items))
+    items = _convert_items(call, call.fields["jobs"], _build_submission)
+    with call.service.submits.hold_slot():
+        outcomes = call.queue.submit_many(_select_valid_items(items))
     rows = []
     for outcome in outcomes:
         if isinstance(outcome, Submission):  # the item has a request key
@@ -55,14 +55,14 @@ def submit(call: Call) -> Response:
         elif isinstance(outcome, str):
             rows.append(BatchRow(job_id=outcome))
         else:
-            rows.append(_refused_row(outcome))
-    return _respond(items, rows)
+            rows.append(_build_rejected_row(outcome))
+    return _build_batch_response(items, rows)
 
 
-def complete(call: Call) -> Response:
+def complete(call: ApiCall) -> Response:
     """Complete a batch of jobs. Repeating an identical completion counts as a replay, not as an error."""
-    items = _convert_each(call, call.fields["items"], _to_success)
-    reports = _valid(items)
+    items = _convert_items(call, call.fields["items"], _build_success_report)
+    reports = _select_valid_items(items)
     rows = []
     for (job_id, token, result), error in zip(reports, call.queue.complete_many(reports), strict=True):
         if error is None:
@@ -70,32 +70,32 @@ def complete(call: Call) -> Response:
         elif isinstance(error, StaleTokenError) and is_repeated_completion(call, job_id, token, result):
             rows.append(BatchRow(job_id, replayed=True))
         else:
-            rows.append(_refused_row(error))
-    return _respond(items, rows)
+            rows.append(_build_rejected_row(error))
+    return _build_batch_response(items, rows)
 
 
-def fail(call: Call) -> Response:
+def fail(call: ApiCall) -> Response:
     """Fail the current attempt of each job in a batch."""
-    items = _convert_each(call, call.fields["items"], _to_failure)
-    reports = _valid(items)
+    items = _convert_items(call, call.fields["items"], _build_failure_report)
+    reports = _select_valid_items(items)
     rows = [
-        BatchRow(report.job_id) if error is None else _refused_row(error)
+        BatchRow(report.job_id) if error is None else _build_rejected_row(error)
         for report, error in zip(reports, call.queue.fail_many(reports), strict=True)
     ]
-    return _respond(items, rows)
+    return _build_batch_response(items, rows)
 
 
-def _to_submission(call: Call, fields: _Fields) -> dict[str, Any]:
-    return {**submission_of(call.grant, fields), "request_key": fields["requestKey"]}
+def _build_submission(call: ApiCall, fields: _Fields) -> dict[str, Any]:
+    return {**build_submit_arguments(call.grant, fields), "request_key": fields["requestKey"]}
 
 
-def _to_success(call: Call, fields: _Fields) -> _Success:
-    job_id = call.covered(fields["jobId"])
+def _build_success_report(call: ApiCall, fields: _Fields) -> _Success:
+    job_id = call.require_job_access(fields["jobId"])
     return _Success(job_id, token_of(job_id, fields["generation"]), fields["result"])
 
 
-def _to_failure(call: Call, fields: _Fields) -> _Failure:
-    job_id = call.covered(fields["jobId"])
+def _build_failure_report(call: ApiCall, fields: _Fields) -> _Failure:
+    job_id = call.require_job_access(fields["jobId"])
     return _Failure(
         job_id,
         token=token_of(job_id, fields["generation"]),
@@ -106,8 +106,8 @@ def _to_failure(call: Call, fields: _Fields) -> _Failure:
     )
 
 
-def _convert_each(
-    call: Call, items: Iterable[_Fields | ValueError], convert: Callable[[Call, _Fields], _Arguments]
+def _convert_items(
+    call: ApiCall, items: Iterable[_Fields | ValueError], convert: Callable[[ApiCall, _Fields], _Arguments]
 ) -> list[_Arguments | Exception]:
     """Convert each batch item to the queue's arguments, or to the exception that rejects the item."""
     converted: list[_Arguments | Exception] = []
@@ -121,20 +121,20 @@ def _convert_each(
     return converted
 
 
-def _valid(items: Iterable[_Arguments | Exception]) -> list[_Arguments]:
+def _select_valid_items(items: Iterable[_Arguments | Exception]) -> list[_Arguments]:
     return [item for item in items if not isinstance(item, Exception)]
 
 
-def _respond(items: Sequence[object], rows_of_valid_items: Iterable[BatchRow]) -> Response:
+def _build_batch_response(items: Sequence[object], rows_of_valid_items: Iterable[BatchRow]) -> Response:
     """Build a response with one row per item, in the request's order.
 
     The status is 207 if any item was rejected, and otherwise 200.
     """
     remaining = iter(rows_of_valid_items)
-    rows = [_refused_row(item) if isinstance(item, Exception) else next(remaining) for item in items]
+    rows = [_build_rejected_row(item) if isinstance(item, Exception) else next(remaining) for item in items]
     return json_response(BatchRows(rows), 200 if all(row.problem is None for row in rows) else 207)
 
 
-def _refused_row(error: Exception) -> BatchRow:
+def _build_rejected_row(error: Exception) -> BatchRow:
     """Return a row with the problem details that a single request would get for this error."""
-    return BatchRow(job_id=None, problem=Problem(problem_of(error).get_json()))
+    return BatchRow(job_id=None, problem=Problem(build_error_response(error).get_json()))

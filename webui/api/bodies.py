@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from math import isinf
 from typing import Any, NoReturn
 
-DEEPEST = 64
+MAX_DEPTH = 64
 """How deep objects and arrays may be nested, so that a recursive parser doesn't run out of stack."""
 
 _UNSTORABLE = re.compile("[\x00\ud800-\udfff]")  # NUL, and lone surrogates
@@ -22,18 +22,18 @@ class UnreadableError(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Digits:
+class JsonNumber:
     """A JSON number kept as its source text, so that 1, 1.0 and 1e0 stay distinct."""
 
     text: str
 
 
-def parse(body: bytes) -> Any:
-    """Parse a request body as strict JSON, and return its value with each number as `Digits`.
+def parse_json_body(body: bytes) -> Any:
+    """Parse a request body as strict JSON, and return its value with each number as `JsonNumber`.
 
-    >>> parse(b'{"id": 1970670598291982290}')
+    >>> parse_json_body(b'{"id": 1970670598291982290}')
     {'id': Digits(text='1970670598291982290')}
-    >>> parse(b'{"a": 1, "a": 2}')
+    >>> parse_json_body(b'{"a": 1, "a": 2}')
     Traceback (most recent call last):
     webui.api.bodies.UnreadableError: has the name "a" twice
     """
@@ -47,58 +47,58 @@ def parse(body: bytes) -> Any:
     try:
         return json.loads(
             text,
-            parse_int=_digits,
-            parse_float=_digits,
-            parse_constant=_refuse_constant,
-            object_pairs_hook=_object,
+            parse_int=_parse_number,
+            parse_float=_parse_number,
+            parse_constant=_reject_nan_or_infinity,
+            object_pairs_hook=_build_dict_with_unique_keys,
         )
     except RecursionError:
-        raise UnreadableError(f"is nested deeper than {DEEPEST}") from None
+        raise UnreadableError(f"is nested deeper than {MAX_DEPTH}") from None
     except json.JSONDecodeError as error:
         raise UnreadableError(f"is not JSON: {error}") from error
 
 
-def canonical(value: Any, name: str) -> str:
+def format_canonical_json(value: Any, name: str) -> str:
     """Serialize a parsed value as canonical JSON, with no spaces, sorted keys and unchanged numbers.
 
     Raises:
         ValueError: a string contains a NUL or a lone surrogate, which can't be stored; the message says where.
 
-    >>> canonical(parse(b'{"b": 1.50, "a": [true, null]}'), "payload")
+    >>> format_canonical_json(parse_json_body(b'{"b": 1.50, "a": [true, null]}'), "payload")
     '{"a":[true,null],"b":1.50}'
     """
-    return "".join(_json_pieces(value, name, 0))
+    return "".join(_iter_json_pieces(value, name, 0))
 
 
-def _json_pieces(value: Any, path: str, depth: int) -> Iterable[str]:
+def _iter_json_pieces(value: Any, path: str, depth: int) -> Iterable[str]:
     """Yield a value's JSON text in pieces. `path` is its path for error messages, such as "payload.to[2]"."""
-    if depth > DEEPEST:
-        raise UnreadableError(f"is nested deeper than {DEEPEST}")
+    if depth > MAX_DEPTH:
+        raise UnreadableError(f"is nested deeper than {MAX_DEPTH}")
     if isinstance(value, dict):
         yield "{"
         for index, key in enumerate(sorted(value)):
             if index:
                 yield ","
             member_path = f"{path}.{key[:40]}"
-            yield _json_string(key, member_path) + ":"
-            yield from _json_pieces(value[key], member_path, depth + 1)
+            yield _encode_json_string(key, member_path) + ":"
+            yield from _iter_json_pieces(value[key], member_path, depth + 1)
         yield "}"
     elif isinstance(value, list):
         yield "["
         for index, inner in enumerate(value):
             if index:
                 yield ","
-            yield from _json_pieces(inner, f"{path}[{index}]", depth + 1)
+            yield from _iter_json_pieces(inner, f"{path}[{index}]", depth + 1)
         yield "]"
-    elif isinstance(value, Digits):
+    elif isinstance(value, JsonNumber):
         yield value.text
     elif isinstance(value, str):
-        yield _json_string(value, path)
+        yield _encode_json_string(value, path)
     else:  # true, false or null
         yield json.dumps(value)
 
 
-def _json_string(value: str, path: str) -> str:
+def _encode_json_string(value: str, path: str) -> str:
     found = _UNSTORABLE.search(value)
     if found:
         culprit = "a NUL character" if found[0] == "\x00" else "a lone surrogate"
@@ -107,18 +107,18 @@ def _json_string(value: str, path: str) -> str:
     return json.dumps(value, ensure_ascii=False)
 
 
-def _digits(text: str) -> Digits:
+def _parse_number(text: str) -> JsonNumber:
     # This rejects an integer of a thousand digits too: a reader that parses it as a double gets infinity.
     if isinf(float(text)):
         raise UnreadableError(f"has a number that is too large: {text[:20]}...")
-    return Digits(text)
+    return JsonNumber(text)
 
 
-def _refuse_constant(name: str) -> NoReturn:
+def _reject_nan_or_infinity(name: str) -> NoReturn:
     raise UnreadableError(f"has {name}, which is not a number in JSON")
 
 
-def _object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+def _build_dict_with_unique_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     members = {}
     for name, value in pairs:
         if name in members:

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from webui.api.kinds import Kind, Schema
+from webui.api.kinds import FieldType, Schema
 from webui.api.problems import ProblemError
 
 
@@ -20,13 +20,13 @@ class Field:
     """
 
     name: str
-    kind: Kind
+    kind: FieldType
     description: str = ""
     required: bool = False
     default: Any = None
     required_without: str | None = None
 
-    def is_required_in(self, given: Mapping[str, Any]) -> bool:
+    def is_required_for_request(self, given: Mapping[str, Any]) -> bool:
         """Return whether a request with these values needs this field."""
         if self.required_without is not None:
             return given.get(self.required_without) is None
@@ -49,7 +49,7 @@ def read_fields(fields: tuple[Field, ...], given: Mapping[str, Any]) -> dict[str
     values = {}
     for field in fields:
         value = given.get(field.name)
-        if value is None and not field.is_required_in(given):
+        if value is None and not field.is_required_for_request(given):
             values[field.name] = field.default
         elif field.name not in given:
             raise ProblemError(400, f"{field.name}: is missing", field.name)
@@ -58,7 +58,7 @@ def read_fields(fields: tuple[Field, ...], given: Mapping[str, Any]) -> dict[str
     return values
 
 
-def schema_of(fields: tuple[Field, ...]) -> Schema:
+def build_object_schema(fields: tuple[Field, ...]) -> Schema:
     """Return the JSON Schema of a body with these fields. An optional field can also be null."""
     properties: dict[str, Schema] = {}
     for field in fields:
@@ -72,17 +72,20 @@ def schema_of(fields: tuple[Field, ...]) -> Schema:
     body = {"type": "object", "properties": properties, "required": required, "additionalProperties": False}
     for field in fields:
         if field.required_without is not None:
-            body |= {"if": _schema_with(field.required_without), "else": _schema_with(field.name)}
+            body |= {
+                "if": _build_required_field_schema(field.required_without),
+                "else": _build_required_field_schema(field.name),
+            }
     return body
 
 
-def _schema_with(name: str) -> Schema:
+def _build_required_field_schema(name: str) -> Schema:
     """Return the JSON Schema of an object that has this field, with a value other than null."""
     return {"required": [name], "properties": {name: {"not": {"type": "null"}}}}
 
 
 @dataclass(frozen=True, slots=True)
-class Item:
+class BatchItem:
     """The type of one object in a batch, which has fields of its own.
 
     An item with a wrong value is returned as its `ValueError`, so that the other items can proceed. A wrong
@@ -106,4 +109,4 @@ class Item:
 
     def schema(self) -> Schema:
         """Return the JSON Schema of an object with the item's fields."""
-        return schema_of(self.fields)
+        return build_object_schema(self.fields)

@@ -15,21 +15,21 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Any, Protocol
 
-from jobqueue.arguments import LARGEST_INTEGER, LONGEST_NAME, check_integer, check_name, check_text
+from jobqueue.arguments import MAX_INTEGER, MAX_NAME_CHARS, check_integer, check_name, check_text
 from jobqueue.ids import ID_PATTERN, number_of
-from webui.api.bodies import Digits, canonical
+from webui.api.bodies import JsonNumber, format_canonical_json
 
 Schema = dict[str, Any]
 
 _INTEGER = re.compile(r"-?(0|[1-9][0-9]*)")
-_LONGEST_NUMBER = 25  # characters
+_MAX_NUMBER_CHARS = 25  # characters
 _INSTANT = r"\d{4}-\d{2}-\d{2}[Tt ]\d{2}:\d{2}(:\d{2}(\.\d{1,9})?)?([Zz]|[+-]\d{2}:\d{2})"
 """Matches "2026-03-29T01:30:00.5Z" or "2026-03-29 01:30+02:00": seconds are optional, the offset isn't."""
 _WITHOUT_NUL = r"^[^\u0000]*$"
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
-class Kind(Protocol):
+class FieldType(Protocol):
     """The type of an API field, which validates a JSON value and provides its JSON Schema."""
 
     def read(self, name: str, value: Any) -> Any:
@@ -45,14 +45,14 @@ class Kind(Protocol):
 class Integer:
     """The type of a field that holds an integer from `low` to `high`."""
 
-    low: int = -LARGEST_INTEGER
-    high: int = LARGEST_INTEGER
+    low: int = -MAX_INTEGER
+    high: int = MAX_INTEGER
 
     def read(self, name: str, value: Any) -> int:
         """Return the value as an int within the bounds. As in JSON Schema, 5.0 is an integer and 5.5 isn't."""
-        if not isinstance(value, Digits):
-            raise TypeError(f"{name}: expected an integer, found {_describe(value)}")
-        shown = value.text[:_LONGEST_NUMBER]
+        if not isinstance(value, JsonNumber):
+            raise TypeError(f"{name}: expected an integer, found {_describe_json_value(value)}")
+        shown = value.text[:_MAX_NUMBER_CHARS]
         out_of_range = ValueError(f"{name}: {shown} is not between {self.low} and {self.high}")
         try:
             number = Decimal(value.text)
@@ -61,7 +61,7 @@ class Integer:
             raise out_of_range from None
         if not is_whole:
             raise TypeError(f"{name}: expected an integer, found {shown}")
-        if abs(number) > 2 * LARGEST_INTEGER:  # far out of range: int() of a huge number is slow
+        if abs(number) > 2 * MAX_INTEGER:  # far out of range: int() of a huge number is slow
             raise out_of_range
         return check_integer(name, int(number), low=self.low, high=self.high)
 
@@ -77,7 +77,7 @@ class Flag:
     def read(self, name: str, value: Any) -> bool:
         """Return the value if it is a boolean, else raise `TypeError`."""
         if not isinstance(value, bool):
-            raise TypeError(f"{name}: expected true or false, found {_describe(value)}")
+            raise TypeError(f"{name}: expected true or false, found {_describe_json_value(value)}")
         return value
 
     def schema(self) -> Schema:
@@ -91,14 +91,14 @@ class Name:
 
     def read(self, name: str, value: Any) -> str:
         """Return the value if it is a valid name, else raise `TypeError` or `ValueError`."""
-        return check_name(name, _string(name, value))
+        return check_name(name, _require_string(name, value))
 
     def schema(self) -> Schema:
         """Return the JSON Schema of a name.
 
         `read` is stricter than the schema, and also rejects lone surrogates and blank names.
         """
-        return {"type": "string", "minLength": 1, "maxLength": LONGEST_NAME, "pattern": _WITHOUT_NUL}
+        return {"type": "string", "minLength": 1, "maxLength": MAX_NAME_CHARS, "pattern": _WITHOUT_NUL}
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +109,7 @@ class Text:
 
     def read(self, name: str, value: Any) -> str:
         """Return the value if it is storable text within the limit, else raise `TypeError` or `ValueError`."""
-        text = check_text(name, _string(name, value))
+        text = check_text(name, _require_string(name, value))
         if self.longest is not None and len(text) > self.longest:
             raise ValueError(f"{name}: has {len(text)} characters, at most {self.longest} are allowed")
         return text
@@ -126,7 +126,7 @@ class AnyText:
 
     def read(self, name: str, value: Any) -> str:
         """Return the value if it is a string, else raise `TypeError`."""
-        return _string(name, value)
+        return _require_string(name, value)
 
     def schema(self) -> Schema:
         """Return the JSON Schema of any string."""
@@ -140,9 +140,11 @@ class Document:
     def read(self, name: str, value: Any) -> str:
         """Return a string unchanged, or an object or array as canonical JSON text."""
         if isinstance(value, dict | list):
-            return canonical(value, name)
+            return format_canonical_json(value, name)
         if not isinstance(value, str):
-            raise TypeError(f"{name}: expected text, an object or an array, found {_describe(value)}")
+            raise TypeError(
+                f"{name}: expected text, an object or an array, found {_describe_json_value(value)}"
+            )
         return check_text(name, value)
 
     def schema(self) -> Schema:
@@ -181,7 +183,9 @@ class JobId:
     def read(self, name: str, value: Any) -> str:
         """Return the value if it has the form of a job id, else raise `TypeError`."""
         if not isinstance(value, str) or number_of(value) is None:
-            raise TypeError(f"{name}: expected the id of a job, such as J12, found {_describe(value)}")
+            raise TypeError(
+                f"{name}: expected the id of a job, such as J12, found {_describe_json_value(value)}"
+            )
         return value
 
     def schema(self) -> Schema:
@@ -198,7 +202,9 @@ class OneOf:
     def read(self, name: str, value: Any) -> str:
         """Return the value if it is one of the allowed strings, else raise `TypeError`."""
         if value not in self.choices:
-            raise TypeError(f"{name}: expected one of {', '.join(self.choices)}, found {_describe(value)}")
+            raise TypeError(
+                f"{name}: expected one of {', '.join(self.choices)}, found {_describe_json_value(value)}"
+            )
         return str(value)
 
     def schema(self) -> Schema:
@@ -207,16 +213,16 @@ class OneOf:
 
 
 @dataclass(frozen=True, slots=True)
-class Several:
+class ArrayOf:
     """The type of a field that holds an array of 1 to `most` values of one type."""
 
-    kind: Kind
+    kind: FieldType
     most: int
 
     def read(self, name: str, value: Any) -> list[Any]:
         """Validate the array's length and each of its items, and return the items as a list."""
         if not isinstance(value, list):
-            raise TypeError(f"{name}: expected an array, found {_describe(value)}")
+            raise TypeError(f"{name}: expected an array, found {_describe_json_value(value)}")
         if not 1 <= len(value) <= self.most:
             raise ValueError(f"{name}: has {len(value)} values, expected 1 to {self.most}")
         return [self.kind.read(f"{name}[{index}]", item) for index, item in enumerate(value)]
@@ -226,23 +232,23 @@ class Several:
         return {"type": "array", "items": self.kind.schema(), "minItems": 1, "maxItems": self.most}
 
 
-def from_query(text: str, kind: Kind) -> Any:
+def convert_query_value(text: str, kind: FieldType) -> Any:
     """Convert a query parameter's text to the value that `kind.read` expects.
 
     An integer field's number becomes a `JsonNumber`. Any other text is returned unchanged.
     """
-    if isinstance(kind, Integer) and _INTEGER.fullmatch(text) and len(text) <= _LONGEST_NUMBER:
-        return Digits(text)
+    if isinstance(kind, Integer) and _INTEGER.fullmatch(text) and len(text) <= _MAX_NUMBER_CHARS:
+        return JsonNumber(text)
     return text
 
 
-def _string(name: str, value: Any) -> str:
+def _require_string(name: str, value: Any) -> str:
     if not isinstance(value, str):
-        raise TypeError(f"{name}: expected text, found {_describe(value)}")
+        raise TypeError(f"{name}: expected text, found {_describe_json_value(value)}")
     return value
 
 
-def _describe(value: Any) -> str:
+def _describe_json_value(value: Any) -> str:
     """Describe a JSON value for an error message, such as "an object", "null" or "a number"."""
     match value:
         case None:

@@ -13,9 +13,9 @@ from flask import request
 
 from jobqueue import JobQueueError, Lease, MonotonicClock
 from webui.live.service import Service
-from webui.live.waiting_claims import Wanted
+from webui.live.waiting_claims import ClaimFilter
 
-_LOOK_MILLIS = 500
+_CHECK_INTERVAL_MILLIS = 500
 """How often a waiting claim checks whether its client has disconnected, or the server is stopping."""
 
 # On Unix, `select` rejects a descriptor above 1023, and `epoll` needs one of its own.
@@ -23,7 +23,7 @@ _Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
 
 
 def long_poll(
-    service: Service, poll: Callable[[], list[Lease]], wanted: Wanted, wait_millis: int
+    service: Service, poll: Callable[[], list[Lease]], wanted: ClaimFilter, wait_millis: int
 ) -> list[Lease]:
     """Call `poll` until it returns leases or `wait_millis` have passed.
 
@@ -32,17 +32,17 @@ def long_poll(
     """
     if not wait_millis:
         return poll()
-    if _has_hung_up():  # the request can have waited for a thread, or for a restart
+    if _has_client_disconnected():  # the request can have waited for a thread, or for a restart
         return []
 
     leases = poll()
-    if not leases and not service.submits.is_full() and service.claims.enter():
+    if not leases and not service.submits.is_full() and service.claims.try_acquire():
         try:
             leases = _wait_for_leases(service, poll, wanted, wait_millis)
         finally:
-            service.claims.leave()
+            service.claims.release()
 
-    if leases and _has_hung_up():  # the poll can have waited for the store
+    if leases and _has_client_disconnected():  # the poll can have waited for the store
         for lease in leases:
             with suppress(JobQueueError):  # then the lease expires
                 service.queue.release(lease.job_id, lease.token)
@@ -51,14 +51,14 @@ def long_poll(
 
 
 def _wait_for_leases(
-    service: Service, poll: Callable[[], list[Lease]], wanted: Wanted, wait_millis: int
+    service: Service, poll: Callable[[], list[Lease]], wanted: ClaimFilter, wait_millis: int
 ) -> list[Lease]:
     clock = MonotonicClock()
     ends_at = clock.now() + wait_millis
-    with service.waiting_claims.in_line(wanted) as turn:
+    with service.waiting_claims.join_line(wanted) as turn:
         while (left_millis := ends_at - clock.now()) > 0:
-            should_poll = turn.wait(min(left_millis, _LOOK_MILLIS) / 1000)
-            if service.health.is_stopped or _has_hung_up():
+            should_poll = turn.wait(min(left_millis, _CHECK_INTERVAL_MILLIS) / 1000)
+            if service.health.is_stopped or _has_client_disconnected():
                 break
             if should_poll:
                 turn.clear()
@@ -68,7 +68,7 @@ def _wait_for_leases(
     return []
 
 
-def _has_hung_up() -> bool:
+def _has_client_disconnected() -> bool:
     """Return whether the client has closed its connection, or False if that can't be determined."""
     connection = request.environ.get("werkzeug.socket") or request.environ.get("gunicorn.socket")
     # An HTTP/2 client can send frames at any time, and under TLS they can't be told from a hang-up.

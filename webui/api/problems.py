@@ -26,11 +26,11 @@ from jobqueue import (
     UnknownJobError,
 )
 from webui.api.bodies import UnreadableError
-from webui.failures import has_own_description, words_of
+from webui.failures import describe_http_error, has_own_description
 
 _logger = logging.getLogger(__name__)
 
-NAMES = {
+API_FIELD_NAMES = {
     "run_at_millis": "runAt",
     "deadline_millis": "deadline",
     "request_key": "requestKey",
@@ -61,73 +61,75 @@ class ProblemError(Exception):
         self.headers = headers
 
 
-def problem(status: int, detail: str, headers: dict[str, str] | None = None, **extras: Any) -> Response:
+def build_problem_response(
+    status: int, detail: str, headers: dict[str, str] | None = None, **extras: Any
+) -> Response:
     """Return an RFC 9457 problem response. Extra fields whose value is None are left out."""
     details = {"title": HTTPStatus(status).phrase, "status": status, "detail": detail, **extras}
     body = json.dumps({name: value for name, value in details.items() if value is not None}, ensure_ascii=True)
     return Response(body, status, headers, mimetype="application/problem+json")
 
 
-def problem_of(error: Exception) -> Response:
+def build_error_response(error: Exception) -> Response:
     """Return the problem response for any exception. An unexpected one is logged and becomes a 500."""
     match error:
         case ProblemError():
-            response = problem(error.status, error.detail, error.headers, field=error.field)
+            response = build_problem_response(error.status, error.detail, error.headers, field=error.field)
         case UnreadableError():
-            response = problem(400, f"the body {error}")
+            response = build_problem_response(400, f"the body {error}")
         case NotFound() if request.path.startswith("/api/v1/api/v1/"):
-            response = problem(
+            response = build_problem_response(
                 404, "the client adds /api/v1/ by itself, so pass it the board's URL without that part"
             )
         case NotFound() if not has_own_description(error):  # no route matches
-            response = problem(
+            response = build_problem_response(
                 404,
                 "the API has no route at this URL; check whether an id or a name in the URL is empty. The "
                 "routes are listed at /api/v1/openapi.json.",
             )
         case HTTPException():
             headers = {name: value for name, value in error.get_headers() if name != "Content-Type"}
-            response = problem(error.code or 500, words_of(error).text, headers)
+            response = build_problem_response(error.code or 500, describe_http_error(error).text, headers)
         case JobQueueError():
-            response = _refusal(error)
+            response = _handle_queue_error(error)
         case TypeError() | ValueError():
-            response = _invalid_field(400 if isinstance(error, TypeError) else 422, str(error))
+            response = _handle_invalid_field(400 if isinstance(error, TypeError) else 422, str(error))
         case _:
-            response = _server_fault(error)
+            response = _handle_unexpected_error(error)
     return response
 
 
-def _server_fault(error: Exception) -> Response:
+def _handle_unexpected_error(error: Exception) -> Response:
     # The details go only to the log: a stack trace would tell a stranger about the server.
     _logger.error("the API failed", exc_info=error)
-    return problem(500, "internal server error; see the server's log for details")
+    return build_problem_response(500, "internal server error; see the server's log for details")
 
 
-def _refusal(error: JobQueueError) -> Response:
+def _handle_queue_error(error: JobQueueError) -> Response:
     """Return the problem response for an error of the queue, with its details, such as the job's id."""
     details: dict[str, Any] = {"error": type(error).__name__, "jobId": getattr(error, "job_id", "") or None}
     match error:
         case UnknownJobError():
-            return problem(404, str(error), **details)
+            return build_problem_response(404, str(error), **details)
         case IllegalStateError():
             details |= {"operation": error.operation or None, "jobStatus": str(error.status) or None}
             if isinstance(error, StaleTokenError):
                 details |= {"reason": error.reason, "token": error.token}
-            return problem(409, str(error), **details)
+            return build_problem_response(409, str(error), **details)
         case AdmissionError():
             seconds = max(1, ceil(error.retry_after_millis / 1000))
             details["retryAfterMillis"] = error.retry_after_millis
-            return problem(429, str(error), {"Retry-After": str(seconds)}, **details)
+            return build_problem_response(429, str(error), {"Retry-After": str(seconds)}, **details)
         case StoreError():
-            return problem(503, str(error), {"Retry-After": str(STORE_RETRY_SECONDS)}, **details)
-    return problem(409, str(error), **details)
+            return build_problem_response(503, str(error), {"Retry-After": str(STORE_RETRY_SECONDS)}, **details)
+    return build_problem_response(409, str(error), **details)
 
 
-def _invalid_field(status: int, message: str) -> Response:
+def _handle_invalid_field(status: int, message: str) -> Response:
     """Return the problem response for an invalid value, with the parameter renamed to the API's field name."""
     field = _FIELD.match(message)
     if field is None:
-        return problem(status, message)
+        return build_problem_response(status, message)
     parameter = field["name"]
-    name = NAMES.get(parameter, parameter)
-    return problem(status, name + message.removeprefix(parameter), field=name + field["path"])
+    name = API_FIELD_NAMES.get(parameter, parameter)
+    return build_problem_response(status, name + message.removeprefix(parameter), field=name + field["path"])

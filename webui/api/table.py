@@ -7,12 +7,12 @@ description. A handler gets the checked values in `call.fields`, under these nam
 from dataclasses import replace
 
 from jobqueue import JobStatus
-from jobqueue.arguments import HIGHEST_COST
+from jobqueue.arguments import MAX_COST
 from jobqueue.lifecycle import DEFAULT_LEASE_MILLIS
 from webui.api import batches, claims, operators, producers, workers
 from webui.api.calls import ANYBODY, Route
-from webui.api.fields import Field, Item
-from webui.api.kinds import AnyText, Document, Flag, Instant, Integer, JobId, Name, OneOf, Several, Text
+from webui.api.fields import BatchItem, Field
+from webui.api.kinds import AnyText, ArrayOf, Document, Flag, Instant, Integer, JobId, Name, OneOf, Text
 from webui.api.records import (
     BatchRows,
     Claimed,
@@ -31,14 +31,14 @@ from webui.api.records import (
 from webui.auth import Role
 
 PREFIX = "/api/v1"
-LONGEST_REF = 1000
-MOST_CLAIMED = 100
-MOST_TYPES = 100
-LONGEST_WAIT = 30_000
-MOST_REDRIVEN = 1000
-MOST_IN_BATCH = 1000
-LARGEST_PAGE = 200
-LONGEST_SEARCH = 200
+MAX_PAYLOAD_REF_CHARS = 1000
+MAX_CLAIMED_JOBS = 100
+MAX_TYPES = 100
+MAX_WAIT_MILLIS = 30_000
+MAX_REDRIVEN_JOBS = 1000
+MAX_BATCH_SIZE = 1000
+MAX_PAGE_SIZE = 200
+MAX_SEARCH_CHARS = 200
 
 PRODUCERS = frozenset({Role.PRODUCER})
 WORKERS = frozenset({Role.WORKER})
@@ -47,7 +47,7 @@ OWNERS = PRODUCERS | OPERATORS
 EVERY_ROLE = frozenset(Role)
 
 # Any request can get these: it's malformed, its API token is unknown or lacks permission, or the store is down.
-_REFUSALS = frozenset({400, 401, 403, 503})
+_COMMON_PROBLEMS = frozenset({400, 401, 403, 503})
 _BATCH = {200: BatchRows, 207: BatchRows}
 
 _GENERATION = Field("generation", Integer(low=1), "the lease's generation, from the claim", required=True)
@@ -63,11 +63,15 @@ _JOB = (
         required_without="payloadRef",
     ),
     Field("payload", Document(), "the job's input; an object is stored as JSON with sorted keys"),
-    Field("payloadRef", Text(LONGEST_REF), "where the worker can find a payload that is stored elsewhere"),
+    Field(
+        "payloadRef",
+        Text(MAX_PAYLOAD_REF_CHARS),
+        "where the worker can find a payload that is stored elsewhere",
+    ),
     Field("priority", Integer(), "higher priorities run first", default=0),
     Field("runAt", Instant(), "the earliest time to start; defaults to now"),
     Field("deadline", Instant(), "if the job is still PENDING at this time, it becomes a dead letter"),
-    Field("cost", Integer(1, HIGHEST_COST), "the job's size, in a unit of your choice", default=1),
+    Field("cost", Integer(1, MAX_COST), "the job's size, in a unit of your choice", default=1),
     Field("requestKey", Name(), "duplicate requests with this key create only one job"),
     Field("tenant", Name(), "must match the token's tenant"),
 )
@@ -79,19 +83,19 @@ _FAILURE = (
 )
 _RESULT = Field("result", Document(), "stored with the job")
 _JOB_ID = Field("jobId", AnyText(), "the job's id", required=True)
-_SUCCESS_ITEM = Item((_JOB_ID, _GENERATION, _RESULT))
-_FAILURE_ITEM = Item((_JOB_ID, _GENERATION, *_FAILURE))
+_SUCCESS_ITEM = BatchItem((_JOB_ID, _GENERATION, _RESULT))
+_FAILURE_ITEM = BatchItem((_JOB_ID, _GENERATION, *_FAILURE))
 _FILTERS = (
     Field("type", Name(), "only this type"),
     Field("tenant", Name(), "only this tenant"),
     Field(
         "q",
-        Text(LONGEST_SEARCH),
+        Text(MAX_SEARCH_CHARS),
         "text to find in the id, type, tenant, request key or start of the last error. One request searches "
         "10,000 jobs. If older jobs remain, the response has `unsearched`; pass that as `after`.",
     ),
     Field("after", JobId(), "the previous page's `next` value"),
-    Field("limit", Integer(1, LARGEST_PAGE), "the page size", default=50),
+    Field("limit", Integer(1, MAX_PAGE_SIZE), "the page size", default=50),
 )
 
 ROUTES = (
@@ -104,7 +108,7 @@ ROUTES = (
         roles=PRODUCERS,
         responses={201: Submitted, 200: Submitted},
         body=_JOB,
-        problems=_REFUSALS | {409, 413, 422, 429},
+        problems=_COMMON_PROBLEMS | {409, 413, 422, 429},
     ),
     Route(
         method="POST",
@@ -115,8 +119,10 @@ ROUTES = (
         handler=batches.submit,
         roles=PRODUCERS,
         responses=_BATCH,
-        body=(Field("jobs", Several(Item(_JOB), MOST_IN_BATCH), "submitted in this order", required=True),),
-        problems=_REFUSALS | {413, 422},
+        body=(
+            Field("jobs", ArrayOf(BatchItem(_JOB), MAX_BATCH_SIZE), "submitted in this order", required=True),
+        ),
+        problems=_COMMON_PROBLEMS | {413, 422},
     ),
     Route(
         method="GET",
@@ -127,7 +133,7 @@ ROUTES = (
         roles=EVERY_ROLE,
         responses={200: JobPage},
         query=(Field("status", OneOf([str(status) for status in JobStatus]), "only this status"), *_FILTERS),
-        problems=_REFUSALS | {422},
+        problems=_COMMON_PROBLEMS | {422},
     ),
     Route(
         method="GET",
@@ -137,7 +143,7 @@ ROUTES = (
         handler=producers.look,
         roles=EVERY_ROLE,
         responses={200: JobDetail},
-        problems=_REFUSALS | {404, 422},
+        problems=_COMMON_PROBLEMS | {404, 422},
     ),
     Route(
         method="POST",
@@ -147,7 +153,7 @@ ROUTES = (
         handler=producers.cancel,
         roles=OWNERS,
         responses={200: JobAnswer},
-        problems=_REFUSALS | {404, 409, 413},
+        problems=_COMMON_PROBLEMS | {404, 409, 413},
     ),
     Route(
         method="POST",
@@ -160,16 +166,16 @@ ROUTES = (
         body=(
             Field("workerId", Name(), "the worker's name; defaults to the API token's name"),
             replace(_LEASE, required=False, default=DEFAULT_LEASE_MILLIS),
-            Field("capabilities", Several(Name(), MOST_TYPES), "the job types to accept; defaults to all"),
-            Field("limit", Integer(1, MOST_CLAIMED), "the maximum number of jobs", default=1),
+            Field("capabilities", ArrayOf(Name(), MAX_TYPES), "the job types to accept; defaults to all"),
+            Field("limit", Integer(1, MAX_CLAIMED_JOBS), "the maximum number of jobs", default=1),
             Field(
                 "waitMillis",
-                Integer(0, LONGEST_WAIT),
+                Integer(0, MAX_WAIT_MILLIS),
                 "how long to wait if no job is ready; ignored if too many claims are already waiting",
                 default=0,
             ),
         ),
-        problems=_REFUSALS | {413, 422},
+        problems=_COMMON_PROBLEMS | {413, 422},
     ),
     Route(
         method="POST",
@@ -184,7 +190,7 @@ ROUTES = (
             _LEASE,
             Field("checkpoint", Document(), "progress that a later attempt can resume from"),
         ),
-        problems=_REFUSALS | {404, 409, 413, 422},
+        problems=_COMMON_PROBLEMS | {404, 409, 413, 422},
     ),
     Route(
         method="POST",
@@ -195,7 +201,7 @@ ROUTES = (
         roles=WORKERS,
         responses={200: Completed},
         body=(_GENERATION, _RESULT),
-        problems=_REFUSALS | {404, 409, 413, 422},
+        problems=_COMMON_PROBLEMS | {404, 409, 413, 422},
     ),
     Route(
         method="POST",
@@ -206,7 +212,7 @@ ROUTES = (
         roles=WORKERS,
         responses={200: JobAnswer},
         body=(_GENERATION, *_FAILURE),
-        problems=_REFUSALS | {404, 409, 413, 422},
+        problems=_COMMON_PROBLEMS | {404, 409, 413, 422},
     ),
     Route(
         method="POST",
@@ -217,7 +223,7 @@ ROUTES = (
         roles=WORKERS,
         responses={200: JobAnswer},
         body=(_GENERATION,),
-        problems=_REFUSALS | {404, 409, 413, 422},
+        problems=_COMMON_PROBLEMS | {404, 409, 413, 422},
     ),
     Route(
         method="POST",
@@ -227,8 +233,8 @@ ROUTES = (
         handler=batches.complete,
         roles=WORKERS,
         responses=_BATCH,
-        body=(Field("items", Several(_SUCCESS_ITEM, MOST_IN_BATCH), "applied in this order", required=True),),
-        problems=_REFUSALS | {413, 422},
+        body=(Field("items", ArrayOf(_SUCCESS_ITEM, MAX_BATCH_SIZE), "applied in this order", required=True),),
+        problems=_COMMON_PROBLEMS | {413, 422},
     ),
     Route(
         method="POST",
@@ -238,8 +244,8 @@ ROUTES = (
         handler=batches.fail,
         roles=WORKERS,
         responses=_BATCH,
-        body=(Field("items", Several(_FAILURE_ITEM, MOST_IN_BATCH), "applied in this order", required=True),),
-        problems=_REFUSALS | {413, 422},
+        body=(Field("items", ArrayOf(_FAILURE_ITEM, MAX_BATCH_SIZE), "applied in this order", required=True),),
+        problems=_COMMON_PROBLEMS | {413, 422},
     ),
     Route(
         method="GET",
@@ -250,7 +256,7 @@ ROUTES = (
         roles=OPERATORS,
         responses={200: JobPage},
         query=_FILTERS,
-        problems=_REFUSALS | {422},
+        problems=_COMMON_PROBLEMS | {422},
     ),
     Route(
         method="POST",
@@ -273,7 +279,7 @@ ROUTES = (
                 "the `redriveGeneration` that you last read; if it has changed, the response is 409",
             ),
         ),
-        problems=_REFUSALS | {404, 409, 413, 422},
+        problems=_COMMON_PROBLEMS | {404, 409, 413, 422},
     ),
     Route(
         method="POST",
@@ -284,12 +290,12 @@ ROUTES = (
         roles=OPERATORS,
         responses={200: RedriveRows},
         body=(
-            Field("ids", Several(JobId(), MOST_REDRIVEN), "the jobs to redrive", required=True),
+            Field("ids", ArrayOf(JobId(), MAX_REDRIVEN_JOBS), "the jobs to redrive", required=True),
             _NOTE,
             Field("spreadMillis", Integer(low=0), "the delay between one job's start and the next", default=0),
             Field("firstRunAt", Instant(), "when the first job starts"),
         ),
-        problems=_REFUSALS | {413, 422},
+        problems=_COMMON_PROBLEMS | {413, 422},
     ),
     Route(
         method="POST",
@@ -300,7 +306,7 @@ ROUTES = (
         roles=OPERATORS,
         responses={200: PausedTypes},
         body=(_TYPE,),
-        problems=_REFUSALS | {413, 422},
+        problems=_COMMON_PROBLEMS | {413, 422},
     ),
     Route(
         method="POST",
@@ -310,7 +316,7 @@ ROUTES = (
         handler=operators.pause,
         roles=OPERATORS,
         responses={200: PausedTypes},
-        problems=_REFUSALS | {404, 413, 422},
+        problems=_COMMON_PROBLEMS | {404, 413, 422},
     ),
     Route(
         method="POST",
@@ -321,7 +327,7 @@ ROUTES = (
         roles=OPERATORS,
         responses={200: PausedTypes},
         body=(_TYPE,),
-        problems=_REFUSALS | {413, 422},
+        problems=_COMMON_PROBLEMS | {413, 422},
     ),
     Route(
         method="POST",
@@ -331,7 +337,7 @@ ROUTES = (
         handler=operators.resume,
         roles=OPERATORS,
         responses={200: PausedTypes},
-        problems=_REFUSALS | {404, 413, 422},
+        problems=_COMMON_PROBLEMS | {404, 413, 422},
     ),
     Route(
         method="GET",
@@ -341,7 +347,7 @@ ROUTES = (
         handler=operators.stats,
         roles=OPERATORS,
         responses={200: Figures},
-        problems=_REFUSALS,
+        problems=_COMMON_PROBLEMS,
     ),
     Route(
         method="GET",
@@ -351,7 +357,7 @@ ROUTES = (
         handler=operators.metrics,
         roles=OPERATORS,
         responses={200: str},
-        problems=_REFUSALS,
+        problems=_COMMON_PROBLEMS,
     ),
     Route(
         method="GET",

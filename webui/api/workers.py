@@ -8,24 +8,24 @@ from flask import Response
 
 from jobqueue import JobStatus, StaleTokenError, UnknownJobError
 from jobqueue.ids import token_of
-from webui.api.calls import Call, json_response
-from webui.api.records import Completed, JobAnswer, handed_out
+from webui.api.calls import ApiCall, json_response
+from webui.api.records import Completed, JobAnswer, build_lease_record
 
 
-def renew(call: Call) -> Response:
+def renew(call: ApiCall) -> Response:
     """Extend a lease."""
-    job_id, token = _id_and_token(call)
+    job_id, token = _read_job_id_and_token(call)
     lease = call.queue.renew(job_id, token, call.fields["leaseMillis"], call.fields["checkpoint"])
-    call.service.workers.note_worker(lease.worker_id)
-    return json_response(handed_out(lease))
+    call.service.workers.record_worker(lease.worker_id)
+    return json_response(build_lease_record(lease))
 
 
-def complete(call: Call) -> Response:
+def complete(call: ApiCall) -> Response:
     """Complete a job.
 
     Repeating the same completion, as after a lost response, succeeds with `replayed` set to true.
     """
-    job_id, token = _id_and_token(call)
+    job_id, token = _read_job_id_and_token(call)
     result = call.fields["result"]
     try:
         call.queue.complete(job_id, token, result)
@@ -36,7 +36,7 @@ def complete(call: Call) -> Response:
     return json_response(Completed(job_id, replayed=False))
 
 
-def is_repeated_completion(call: Call, job_id: str, token: str, result: str | None) -> bool:
+def is_repeated_completion(call: ApiCall, job_id: str, token: str, result: str | None) -> bool:
     """Return whether the job was already completed with this token and this result.
 
     A job that succeeded is never delivered again, so its generation is the one that completed it.
@@ -50,9 +50,9 @@ def is_repeated_completion(call: Call, job_id: str, token: str, result: str | No
     )
 
 
-def fail(call: Call) -> Response:
+def fail(call: ApiCall) -> Response:
     """Fail a job's attempt, so that the job is retried after its backoff or becomes a dead letter."""
-    job_id, token = _id_and_token(call)
+    job_id, token = _read_job_id_and_token(call)
     fields = call.fields
     optional = {"retry_after_millis": fields["retryAfterMillis"], "traceback": fields["traceback"]}
     # Passed only if they were sent, so that a queue without these arguments works too.
@@ -61,14 +61,14 @@ def fail(call: Call) -> Response:
     return json_response(JobAnswer(call.queue.view(job_id)))
 
 
-def release(call: Call) -> Response:
+def release(call: ApiCall) -> Response:
     """Release the lease on a job that the worker won't finish."""
-    job_id, token = _id_and_token(call)
+    job_id, token = _read_job_id_and_token(call)
     call.queue.release(job_id, token)
     return json_response(JobAnswer(call.queue.view(job_id)))
 
 
-def _id_and_token(call: Call) -> tuple[str, str]:
+def _read_job_id_and_token(call: ApiCall) -> tuple[str, str]:
     """Return the job id in the URL path, and the lease token for the generation in the request."""
     job_id = call.job_id()
     return job_id, token_of(job_id, call.fields["generation"])

@@ -19,7 +19,7 @@ from socket import create_connection, create_server
 from typing import Any, NamedTuple, TextIO
 
 from jobqueue import RetryPolicy, SystemClock, open_queue
-from webui.bench.race import Contestant, Subject
+from webui.bench.race import Contestant, QueueAdapter
 
 _GATE = ""
 _START_SECONDS = 120
@@ -28,7 +28,7 @@ _PORT = "JOBKIT_BENCH_PORT"
 _FILE = "JOBKIT_BENCH_FILE"
 
 
-def _send(channel: TextIO, text: str) -> None:
+def _send_line(channel: TextIO, text: str) -> None:
     channel.write(f"{text}\n")
     channel.flush()
 
@@ -39,7 +39,7 @@ _done: list[str] = []  # the payloads since the last gate
 
 
 @cache
-def _channel() -> TextIO:
+def _get_benchmark_connection() -> TextIO:
     """Return the connection to the benchmark's process."""
     return create_connection(("127.0.0.1", int(os.environ[_PORT]))).makefile("rw", encoding="utf-8")
 
@@ -53,9 +53,9 @@ def job(payload: str) -> None:
     if payload != _GATE:
         _done.append(payload)
         return
-    _send(_channel(), "\t".join(_done))
+    _send_line(_get_benchmark_connection(), "\t".join(_done))
     _done.clear()
-    if not _channel().readline():  # the benchmark is over, or was killed
+    if not _get_benchmark_connection().readline():  # the benchmark is over, or was killed
         os._exit(0)
 
 
@@ -70,7 +70,7 @@ class _Huey(NamedTuple):
     submit: Callable[[str], object]
 
 
-def _huey_at(file: str) -> _Huey:
+def _build_sqlite_huey(file: str) -> _Huey:
     """Create a huey instance on this SQLite file, with the function `job` as its task."""
     huey = import_module("huey").SqliteHuey(filename=file, results=False, strict_fifo=True, fsync=True)
     return _Huey(huey, submit=huey.task()(job))
@@ -83,7 +83,7 @@ def __getattr__(name: str) -> Any:
     """
     if name != "huey":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    return _huey_at(os.environ[_FILE]).instance
+    return _build_sqlite_huey(os.environ[_FILE]).instance
 
 
 # -- in the benchmark's process ----------------------------------------------------------------------------
@@ -101,14 +101,16 @@ class Consumer:
         for payload in (*payloads, _GATE):
             self._submit(payload)
 
-    def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
+    def drain_queue(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
         """Let the worker process run one round's jobs, and return their payloads."""
-        _send(self._channel, "")  # any line opens the gate
+        _send_line(self._channel, "")  # any line opens the gate
         return self._channel.readline().removesuffix("\n").split("\t")
 
 
 @contextmanager
-def _consumer(arguments: Sequence[str], file: str, submit: Callable[[str], object]) -> Iterator[Subject]:
+def _start_consumer(
+    arguments: Sequence[str], file: str, submit: Callable[[str], object]
+) -> Iterator[QueueAdapter]:
     """Start a worker process with `python -m ARGUMENTS`, and yield its adapter once it's ready.
 
     The worker is ready when it blocks in the first gate job.
@@ -128,29 +130,29 @@ def _consumer(arguments: Sequence[str], file: str, submit: Callable[[str], objec
 
 
 @contextmanager
-def _jobkit(url: str, flags: Sequence[str]) -> Iterator[Subject]:
+def _start_jobkit_worker(url: str, flags: Sequence[str]) -> Iterator[QueueAdapter]:
     command = ["webui.cli", "worker", "--handlers", __name__, "--db", url, *flags]
     with (
         open_queue(url, SystemClock(), RetryPolicy(5, 1000, 60_000)) as queue,
-        _consumer(command, url.removeprefix("sqlite:///"), partial(queue.submit, "mail")) as subject,
+        _start_consumer(command, url.removeprefix("sqlite:///"), partial(queue.submit, "mail")) as subject,
     ):
         yield subject
 
 
 @contextmanager
-def _huey(url: str) -> Iterator[Subject]:
+def _start_huey_consumer(url: str) -> Iterator[QueueAdapter]:
     file = url.removeprefix("sqlite:///")
-    huey, submit = _huey_at(file)
+    huey, submit = _build_sqlite_huey(file)
     with (
         closing(huey.storage),
-        _consumer(["huey.bin.huey_consumer", f"{__name__}.huey"], file, submit) as subject,
+        _start_consumer(["huey.bin.huey_consumer", f"{__name__}.huey"], file, submit) as subject,
     ):
         yield subject
 
 
-def contestants(*flags: str) -> list[Contestant]:
+def list_contestants(*flags: str) -> list[Contestant]:
     """Return `jobkit worker` with these flags and huey's consumer, as benchmark contestants."""
     return [
-        Contestant(" ".join(["jobkit worker", *flags]), partial(_jobkit, flags=flags), "jobkit"),
-        Contestant("huey's consumer", _huey, "huey"),
+        Contestant(" ".join(["jobkit worker", *flags]), partial(_start_jobkit_worker, flags=flags), "jobkit"),
+        Contestant("huey's consumer", _start_huey_consumer, "huey"),
     ]

@@ -6,13 +6,13 @@ from functools import partial
 from typing import Any
 
 from jobqueue import JobQueue, RetryPolicy, SystemClock, open_queue
-from webui.bench.race import Contestant, Subject
+from webui.bench.race import Contestant, QueueAdapter
 
 LEASE_MILLIS = 60_000
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
 
 
-class Kit:
+class JobkitAdapter:
     """The benchmark adapter for a jobkit queue."""
 
     def __init__(self, queue: JobQueue) -> None:
@@ -28,7 +28,7 @@ class Kit:
             jobs = [{"type": "mail", "payload": payload} for payload in payloads[start : start + batch]]
             self._queue.submit_many(jobs)
 
-    def work(self, batch: int) -> list[str]:
+    def drain_queue(self, batch: int) -> list[str]:
         """Poll and complete jobs until none is left, and return their payloads."""
         done = []
         if batch == 1:
@@ -43,19 +43,21 @@ class Kit:
 
 
 @contextmanager
-def _open(url: str, *, has_board: bool = False, **options: Any) -> Iterator[Subject]:
+def _open_jobkit(url: str, *, has_board: bool = False, **options: Any) -> Iterator[QueueAdapter]:
     with open_queue(url, SystemClock(), POLICY, **options) as queue:
         if has_board:  # run the live pages' queries, so that the store creates their indexes
             queue.stats()
             queue.list_jobs()
-        yield Kit(queue)
+        yield JobkitAdapter(queue)
 
 
-def kit(**options: Any) -> Contestant:
+def build_jobkit_contestant(**options: Any) -> Contestant:
     """Return jobkit as a benchmark contestant, opened with these options of `open_queue`."""
-    return Contestant("jobkit", partial(_open, **options), "jobkit")
+    return Contestant("jobkit", partial(_open_jobkit, **options), "jobkit")
 
 
-def kit_with_board(**options: Any) -> Contestant:
+def build_board_contestant(**options: Any) -> Contestant:
     """Return jobkit as a contestant whose store also has the indexes that the live pages' queries create."""
-    return Contestant("jobkit, once its board was open", partial(_open, has_board=True, **options), "jobkit")
+    return Contestant(
+        "jobkit, once its board was open", partial(_open_jobkit, has_board=True, **options), "jobkit"
+    )

@@ -12,7 +12,7 @@ from itertools import count
 from queue import Empty, PriorityQueue
 from typing import Any
 
-from webui.bench.kit import kit
+from webui.bench.kit import build_jobkit_contestant
 from webui.bench.race import Contestant
 
 
@@ -34,7 +34,7 @@ class BareHeap:
                 self._jobs[number] = payload
                 heapq.heappush(self._ready, (0, number))  # all jobs have the priority 0
 
-    def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
+    def drain_queue(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
         """Pop and finish jobs until none is left, and return their payloads."""
         done = []
         while self._ready:
@@ -59,7 +59,7 @@ class StandardQueue:
         for payload in payloads:
             self._queue.put((0, next(self._numbers), payload))
 
-    def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
+    def drain_queue(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
         """Get jobs until the queue is empty, and return their payloads."""
         done = []
         try:
@@ -90,7 +90,7 @@ class Huey:
         for payload in payloads:
             self._task(payload)
 
-    def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
+    def drain_queue(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
         """Run tasks until none is left, and return their payloads."""
         while (task := self._huey.dequeue()) is not None:
             self._huey.execute(task)
@@ -99,14 +99,14 @@ class Huey:
         return done
 
 
-def _memory_huey() -> Huey:
+def _build_memory_huey() -> Huey:
     return Huey(import_module("huey").MemoryHuey(results=False))
 
 
 # A contestant is opened with a queue's URL. These need none, and have nothing to close.
 CONTESTANTS = (
-    kit(),
+    build_jobkit_contestant(),
     Contestant("bare heap under a lock", lambda _url: nullcontext(BareHeap())),
     Contestant("queue.PriorityQueue", lambda _url: nullcontext(StandardQueue())),
-    Contestant("huey, MemoryHuey", lambda _url: nullcontext(_memory_huey()), package="huey"),
+    Contestant("huey, MemoryHuey", lambda _url: nullcontext(_build_memory_huey()), package="huey"),
 )

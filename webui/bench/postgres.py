@@ -13,9 +13,9 @@ from urllib.parse import urlsplit
 import psycopg
 
 from jobqueue.stores.postgres.address import address_of, hiding_password
-from webui.bench.kit import kit, kit_with_board
+from webui.bench.kit import build_board_contestant, build_jobkit_contestant
 from webui.bench.postgres_queues import open_pgqueuer, open_procrastinate
-from webui.bench.race import Contestant, Subject
+from webui.bench.race import Contestant, QueueAdapter
 
 # The hand-written queue. A claim raises a job's generation, so that only its latest holder can finish it.
 _TABLE = """
@@ -53,7 +53,7 @@ def databases(server: str) -> Iterator[Callable[[], str]]:
     """
     created_names: list[str] = []
 
-    def new() -> str:
+    def create_database() -> str:
         name = f"jobkit_bench_{getpid()}_{len(created_names)}"
         connection.execute(f"CREATE DATABASE {name}")
         created_names.append(name)
@@ -64,7 +64,7 @@ def databases(server: str) -> Iterator[Callable[[], str]]:
             connection = psycopg.connect(server, autocommit=True)
         with connection:
             try:
-                yield new
+                yield create_database
             finally:
                 for name in created_names:
                     connection.execute(f"DROP DATABASE {name} WITH (FORCE)")
@@ -74,7 +74,7 @@ def databases(server: str) -> Iterator[Callable[[], str]]:
         ) from error
 
 
-class Statements:
+class HandWrittenSqlQueue:
     """The baseline for benchmarks: minimal SQL that leases jobs, with no retries, expiry or history."""
 
     def __init__(self, connection: psycopg.Connection[Any]) -> None:
@@ -85,7 +85,7 @@ class Statements:
         for start in range(0, len(payloads), batch):
             self._connection.execute(_SUBMIT, [payloads[start : start + batch]])
 
-    def work(self, batch: int) -> list[str]:
+    def drain_queue(self, batch: int) -> list[str]:
         """Claim and finish `batch` jobs at a time until none is left, and return their payloads."""
         done: list[str] = []
         while rows := self._connection.execute(_CLAIM, [batch]).fetchall():
@@ -96,20 +96,27 @@ class Statements:
 
 
 @contextmanager
-def _statements(url: str) -> Iterator[Subject]:
+def _open_hand_written_queue(url: str) -> Iterator[QueueAdapter]:
     # With a threshold of 0 every statement is prepared, but `_TABLE` has two and can't be.
     with psycopg.connect(url, autocommit=True, prepare_threshold=0) as connection:
         connection.execute(_TABLE, prepare=False)
-        yield Statements(connection)
+        yield HandWrittenSqlQueue(connection)
 
 
 PGQUEUER = Contestant("PgQueuer, asyncpg", open_pgqueuer, package="pgqueuer")
 
-BY_SEVERAL = (kit(), Contestant("hand-written SQL, SKIP LOCKED, psycopg", _statements, package="psycopg"))
+MULTI_WORKER_CONTESTANTS = (
+    build_jobkit_contestant(),
+    Contestant("hand-written SQL, SKIP LOCKED, psycopg", _open_hand_written_queue, package="psycopg"),
+)
 """The contestants of the benchmark with several worker processes."""
 
-IN_BATCHES = (*BY_SEVERAL, PGQUEUER)
+BATCH_CONTESTANTS = (*MULTI_WORKER_CONTESTANTS, PGQUEUER)
 """The contestants of the benchmark in batches."""
 
-ALL = (*IN_BATCHES, Contestant("procrastinate", open_procrastinate, package="procrastinate"), kit_with_board())
+ALL_CONTESTANTS = (
+    *BATCH_CONTESTANTS,
+    Contestant("procrastinate", open_procrastinate, package="procrastinate"),
+    build_board_contestant(),
+)
 """The contestants of the benchmark that takes one job at a time."""

@@ -14,22 +14,22 @@ from typing import Any
 from uuid import uuid4
 
 from webui.bench.kit import LEASE_MILLIS
-from webui.bench.race import Subject
+from webui.bench.race import QueueAdapter
 
 
 @contextmanager
-def open_procrastinate(url: str) -> Iterator[Subject]:
+def open_procrastinate(url: str) -> Iterator[QueueAdapter]:
     """Open procrastinate on an empty database."""
     library = import_module("procrastinate")
     app = library.App(connector=library.PsycopgConnector(conninfo=url))
 
-    async def start() -> int:
+    async def set_up_and_register_worker() -> int:
         await app.open_async()
         await app.schema_manager.apply_schema_async()
         return int(await app.job_manager.register_worker())
 
     with Runner() as runner:
-        worker_id = runner.run(start())
+        worker_id = runner.run(set_up_and_register_worker())
         try:
             yield Procrastinate(runner, app, worker_id)
         finally:
@@ -54,15 +54,15 @@ class Procrastinate:
         """Defer a job for each payload."""
         self._runner.run(self._submit(payloads))
 
-    def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
+    def drain_queue(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
         """Fetch and finish jobs until none is left, and return their payloads."""
-        return self._runner.run(self._work())
+        return self._runner.run(self._drain_queue())
 
     async def _submit(self, payloads: Sequence[str]) -> None:
         for payload in payloads:
             await self._task.defer_async(payload=payload)
 
-    async def _work(self) -> list[str]:
+    async def _drain_queue(self) -> list[str]:
         done = []
         while (job := await self._manager.fetch_job(queues=None, worker_id=self._worker_id)) is not None:
             await self._manager.finish_job(job, self._succeeded, delete_job=False)
@@ -71,7 +71,7 @@ class Procrastinate:
 
 
 @contextmanager
-def open_pgqueuer(url: str) -> Iterator[Subject]:
+def open_pgqueuer(url: str) -> Iterator[QueueAdapter]:
     """Open PgQueuer on a database, and create its tables if they are missing."""
     drivers = import_module("pgqueuer.db")
     with Runner() as runner:
@@ -99,9 +99,9 @@ class PgQueuer:
         """Enqueue a job for each payload, `batch` at a time."""
         self._runner.run(self._submit(payloads, batch))
 
-    def work(self, batch: int) -> list[str]:
+    def drain_queue(self, batch: int) -> list[str]:
         """Dequeue and finish `batch` jobs at a time until none is left, and return their payloads."""
-        return self._runner.run(self._work(batch))
+        return self._runner.run(self._drain_queue(batch))
 
     async def _submit(self, payloads: Sequence[str], batch: int) -> None:
         for start in range(0, len(payloads), batch):
@@ -110,7 +110,7 @@ class PgQueuer:
                 entrypoint=["mail"] * len(encoded), payload=encoded, priority=[0] * len(encoded)
             )
 
-    async def _work(self, batch: int) -> list[str]:
+    async def _drain_queue(self, batch: int) -> list[str]:
         done = []
         lease = timedelta(milliseconds=LEASE_MILLIS)
         no_global_limit = None

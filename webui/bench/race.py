@@ -14,21 +14,21 @@ from multiprocessing.connection import Connection
 from time import perf_counter
 from typing import NamedTuple, Protocol
 
-NewPlace = Callable[[], str]
+NewQueueUrl = Callable[[], str]
 """A function that returns the URL of a new, empty queue, as `open_queue` takes it."""
 
 _EXIT = 0
 """Sent to a worker process in place of a batch size, to end it."""
 
 
-class Subject(Protocol):
+class QueueAdapter(Protocol):
     """The interface of an open queue that a benchmark measures."""
 
     def submit(self, payloads: Sequence[str], batch: int) -> None:
         """Submit a job for each payload, `batch` of them in one transaction."""
         ...
 
-    def work(self, batch: int) -> list[str]:
+    def drain_queue(self, batch: int) -> list[str]:
         """Claim and finish `batch` jobs at a time until none is left, and return their payloads in order."""
         ...
 
@@ -44,7 +44,7 @@ class Contestant:
     """
 
     name: str
-    opens: Callable[[str], AbstractContextManager[Subject]]
+    opens: Callable[[str], AbstractContextManager[QueueAdapter]]
     package: str = ""
 
     def version(self) -> str | None:
@@ -59,7 +59,7 @@ class Contestant:
 
 
 @dataclass(frozen=True)
-class Race:
+class Benchmark:
     """One benchmark, which is a workload and the queues that run it.
 
     The other queues are compared with the first.
@@ -75,14 +75,14 @@ class Race:
 
     title: str
     contestants: Sequence[Contestant]
-    place: NewPlace
+    place: NewQueueUrl
     jobs: int
     batch: int = 1
     workers: int = 1
 
 
 @dataclass
-class Result:
+class QueueTimings:
     """The timings of one queue in one benchmark.
 
     Attributes:
@@ -103,14 +103,14 @@ class Result:
 class _OpenQueue(NamedTuple):
     """A queue that is open for a benchmark."""
 
-    subject: Subject
+    subject: QueueAdapter
     work: Callable[[int], list[str]]  # `drain_queue`, in this process or in several worker processes
-    result: Result
+    result: QueueTimings
 
 
-def run(race: Race, rounds: int) -> list[Result]:
+def run_benchmark(race: Benchmark, rounds: int) -> list[QueueTimings]:
     """Run a benchmark for one warm-up round and `rounds` timed rounds, and return each queue's result."""
-    results = [Result(contestant.name, contestant.version()) for contestant in race.contestants]
+    results = [QueueTimings(contestant.name, contestant.version()) for contestant in race.contestants]
     job_numbers = count()
     with ExitStack() as stack:
         queues = []
@@ -120,7 +120,11 @@ def run(race: Race, rounds: int) -> list[Result]:
                 continue
             url = race.place()
             subject = stack.enter_context(contestant.opens(url))
-            work = stack.enter_context(_workers(contestant, url, race)) if race.workers > 1 else subject.work
+            work = (
+                stack.enter_context(_start_worker_processes(contestant, url, race))
+                if race.workers > 1
+                else subject.drain_queue
+            )
             queues.append(_OpenQueue(subject, work, result))
 
         for round_number in range(rounds + 1):
@@ -133,7 +137,7 @@ def run(race: Race, rounds: int) -> list[Result]:
     return results
 
 
-def _run_round(benchmark: Race, queue: _OpenQueue, payloads: list[str], *, is_warm_up: bool) -> None:
+def _run_round(benchmark: Benchmark, queue: _OpenQueue, payloads: list[str], *, is_warm_up: bool) -> None:
     """Time one queue as it submits and processes a round's jobs, and record the timings and any fault."""
     began = perf_counter()
     queue.subject.submit(payloads, benchmark.batch)
@@ -143,22 +147,22 @@ def _run_round(benchmark: Race, queue: _OpenQueue, payloads: list[str], *, is_wa
 
     # The order within a batch is free. Several workers keep no order, so their whole round counts as one batch.
     batch = benchmark.batch if benchmark.workers == 1 else benchmark.jobs
-    queue.result.fault = fault_of(payloads, done, batch)
+    queue.result.fault = describe_delivery_fault(payloads, done, batch)
     if not is_warm_up:
         queue.result.submit.append(submitted - began)
         queue.result.work.append(ended - submitted)
 
 
-def fault_of(submitted: Sequence[str], done: Sequence[str], batch: int) -> str:
+def describe_delivery_fault(submitted: Sequence[str], done: Sequence[str], batch: int) -> str:
     """Describe how jobs were lost, repeated or reordered, or return "" if none were.
 
     The order within a batch doesn't matter.
 
-    >>> fault_of(["a", "b", "c"], ["b", "a", "c"], 2)
+    >>> describe_delivery_fault(["a", "b", "c"], ["b", "a", "c"], 2)
     ''
-    >>> fault_of(["a", "b", "c"], ["b", "a", "c"], 1)
+    >>> describe_delivery_fault(["a", "b", "c"], ["b", "a", "c"], 1)
     'out of order'
-    >>> fault_of(["a", "b"], ["a", "a"], 1)
+    >>> describe_delivery_fault(["a", "b"], ["a", "a"], 1)
     '1 lost, 1 done twice'
     """
     lost = len(set(submitted) - set(done))
@@ -172,17 +176,21 @@ def fault_of(submitted: Sequence[str], done: Sequence[str], batch: int) -> str:
 
 
 @contextmanager
-def _workers(contestant: Contestant, url: str, benchmark: Race) -> Iterator[Callable[[int], list[str]]]:
+def _start_worker_processes(
+    contestant: Contestant, url: str, benchmark: Benchmark
+) -> Iterator[Callable[[int], list[str]]]:
     """Start the worker processes, and yield a function that has them drain the queue.
 
     That function takes a batch size, and returns the payloads of the finished jobs.
     """
     context = get_context("spawn")
     pairs = [context.Pipe() for _ in range(benchmark.workers)]
-    processes = [context.Process(target=_worker, args=(contestant, url, theirs)) for _, theirs in pairs]
+    processes = [
+        context.Process(target=_run_worker_process, args=(contestant, url, theirs)) for _, theirs in pairs
+    ]
     pipes = [ours for ours, _ in pairs]
 
-    def work(batch: int) -> list[str]:
+    def drain_with_all_workers(batch: int) -> list[str]:
         for pipe in pipes:
             pipe.send(batch)
         done = []
@@ -195,7 +203,7 @@ def _workers(contestant: Contestant, url: str, benchmark: Race) -> Iterator[Call
     try:
         for pipe in pipes:
             pipe.recv()  # wait for its "ready", so that no round includes its start
-        yield work
+        yield drain_with_all_workers
     finally:
         for pipe in pipes:
             pipe.send(_EXIT)
@@ -203,9 +211,9 @@ def _workers(contestant: Contestant, url: str, benchmark: Race) -> Iterator[Call
             process.join()
 
 
-def _worker(contestant: Contestant, url: str, pipe: Connection) -> None:
+def _run_worker_process(contestant: Contestant, url: str, pipe: Connection) -> None:
     """Drain the queue once for each batch size that arrives on the pipe, until `_EXIT` arrives."""
     with contestant.opens(url) as subject:
         pipe.send("ready")
         while (batch := pipe.recv()) != _EXIT:
-            pipe.send(subject.work(batch))
+            pipe.send(subject.drain_queue(batch))

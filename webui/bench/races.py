@@ -16,57 +16,64 @@ from typing import Any
 
 from exercises import postgres_server
 from webui.bench import consumers, memory, sqlite
-from webui.bench.race import NewPlace, Race
+from webui.bench.race import Benchmark, NewQueueUrl
 
 BATCH_ON_SQLITE = 50
 BATCH_ON_POSTGRES = 10
 WORKERS = 4
-_MORE_IN_MEMORY = 10
+_MEMORY_JOBS_FACTOR = 10
 """The in-memory benchmark runs this many times as many jobs, because each is so much faster."""
 
 
-def races(parts: Sequence[str], jobs: int, folder: Path, new_database: NewPlace | None) -> Iterator[Race]:
+def races(
+    parts: Sequence[str], jobs: int, folder: Path, new_database: NewQueueUrl | None
+) -> Iterator[Benchmark]:
     """Yield the benchmarks for the chosen `parts`, which can be "memory", "sqlite", "worker" and "postgres"."""
     if "memory" in parts:
-        yield Race("In memory", memory.CONTESTANTS, lambda: "memory:", jobs * _MORE_IN_MEMORY)
+        yield Benchmark("In memory", memory.CONTESTANTS, lambda: "memory:", jobs * _MEMORY_JOBS_FACTOR)
     if "sqlite" in parts:
-        new_file = new_files(folder)
+        new_file = build_sqlite_url_factory(folder)
         for synchronous in ("full", "normal"):
             title = f"SQLite, synchronous = {synchronous.upper()}"
-            yield Race(title, sqlite.contestants(synchronous), new_file, jobs)
-        in_batches = sqlite.contestants("full", batches=True)
+            yield Benchmark(title, sqlite.list_contestants(synchronous), new_file, jobs)
+        in_batches = sqlite.list_contestants("full", batches=True)
         title = f"SQLite, synchronous = FULL, batches of {BATCH_ON_SQLITE}"
-        yield Race(title, in_batches, new_file, jobs, batch=BATCH_ON_SQLITE)
+        yield Benchmark(title, in_batches, new_file, jobs, batch=BATCH_ON_SQLITE)
     if "worker" in parts:
         for order, flags in (("fair", ()), ("strict", ("--order", "strict"))):
-            yield Race(f"A worker process, {order}", consumers.contestants(*flags), new_files(folder), jobs)
+            yield Benchmark(
+                f"A worker process, {order}",
+                consumers.list_contestants(*flags),
+                build_sqlite_url_factory(folder),
+                jobs,
+            )
     if "postgres" in parts and new_database is not None:
         from webui.bench import postgres  # noqa: PLC0415 - needs the extra
 
-        yield Race("PostgreSQL", postgres.ALL, new_database, jobs)
+        yield Benchmark("PostgreSQL", postgres.ALL_CONTESTANTS, new_database, jobs)
         title = f"PostgreSQL, batches of {BATCH_ON_POSTGRES}"
-        yield Race(title, postgres.IN_BATCHES, new_database, jobs, batch=BATCH_ON_POSTGRES)
+        yield Benchmark(title, postgres.BATCH_CONTESTANTS, new_database, jobs, batch=BATCH_ON_POSTGRES)
         title = f"PostgreSQL, {WORKERS} worker processes"
-        yield Race(title, postgres.BY_SEVERAL, new_database, jobs, workers=WORKERS)
+        yield Benchmark(title, postgres.MULTI_WORKER_CONTESTANTS, new_database, jobs, workers=WORKERS)
 
 
-def new_files(folder: Path) -> NewPlace:
+def build_sqlite_url_factory(folder: Path) -> NewQueueUrl:
     """Return a function that gives the URL of a new SQLite file under `folder` on each call."""
     numbers = count(1)
     subfolder = Path(mkdtemp(dir=folder))
     return lambda: f"sqlite:///{(subfolder / f'{next(numbers)}.db').as_posix()}"
 
 
-def places(folder: Path, new_database: NewPlace | None) -> dict[str, str]:
+def create_latency_queue_urls(folder: Path, new_database: NewQueueUrl | None) -> dict[str, str]:
     """Return the URLs of the queues on which to measure an idle worker's latency, by name."""
-    urls = {"in memory": "memory:", "SQLite": new_files(folder)()}
+    urls = {"in memory": "memory:", "SQLite": build_sqlite_url_factory(folder)()}
     if new_database is not None:
         urls["PostgreSQL"] = new_database()
     return urls
 
 
 @contextmanager
-def databases(server: str | None) -> Iterator[NewPlace | None]:
+def open_database_factory(server: str | None) -> Iterator[NewQueueUrl | None]:
     """Yield a function that creates a temporary database on `server`, or None if there is no server."""
     if server is None:
         yield None
@@ -77,15 +84,15 @@ def databases(server: str | None) -> Iterator[NewPlace | None]:
         yield new
 
 
-def new_server() -> str | None:
+def start_postgres_server() -> str | None:
     """Start a PostgreSQL server with its default settings, and return its URL; None if none is installed."""
     try:
-        return postgres_server.new_server().get_uri()
+        return postgres_server.start_temporary_server().get_uri()
     except postgres_server.NoServerError:
         return None
 
 
-def machine() -> dict[str, Any]:
+def collect_machine_info() -> dict[str, Any]:
     """Return the date, the machine, its load average and the Python and SQLite versions, for the results."""
     load = os.getloadavg()[0] if hasattr(os, "getloadavg") else None
     return {

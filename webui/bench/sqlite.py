@@ -2,7 +2,7 @@
 
 Each has a `QueueAdapter` (race.py), and a function that opens it on a new file. All get the
 same `PRAGMA synchronous`, so that they are equally durable. The other libraries are optional, so they are
-imported when a queue is opened. races.py calls `contestants`.
+imported when a queue is opened. races.py calls `list_contestants`.
 """
 
 import sqlite3
@@ -12,9 +12,9 @@ from functools import partial
 from importlib import import_module
 from typing import Any
 
-from webui.bench.kit import kit, kit_with_board
+from webui.bench.kit import build_board_contestant, build_jobkit_contestant
 from webui.bench.memory import Huey
-from webui.bench.race import Contestant, Subject
+from webui.bench.race import Contestant, QueueAdapter
 
 VERSION = sqlite3.sqlite_version
 
@@ -34,7 +34,7 @@ _CLAIM = """
 _FINISH = "UPDATE jobs SET status = 'SUCCEEDED' WHERE id = ? AND generation = ? AND status = 'RUNNING'"
 
 
-class Statements:
+class HandWrittenSqlQueue:
     """The baseline for benchmarks: minimal SQL that leases jobs, with no retries, expiry or history."""
 
     def __init__(self, connection: sqlite3.Connection) -> None:
@@ -46,7 +46,7 @@ class Statements:
             rows = [(payload,) for payload in payloads[start : start + batch]]
             self._execute_many("INSERT INTO jobs (payload) VALUES (?)", rows)
 
-    def work(self, batch: int) -> list[str]:
+    def drain_queue(self, batch: int) -> list[str]:
         """Claim and finish `batch` jobs at a time until none is left, and return their payloads."""
         done = []
         while rows := self._connection.execute(_CLAIM, [batch]).fetchall():
@@ -72,7 +72,7 @@ class PersistQueue:
         for payload in payloads:
             self._queue.put(payload)
 
-    def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
+    def drain_queue(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
         """Get and acknowledge items until none is left, and return their payloads."""
         done = []
         while self._queue.size:
@@ -93,7 +93,7 @@ class LiteQueue:
         for payload in payloads:
             self._queue.put(payload)
 
-    def work(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
+    def drain_queue(self, batch: int) -> list[str]:  # noqa: ARG002 - one by one
         """Pop and finish messages until none is left, and return their payloads."""
         done = []
         while (message := self._queue.pop()) is not None:
@@ -102,29 +102,29 @@ class LiteQueue:
         return done
 
 
-def _file(url: str) -> str:
+def _parse_sqlite_path(url: str) -> str:
     return url.removeprefix("sqlite:///")
 
 
 @contextmanager
-def _statements(url: str, synchronous: str) -> Iterator[Subject]:
-    with closing(sqlite3.connect(_file(url), isolation_level=None)) as connection:
+def _open_hand_written_queue(url: str, synchronous: str) -> Iterator[QueueAdapter]:
+    with closing(sqlite3.connect(_parse_sqlite_path(url), isolation_level=None)) as connection:
         for text in ("PRAGMA journal_mode = WAL", f"PRAGMA synchronous = {synchronous}", _TABLE, _INDEX):
             connection.execute(text)
-        yield Statements(connection)
+        yield HandWrittenSqlQueue(connection)
 
 
 @contextmanager
-def _huey(url: str, synchronous: str) -> Iterator[Subject]:
-    huey = import_module("huey").SqliteHuey(filename=_file(url), results=False, strict_fifo=True)
+def _open_huey(url: str, synchronous: str) -> Iterator[QueueAdapter]:
+    huey = import_module("huey").SqliteHuey(filename=_parse_sqlite_path(url), results=False, strict_fifo=True)
     huey.storage.conn.execute(f"PRAGMA synchronous = {synchronous}")
     with closing(huey.storage):
         yield Huey(huey)
 
 
 @contextmanager
-def _persist_queue(url: str, synchronous: str) -> Iterator[Subject]:
-    queue = import_module("persistqueue").SQLiteAckQueue(_file(url), multithreading=True)
+def _open_persist_queue(url: str, synchronous: str) -> Iterator[QueueAdapter]:
+    queue = import_module("persistqueue").SQLiteAckQueue(_parse_sqlite_path(url), multithreading=True)
     for connection in {queue._putter, queue._getter}:  # noqa: SLF001 - it has no option for it
         connection.execute(f"PRAGMA synchronous = {synchronous}")
     with closing(queue):
@@ -132,30 +132,32 @@ def _persist_queue(url: str, synchronous: str) -> Iterator[Subject]:
 
 
 @contextmanager
-def _litequeue(url: str, synchronous: str) -> Iterator[Subject]:
-    queue = import_module("litequeue").LiteQueue(_file(url))
+def _open_litequeue(url: str, synchronous: str) -> Iterator[QueueAdapter]:
+    queue = import_module("litequeue").LiteQueue(_parse_sqlite_path(url))
     queue.conn.execute(f"PRAGMA synchronous = {synchronous}")
     with closing(queue):
         yield LiteQueue(queue)
 
 
-def contestants(synchronous: str, *, batches: bool = False) -> list[Contestant]:
+def list_contestants(synchronous: str, *, batches: bool = False) -> list[Contestant]:
     """Return the queues to benchmark at this `synchronous` setting.
 
     With `batches`, return only the queues that support batches.
     """
     batching = [
-        kit(synchronous=synchronous),
-        Contestant("hand-written SQL", partial(_statements, synchronous=synchronous)),
+        build_jobkit_contestant(synchronous=synchronous),
+        Contestant("hand-written SQL", partial(_open_hand_written_queue, synchronous=synchronous)),
     ]
     if batches:
         return batching
     return [
         *batching,
-        Contestant("huey, SqliteHuey", partial(_huey, synchronous=synchronous), "huey"),
+        Contestant("huey, SqliteHuey", partial(_open_huey, synchronous=synchronous), "huey"),
         Contestant(
-            "persist-queue, SQLiteAckQueue", partial(_persist_queue, synchronous=synchronous), "persist-queue"
+            "persist-queue, SQLiteAckQueue",
+            partial(_open_persist_queue, synchronous=synchronous),
+            "persist-queue",
         ),
-        Contestant("litequeue", partial(_litequeue, synchronous=synchronous), "litequeue"),
-        kit_with_board(synchronous=synchronous),
+        Contestant("litequeue", partial(_open_litequeue, synchronous=synchronous), "litequeue"),
+        build_board_contestant(synchronous=synchronous),
     ]

@@ -8,11 +8,11 @@ from statistics import median
 from typing import NotRequired, TypedDict
 
 from webui.bench.latency import Latency
-from webui.bench.race import Result
-from webui.bench.simulation import JOBS_A_MILLI
+from webui.bench.race import QueueTimings
+from webui.bench.simulation import JOBS_PER_MILLI
 
 
-class Figures(TypedDict):
+class ReportRow(TypedDict):
     """One queue's row in the JSON report. It has either a fault or the four numbers.
 
     A ratio of 2 means that the first queue was twice as fast as this one.
@@ -27,22 +27,22 @@ class Figures(TypedDict):
     work_ratio: NotRequired[float]
 
 
-def figures(result: Result, first: Result, jobs: int) -> Figures:
+def build_report_row(result: QueueTimings, first: QueueTimings, jobs: int) -> ReportRow:
     """Return a queue's jobs per second and its ratios to the first queue, or its fault if it has one."""
     if result.fault or first.fault:
         fault = result.fault or f"{first.name}: {first.fault}"
-        return Figures(name=result.name, version=result.version, fault=fault)
-    return Figures(
+        return ReportRow(name=result.name, version=result.version, fault=fault)
+    return ReportRow(
         name=result.name,
         version=result.version,
         submit_per_second=round(jobs / median(result.submit)),
-        submit_ratio=_ratio(result.submit, first.submit),
+        submit_ratio=_compute_median_ratio(result.submit, first.submit),
         work_per_second=round(jobs / median(result.work)),
-        work_ratio=_ratio(result.work, first.work),
+        work_ratio=_compute_median_ratio(result.work, first.work),
     )
 
 
-def _ratio(seconds: list[float], first_seconds: list[float]) -> float:
+def _compute_median_ratio(seconds: list[float], first_seconds: list[float]) -> float:
     """Return the median ratio of one queue's time to the first queue's time in the same round.
 
     A machine's load varies, so only times from the same round are comparable.
@@ -50,14 +50,14 @@ def _ratio(seconds: list[float], first_seconds: list[float]) -> float:
     return round(median(own / first for own, first in zip(seconds, first_seconds, strict=True)), 2)
 
 
-def table(title: str, rows: Sequence[Figures]) -> str:
+def format_results_table(title: str, rows: Sequence[ReportRow]) -> str:
     """Return the results of one benchmark as a Markdown table."""
     speed = f"{rows[0]['name']}'s speed"
     heads = [title, "submits/s", speed, "claims + completions/s", speed]
-    return _markdown_table(heads, [_cells(row) for row in rows])
+    return _format_markdown_table(heads, [_format_row_cells(row) for row in rows])
 
 
-def _cells(row: Figures) -> list[str]:
+def _format_row_cells(row: ReportRow) -> list[str]:
     name = f"{row['name']} {row['version'] or ''}".strip()
     if "fault" in row:
         return [name, row["fault"], "", "", ""]
@@ -70,15 +70,15 @@ def _cells(row: Figures) -> list[str]:
     ]
 
 
-def latency_table(latencies: Mapping[str, Latency]) -> str:
+def format_latency_table(latencies: Mapping[str, Latency]) -> str:
     """Return the latencies as a table in Markdown."""
     rows = [[name, f"{latency.median:.1f} ms", f"{latency.p95:.1f} ms"] for name, latency in latencies.items()]
-    return _markdown_table(["An idle worker starts a new job after", "median", "p95"], rows)
+    return _format_markdown_table(["An idle worker starts a new job after", "median", "p95"], rows)
 
 
-def speed_table(speeds: Mapping[str, float | str]) -> str:
+def format_speed_table(speeds: Mapping[str, float | str]) -> str:
     """Return the simulators' speeds as a Markdown table."""
-    events = 3 * 1000 * JOBS_A_MILLI  # in a simulated second: each job arrives, starts and ends
+    events = 3 * 1000 * JOBS_PER_MILLI  # in a simulated second: each job arrives, starts and ends
     rows = []
     for name, speed in speeds.items():
         if isinstance(speed, str):  # why it couldn't be measured
@@ -86,13 +86,13 @@ def speed_table(speeds: Mapping[str, float | str]) -> str:
         else:
             rows.append([name, f"{speed:.1f} x", f"{speed * events:,.0f}"])
     heads = ["10,000 jobs/s for 2,000 slots, simulated", "real time", "events/s"]
-    return _markdown_table(heads, rows)
+    return _format_markdown_table(heads, rows)
 
 
-def _markdown_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
+def _format_markdown_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
     """Format a Markdown table, with its first column aligned to the left and the others to the right.
 
-    >>> print(_markdown_table(["a", "b"], [["long", "1"]]))
+    >>> print(_format_markdown_table(["a", "b"], [["long", "1"]]))
     | a    |   b |
     | ---- | --: |
     | long |   1 |

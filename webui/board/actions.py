@@ -9,19 +9,19 @@ from collections.abc import Mapping
 from flask import Blueprint, Response, abort, jsonify, make_response, redirect, request
 from werkzeug.wrappers import Response as BaseResponse
 
-from jobqueue.simulation.saved_runs.recipe import MOST_PAYLOAD, VERBS
+from jobqueue.simulation.saved_runs.recipe import MAX_PAYLOAD_CHARS, VERBS
 from webui.board import changes
 from webui.board.boards import Board
 from webui.board.changes import RefusedError
 from webui.board.drawers import render_invalid_settings
 from webui.board.forms import parse_integer, parse_millis
 from webui.board.free_parser import BadFormError, parse_rules
-from webui.board.payload import payload_of
-from webui.board.story_page import address_of, base_address_of, render_board
+from webui.board.payload import build_player_payload
+from webui.board.story_page import build_board_base_url, build_board_url, render_board
 
 actions = Blueprint("actions", __name__)
 
-_LONGEST_DELAY_MILLIS = 3_600_000
+_MAX_DELAY_MILLIS = 3_600_000
 _FORK_VERBS = frozenset({"fork", "fork_rules", "switch", "compare", "drop"})
 """The actions on a simulation's forks. `VERBS` has the interventions in its world, such as "crash"."""
 
@@ -37,22 +37,22 @@ def act(code: str, verb: str) -> Response | BaseResponse:
     form = request.form.to_dict()
     board = Board.from_code(code, {**request.args, **form})
     try:
-        changed = _apply(board, verb, form)
+        changed = _apply_action(board, verb, form)
     except RefusedError as rejection:
-        return _refused(board, str(rejection))
+        return _build_rejection_response(board, str(rejection))
     except BadFormError as invalid:
-        return _invalid_settings(board, form, invalid.errors)
+        return _build_bad_settings_response(board, form, invalid.errors)
 
     has_new_step = verb in VERBS and changed.position < len(changed.story.steps)
     if not _wants_json():
         # Without JavaScript, the page immediately shows the step that the action added.
         position = changed.position + 1 if has_new_step else changed.position
-        return redirect(address_of(changed, position=position), 303)
+        return redirect(build_board_url(changed, position=position), 303)
 
     response_data = {
-        "base": base_address_of(changed),
-        "address": address_of(changed),
-        "story": payload_of(changed.story, changed.position),
+        "base": build_board_base_url(changed),
+        "address": build_board_url(changed),
+        "story": build_player_payload(changed.story, changed.position),
         "position": changed.position,
         "at": changed.at,
         "steps": has_new_step,
@@ -64,7 +64,7 @@ def act(code: str, verb: str) -> Response | BaseResponse:
     return jsonify(response_data)
 
 
-def _apply(board: Board, verb: str, form: Mapping[str, str]) -> Board:
+def _apply_action(board: Board, verb: str, form: Mapping[str, str]) -> Board:
     """Return the simulation with the action `verb` applied.
 
     The form's `target` names a fork, a worker, a job or a job type.
@@ -72,33 +72,33 @@ def _apply(board: Board, verb: str, form: Mapping[str, str]) -> Board:
     target = form.get("target", "")
     match verb:
         case "fork":
-            return changes.fork(board)
+            return changes.fork_branch(board)
         case "fork_rules":
             return changes.fork_with_rules(board, parse_rules(form))
         case "switch":
-            return changes.switch(board, _fork_index(board, target))
+            return changes.switch_branch(board, _parse_fork_index(board, target))
         case "compare":
-            return changes.compare(board, _fork_index(board, target))
+            return changes.compare_with_branch(board, _parse_fork_index(board, target))
         case "drop":
-            return changes.drop(board, _fork_index(board, target))
-    arguments = _parse_job(form) if verb == "submit" else {VERBS[verb][0].name: target}
-    return changes.intervene(board, verb, arguments)
+            return changes.delete_branch(board, _parse_fork_index(board, target))
+    arguments = _parse_submit_form(form) if verb == "submit" else {VERBS[verb][0].name: target}
+    return changes.apply_user_action(board, verb, arguments)
 
 
-def _fork_index(board: Board, target: str) -> int:
+def _parse_fork_index(board: Board, target: str) -> int:
     if target not in map(str, range(len(board.recipes))):
         raise RefusedError("There is no such fork.")
     return int(target)
 
 
-def _parse_job(form: Mapping[str, str]) -> Mapping[str, object]:
+def _parse_submit_form(form: Mapping[str, str]) -> Mapping[str, object]:
     """Return the keyword arguments for `World.submit`, from the form of the panel "Submit a job"."""
     payload = form.get("payload", "")
-    if len(payload) > MOST_PAYLOAD:
-        raise RefusedError(f"The payload has {len(payload)} characters, but the limit is {MOST_PAYLOAD}.")
+    if len(payload) > MAX_PAYLOAD_CHARS:
+        raise RefusedError(f"The payload has {len(payload)} characters, but the limit is {MAX_PAYLOAD_CHARS}.")
     try:
         priority = parse_integer(form.get("priority", "0"))
-        delay = parse_millis(form.get("delay", "0"), 0, _LONGEST_DELAY_MILLIS)
+        delay = parse_millis(form.get("delay", "0"), 0, _MAX_DELAY_MILLIS)
     except ValueError as error:
         raise RefusedError(
             f"Not submitted: the priority or the delay isn't a valid number: {error}."
@@ -112,16 +112,16 @@ def _parse_job(form: Mapping[str, str]) -> Mapping[str, object]:
     }
 
 
-def _refused(board: Board, message: str) -> Response:
+def _build_rejection_response(board: Board, message: str) -> Response:
     if _wants_json():
         return make_response(jsonify({"said": message, "drawer": None}), 409)
     return make_response(render_board(board, said=message), 409)
 
 
-def _invalid_settings(board: Board, form: Mapping[str, str], errors: Mapping[str, str]) -> Response:
+def _build_bad_settings_response(board: Board, form: Mapping[str, str], errors: Mapping[str, str]) -> Response:
     message = "Not forked: a setting has an invalid value."
     if not _wants_json():
-        return _refused(board, message)
+        return _build_rejection_response(board, message)
     return make_response(
         jsonify({"said": message, "drawer": render_invalid_settings(board, form, errors)}), 422
     )

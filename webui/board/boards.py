@@ -24,8 +24,8 @@ from jobqueue.simulation import World
 from jobqueue.simulation.animation.animation import Animation, animation_of
 from jobqueue.simulation.animation.scene import Scene
 from jobqueue.simulation.saved_runs.link import decode, encode
-from jobqueue.simulation.saved_runs.recipe import LONGEST_STORY_MILLIS, Recipe
-from webui.board.forms import query_number
+from jobqueue.simulation.saved_runs.recipe import MAX_STORY_MILLIS, Recipe
+from webui.board.forms import parse_query_number
 
 
 @dataclass(frozen=True)
@@ -49,33 +49,33 @@ class Board:
     at: int = 0
 
     @classmethod
-    def start(cls, recipes: tuple[Recipe, ...], beside: int = 0) -> "Board":
+    def at_start(cls, recipes: tuple[Recipe, ...], beside: int = 0) -> "Board":
         """Return a board that has one branch for each recipe, positioned before its first step."""
         story = animation_of(recipes[0], recipes[beside] if beside else None)
         return cls(recipes, beside, story)
 
     @classmethod
-    def of(cls, recipes: tuple[Recipe, ...], query: Mapping[str, str]) -> "Board":
+    def from_query(cls, recipes: tuple[Recipe, ...], query: Mapping[str, str]) -> "Board":
         """Return a board for these recipes, at the position that a URL's query parameters name.
 
         Invalid parameters are ignored.
         """
-        beside = query_number(query.get("beside", "")) or 0
+        beside = parse_query_number(query.get("beside", "")) or 0
         # The position is in the query, so the recipes are rewound: `code` is then the same at every step.
         rewound = tuple(recipe.at_the_start() for recipe in recipes)
-        board = cls.start(rewound, beside if beside < len(recipes) else 0)
+        board = cls.at_start(rewound, beside if beside < len(recipes) else 0)
 
-        position = query_number(query.get("position", ""))
+        position = parse_query_number(query.get("position", ""))
         if position is None:  # a link without a position says in its recipe how far it was played
             played = recipes[0]
             has_begun = played.at > 0 or played.applied > 0
-            position = board.position_after(played.at, played.applied) if has_begun else 0
-        return _nearest_to(board, position, at=query_number(query.get("at", "")) or 0)
+            position = board.count_steps_until(played.at, played.applied) if has_begun else 0
+        return _clamp_to_story(board, position, at=parse_query_number(query.get("at", "")) or 0)
 
     @classmethod
     def from_code(cls, code: str, query: Mapping[str, str]) -> "Board":
         """Return the board that a URL describes. Raise `BadLinkError` if its code can't be decoded."""
-        return cls.of(decode(code), query)
+        return cls.from_query(decode(code), query)
 
     # -- its URL -----------------------------------------------------------------------------------------
 
@@ -151,13 +151,13 @@ class Board:
         ]
         return replace(self, position=max(replayed, default=0))
 
-    def at_instant(self, at: int) -> "Board":
+    def seek_to_time(self, at: int) -> "Board":
         """Return a copy of this board, moved to the last step at or before the time `at`."""
         positions = range(1, len(self.story.steps) + 1)
         reached = [position for position in positions if self.story.at(position) <= at]
         return replace(self, position=len(reached), at=at)
 
-    def position_after(self, at: int, applied: int) -> int:
+    def count_steps_until(self, at: int, applied: int) -> int:
         """Count the story's steps up to the time `at`, after `applied` user actions.
 
         That's every step of an earlier instant, and those of this instant that need no further intervention.
@@ -167,7 +167,7 @@ class Board:
         return sum((story.at(position), story.applied(position)) <= (at, applied) for position in positions)
 
 
-def _nearest_to(board: Board, position: int, at: int) -> Board:
+def _clamp_to_story(board: Board, position: int, at: int) -> Board:
     """Return a copy of the board at `position` and the time `at`, both clamped to valid values.
 
     The position stays within the story, and the time stays between that step and the next.
@@ -175,5 +175,5 @@ def _nearest_to(board: Board, position: int, at: int) -> Board:
     step_count = len(board.story.steps)
     position = min(position, step_count)
     earliest = board.story.at(position)
-    latest = board.story.at(position + 1) if position < step_count else max(earliest, LONGEST_STORY_MILLIS)
+    latest = board.story.at(position + 1) if position < step_count else max(earliest, MAX_STORY_MILLIS)
     return replace(board, position=position, at=min(max(at, earliest), latest))

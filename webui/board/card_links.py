@@ -13,16 +13,16 @@ from jobqueue.simulation import SCENARIOS, Scenario
 from jobqueue.simulation.animation.placed_captions import placed_guide_of
 from jobqueue.simulation.missions import MISSIONS, Mission
 from jobqueue.simulation.scenarios import GUIDES
-from webui.board.catalogue import FLAWED, TWIN, card_after, stories_under
+from webui.board.catalogue import FLAWED, TWIN, find_next_main_story, group_variants_by_kind
 from webui.course import learner
-from webui.course.map import where_to_build
-from webui.course.onward import next_story
+from webui.course.map import choose_build_it_link
+from webui.course.onward import find_next_story
 from webui.course.pages import lesson_title
-from webui.reading.pages import further_of
+from webui.reading.pages import find_further_reading
 
 
 @dataclass(frozen=True, slots=True)
-class Link:
+class CardLink:
     """A link on a story's answer card, such as "Read why: Lesson 03".
 
     `is_on` is True for the link of the flawed variant that the page is showing.
@@ -34,61 +34,61 @@ class Link:
     is_on: bool = False
 
 
-def story_address(name: str) -> str:
+def build_story_url(name: str) -> str:
     """Return the URL that opens a story at its start."""
     return url_for("pages.scenario", name=name)
 
 
-def answer_address(name: str) -> str:
+def build_answer_url(name: str) -> str:
     """Return the URL that opens a story at its end, where the answer to its question is shown."""
     position, at = placed_guide_of(name).end
-    return f"{story_address(name)}?position={position}&at={at}"
+    return f"{build_story_url(name)}?position={position}&at={at}"
 
 
-def flaw_switches(shown: Scenario, main: Scenario) -> list[Link]:
+def list_flawed_variant_links(shown: Scenario, main: Scenario) -> list[CardLink]:
     """Return a link to each variant of a story that runs on a flawed queue.
 
     The shown variant's link leads back to the original story.
     """
     switches = []
-    for flawed in stories_under(main).get(FLAWED, ()):
+    for flawed in group_variants_by_kind(main).get(FLAWED, ()):
         label = GUIDES[flawed.name].switch
         if flawed.name == shown.name:
-            switches.append(Link(label, flawed.title, answer_address(main.name), is_on=True))
+            switches.append(CardLink(label, flawed.title, build_answer_url(main.name), is_on=True))
         else:
-            switches.append(Link(label, flawed.title, story_address(flawed.name)))
+            switches.append(CardLink(label, flawed.title, build_story_url(flawed.name)))
     return switches
 
 
-def related_links(story: Scenario, main: Scenario) -> list[Link]:
+def list_related_links(story: Scenario, main: Scenario) -> list[CardLink]:
     """Return links to related stories, and to the lesson, mission and exercise on the story's topic.
 
     A related story is the story's twin (a contrasting story) or its other part.
     """
     links = []
-    for kind, variants in stories_under(main).items():
+    for kind, variants in group_variants_by_kind(main).items():
         if kind == FLAWED:
             continue
         if story in variants:
-            links.append(Link(TWIN if kind == TWIN else "Part one", main.title, story_address(main.name)))
+            links.append(CardLink(TWIN if kind == TWIN else "Part one", main.title, build_story_url(main.name)))
         else:
-            links += [Link(kind, variant.title, story_address(variant.name)) for variant in variants]
+            links += [CardLink(kind, variant.title, build_story_url(variant.name)) for variant in variants]
 
-    further = further_of(story)
+    further = find_further_reading(story)
     if further.lesson:
-        links.append(Link("Read why", lesson_title(further.lesson), learner.lesson_address(further.lesson)))
-    if mission := _closest_mission(story):
+        links.append(CardLink("Read why", lesson_title(further.lesson), learner.lesson_address(further.lesson)))
+    if mission := _find_closest_mission(story):
         address = url_for("missions.mission", name=mission.name)
-        links.append(Link("Break it", f"Mission “{mission.title}”", address))
+        links.append(CardLink("Break it", f"Mission “{mission.title}”", address))
     if further.exercise:
-        links.append(Link("Build it", *where_to_build(further.lesson, further.exercise)))
+        links.append(CardLink("Build it", *choose_build_it_link(further.lesson, further.exercise)))
     return links
 
 
-def _closest_mission(story: Scenario) -> Mission | None:
+def _find_closest_mission(story: Scenario) -> Mission | None:
     """Return the mission that is most similar to a story, among the missions of its lesson."""
 
-    def likeness(mission: Mission) -> tuple[bool, ...]:  # most important criterion first
+    def score_similarity(mission: Mission) -> tuple[bool, ...]:  # most important criterion first
         return (
             story.flaw is not None and mission.flaw.changed is story.flaw.changed,
             mission.name == story.name,
@@ -97,24 +97,24 @@ def _closest_mission(story: Scenario) -> Mission | None:
         )
 
     missions = (mission for mission in MISSIONS.values() if mission.lesson == story.lesson)
-    return max(missions, key=likeness, default=None)
+    return max(missions, key=score_similarity, default=None)
 
 
-def next_link(story: Scenario, main: Scenario) -> Link:
+def build_next_story_link(story: Scenario, main: Scenario) -> CardLink:
     """Return the link to the next story, or to the course after the last story.
 
     The order is that of the learner's chosen path if the story is on that path, and otherwise that of the
     catalogue.
     """
-    path = learner.chosen_path()
+    path = learner.find_chosen_path()
     on_path = set(chain.from_iterable(idea.stories for idea in path.ideas)) if path else set()
     if path and story.name in on_path:
-        name = next_story(story, path)
+        name = find_next_story(story, path)
     elif path and main.name in on_path:
-        name = next_story(main, path)
+        name = find_next_story(main, path)
     else:
-        name = card_after(main)
+        name = find_next_main_story(main)
 
     if name is None:
-        return Link("Next", "The course", url_for("course.home"))
-    return Link("Next", SCENARIOS[name].title, story_address(name))
+        return CardLink("Next", "The course", url_for("course.home"))
+    return CardLink("Next", SCENARIOS[name].title, build_story_url(name))

@@ -1,8 +1,8 @@
 """The data of a story's question card and answer card, which `templates/partials/cards.html` renders.
 
 Most stories have a *knob*: one setting, such as the lease's length, for which the reader can try other values
-after the answer. Each value is a *stop*, and has a scenario and an `Ending` of its own. `knob.py` draws the
-stops, and `card_links.py` makes the answer card's links.
+after the answer. Each value is a *stop*, and has a scenario and a `StoryEnding` of its own. `knob.py` draws
+the stops, and `card_links.py` makes the answer card's links.
 """
 
 from collections.abc import Iterator
@@ -11,13 +11,20 @@ from dataclasses import dataclass
 from jobqueue.simulation import SCENARIOS, Scenario
 from jobqueue.simulation.animation.placed_captions import PlacedGuide, placed_guide_of
 from jobqueue.simulation.captions.model import Knob, filled
-from webui.board.card_links import Link, answer_address, flaw_switches, next_link, related_links, story_address
-from webui.board.catalogue import card_of
-from webui.board.knob import DrawnStop, drawn_alone, drawn_stops
+from webui.board.card_links import (
+    CardLink,
+    build_answer_url,
+    build_next_story_link,
+    build_story_url,
+    list_flawed_variant_links,
+    list_related_links,
+)
+from webui.board.catalogue import get_main_story
+from webui.board.knob import DrawnStop, draw_compared_scenarios, draw_single_scenario
 
 
 @dataclass(frozen=True, slots=True)
-class Ending:
+class StoryEnding:
     """The answer to a story's question for one value of its adjustable setting (its knob)."""
 
     name: str  # of the stop's scenario
@@ -50,47 +57,47 @@ class Cards:
     placed: PlacedGuide  # the question and the answer
     guess: int | None  # the guessed option's index; it's in the URL so that the page works without JavaScript
     alone: DrawnStop  # the page's own run, drawn large
-    endings: list[Ending]  # one for each stop; only the story's own if it has no knob
-    switches: list[Link]  # to the story's flawed variants
-    related: list[Link]
-    following: Link  # to the next story, or to the course's map after the last
+    endings: list[StoryEnding]  # one for each stop; only the story's own if it has no knob
+    switches: list[CardLink]  # to the story's flawed variants
+    related: list[CardLink]
+    following: CardLink  # to the next story, or to the course's map after the last
 
 
-def cards_of(shown: Scenario, placed: PlacedGuide, guess: int | None) -> Cards:
+def build_cards(shown: Scenario, placed: PlacedGuide, guess: int | None) -> Cards:
     """Build the question card and the answer card for the scenario that a page shows.
 
     A `guess` that isn't an option's index is ignored.
     """
-    main = card_of(shown)
+    main = get_main_story(shown)
     story = SCENARIOS.get(shown.name, main)  # a stop isn't in `SCENARIOS`, and counts as its story
     return Cards(
         placed,
         guess=guess if guess in range(len(placed.guide.options)) else None,
-        alone=drawn_alone(shown.name),
-        endings=list(_endings(shown, story, placed.guide.knob)),
-        switches=flaw_switches(shown, main),
-        related=related_links(story, main),
-        following=next_link(story, main),
+        alone=draw_single_scenario(shown.name),
+        endings=list(_iter_endings(shown, story, placed.guide.knob)),
+        switches=list_flawed_variant_links(shown, main),
+        related=list_related_links(story, main),
+        following=build_next_story_link(story, main),
     )
 
 
-def _endings(shown: Scenario, story: Scenario, knob: Knob | None) -> Iterator[Ending]:
-    """Yield an `Ending` for each value of the story's adjustable setting, `knob`."""
+def _iter_endings(shown: Scenario, story: Scenario, knob: Knob | None) -> Iterator[StoryEnding]:
+    """Yield a `StoryEnding` for each value of the story's adjustable setting, `knob`."""
     values = {knob.name_at(story.name, stop): stop.value for stop in knob.stops} if knob else {story.name: ""}
-    pictures = drawn_stops(tuple(values), is_shared=knob is None or knob.shares_axis)
+    pictures = draw_compared_scenarios(tuple(values), is_shared=knob is None or knob.shares_axis)
     for (name, value), drawn in zip(values.items(), pictures, strict=True):
         placed = placed_guide_of(name)
         lead, headline = _split_headline(placed)
         label = knob.label(value) if knob else ""
-        yield Ending(
+        yield StoryEnding(
             name=name,
             value=label,
             invitation=filled(knob.invitation, label) if knob else "",
             is_shown=name == shown.name,
             is_default=name == story.name,
             is_suggested=knob is not None and value == knob.suggested,
-            address=answer_address(name),
-            replay=f"{story_address(name)}?play=1",
+            address=build_answer_url(name),
+            replay=f"{build_story_url(name)}?play=1",
             lead=lead,
             headline=headline,
             reason=placed.guide.answer.reason,

@@ -21,7 +21,7 @@ FLAWED = "Break a rule"
 
 
 @cache
-def chapters() -> dict[str, list[Scenario]]:
+def group_stories_by_chapter() -> dict[str, list[Scenario]]:
     """Return the main stories by chapter, in the order of the course."""
     stories_by_chapter: dict[str, list[Scenario]] = {}
     for idea in IDEAS.values():
@@ -33,13 +33,13 @@ def chapters() -> dict[str, list[Scenario]]:
     return stories_by_chapter
 
 
-def card_after(card: Scenario) -> str | None:
+def find_next_main_story(card: Scenario) -> str | None:
     """Return the name of the next main story in the catalogue, or None after the last."""
-    names = [story.name for story in chain.from_iterable(chapters().values())]
+    names = [story.name for story in chain.from_iterable(group_stories_by_chapter().values())]
     return dict(pairwise(names)).get(card.name)
 
 
-def card_of(story: Scenario) -> Scenario:
+def get_main_story(story: Scenario) -> Scenario:
     """Return the main story under which the catalogue lists this story.
 
     For a main story, that is the story itself.
@@ -47,27 +47,27 @@ def card_of(story: Scenario) -> Scenario:
     return SCENARIOS[story.guide.under] if story.guide and story.guide.under else story
 
 
-def card_of_mission(mission: Mission) -> Scenario:
+def get_mission_main_story(mission: Mission) -> Scenario:
     """Return the main story that best matches a mission.
 
     That is the story with the same flaw, or else the first story of the mission's lesson.
     """
     for story in SCENARIOS.values():
         if story.flaw and story.flaw.changed is mission.flaw.changed:
-            return card_of(story)
-    return card_of(next(story for story in SCENARIOS.values() if story.lesson == mission.lesson))
+            return get_main_story(story)
+    return get_main_story(next(story for story in SCENARIOS.values() if story.lesson == mission.lesson))
 
 
-def stories_under(card: Scenario) -> dict[str, list[Scenario]]:
+def group_variants_by_kind(card: Scenario) -> dict[str, list[Scenario]]:
     """Return the variants of a main story, grouped by kind: `TWIN`, `PART_TWO` or `FLAWED`."""
     variants: dict[str, list[Scenario]] = {}
     for name, guide in GUIDES.items():
         if guide.under == card.name:
-            variants.setdefault(_kind_of(guide), []).append(SCENARIOS[name])
+            variants.setdefault(_classify_variant(guide), []).append(SCENARIOS[name])
     return variants
 
 
-def _kind_of(variant: Guide) -> str:
+def _classify_variant(variant: Guide) -> str:
     if variant.switch:
         return FLAWED
     return TWIN if variant.beside == variant.under else PART_TWO

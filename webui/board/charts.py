@@ -23,7 +23,7 @@ class Chart(NamedTuple):
     svg: str
 
 
-def charts_of(board: Board, *, standalone: bool = False) -> list[Chart]:
+def build_charts(board: Board, *, standalone: bool = False) -> list[Chart]:
     """Return the charts that apply to a simulation at its displayed step.
 
     With `standalone`, each SVG brings its own style sheet, so that it works as a file.
@@ -36,15 +36,17 @@ def charts_of(board: Board, *, standalone: bool = False) -> list[Chart]:
 
     charts = []
     if stats.promised_share:
-        charts.append(_share_chart(stats, standalone=standalone))
+        charts.append(_build_share_chart(stats, standalone=standalone))
     if stats.promised_share or len(priorities) > 1:
-        charts.append(_age_chart("band", BANDS, stats.oldest_ready_millis_by_band, standalone=standalone))
+        charts.append(_build_age_chart("band", BANDS, stats.oldest_ready_millis_by_band, standalone=standalone))
     if len(tenants) > 1:
-        charts.append(_age_chart("tenant", tenants, stats.oldest_ready_millis_by_tenant, standalone=standalone))
+        charts.append(
+            _build_age_chart("tenant", tenants, stats.oldest_ready_millis_by_tenant, standalone=standalone)
+        )
     return charts
 
 
-def _share_chart(stats: Stats, *, standalone: bool) -> Chart:
+def _build_share_chart(stats: Stats, *, standalone: bool) -> Chart:
     rows = []
     for band, target in stats.promised_share.items():
         actual = stats.actual_share.get(band, 0)
@@ -53,7 +55,9 @@ def _share_chart(stats: Stats, *, standalone: bool) -> Chart:
     return Chart("Share of deliveries vs. target", svg)
 
 
-def _age_chart(grouping: str, names: Iterable[str], ages: Mapping[str, int], *, standalone: bool) -> Chart:
+def _build_age_chart(
+    grouping: str, names: Iterable[str], ages: Mapping[str, int], *, standalone: bool
+) -> Chart:
     """Draw a bar chart of the oldest ready job's age, for each band or tenant in `names`.
 
     `ages` has the milliseconds for each name that has a ready job.

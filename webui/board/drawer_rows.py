@@ -14,7 +14,7 @@ from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.guarantees.invariants import INVARIANTS, Invariant
 from jobqueue.simulation.units import seconds
 from webui.board.boards import Board
-from webui.board.payload import promised_invariants
+from webui.board.payload import list_promised_invariants
 
 _LOG_CLASSES = {
     "submit": "ready",
@@ -59,7 +59,7 @@ class TypeRow(NamedTuple):
     is_down: bool
 
 
-class Listing(NamedTuple):
+class SourceListing(NamedTuple):
     """A method's source code, with its file and line number."""
 
     title: str
@@ -78,7 +78,7 @@ class BranchRow(NamedTuple):
     divergence: str
 
 
-def log_rows(story: Animation) -> list[LogRow]:
+def build_log_rows(story: Animation) -> list[LogRow]:
     """Return a row for each step, with a heading wherever another job or attempt begins."""
     rows = []
     latest_attempts: dict[str, int] = {}  # by job id
@@ -102,26 +102,26 @@ def log_rows(story: Animation) -> list[LogRow]:
             text=beat.text,
             heading="" if heading == current_heading else heading,
             css_class=_LOG_CLASSES.get(move["kind"], "wait"),
-            broken=_first_broken_title(beat),
+            broken=_get_broken_guarantee_title(beat),
         )
         rows.append(row)
         current_heading = heading
     return rows
 
 
-def _first_broken_title(beat: Beat) -> str:
+def _get_broken_guarantee_title(beat: Beat) -> str:
     if not beat.broken:
         return ""
     name = beat.broken[0].name
     return next((invariant.title for invariant in INVARIANTS if invariant.name == name), "")
 
 
-def guarantee_rows(story: Animation) -> list[GuaranteeRow]:
+def build_guarantee_rows(story: Animation) -> list[GuaranteeRow]:
     """Return a row for each guarantee that applies to the story's first queue."""
-    return [_guarantee_row(story, invariant) for invariant in promised_invariants(story)]
+    return [_build_guarantee_row(story, invariant) for invariant in list_promised_invariants(story)]
 
 
-def _guarantee_row(story: Animation, invariant: Invariant) -> GuaranteeRow:
+def _build_guarantee_row(story: Animation, invariant: Invariant) -> GuaranteeRow:
     for index, (beat, *_) in enumerate(story.steps):
         for name, sentence in beat.broken if beat else ():
             if name == invariant.name:
@@ -129,7 +129,7 @@ def _guarantee_row(story: Animation, invariant: Invariant) -> GuaranteeRow:
     return GuaranteeRow(invariant)
 
 
-def type_rows(board: Board) -> list[TypeRow]:
+def build_job_type_rows(board: Board) -> list[TypeRow]:
     """Return a row for each job type, which says whether the type is paused or in an outage.
 
     The rows show the state that the user's next action will apply to.
@@ -140,28 +140,33 @@ def type_rows(board: Board) -> list[TypeRow]:
     return [TypeRow(name, is_paused=name in paused, is_down=name in down) for name in names]
 
 
-def flaw_listings(story: Animation) -> list[Listing]:
+def build_flaw_listings(story: Animation) -> list[SourceListing]:
     """Return the source code of a flawed queue's wrong method and of the correct method.
 
     The list is empty for a correct queue.
     """
     flaw = story.scenario.flaw
-    return [] if flaw is None else [_listing("Wrong", flaw.wrong), _listing("Right", flaw.right)]
+    return (
+        []
+        if flaw is None
+        else [_build_source_listing("Wrong", flaw.wrong), _build_source_listing("Right", flaw.right)]
+    )
 
 
-def _listing(title: str, method: Callable[..., object]) -> Listing:
+def _build_source_listing(title: str, method: Callable[..., object]) -> SourceListing:
     lines, first_line = inspect.getsourcelines(method)
-    return Listing(title, dedent("".join(lines)), f"{method.__module__.replace('.', '/')}.py", first_line)
+    return SourceListing(title, dedent("".join(lines)), f"{method.__module__.replace('.', '/')}.py", first_line)
 
 
-def branch_rows(board: Board) -> list[BranchRow]:
+def build_branch_rows(board: Board) -> list[BranchRow]:
     """Return a row for each of the simulation's branches, starting with the one that is being played."""
     return [
-        BranchRow(_branch_label(board, index), _divergence(board, index)) for index in range(len(board.recipes))
+        BranchRow(_format_branch_label(board, index), _describe_divergence(board, index))
+        for index in range(len(board.recipes))
     ]
 
 
-def _branch_label(board: Board, index: int) -> str:
+def _format_branch_label(board: Board, index: int) -> str:
     """Describe a branch by its last intervention, as in "crash A at 5.0 s"."""
     recipe = board.recipes[index]
     if not recipe.interventions:
@@ -172,7 +177,7 @@ def _branch_label(board: Board, index: int) -> str:
     return f"{last.verb.replace('_', ' ').replace('thaw', 'wake')} {target} at {seconds(last.at)}"
 
 
-def _divergence(board: Board, index: int) -> str:
+def _describe_divergence(board: Board, index: int) -> str:
     """Describe when the branch at `index` begins to differ from the branch that is being played.
 
     Return "" for the played branch itself.

@@ -1,8 +1,8 @@
 """The side panels (drawers) of a simulation's page, and the pop-up cards of its jobs and workers.
 
 Each is a section of `templates/drawers.html`, chosen by the variable `drawer`. To add a panel, add its title to
-`TITLES`, a section to that template, and its variables to `_board_variables`. `drawer_rows.py` computes the
-longer lists.
+`TITLES`, a section to that template, and its variables to `_build_drawer_context`. `drawer_rows.py` computes
+the longer lists.
 """
 
 from collections.abc import Mapping
@@ -18,16 +18,16 @@ from jobqueue.simulation.animation.scene import CRASHED, DEAD, FROZEN, READY, RU
 from jobqueue.simulation.drawing.state_diagram import LifeDiagram, path_of
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from jobqueue.simulation.saved_runs.free_lab import FREE
-from jobqueue.simulation.saved_runs.link import LONGEST_SHARED
+from jobqueue.simulation.saved_runs.link import MAX_SHARED_CODE_CHARS
 from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
 from jobqueue.simulation.units import in_seconds, seconds
 from webui.board import drawer_rows
 from webui.board.boards import Board
-from webui.board.charts import charts_of
-from webui.board.forms import fields, form_of
-from webui.board.payload import source_url
-from webui.board.settings import settings_of
-from webui.reading.pages import further_of
+from webui.board.charts import build_charts
+from webui.board.forms import build_fields, format_as_form
+from webui.board.payload import build_rule_source_url
+from webui.board.settings import list_setting_rows
+from webui.reading.pages import find_further_reading
 
 drawers = Blueprint("drawers", __name__)
 
@@ -47,10 +47,10 @@ TITLES = {
 }
 """The title of each side panel, by its name in URLs; each is a section of drawers.html."""
 
-_READ_ONLY = frozenset({"log", "lamps", "legend", "keys"})
+_READ_ONLY_DRAWERS = frozenset({"log", "lamps", "legend", "keys"})
 """The panels that need only an animation, and no `Board`."""
 
-MOST_ATTEMPTS = 20
+MAX_SHOWN_ATTEMPTS = 20
 """How many of a job's latest attempts its history shows."""
 
 # The actions that a card offers, by the state of its job or its worker.
@@ -69,7 +69,7 @@ def drawer(code: str, name: str) -> str:
 def job_card(code: str, job_id: str) -> str:
     """Return a job's pop-up card, with its state and its possible actions, as an HTML fragment."""
     board = Board.from_code(code, request.args)
-    return render_template("drawers.html", drawer="job_card", board=board, **job_variables(board, job_id))
+    return render_template("drawers.html", drawer="job_card", board=board, **build_job_context(board, job_id))
 
 
 @drawers.get("/b/<code>/workers/<path:name>")
@@ -93,80 +93,84 @@ def render_drawer(board: Board, name: str, base: str | None = None) -> str:
     """
     kind, _, job_id = name.partition("-")
     if kind == "job":
-        variables = job_variables(board, job_id)
+        variables = build_job_context(board, job_id)
         return render_template("drawers.html", drawer="job", board=board, title=job_id, **variables)
     if name not in TITLES:
         abort(404, "There is no such drawer.")
     base = base or url_for("pages.board", code=board.code)
-    return _render(name, board=board, base=base, position=board.position, **_board_variables(board, name))
+    return _render_drawer_template(
+        name, board=board, base=base, position=board.position, **_build_drawer_context(board, name)
+    )
 
 
 def render_story_drawer(story: Animation, base: str, name: str) -> str:
     """Render a read-only side panel, such as the log, for an animation that the user can't change."""
-    if name not in _READ_ONLY:
+    if name not in _READ_ONLY_DRAWERS:
         abort(404, "There is no such drawer.")
-    return _render(name, base=base, position=0, **_story_variables(story, name))
+    return _render_drawer_template(name, base=base, position=0, **_build_read_only_context(story, name))
 
 
 def render_invalid_settings(board: Board, form: Mapping[str, str], errors: Mapping[str, str]) -> str:
     """Render the Settings panel with the values that were submitted, and the error of each invalid field."""
-    return _render("settings", board=board, **_settings_variables(board, form, errors))
+    return _render_drawer_template("settings", board=board, **_build_settings_context(board, form, errors))
 
 
-def _render(name: str, **variables: object) -> str:
+def _render_drawer_template(name: str, **variables: object) -> str:
     return render_template("drawers.html", drawer=name, title=TITLES[name], **variables)
 
 
-def _board_variables(board: Board, name: str) -> Mapping[str, object]:
+def _build_drawer_context(board: Board, name: str) -> Mapping[str, object]:
     """Return the template variables of the panel `name`."""
     story = board.story
     variables: Mapping[str, object]
     match name:
         case "outages":
-            variables = {"types": drawer_rows.type_rows(board)}
+            variables = {"types": drawer_rows.build_job_type_rows(board)}
         case "rules":
-            urls = {beat.rule: source_url(beat.rule) for beat in story.beats() if beat.rule}
+            urls = {beat.rule: build_rule_source_url(beat.rule) for beat in story.beats() if beat.rule}
             variables = {
                 "flaw": story.scenario.flaw,
-                "listings": drawer_rows.flaw_listings(story),
+                "listings": drawer_rows.build_flaw_listings(story),
                 "rules": urls,
             }
         case "branches":
-            variables = {"branches": drawer_rows.branch_rows(board)}
+            variables = {"branches": drawer_rows.build_branch_rows(board)}
         case "settings":
             rules = RuleSettings.of(board.recipes[0].scenario())
-            variables = _settings_variables(board, form_of(rules, OPTION_FIELDS), errors={})
+            variables = _build_settings_context(board, format_as_form(rules, OPTION_FIELDS), errors={})
         case "share":
-            variables = {"is_long": len(board.code) > LONGEST_SHARED, "is_local": _is_local_request()}
+            variables = {"is_long": len(board.code) > MAX_SHARED_CODE_CHARS, "is_local": _is_local_request()}
         case "charts":
-            variables = {"charts": charts_of(board)}
+            variables = {"charts": build_charts(board)}
         case "about":
-            variables = {"scenario": story.scenario, "further": further_of(story.scenario)}
+            variables = {"scenario": story.scenario, "further": find_further_reading(story.scenario)}
         case _:
-            variables = _story_variables(story, name)
+            variables = _build_read_only_context(story, name)
     return variables
 
 
-def _story_variables(story: Animation, name: str) -> Mapping[str, object]:
+def _build_read_only_context(story: Animation, name: str) -> Mapping[str, object]:
     if name == "log":
-        return {"rows": drawer_rows.log_rows(story)}
+        return {"rows": drawer_rows.build_log_rows(story)}
     if name == "lamps":
-        guarantees = drawer_rows.guarantee_rows(story)
+        guarantees = drawer_rows.build_guarantee_rows(story)
         return {"guarantees": guarantees, "others": len(INVARIANTS) - len(guarantees)}
     return {}  # the panel is all in the template
 
 
-def _settings_variables(board: Board, form: Mapping[str, str], errors: Mapping[str, str]) -> dict[str, object]:
+def _build_settings_context(
+    board: Board, form: Mapping[str, str], errors: Mapping[str, str]
+) -> dict[str, object]:
     played = board.recipes[0]
     return {
-        "settings": settings_of(played),
-        "fields": fields(OPTION_FIELDS, form, errors),
+        "settings": list_setting_rows(played),
+        "fields": build_fields(OPTION_FIELDS, form, errors),
         "is_free": played.name == FREE,
         "errors": errors,
     }
 
 
-def job_variables(board: Board, job_id: str) -> dict[str, Any]:
+def build_job_context(board: Board, job_id: str) -> dict[str, Any]:
     """Return the template variables for a job's state, history and actions at the displayed step."""
     job = board.scene.jobs.get(job_id)
     try:
@@ -185,8 +189,8 @@ def job_variables(board: Board, job_id: str) -> dict[str, Any]:
         "place": where(job, board.at),
         "why": in_stage_words(in_seconds(why_not)),
         "verbs": verbs,
-        "attempts": history[-MOST_ATTEMPTS:],
-        "older": max(0, len(history) - MOST_ATTEMPTS),
+        "attempts": history[-MAX_SHOWN_ATTEMPTS:],
+        "older": max(0, len(history) - MAX_SHOWN_ATTEMPTS),
         "diagram": LifeDiagram(path_of(board.story.events(board.position), job_id), job_id).svg(),
         "max_attempts": board.story.scenario.policy.max_attempts,
         "seconds": seconds,

@@ -10,8 +10,8 @@ from werkzeug.wrappers import Response as BaseResponse
 from jobqueue.simulation.drawing import bar_chart, time_axis_style
 from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
 from jobqueue.simulation.saved_runs.link import (
-    LARGEST_FILE,
-    LONGEST_CODE,
+    MAX_CODE_CHARS,
+    MAX_FILE_BYTES,
     BadLinkError,
     decode,
     encode,
@@ -21,9 +21,9 @@ from jobqueue.simulation.saved_runs.link import (
 from jobqueue.simulation.saved_test import as_test
 from jobqueue.simulation.timeline_text import timeline_text
 from webui.board.boards import Board
-from webui.board.charts import charts_of
-from webui.board.story_page import address_of
-from webui.failures import problem
+from webui.board.charts import build_charts
+from webui.board.story_page import build_board_url
+from webui.failures import render_error_page
 
 board_files = Blueprint("files", __name__)
 
@@ -32,14 +32,14 @@ board_files = Blueprint("files", __name__)
 def save_as_test(code: str) -> Response:
     """Download the simulation up to the displayed step as a pytest file."""
     recipe = Board.from_code(code, request.args).recipe_so_far
-    return _download(as_test(recipe), f"test_{recipe.name}.py", "text/x-python")
+    return _build_download_response(as_test(recipe), f"test_{recipe.name}.py", "text/x-python")
 
 
 @board_files.get("/b/<code>/story.json")
 def save_as_file(code: str) -> Response:
     """Download a simulation, with all its forks, as a JSON file."""
     recipes = decode(code)
-    return _download(to_file(recipes), f"{recipes[0].name}.json", "application/json")
+    return _build_download_response(to_file(recipes), f"{recipes[0].name}.json", "application/json")
 
 
 @board_files.get("/b/<code>/timeline.<form>")
@@ -51,8 +51,8 @@ def timeline(code: str, form: str) -> Response:
     recipe = board.recipe_so_far
     history = board.world.timeline()
     if form == "txt":
-        return _picture(timeline_text(history), "text/plain", f"{recipe.name}.txt")
-    return _picture(
+        return _build_picture_response(timeline_text(history), "text/plain", f"{recipe.name}.txt")
+    return _build_picture_response(
         TimelinePicture(history, standalone=True).svg(),
         "image/svg+xml",
         f"{recipe.name}.svg",
@@ -64,18 +64,20 @@ def timeline(code: str, form: str) -> Response:
 def chart(code: str, number: int) -> Response:
     """Return one of the simulation's bar charts as an SVG file."""
     board = Board.from_code(code, request.args)
-    charts = charts_of(board, standalone=True)
+    charts = build_charts(board, standalone=True)
     if not 1 <= number <= len(charts):
         abort(404, "There is no such chart in this simulation.")
     svg = charts[number - 1].svg
-    return _picture(svg, "image/svg+xml", f"{board.recipe_so_far.name}-chart-{number}.svg", bar_chart.STYLE)
+    return _build_picture_response(
+        svg, "image/svg+xml", f"{board.recipe_so_far.name}-chart-{number}.svg", bar_chart.STYLE
+    )
 
 
-def _download(text: str, name: str, mimetype: str) -> Response:
+def _build_download_response(text: str, name: str, mimetype: str) -> Response:
     return Response(text, mimetype=mimetype, headers={"Content-Disposition": f'attachment; filename="{name}"'})
 
 
-def _picture(text: str, mimetype: str, name: str, style: str = "") -> Response:
+def _build_picture_response(text: str, mimetype: str, name: str, style: str = "") -> Response:
     """Return a response that shows a picture in the browser.
 
     If `style` is given, the security policy allows only that embedded style sheet.
@@ -99,17 +101,17 @@ def open_form() -> str:
 @board_files.post("/boards")
 def open_file() -> Response | BaseResponse:
     """Read an uploaded simulation file, and redirect to its URL."""
-    request.max_content_length = LARGEST_FILE + 10_000  # the file, and room for the form's own headers
+    request.max_content_length = MAX_FILE_BYTES + 10_000  # the file, and room for the form's own headers
     upload = request.files.get("file")
     if upload is None or not upload.filename:
-        return problem(400, "No file was chosen", "Choose a saved simulation's file, then open it.")
+        return render_error_page(400, "No file was chosen", "Choose a saved simulation's file, then open it.")
     with closing(upload):  # a large upload stays on disk until it's closed
-        recipes = from_file(upload.stream.read(LARGEST_FILE + 1))  # the extra byte reveals an oversized file
-    if len(encode(recipes)) > LONGEST_CODE:
+        recipes = from_file(upload.stream.read(MAX_FILE_BYTES + 1))  # the extra byte reveals an oversized file
+    if len(encode(recipes)) > MAX_CODE_CHARS:
         raise BadLinkError("The file has more changes than a simulation can hold.")
-    return redirect(address_of(Board.of(recipes, {})), 303)
+    return redirect(build_board_url(Board.from_query(recipes, {})), 303)
 
 
-def bad_link(error: BadLinkError) -> Response:
+def handle_bad_link(error: BadLinkError) -> Response:
     """Return the error page for an invalid link to a simulation, or an invalid simulation file."""
-    return problem(400, "This does not open a simulation", str(error))
+    return render_error_page(400, "This does not open a simulation", str(error))

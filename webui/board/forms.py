@@ -13,8 +13,8 @@ from typing import Any, NamedTuple
 from jobqueue.simulation.saved_runs.parameters import Parameter, Unit
 
 _PLAIN_DECIMAL = re.compile(r"[+-]?[0-9]+(\.[0-9]+)?")
-_LONGEST_NUMBER = 20  # parsing a number with a million digits would be slow
-_LONGEST_QUERY_NUMBER = 9
+_MAX_NUMBER_CHARS = 20  # parsing a number with a million digits would be slow
+_MAX_QUERY_NUMBER_DIGITS = 9
 _DEFAULT_MAX_LENGTH = 40  # of a field; a text parameter has a limit of its own
 
 
@@ -35,7 +35,7 @@ class Field:
     choices: tuple[tuple[str, str], ...]
 
 
-class Parsed(NamedTuple):
+class ParsedFields(NamedTuple):
     """The valid values of a form by parameter name, and its errors by field name."""
 
     values: dict[str, Any]
@@ -45,7 +45,7 @@ class Parsed(NamedTuple):
 # -- from values to a form ---------------------------------------------------------------------------------
 
 
-def fields(
+def build_fields(
     parameters: Iterable[Parameter], form: Mapping[str, str], errors: Mapping[str, str], prefix: str = ""
 ) -> list[Field]:
     """Return a form field for each parameter, with the submitted value and its error message."""
@@ -64,7 +64,7 @@ def fields(
     ]
 
 
-def form_of(record: object, parameters: Iterable[Parameter], prefix: str = "") -> dict[str, str]:
+def format_as_form(record: object, parameters: Iterable[Parameter], prefix: str = "") -> dict[str, str]:
     """Return a record's values as the texts of form fields, by field name.
 
     `record` has a key or an attribute for each parameter.
@@ -96,7 +96,7 @@ def format_seconds(millis: int) -> str:
 # -- from a form to values ---------------------------------------------------------------------------------
 
 
-def parse(parameters: Iterable[Parameter], form: Mapping[str, str], prefix: str = "") -> Parsed:
+def parse_fields(parameters: Iterable[Parameter], form: Mapping[str, str], prefix: str = "") -> ParsedFields:
     """Parse each parameter's form field.
 
     Parsing continues after an error, so that a page can show all errors.
@@ -110,7 +110,7 @@ def parse(parameters: Iterable[Parameter], form: Mapping[str, str], prefix: str 
         except ValueError as error:
             # `Parameter.check` starts its message with the name. The page has the field's label instead.
             errors[field] = str(error).removeprefix(f"{parameter.name}: ")
-    return Parsed(values, errors)
+    return ParsedFields(values, errors)
 
 
 def _parse_field(parameter: Parameter, text: str) -> object:
@@ -168,14 +168,14 @@ def _is_plain_decimal(text: str) -> bool:
 
     Unlike `float`, this rejects "1e9" and "inf".
     """
-    return len(text) <= _LONGEST_NUMBER and _PLAIN_DECIMAL.fullmatch(text.strip()) is not None
+    return len(text) <= _MAX_NUMBER_CHARS and _PLAIN_DECIMAL.fullmatch(text.strip()) is not None
 
 
-def query_number(text: str) -> int | None:
+def parse_query_number(text: str) -> int | None:
     """Parse a URL parameter as a non-negative integer, or return None if it's invalid.
 
-    >>> query_number("12"), query_number("-1"), query_number("")
+    >>> parse_query_number("12"), parse_query_number("-1"), parse_query_number("")
     (12, None, None)
     """
-    is_number = text.isascii() and text.isdigit() and len(text) <= _LONGEST_QUERY_NUMBER
+    is_number = text.isascii() and text.isdigit() and len(text) <= _MAX_QUERY_NUMBER_DIGITS
     return int(text) if is_number else None

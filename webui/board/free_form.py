@@ -16,18 +16,18 @@ from jobqueue.simulation.missions.own import MISSION_PARTS
 from jobqueue.simulation.saved_runs.free_lab import (
     DURATIONS,
     FREE,
+    MAX_ROWS,
     MISHAPS,
-    MOST_ROWS,
     OUTAGES,
     TASKS,
     WORKERS,
     FreeLab,
 )
-from jobqueue.simulation.saved_runs.parameters import LARGEST_SEED, Parameter, Unit
+from jobqueue.simulation.saved_runs.parameters import MAX_SEED, Parameter, Unit
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RETRIES, TURNS, RuleSettings
 from jobqueue.simulation.scenario import Habits, Outage, Task
-from webui.board.forms import Field, fields, form_of
+from webui.board.forms import Field, build_fields, format_as_form
 
 SEED = (
     Parameter(
@@ -37,10 +37,10 @@ SEED = (
         Unit.NUMBER,
         default=1,
         low=0,
-        high=LARGEST_SEED,
+        high=MAX_SEED,
     ),
 )
-OPENING = Recipe(
+DEFAULT_RECIPE = Recipe(
     FREE,
     seed=1,
     rules=RuleSettings(),
@@ -53,7 +53,7 @@ OPENING = Recipe(
 
 
 @dataclass(frozen=True, slots=True)
-class Table:
+class FormTable:
     """A table of the form, such as the jobs or the workers. A row whose first field is empty is ignored."""
 
     name: str  # the start of its field names
@@ -72,22 +72,22 @@ class Table:
 
 
 TABLES = (
-    Table(
+    FormTable(
         name="task",
         title="Jobs",
         row_title="Job group",
         note="Rows without a type are ignored.",
         parameters=TASKS,
-        row_count=MOST_ROWS,
+        row_count=MAX_ROWS,
         advanced=("tenant", "cost", "delay_millis", "deadline_millis", "payload"),
     ),
-    Table(
+    FormTable(
         name="worker",
         title="Workers",
         row_title="Worker",
         note="Rows without a name are ignored.",
         parameters=(*WORKERS, *MISHAPS),
-        row_count=MOST_ROWS,
+        row_count=MAX_ROWS,
         advanced=(
             "spread_millis",
             "renew_millis",
@@ -98,7 +98,7 @@ TABLES = (
             "mishaps",
         ),
     ),
-    Table(
+    FormTable(
         name="duration",
         title="How long jobs take",
         row_title="Duration",
@@ -107,7 +107,7 @@ TABLES = (
         row_count=3,
         can_fold=True,
     ),
-    Table(
+    FormTable(
         name="outage",
         title="Outages",
         row_title="Outage",
@@ -122,7 +122,7 @@ _SINGLE_ROW_SECTIONS = {"Failures and retries": RETRIES, "Who is next": TURNS, "
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class FormRow:
     """One row of the form, such as a worker's settings.
 
     Its `advanced` fields are collapsed unless `is_unusual`.
@@ -135,7 +135,7 @@ class Row:
 
 
 @dataclass(frozen=True, slots=True)
-class Section:
+class FormSection:
     """A table or a group of settings, ready to render.
 
     The section is collapsed if `can_fold` and `has_defaults` are both true.
@@ -143,7 +143,7 @@ class Section:
 
     title: str
     note: str
-    rows: list[Row]
+    rows: list[FormRow]
     can_fold: bool
     has_defaults: bool
 
@@ -160,7 +160,7 @@ class Section:
         return used
 
 
-def form_of_recipe(recipe: Recipe | None) -> dict[str, str]:
+def format_recipe_as_form(recipe: Recipe | None) -> dict[str, str]:
     """Return the texts of the form's fields for a saved simulation, by field name.
 
     If `recipe` is None, return the default texts.
@@ -170,13 +170,13 @@ def form_of_recipe(recipe: Recipe | None) -> dict[str, str]:
     seed = 1 if recipe is None or recipe.seed is None else recipe.seed
     form = {
         "seed": str(seed),
-        **form_of(rules, OPTION_FIELDS),
+        **format_as_form(rules, OPTION_FIELDS),
         **{part.name: part.default for part in MISSION_PARTS},
     }
 
     records: dict[str, Sequence[object]] = {
         "task": lab.tasks,
-        "worker": [_worker_record(habits) for habits in lab.workers],
+        "worker": [_build_worker_row_values(habits) for habits in lab.workers],
         "duration": [{"type": type, "millis": millis} for type, millis in lab.durations],
         "outage": lab.outages,
     }
@@ -185,11 +185,11 @@ def form_of_recipe(recipe: Recipe | None) -> dict[str, str]:
         unused_row[table.parameters[0].name] = ""
         remaining = iter(records[table.name])
         for prefix in table.prefixes:
-            form |= form_of(next(remaining, unused_row), table.parameters, prefix)
+            form |= format_as_form(next(remaining, unused_row), table.parameters, prefix)
     return form
 
 
-def _worker_record(habits: Habits) -> dict[str, object]:
+def _build_worker_row_values(habits: Habits) -> dict[str, object]:
     """Return a worker's settings and its planned failure as the values of one form row."""
     values = {parameter.name: getattr(habits, parameter.name) for parameter in WORKERS}
     values |= {parameter.name: parameter.default for parameter in MISHAPS}
@@ -201,42 +201,46 @@ def _worker_record(habits: Habits) -> dict[str, object]:
     return values
 
 
-def sections(form: Mapping[str, str], errors: Mapping[str, str]) -> list[Section]:
+def build_sections(form: Mapping[str, str], errors: Mapping[str, str]) -> list[FormSection]:
     """Return all sections of the form, with the submitted values and their errors."""
-    defaults = form_of_recipe(None)
-    result = [_table_section(table, form, errors, defaults) for table in TABLES]
+    defaults = format_recipe_as_form(None)
+    result = [_build_table_section(table, form, errors, defaults) for table in TABLES]
     for title, parameters in _SINGLE_ROW_SECTIONS.items():
-        row = Row(title="", fields=fields(parameters, form, errors), advanced=[])
-        result.append(Section(title, "", [row], can_fold=True, has_defaults=_are_default(row.fields, defaults)))
+        row = FormRow(title="", fields=build_fields(parameters, form, errors), advanced=[])
+        result.append(
+            FormSection(
+                title, "", [row], can_fold=True, has_defaults=_have_default_values(row.fields, defaults)
+            )
+        )
     return result
 
 
-def _table_section(
-    table: Table, form: Mapping[str, str], errors: Mapping[str, str], defaults: Mapping[str, str]
-) -> Section:
+def _build_table_section(
+    table: FormTable, form: Mapping[str, str], errors: Mapping[str, str], defaults: Mapping[str, str]
+) -> FormSection:
     basic = [parameter for parameter in table.parameters if parameter.name not in table.advanced]
     advanced = [parameter for parameter in table.parameters if parameter.name in table.advanced]
     rows = []
     for number, prefix in enumerate(table.prefixes, 1):
-        advanced_fields = fields(advanced, form, errors, prefix)
-        row = Row(
+        advanced_fields = build_fields(advanced, form, errors, prefix)
+        row = FormRow(
             title=f"{table.row_title} {number}",
-            fields=fields(basic, form, errors, prefix),
+            fields=build_fields(basic, form, errors, prefix),
             advanced=advanced_fields,
-            is_unusual=not _are_default(advanced_fields, defaults),
+            is_unusual=not _have_default_values(advanced_fields, defaults),
         )
         rows.append(row)
-    has_defaults = all(_are_default(row.fields, defaults) for row in rows)
-    return Section(table.title, table.note, rows, table.can_fold, has_defaults)
+    has_defaults = all(_have_default_values(row.fields, defaults) for row in rows)
+    return FormSection(table.title, table.note, rows, table.can_fold, has_defaults)
 
 
-def _are_default(form_fields: Iterable[Field], defaults: Mapping[str, str]) -> bool:
+def _have_default_values(form_fields: Iterable[Field], defaults: Mapping[str, str]) -> bool:
     return all(field.value == defaults[field.name] and not field.error for field in form_fields)
 
 
-def first_error(form: Mapping[str, str], errors: Mapping[str, str]) -> str:
+def describe_first_error(form: Mapping[str, str], errors: Mapping[str, str]) -> str:
     """Return the first error on the page as a sentence that names its field."""
-    for section in sections(form, errors):
+    for section in build_sections(form, errors):
         for row in section.rows:
             for field in (*row.fields, *row.advanced):
                 if field.error:

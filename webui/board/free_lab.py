@@ -18,16 +18,16 @@ from jobqueue.simulation.missions import Play
 from jobqueue.simulation.missions.own import MISSION_PARTS, example_of, own_mission, parts_of
 from jobqueue.simulation.saved_runs.link import BadLinkError, decode
 from webui.board.boards import Board
-from webui.board.forms import fields
-from webui.board.free_form import OPENING, first_error, form_of_recipe, sections
+from webui.board.forms import build_fields
+from webui.board.free_form import DEFAULT_RECIPE, build_sections, describe_first_error, format_recipe_as_form
 from webui.board.free_parser import BadFormError, parse_recipe, parse_search
-from webui.board.free_stage import preview_of
-from webui.board.story_page import address_of
-from webui.missions.hints import SEARCH_SECONDS, hint_of
+from webui.board.free_stage import build_preview
+from webui.board.story_page import build_board_url
+from webui.missions.hints import SEARCH_SECONDS, find_hint
 
 free_lab = Blueprint("free_lab", __name__)
 
-_MOST_FIELDS = 400
+_MAX_FORM_FIELDS = 400
 
 
 @free_lab.get("/free")
@@ -37,29 +37,31 @@ def page() -> Response | str:
     The query can name a simulation to start from (`s`), or a search (`search`).
     """
     if search := request.args.get("search", ""):
-        return _search_page(search)
+        return _render_search_page(search)
 
     code = request.args.get("s", "")
-    form = form_of_recipe(decode(code)[0] if code else OPENING)  # the first fork is the played one
+    form = format_recipe_as_form(
+        decode(code)[0] if code else DEFAULT_RECIPE
+    )  # the first fork is the played one
     try:
-        return _render(form, errors={}, run=preview_of(parse_recipe(form)))
+        return _render_form_page(form, errors={}, run=build_preview(parse_recipe(form)))
     except BadFormError as invalid:
-        return _render(form, invalid.errors)
+        return _render_form_page(form, invalid.errors)
 
 
 @free_lab.post("/free/labs")
 def submit() -> Response | BaseResponse:
     """Redirect to the simulation or the search that the form describes, or show the form's errors."""
-    form = _submitted_form()
+    form = _read_submitted_form()
     try:
         if "search" in form:
             return redirect(url_for("free_lab.page", search=parse_search(form)), 303)
         recipe = parse_recipe(form)
     except BadFormError as invalid:
-        return make_response(_render(form, invalid.errors), 422)
+        return make_response(_render_form_page(form, invalid.errors), 422)
     # It opens on the first lease, and plays on from there, so the stage isn't empty.
-    board = Board.start((recipe,))
-    return redirect(f"{address_of(board, position=_first_lease(board.story))}&play=1", 303)
+    board = Board.at_start((recipe,))
+    return redirect(f"{build_board_url(board, position=_count_steps_to_first_lease(board.story))}&play=1", 303)
 
 
 @free_lab.post("/free/runs")
@@ -68,14 +70,14 @@ def preview() -> tuple[dict[str, Any], int]:
 
     If a field is invalid, return the first error with status 422.
     """
-    form = _submitted_form()
+    form = _read_submitted_form()
     try:
-        return preview_of(parse_recipe(form)), 200
+        return build_preview(parse_recipe(form)), 200
     except BadFormError as invalid:
-        return {"error": first_error(form, invalid.errors)}, 422
+        return {"error": describe_first_error(form, invalid.errors)}, 422
 
 
-def _search_page(name: str) -> Response:
+def _render_search_page(name: str) -> Response:
     """Render the form with the result or progress of a search for moves that break a guarantee.
 
     `name` encodes a custom mission, as `parse_search` returns it.
@@ -85,9 +87,9 @@ def _search_page(name: str) -> Response:
     except LookupError:
         raise BadLinkError("The link doesn't describe a search. Part of it may have been cut off.") from None
     mission = own_mission(name)
-    hint = hint_of(Play(mission))
-    html = _render(
-        form_of_recipe(recipe) | search_form,
+    hint = find_hint(Play(mission))
+    html = _render_form_page(
+        format_recipe_as_form(recipe) | search_form,
         errors={},
         mission=mission,
         hint=hint,
@@ -100,12 +102,12 @@ def _search_page(name: str) -> Response:
     return response
 
 
-def _submitted_form() -> dict[str, str]:
-    request.max_form_parts = _MOST_FIELDS  # it takes effect only before the form is read
+def _read_submitted_form() -> dict[str, str]:
+    request.max_form_parts = _MAX_FORM_FIELDS  # it takes effect only before the form is read
     return request.form.to_dict()
 
 
-def _first_lease(story: Animation) -> int:
+def _count_steps_to_first_lease(story: Animation) -> int:
     """Count a story's steps up to and including its first lease, or return 0 if it has no lease.
 
     Each step has a *beat* for each queue that is shown, and a beat's `kinds` say what happens in it.
@@ -116,11 +118,11 @@ def _first_lease(story: Animation) -> int:
     return 0
 
 
-def _render(form: Mapping[str, str], errors: Mapping[str, str], **variables: object) -> str:
+def _render_form_page(form: Mapping[str, str], errors: Mapping[str, str], **variables: object) -> str:
     return render_template(
         "free.html",
-        sections=sections(form, errors),
-        search=fields(MISSION_PARTS, form, errors),
+        sections=build_sections(form, errors),
+        search=build_fields(MISSION_PARTS, form, errors),
         errors=len(errors),
         **variables,
     )

@@ -5,8 +5,9 @@ values fit together. Their errors begin with a setting's name, as in "cycle: ...
 field shows the message.
 
 The *free lab* is a simulation that users set up themselves, and a `Recipe` is all that is needed to play it.
-The form has the queue's rules, a seed, and a `Table` of rows each for tasks, workers, outages and durations.
-`parse` returns the values by setting, and the errors by field.
+The form has the queue's rules, a seed, and a `FormTable` of rows each for tasks, workers, outages and
+durations.
+`parse_fields` returns the values by setting, and the errors by field.
 """
 
 from collections.abc import Mapping
@@ -23,8 +24,8 @@ from jobqueue.simulation.saved_runs.free_lab import (
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
 from jobqueue.simulation.scenario import Outage, Task
-from webui.board.forms import parse
-from webui.board.free_form import SEED, TABLES, Table
+from webui.board.forms import parse_fields
+from webui.board.free_form import SEED, TABLES, FormTable
 
 _FIELD_OF_RULE = {"base_backoff_millis": "max_backoff_millis", "cycle": "cycle", "ceiling": "dispatch_floor"}
 """The field that shows an error of `RuleSettings`, by the name that the error begins with."""
@@ -58,7 +59,7 @@ class ParsedRow(NamedTuple):
 def parse_recipe(form: Mapping[str, str]) -> Recipe:
     """Parse the whole form. Raise `BadFormError` with the errors of all invalid fields."""
     rows = {table.name: _parse_rows(table, form) for table in TABLES}
-    seed = parse(SEED, form)
+    seed = parse_fields(SEED, form)
 
     errors: dict[str, str] = {}
     for row in chain.from_iterable(rows.values()):
@@ -70,7 +71,7 @@ def parse_recipe(form: Mapping[str, str]) -> Recipe:
         raise BadFormError(errors | invalid.errors) from invalid
     if errors:
         raise BadFormError(errors)
-    return Recipe(FREE, seed.values["seed"], rules, _free_lab(rows))
+    return Recipe(FREE, seed.values["seed"], rules, _build_free_lab(rows))
 
 
 def parse_rules(form: Mapping[str, str]) -> RuleSettings:
@@ -78,7 +79,7 @@ def parse_rules(form: Mapping[str, str]) -> RuleSettings:
 
     A story's Settings panel has these fields too. Raise `BadFormError` if a field is invalid.
     """
-    values, errors = parse(OPTION_FIELDS, form)
+    values, errors = parse_fields(OPTION_FIELDS, form)
     if errors:
         raise BadFormError(errors)
     try:
@@ -97,7 +98,7 @@ def parse_search(form: Mapping[str, str]) -> str:
         BadFormError: a field is invalid.
     """
     recipe = parse_recipe(form)
-    values, errors = parse(MISSION_PARTS, form)
+    values, errors = parse_fields(MISSION_PARTS, form)
     if errors:
         raise BadFormError(errors)
     try:
@@ -107,17 +108,17 @@ def parse_search(form: Mapping[str, str]) -> str:
         raise BadFormError({field: message}) from error
 
 
-def _parse_rows(table: Table, form: Mapping[str, str]) -> list[ParsedRow]:
+def _parse_rows(table: FormTable, form: Mapping[str, str]) -> list[ParsedRow]:
     """Parse each row whose first field is filled in."""
     rows = []
     for prefix in table.prefixes:
         if form.get(prefix + table.parameters[0].name, "").strip():
-            values, errors = parse(table.parameters, form, prefix)
+            values, errors = parse_fields(table.parameters, form, prefix)
             rows.append(ParsedRow(prefix, values, errors))
     return rows
 
 
-def _free_lab(rows: Mapping[str, list[ParsedRow]]) -> FreeLab:
+def _build_free_lab(rows: Mapping[str, list[ParsedRow]]) -> FreeLab:
     """Build a `FreeLab` from the parsed rows of each table.
 
     Raise `BadFormError` if the rows' values conflict.
@@ -131,10 +132,10 @@ def _free_lab(rows: Mapping[str, list[ParsedRow]]) -> FreeLab:
         )
     except ValueError as error:
         setting, _, message = str(error).partition(": ")
-        raise BadFormError({_row_to_blame(setting, rows) + setting: message or str(error)}) from error
+        raise BadFormError({_get_error_row_prefix(setting, rows) + setting: message or str(error)}) from error
 
 
-def _row_to_blame(setting: str, rows: Mapping[str, list[ParsedRow]]) -> str:
+def _get_error_row_prefix(setting: str, rows: Mapping[str, list[ParsedRow]]) -> str:
     """Return the field-name prefix of the form row that should show an error about `setting`.
 
     That is usually the last row of the setting's table.

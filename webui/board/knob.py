@@ -32,7 +32,7 @@ class DrawnStop:
 
 
 @cache
-def drawn_alone(name: str) -> DrawnStop:
+def draw_single_scenario(name: str) -> DrawnStop:
     """Draw one scenario's run at full size, on a time axis of its own."""
     runs = runs_of(name)
     axis = TimeAxis([run.row for run in runs], shortens_lull=True)
@@ -40,7 +40,7 @@ def drawn_alone(name: str) -> DrawnStop:
 
 
 @cache
-def drawn_stops(names: tuple[str, ...], *, is_shared: bool) -> tuple[DrawnStop, ...]:
+def draw_compared_scenarios(names: tuple[str, ...], *, is_shared: bool) -> tuple[DrawnStop, ...]:
     """Draw the runs of several scenarios for comparison.
 
     If `is_shared`, they all use the same time axis.

@@ -14,13 +14,13 @@ from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.scenarios import VARIANTS
 from webui.board import catalogue
 from webui.board.boards import Board
-from webui.board.forms import query_number
+from webui.board.forms import parse_query_number
 from webui.board.payload import STEPS_PER_BATCH
-from webui.board.payload_steps import steps_of
+from webui.board.payload_steps import serialize_steps
 from webui.board.story_page import render_board
 from webui.course import learner
-from webui.failures import problem
-from webui.reading.source import blocks_of, source_files
+from webui.failures import render_error_page
+from webui.reading.source import source_files, split_into_blocks
 
 pages = Blueprint("pages", __name__)
 pages.app_context_processor(lambda: {"symbols": SYMBOLS})  # for `templates/partials/icons.html`
@@ -29,7 +29,7 @@ pages.app_context_processor(lambda: {"symbols": SYMBOLS})  # for `templates/part
 @pages.get("/stories", strict_slashes=False)
 def gallery() -> str:
     """Show the catalogue of stories."""
-    return render_template("gallery.html", catalogue=catalogue, watched=learner.progress().course.watched)
+    return render_template("gallery.html", catalogue=catalogue, watched=learner.load_progress().course.watched)
 
 
 @pages.get("/time_axis.css")
@@ -50,8 +50,8 @@ def scenario(name: str) -> str | Response:
     if name not in SCENARIOS and name not in VARIANTS:
         similar = get_close_matches(name[:60], SCENARIOS, n=3)
         links = {SCENARIOS[other].title: url_for("pages.scenario", name=other) for other in similar}
-        return problem(404, "There's nothing here", "There is no such story.", suggested=links)
-    return render_board(Board.of((Recipe(name),), request.args))
+        return render_error_page(404, "There's nothing here", "There is no such story.", suggested=links)
+    return render_board(Board.from_query((Recipe(name),), request.args))
 
 
 @pages.get("/b/<code>")
@@ -64,8 +64,8 @@ def board(code: str) -> str:
 def steps(code: str) -> Response:
     """Return the next batch of an animation's steps as JSON, starting at the query parameter `from`."""
     story = Board.from_code(code, request.args).story
-    first = query_number(request.args.get("from", "")) or 0
-    return jsonify(steps_of(story, first, STEPS_PER_BATCH))
+    first = parse_query_number(request.args.get("from", "")) or 0
+    return jsonify(serialize_steps(story, first, STEPS_PER_BATCH))
 
 
 @pages.get("/code/jobqueue/<path:name>")
@@ -73,4 +73,4 @@ def code(name: str) -> str:
     """Show one of the queue's source files, highlighted and with line numbers."""
     if name not in source_files():
         abort(404, "There is no such file.")
-    return render_template("code.html", name=f"jobqueue/{name}", blocks=blocks_of(name))
+    return render_template("code.html", name=f"jobqueue/{name}", blocks=split_into_blocks(name))

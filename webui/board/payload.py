@@ -15,8 +15,8 @@ from jobqueue.simulation.guarantees.checker import guarantees_after
 from jobqueue.simulation.guarantees.invariants import Invariant
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.scenario import Promises
-from webui.board.payload_steps import StepJson, numbered_rules, steps_of, unnarrated_beat
-from webui.board.plan import Plan, plan_of
+from webui.board.payload_steps import StepJson, index_cited_rules, serialize_beat_without_text, serialize_steps
+from webui.board.plan import StageLayout, plan_stage_layout
 
 STEPS_PER_BATCH = 200
 """A payload has the first batch of steps, or more. The page asks for further batches while it plays."""
@@ -71,7 +71,7 @@ class Payload(TypedDict):
     names: list[str]  # of the one or two queues
     labels: list[str]  # of the one or two pictures
     flawed: bool  # whether a flawed queue is shown with the right one
-    plan: Plan  # the layout
+    plan: StageLayout  # the layout
     end: int  # the last instant
     ending: str  # the sentence that says why nothing more happens
     steps: list[StepJson]  # the first batch of steps
@@ -83,7 +83,7 @@ class Payload(TypedDict):
     twin: TwinJson | None
 
 
-def payload_of(story: Animation, position: int = 0) -> Payload:
+def build_player_payload(story: Animation, position: int = 0) -> Payload:
     """Return an animation as JSON values, with enough of its steps to start playing at `position`.
 
     If `position` is the last one, the payload has the whole story, which then plays without a server.
@@ -96,20 +96,22 @@ def payload_of(story: Animation, position: int = 0) -> Payload:
         names=list(story.names),
         labels=list(placed.guide.labels if placed and twin else story.names),
         flawed=story.is_flawed,
-        plan=plan_of([story, twin] if twin else [story]),
+        plan=plan_stage_layout([story, twin] if twin else [story]),
         end=max(story.end, twin.end if twin else 0),
         ending=story.ending,
-        steps=steps_of(story, first=0, count=max(STEPS_PER_BATCH, position + _STEPS_AHEAD)),
+        steps=serialize_steps(story, first=0, count=max(STEPS_PER_BATCH, position + _STEPS_AHEAD)),
         of=len(story.steps),
-        stops=_steps_that_go_wrong(story, placed),
-        lamps=[{"name": invariant.name, "title": invariant.title} for invariant in promised_invariants(story)],
-        rules=[{"text": rule.text, "href": source_url(rule)} for rule in numbered_rules(story)],
-        told=_guide_json(story, placed) if placed else None,
-        twin=_twin_json(story.scenario.name, twin.scenario.name) if twin else None,
+        stops=_list_faulty_step_indexes(story, placed),
+        lamps=[
+            {"name": invariant.name, "title": invariant.title} for invariant in list_promised_invariants(story)
+        ],
+        rules=[{"text": rule.text, "href": build_rule_source_url(rule)} for rule in index_cited_rules(story)],
+        told=_build_guide_json(story, placed) if placed else None,
+        twin=_build_twin_json(story.scenario.name, twin.scenario.name) if twin else None,
     )
 
 
-def _guide_json(story: Animation, placed: PlacedGuide) -> GuideJson:
+def _build_guide_json(story: Animation, placed: PlacedGuide) -> GuideJson:
     guide = placed.guide
     question = CaptionJson(position=0, at=0, claim=guide.question, sentence=guide.setup)
     captions = [
@@ -132,13 +134,13 @@ def _guide_json(story: Animation, placed: PlacedGuide) -> GuideJson:
     )
     return GuideJson(
         moments=[question, *captions, answer],
-        opening=_opening_position(story),
+        opening=_count_initial_submit_steps(story),
         premise=guide.premise,
         asks=bool(guide.options),
     )
 
 
-def _opening_position(story: Animation) -> int:
+def _count_initial_submit_steps(story: Animation) -> int:
     """Count the steps at the start of a story that only submit jobs at 0.0 s.
 
     The page opens after these steps.
@@ -149,7 +151,7 @@ def _opening_position(story: Animation) -> int:
     return len(story.steps)
 
 
-def _steps_that_go_wrong(story: Animation, placed: PlacedGuide | None) -> list[int]:
+def _list_faulty_step_indexes(story: Animation, placed: PlacedGuide | None) -> list[int]:
     """Return the indexes of the steps at which a queue behaves incorrectly.
 
     If the story has captions (`placed`), the captions mark these steps.
@@ -163,7 +165,7 @@ def _steps_that_go_wrong(story: Animation, placed: PlacedGuide | None) -> list[i
     return sorted(index for index in indexes if index is not None)
 
 
-def _twin_json(story_name: str, twin_name: str) -> TwinJson:
+def _build_twin_json(story_name: str, twin_name: str) -> TwinJson:
     """Return the steps of the contrasting story that plays below the main story.
 
     The steps have no texts, since the page narrates only the main story.
@@ -176,17 +178,21 @@ def _twin_json(story_name: str, twin_name: str) -> TwinJson:
         if story_beat is not None:
             story_position += 1
         if twin_beat is not None:
-            steps.append(TwinStepJson(at=twin_beat.at, after=story_position, runs=[unnarrated_beat(twin_beat)]))
+            steps.append(
+                TwinStepJson(
+                    at=twin_beat.at, after=story_position, runs=[serialize_beat_without_text(twin_beat)]
+                )
+            )
     return TwinJson(steps=steps)
 
 
-def promised_invariants(story: Animation) -> list[Invariant]:
+def list_promised_invariants(story: Animation) -> list[Invariant]:
     """Return the guarantees that apply to a story's queue."""
     guarantees = guarantees_after(Promises.of(story.scenario), ())
     return [guarantee.invariant for guarantee in guarantees if guarantee.is_promised]
 
 
-def source_url(rule: Rule) -> str:
+def build_rule_source_url(rule: Rule) -> str:
     """Return the URL of the source line that defines a rule."""
     name = rule.source.__module__.replace(".", "/").removeprefix("jobqueue/")
     return url_for("pages.code", name=f"{name}.py", _anchor=f"L{rule.source.__code__.co_firstlineno}")

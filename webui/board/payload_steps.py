@@ -46,23 +46,23 @@ class StepJson(TypedDict):
     ask: NotRequired[QuestionJson]
 
 
-def steps_of(story: Animation, first: int, count: int) -> list[StepJson]:
+def serialize_steps(story: Animation, first: int, count: int) -> list[StepJson]:
     """Return up to `count` steps of an animation as JSON values, starting at index `first`."""
-    rule_indexes = numbered_rules(story)
+    rule_indexes = index_cited_rules(story)
     end = min(first + count, len(story.steps))
-    return [_step(story, index, rule_indexes) for index in range(first, end)]
+    return [_serialize_step(story, index, rule_indexes) for index in range(first, end)]
 
 
-def numbered_rules(story: Animation) -> dict[Rule, int]:
+def index_cited_rules(story: Animation) -> dict[Rule, int]:
     """Return an index for each queue rule that a story cites, in the order of first use."""
     beats = chain.from_iterable(story.steps)
     rules = dict.fromkeys(beat.rule for beat in beats if beat and beat.rule)
     return {rule: index for index, rule in enumerate(rules)}
 
 
-def _step(story: Animation, index: int, rule_indexes: Mapping[Rule, int]) -> StepJson:
+def _serialize_step(story: Animation, index: int, rule_indexes: Mapping[Rule, int]) -> StepJson:
     beats = story.steps[index]
-    beats_json = [None if beat is None else _narrated_beat(beat, rule_indexes) for beat in beats]
+    beats_json = [None if beat is None else _serialize_beat_with_text(beat, rule_indexes) for beat in beats]
     are_alike = all(beat == beats_json[0] for beat in beats_json)
     step = StepJson(at=max(beat.at for beat in beats if beat), runs=beats_json[:1] if are_alike else beats_json)
     if story.is_quiet(index):
@@ -72,22 +72,22 @@ def _step(story: Animation, index: int, rule_indexes: Mapping[Rule, int]) -> Ste
     return step
 
 
-def _narrated_beat(beat: Beat, rule_indexes: Mapping[Rule, int]) -> BeatJson:
-    beat_json = unnarrated_beat(beat)
+def _serialize_beat_with_text(beat: Beat, rule_indexes: Mapping[Rule, int]) -> BeatJson:
+    beat_json = serialize_beat_without_text(beat)
     beat_json["text"] = beat.text
     if beat.rule:
         beat_json["rule"] = rule_indexes[beat.rule]
     return beat_json
 
 
-def unnarrated_beat(beat: Beat) -> BeatJson:
+def serialize_beat_without_text(beat: Beat) -> BeatJson:
     """Return one queue's part of an animation step as JSON values, without its text and its rule."""
     beat_json = BeatJson(moves=list(beat.moves))
     if beat.mark:
         beat_json["mark"] = beat.mark
     if beat.broken:
         beat_json["broken"] = [[broken.name, broken.sentence] for broken in beat.broken]
-        if damaged := _damaged_jobs(beat):
+        if damaged := _list_affected_job_ids(beat):
             beat_json["damage"] = damaged
     if beat.line:
         beat_json["line"] = list(beat.line)
@@ -98,7 +98,7 @@ def unnarrated_beat(beat: Beat) -> BeatJson:
     return beat_json
 
 
-def _damaged_jobs(beat: Beat) -> list[str]:
+def _list_affected_job_ids(beat: Beat) -> list[str]:
     """Return the ids of the jobs that a broken guarantee affects.
 
     Those are the ids in the violation's message, or else the ids in the beat's moves.

@@ -1,8 +1,8 @@
 """Decides in advance which rows, labels and scales a story's stage has, so that nothing shifts later.
 
-A *story* is a simulation, and the *stage* is its animated picture on the board. `plan_of` looks at the whole
-story in advance, and returns a flat `Plan`. `payload.py` sends it to the page, and `static/js/stage/` reads its
-keys by name. One function below fills in each region of the stage.
+A *story* is a simulation, and the *stage* is its animated picture on the board. `plan_stage_layout` looks at
+the whole story in advance, and returns a flat `StageLayout`. `payload.py` sends it to the page, and
+`static/js/stage/` reads its keys by name. One function below fills in each region of the stage.
 
     move   one thing that happens, as a dict such as `{"kind": "lease", "job": "J1", ...}`
     run    the moves of one queue, each with its instant; a story can show two queues
@@ -25,9 +25,16 @@ from jobqueue.simulation.captions.model import Subject
 from jobqueue.simulation.drawing.icons import JobKind, kind_of
 from jobqueue.simulation.saved_runs.free_lab import FREE
 from jobqueue.simulation.scenario import Promises, Scenario, Task
-from webui.board.plan_times import Period, Run, delay_scale, longest_wait, outage_periods, runs_of
+from webui.board.plan_times import (
+    Period,
+    QueueRun,
+    choose_delay_scale,
+    list_moves_per_queue,
+    list_outage_periods,
+    measure_longest_wait,
+)
 
-_MOST_TENANT_ROWS = 4  # more tenants than this share one row
+_MAX_TENANT_ROWS = 4  # more tenants than this share one row
 _BAND_NAMES = {"H": "High", "N": "Normal", "L": "Low"}
 
 
@@ -68,14 +75,14 @@ class _OutsidePlan(TypedDict):
     receiver: str  # or else the name of what gets the jobs' effects, or ""
 
 
-class Plan(_JobsPlan, _QueuePlan, _WorkersPlan, _OutsidePlan):
+class StageLayout(_JobsPlan, _QueuePlan, _WorkersPlan, _OutsidePlan):
     """The layout of a story's picture, with the keys of all its regions in one dict."""
 
     subject: str  # what the story is about, as the value of a `Subject`
 
 
 @dataclass(frozen=True, slots=True)
-class Survey:
+class StoryFacts:
     """The jobs, moves, tenants and bands that occur in a story and in its contrasting story, if any.
 
     `scenario` belongs to the main story, which is the first of `stories`.
@@ -83,7 +90,7 @@ class Survey:
 
     stories: Sequence[Animation]
     scenario: Scenario
-    runs: list[Run]  # of every queue that is shown
+    runs: list[QueueRun]  # of every queue that is shown
     moves: list[Move]  # of all runs
     jobs: list[Move]  # a submit move for each job, also for those that are only planned
     tenants: list[str]  # "" is the default tenant
@@ -97,34 +104,34 @@ class Survey:
         return any(move["kind"] in kinds for move in self.moves)
 
 
-def plan_of(stories: Sequence[Animation]) -> Plan:
+def plan_stage_layout(stories: Sequence[Animation]) -> StageLayout:
     """Return the layout of the picture for a story and its contrasting story, if any.
 
     Both stories get the same regions and scales.
     """
-    facts = _survey(stories)
+    facts = _collect_story_facts(stories)
     return {
         "subject": facts.subject.value,
-        **_plan_jobs(facts),
-        **_plan_queue(facts),
-        **_plan_workers(facts),
-        **_plan_outside_world(facts),
+        **_plan_job_appearance(facts),
+        **_plan_queue_region(facts),
+        **_plan_worker_region(facts),
+        **_plan_service_region(facts),
     }
 
 
-def _survey(stories: Sequence[Animation]) -> Survey:
+def _collect_story_facts(stories: Sequence[Animation]) -> StoryFacts:
     scenario = stories[0].scenario
     guide = scenario.guide
-    runs = list(chain.from_iterable(map(runs_of, stories)))
+    runs = list(chain.from_iterable(map(list_moves_per_queue, stories)))
     moves = [timed.move for timed in chain.from_iterable(runs)]
 
     submitted = {move["job"]: move for move in moves if move["kind"] == "submit"}
-    jobs = [*submitted.values(), *map(_as_submit_move, scenario.tasks)]
+    jobs = [*submitted.values(), *map(_convert_to_submit_move, scenario.tasks)]
     tenants = sorted({job.get("tenant", "") for job in jobs})
     used_bands = {move.get("band") for move in [*moves, *jobs]}
     bands = [band for band in BANDS if band in used_bands]
     costs = {job.get("cost", 1) for job in jobs}
-    return Survey(
+    return StoryFacts(
         stories=stories,
         scenario=scenario,
         runs=runs,
@@ -139,7 +146,7 @@ def _survey(stories: Sequence[Animation]) -> Survey:
     )
 
 
-def _as_submit_move(task: Task) -> Move:
+def _convert_to_submit_move(task: Task) -> Move:
     """Convert a planned job to a "submit" move, so that the layout has its row before it's submitted."""
     move: Move = {"type": task.type, "band": band_of(task.priority), "cost": task.cost}
     if task.tenant != "default":
@@ -155,7 +162,7 @@ def _guess_subject(scenario: Scenario, tenants: Sequence[str], bands: Sequence[s
     return Subject.RETRIES if scenario.outages else Subject.LEASES
 
 
-def _plan_jobs(facts: Survey) -> _JobsPlan:
+def _plan_job_appearance(facts: StoryFacts) -> _JobsPlan:
     """Return the layout keys that decide how each job is drawn."""
     guide = facts.scenario.guide
     has_tenants = len(facts.tenants) > 1
@@ -166,7 +173,7 @@ def _plan_jobs(facts: Survey) -> _JobsPlan:
         tag = "band"
     return {
         "types": {job["type"]: kind_of(job["type"]) for job in facts.jobs},
-        "poison": _poison_jobs(facts.stories[0]),
+        "poison": _list_poison_job_ids(facts.stories[0]),
         "tag": tag,
         "costs": facts.has_costs,
         "follow": facts.followed,
@@ -175,17 +182,17 @@ def _plan_jobs(facts: Survey) -> _JobsPlan:
     }
 
 
-def _poison_jobs(story: Animation) -> list[str]:
+def _list_poison_job_ids(story: Animation) -> list[str]:
     """Return the ids of the jobs whose payload crashes a worker."""
     payloads = {habits.mishap.payload for habits in story.scenario.workers if habits.mishap} - {None}
     submits = (event for event in story.log.events if event.kind is EventKind.SUBMITTED)
     return [str(event.job_id) for event in submits if event.detail["payload"] in payloads]
 
 
-def _plan_queue(facts: Survey) -> _QueuePlan:
+def _plan_queue_region(facts: StoryFacts) -> _QueuePlan:
     """Return the layout keys for the queue's rows of ready jobs and its time scales."""
     guide = facts.scenario.guide
-    rows = _ready_rows(facts)
+    rows = _plan_ready_job_rows(facts)
     has_band_rows = "band" in rows[0]
     # A mission, or the recording of a learner's queue, isn't played from a recipe, and shows no cycle.
     shows_cycle = has_band_rows and facts.stories[0].is_of_recipe
@@ -194,12 +201,12 @@ def _plan_queue(facts: Survey) -> _QueuePlan:
         "rows": rows,
         "cycle": cycle_of(facts.scenario) if shows_cycle else "",
         "holds": facts.has_move("pause") or has_limits,
-        "shelf": delay_scale(facts.runs),
-        "wait": longest_wait(facts.runs, facts.followed) if guide and guide.follow_as else 0,
+        "shelf": choose_delay_scale(facts.runs),
+        "wait": measure_longest_wait(facts.runs, facts.followed) if guide and guide.follow_as else 0,
     }
 
 
-def _ready_rows(facts: Survey) -> list[dict[str, str]]:
+def _plan_ready_job_rows(facts: StoryFacts) -> list[dict[str, str]]:
     """Return the rows in which ready jobs are drawn.
 
     There is one row per band, one per tenant, or a single row for all jobs.
@@ -209,12 +216,12 @@ def _ready_rows(facts: Survey) -> list[dict[str, str]]:
     if len(facts.bands) > 1 and (is_about_bands or has_tenants_in_bands):
         return [{"name": _BAND_NAMES[band], "band": band} for band in facts.bands]
     # Tenants get rows only in a story about costs. Otherwise the label on each job names its tenant.
-    if facts.has_costs and 1 < len(facts.tenants) <= _MOST_TENANT_ROWS:
+    if facts.has_costs and 1 < len(facts.tenants) <= _MAX_TENANT_ROWS:
         return [{"name": tenant or "default", "tenant": tenant} for tenant in facts.tenants]
     return [{"name": ""}]
 
 
-def _plan_workers(facts: Survey) -> _WorkersPlan:
+def _plan_worker_region(facts: StoryFacts) -> _WorkersPlan:
     """Return the layout keys that decide how the workers' leases and tokens are drawn."""
     scenario = facts.scenario
     leases_matter = facts.has_move("expire", "renew") or any(habits.mishap for habits in scenario.workers)
@@ -229,7 +236,7 @@ def _plan_workers(facts: Survey) -> _WorkersPlan:
     }
 
 
-def _has_stale_report(run: Run) -> bool:
+def _has_stale_report(run: QueueRun) -> bool:
     """Return whether any worker reports with a token that isn't the job's newest."""
     newest_tokens: dict[str, str] = {}
     for _at, move in run:
@@ -245,13 +252,13 @@ def _has_stale_report(run: Run) -> bool:
     return False
 
 
-def _plan_outside_world(facts: Survey) -> _OutsidePlan:
+def _plan_service_region(facts: StoryFacts) -> _OutsidePlan:
     """Return the layout keys for the outside system that the jobs call.
 
     That is a service that can be down, or else a receiver of the jobs' effects.
     """
     scenario = facts.scenario
-    outages = outage_periods(scenario.outages, facts.runs[0])
+    outages = list_outage_periods(scenario.outages, facts.runs[0])
     if scenario.guide:
         name = scenario.guide.outside  # such as "the bank"
     elif outages:

@@ -12,10 +12,25 @@ from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.moves import Move, begins_delay, types_down
 from jobqueue.simulation.scenario import Outage
 
-_SCALES = (1000, 2000, 3000, 4000, 6000, 8000, 10_000, 12_000, 16_000, 20_000, 30_000, 60_000, 120_000, 300_000)
+_SCALES_MILLIS = (
+    1000,
+    2000,
+    3000,
+    4000,
+    6000,
+    8000,
+    10_000,
+    12_000,
+    16_000,
+    20_000,
+    30_000,
+    60_000,
+    120_000,
+    300_000,
+)
 """The possible lengths, in milliseconds, of the time scale on which delayed jobs are drawn."""
 
-_SHORTEST_WAIT = 500  # shorter waits are just the gaps between polls
+_MIN_WAIT_MILLIS = 500  # shorter waits are just the gaps between polls
 
 
 class TimedMove(NamedTuple):
@@ -25,7 +40,7 @@ class TimedMove(NamedTuple):
     move: Move
 
 
-Run = Sequence[TimedMove]
+QueueRun = Sequence[TimedMove]
 """All moves of one queue, in order."""
 
 
@@ -36,9 +51,9 @@ class Period(NamedTuple):
     end: int | None
 
 
-def runs_of(story: Animation) -> list[Run]:
+def list_moves_per_queue(story: Animation) -> list[QueueRun]:
     """Return a list of timed moves for each queue that a story shows."""
-    runs: list[Run] = []
+    runs: list[QueueRun] = []
     for queue_index in range(len(story.names)):
         run: list[TimedMove] = []
         for beat in story.beats(queue_index=queue_index):
@@ -47,7 +62,7 @@ def runs_of(story: Animation) -> list[Run]:
     return runs
 
 
-def delay_scale(runs: Iterable[Run]) -> int:
+def choose_delay_scale(runs: Iterable[QueueRun]) -> int:
     """Return the length of the shortest time scale that fits every delay and backoff.
 
     Return 0 if no job is ever delayed.
@@ -55,10 +70,10 @@ def delay_scale(runs: Iterable[Run]) -> int:
     delays = [move["until"] - at for at, move in chain.from_iterable(runs) if begins_delay(move)]
     if not delays:
         return 0
-    return next((scale for scale in _SCALES if scale >= max(delays)), _SCALES[-1])
+    return next((scale for scale in _SCALES_MILLIS if scale >= max(delays)), _SCALES_MILLIS[-1])
 
 
-def longest_wait(runs: Iterable[Run], job_ids: Collection[str]) -> int:
+def measure_longest_wait(runs: Iterable[QueueRun], job_ids: Collection[str]) -> int:
     """Return the longest time that any of these jobs was ready before its first lease.
 
     Return 0 if that time is negligible.
@@ -71,10 +86,10 @@ def longest_wait(runs: Iterable[Run], job_ids: Collection[str]) -> int:
                 ready_since[move["job"]] = move.get("until", at)
             elif move["kind"] == "lease" and move["job"] in ready_since:
                 longest = max(longest, at - ready_since.pop(move["job"]))
-    return longest if longest >= _SHORTEST_WAIT else 0
+    return longest if longest >= _MIN_WAIT_MILLIS else 0
 
 
-def outage_periods(planned: Sequence[Outage], run: Run) -> list[Period]:
+def list_outage_periods(planned: Sequence[Outage], run: QueueRun) -> list[Period]:
     """Return the periods in which any job type is down.
 
     They include the scenario's planned outages and those that the user switched on.

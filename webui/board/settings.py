@@ -6,17 +6,17 @@ from jobqueue.simulation.saved_runs.free_lab import FREE
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.units import seconds
 
-Row = tuple[str, str]
+SettingRow = tuple[str, str]
 """A label and its formatted value, such as ("attempts", "at most 3")."""
 
 
-def settings_of(recipe: Recipe) -> list[Row]:
+def list_setting_rows(recipe: Recipe) -> list[SettingRow]:
     """Return a label and a formatted value for each setting of a simulation."""
     scenario = recipe.scenario()
     if recipe.name != FREE:
-        return _scenario_rows(scenario)
+        return _list_scenario_rows(scenario)
     rows = [(f"{task.times} x {task.type}", _describe_task(task)) for task in scenario.tasks]
-    return [*rows, ("seed", str(recipe.seed)), *_scenario_rows(scenario)]
+    return [*rows, ("seed", str(recipe.seed)), *_list_scenario_rows(scenario)]
 
 
 def _describe_task(task: Task) -> str:
@@ -36,7 +36,7 @@ def _describe_task(task: Task) -> str:
     return ", ".join(parts)
 
 
-def _scenario_rows(scenario: Scenario) -> list[Row]:
+def _list_scenario_rows(scenario: Scenario) -> list[SettingRow]:
     """Return the rows that describe a scenario's retry policy, options, workers and outages."""
     policy = scenario.policy
     rows = [
@@ -45,7 +45,7 @@ def _scenario_rows(scenario: Scenario) -> list[Row]:
             "backoff",
             f"{seconds(policy.base_backoff_millis)}, doubling up to {seconds(policy.max_backoff_millis)}",
         ),
-        *_option_rows(scenario.options),
+        *_list_option_rows(scenario.options),
         *((f"a {name} takes", seconds(millis)) for name, millis in scenario.work_millis.items()),
     ]
     if any(habits.spread_millis for habits in scenario.workers):  # nothing else is random
@@ -91,11 +91,11 @@ def _describe_failure(mishap: Mishap) -> str:
     return f"{action} {jobs}{duration}"
 
 
-def _option_rows(options: ScenarioOptions) -> list[Row]:
+def _list_option_rows(options: ScenarioOptions) -> list[SettingRow]:
     """Return the rows that describe the queue's options, apart from its retry policy."""
-    rows = _scheduler_rows(options)
+    rows = _list_scheduler_rows(options)
     if options.limits is not None:
-        rows += _limit_rows(options.limits)
+        rows += _list_limit_rows(options.limits)
     if options.jitter is not None:
         rows.append(("jitter", f"{options.jitter.kind}, seed {options.jitter.seed}"))
     if options.retry_budget is not None:
@@ -111,7 +111,7 @@ def _option_rows(options: ScenarioOptions) -> list[Row]:
     return rows
 
 
-def _scheduler_rows(options: ScenarioOptions) -> list[Row]:
+def _list_scheduler_rows(options: ScenarioOptions) -> list[SettingRow]:
     scheduler = options.scheduler
     if isinstance(scheduler, StrictPriority):
         return [("who is next", "highest priority, then earliest due, then first submitted")]
@@ -126,7 +126,7 @@ def _scheduler_rows(options: ScenarioOptions) -> list[Row]:
     return rows
 
 
-def _limit_rows(limits: Limits) -> list[Row]:
+def _list_limit_rows(limits: Limits) -> list[SettingRow]:
     bands = limits.max_running_per_band or {}
     rows = [(f"band {band}", f"at most {limit} running") for band, limit in bands.items()]
     if limits.max_running_per_tenant is not None:

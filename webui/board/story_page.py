@@ -28,14 +28,14 @@ from jobqueue.simulation.animation.placed_captions import Moment, PlacedGuide, p
 from jobqueue.simulation.animation.scene import Scene
 from jobqueue.simulation.units import seconds
 from webui.board.boards import Board
-from webui.board.cards import cards_of
+from webui.board.cards import build_cards
 from webui.board.drawers import TITLES, render_drawer
-from webui.board.forms import query_number
-from webui.board.payload import payload_of
+from webui.board.forms import parse_query_number
+from webui.board.payload import build_player_payload
 
 
 @dataclass(frozen=True, slots=True)
-class View:
+class StoryView:
     """The moment of an animation that a page shows. `base` is the page's URL without a query."""
 
     story: Animation
@@ -46,7 +46,7 @@ class View:
     beside: int = 0  # the index of the fork that is shown beside the played one; 0 for none
 
 
-class Mark(NamedTuple):
+class Bookmark(NamedTuple):
     """A labeled moment of an animation that the page links to, such as a lease's expiry."""
 
     moment: Moment
@@ -65,22 +65,22 @@ class Navigation:
         step_forward: the position behind "Step".
     """
 
-    marks: list[Mark]
+    marks: list[Bookmark]
     previous: Moment | None
     following: Moment | None
     step_back: int
     step_forward: int
 
 
-def base_address_of(board: Board) -> str:
+def build_board_base_url(board: Board) -> str:
     """Return a simulation's URL without a query."""
     return url_for("pages.board", code=board.code)
 
 
-def address_of(board: Board, *, position: int | None = None) -> str:
+def build_board_url(board: Board, *, position: int | None = None) -> str:
     """Return a simulation's URL, at the displayed step or at `position`."""
     query = board.query if position is None else board.query | {"position": str(position)}
-    return f"{base_address_of(board)}?{urlencode(query)}"
+    return f"{build_board_base_url(board)}?{urlencode(query)}"
 
 
 def render_board(board: Board, said: str = "") -> str:
@@ -90,8 +90,10 @@ def render_board(board: Board, said: str = "") -> str:
     """
     drawer_name = request.args.get("drawer", "")
     drawer = render_drawer(board, drawer_name) if drawer_name else ""
-    view = View(board.story, base_address_of(board), board.position, board.at, board.scene, board.beside)
-    stage = _stage_variables(view, is_whole=False)
+    view = StoryView(
+        board.story, build_board_base_url(board), board.position, board.at, board.scene, board.beside
+    )
+    stage = _build_stage_context(view, is_whole=False)
     return render_template("board.html", **stage, drawers=TITLES, drawer=drawer, said=said, can_act=True)
 
 
@@ -107,39 +109,43 @@ def render_story(
         is_whole: put all steps into the page, because no server will send further ones.
         variables: for the template. It needs `drawers`: the titles of the side panels to offer, by name.
     """
-    position = min(query_number(request.args.get("position", "")) or 0, len(story.steps))
-    view = View(story, base, position, story.at(position), story.scene(position))
-    return render_template(template, **_stage_variables(view, is_whole=is_whole), **variables)
+    position = min(parse_query_number(request.args.get("position", "")) or 0, len(story.steps))
+    view = StoryView(story, base, position, story.at(position), story.scene(position))
+    return render_template(template, **_build_stage_context(view, is_whole=is_whole), **variables)
 
 
-def _stage_variables(view: View, *, is_whole: bool) -> dict[str, object]:
+def _build_stage_context(view: StoryView, *, is_whole: bool) -> dict[str, object]:
     """Return the variables that `templates/partials/stage.html` needs."""
     story = view.story
     at = max(view.at, story.at(view.position))
     moment = Moment(view.position, at)
     guide = place_guide(story)
-    cards = guide and cards_of(story.scenario, guide, guess=query_number(request.args.get("guess", "")))
+    cards = guide and build_cards(
+        story.scenario, guide, guess=parse_query_number(request.args.get("guess", ""))
+    )
     pins = guide.pins if guide else ()
     sent_up_to = len(story.steps) if guide or is_whole else view.position
     return {
         "story": story,
-        "payload": payload_of(story, sent_up_to),
+        "payload": build_player_payload(story, sent_up_to),
         "base": view.base,
         "position": view.position,
         "at": at,
         "scene": view.scene,
-        "beat": _main_beats(story)[view.position - 1] if view.position else None,
+        "beat": _pick_one_beat_per_step(story)[view.position - 1] if view.position else None,
         "pin": next((pin for pin in pins if pin.moment == moment), None),  # the caption at this moment
         "cards": cards,
         "is_answered": guide is not None and moment >= guide.end,
         "is_bare": "bare" in request.args,
-        "navigation": _navigation(story, guide, moment),
-        "to": partial(_link, view, cards.guess if cards else None),
+        "navigation": _build_navigation(story, guide, moment),
+        "to": partial(_build_moment_url, view, cards.guess if cards else None),
         "seconds": seconds,
     }
 
 
-def _link(view: View, guess: int | None, position: int, at: int = 0, **parameters: object) -> str:
+def _build_moment_url(
+    view: StoryView, guess: int | None, position: int, at: int = 0, **parameters: object
+) -> str:
     """Return the page's URL at another position and time of the animation.
 
     A template calls this as `to(position, at, drawer="log")`.
@@ -156,13 +162,13 @@ def _link(view: View, guess: int | None, position: int, at: int = 0, **parameter
     return f"{view.base}?{urlencode(query | parameters)}"
 
 
-def _navigation(story: Animation, guide: PlacedGuide | None, current: Moment) -> Navigation:
+def _build_navigation(story: Animation, guide: PlacedGuide | None, current: Moment) -> Navigation:
     """Return the targets of the page's navigation links, such as Back and Next.
 
     Back and Next go from caption to caption, or step by step if the story has no guide.
     """
     step_count = len(story.steps)
-    marks = _marks(story, guide)
+    marks = _list_bookmarks(story, guide)
     marked_positions = {mark.moment.position for mark in marks}
     # Stepping passes over the steps that have only empty polls, unless they're marked.
     stops = [
@@ -184,18 +190,18 @@ def _navigation(story: Animation, guide: PlacedGuide | None, current: Moment) ->
     )
 
 
-def _marks(story: Animation, guide: PlacedGuide | None) -> list[Mark]:
+def _list_bookmarks(story: Animation, guide: PlacedGuide | None) -> list[Bookmark]:
     """Return a bookmark for each of a story's captions.
 
     If the story has no guide, return one for each step that has a label.
     """
     if guide:
-        return [Mark(pin.moment, pin.caption.claim.removesuffix(".")) for pin in guide.pins]
-    beats = enumerate(_main_beats(story), 1)
-    return [Mark(Moment(position, beat.at), beat.mark) for position, beat in beats if beat and beat.mark]
+        return [Bookmark(pin.moment, pin.caption.claim.removesuffix(".")) for pin in guide.pins]
+    beats = enumerate(_pick_one_beat_per_step(story), 1)
+    return [Bookmark(Moment(position, beat.at), beat.mark) for position, beat in beats if beat and beat.mark]
 
 
-def _main_beats(story: Animation) -> list[Beat | None]:
+def _pick_one_beat_per_step(story: Animation) -> list[Beat | None]:
     """Return one queue's part (its beat) of each animation step.
 
     That is the first queue's beat, or the second queue's if the first does nothing in that step.

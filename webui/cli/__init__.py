@@ -28,12 +28,12 @@ bench.py, compare.py, copy.py, demo_load.py, lite.py, new_exercise.py, postgres.
 site.py, solution.py, status.py and tokens.py each have the command of that name.
 """
 
-from webui.name_clashes import name_clashes
+from webui.name_clashes import describe_name_clashes
 
 try:
     from webui.cli.jobkit import main
 except ImportError as error:  # a project's own `exercises` can come before the kit's, through PYTHONPATH
-    if clashes := name_clashes():
+    if clashes := describe_name_clashes():
         raise SystemExit(f"Error: {error}. {' '.join(clashes)}") from error
     raise
 

@@ -17,16 +17,16 @@ from functools import partial
 from typing import TextIO
 
 from jobqueue.wording import plural
-from webui.cli.terminal import say_if_open
+from webui.cli.terminal import print_if_open
 
-MOST_WAITING = 10_000
+MAX_WAITING_LINES = 10_000
 """How many log lines can wait to be printed. Further lines are dropped."""
 
-_LONGEST_DIRECT_LINE = 1000  # on Linux, a writable pipe takes 4,096 bytes without blocking
-_PATIENCE_SECONDS = 0.5
+_MAX_DIRECT_LINE_CHARS = 1000  # on Linux, a writable pipe takes 4,096 bytes without blocking
+_PRINT_WAIT_SECONDS = 0.5
 
 
-class Room(Enum):
+class StreamRoom(Enum):
     """Whether a short line can be written to a stream without blocking."""
 
     FREE = auto()
@@ -34,20 +34,20 @@ class Room(Enum):
     UNKNOWN = auto()
 
 
-def room_in(stream: TextIO) -> Room:
+def probe_stream_room(stream: TextIO) -> StreamRoom:
     """Check with `select` whether a short line can be written to the stream without blocking."""
     try:
         descriptor = stream.fileno()
     except (AttributeError, OSError, ValueError):  # in memory, or closed
-        return Room.FREE
+        return StreamRoom.FREE
     try:
         _, writable, _ = select.select([], [descriptor], [], 0)
     except (OSError, ValueError):  # on Windows, `select` works only with sockets
-        return Room.UNKNOWN
-    return Room.FREE if writable else Room.FULL
+        return StreamRoom.UNKNOWN
+    return StreamRoom.FREE if writable else StreamRoom.FULL
 
 
-class Backlog:
+class LogBacklog:
     """Prints the log's lines in order, and never blocks the caller for long.
 
     A line is printed immediately if the stream has room, so a crash doesn't lose it. Other lines wait for a
@@ -66,44 +66,50 @@ class Backlog:
         self._dropped = 0
         self._change = threading.Condition()  # guards changes to both; notified when `_waiting` is empty
 
-    def add(self, stream: TextIO, length: int, print_line: Callable[[], None]) -> None:
+    def print_or_enqueue(self, stream: TextIO, length: int, print_line: Callable[[], None]) -> None:
         """Call `print_line` immediately, or queue it for the printing thread if it could block.
 
         `length` is the number of characters that `print_line` writes to `stream`.
         """
         with self._change:
-            room = Room.FULL if self._waiting else room_in(stream)  # a line never overtakes waiting ones
-            could_block = room is not Room.FREE or length > _LONGEST_DIRECT_LINE
+            room = (
+                StreamRoom.FULL if self._waiting else probe_stream_room(stream)
+            )  # a line never overtakes waiting ones
+            could_block = room is not StreamRoom.FREE or length > _MAX_DIRECT_LINE_CHARS
             if could_block:
-                self._hand_over(print_line)
-                if room is not Room.FULL:  # the reader may be keeping up, so give the line a moment to get out
-                    self._change.wait_for(lambda: not self._waiting, _PATIENCE_SECONDS)
+                self._enqueue_line(print_line)
+                if (
+                    room is not StreamRoom.FULL
+                ):  # the reader may be keeping up, so give the line a moment to get out
+                    self._change.wait_for(lambda: not self._waiting, _PRINT_WAIT_SECONDS)
                 return
         print_line()
 
-    def wait(self) -> None:
+    def wait_until_printed(self) -> None:
         """Wait until all lines are printed."""
         with self._change:
             self._change.wait_for(lambda: not self._waiting)
 
-    def _hand_over(self, print_line: Callable[[], None]) -> None:
+    def _enqueue_line(self, print_line: Callable[[], None]) -> None:
         """Queue a line for the printing thread, or drop the line if the backlog has overflowed.
 
         The caller holds the lock.
         """
-        if len(self._waiting) >= MOST_WAITING or self._dropped:
+        if len(self._waiting) >= MAX_WAITING_LINES or self._dropped:
             self._dropped += 1
             return
         if not self._waiting:  # before the append: if the thread can't start, no line is left waiting for it
-            threading.Thread(target=self._print_all, name="log", daemon=True).start()
+            threading.Thread(target=self._print_waiting_lines, name="log", daemon=True).start()
         self._waiting.append(print_line)
 
-    def _print_all(self) -> None:
+    def _print_waiting_lines(self) -> None:
         """Print the waiting lines until none is left.
 
         This runs in the printing thread. It doesn't hold the lock during a write, which can block.
         """
-        with self._change:  # `add` holds the lock until `_hand_over` has appended the first line
+        with (
+            self._change
+        ):  # `print_or_enqueue` holds the lock until `_enqueue_line` has appended the first line
             pass
         while True:
             with suppress(Exception):  # a handler may have replaced the stream with any object
@@ -118,21 +124,22 @@ class Backlog:
                     return
 
 
-def timestamp() -> str:
+def format_timestamp() -> str:
     """Return the local time for the start of a log line, such as 2026-03-02T18:00:00+01:00."""
     return datetime.now().astimezone().isoformat(timespec="seconds")
 
 
-def _say_dropped(count: int) -> None:
-    say_if_open(
-        f"{timestamp()} the log skips {plural(count, 'line')} here, because nothing was reading it", sys.stderr
+def _print_dropped_count(count: int) -> None:
+    print_if_open(
+        f"{format_timestamp()} the log skips {plural(count, 'line')} here, because nothing was reading it",
+        sys.stderr,
     )
 
 
-BACKLOG = Backlog(_say_dropped)
+BACKLOG = LogBacklog(_print_dropped_count)
 """The process's one backlog, which keeps the lines of both standard streams in order."""
 
 
 def print_log_line(text: str, stream: TextIO) -> None:
     """Print a line of the log, now or when the stream has room."""
-    BACKLOG.add(stream, len(text), partial(say_if_open, text, stream))
+    BACKLOG.print_or_enqueue(stream, len(text), partial(print_if_open, text, stream))

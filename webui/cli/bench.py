@@ -3,8 +3,8 @@
 The benchmarks are in `webui/bench/`. Each part prints its table as soon as it has run, and adds its figures to
 `report`, which is what --json writes.
 
-A `Race` is one benchmark that several queues run in turn. The module `races` makes them, and `run` measures
-one.
+A `Benchmark` is one benchmark that several queues run in turn. The module `races` makes them, and
+`run_benchmark` measures one.
 """
 
 import json
@@ -16,22 +16,22 @@ import click
 
 from jobqueue.installation import install_command, pip_install
 from webui.bench import races, tables
-from webui.bench.growth import chart, growth
-from webui.bench.latency import all_latencies
-from webui.bench.race import Race, run
-from webui.bench.simulation import speeds
-from webui.cli.terminal import examples, say, say_lines
+from webui.bench.growth import format_bar_chart, growth
+from webui.bench.latency import measure_all_latencies
+from webui.bench.race import Benchmark, run_benchmark
+from webui.bench.simulation import measure_simulator_speeds
+from webui.cli.terminal import format_examples, say, say_lines
 
 PARTS = ("memory", "sqlite", "worker", "postgres", "latency", "growth", "simulation")
 _PARTS_ON_POSTGRES = frozenset({"postgres", "latency", "growth"})
-_MILLIS_A_JOB = 10
+_SIMULATED_MILLIS_PER_JOB = 10
 """Scales the simulator's benchmark with --jobs: it simulates this many milliseconds for each job."""
-_ENOUGH_WAITS = 60
+_MAX_LATENCY_SAMPLES = 60
 """How many latencies of an idle worker are enough for a 95th percentile."""
 
 
 @click.command(
-    epilog=examples(
+    epilog=format_examples(
         "jobkit bench",
         "jobkit bench memory sqlite --rounds 9",
         "jobkit bench --json bench.json",
@@ -65,38 +65,43 @@ def bench(parts: tuple[str, ...], jobs: int, rounds: int, server: str | None, fi
     queue gets no result if it loses a job, runs a job twice, or runs jobs out of order.
     """
     parts = parts or PARTS
-    report: dict[str, Any] = {**races.machine(), "jobs": jobs, "rounds": rounds}
+    report: dict[str, Any] = {**races.collect_machine_info(), "jobs": jobs, "rounds": rounds}
     say(", ".join(f"{name} {value}" for name, value in report.items()))
     report |= {"races": [], "growth": {}}
     if server is None and any(part in _PARTS_ON_POSTGRES for part in parts):
-        server = _start_server()
+        server = _start_postgres()
 
     try:
-        with tempfile.TemporaryDirectory(prefix="jobkit-bench-") as folder, races.databases(server) as new_db:
+        with (
+            tempfile.TemporaryDirectory(prefix="jobkit-bench-") as folder,
+            races.open_database_factory(server) as new_db,
+        ):
             for race in races.races(parts, jobs, Path(folder), new_db):
-                report["races"].append(_run_race(race, rounds))
+                report["races"].append(_run_benchmark(race, rounds))
             if "latency" in parts:
-                report["latency"] = all_latencies(races.places(Path(folder), new_db), min(jobs, _ENOUGH_WAITS))
-                say_lines("\n" + tables.latency_table(report["latency"]))
+                report["latency"] = measure_all_latencies(
+                    races.create_latency_queue_urls(Path(folder), new_db), min(jobs, _MAX_LATENCY_SAMPLES)
+                )
+                say_lines("\n" + tables.format_latency_table(report["latency"]))
             if "growth" in parts:
-                for title, rates in growth(races.new_files(Path(folder)), new_db, jobs, rounds):
+                for title, rates in growth(races.build_sqlite_url_factory(Path(folder)), new_db, jobs, rounds):
                     report["growth"][title] = rates
-                    say_lines(f"\n{chart(title, rates)}")
+                    say_lines(f"\n{format_bar_chart(title, rates)}")
             if "simulation" in parts:
-                report["simulation"] = speeds(jobs * _MILLIS_A_JOB, rounds)
-                say_lines("\n" + tables.speed_table(report["simulation"]))
+                report["simulation"] = measure_simulator_speeds(jobs * _SIMULATED_MILLIS_PER_JOB, rounds)
+                say_lines("\n" + tables.format_speed_table(report["simulation"]))
     except ConnectionError as error:
         raise click.ClickException(str(error)) from error
     if file is not None:
         file.write(json.dumps(report, indent=1) + "\n")
 
 
-def _start_server() -> str | None:
+def _start_postgres() -> str | None:
     """Start PostgreSQL and return its URL.
 
     If PostgreSQL isn't installed, print a note and return None.
     """
-    url = races.new_server()
+    url = races.start_postgres_server()
     if url is None:
         say(
             "Skipping PostgreSQL, because there is no server. Pass --postgres URL, or install one: "
@@ -105,9 +110,9 @@ def _start_server() -> str | None:
     return url
 
 
-def _run_race(race: Race, rounds: int) -> dict[str, Any]:
+def _run_benchmark(race: Benchmark, rounds: int) -> dict[str, Any]:
     """Run one benchmark on several queues, print its table, and return its part of the report."""
-    results = run(race, rounds)
-    rows = [tables.figures(result, first=results[0], jobs=race.jobs) for result in results]
-    say_lines("\n" + tables.table(race.title, rows))
+    results = run_benchmark(race, rounds)
+    rows = [tables.build_report_row(result, first=results[0], jobs=race.jobs) for result in results]
+    say_lines("\n" + tables.format_results_table(race.title, rows))
     return {"title": race.title, "jobs": race.jobs, "queues": rows}

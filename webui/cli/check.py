@@ -14,29 +14,29 @@ import click
 
 from exercises.course import OWN_QUEUE_ID, PART_TWO_ID, QUEUE_IDS
 from exercises.grader import IN_BROWSER
-from exercises.grader.checking import Checked, check_answer
+from exercises.grader.checking import CheckedAnswer, check_answer
 from exercises.grader.judging import runner
-from exercises.grader.judging.answers import AnswerFile, workplace
-from exercises.grader.judging.catalogue import Exercise, option_for
-from exercises.grader.judging.records import WITHOUT_END, Result, Verdict
+from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
+from exercises.grader.judging.catalogue import Exercise, format_exercises_option
+from exercises.grader.judging.records import HANG_LABELS, Result, Verdict
 from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import after_pass, lesson_before_task
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview, report, tasks
 from exercises.grader.reports.feedback import Feedback
 from jobqueue.installation import jobkit
-from webui.cli.common import NO_SANDBOX, named_or_last, one_line_errors, warn
+from webui.cli.common import NO_SANDBOX, find_named_or_last_exercise, warn, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
 from webui.cli.pytest_setup import write_conftest
-from webui.cli.terminal import examples, say, say_lines, show
+from webui.cli.terminal import format_examples, say, say_lines, show
 
-_COULD_HANG = 3
+_COULD_HANG_EXIT_CODE = 3
 """The exit code that tells `%%exercise` not to run this answer in the notebook's kernel."""
 _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # Python's own message
 
 
 @click.command(
-    epilog=examples(
+    epilog=format_examples(
         "jobkit check ex03",
         "jobkit check --json          the exercise that you worked on last",
         "jobkit check ex03 --debug    step through the call that fails",
@@ -56,7 +56,7 @@ _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # Python's own message
 @click.option("--as-feedback", is_flag=True, hidden=True)  # for `%%exercise`, which renders the report itself
 @own_exercises
 @click.pass_context
-@one_line_errors
+@with_one_line_errors
 def check(
     context: click.Context,
     *,
@@ -75,8 +75,8 @@ def check(
     """
     if debug and (as_json or replay is not None):
         raise click.UsageError("--debug can't be combined with --json or --replay.")
-    exercise = named_or_last(name)
-    answer = AnswerFile.of(exercise, workplace())
+    exercise = find_named_or_last_exercise(name)
+    answer = AnswerFile.of(exercise, find_relative_work_folder())
     text = answer.read(exercise)
 
     if debug:
@@ -86,7 +86,7 @@ def check(
         return
     if replay is not None:
         replayed = runner.replay(exercise, text, answer.path, replay)
-        show(report.replayed(replayed))
+        show(report.build_replay_report(replayed))
         context.exit(0 if replayed.passed else 1)
 
     checked = check_and_save(exercise, answer, text, shows_task=not as_json and not every, in_cell=in_cell)
@@ -94,20 +94,20 @@ def check(
     if as_json:
         say_lines(json.dumps(result.as_json(), indent=2))
     elif as_feedback:
-        say_lines(_feedback(checked).as_json())
+        say_lines(_build_feedback(checked).as_json())
     else:
         show_report(checked, every=every, commands=not in_cell, pauses=_is_terminal())
-        if result.passed and not in_cell and (next_step := _next_step(checked.progress, exercise)):
+        if result.passed and not in_cell and (next_step := _describe_next_step(checked.progress, exercise)):
             say(next_step)
 
-    if in_cell and _could_hang(result):
-        context.exit(_COULD_HANG)
+    if in_cell and _could_answer_hang(result):
+        context.exit(_COULD_HANG_EXIT_CODE)
     context.exit(0 if result.passed else 1)
 
 
 def check_and_save(
     exercise: Exercise, answer: AnswerFile, text: bytes, *, shows_task: bool = True, in_cell: bool = False
-) -> Checked:
+) -> CheckedAnswer:
     """Check an answer and save the learner's progress.
 
     Only warnings are printed. `show_report` prints the result.
@@ -119,7 +119,9 @@ def check_and_save(
     return checked
 
 
-def show_report(checked: Checked, *, every: bool = False, commands: bool = True, pauses: bool = False) -> None:
+def show_report(
+    checked: CheckedAnswer, *, every: bool = False, commands: bool = True, pauses: bool = False
+) -> None:
     """Print a check's report and, after a pass, the questions that an interviewer would ask next.
 
     Args:
@@ -129,47 +131,49 @@ def show_report(checked: Checked, *, every: bool = False, commands: bool = True,
         pauses: wait for Enter before each question's model answer.
     """
     if checked.has_finished_a_task and not every:
-        show([*report.task_done(checked.result, checked.exercise), Line()])
-    show(_report_lines(checked, every=every, commands=commands, pauses=pauses))
+        show([*report.build_task_done_lines(checked.result, checked.exercise), Line()])
+    show(_build_report_lines(checked, every=every, commands=commands, pauses=pauses))
 
 
-def _feedback(checked: Checked) -> Feedback:
+def _build_feedback(checked: CheckedAnswer) -> Feedback:
     """Return the report as a `Feedback` record, which a notebook renders itself."""
     failed = checked.result.reported_check
     undefined = _NAME_ERROR.search(failed.got + failed.reason) if failed else None
     return Feedback(
-        task_done=report.task_done(checked.result, checked.exercise) if checked.has_finished_a_task else [],
-        report=list(_report_lines(checked, every=False, commands=False, pauses=False)),
+        task_done=report.build_task_done_lines(checked.result, checked.exercise)
+        if checked.has_finished_a_task
+        else [],
+        report=list(_build_report_lines(checked, every=False, commands=False, pauses=False)),
         undefined_name=undefined[1] if undefined else "",
     )
 
 
-def _report_lines(checked: Checked, *, every: bool, commands: bool, pauses: bool) -> Iterator[Line]:
+def _build_report_lines(checked: CheckedAnswer, *, every: bool, commands: bool, pauses: bool) -> Iterator[Line]:
     if checked.has_finished_a_task and not every:
-        yield from _next_task(checked, commands=commands)
+        yield from _build_next_task_lines(checked, commands=commands)
     else:
-        yield from checked.report(_watch_line(checked), every=every, commands=commands)
+        yield from checked.report(_format_board_link(checked), every=every, commands=commands)
     yield from map(Line, filter(None, [checked.breakpoint_note, checked.clock_note]))
     if checked.result.passed:
-        yield from _interview(checked, pauses=pauses)
-        yield from _offers(checked, commands=commands)
+        yield from _build_interview_lines(checked, pauses=pauses)
+        yield from _suggest_steps_after_pass(checked, commands=commands)
 
 
-def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
+def _build_next_task_lines(checked: CheckedAnswer, *, commands: bool) -> Iterator[Line]:
     """Yield the lines that introduce the next task, after the learner has finished a task.
 
     `commands` is false in a notebook, which renders the task itself.
     """
     exercise = checked.exercise
     number = checked.result.open_task
-    has_written_ahead = checked.has_written_ahead
+    has_written_ahead = checked.has_code_for_new_task
     if exercise.task_by_task and commands:
         shown_before = None if has_written_ahead else checked.shown_before
-        yield from tasks.as_lines(tasks.as_markdown(exercise, number, shown_before=shown_before))
+        yield from tasks.format_for_terminal(tasks.as_markdown(exercise, number, shown_before=shown_before))
         yield Line()
 
     if has_written_ahead or not exercise.task_by_task:
-        yield from checked.report(_watch_line(checked), commands=commands)
+        yield from checked.report(_format_board_link(checked), commands=commands)
     elif commands:
         failed = checked.result.reported_check
         if failed and failed.trace:  # no stub was reached, so nothing shows whether the task is written
@@ -177,13 +181,13 @@ def _next_task(checked: Checked, *, commands: bool) -> Iterator[Line]:
                 f"If you've already written task {number}, run the check again to see what fails.", "quiet"
             )
         if exercise.id in QUEUE_IDS.values():
-            yield from _before_task(checked, number)
+            yield from _suggest_steps_before_task(checked, number)
         yield Line(f"Implement task {number}, then: {jobkit()} check {exercise.as_argument}", "strong")
         if checked.hints:
             yield Line(f"For a first step: {jobkit()} hint {exercise.as_argument}")
 
 
-def _before_task(checked: Checked, number: int) -> Iterator[Line]:
+def _suggest_steps_before_task(checked: CheckedAnswer, number: int) -> Iterator[Line]:
     """Yield lines about the course steps that come before task `number` of the learner's own queue.
 
     Those can be the step "Pay once" and a lesson.
@@ -197,17 +201,17 @@ def _before_task(checked: Checked, number: int) -> Iterator[Line]:
         yield Line(f"Your next lesson is {lesson.number}, “{lesson.title}”: {jobkit()} lab")
 
 
-def _watch_line(checked: Checked) -> str | None:
+def _format_board_link(checked: CheckedAnswer) -> str | None:
     if checked.result.passed:
         return None
-    from webui.cli.board_link import watch_line_of  # noqa: PLC0415 - the HTTP client is slow to load
+    from webui.cli.board_link import format_answer_link  # noqa: PLC0415 - the HTTP client is slow to load
 
-    return watch_line_of(checked)
+    return format_answer_link(checked)
 
 
-def _offers(checked: Checked, *, commands: bool) -> Iterator[Line]:
+def _suggest_steps_after_pass(checked: CheckedAnswer, *, commands: bool) -> Iterator[Line]:
     """Yield lines about what the learner can do after passing, such as viewing the kit's solution."""
-    from webui.cli.board_link import own_queue_line, pay_once_line  # noqa: PLC0415 - it's slow to load
+    from webui.cli.board_link import format_own_queue_link, pay_once_line  # noqa: PLC0415 - it's slow to load
 
     yield Line()
     if checked.exercise.id == OWN_QUEUE_ID:
@@ -216,7 +220,7 @@ def _offers(checked: Checked, *, commands: bool) -> Iterator[Line]:
         return
     if checked.exercise.id == PART_TWO_ID and not IN_BROWSER:
         yield Line(f"For the finale, run your queue through one bad day: {jobkit()} build ex19")
-    if line := own_queue_line(checked.exercise, checked.answer):
+    if line := format_own_queue_link(checked.exercise, checked.answer):
         yield Line(line, "link")
     if commands:
         yield Line(
@@ -224,12 +228,14 @@ def _offers(checked: Checked, *, commands: bool) -> Iterator[Line]:
         )
 
 
-def _interview(checked: Checked, *, pauses: bool) -> Iterator[Line]:
+def _build_interview_lines(checked: CheckedAnswer, *, pauses: bool) -> Iterator[Line]:
     """Yield the follow-up questions that an interviewer would ask, with model answers."""
     wait = _wait_for_enter if pauses else lambda: None
     with suppress(click.Abort):  # Ctrl-C or Ctrl-D skips the remaining questions, and the pass still counts
         helpers = checked.answer.helpers(checked.text)
-        yield from interview.lines(checked.exercise, checked.text, checked.answer.path, helpers, wait=wait)
+        yield from interview.build_interview_lines(
+            checked.exercise, checked.text, checked.answer.path, helpers, wait=wait
+        )
 
 
 def _wait_for_enter() -> None:
@@ -240,11 +246,11 @@ def _is_terminal() -> bool:
     return sys.stdin is not None and sys.stdin.isatty() and sys.stdout.isatty()
 
 
-def _could_hang(result: Result) -> bool:
-    return any(check.verdict is Verdict.STOPPED or check.how in WITHOUT_END for check in result.checks)
+def _could_answer_hang(result: Result) -> bool:
+    return any(check.verdict is Verdict.STOPPED or check.how in HANG_LABELS for check in result.checks)
 
 
-def _next_step(progress: Progress, done: Exercise) -> str:
+def _describe_next_step(progress: Progress, done: Exercise) -> str:
     """Return one line that tells the learner what to do after passing the exercise `done`.
 
     The line can be empty.
@@ -253,7 +259,7 @@ def _next_step(progress: Progress, done: Exercise) -> str:
     if not next_up.exercise:
         return next_up.closing_words
     short = next_up.exercise.partition("_")[0]  # "ex03" for "ex03_tokens"
-    next_step = f"Next: {jobkit()} start {short}{option_for(next_up.exercise)}"
+    next_step = f"Next: {jobkit()} start {short}{format_exercises_option(next_up.exercise)}"
     if lesson := next_up.lesson:
         return f"First read lesson {lesson.number}, “{lesson.title}” ({jobkit()} lab). {next_step}"
     return next_step

@@ -16,18 +16,22 @@ from pathlib import Path
 from typing import NamedTuple
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.downloads.download import Listing, files_below
-from exercises.grader.classroom.downloads.file_names import short_name
-from exercises.grader.classroom.gradebooks.columns import Request
+from exercises.grader.classroom.downloads.download import DownloadListing, read_download
+from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
+from exercises.grader.classroom.gradebooks.columns import ColumnRequest
 from exercises.grader.classroom.gradebooks.gradebook import Gradebook
-from exercises.grader.classroom.grading.assigned_tasks import tasks_label
+from exercises.grader.classroom.grading.assigned_tasks import format_tasks_label
 from exercises.grader.classroom.owners.layouts import PLAIN
 from exercises.grader.classroom.owners.learners import SortedDownload
-from exercises.grader.classroom.owners.submissions import sort_out
-from exercises.grader.classroom.rosters.enrolment import enrol, flag_absent, flag_unmatched
-from exercises.grader.classroom.rosters.matching import Matches, enrolled_in, match
+from exercises.grader.classroom.owners.submissions import sort_download
+from exercises.grader.classroom.rosters.enrolment import (
+    apply_roster_matches,
+    flag_missing_submissions,
+    flag_unmatched,
+)
+from exercises.grader.classroom.rosters.matching import RosterMatches, build_enrollment_check, match_learners
 from exercises.grader.classroom.rosters.roster import Roster, read_roster
-from exercises.grader.classroom.rosters.teams import share_with_members
+from exercises.grader.classroom.rosters.teams import share_team_submissions
 from exercises.grader.judging.catalogue import Exercise, find
 from webui.cli import class_report
 from webui.cli.terminal import say, show
@@ -61,17 +65,17 @@ class MatchedRoster(NamedTuple):
     """A roster or gradebook export, with its entries matched to the learners."""
 
     roster: Roster
-    matches: Matches
+    matches: RosterMatches
 
 
 class PlannedGradebook(NamedTuple):
     """A gradebook whose columns are chosen, with its rows matched to the learners."""
 
     book: Gradebook
-    matches: Matches
+    matches: RosterMatches
 
 
-class Plan(NamedTuple):
+class GradingPlan(NamedTuple):
     """The submissions to grade, and the gradebook that receives their points.
 
     Attributes:
@@ -81,43 +85,45 @@ class Plan(NamedTuple):
     """
 
     download: SortedDownload
-    class_list: Matches | None
+    class_list: RosterMatches | None
     gradebook: PlannedGradebook | None
 
 
-def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Plan:
+def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> GradingPlan:
     """Read the submissions, the roster and the gradebook, and print what was recognized.
 
     `exercises` has all exercises by id.
     """
     rosters = [read_roster(path, options.column) for path in (options.gradebook, options.roster) if path]
-    download = _sort_download(options, exercises, rosters)
+    download = _group_files_by_learner(options, exercises, rosters)
 
     # The steps from here on add learners, flags and doubts to `download`.
     matched = _match_learners(download, rosters, export_path=options.gradebook)
     class_list = None
     if matched:
         class_list = matched[-1].matches  # those of --roster, if both lists are given
-        enrol(download, class_list)
+        apply_roster_matches(download, class_list)
 
     gradebook = None
     if options.gradebook:
         export = matched[0]  # `rosters` has the gradebook first
-        book = _choose_columns(download, export.roster, options, exercises)
+        book = _choose_gradebook_columns(download, export.roster, options, exercises)
         gradebook = PlannedGradebook(book, export.matches)
 
     for roster, matches in matched:
         if gradebook and gradebook.book.roster is roster:
-            flag_absent(download, roster, matches, awaits_grading=gradebook.book.awaits_grading)
+            flag_missing_submissions(
+                download, roster, matches, awaits_grading=gradebook.book.is_awaiting_grading
+            )
         else:
-            flag_absent(download, roster, matches, awaits_grading=lambda _entry: False)
+            flag_missing_submissions(download, roster, matches, awaits_grading=lambda _entry: False)
 
-    show(class_report.assigned(download, exercises, is_given=bool(options.only)))
-    show(class_report.lateness(download, options.due))
-    return Plan(download, class_list, gradebook)
+    show(class_report.describe_assigned_exercises(download, exercises, is_given=bool(options.only)))
+    show(class_report.describe_deadline(download, options.due))
+    return GradingPlan(download, class_list, gradebook)
 
 
-def _sort_download(
+def _group_files_by_learner(
     options: GradeOptions, exercises: Mapping[str, Exercise], rosters: Sequence[Roster]
 ) -> SortedDownload:
     """Group the downloaded files into learners and submissions.
@@ -125,29 +131,31 @@ def _sort_download(
     Raise `ExerciseError` if there is nothing to grade.
     """
     assigned = [find(name).id for name in options.only]
-    listing = files_below(options.folder)
-    download = sort_out(
+    listing = read_download(options.folder)
+    download = sort_download(
         listing,
         list(exercises.values()),
         learner=options.learner,
         due=options.due.timestamp() if options.due else math.inf,
         only=assigned,
-        is_enrolled=enrolled_in(rosters),
+        is_enrolled=build_enrollment_check(rosters),
     )
     if options.learner:
-        _flag_classmates(download, listing, exercises)
-    show(class_report.recognised(download, whole=options.dry_run))
-    show(class_report.skipped_titles(rosters))
+        _flag_if_several_students(download, listing, exercises)
+    show(class_report.describe_download(download, whole=options.dry_run))
+    show(class_report.list_skipped_headings(rosters))
 
     has_named_learner = options.learner and download.learners
     if not download.submissions and not has_named_learner:
-        raise _nothing_to_grade(options.folder, download)
+        raise _build_no_submissions_error(options.folder, download)
     return download
 
 
-def _flag_classmates(download: SortedDownload, listing: Listing, exercises: Mapping[str, Exercise]) -> None:
+def _flag_if_several_students(
+    download: SortedDownload, listing: DownloadListing, exercises: Mapping[str, Exercise]
+) -> None:
     """Flag the student given by --learner if the file names suggest the work of several students."""
-    by_names = sort_out(listing, list(exercises.values()), only=download.assigned)
+    by_names = sort_download(listing, list(exercises.values()), only=download.assigned)
     # Outside a course system, a learner's own heap/ex01.py and list/ex04.py look like two people's too.
     is_answered_twice = any(count > 1 for count in by_names.counts.values())
     if len(by_names.learners) < 2 or (by_names.layout == PLAIN and not is_answered_twice):  # noqa: PLR2004
@@ -160,9 +168,9 @@ def _flag_classmates(download: SortedDownload, listing: Listing, exercises: Mapp
         )
 
 
-def _nothing_to_grade(folder: Path, download: SortedDownload) -> ExerciseError:
-    if advice := class_report.other_exercise(download):
-        assigned = " or ".join(map(short_name, download.assigned))
+def _build_no_submissions_error(folder: Path, download: SortedDownload) -> ExerciseError:
+    if advice := class_report.suggest_other_exercise(download):
+        assigned = " or ".join(map(shorten_exercise_id, download.assigned))
         return ExerciseError(f"No submission in {folder} is for {assigned}. {advice}")
     names = "ada/ex03_tokens.py or ada_ex03.py"
     return ExerciseError(f"No submission in {folder} was recognized. Use file names like {names}.")
@@ -172,37 +180,37 @@ def _match_learners(
     download: SortedDownload, rosters: Sequence[Roster], export_path: Path | None
 ) -> list[MatchedRoster]:
     """Match the learners with each roster in turn, and flag the learners who don't match."""
-    share_with_members(download, rosters)
-    matched = [MatchedRoster(roster, match(download, roster)) for roster in rosters]
+    share_team_submissions(download, rosters)
+    matched = [MatchedRoster(roster, match_learners(download, roster)) for roster in rosters]
     for roster, matches in matched:
         # A learner without a row in the gradebook would get no points.
         flag_unmatched(download, roster, matches, needs_all=roster.path == export_path)
     return matched
 
 
-def _choose_columns(
+def _choose_gradebook_columns(
     download: SortedDownload, export: Roster, options: GradeOptions, exercises: Mapping[str, Exercise]
 ) -> Gradebook:
     """Choose the gradebook columns that receive points, and print the choice."""
-    request = Request(
+    request = ColumnRequest(
         {name: exercises[name].points for name in download.assigned},
         is_explicit=bool(options.only),
         column=options.column,
         maximum=options.max_points,
         title=download.title,
-        tasks=tasks_label(options.tasks) if options.tasks else "",
+        tasks=format_tasks_label(options.tasks) if options.tasks else "",
     )
     book = Gradebook(export, request)
     if not request.is_explicit:
-        _refuse_rare_exercises(book, download)
+        _reject_rarely_submitted(book, download)
     say(f"Gradebook from {book.system or 'an unknown system'}: {'; '.join(book.plan())}.")
-    show(class_report.listed("Note", book.notes, "plain", whole=True))
+    show(class_report.build_item_lines("Note", book.notes, "plain", whole=True))
     if book.doubt:
         download.doubts.append(book.doubt)
     return book
 
 
-def _refuse_rare_exercises(book: Gradebook, download: SortedDownload) -> None:
+def _reject_rarely_submitted(book: Gradebook, download: SortedDownload) -> None:
     """Raise `ExerciseError` if a gradebook column counts an exercise that few students handed in.
 
     Counting that exercise would lower everybody else's scaled grade.
@@ -215,6 +223,7 @@ def _refuse_rare_exercises(book: Gradebook, download: SortedDownload) -> None:
             # If the column's maximum equals its exercises' points, they were all meant to count.
             if is_rare and column.maximum != book.total(column):
                 raise ExerciseError(
-                    f"Only {counts[name]} of {usual} students handed in {short_name(name)}. Was it assigned? "
+                    f"Only {counts[name]} of {usual} students handed in {shorten_exercise_id(name)}. "
+                    "Was it assigned? "
                     "Pass --only for each exercise that counts."
                 )

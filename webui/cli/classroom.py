@@ -20,23 +20,27 @@ from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.gradebooks import gradebook as gradebooks
 from exercises.grader.classroom.gradebooks.gradebook import Gradebook
-from exercises.grader.classroom.gradebooks.results import FORMATS, Results, file_names
-from exercises.grader.classroom.grading.assigned_tasks import assignment_name, task_numbers, with_tasks
-from exercises.grader.classroom.grading.class_run import Run
+from exercises.grader.classroom.gradebooks.results import FORMATS, ResultsFolder, assign_file_names
+from exercises.grader.classroom.grading.assigned_tasks import (
+    format_assignment_name,
+    narrow_to_tasks,
+    parse_task_numbers,
+)
+from exercises.grader.classroom.grading.class_run import ClassRun
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
-from exercises.grader.classroom.owners.learners import SortedDownload, in_order
-from exercises.grader.classroom.rosters.matching import Matches
-from exercises.grader.judging.catalogue import Exercise, find, folders, load_working
-from exercises.grader.judging.runner import LARGEST_SEED
-from exercises.grader.process.interpreter import usable_processors
+from exercises.grader.classroom.owners.learners import SortedDownload, build_name_sort_key
+from exercises.grader.classroom.rosters.matching import RosterMatches
+from exercises.grader.judging.catalogue import Exercise, find, folders, load_valid_exercises
+from exercises.grader.judging.runner import MAX_SEED
+from exercises.grader.process.interpreter import count_usable_processors
 from jobqueue.wording import plural
 from webui.cli import class_report
 from webui.cli.class_plan import GradeOptions, PlannedGradebook, plan_grading
-from webui.cli.common import one_line_errors, warn
+from webui.cli.common import warn, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
-from webui.cli.terminal import examples, say, show
+from webui.cli.terminal import format_examples, say, show
 
-INTERRUPTED = 130  # the exit code that a shell reports after Ctrl-C
+INTERRUPTED_EXIT_CODE = 130  # the exit code that a shell reports after Ctrl-C
 EXISTING_FILE = click.Path(path_type=Path, dir_okay=False, exists=True)
 
 
@@ -57,14 +61,14 @@ def _parse_deadline(_context: click.Context, _option: click.Parameter, text: str
     )
 
 
-def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float | None) -> float | None:
+def _reject_nan(_context: click.Context, _option: click.Parameter, number: float | None) -> float | None:
     if number is not None and math.isnan(number):  # `click.FloatRange` accepts "nan"
         raise click.BadParameter("expected a number, such as 10.")
     return number
 
 
 @click.command(
-    epilog=examples(
+    epilog=format_examples(
         "jobkit grade submissions.zip --dry-run     list the students and their files",
         "jobkit grade submissions.zip --only ex18 --tasks 2-3 --gradebook export.csv",
         'jobkit grade handed_in --roster class.xlsx --due "2026-03-02 18:00"',
@@ -119,7 +123,7 @@ def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float
     "--max-points",
     type=click.FloatRange(0.01, 1_000_000),
     metavar="N",
-    callback=_refuse_nan,
+    callback=_reject_nan,
     help="Scale the points so that a full score is N. This applies to an extra column in grades.csv, and to "
     "a gradebook that has no maximum.",
 )
@@ -132,7 +136,7 @@ def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float
 )
 @click.option(
     "--seed",
-    type=click.IntRange(0, LARGEST_SEED - 1),
+    type=click.IntRange(0, MAX_SEED - 1),
     help="Reuse the hidden inputs of an earlier run, such as for an appeal. That run's class.html shows the "
     "seed.",
 )
@@ -144,7 +148,7 @@ def _refuse_nan(_context: click.Context, _option: click.Parameter, number: float
 )
 @own_exercises
 @click.pass_context
-@one_line_errors
+@with_one_line_errors
 def grade(context: click.Context, /, tasks: str | None, **parsed: Any) -> None:
     """Grade a folder of submissions, or a zip file of them.
 
@@ -153,27 +157,27 @@ def grade(context: click.Context, /, tasks: str | None, **parsed: Any) -> None:
 
     The exit code is 0 if the points are ready, 1 if something is flagged for review, and 2 after an error.
     """
-    options = GradeOptions(**parsed, tasks=() if tasks is None else task_numbers(tasks))
+    options = GradeOptions(**parsed, tasks=() if tasks is None else parse_task_numbers(tasks))
     if options.column and not options.gradebook:
         raise click.UsageError("--column names a column of the gradebook, so it needs --gradebook.")
-    exercises = _exercises(options)
+    exercises = _load_exercises(options)
 
     plan = plan_grading(options, exercises)
     if options.dry_run:
-        show(class_report.who_is_who(plan.download, plan.class_list))
+        show(class_report.build_dry_run_lines(plan.download, plan.class_list))
         context.exit(1 if plan.download.doubts or plan.download.flags else 0)
 
-    run = _run_answers(plan.download, options, exercises)
-    _report(run, plan.gradebook)
-    context.exit(_exit_code(run))
+    run = _grade_submissions(plan.download, options, exercises)
+    _report_results(run, plan.gradebook)
+    context.exit(_choose_exit_code(run))
 
 
-def _exercises(options: GradeOptions) -> dict[str, Exercise]:
+def _load_exercises(options: GradeOptions) -> dict[str, Exercise]:
     """Load all exercises, and return them by id.
 
     With --tasks, the assigned exercise has only those tasks.
     """
-    working, problems = load_working(folders())
+    working, problems = load_valid_exercises(folders())
     if problems and not options.only:  # answers to that exercise wouldn't be recognized
         raise ExerciseError(f"{problems[0]} Fix that exercise, or name the exercises to grade with --only.")
     for name in options.only:
@@ -187,25 +191,27 @@ def _exercises(options: GradeOptions) -> dict[str, Exercise]:
         if len(assigned) != 1:
             raise ExerciseError("--tasks needs exactly one exercise in --only, as in --only ex18 --tasks 1-3.")
         [name] = assigned
-        exercises[name] = with_tasks(exercises[name], options.tasks)
+        exercises[name] = narrow_to_tasks(exercises[name], options.tasks)
     return exercises
 
 
-def _run_answers(download: SortedDownload, options: GradeOptions, exercises: Mapping[str, Exercise]) -> Run:
+def _grade_submissions(
+    download: SortedDownload, options: GradeOptions, exercises: Mapping[str, Exercise]
+) -> ClassRun:
     """Grade every submission and write the result files, with a progress bar on standard error."""
-    assignment = assignment_name(exercises[download.assigned[0]]) if options.tasks else ""
-    results = _prepare_results(download, options, assignment)
-    run = Run(download, exercises, results, maximum=options.max_points, tasks=options.tasks)
+    assignment = format_assignment_name(exercises[download.assigned[0]]) if options.tasks else ""
+    results = _prepare_results_folder(download, options, assignment)
+    run = ClassRun(download, exercises, results, maximum=options.max_points, tasks=options.tasks)
     pool = WorkerPool(exercises, options.seed, isolate=not options.no_isolation)
-    say(class_report.isolation(pool, [exercises[name] for name in download.assigned]))
+    say(class_report.describe_isolation(pool, [exercises[name] for name in download.assigned]))
 
     count = len(download.submissions)
     with click.progressbar(length=count, label=f"Grading {count}", file=sys.stderr, show_pos=True) as bar:
-        run.go(pool, options.jobs or usable_processors(), lambda _outcome: bar.update(1))
+        run.go(pool, options.jobs or count_usable_processors(), lambda _outcome: bar.update(1))
     return run
 
 
-def _prepare_results(download: SortedDownload, options: GradeOptions, assignment: str) -> Results:
+def _prepare_results_folder(download: SortedDownload, options: GradeOptions, assignment: str) -> ResultsFolder:
     """Prepare the folder for the result files.
 
     That is --out, or else a folder beside the submissions whose name includes the assigned tasks.
@@ -215,39 +221,39 @@ def _prepare_results(download: SortedDownload, options: GradeOptions, assignment
         source = options.folder.resolve()
         folder = source.with_name("-".join([source.name, "grades", *assignment.split()]))
     handed_in = [label for label, learner in download.learners.items() if not learner.is_missing]
-    names = file_names(sorted(handed_in, key=in_order))
-    results = Results(folder, names, options.formats or FORMATS, assignment)
+    names = assign_file_names(sorted(handed_in, key=build_name_sort_key))
+    results = ResultsFolder(folder, names, options.formats or FORMATS, assignment)
     results.prepare()
     return results
 
 
-def _report(run: Run, gradebook: PlannedGradebook | None) -> None:
+def _report_results(run: ClassRun, gradebook: PlannedGradebook | None) -> None:
     """Print the points, write the gradebook, and warn of old files among the results."""
-    show(class_report.summary(run))
+    show(class_report.summarize_grades(run))
     if gradebook and gradebook.book.columns:
         _write_gradebook(gradebook.book, run, gradebook.matches)
-    show([class_report.last_line(run)])
-    _warn_of_left_overs(run.results)
+    show([class_report.build_closing_line(run)])
+    _warn_of_old_result_files(run.results)
 
 
-def _write_gradebook(book: Gradebook, run: Run, matches: Matches) -> None:
-    filled = book.filled(run.records, matches.entries)
+def _write_gradebook(book: Gradebook, run: ClassRun, matches: RosterMatches) -> None:
+    filled = book.fill_in_points(run.records, matches.entries)
     path = run.results.folder / gradebooks.FILE
     write_whole(path, filled.content)
     run.results.written.add(path)  # or it would count as left over from an earlier run
-    show(class_report.gradebook(filled, path, len(book.roster.entries)))
+    show(class_report.describe_gradebook(filled, path, len(book.roster.entries)))
 
 
-def _warn_of_left_overs(results: Results) -> None:
-    if old_files := results.left_over():
+def _warn_of_old_result_files(results: ResultsFolder) -> None:
+    if old_files := results.list_stale_files():
         verb_phrase = (
             "is from an earlier run and was" if len(old_files) == 1 else "are from an earlier run and were"
         )
         warn(f"{plural(len(old_files), 'file')} in {results.folder} {verb_phrase} kept, like {old_files[0]}.")
 
 
-def _exit_code(run: Run) -> int:
+def _choose_exit_code(run: ClassRun) -> int:
     if run.stopped:
-        return INTERRUPTED
-    is_flagged = run.found.doubts or any(record.needs_a_look for record in run.records)
+        return INTERRUPTED_EXIT_CODE
+    is_flagged = run.found.doubts or any(record.needs_review for record in run.records)
     return 1 if is_flagged else 0

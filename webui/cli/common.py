@@ -11,15 +11,15 @@ from typing import ParamSpec, TypeVar
 import click
 
 from exercises.course import OWN_QUEUE
-from exercises.escaping import plain_text
+from exercises.escaping import escape_text
 from exercises.grader import ExerciseError
-from exercises.grader.checking import is_rehearsed, now, save
-from exercises.grader.judging.answers import AnswerFile, workplace
+from exercises.grader.checking import is_in_no_hints_challenge, read_epoch_seconds, save
+from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find, folders
 from exercises.grader.progress import challenge
-from exercises.grader.progress.progress_file import Progress, mark
+from exercises.grader.progress.progress_file import Progress, hash_answer
 from jobqueue.installation import jobkit
-from webui.cli.terminal import say, say_to_stderr
+from webui.cli.terminal import print_to_stderr, say
 
 NO_SANDBOX = (
     "Your code runs in a separate process with limits. This isn't a sandbox: check only code that you trust."
@@ -38,7 +38,7 @@ class OneLineError(click.ClickException):
     exit_code = 2
 
 
-def one_line_errors(command: Callable[P, R]) -> Callable[P, R]:
+def with_one_line_errors(command: Callable[P, R]) -> Callable[P, R]:
     """Decorate a command, so that an `ExerciseError` or `OSError` prints one line instead of a traceback."""
 
     @wraps(command)
@@ -48,12 +48,12 @@ def one_line_errors(command: Callable[P, R]) -> Callable[P, R]:
         except BrokenPipeError:
             raise  # `jobkit check | head` is no mistake; click ends quietly
         except (ExerciseError, OSError) as problem:
-            raise OneLineError(plain_text(str(problem))) from None
+            raise OneLineError(escape_text(str(problem))) from None
 
     return run
 
 
-def save_or_warn(progress: Progress) -> None:
+def save_progress_or_warn(progress: Progress) -> None:
     """Save the learner's progress, and print a warning for each problem."""
     for warning in save(progress):
         warn(warning)
@@ -62,17 +62,17 @@ def save_or_warn(progress: Progress) -> None:
 def warn(text: str | None) -> None:
     """Print a warning to standard error, unless `text` is empty or None."""
     if text:
-        say_to_stderr(f"Warning: {text}")
+        print_to_stderr(f"Warning: {text}")
 
 
-def named_or_last(name: str | None) -> Exercise:
+def find_named_or_last_exercise(name: str | None) -> Exercise:
     """Return the exercise called `name`, or the learner's most recent exercise if `name` is None."""
     if name is not None:
         exercise = _find_by_name_or_file(name)
-        _refuse_another_file(name, exercise)
+        _reject_non_answer_file(name, exercise)
         return exercise
-    progress = Progress.read(workplace())
-    progress.require_read()
+    progress = Progress.read(find_relative_work_folder())
+    progress.require_readable()
     if progress.last is None and progress.exercises:
         raise ExerciseError(f"Pass the name of an exercise. `{jobkit()} list` shows them all.")
     if progress.last is None:
@@ -94,12 +94,12 @@ def _find_by_name_or_file(name: str) -> Exercise:
         raise
 
 
-def _refuse_another_file(name: str, exercise: Exercise) -> None:
+def _reject_non_answer_file(name: str, exercise: Exercise) -> None:
     """Raise `ExerciseError` if `name` is a Python file other than the exercise's answer file.
 
     Otherwise the learner would think that the report is about the file that they named.
     """
-    answer = AnswerFile.of(exercise, workplace()).path
+    answer = AnswerFile.of(exercise, find_relative_work_folder()).path
     named_path = Path(name)
     if named_path.suffix == ".py" and named_path.is_file() and named_path.resolve() != answer.resolve():
         raise ExerciseError(
@@ -108,19 +108,19 @@ def _refuse_another_file(name: str, exercise: Exercise) -> None:
         )
 
 
-def exercise_to_go_on_with() -> Exercise | None:
+def find_exercise_to_continue() -> Exercise | None:
     """Return the learner's unfinished exercise, or else their next exercise.
 
     If no exercise is left, print a closing message and return None.
     """
-    progress = Progress.read(workplace())
-    progress.require_read()
+    progress = Progress.read(find_relative_work_folder())
+    progress.require_readable()
     ids = [folder.name for folder in folders()]
     last = find(progress.last) if progress.last and progress.last in ids else None
-    if last and not _still_passes(last, progress):
+    if last and not _is_passed_and_unedited(last, progress):
         return last
 
-    unfinished_ids = progress.open_ids(ids)
+    unfinished_ids = progress.list_unpassed_ids(ids)
     if not unfinished_ids:
         say(progress.closing_words(ids))
         return None
@@ -131,28 +131,28 @@ def exercise_to_go_on_with() -> Exercise | None:
     return find(next_id or unfinished_ids[0])
 
 
-def _still_passes(exercise: Exercise, progress: Progress) -> bool:
+def _is_passed_and_unedited(exercise: Exercise, progress: Progress) -> bool:
     """Return whether an answer passed its last check, and hasn't been edited since."""
     state = progress.of(exercise.id)
-    answer = AnswerFile.of(exercise, workplace())
+    answer = AnswerFile.of(exercise, find_relative_work_folder())
     if not answer.path.is_file():
         return state.has_passed
-    return state.passed and state.answer == mark(answer.read(exercise))
+    return state.passed and state.answer == hash_answer(answer.read(exercise))
 
 
-def say_clock(progress: Progress, exercise: Exercise) -> None:
+def print_challenge_clock(progress: Progress, exercise: Exercise) -> None:
     """Print the state of a timed exercise's clock, if the clock was started."""
-    if clock_state := challenge.words(progress.of(exercise.id), exercise, now()):
+    if clock_state := challenge.describe_timer(progress.of(exercise.id), exercise, read_epoch_seconds()):
         say(clock_state)
 
 
-def refuse_in_rehearsal(progress: Progress, exercise: Exercise, what: str) -> None:
+def reject_during_rehearsal(progress: Progress, exercise: Exercise, what: str) -> None:
     """Raise `ExerciseError` while the learner's `--no-hints` clock runs for this exercise.
 
     Commands that would reveal the solution call this. `what` names the help that is withheld, such as "hints".
     The message also says how to restart the clock with hints.
     """
-    if is_rehearsed(progress, exercise):
+    if is_in_no_hints_challenge(progress, exercise):
         minutes = progress.of(exercise.id).minutes
         clock_flag = f"--minutes {minutes}" if minutes else "--clock"
         raise ExerciseError(

@@ -7,7 +7,7 @@ from itertools import chain
 import click
 
 from jobqueue.installation import jobkit
-from webui.cli.terminal import examples, say, say_lines
+from webui.cli.terminal import format_examples, say, say_lines
 from webui.compare.outcome import OUTCOMES, Run
 from webui.compare.processes import RunFailedError
 from webui.compare.recorded import live_or_recorded, table
@@ -18,7 +18,7 @@ _WIDTH = 96
 
 
 @click.command(
-    epilog=examples(
+    epilog=format_examples(
         "jobkit compare",
         "jobkit compare crash --on celery",
         "jobkit compare crash --on celery --safer",
@@ -40,8 +40,10 @@ def compare(story: str | None, system: str | None, changes: tuple[str, ...], *, 
     """
     try:
         if story and system:
-            _show(
-                live_or_recorded(system.lower(), story.lower(), _settings(changes), safer=safer, progress=say)
+            _show_experiment_run(
+                live_or_recorded(
+                    system.lower(), story.lower(), _parse_settings(changes), safer=safer, progress=say
+                )
             )
         elif safer or changes:
             raise click.UsageError(
@@ -53,7 +55,7 @@ def compare(story: str | None, system: str | None, changes: tuple[str, ...], *, 
         raise click.ClickException(str(error)) from error
 
 
-def _settings(changes: tuple[str, ...]) -> Settings:
+def _parse_settings(changes: tuple[str, ...]) -> Settings:
     """Parse the values of --set, such as "acks_late=true" and "visibility_timeout=60"."""
     settings: dict[str, bool | int] = {}
     for change in changes:
@@ -69,7 +71,7 @@ def _settings(changes: tuple[str, ...]) -> Settings:
     return settings
 
 
-def _show(run: Run) -> None:
+def _show_experiment_run(run: Run) -> None:
     if run.why_recorded:  # a live run has already printed its lines
         say_lines("\n".join(["A recorded run:", *map(run.sentence, run.lines)]))
     say()
@@ -77,7 +79,7 @@ def _show(run: Run) -> None:
     say()
     say(run.title)
     say(STORIES[run.story])
-    _paragraph(run.summary())
+    _print_paragraph(run.summary())
     say_lines(run.source)
 
 
@@ -93,16 +95,16 @@ def _show_table(story: str | None, system: str | None) -> None:
         for title, runs in table().items()
         if runs[0].system in systems
     }
-    _row("", stories)
+    _print_row("", stories)
     for title, runs in rows.items():
-        _row(title, [run.brief for run in runs])
+        _print_row(title, [run.brief for run in runs])
     say()
 
     shown_runs = list(chain.from_iterable(rows.values()))
     _show_legend(stories, shown_runs)
     for name in systems:
         say()
-        _describe_system(name, shown_runs)
+        _print_system_notes(name, shown_runs)
     say()
     say(f"To run one yourself: {jobkit()} compare {story or 'crash'} --on {system or 'celery'}")
 
@@ -117,21 +119,21 @@ def _show_legend(stories: Mapping[str, str], runs: Iterable[Run]) -> None:
         say(f"{word:14}{text}")
 
 
-def _describe_system(name: str, runs: Iterable[Run]) -> None:
+def _print_system_notes(name: str, runs: Iterable[Run]) -> None:
     """Print a queue system's safer settings, and the versions that its runs were recorded with."""
     system = SYSTEMS[name]
     versions = next(run.versions for run in runs if run.system == name)
     safer = ", ".join(f"{setting}={value}" for setting, value in system.safer.items())
-    _paragraph(
+    _print_paragraph(
         f"{system.title}: recorded with {versions}. With the safer settings, it {system.safer_words} "
         f"({safer}). {system.caveat}"
     )
 
 
-def _row(title: str, cells: Iterable[str]) -> None:
+def _print_row(title: str, cells: Iterable[str]) -> None:
     columns = "".join(f"{cell:15}" for cell in cells)
     say(f"{title:19}{columns}".rstrip())
 
 
-def _paragraph(text: str) -> None:
+def _print_paragraph(text: str) -> None:
     say_lines(textwrap.fill(text, _WIDTH))

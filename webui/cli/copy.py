@@ -6,15 +6,15 @@ import click
 
 from exercises.files import write_whole
 from exercises.grader import ExerciseError
-from exercises.grader.judging.answers import AnswerFile, workplace
+from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
 from jobqueue.installation import jobkit
-from webui.cli.common import named_or_last, one_line_errors
+from webui.cli.common import find_named_or_last_exercise, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
-from webui.cli.terminal import examples, say
+from webui.cli.terminal import format_examples, say
 
 
 @click.command(
-    epilog=examples(
+    epilog=format_examples(
         "jobkit copy ex03               into ./ex03_tokens",
         'jobkit copy ex03 "my notes"    into a folder that you choose',
     )
@@ -23,12 +23,12 @@ from webui.cli.terminal import examples, say
 @click.argument("folder", required=False, type=click.Path(path_type=Path, file_okay=False))
 @click.option("--replace", is_flag=True, help="Overwrite existing files.")
 @own_exercises
-@one_line_errors
+@with_one_line_errors
 def copy(*, name: str, folder: Path | None, replace: bool) -> None:
     """Copy an exercise's task, its starter code and your answer to a folder."""
-    exercise = named_or_last(name)
+    exercise = find_named_or_last_exercise(name)
     target = folder if folder is not None else Path(exercise.id)
-    answer = AnswerFile.of(exercise, workplace())
+    answer = AnswerFile.of(exercise, find_relative_work_folder())
     contents = {
         target / f"{exercise.id}.md": exercise.text("task.md").encode(),
         target / f"{exercise.id}_starter.py": answer.read_starter(exercise).encode(),

@@ -18,33 +18,33 @@ from exercises.course import (
     Idea,
     task_words,
 )
-from exercises.grader.checking import is_rehearsed
-from exercises.grader.judging.answers import workplace
-from exercises.grader.judging.catalogue import load_working
+from exercises.grader.checking import is_in_no_hints_challenge
+from exercises.grader.judging.answers import find_relative_work_folder
+from exercises.grader.judging.catalogue import load_valid_exercises
 from exercises.grader.lines import Line
 from exercises.grader.progress import portable
 from exercises.grader.progress.built import built_in_words
-from exercises.grader.progress.ending import find_readme, summarize
+from exercises.grader.progress.ending import find_readme, summarize_course
 from exercises.grader.progress.outlook import (
     Outlook,
     describe_for_terminal,
-    exercise_groups,
-    optional_exercise_beside,
+    find_optional_exercise,
+    group_exercise_folders,
     outlook,
     titled,
     work_shown,
 )
 from exercises.grader.progress.progress_file import Progress
-from exercises.grader.reports.progress_table import progress_table
+from exercises.grader.reports.progress_table import build_progress_table
 from jobqueue.installation import jobkit
-from webui.cli.common import one_line_errors, warn
+from webui.cli.common import warn, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
-from webui.cli.terminal import examples, say, show
-from webui.course.questions import missed_questions
+from webui.cli.terminal import format_examples, say, show
+from webui.course.questions import list_missed_questions
 
 
 @click.command(
-    epilog=examples(
+    epilog=format_examples(
         "jobkit progress",
         "jobkit progress --path interview      to choose a path through the course",
         "jobkit progress --export mine.json    to continue on another machine",
@@ -67,12 +67,12 @@ from webui.course.questions import missed_questions
     help="Merge in the progress from this file. For each exercise, the better result is kept.",
 )
 @own_exercises
-@one_line_errors
+@with_one_line_errors
 def progress(target: Path | None, source: Path | None, path: str | None = None) -> None:
     """Show your progress and your next step."""
-    saved = Progress.read(workplace())
+    saved = Progress.read(find_relative_work_folder())
     if source is not None:
-        merged = portable.take_in(saved, source)
+        merged = portable.import_progress(saved, source)
         saved.write()
         counts = f"{len(merged.new)} new, {len(merged.better)} better, {len(merged.same)} as before"
         say(f"Imported from {source}: {counts}.")
@@ -80,26 +80,28 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
         saved.course.path = path
         saved.write()
     if target is not None:
-        portable.export(saved, target)
+        portable.export_progress(saved, target)
         say(f"Written: {target}")
 
     groups = {}
-    for heading, folders in exercise_groups().items():
-        groups[heading], problems = load_working(folders)
+    for heading, folders in group_exercise_folders().items():
+        groups[heading], problems = load_valid_exercises(folders)
         for problem in problems:
             warn(problem)
     # The exercises that the learner is doing right now against the clock, with --no-hints.
-    rehearsed = [exercise.id for exercise in chain(*groups.values()) if is_rehearsed(saved, exercise)]
-    show(progress_table(groups, saved, rehearsed))
+    rehearsed = [
+        exercise.id for exercise in chain(*groups.values()) if is_in_no_hints_challenge(saved, exercise)
+    ]
+    show(build_progress_table(groups, saved, rehearsed))
     ahead = outlook(saved)
-    show(_lessons(saved, ahead))
-    show(_next_step(saved, ahead))
+    show(_list_path_lessons(saved, ahead))
+    show(_describe_next_step(saved, ahead))
     if saved.is_pay_once_due() and not any(step.task == PAY_ONCE for step in ahead.work):
         show([Line(f"Your own queue is ready for “Pay once”: {jobkit()} build", "strong")])
     warn(saved.warning)
 
 
-def _lessons(saved: Progress, ahead: Outlook) -> Iterator[Line]:
+def _list_path_lessons(saved: Progress, ahead: Outlook) -> Iterator[Line]:
     """List the lessons of the learner's path, each with its state and its exercises."""
     standing = saved.course
     path = standing.chosen if ahead.path is RELEASED_FIRST else ahead.path
@@ -107,23 +109,23 @@ def _lessons(saved: Progress, ahead: Outlook) -> Iterator[Line]:
     yield Line(f"Your path: {path.title}. {standing.done_of(path)} of {len(path.ideas)} lessons.", "strong")
     for title, lessons in standing.way.parts.items():
         yield Line(title, "strong")
-        yield from (_lesson_line(lesson, saved) for lesson in lessons)
-    if missed_questions(standing):
+        yield from (_build_lesson_line(lesson, saved) for lesson in lessons)
+    if list_missed_questions(standing):
         yield Line(f"To retry the questions that you got wrong: {jobkit()} review")
 
 
-def _lesson_line(lesson: Idea, saved: Progress) -> Line:
+def _build_lesson_line(lesson: Idea, saved: Progress) -> Line:
     if lesson.number in saved.course.finished:
         state = "done"
     elif lesson.number in saved.course.begun:
         state = "begun"
     else:
         state = "-"
-    row = f"  {lesson.title:<28}{lesson.number:<5}{state:<7}{_to_build(lesson, saved)}".rstrip()
+    row = f"  {lesson.title:<28}{lesson.number:<5}{state:<7}{_format_lesson_exercises(lesson, saved)}".rstrip()
     return Line(row, "good" if state == "done" else "plain")
 
 
-def _to_build(lesson: Idea, saved: Progress) -> str:
+def _format_lesson_exercises(lesson: Idea, saved: Progress) -> str:
     """Format the exercises or tasks that follow a lesson on the learner's path, with their state."""
     steps = [step for step in work_shown(saved, lesson) if step.task != PAY_ONCE]
     practice = " ".join(saved.course.way.practice(lesson))
@@ -140,12 +142,12 @@ def _to_build(lesson: Idea, saved: Progress) -> str:
     return f"{label:<19}{state:<7}{optional}"
 
 
-def _next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
+def _describe_next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
     """Yield lines that say whether the learner's path is done, and which step or path comes next."""
     if ahead.is_done:
-        yield from _path_done(ahead)
+        yield from _describe_finished_path(ahead)
     if ahead.ends_course:
-        yield from map(Line, summarize(saved))
+        yield from map(Line, summarize_course(saved))
         heading, built = built_in_words(saved)
         yield Line(heading, "strong")
         yield from (Line(f"  - {work}") for work in built)
@@ -160,7 +162,7 @@ def _next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
         yield Line(describe_for_terminal(ahead.work or [ahead.step]), "strong")
         if ahead.step.task == PAY_ONCE and ahead.lesson:  # not everybody can run that step
             yield Line(f"Or skip to lesson {ahead.lesson.number}, {ahead.lesson.title}: {jobkit()} lab")
-        if optional_step := optional_exercise_beside(saved, ahead.step):
+        if optional_step := find_optional_exercise(saved, ahead.step):
             yield Line(
                 f"Optional: {titled(optional_step)}. To try it: {jobkit()} start {optional_step.exercise}"
             )
@@ -168,7 +170,7 @@ def _next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
         yield Line(f"Take “{PATHS[ahead.then].title}” next: {jobkit()} progress --path {ahead.then}", "strong")
 
 
-def _path_done(ahead: Outlook) -> Iterator[Line]:
+def _describe_finished_path(ahead: Outlook) -> Iterator[Line]:
     if ahead.path is RELEASED_FIRST:
         yield Line(f"The path above has replaced the path that you took. To try the new path: {jobkit()} build")
         yield Line(f"Your path is done: “{ahead.path.title}”. You can now:", "good")

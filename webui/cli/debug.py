@@ -1,14 +1,14 @@
 """Runs a check under a debugger for `jobkit check --debug` and `pytest --pdb`, and prints instructions."""
 
-from exercises.grader.debugging.plan import Plan
-from exercises.grader.debugging.session import Session
+from exercises.grader.debugging.plan import DebugPlan
+from exercises.grader.debugging.session import DebugSession
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import TIME_PASSES
-from exercises.grader.lines import Line, wrapped
+from exercises.grader.lines import Line, wrap_lines
 from exercises.grader.process.interpreter import has_editor_debugger
-from exercises.grader.reports.trace import story
+from exercises.grader.reports.trace import format_failed_check
 from webui.cli.terminal import say, show
 
 _PDB_KEYS = "pdb: n next line, s step in, p NAME print, ll list, c continue, q quit."
@@ -20,34 +20,34 @@ def debug_answer(exercise: Exercise, answer: AnswerFile, text: bytes) -> None:
     No progress is saved.
     """
     result = runner.run(exercise, text, answer.path, helpers=answer.helpers(text))
-    session = Session(exercise, answer, text)
-    plan = session.choose(result)
-    show(wrapped(plan.check.promise, "strong"))
-    show(story(plan.check, result))
+    session = DebugSession(exercise, answer, text)
+    plan = session.choose_plan(result)
+    show(wrap_lines(plan.check.promise, "strong"))
+    show(format_failed_check(plan.check, result))
     debug_check(session, plan)
 
 
-def debug_check(session: Session, plan: Plan) -> bool:
+def debug_check(session: DebugSession, plan: DebugPlan) -> bool:
     """Run one check under the debugger, and return False if the learner quit."""
     say()
     show([Line(f"Debugging {plan.check.name}. No time limits apply, and you earn no points.", "strong")])
-    say(_where_it_stops(plan))
+    say(_describe_first_breakpoint(plan))
     if not has_editor_debugger():
         show([Line(_PDB_KEYS, "quiet")])
     say()
-    ending = session.run(plan, announce=_announce)
+    ending = session.run(plan, announce=_print_call)
     if ending is not None:
         say()
-        show(wrapped(ending))
+        show(wrap_lines(ending))
     return ending is not None
 
 
-def _announce(call: str) -> None:
+def _print_call(call: str) -> None:
     if not call.endswith(TIME_PASSES):  # the next call shows the new time
         say(f"  {call}")
 
 
-def _where_it_stops(plan: Plan) -> str:
+def _describe_first_breakpoint(plan: DebugPlan) -> str:
     if plan.stop_at is None:
         return "The debugger stops at your breakpoint."
     if plan.is_job:

@@ -9,14 +9,14 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from exercises.grader.judging.answers import read_regular
+from exercises.grader.judging.answers import read_regular_file
 from jobqueue.installation import install_command
 
 POLL_SECONDS = 0.3
 EVENT_GROUPING_MILLIS = 200  # events that come this close together count as one
-LONGEST_SILENCE_MILLIS = 2_000  # after this the file is read without an event: a replaced folder sends none
+MAX_SILENCE_MILLIS = 2_000  # after this the file is read without an event: a replaced folder sends none
 DEBOUNCE_SECONDS = 0.05  # between two reads of a file that may be half written
-MOST_REREADS = 20
+MAX_REREADS = 20
 
 Watcher = Callable[[Path], Iterator[None]]
 """An endless generator that blocks until it's time to read the file again."""
@@ -25,23 +25,23 @@ Watcher = Callable[[Path], Iterator[None]]
 def choose_watcher(*, poll: bool) -> tuple[Watcher, str]:
     """Return the function that watches a file, by polling or by notifications, and a description of it."""
     if poll:
-        return polled, f"looking every {POLL_SECONDS} s"
+        return watch_by_polling, f"looking every {POLL_SECONDS} s"
     if importlib.util.find_spec("watchfiles") is None:
         return (
-            polled,
+            watch_by_polling,
             f"looking every {POLL_SECONDS} s; to notice changes at once: {install_command('watch')}",
         )
-    return notified, "changes are noticed at once"
+    return watch_by_notifications, "changes are noticed at once"
 
 
-def polled(_path: Path) -> Iterator[None]:
+def watch_by_polling(_path: Path) -> Iterator[None]:
     """Yield a few times a second, forever, so that the caller rereads the file."""
     while True:
         yield
         time.sleep(POLL_SECONDS)
 
 
-def notified(path: Path) -> Iterator[None]:
+def watch_by_notifications(path: Path) -> Iterator[None]:
     """Yield whenever the system reports that the file changed, and every few seconds anyway."""
     from watchfiles import watch  # noqa: PLC0415  an extra
 
@@ -52,7 +52,7 @@ def notified(path: Path) -> Iterator[None]:
                 path.parent,
                 watch_filter=lambda _change, file: Path(file).name == path.name,
                 debounce=EVENT_GROUPING_MILLIS,
-                rust_timeout=LONGEST_SILENCE_MILLIS,
+                rust_timeout=MAX_SILENCE_MILLIS,
                 yield_on_timeout=True,
                 recursive=False,
             )
@@ -72,20 +72,20 @@ def read_when_stable(path: Path, last_content: bytes | None, max_bytes: int) -> 
     Raises:
         OSError: The file exists but can't be read.
     """
-    content = _contents(path, max_bytes)
-    for _ in range(MOST_REREADS):
+    content = _read_if_exists(path, max_bytes)
+    for _ in range(MAX_REREADS):
         if content == last_content:
             break
         time.sleep(DEBOUNCE_SECONDS)
         before = content
-        content = _contents(path, max_bytes)
+        content = _read_if_exists(path, max_bytes)
         if content == before:
             break
     return content
 
 
-def _contents(path: Path, max_bytes: int) -> bytes | None:
+def _read_if_exists(path: Path, max_bytes: int) -> bytes | None:
     try:
-        return read_regular(path, max_bytes)
+        return read_regular_file(path, max_bytes)
     except FileNotFoundError:
         return None

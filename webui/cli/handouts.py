@@ -6,17 +6,21 @@ import click
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.autograder import write_autograder
-from exercises.grader.classroom.grading.assigned_tasks import assignment_name, task_numbers, with_tasks
+from exercises.grader.classroom.grading.assigned_tasks import (
+    format_assignment_name,
+    narrow_to_tasks,
+    parse_task_numbers,
+)
 from exercises.grader.classroom.notebook import write_notebook
 from exercises.grader.judging.catalogue import catalogue, find
 from jobqueue.installation import jobkit
-from webui.cli.common import one_line_errors
+from webui.cli.common import with_one_line_errors
 from webui.cli.own_exercises import own_exercises
-from webui.cli.terminal import examples, say
+from webui.cli.terminal import format_examples, say
 
 
 @click.command(
-    epilog=examples(
+    epilog=format_examples(
         "jobkit notebook ex03 ex03.ipynb            for students",
         "jobkit notebook --all FOLDER               every exercise",
         "jobkit notebook ex03 source/ex03.ipynb --source    for `nbgrader generate_assignment`",
@@ -27,7 +31,7 @@ from webui.cli.terminal import examples, say
 @click.option("--source", is_flag=True, help="Add nbgrader's solution markers around the student's code.")
 @click.option("--replace", is_flag=True, help="Overwrite an existing file.")
 @own_exercises
-@one_line_errors
+@with_one_line_errors
 def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace: bool) -> None:
     """Write an exercise as a notebook for nbgrader.
 
@@ -49,7 +53,7 @@ def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace:
 
 
 @click.command(
-    epilog=examples("jobkit autograder ex18 --tasks 2-3", "jobkit autograder ex01 ex02 --out week1.zip")
+    epilog=format_examples("jobkit autograder ex18 --tasks 2-3", "jobkit autograder ex01 ex02 --out week1.zip")
 )
 @click.argument("names", nargs=-1, required=True, metavar="NAME...")
 @click.option("--tasks", metavar="NUMBERS", help="Grade only these tasks of one exercise, like 2, 1-3 or 1,3.")
@@ -60,7 +64,7 @@ def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace:
 )
 @click.option("--replace", is_flag=True, help="Overwrite an existing file.")
 @own_exercises
-@one_line_errors
+@with_one_line_errors
 def autograder(*, names: tuple[str, ...], tasks: str | None, out: Path | None, replace: bool) -> None:
     """Write an autograder for Gradescope.
 
@@ -73,9 +77,9 @@ def autograder(*, names: tuple[str, ...], tasks: str | None, out: Path | None, r
             raise ExerciseError(
                 "--tasks needs exactly one exercise. Write a separate autograder for each exercise."
             )
-        exercises = [with_tasks(exercises[0], task_numbers(tasks))]
+        exercises = [narrow_to_tasks(exercises[0], parse_task_numbers(tasks))]
 
-    name = " ".join(map(assignment_name, exercises)).replace(" ", "-")
+    name = " ".join(map(format_assignment_name, exercises)).replace(" ", "-")
     path = out or Path(f"{name}-autograder.zip")
     write_autograder(exercises, path, replace=replace)
     points = sum(exercise.points for exercise in exercises)

@@ -11,7 +11,7 @@ import click
 
 from jobqueue.installation import is_for_powershell, jobkit, tests_command, with_programs
 from webui.cli.own_exercises import own_exercises
-from webui.cli.terminal import PlainGroup, say_lines
+from webui.cli.terminal import EscapingGroup, say_lines
 
 
 class Subcommand(NamedTuple):
@@ -66,7 +66,7 @@ GROUPS = {
 }
 
 # The commands that `jobkit --help` explains. It lists the others by name, to fit a terminal of 24 lines.
-_FOR_NEWCOMERS = {
+_NEWCOMER_COMMANDS = {
     "lab": "Begin here: open the board and the notebooks in your browser.",
     "build": "Build your own queue in the browser, and try to break it.",
     "list": "List all exercises.",
@@ -77,7 +77,7 @@ _FOR_NEWCOMERS = {
 }
 
 # Commands that people try, and what to do instead. Click would suggest by spelling: `reset` for `test`.
-_INSTEAD = {
+_UNKNOWN_COMMAND_ADVICE = {
     "serve": "`jobkit lab` serves the lessons, and `jobkit board` serves a live queue with its HTTP API.",
     "run": "`jobkit lab` runs the lessons, `jobkit check` checks code, and `jobkit worker` runs your jobs.",
     "test": "`jobkit check` tests your code for an exercise. In a clone, `make test` tests the kit.",
@@ -146,7 +146,7 @@ class _Subcommands(MutableMapping[str, click.Command]):
         return len(self._commands)
 
 
-class _Jobkit(PlainGroup):
+class _Jobkit(EscapingGroup):
     """The `jobkit` command group, whose help lists the subcommands from `GROUPS`."""
 
     def make_context(self, info_name: str | None, *args: Any, **more: Any) -> click.Context:
@@ -166,7 +166,7 @@ class _Jobkit(PlainGroup):
         name, *rest = args
         if name in self.commands or ctx.resilient_parsing:  # the latter while a shell completes a word
             return super().resolve_command(ctx, args)
-        if advice := _INSTEAD.get(name.lower()):
+        if advice := _UNKNOWN_COMMAND_ADVICE.get(name.lower()):
             advice = with_programs(advice).replace("make test", tests_command())
             ctx.fail(f"No such command {name!r}. {advice}")
         if name != "help":
@@ -182,12 +182,12 @@ class _Jobkit(PlainGroup):
         The commands for newcomers get a description. The others are only named, by group.
         """
         with formatter.section("Commands"):
-            formatter.write_dl(list(_FOR_NEWCOMERS.items()))
+            formatter.write_dl(list(_NEWCOMER_COMMANDS.items()))
 
         names = {}
         unlisted = set(self.list_commands(ctx))  # what remains was added with `main.add_command`
         for title, group in GROUPS.items():
-            names[title] = [name for name in group if name not in _FOR_NEWCOMERS]
+            names[title] = [name for name in group if name not in _NEWCOMER_COMMANDS]
             unlisted -= group.keys()
         names["Other"] += sorted(unlisted)
         with formatter.section("More commands, each with its own --help"):

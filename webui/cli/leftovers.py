@@ -1,8 +1,8 @@
 """Ends a stopped worker's process, with the threads and child processes that its handlers still use.
 
 At exit, Python waits for pools, and for threads and processes that aren't daemons. Abandoned work would keep
-the worker alive, and run beside the job's retry. So `worker.py` compares `background_work()` before and after,
-and calls `exit_soon` if something is left, or `exit_now` if a handler itself still runs.
+the worker alive, and run beside the job's retry. So `worker.py` compares `list_background_work()` before and
+after, and calls `exit_soon` if something is left, or `exit_now` if a handler itself still runs.
 """
 
 import multiprocessing
@@ -20,13 +20,13 @@ NORMAL_EXIT_SECONDS = 2
 """How many seconds a normal exit can take. That's enough for an idle pool to close."""
 
 
-def background_work() -> set[object]:
+def list_background_work() -> set[object]:
     """Return the threads and processes that Python would wait for at exit."""
     threads = [thread for thread in threading.enumerate() if not thread.daemon]
     return {*threads, *(child for child in multiprocessing.active_children() if not child.daemon)}
 
 
-def finishes_in_time(call: Callable[[], None]) -> bool:
+def run_with_timeout(call: Callable[[], None]) -> bool:
     """Run `call` in a daemon thread, and return whether it finished within a second.
 
     This is for calls that can block on a store or a pipe.
@@ -48,7 +48,7 @@ def exit_now(exit_code: int) -> NoReturn:
     """Kill all descendant processes, and exit without waiting for threads or `atexit` functions."""
     try:
         with suppress(RuntimeError):  # since 3.12, Python starts no thread while it exits
-            finishes_in_time(_flush)
+            run_with_timeout(_flush_standard_streams)
         _kill_descendants()
         for child in multiprocessing.active_children():  # for Windows, or if the listing above has failed
             child.kill()
@@ -56,7 +56,7 @@ def exit_now(exit_code: int) -> NoReturn:
         os._exit(exit_code)
 
 
-def _flush() -> None:
+def _flush_standard_streams() -> None:
     for stream in (sys.stdout, sys.stderr):
         with suppress(Exception):  # it can be closed
             stream.flush()
@@ -71,17 +71,17 @@ def _kill_descendants() -> None:
         # A pool would replace its killed processes. So later forks wait for an event that nobody sets.
         os.register_at_fork(before=threading.Event().wait)
         with suppress(OSError, subprocess.SubprocessError):
-            for pid in _descendants():
+            for pid in _list_descendant_pids():
                 with suppress(OSError):  # it may have ended meanwhile
                     os.kill(pid, signal.SIGKILL)
 
 
-def _descendants() -> list[int]:
+def _list_descendant_pids() -> list[int]:
     """Return the ids of this process's descendants, parents first."""
     # The resource tracker removes shared memory and semaphores once we're gone, and then ends by itself.
     # So it's spared. Its id is only in private attributes of `multiprocessing`, hence the defaults.
     tracker = getattr(sys.modules.get("multiprocessing.resource_tracker"), "_resource_tracker", None)
-    parents = _parents()
+    parents = _read_parent_pids()
     parents.pop(getattr(tracker, "_pid", 0), None)
     pids = [os.getpid()]
     for pid in pids:  # breadth first: the loop also visits the children that it appends
@@ -89,7 +89,7 @@ def _descendants() -> list[int]:
     return pids[1:]
 
 
-def _parents() -> dict[int, int]:
+def _read_parent_pids() -> dict[int, int]:
     """Return a dict from each running process's id to its parent's id."""
     parents = {}
     for file in Path("/proc").glob("[0-9]*/stat"):  # a Linux container often has no `ps`

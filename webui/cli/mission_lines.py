@@ -5,7 +5,7 @@ The sentences about the queue come from `jobqueue/simulation/missions/`; this mo
 
 from collections.abc import Iterator
 
-from exercises.grader.lines import Line, wrapped
+from exercises.grader.lines import Line, wrap_lines
 from jobqueue.installation import jobkit
 from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Mission, Move, Play, played
 from jobqueue.simulation.missions.proofs import won_words
@@ -13,7 +13,7 @@ from jobqueue.simulation.missions.words import code_of, happened, job_title, job
 from jobqueue.simulation.units import seconds
 
 
-def mission_list(wins: dict[str, int]) -> Iterator[Line]:
+def list_missions(wins: dict[str, int]) -> Iterator[Line]:
     """Yield lines that list all missions by chapter.
 
     `wins` maps the name of each mission that the learner has won to their fewest moves.
@@ -31,19 +31,19 @@ def mission_list(wins: dict[str, int]) -> Iterator[Line]:
     )
 
 
-def opening(mission: Mission) -> Iterator[Line]:
+def introduce_mission(mission: Mission) -> Iterator[Line]:
     """Yield lines with a mission's title, goal and story."""
     yield Line(mission.title, "strong")
-    yield from wrapped(f"Your mission: {mission.goal}")
+    yield from wrap_lines(f"Your mission: {mission.goal}")
     yield Line()
-    yield from wrapped(mission.story)
-    yield from wrapped(
+    yield from wrap_lines(mission.story)
+    yield from wrap_lines(
         "A worker acts only when you tell it to. If you leave a worker alone, it behaves as if it were frozen.",
         "quiet",
     )
 
 
-def position(play: Play, available_moves: list[Move]) -> Iterator[Line]:
+def describe_game_state(play: Play, available_moves: list[Move]) -> Iterator[Line]:
     """Yield lines with the current state of the jobs and workers, and the available moves numbered from 1."""
     yield Line()
     yield Line(f"Move {len(play.steps) + 1}, at {seconds(play.now())}", "strong")
@@ -56,7 +56,7 @@ def position(play: Play, available_moves: list[Move]) -> Iterator[Line]:
     yield Line("  u  undo    h  hint    q  quit", "quiet")
 
 
-def last_move(mission: Mission, moves: list[Move], *, right: bool) -> Iterator[Line]:
+def describe_last_move(mission: Mission, moves: list[Move], *, right: bool) -> Iterator[Line]:
     """Yield lines that describe the effect of the last move.
 
     With `right`, the moves are played against the correct queue. If this is the first move at which the flawed
@@ -64,14 +64,16 @@ def last_move(mission: Mission, moves: list[Move], *, right: bool) -> Iterator[L
     """
     play = played(mission, moves, right=right)
     for sentence in happened(play, play.steps[-1]):
-        yield from wrapped(sentence, indent="  ")
+        yield from wrap_lines(sentence, indent="  ")
     difference = refusal(mission, moves) if right else None
     if difference and difference.number == len(moves):
-        yield from wrapped(f"The flawed {mission.part}: {' '.join(difference.flawed)}", "quiet", indent="  ")
-        yield from wrapped(f"Here the correct {mission.part} differs: {mission.missing}", "good", indent="  ")
+        yield from wrap_lines(f"The flawed {mission.part}: {' '.join(difference.flawed)}", "quiet", indent="  ")
+        yield from wrap_lines(
+            f"Here the correct {mission.part} differs: {mission.missing}", "good", indent="  "
+        )
 
 
-def win_summary(mission: Mission, winning_moves: tuple[Move, ...]) -> Iterator[Line]:
+def summarize_win(mission: Mission, winning_moves: tuple[Move, ...]) -> Iterator[Line]:
     """Yield lines that explain a won mission's broken guarantee and the queue's missing rule.
 
     They include the wrong and the correct code.
@@ -79,11 +81,11 @@ def win_summary(mission: Mission, winning_moves: tuple[Move, ...]) -> Iterator[L
     violation = played(mission, winning_moves).violation
     yield Line()
     yield Line(won_words(mission, len(winning_moves)), "good")
-    yield from wrapped(f"Broken: {mission.invariant.title}. {violation.sentence if violation else ''}.")
+    yield from wrap_lines(f"Broken: {mission.invariant.title}. {violation.sentence if violation else ''}.")
     yield Line()
     yield Line("The rule that was missing", "strong")
-    yield from wrapped(mission.missing, indent="  ")
-    yield from wrapped(mission.flaw.breaks, indent="  ")
+    yield from wrap_lines(mission.missing, indent="  ")
+    yield from wrap_lines(mission.flaw.breaks, indent="  ")
     for title, method in (("Wrong", mission.flaw.wrong), ("Right", mission.flaw.right)):
         yield Line()
         code = code_of(method)
@@ -92,16 +94,16 @@ def win_summary(mission: Mission, winning_moves: tuple[Move, ...]) -> Iterator[L
     yield Line()
     if mission.elsewhere:
         yield Line("Where it has happened", "strong")
-        yield from wrapped(mission.elsewhere, indent="  ")
+        yield from wrap_lines(mission.elsewhere, indent="  ")
         yield Line()
     yield Line(
         f"Lesson {mission.lesson.partition('_')[0]} explains this rule, and you can implement it in "
         f"{mission.exercise}."
     )
-    yield from _first_difference(mission, winning_moves)
+    yield from _describe_first_difference(mission, winning_moves)
 
 
-def _first_difference(mission: Mission, winning_moves: tuple[Move, ...]) -> Iterator[Line]:
+def _describe_first_difference(mission: Mission, winning_moves: tuple[Move, ...]) -> Iterator[Line]:
     """Yield lines on the first of the winning moves that the correct queue treats differently."""
     difference = refusal(mission, winning_moves)
     if difference:
@@ -110,5 +112,5 @@ def _first_difference(mission: Mission, winning_moves: tuple[Move, ...]) -> Iter
             f"The correct {mission.part} differs at move {difference.number}, {difference.move.text!r}",
             "strong",
         )
-        yield from wrapped(f"This {mission.part}: {' '.join(difference.flawed)}", indent="  ")
-        yield from wrapped(f"The correct one: {' '.join(difference.right)}", indent="  ")
+        yield from wrap_lines(f"This {mission.part}: {' '.join(difference.flawed)}", indent="  ")
+        yield from wrap_lines(f"The correct one: {' '.join(difference.right)}", indent="  ")

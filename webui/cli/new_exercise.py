@@ -2,27 +2,27 @@
 
 import click
 
-from exercises.grader.judging.catalogue import own_folder
+from exercises.grader.judging.catalogue import find_teacher_folder
 from exercises.grader.verify.new_exercise import new_exercise
 from jobqueue.installation import argument, is_for_powershell, jobkit
-from webui.cli.common import one_line_errors
+from webui.cli.common import with_one_line_errors
 from webui.cli.own_exercises import own_exercises
-from webui.cli.terminal import examples, say
+from webui.cli.terminal import format_examples, say
 
 
 @click.command(
     "new-exercise",
-    epilog=examples(
+    epilog=format_examples(
         "jobkit new-exercise rate_limit --exercises my_exercises",
         "jobkit new-exercise ex60_rate_limit      with your own number, in $JOBKIT_EXERCISES",
     ),
 )
 @click.argument("name")
 @own_exercises
-@one_line_errors
+@with_one_line_errors
 def new_exercise_(name: str) -> None:
     """Create your own exercise from a small working example."""
-    root = own_folder()
+    root = find_teacher_folder()
     if root is None:
         raise click.UsageError(
             "Pass the folder for your exercises with --exercises DIR, or set JOBKIT_EXERCISES."

@@ -8,7 +8,7 @@ import click
 from exercises import OWN_EXERCISES
 
 
-def _use(context: click.Context, _: click.Parameter, folder: Path | None) -> None:
+def _set_exercises_env_var(context: click.Context, _: click.Parameter, folder: Path | None) -> None:
     """Store the folder of --exercises in an environment variable until the command ends.
 
     That way, the command's child processes find the folder too.
@@ -19,7 +19,7 @@ def _use(context: click.Context, _: click.Parameter, folder: Path | None) -> Non
     os.environ[OWN_EXERCISES] = str(folder.resolve())
 
     @context.call_on_close
-    def restore() -> None:
+    def restore_env_var() -> None:
         if before is None:
             del os.environ[OWN_EXERCISES]
         else:
@@ -30,7 +30,7 @@ own_exercises = click.option(
     "--exercises",
     metavar="DIR",
     type=click.Path(path_type=Path, file_okay=False),
-    callback=_use,
+    callback=_set_exercises_env_var,
     expose_value=False,
     help=f"Your own exercises' folder. Defaults to ${OWN_EXERCISES}.",
 )

@@ -6,13 +6,13 @@ import click
 
 from exercises import installed_postgres, postgres_server
 from jobqueue.installation import install_command
-from webui.cli.terminal import examples, say
-from webui.stopping import stop_politely, wait_for_stop
+from webui.cli.terminal import format_examples, say
+from webui.stopping import interrupt_on_stop_signals, wait_for_stop
 
 
 @click.command(
     "postgres",
-    epilog=examples("jobkit postgres", "jobkit postgres --data ~/pg    with the data of an earlier run"),
+    epilog=format_examples("jobkit postgres", "jobkit postgres --data ~/pg    with the data of an earlier run"),
 )
 @click.option(
     "--data",
@@ -26,10 +26,10 @@ def postgres(data: Path) -> None:
     data = data.resolve()
     try:
         data.mkdir(parents=True, exist_ok=True)
-        if url := installed_postgres.running_in(data):
+        if url := installed_postgres.find_running_server_url(data):
             process = (data / "postmaster.pid").read_text().split()[0]  # its first line
             raise click.ClickException(f"a server is already running in {data}, as process {process}: {url}")
-        server = postgres_server.server_in(data)
+        server = postgres_server.build_server(data)
     except (ImportError, postgres_server.NoServerError) as error:
         raise click.ClickException(
             f"PostgreSQL is not installed here. To install it: {install_command('postgres')}. If you already "
@@ -38,13 +38,13 @@ def postgres(data: Path) -> None:
     except (OSError, RuntimeError, ValueError) as error:  # such as data of another version
         raise click.ClickException(f"{data} cannot be used: {error}") from error
 
-    stop_politely()
+    interrupt_on_stop_signals()
     try:
         try:
             server.start()
         except Exception as error:  # any error from PostgreSQL's programs or the system
             raise click.ClickException(f"PostgreSQL did not start in {data}: {error}") from error
-        say(f"PostgreSQL:   {installed_postgres.url_in(data)}")
+        say(f"PostgreSQL:   {installed_postgres.read_server_url(data)}")
         say("Pass this URL to open_queue, or as --db to jobkit board, worker and demo-load.")
         say("Ctrl-C stops it and keeps the data.")
         wait_for_stop()

@@ -6,7 +6,7 @@ import sysconfig
 from contextlib import suppress
 from pathlib import Path
 
-from exercises.files import write_new
+from exercises.files import create_if_missing
 from jobqueue.installation import argument, is_for_powershell, program
 
 PLUGIN = "webui.pytest_plugin"
@@ -37,10 +37,10 @@ except ModuleNotFoundError as missing:
 def write_conftest(answers: Path) -> None:
     """Write the folder's conftest.py, unless it has one."""
     with suppress(OSError):  # a read-only folder can still be checked with `jobkit check`
-        write_new(answers / "conftest.py", CONFTEST)
+        create_if_missing(answers / "conftest.py", CONFTEST)
 
 
-def pytest_advice(answer: Path, option: str = "") -> str:
+def describe_pytest_usage(answer: Path, option: str = "") -> str:
     """Return one line that tells the learner how to check this answer with pytest.
 
     `option` is the exercise's `Exercise.option`, which is appended to the command.
@@ -52,10 +52,10 @@ def pytest_advice(answer: Path, option: str = "") -> str:
         loads_plugin = False
     if not loads_plugin:
         return f"To check it with pytest, add this line to {conftest}: {IMPORT}"
-    return f"To check it with pytest: {_pytest_command()} {argument(answer)}{option}"
+    return f"To check it with pytest: {_choose_pytest_command()} {argument(answer)}{option}"
 
 
-def _pytest_command() -> str:
+def _choose_pytest_command() -> str:
     """Return the shell command that runs pytest in this Python environment.
 
     A bare `pytest` is used only if the one on the PATH belongs to this Python. Any other couldn't import

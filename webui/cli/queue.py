@@ -12,11 +12,11 @@ import click
 
 from jobqueue import JobQueueError
 from jobqueue.client import QueueClient
-from webui.live.opening import DEFAULT_RULES, Rules, open_shared
+from webui.live.opening import DEFAULT_RULES, QueueRules, open_live_queue
 from webui.live.served_queue import ServedQueue
 
 
-def queue_options(command: Callable[..., Any]) -> Callable[..., Any]:
+def add_queue_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add the options --db, --url and --token, which select the queue, to a command."""
     for option in (  # the help lists them in the opposite order
         click.option(
@@ -36,7 +36,7 @@ def queue_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def open_chosen_queue(
-    db: str | None, url: str | None, token: str | None, rules: Rules = DEFAULT_RULES
+    db: str | None, url: str | None, token: str | None, rules: QueueRules = DEFAULT_RULES
 ) -> ServedQueue | QueueClient:
     """Open the queue that --db names, or return an HTTP client for --url."""
     if url is not None and db is not None:
@@ -46,7 +46,7 @@ def open_chosen_queue(
         raise click.UsageError("--token works only with --url")
     try:
         if url is None:
-            return open_shared(db, rules)
+            return open_live_queue(db, rules)
         if not token:
             raise click.UsageError("--url needs a --token; the board prints its tokens when it first starts")
         return QueueClient(url, token)

@@ -4,22 +4,22 @@ import re
 
 import click
 
-from exercises.course import FEW_GUESSES
-from exercises.grader.judging.answers import workplace
-from exercises.grader.lines import Line, wrapped
+from exercises.course import MAX_OFFERED_GUESSES
+from exercises.grader.judging.answers import find_relative_work_folder
+from exercises.grader.lines import Line, wrap_lines
 from exercises.grader.progress.progress_file import Progress
-from webui.cli.common import one_line_errors, save_or_warn, warn
-from webui.cli.terminal import examples, say, show
-from webui.course.questions import Question, missed_questions
+from webui.cli.common import save_progress_or_warn, warn, with_one_line_errors
+from webui.cli.terminal import format_examples, say, show
+from webui.course.questions import Question, list_missed_questions
 
 
-@click.command(epilog=examples("jobkit review"))
-@one_line_errors
+@click.command(epilog=format_examples("jobkit review"))
+@with_one_line_errors
 def review() -> None:
     """Retry a few questions that you got wrong in lessons and stories."""
-    progress = Progress.read(workplace())
+    progress = Progress.read(find_relative_work_folder())
     warn(progress.warning)
-    questions = missed_questions(progress.course)[:FEW_GUESSES]
+    questions = list_missed_questions(progress.course)[:MAX_OFFERED_GUESSES]
     if not questions:
         say("There's nothing to review. Questions that you get wrong in a lesson or a story will appear here.")
         return
@@ -27,21 +27,21 @@ def review() -> None:
     for number, question in enumerate(questions, start=1):
         show([Line(f"{number} of {len(questions)}, from {question.source}", "strong")])
         try:
-            option = _ask(question)
+            option = _ask_question(question)
         except (click.Abort, RuntimeError):  # Ctrl-C, or the input is closed
             say()
             break
-        _print_markdown(question.reply(option))
+        _print_markdown(question.describe_feedback(option))
         say()
-        progress = Progress.read(workplace())  # a notebook may have written it meanwhile
+        progress = Progress.read(find_relative_work_folder())  # a notebook may have written it meanwhile
         progress.course.note_guess(question.name, is_right=option == question.answer)
-        save_or_warn(progress)
+        save_progress_or_warn(progress)
 
-    left = len(missed_questions(Progress.read(workplace()).course))
-    say("For a few more, run this again." if left > FEW_GUESSES else f"Left to try again: {left}.")
+    left = len(list_missed_questions(Progress.read(find_relative_work_folder()).course))
+    say("For a few more, run this again." if left > MAX_OFFERED_GUESSES else f"Left to try again: {left}.")
 
 
-def _ask(question: Question) -> str:
+def _ask_question(question: Question) -> str:
     """Print a question with its numbered options, and return the option that the learner chooses."""
     _print_markdown(f"{question.setup}\n\n{question.text}")
     for number, option in enumerate(question.options, start=1):
@@ -57,4 +57,4 @@ def _print_markdown(markdown: str) -> None:
             show([Line(line)])
         else:
             without_emphasis = re.sub(r"\*+(\S[^*]*)\*+", r"\1", line)  # "**Right.**" becomes "Right."
-            show(wrapped(without_emphasis))
+            show(wrap_lines(without_emphasis))

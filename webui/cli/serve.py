@@ -1,7 +1,8 @@
 """The commands `jobkit lab` and `jobkit board`, which serve the board with the lessons or a live queue.
 
 The *board* is the kit's web application. A *live queue* is a real one, which workers reach through the HTTP
-API. The *work folder* is the one that holds the learner's `answers/` (`FOLDER`); `workplace()` finds it.
+API. The *work folder* is the one that holds the learner's `answers/` (`FOLDER`); `find_relative_work_folder()`
+finds it.
 """
 
 import os
@@ -15,26 +16,30 @@ from urllib.parse import urlsplit
 import click
 from click.core import ParameterSource
 
-from exercises.grader.judging.answers import FOLDER, around_answers, workplace
+from exercises.grader.judging.answers import FOLDER, find_parent_of_answers, find_relative_work_folder
 from jobqueue import JobQueueError
 from jobqueue.installation import install_command, is_for_powershell, jobkit
 from jobqueue.stores.database import CREATED
 from webui import browser
 from webui.app import create_app
 from webui.auth import Role
-from webui.cli.terminal import examples, say, say_to_stderr
+from webui.cli.terminal import format_examples, print_to_stderr, say
 from webui.jupyter.copies import copy_lessons
-from webui.jupyter.exercise_notebooks import write_contents, write_exercise_notebooks, write_own_queue_notebook
-from webui.jupyter.lab import JupyterFailedError, Links, is_installed, jupyter
+from webui.jupyter.exercise_notebooks import (
+    write_contents_notebook,
+    write_exercise_notebooks,
+    write_own_queue_notebook,
+)
+from webui.jupyter.lab import JupyterFailedError, SignInLinks, is_installed, jupyter
 from webui.jupyter.proxy import LESSONS_VARIABLE, is_in_a_notebook
-from webui.live.opening import Rules, creation_notes, own_token_file
-from webui.live.own_queue import load_queue, queue_flag, rules_in_force
-from webui.live.rule_flags import rule_flags
-from webui.live.service import Service, serving_queue
+from webui.live.opening import QueueRules, describe_created_stores, get_default_token_path
+from webui.live.own_queue import describe_queue_options, load_queue, queue_flag
+from webui.live.rule_flags import add_rule_flags
+from webui.live.service import Service, open_service
 from webui.running_boards import LOOPBACK, editor_key, noted, with_key
-from webui.server import PortTakenError, listen, serving
-from webui.stopping import stop_politely, wait_for_stop
-from webui.token_files import TokenFileError, keep_tokens
+from webui.server import PortTakenError, listen, serve_in_background
+from webui.stopping import interrupt_on_stop_signals, wait_for_stop
+from webui.token_files import TokenFileError, save_token_hashes
 
 PORT = click.option(
     "--port", type=click.IntRange(1, 65535), help="The board's port. Defaults to 8000, or any free port."
@@ -42,7 +47,7 @@ PORT = click.option(
 
 
 @click.command(
-    epilog=examples(
+    epilog=format_examples(
         "jobkit lab", "jobkit lab ~/queues --no-browser", "jobkit lab --port 8080 --jupyter-port 8081"
     )
 )
@@ -62,24 +67,24 @@ def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_b
 
     You work on copies of the lessons in FOLDER (by default answers/lessons). Your copies are never overwritten.
     """
-    folder = folder or workplace() / FOLDER / "lessons"
-    work = around_answers(folder.resolve())
-    opens_browser = not no_browser and browser.can_open()
+    folder = folder or find_relative_work_folder() / FOLDER / "lessons"
+    work = find_parent_of_answers(folder.resolve())
+    opens_browser = not no_browser and browser.can_open_browser()
     with ExitStack() as running:
-        with _reserved(jupyter_port):
-            board_url = running.enter_context(serving_board("127.0.0.1", port, work=work))
+        with _reserve_port(jupyter_port):
+            board_url = running.enter_context(serve_board("127.0.0.1", port, work=work))
         if not is_installed():
-            say(f"Start here:   {own_link(board_url)}")
+            say(f"Start here:   {add_editor_key(board_url)}")
             say(f"The board:    {board_url}")
             say(f"The lessons need JupyterLab, which is not installed: {install_command('jupyter')}")
             if opens_browser:
-                running.enter_context(browser.opening_secretly(with_key(board_url), folder.resolve()))
-            until_stopped()
+                running.enter_context(browser.open_secret_address(with_key(board_url), folder.resolve()))
+            wait_for_ctrl_c()
             return
 
         _copy_lessons(folder)
         say("Starting the board and JupyterLab ...")
-        links = running.enter_context(_jupyter(board_url, folder.resolve(), work, jupyter_port))
+        links = running.enter_context(_run_jupyterlab(board_url, folder.resolve(), work, jupyter_port))
         say(f"Start here:   {links.front_page}")
         say(f"The board:    {board_url}")
         say(f"The lessons:  {links.lessons}")
@@ -87,23 +92,23 @@ def lab(folder: Path | None, port: int | None, jupyter_port: int | None, *, no_b
         if is_for_powershell():
             say(f"Where a lesson or the manual says `jobkit`, type this in PowerShell: {jobkit()}")
         if opens_browser:
-            running.enter_context(browser.opening_secretly(links.front_page, folder.resolve()))
+            running.enter_context(browser.open_secret_address(links.front_page, folder.resolve()))
             say("Opening your browser. If nothing opens, use the first link.")
-        _say_how_to_forward(board_url, links)
-        until_stopped()
+        _print_ssh_forwarding_help(board_url, links)
+        wait_for_ctrl_c()
 
 
-def _say_how_to_forward(board_url: str, links: Links) -> None:
+def _print_ssh_forwarding_help(board_url: str, links: SignInLinks) -> None:
     ports = [urlsplit(address).port for address in (board_url, links.lessons)]
     forwards = " ".join(f"-L {port}:127.0.0.1:{port}" for port in ports)
     say(f"To connect from another computer, first run this on that computer: ssh -N {forwards} USER@HOST")
-    editor = own_link(f"{board_url}build").removeprefix(board_url)
+    editor = add_editor_key(f"{board_url}build").removeprefix(board_url)
     # Without a scheme, a terminal doesn't offer this as a link, which it isn't yet.
     say(f"If you forward the board to a different PORT, the editor is at 127.0.0.1:PORT/{editor}")
 
 
 @contextmanager
-def _jupyter(board_url: str, lessons: Path, work: Path, port: int | None) -> Iterator[Links]:
+def _run_jupyterlab(board_url: str, lessons: Path, work: Path, port: int | None) -> Iterator[SignInLinks]:
     """Run JupyterLab until the end of the block, with a temporary folder for its own files."""
     try:
         with (
@@ -119,7 +124,7 @@ def _copy_lessons(folder: Path) -> None:
     try:
         outdated = copy_lessons(folder)
         write_exercise_notebooks(folder)
-        write_contents(folder)
+        write_contents_notebook(folder)
     except OSError as error:
         raise click.ClickException(f"your copies of the lessons cannot be written: {error}") from error
     if outdated:
@@ -127,7 +132,7 @@ def _copy_lessons(folder: Path) -> None:
         say(f"To get a lesson's current version, delete your copy in {folder} and restart the lab.")
 
 
-def _reserved(jupyter_port: int | None) -> AbstractContextManager[object]:
+def _reserve_port(jupyter_port: int | None) -> AbstractContextManager[object]:
     """Return a context manager that occupies JupyterLab's port, so that the board can't choose that port."""
     try:
         return nullcontext() if jupyter_port is None else listen("127.0.0.1", jupyter_port)
@@ -138,7 +143,7 @@ def _reserved(jupyter_port: int | None) -> AbstractContextManager[object]:
 
 
 @click.command(
-    epilog=examples(
+    epilog=format_examples(
         "jobkit board",
         "jobkit board --host 0.0.0.0    reachable from other machines",
         "jobkit board --db memory:      with a temporary queue",
@@ -159,7 +164,7 @@ def _reserved(jupyter_port: int | None) -> AbstractContextManager[object]:
 )
 @click.option("--prefix", default="", help="The board's URL path behind a proxy, such as /user/ada/jobkit.")
 @queue_flag
-@rule_flags
+@add_rule_flags
 def board(
     *,
     port: int | None,
@@ -168,7 +173,7 @@ def board(
     token_file: Path | None,
     prefix: str,
     queue_name: str | None,
-    rules: Rules,
+    rules: QueueRules,
 ) -> None:
     """Serve the board, a live queue and its HTTP API until you press Ctrl-C.
 
@@ -182,31 +187,31 @@ def board(
             raise click.ClickException(f"{flag}: with --prefix, the live queue also needs --token-file.")
         if LESSONS_VARIABLE in os.environ:  # Jupyter has started this board, whose tasks link to that notebook
             write_own_queue_notebook()
-        with serving_board(host, port, prefix=prefix) as url:
+        with serve_board(host, port, prefix=prefix) as url:
             say(f"The board:    {url}")
-            until_stopped()
+            wait_for_ctrl_c()
         return
     earlier_stores = len(CREATED)
     own_queue = None
     if queue_name is not None:
         own_queue = load_queue(queue_name, is_shared=False)
-        for line in rules_in_force(queue_name, own_queue):
+        for line in describe_queue_options(queue_name, own_queue):
             say(line)
     try:
         with (
-            serving_queue(db, token_file, rules, own_queue) as (service, tokens),
-            serving_board(host, port, service=service, prefix=prefix) as url,
+            open_service(db, token_file, rules, own_queue) as (service, tokens),
+            serve_board(host, port, service=service, prefix=prefix) as url,
         ):
             say(f"The board:    {url}")
             say(f"Live queue:   {url}live/")
             say(f"HTTP API:     {url}api/v1/")
             # Not on standard output, whose lines a program may read by their position.
-            say_to_stderr(f"Store:        {service.store}")
-            for line in creation_notes(earlier_stores):
-                say_to_stderr(f"The board {line}")
+            print_to_stderr(f"Store:        {service.store}")
+            for line in describe_created_stores(earlier_stores):
+                print_to_stderr(f"The board {line}")
             if token_file is None:
                 _show_tokens(tokens)
-            until_stopped()
+            wait_for_ctrl_c()
     except (JobQueueError, TokenFileError, ValueError, OSError) as error:
         raise click.ClickException(str(error)) from error
 
@@ -216,11 +221,11 @@ def _show_tokens(tokens: Mapping[Role, str]) -> None:
 
     If `tokens` is empty, print how to replace the existing tokens instead.
     """
-    file = own_token_file()
+    file = get_default_token_path()
     if not tokens:
         say(f"Tokens for the API were shown when {file} was created. To get new tokens, delete that file.")
         return
-    if keep_tokens(file, tokens):
+    if save_token_hashes(file, tokens):
         say(
             "Tokens for the API, shown only this once. They work only from this machine, and survive a restart:"
         )
@@ -231,7 +236,7 @@ def _show_tokens(tokens: Mapping[Role, str]) -> None:
 
 
 @contextmanager
-def serving_board(
+def serve_board(
     host: str, port: int | None, *, service: Service | None = None, prefix: str = "", work: Path | None = None
 ) -> Iterator[str]:
     """Serve the board for the duration of the `with` block, and yield its URL.
@@ -240,7 +245,7 @@ def serving_board(
     """
     if not host.strip():
         raise click.ClickException("--host is empty. Leave it out, or pass an address of this machine.")
-    stop_politely()  # `kill` and a closed terminal then act like Ctrl-C, so the blocks clean up
+    interrupt_on_stop_signals()  # `kill` and a closed terminal then act like Ctrl-C, so the blocks clean up
     try:
         sock = listen(host, port)
     except PortTakenError as error:
@@ -253,21 +258,21 @@ def serving_board(
     is_local = host in LOOPBACK and not prefix
     config: dict[str, Any] = {"PREFIX": prefix}
     if is_local:
-        config["WORK_FOLDER"] = str(work or workplace())
+        config["WORK_FOLDER"] = str(work or find_relative_work_folder())
     else:
         config["ALLOWED_HOSTS"] = None
 
-    url = _board_url(host, sock.getsockname()[1], prefix)
+    url = _format_board_url(host, sock.getsockname()[1], prefix)
     with ExitStack() as running:
         if is_local:
             config["EDITOR_KEY"] = running.enter_context(editor_key(url))
-        running.enter_context(serving(create_app(config, service), sock))
+        running.enter_context(serve_in_background(create_app(config, service), sock))
         if is_local:  # so that `jobkit check` in another terminal can link to it
             running.enter_context(noted(url))
         yield url
 
 
-def own_link(address: str) -> str:
+def add_editor_key(address: str) -> str:
     """Return a page's URL with the secret key that unlocks the board's editor.
 
     In a notebook the key is left out, because it would be saved with the cell's output.
@@ -275,14 +280,14 @@ def own_link(address: str) -> str:
     return address if is_in_a_notebook() else with_key(address)
 
 
-def _board_url(host: str, port: int, prefix: str) -> str:
+def _format_board_url(host: str, port: int, prefix: str) -> str:
     is_ipv6 = ":" in host
     root = f"http://[{host}]:{port}/" if is_ipv6 else f"http://{host}:{port}/"
     folder = prefix.strip("/")
     return f"{root}{folder}/" if folder else root
 
 
-def until_stopped() -> None:
+def wait_for_ctrl_c() -> None:
     """Wait for Ctrl-C."""
     say("Ctrl-C stops it.")
     wait_for_stop()

@@ -3,19 +3,19 @@
 import click
 
 from exercises.grader import ExerciseError
-from exercises.grader.judging.answers import workplace
+from exercises.grader.judging.answers import find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.lines import Line, wrapped
+from exercises.grader.lines import Line, wrap_lines
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.installation import jobkit
-from webui.cli.common import named_or_last, one_line_errors, refuse_in_rehearsal, warn
+from webui.cli.common import find_named_or_last_exercise, reject_during_rehearsal, warn, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
-from webui.cli.terminal import examples, say_lines, say_to_stderr, show
+from webui.cli.terminal import format_examples, print_to_stderr, say_lines, show
 
 
 @click.command(
-    epilog=examples(
+    epilog=format_examples(
         "jobkit solution ex03",
         "jobkit solution ex03 --other 1    a solution with a different design",
     )
@@ -24,29 +24,29 @@ from webui.cli.terminal import examples, say_lines, say_to_stderr, show
 @click.option("--other", type=click.IntRange(min=1), help="Show the alternative solution with this number.")
 @own_exercises
 @click.pass_context
-@one_line_errors
+@with_one_line_errors
 def solution(context: click.Context, name: str | None, other: int | None) -> None:
     """Show the kit's solution, once your code has passed all checks."""
-    exercise = named_or_last(name)
-    progress = Progress.read(workplace())
+    exercise = find_named_or_last_exercise(name)
+    progress = Progress.read(find_relative_work_folder())
     state = progress.exercises.get(exercise.id, ExerciseProgress())
     warn(progress.warning)
-    refuse_in_rehearsal(progress, exercise, "solution")  # raises while a --no-hints clock runs
+    reject_during_rehearsal(progress, exercise, "solution")  # raises while a --no-hints clock runs
     if not state.has_passed:
-        show(_what_is_missing(exercise, state))
+        show(_explain_locked_solution(exercise, state))
         context.exit(1)
 
-    others = exercise.alternatives()
+    others = exercise.list_alternative_solutions()
     if other is not None and other > len(others):
         raise ExerciseError(f"There is no alternative solution {other}; {exercise.short} has {len(others)}.")
     path = others[other - 1] if other else exercise.folder / "solution.py"
     say_lines(path.read_text(encoding="utf-8").rstrip("\n"))
     if other is None and others:
         command = f"{jobkit()} solution {exercise.as_argument} --other 1"
-        say_to_stderr(f"For a solution with a different design: {command}  # of {len(others)}")
+        print_to_stderr(f"For a solution with a different design: {command}  # of {len(others)}")
 
 
-def _what_is_missing(exercise: Exercise, state: ExerciseProgress) -> list[Line]:
+def _explain_locked_solution(exercise: Exercise, state: ExerciseProgress) -> list[Line]:
     """Return lines that show a learner who hasn't passed yet their points and their next step."""
     headline = f"The solution is shown once all checks pass: {state.best} of {exercise.points} points so far."
     if state.check is None:  # no failed check is recorded
@@ -54,6 +54,6 @@ def _what_is_missing(exercise: Exercise, state: ExerciseProgress) -> list[Line]:
         return [Line(headline, "strong"), Line(advice)]
     finding_lines: list[Line] = []
     for sentence in state.finding:
-        finding_lines += wrapped(sentence, indent="  ")
+        finding_lines += wrap_lines(sentence, indent="  ")
     advice = f"The next hint: {jobkit()} hint {exercise.as_argument}"
     return [Line(headline, "strong"), Line("What the last check found:"), *finding_lines, Line(advice)]

@@ -4,10 +4,10 @@ import click
 
 from jobqueue.simulation import SCENARIOS, find_scenario, run
 from jobqueue.simulation.trace import trace as trace_of
-from webui.cli.terminal import examples, say, say_lines
+from webui.cli.terminal import format_examples, say, say_lines
 
 
-@click.command(epilog=examples("jobkit trace zombie", "jobkit trace life_of_a_job --seed 7"))
+@click.command(epilog=format_examples("jobkit trace zombie", "jobkit trace life_of_a_job --seed 7"))
 @click.argument("name")
 @click.option("--seed", type=int, help="A different random seed for the jobs' durations.")
 def trace(name: str, seed: int | None) -> None:
@@ -22,7 +22,7 @@ def trace(name: str, seed: int | None) -> None:
     say_lines(trace_of(run(scenario, seed)))
 
 
-@click.command(epilog=examples("jobkit scenarios"))
+@click.command(epilog=format_examples("jobkit scenarios"))
 def scenarios() -> None:
     """List the stories, each with its question."""
     width = max(map(len, SCENARIOS))

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, TextIO
 
 import click
 
-from exercises.escaping import plain_text
+from exercises.escaping import escape_text
 from jobqueue.installation import jobkit
 from jobqueue.wording import masked
 
@@ -26,19 +26,19 @@ TONES: dict[str, dict[str, Any]] = {
     "strong": {"bold": True},
     "quiet": {"dim": True},
 }
-LONGEST_ERROR = 2000
+MAX_ERROR_CHARS = 2000
 _STRAY_URL = re.compile(r"(?P<error>Got unexpected extra arguments?) \(.*(?:[@=]|://|:.*:)", re.DOTALL)
 """Matches Click's error for an extra argument that may be part of a URL: it has @, =, :// or two colons."""
 
 
 def say(text: str = "") -> None:
     """Print text as exactly one line, with line breaks and control characters escaped."""
-    _print(plain_text(text, len(text)))
+    _print(escape_text(text, len(text)))
 
 
 def say_lines(text: str) -> None:
     """Print text of several lines, with other control characters escaped."""
-    _print(_plain_lines(text))
+    _print(_escape_lines(text))
 
 
 def show(lines: Iterable["Line"]) -> None:
@@ -47,15 +47,15 @@ def show(lines: Iterable["Line"]) -> None:
         _print(click.style(line.text, **TONES.get(line.tone, {})))
 
 
-def say_to_stderr(text: str) -> None:
+def print_to_stderr(text: str) -> None:
     """Print one line to standard error, so that it doesn't mix with output that a program reads."""
-    click.echo(plain_text(text), err=True)
+    click.echo(escape_text(text), err=True)
 
 
-def say_if_open(text: str, out: TextIO) -> None:
+def print_if_open(text: str, out: TextIO) -> None:
     """Print text to a stream, and ignore the error if the stream is closed."""
     with suppress(OSError, ValueError):
-        _print(_plain_lines(text), out)
+        _print(_escape_lines(text), out)
 
 
 def _print(text: str, out: TextIO | None = None) -> None:
@@ -67,39 +67,39 @@ def _print(text: str, out: TextIO | None = None) -> None:
         click.echo(text.encode("ascii", "backslashreplace").decode(), out, color=color)
 
 
-def _plain_lines(text: str) -> str:
-    return "\n".join(plain_text(line, len(line)) for line in text.removesuffix("\n").split("\n"))
+def _escape_lines(text: str) -> str:
+    return "\n".join(escape_text(line, len(line)) for line in text.removesuffix("\n").split("\n"))
 
 
-class PlainGroup(click.Group):
+class EscapingGroup(click.Group):
     """A command group that escapes control characters in its error messages and in log records."""
 
     def make_context(self, *args: Any, **more: Any) -> click.Context:
         """Parse the arguments, with control characters escaped in errors and log records."""
         if logging.lastResort is not None:
-            logging.lastResort.setFormatter(PlainFormatter())
-        with _plain_errors():
+            logging.lastResort.setFormatter(EscapingFormatter())
+        with _escape_click_errors():
             return super().make_context(*args, **more)
 
     def invoke(self, ctx: click.Context) -> Any:
         """Run the subcommand, with control characters escaped in its errors."""
-        with _plain_errors():
+        with _escape_click_errors():
             return super().invoke(ctx)
 
 
 @contextmanager
-def _plain_errors() -> Iterator[None]:
+def _escape_click_errors() -> Iterator[None]:
     try:
         yield
     except click.exceptions.NoArgsIsHelpError:
         raise  # its message is our own help, which has many lines
     except click.ClickException as error:
         # Set through `vars`, because Click declares `message` as final.
-        vars(error)["message"] = plain_text(_without_password(error.message), LONGEST_ERROR)
+        vars(error)["message"] = escape_text(_hide_password(error.message), MAX_ERROR_CHARS)
         raise
 
 
-def _without_password(message: str) -> str:
+def _hide_password(message: str) -> str:
     """Return a Click error message with any password in it hidden.
 
     An extra argument can be any piece of a URL that the shell has split, so no part of it is safe to show.
@@ -112,7 +112,7 @@ def _without_password(message: str) -> str:
     return masked(message)
 
 
-class PlainFormatter(logging.Formatter):
+class EscapingFormatter(logging.Formatter):
     """A log formatter that escapes control characters, also in tracebacks, which quote error messages."""
 
     def format(self, record: logging.LogRecord) -> str:
@@ -120,13 +120,13 @@ class PlainFormatter(logging.Formatter):
 
         Lines after the first are indented, so that they can't be mistaken for jobkit's own log lines.
         """
-        return _plain_lines(super().format(record)).replace("\n", "\n  ")
+        return _escape_lines(super().format(record)).replace("\n", "\n  ")
 
 
-def examples(*lines: str, note: str = "") -> str:
+def format_examples(*lines: str, note: str = "") -> str:
     r"""Return the epilog for a command's help, with example lines that click doesn't rewrap and a note.
 
-    >>> examples("jobkit check ex03")
+    >>> format_examples("jobkit check ex03")
     '\x08\nExamples:\n  jobkit check ex03'
     """
     indented = ["  " + line.replace("jobkit ", f"{jobkit()} ", 1) for line in lines]

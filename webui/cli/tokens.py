@@ -7,11 +7,13 @@ import click
 
 from jobqueue.arguments import check_name
 from webui.auth import Role, new_token
-from webui.cli.terminal import examples, say, say_lines
-from webui.token_files import ALL, read_tenants, token_table
+from webui.cli.terminal import format_examples, say, say_lines
+from webui.token_files import ALL_TENANTS, format_token_table, read_tenants
 
 
-@click.command(epilog=examples("jobkit token --name mailer --role worker --tenants acme,bo >> tokens.toml"))
+@click.command(
+    epilog=format_examples("jobkit token --name mailer --role worker --tenants acme,bo >> tokens.toml")
+)
 @click.option("--name", required=True, help="Who the token is for. Each redrive is recorded under this name.")
 @click.option(
     "--role",
@@ -30,7 +32,7 @@ def token(name: str, role: str, tenants: str) -> None:
 
     The entry stores only the token's hash. Pass the file to `jobkit board --token-file`.
     """
-    names = ALL if tenants.strip() == ALL else [tenant.strip() for tenant in tenants.split(",")]
+    names = ALL_TENANTS if tenants.strip() == ALL_TENANTS else [tenant.strip() for tenant in tenants.split(",")]
     try:
         check_name("name", name)
         covered = read_tenants(Role(role), names)
@@ -38,4 +40,4 @@ def token(name: str, role: str, tenants: str) -> None:
         raise click.UsageError(f"--{error}") from error  # the message begins with the option's name
     secret = new_token()
     say(f"# The token, shown this once: {secret}")
-    say_lines(token_table(name, Role(role), covered, secret))
+    say_lines(format_token_table(name, Role(role), covered, secret))

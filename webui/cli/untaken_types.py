@@ -15,10 +15,10 @@ from webui.cli.worker_log import WorkerLog
 from webui.live.served_queue import ServedQueue
 
 CHECK_SECONDS = 2
-MOST_LISTED = 20
+MAX_LISTED_JOBS = 20
 
 
-class UntakenTypes:
+class UntakenTypeMonitor:
     """Warns about job types that no worker takes.
 
     `own_types` are the types that this worker has handlers for.
@@ -28,7 +28,9 @@ class UntakenTypes:
         self._queue = queue
         self._own_types = own_types
         self._log = log
-        self._ready: dict[str, str | None] = {}  # the last result of `_ready_jobs`, and the types fetched since
+        self._ready: dict[
+            str, str | None
+        ] = {}  # the last result of `_fetch_ready_jobs`, and the types fetched since
         self._reported_types: set[str] = set()
 
     @contextmanager
@@ -36,13 +38,13 @@ class UntakenTypes:
         """Call `check` every few seconds in a background thread, for the duration of the `with` block."""
         stopped = threading.Event()
 
-        def watch() -> None:
+        def check_periodically() -> None:
             while not stopped.wait(CHECK_SECONDS):
                 if not self._log.is_queue_down:
                     with suppress(JobQueueError, PermissionError):  # the worker's polls report these
                         self.check()
 
-        threading.Thread(target=watch, name="types", daemon=True).start()
+        threading.Thread(target=check_periodically, name="types", daemon=True).start()
         try:
             yield
         finally:
@@ -54,27 +56,27 @@ class UntakenTypes:
         Each type is reported only once.
         """
         previous = self._ready
-        self._ready = self._ready_jobs()
+        self._ready = self._fetch_ready_jobs()
         still_ready = [job_id for job_id in self._ready if job_id in previous]
         for job_id in still_ready:
             job_type = self._ready[job_id] or previous[job_id] or self._queue.view(job_id).type
             self._ready[job_id] = job_type  # so that the next call needn't query the type again
             if job_type not in self._own_types and job_type not in self._reported_types:
-                self._report(job_id, job_type)
+                self._warn_of_unhandled_type(job_id, job_type)
 
-    def _ready_jobs(self) -> dict[str, str | None]:
+    def _fetch_ready_jobs(self) -> dict[str, str | None]:
         """Return the types of up to `MAX_LISTED_JOBS` ready jobs, by job id.
 
         A type is None if reading it would take another query.
         """
         if hasattr(self._queue, "next_up"):  # jobs that nobody takes end up at the head of the line
-            return dict.fromkeys(self._queue.next_up(MOST_LISTED))
+            return dict.fromkeys(self._queue.next_up(MAX_LISTED_JOBS))
         # An HTTP client has no `next_up`.
         now = SystemClock().now()
-        newest = self._queue.list_jobs(status="PENDING", limit=MOST_LISTED)
+        newest = self._queue.list_jobs(status="PENDING", limit=MAX_LISTED_JOBS)
         return {job.id: job.type for job in newest if job.next_run_at <= now}
 
-    def _report(self, job_id: str, job_type: str) -> None:
+    def _warn_of_unhandled_type(self, job_id: str, job_type: str) -> None:
         self._reported_types.add(job_type)
         similar = get_close_matches(job_type, self._own_types, n=1)
         guess = f" Did you mean {similar[0]!a}?" if similar else ""

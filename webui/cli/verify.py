@@ -11,24 +11,24 @@ from dataclasses import dataclass
 
 import click
 
-from exercises.grader.judging.catalogue import Exercise, catalogue, find, own_folder
+from exercises.grader.judging.catalogue import Exercise, catalogue, find, find_teacher_folder
 from exercises.grader.lines import Line
-from exercises.grader.verify.verify import skipped, verify
-from exercises.grader.verify.verify_mistakes import wording_notes
+from exercises.grader.verify.verify import describe_skip_reason, verify
+from exercises.grader.verify.verify_mistakes import list_wording_notes
 from jobqueue.installation import with_programs
-from webui.cli.common import one_line_errors
+from webui.cli.common import with_one_line_errors
 from webui.cli.own_exercises import own_exercises
-from webui.cli.terminal import examples, say, show
+from webui.cli.terminal import format_examples, say, show
 from webui.cli.verify_missions import verify_missions
-from webui.cli.verify_processes import Verified, verify_in_parallel
-from webui.stopping import stop_politely
+from webui.cli.verify_processes import VerificationResult, verify_in_parallel
+from webui.stopping import interrupt_on_stop_signals
 
 ALL_MISSIONS = "missions"
 """The NAME that makes `jobkit verify` check all missions instead of an exercise."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Options:
+class _VerifyOptions:
     """The flags of `jobkit verify`.
 
     --json sets `quiet`, so that only the final JSON is printed.
@@ -53,7 +53,7 @@ class _Options:
 
 @click.command(
     "verify",
-    epilog=examples(
+    epilog=format_examples(
         "jobkit verify                 all exercises and missions",
         "jobkit verify --quick         in less than half the time, but less thorough",
         "jobkit verify ex03            one exercise",
@@ -76,7 +76,7 @@ class _Options:
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @own_exercises
 @click.pass_context
-@one_line_errors
+@with_one_line_errors
 def verify_(context: click.Context, name: str | None, *, write: bool, quick: bool, as_json: bool) -> None:
     """Test the exercises and the missions themselves.
 
@@ -88,7 +88,7 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
     """
     if quick and write:
         raise click.UsageError("--write needs the result of every check, so it can't be used with --quick.")
-    results = _verify_all(name, _Options(write=write, quick=quick, quiet=as_json))
+    results = _verify_all(name, _VerifyOptions(write=write, quick=quick, quiet=as_json))
     problems = sum(len(result.problems) for result in results.values())
     has_failed = problems > 0 or not results
     if as_json:
@@ -100,7 +100,7 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
     context.exit(1 if has_failed else 0)
 
 
-def _verify_all(name: str | None, options: _Options) -> dict[str, Verified]:
+def _verify_all(name: str | None, options: _VerifyOptions) -> dict[str, VerificationResult]:
     """Verify the exercise or the missions that `name` selects, or everything if `name` is None.
 
     With --exercises, "everything" means the teacher's own exercises. Return the results by exercise id. All
@@ -110,56 +110,56 @@ def _verify_all(name: str | None, options: _Options) -> dict[str, Verified]:
         return {ALL_MISSIONS: _verify_missions(options)}
     if name is not None:
         exercise = find(name)
-        return {exercise.id: _verify_one(exercise, options)}
-    if own_folder():
-        return _verify_several([exercise for exercise in catalogue() if exercise.is_own], options)
-    results = _verify_several(catalogue(), options)
+        return {exercise.id: _verify_exercise(exercise, options)}
+    if find_teacher_folder():
+        return _verify_exercises([exercise for exercise in catalogue() if exercise.is_teacher_made], options)
+    results = _verify_exercises(catalogue(), options)
     results[ALL_MISSIONS] = _verify_missions(options)
     return results
 
 
-def _verify_one(exercise: Exercise, options: _Options) -> Verified:
-    if reason := skipped(exercise):
-        result = Verified(skipped=reason, problems=())
+def _verify_exercise(exercise: Exercise, options: _VerifyOptions) -> VerificationResult:
+    if reason := describe_skip_reason(exercise):
+        result = VerificationResult(skipped=reason, problems=())
     else:
-        options.progress(_headline(exercise))
+        options.progress(_format_headline(exercise))
         problems = verify(
             exercise, lambda part: options.progress(f"  {part}"), write=options.write, quick=options.quick
         )
-        notes = () if problems or options.write else tuple(wording_notes(exercise, quick=options.quick))
-        result = Verified(skipped="", problems=tuple(problems), notes=notes)
+        notes = () if problems or options.write else tuple(list_wording_notes(exercise, quick=options.quick))
+        result = VerificationResult(skipped="", problems=tuple(problems), notes=notes)
     _show_result(exercise, result, options)
     return result
 
 
-def _verify_several(exercises: Sequence[Exercise], options: _Options) -> dict[str, Verified]:
+def _verify_exercises(exercises: Sequence[Exercise], options: _VerifyOptions) -> dict[str, VerificationResult]:
     flags = []
     if options.write:
         flags.append("--write")
     if options.quick:
         flags.append("--quick")
 
-    stop_politely()  # so that `kill` too ends the other processes
+    interrupt_on_stop_signals()  # so that `kill` too ends the other processes
     results = {}
     with closing(verify_in_parallel(exercises, flags)) as finished:
         for number, (exercise, result) in enumerate(finished, 1):
-            options.progress(f"{number} of {len(exercises)}  {_headline(exercise)}")
+            options.progress(f"{number} of {len(exercises)}  {_format_headline(exercise)}")
             _show_result(exercise, result, options)
             results[exercise.id] = result
     return results
 
 
-def _verify_missions(options: _Options) -> Verified:
+def _verify_missions(options: _VerifyOptions) -> VerificationResult:
     problems = verify_missions(options.progress, write=options.write)
     options.show_problems(problems)
-    return Verified(skipped="", problems=tuple(problems))
+    return VerificationResult(skipped="", problems=tuple(problems))
 
 
-def _headline(exercise: Exercise) -> str:
+def _format_headline(exercise: Exercise) -> str:
     return f"{exercise.id}: {len(exercise.checks)} checks, {len(exercise.misconceptions)} misconceptions"
 
 
-def _show_result(exercise: Exercise, result: Verified, options: _Options) -> None:
+def _show_result(exercise: Exercise, result: VerificationResult, options: _VerifyOptions) -> None:
     if result.skipped:
         options.progress(f"{exercise.id}: skipped. {result.skipped}")
     options.show_problems(result.problems)

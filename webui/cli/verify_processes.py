@@ -15,14 +15,14 @@ from dataclasses import dataclass
 from itertools import count
 
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.process.interpreter import usable_processors
+from exercises.grader.process.interpreter import count_usable_processors
 from jobqueue.installation import NO_COLORS, module_command
 
-FEW_PROCESSORS = 2
+MAX_PROCESSORS_FOR_PINNING = 2
 
 
 @dataclass(frozen=True, slots=True)
-class Verified:
+class VerificationResult:
     """The result of verifying one exercise, or all missions.
 
     `skipped` is the reason why the verification was skipped, or "".
@@ -42,18 +42,20 @@ class Verified:
 
 def verify_in_parallel(
     exercises: Sequence[Exercise], flags: Sequence[str]
-) -> Generator[tuple[Exercise, Verified], None, None]:
+) -> Generator[tuple[Exercise, VerificationResult], None, None]:
     """Verify the exercises in subprocesses, and yield each exercise with its result as it finishes.
 
     `flags` are added to each subprocess's command line.
     """
-    slowest_first = sorted(exercises, key=_estimated_cost, reverse=True)
+    slowest_first = sorted(exercises, key=_estimate_verify_time, reverse=True)
     running: set[subprocess.Popen[str]] = set()
     thread_numbers = count()
-    pool = ThreadPoolExecutor(usable_processors(), initializer=_pin_to_a_processor, initargs=(thread_numbers,))
+    pool = ThreadPoolExecutor(
+        count_usable_processors(), initializer=_pin_to_a_processor, initargs=(thread_numbers,)
+    )
     try:
         futures = {
-            pool.submit(_verify_in_process, exercise, flags, running): exercise for exercise in slowest_first
+            pool.submit(_verify_in_subprocess, exercise, flags, running): exercise for exercise in slowest_first
         }
         for future in as_completed(futures):
             yield futures[future], future.result()
@@ -64,9 +66,9 @@ def verify_in_parallel(
         pool.shutdown()
 
 
-def _verify_in_process(
+def _verify_in_subprocess(
     exercise: Exercise, flags: Sequence[str], running: set[subprocess.Popen[str]]
-) -> Verified:
+) -> VerificationResult:
     """Verify one exercise in a subprocess.
 
     The subprocess is in the set `running` while it runs, so that the caller can terminate it.
@@ -80,15 +82,15 @@ def _verify_in_process(
         running.discard(process)
     try:
         result = json.loads(out)[exercise.id]
-        return Verified(result["skipped"], tuple(result["problems"]), tuple(result.get("notes", ())))
+        return VerificationResult(result["skipped"], tuple(result["problems"]), tuple(result.get("notes", ())))
     except (ValueError, LookupError):
         last_line = (err.strip() or "it printed no error").splitlines()[-1]
-        return Verified(
+        return VerificationResult(
             skipped="", problems=(f"{exercise.id}: the verification ended unexpectedly: {last_line}",)
         )
 
 
-def _estimated_cost(exercise: Exercise) -> int:
+def _estimate_verify_time(exercise: Exercise) -> int:
     """Estimate an exercise's verification time, in multiples of the time to check one ordinary answer."""
     answers = sum(len(wrong.forms) for wrong in exercise.misconceptions)
     cost = 2 if exercise.threads else 1
@@ -105,7 +107,7 @@ def _pin_to_a_processor(thread_numbers: Iterator[int]) -> None:
     if sys.platform == "linux":
         this_thread = 0
         processors = sorted(os.sched_getaffinity(this_thread))
-        if len(processors) <= FEW_PROCESSORS:
+        if len(processors) <= MAX_PROCESSORS_FOR_PINNING:
             processor = processors[next(thread_numbers) % len(processors)]
             with suppress(OSError):  # it's only for speed
                 os.sched_setaffinity(this_thread, {processor})

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import click
 
-from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, AnswerFile, workplace
+from exercises.grader.judging.answers import MAX_ANSWER_BYTES, AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import after_pass
@@ -14,20 +14,20 @@ from jobqueue.installation import jobkit
 from webui.cli.check import check_and_save, show_report
 from webui.cli.common import (
     NO_SANDBOX,
-    exercise_to_go_on_with,
-    named_or_last,
-    one_line_errors,
+    find_exercise_to_continue,
+    find_named_or_last_exercise,
     warn,
+    with_one_line_errors,
 )
-from webui.cli.exercises import begin
+from webui.cli.exercises import begin_exercise
 from webui.cli.file_changes import Watcher, choose_watcher, read_when_stable
 from webui.cli.own_exercises import own_exercises
-from webui.cli.terminal import examples, say, show
-from webui.stopping import stop_politely
+from webui.cli.terminal import format_examples, say, show
+from webui.stopping import interrupt_on_stop_signals
 
 
 @click.command(
-    epilog=examples(
+    epilog=format_examples(
         "jobkit watch ex03    in one window, while you edit answers/ex03_tokens.py in another",
         "jobkit watch         your unfinished exercise, or the next one",
         note=NO_SANDBOX,
@@ -38,43 +38,43 @@ from webui.stopping import stop_politely
 @click.option("--poll", is_flag=True, help="Detect changes by reading the file a few times a second.")
 @own_exercises
 @click.pass_context
-@one_line_errors
+@with_one_line_errors
 def watch(context: click.Context, *, name: str | None, once: bool, poll: bool) -> None:
     """Check your code each time you save it, until you press Ctrl-C.
 
     Without NAME, the command continues your unfinished exercise, or starts the next one. With --once, NAME
     defaults to the exercise that you worked on last.
     """
-    should_continue = name is None and not (once and Progress.read(workplace()).last)
-    first = exercise_to_go_on_with() if should_continue else named_or_last(name)
+    should_continue = name is None and not (once and Progress.read(find_relative_work_folder()).last)
+    first = find_exercise_to_continue() if should_continue else find_named_or_last_exercise(name)
     if first is None:
         return
-    answer = AnswerFile.of(first, workplace())
+    answer = AnswerFile.of(first, find_relative_work_folder())
     if not should_continue:
         answer.read(first)  # only for its error, if there is no answer yet
     if should_continue or not once:
-        begin(first)
+        begin_exercise(first)
     if once:
         checked = check_and_save(first, answer, answer.read(first))
         show_report(checked)
         context.exit(0 if checked.result.passed else 1)
 
     watcher, watcher_description = choose_watcher(poll=poll)
-    stop_politely()
+    interrupt_on_stop_signals()
     say(f"Watching {answer.path} ({watcher_description}). Ctrl-C stops it.")
     exercise: Exercise | None = first
     try:
         while exercise is not None:
             _check_until_passed(exercise, watcher)
-            exercise = _offer_next(exercise)
+            exercise = _offer_next_exercise(exercise)
     except KeyboardInterrupt:
         say("Stopped.")
 
 
 def _check_until_passed(exercise: Exercise, watcher: Watcher) -> None:
     """Check the answer each time its file changes, and return when all checks pass."""
-    answer = AnswerFile.of(exercise, workplace())
-    for text in _versions(answer.path, watcher):
+    answer = AnswerFile.of(exercise, find_relative_work_folder())
+    for text in _watch_file_versions(answer.path, watcher):
         say()
         checked = check_and_save(exercise, answer, text)
         show_report(checked)
@@ -83,7 +83,7 @@ def _check_until_passed(exercise: Exercise, watcher: Watcher) -> None:
         say(f"Waiting for the next save of {answer.path}.")
 
 
-def _versions(path: Path, watcher: Watcher) -> Iterator[bytes]:
+def _watch_file_versions(path: Path, watcher: Watcher) -> Iterator[bytes]:
     """Yield a file's current content, and then its new content after each change.
 
     If the file is missing or unreadable, print that once and keep watching.
@@ -92,7 +92,7 @@ def _versions(path: Path, watcher: Watcher) -> Iterator[bytes]:
     misses = 0  # how many times in a row the file couldn't be read
     for _ in watcher(path):  # it yields whenever the file may have changed
         try:
-            text = read_when_stable(path, latest, LARGEST_ANSWER_BYTES)  # None if the file is missing
+            text = read_when_stable(path, latest, MAX_ANSWER_BYTES)  # None if the file is missing
         except OSError as problem:
             text = None
             if misses == 0:
@@ -108,12 +108,12 @@ def _versions(path: Path, watcher: Watcher) -> Iterator[bytes]:
                 yield text
 
 
-def _offer_next(done: Exercise) -> Exercise | None:
+def _offer_next_exercise(done: Exercise) -> Exercise | None:
     """Ask whether to continue with the next unfinished exercise, and if so, start and return it.
 
     Return None if the learner declines, or if no exercise is left.
     """
-    offer = after_pass(Progress.read(workplace()), done)
+    offer = after_pass(Progress.read(find_relative_work_folder()), done)
     if not offer.exercise:
         if offer.closing_words:
             show([Line(), Line(offer.closing_words, "good")])
@@ -132,5 +132,5 @@ def _offer_next(done: Exercise) -> Exercise | None:
     if not should_continue:
         say(f"Later: {jobkit()} start {next_exercise.as_argument}")
         return None
-    say(f"Watching {begin(next_exercise).path} now.")
+    say(f"Watching {begin_exercise(next_exercise).path} now.")
     return next_exercise

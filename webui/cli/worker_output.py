@@ -33,9 +33,9 @@ def protect_streams() -> None:
 
     # Any other stream than Python's original is one of those new ones, or a test's.
     if sys.stdout is sys.__stdout__:
-        _protect(sys.stdout)
+        _protect_stream(sys.stdout)
     if sys.stderr is sys.__stderr__:
-        _protect(sys.stderr)
+        _protect_stream(sys.stderr)
 
 
 def _is_open(descriptor: int) -> bool:
@@ -51,11 +51,11 @@ def _new_protected_stream(descriptor: int, name: str) -> TextIO:
     file = io.FileIO(descriptor, "w", closefd=False)
     file.name = name
     stream = io.TextIOWrapper(file, "utf-8", "backslashreplace")
-    _protect(stream)
+    _protect_stream(stream)
     return stream
 
 
-def _protect(stream: Any) -> None:
+def _protect_stream(stream: Any) -> None:
     """Patch a stream, so that it ignores write errors and stays open when a handler closes it.
 
     A text stream has three layers: the stream writes to its buffer, and that to the file. This replaces methods
@@ -71,13 +71,15 @@ def _protect(stream: Any) -> None:
                 return int(written)
         return memoryview(data).nbytes  # as if all was written, or the buffer would try again
 
-    def only_flush() -> None:
+    def flush_instead_of_close() -> None:
         with suppress(ValueError):  # somebody has detached its buffer
             stream.flush()
 
     file.write = write_or_drop
-    stream.close = only_flush
-    buffer.close = only_flush  # a handler's own `TextIOWrapper` around it calls this when it's collected
+    stream.close = flush_instead_of_close
+    buffer.close = (
+        flush_instead_of_close  # a handler's own `TextIOWrapper` around it calls this when it's collected
+    )
 
 
 def replace_broken_streams() -> None:

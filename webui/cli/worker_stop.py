@@ -13,13 +13,13 @@ from time import monotonic
 from jobqueue.worker import Worker
 from webui.cli.worker_log import WorkerLog
 
-ECHO_SECONDS = 0.1
+DUPLICATE_CTRL_C_SECONDS = 0.1
 """A Ctrl-C this soon after the first is a duplicate, which a parent process such as `timeout` has forwarded."""
 
-MOST_NAMED = 10
+MAX_NAMED_JOBS = 10
 
 
-class WorkerStop:
+class StopSignalHandler:
     """Handles a worker's stop signals.
 
     A background thread writes the log lines, because a signal handler can't safely take a lock.
@@ -40,7 +40,7 @@ class WorkerStop:
                 return
         elif self._first_ctrl_c_at is None:
             self._first_ctrl_c_at = monotonic()
-        elif self._is_cut_short or monotonic() < self._first_ctrl_c_at + ECHO_SECONDS:
+        elif self._is_cut_short or monotonic() < self._first_ctrl_c_at + DUPLICATE_CTRL_C_SECONDS:
             return
         else:
             self._is_cut_short = True
@@ -50,34 +50,34 @@ class WorkerStop:
         self._changes.put(None)
 
     @contextmanager
-    def announcing(self) -> Iterator[None]:
+    def log_signals_in_background(self) -> Iterator[None]:
         """Log the effect of each stop signal from a background thread, for the duration of the `with` block."""
         has_ended = threading.Event()
 
-        def announce() -> None:
+        def log_stop_progress() -> None:
             while not has_ended.is_set():
                 self._changes.get()
                 if self._is_cut_short:
                     self._log.say("stopping now: the second Ctrl-C has ended the grace period")
                     return
                 # Ask for a second Ctrl-C only once it would count.
-                if not has_ended.wait(ECHO_SECONDS):
-                    self._say_what_it_waits_for()
+                if not has_ended.wait(DUPLICATE_CTRL_C_SECONDS):
+                    self._log_unfinished_jobs()
 
-        threading.Thread(target=announce, name="stop", daemon=True).start()
+        threading.Thread(target=log_stop_progress, name="stop", daemon=True).start()
         try:
             yield
         finally:
             has_ended.set()
             self._changes.put(None)
 
-    def _say_what_it_waits_for(self) -> None:
+    def _log_unfinished_jobs(self) -> None:
         leases, millis = self._worker.waiting_for()
         if not leases or not millis:
             return
-        jobs = ", ".join(f"{lease.job_id} ({lease.type})" for lease in leases[:MOST_NAMED])
-        if len(leases) > MOST_NAMED:
-            jobs += f" and {len(leases) - MOST_NAMED} more"
+        jobs = ", ".join(f"{lease.job_id} ({lease.type})" for lease in leases[:MAX_NAMED_JOBS])
+        if len(leases) > MAX_NAMED_JOBS:
+            jobs += f" and {len(leases) - MAX_NAMED_JOBS} more"
         how_often = "twice" if self._first_ctrl_c_at is None else "again"
         self._log.say(
             f"stopping: waiting up to {millis / 1000:.1f} s for {jobs}; press Ctrl-C {how_often} to stop now"

@@ -3,18 +3,18 @@
 The user's handlers often configure Python's logging when they're imported. `dictConfig`, which Django's
 `LOGGING` uses, disables the loggers that it doesn't name, or sends them to a file. A failing job would then
 leave no trace in the worker's output. Adding a log handler doesn't help, because a disabled logger calls none.
-So `keep_warnings` changes the class of the library's loggers.
+So `ensure_warnings_are_printed` changes the class of the library's loggers.
 """
 
 import logging
 import sys
 from collections.abc import Iterator
 
-from webui.cli.backlog import print_log_line, timestamp
-from webui.cli.terminal import PlainFormatter
+from webui.cli.backlog import format_timestamp, print_log_line
+from webui.cli.terminal import EscapingFormatter
 
 
-def keep_warnings() -> None:
+def ensure_warnings_are_printed() -> None:
     """Make the existing `jobqueue` loggers print their warnings, however logging is configured.
 
     Call this again after new loggers have been created.
@@ -37,15 +37,15 @@ class _WarningLogger(logging.Logger):
     def handle(self, record: logging.LogRecord) -> None:
         """Pass a record to the application's log handlers, and print a warning that none of them prints."""
         is_wanted_by_application = super().isEnabledFor(record.levelno)
-        handlers = list(self._handlers_for(record)) if is_wanted_by_application else []
+        handlers = list(self._list_emitting_handlers(record)) if is_wanted_by_application else []
         if handlers:
             super().handle(record)
 
         is_printed = any(getattr(handler, "stream", None) in (sys.stdout, sys.stderr) for handler in handlers)
         if record.levelno >= logging.WARNING and not is_printed:
-            print_log_line(f"{timestamp()} {PlainFormatter().format(record)}", sys.stderr)
+            print_log_line(f"{format_timestamp()} {EscapingFormatter().format(record)}", sys.stderr)
 
-    def _handlers_for(self, record: logging.LogRecord) -> Iterator[logging.Handler]:
+    def _list_emitting_handlers(self, record: logging.LogRecord) -> Iterator[logging.Handler]:
         """Yield the handlers of this logger and its ancestors that would emit the record."""
         logger: logging.Logger | None = self
         while logger is not None:

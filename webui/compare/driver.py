@@ -16,8 +16,8 @@ from pathlib import Path
 
 from jobqueue.installation import install_command
 from webui.compare import journal
-from webui.compare.job import AT_THE_EFFECT
-from webui.compare.outcome import Line, Run
+from webui.compare.job import READY_TO_FREEZE_FILE
+from webui.compare.outcome import Run, RunEvent
 from webui.compare.processes import Processes
 from webui.compare.systems import ATTEMPTS, SYSTEMS, Settings
 
@@ -33,7 +33,7 @@ _KILL_AFTER_MILLIS = 300
 Progress = Callable[[str], None]
 
 
-def why_not_live(system: str) -> str:
+def describe_why_cannot_run(system: str) -> str:
     """Return why a queue system can't run on this machine, or "" if it can."""
     if os.environ.get("JOBKIT_COMPARE") == "recorded":
         return "Live runs are switched off here."
@@ -47,10 +47,10 @@ def why_not_live(system: str) -> str:
     return ""
 
 
-def play(system: str, story: str, settings: Settings, progress: Progress = lambda _: None) -> Run:
+def run_experiment(system: str, story: str, settings: Settings, progress: Progress = lambda _: None) -> Run:
     """Run one failure experiment on a system, and return the run. `progress` gets a line for each event."""
     with tempfile.TemporaryDirectory(prefix="jobkit-compare-", ignore_cleanup_errors=True) as folder:
-        driver = Driver(Path(folder), system, story, settings)
+        driver = ExperimentDriver(Path(folder), system, story, settings)
         try:
             progress(f"Starting {SYSTEMS[system].title} with two workers ...")
             driver.start()
@@ -59,12 +59,12 @@ def play(system: str, story: str, settings: Settings, progress: Progress = lambd
             driver.processes.end_all()
 
 
-def _with_version(package: str) -> str:
+def _format_package_version(package: str) -> str:
     # Recordings ship with the kit, so its own version number would be stale after each release.
     return "this kit" if package == "jobkit" else f"{package} {version(package)}"
 
 
-class Driver:
+class ExperimentDriver:
     """Starts the processes of one experiment, and kills, freezes or restarts the workers A and B."""
 
     def __init__(self, folder: Path, system: str, story: str, settings: Settings) -> None:
@@ -74,17 +74,17 @@ class Driver:
         self._story = story
         self._settings = settings
         self._broker_url = ""
-        self._versions = [_with_version(package) for package in SYSTEMS[system].packages]
+        self._versions = [_format_package_version(package) for package in SYSTEMS[system].packages]
 
     def start(self) -> None:
         """Start the broker, the producer and the workers, and let the producer submit the job."""
         if broker := SYSTEMS[self._system].broker:
-            self._spawn("broker", role="broker", name=broker)
+            self._start_process("broker", role="broker", name=broker)
             self._broker_url, server = self.processes.wait_for("broker", "ready")
             if server:
                 self._versions.append(server)
         for who, role in {"producer": "producer", "A": "worker", "B": "worker"}.items():
-            self._spawn(who, role, self._system)
+            self._start_process(who, role, self._system)
         for who in ("producer", "A", "B"):
             self.processes.wait_for(who, "ready")
         self.processes.signal_process("producer", signal.SIGUSR1)  # process.py waits for this to submit
@@ -94,13 +94,13 @@ class Driver:
         """Inject the experiment's faults and report each event to `progress`. Return the run when it's over."""
         reported = 0
         while True:
-            run = self._run_so_far()
+            run = self._read_run_so_far()
             for line in run.lines[reported:]:
                 progress(run.sentence(line))
             reported = len(run.lines)
             if self._is_over(run):
                 return run
-            self._supervise()
+            self._restart_poisoned_workers()
             self._inject_due_fault(run)
             time.sleep(0.05)
 
@@ -113,26 +113,26 @@ class Driver:
         frozen = run.of_kind("frozen")
         is_mid_job = run.millis >= starts[0].at + _KILL_AFTER_MILLIS
         if self._story == "crash" and not run.of_kind("killed") and is_mid_job:
-            self._inject(victim, signal.SIGKILL, "killed")
-        elif not frozen and (self._folder / AT_THE_EFFECT).exists():  # only in the zombie experiment
-            self._inject(victim, signal.SIGSTOP, "frozen")
+            self._inject_fault(victim, signal.SIGKILL, "killed")
+        elif not frozen and (self._folder / READY_TO_FREEZE_FILE).exists():  # only in the zombie experiment
+            self._inject_fault(victim, signal.SIGSTOP, "frozen")
         elif frozen and not run.of_kind("thawed"):
             other_has_finished = run.of_kind("effect") and not run.status.is_kept
             nobody_took_over = len(starts) == 1 and run.millis > frozen[0].at + _FROZEN_SECONDS * 1000
             if other_has_finished or nobody_took_over:
-                self._inject(victim, signal.SIGCONT, "thawed")
+                self._inject_fault(victim, signal.SIGCONT, "thawed")
 
-    def _supervise(self) -> None:
+    def _restart_poisoned_workers(self) -> None:
         """Restart the workers that the poison job killed. Raise `RunFailedError` if another process exits."""
-        for who in self.processes.exited():
-            kinds = {line.kind for line in self._run_so_far().lines if line.who == who}
+        for who in self.processes.list_exited():
+            kinds = {line.kind for line in self._read_run_so_far().lines if line.who == who}
             if "killed" in kinds:  # by the driver, in the crash experiment: it stays dead
                 continue
             if "dies" not in kinds:  # the poison job records this just before it kills its process
-                raise self.processes.failure(who, "ended by itself")
+                raise self.processes.build_failure_error(who, "ended by itself")
             self.processes.end(who)
-            seen = len(journal.read(self._folder))
-            self._spawn(who, "worker", self._system)
+            seen = len(journal.read_entries(self._folder))
+            self._start_process(who, "worker", self._system)
             # On a busy machine this takes long. `_is_over` counts from "ready", so that time is left out.
             self.processes.wait_for(who, "ready", after=seen)
 
@@ -142,7 +142,7 @@ class Driver:
         It ends when the time is up, when the poison job has been retried too often, or when the job has ended
         and nothing more happens.
         """
-        entries = journal.read(self._folder)
+        entries = journal.read_entries(self._folder)
         since = max(entry.at for entry in entries if entry.kind in {"submit", "dies", "ready"})
         is_time_up = time.time() > since + WATCH_SECONDS
         loops = len(run.of_kind("dies")) > ATTEMPTS + 1
@@ -152,20 +152,22 @@ class Driver:
         is_quiet = run.millis > run.lines[-1].at + _QUIET_SECONDS * 1000
         return bool(has_ended and is_quiet and all(bar.outcome != "running" for bar in run.timeline().bars))
 
-    def _run_so_far(self) -> Run:
+    def _read_run_so_far(self) -> Run:
         """Read the journal, and return the run so far, with times counted from the submit."""
-        entries = [entry for entry in journal.read(self._folder) if entry.kind != "ready"]
+        entries = [entry for entry in journal.read_entries(self._folder) if entry.kind != "ready"]
         entries.sort(key=lambda entry: entry.at)
         begin = entries[0].at
-        lines = tuple(Line(round((at - begin) * 1000), who, kind, detail) for at, who, kind, detail in entries)
+        lines = tuple(
+            RunEvent(round((at - begin) * 1000), who, kind, detail) for at, who, kind, detail in entries
+        )
         millis = round((time.time() - begin) * 1000)
         return Run(self._system, self._story, self._settings, ", ".join(self._versions), millis, lines)
 
-    def _spawn(self, who: str, role: str, name: str) -> None:
+    def _start_process(self, who: str, role: str, name: str) -> None:
         experiment = {"story": self._story, "broker": self._broker_url, "settings": self._settings}
         self.processes.start(who, role, name, experiment)
 
-    def _inject(self, who: str, signal_number: int, kind: journal.EntryKind) -> None:
+    def _inject_fault(self, who: str, signal_number: int, kind: journal.EntryKind) -> None:
         """Record a fault in the journal, and then send the signal to the worker."""
-        journal.append(self._folder, who, kind)
+        journal.append_entry(self._folder, who, kind)
         self.processes.signal_tree(who, signal_number)

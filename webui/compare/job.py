@@ -22,13 +22,13 @@ from typing import Any, NamedTuple
 from webui.compare import journal
 from webui.compare.systems import LONG_SECONDS
 
-AT_THE_EFFECT = "at-the-effect"
+READY_TO_FREEZE_FILE = "at-the-effect"
 """A file that the zombie creates when it's ready to be frozen."""
-_GIVEN: dict[str, Any] = json.loads(os.environ.get("JOBKIT_RUN", "{}"))
-WHO: str = _GIVEN.get("who", "")
-STORY: str = _GIVEN.get("story", "")
-BROKER: str = _GIVEN.get("broker", "")
-SETTINGS: dict[str, Any] = _GIVEN.get("settings", {})
+_RUN_CONFIG: dict[str, Any] = json.loads(os.environ.get("JOBKIT_RUN", "{}"))
+WHO: str = _RUN_CONFIG.get("who", "")
+STORY: str = _RUN_CONFIG.get("story", "")
+BROKER: str = _RUN_CONFIG.get("broker", "")
+SETTINGS: dict[str, Any] = _RUN_CONFIG.get("settings", {})
 
 
 class Status(NamedTuple):
@@ -49,7 +49,7 @@ class Status(NamedTuple):
 
 def note(kind: journal.EntryKind, detail: object = None) -> None:
     """Append an entry to the experiment's journal, with this process's name."""
-    journal.append(Path(), WHO, kind, detail)
+    journal.append_entry(Path(), WHO, kind, detail)
 
 
 def work(should_stop: Callable[[], bool] = lambda: False) -> str:
@@ -82,8 +82,8 @@ def work(should_stop: Callable[[], bool] = lambda: False) -> str:
 def _wait_to_be_frozen() -> None:
     """In the first attempt, block just before the effect until the driver has frozen and woken this worker."""
     try:
-        Path(AT_THE_EFFECT).touch(exist_ok=False)  # only the first attempt can create it
+        Path(READY_TO_FREEZE_FILE).touch(exist_ok=False)  # only the first attempt can create it
     except FileExistsError:
         return
-    while not any(entry.kind == "thawed" for entry in journal.read(Path())):
+    while not any(entry.kind == "thawed" for entry in journal.read_entries(Path())):
         time.sleep(0.02)

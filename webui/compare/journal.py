@@ -17,7 +17,7 @@ EntryKind = Literal[
 ]
 
 
-class Entry(NamedTuple):
+class JournalEntry(NamedTuple):
     """One line of the journal.
 
     `at` is in seconds since 1970, `who` names the process, and `kind` says what happened.
@@ -29,17 +29,17 @@ class Entry(NamedTuple):
     detail: Any
 
 
-def append(folder: Path, who: str, kind: EntryKind, detail: object = None) -> None:
+def append_entry(folder: Path, who: str, kind: EntryKind, detail: object = None) -> None:
     """Append an entry with the current time to the journal in `folder`."""
     with (folder / JOURNAL).open("a", encoding="utf-8") as journal:
-        journal.write(json.dumps(Entry(time.time(), who, kind, detail)) + "\n")
+        journal.write(json.dumps(JournalEntry(time.time(), who, kind, detail)) + "\n")
 
 
-def read(folder: Path) -> list[Entry]:
+def read_entries(folder: Path) -> list[JournalEntry]:
     """Return the journal's entries so far, in the order in which they were written."""
     try:
         content = (folder / JOURNAL).read_bytes()
     except FileNotFoundError:
         return []
     *whole_lines, _unfinished = content.split(b"\n")  # a process may be writing the last one
-    return [Entry(*json.loads(line)) for line in whole_lines]
+    return [JournalEntry(*json.loads(line)) for line in whole_lines]

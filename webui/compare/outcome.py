@@ -1,7 +1,8 @@
 """Interprets an experiment's journal: its outcome, a summary, a sentence per line, and a timeline.
 
-A line's `kind` is a key of `_WORDS`, or "status". The effect is what the job exists to do, such as sending an
-invoice; here it's only a line in the journal. A zombie is a worker that wakes up after it has lost its job.
+A line's `kind` is a key of `_SENTENCE_TEMPLATES`, or "status". The effect is what the job exists to do, such as
+sending an invoice; here it's only a line in the journal. A zombie is a worker that wakes up after it has lost
+its job.
 """
 
 from dataclasses import dataclass, replace
@@ -30,7 +31,7 @@ OUTCOMES = {
     NEVER: "the system has the job, but no worker gets it",
 }
 
-_WORDS = {
+_SENTENCE_TEMPLATES = {
     "submit": "the job is submitted",
     "start": "{who} starts the job",
     "effect": "{who} sends the invoice, and returns",
@@ -40,11 +41,11 @@ _WORDS = {
     "frozen": "{who} freezes",
     "thawed": "{who} wakes up",
 }
-_ENDINGS = {"effect": "succeeded", "stops": "failed", "dies": "failed", "killed": "failed"}
+_BAR_OUTCOMES = {"effect": "succeeded", "stops": "failed", "dies": "failed", "killed": "failed"}
 """The kinds of line that end a worker's bar on the timeline, each with the bar's outcome."""
 
 
-class Line(NamedTuple):
+class RunEvent(NamedTuple):
     """One line of a journal.
 
     Attributes:
@@ -76,10 +77,10 @@ class Run:
     settings: Settings
     versions: str
     millis: int
-    lines: tuple[Line, ...]
+    lines: tuple[RunEvent, ...]
     why_recorded: str = ""
 
-    def of_kind(self, kind: EntryKind) -> list[Line]:
+    def of_kind(self, kind: EntryKind) -> list[RunEvent]:
         """Return the journal lines of one kind, such as "start" or "effect"."""
         return [line for line in self.lines if line.kind == kind]
 
@@ -102,7 +103,7 @@ class Run:
         return STUCK if starts else NEVER
 
     @property
-    def kept_result(self) -> str:
+    def stored_result_owner(self) -> str:
         """Which worker's result the system stored, if both a zombie and another worker ran the job.
 
         It's "the zombie's" or "the new holder's", and "" in any other case.
@@ -116,7 +117,7 @@ class Run:
     @property
     def brief(self) -> str:
         """The outcome as a table cell, with an asterisk if the system stored the zombie's result."""
-        return f"{self.outcome} *" if self.kept_result == "the zombie's" else self.outcome
+        return f"{self.outcome} *" if self.stored_result_owner == "the zombie's" else self.outcome
 
     @property
     def title(self) -> str:
@@ -136,13 +137,13 @@ class Run:
         starts = len(self.of_kind("start"))
         effects = len(self.of_kind("effect"))
         counts = f"{plural(starts, 'start')} and {plural(effects, 'effect')}"
-        kept = f" It keeps {self.kept_result} result." if self.kept_result else ""
+        kept = f" It keeps {self.stored_result_owner} result." if self.stored_result_owner else ""
         return (
             f"{self.outcome.capitalize()}: {OUTCOMES[self.outcome]}. {counts} in {self.millis / 1000:.0f} s. "
             f"{SYSTEMS[self.system].title} says: {self.status.word}.{kept}"
         )
 
-    def sentence(self, line: Line) -> str:
+    def sentence(self, line: RunEvent) -> str:
         """Describe one line of the journal as a sentence that begins with its time."""
         if line.kind == "status":
             status = Status(*line.detail)
@@ -150,7 +151,7 @@ class Run:
             gone = "" if status.is_kept else "; the job has left the queue"
             text = f"{SYSTEMS[self.system].title} says: {status.word}{result}{gone}"
         else:
-            text = _WORDS[line.kind].format(who=line.who, detail=line.detail)
+            text = _SENTENCE_TEMPLATES[line.kind].format(who=line.who, detail=line.detail)
         return f"{line.at / 1000:5.1f} s  {text}"
 
     def timeline(self) -> Timeline:
@@ -170,9 +171,9 @@ class Run:
             elif kind == "frozen":
                 thawed = next((line.at for line in self.of_kind("thawed")), self.millis)
                 rests.append(Rest(who, at, thawed, "frozen"))
-            elif kind in _ENDINGS:
+            elif kind in _BAR_OUTCOMES:
                 last = max(number for number, bar in enumerate(bars) if bar.worker == who)
-                bars[last] = replace(bars[last], end=at, outcome=_ENDINGS[kind])
+                bars[last] = replace(bars[last], end=at, outcome=_BAR_OUTCOMES[kind])
                 if kind != "stops":
                     marks.append(Mark(who, at, "effect" if kind == "effect" else "crashed", "job"))
         return Timeline(

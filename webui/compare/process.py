@@ -43,14 +43,14 @@ def main(role: str, name: str) -> None:
     """Run this process as a broker, a producer or a worker, until the driver ends it."""
     if role == "producer":
         signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGUSR1})  # first, so that threads inherit it
-    threading.Thread(target=_end_with_the_driver, daemon=True).start()
+    threading.Thread(target=_exit_when_driver_exits, daemon=True).start()
     if role == "broker":
         serve = _serve_redis if name == "redis" else _serve_moto
         serve()
         return
     adapter: Adapter = import_module(f"webui.compare.adapters.on_{name}")
     if role == "producer":
-        _produce(adapter)
+        _run_producer(adapter)
     else:
         adapter.run_worker()
 
@@ -81,7 +81,7 @@ def _serve_moto() -> None:
     threading.Event().wait()
 
 
-def _produce(adapter: Adapter) -> None:
+def _run_producer(adapter: Adapter) -> None:
     """Submit the job on the driver's signal, then write each change of its status to the journal."""
     job.note("ready")
     signal.sigwait({signal.SIGUSR1})
@@ -96,7 +96,7 @@ def _produce(adapter: Adapter) -> None:
         time.sleep(0.25)
 
 
-def _end_with_the_driver() -> None:
+def _exit_when_driver_exits() -> None:
     """Kill this process's group when the driver's pipe closes, even if the driver was killed."""
     os.read(0, 1)
     os.killpg(os.getpid(), signal.SIGKILL)

@@ -17,8 +17,16 @@ from typing import Any
 from jobqueue.installation import module_command
 from webui.compare import journal
 
-_START_SECONDS = 90
-_ENVIRONMENT = ("PATH", "PYTHONPATH", "PYTHONHOME", "LANG", "LC_ALL", "LD_LIBRARY_PATH", "DYLD_LIBRARY_PATH")
+_START_TIMEOUT_SECONDS = 90
+_INHERITED_VARIABLES = (
+    "PATH",
+    "PYTHONPATH",
+    "PYTHONHOME",
+    "LANG",
+    "LC_ALL",
+    "LD_LIBRARY_PATH",
+    "DYLD_LIBRARY_PATH",
+)
 """The only environment variables that the processes inherit: CELERY_BROKER_URL could point to production."""
 
 
@@ -39,7 +47,7 @@ class Processes:
 
         process.py explains `role` and `name`, and job.py reads `experiment`.
         """
-        environment = {key: os.environ[key] for key in _ENVIRONMENT if key in os.environ} | {
+        environment = {key: os.environ[key] for key in _INHERITED_VARIABLES if key in os.environ} | {
             "JOBKIT_RUN": json.dumps({"who": who, **experiment}),
             "HOME": str(self._folder),
             "AWS_EC2_METADATA_DISABLED": "true",
@@ -62,16 +70,16 @@ class Processes:
 
         The journal's first `after` entries are ignored.
         """
-        until = time.monotonic() + _START_SECONDS
+        until = time.monotonic() + _START_TIMEOUT_SECONDS
         while True:
-            for entry in journal.read(self._folder)[after:]:
+            for entry in journal.read_entries(self._folder)[after:]:
                 if entry.who == who and entry.kind == kind:
                     return entry.detail
             if self._by_name[who].poll() is not None or time.monotonic() > until:
-                raise self.failure(who, "didn't start")
+                raise self.build_failure_error(who, "didn't start")
             time.sleep(0.05)
 
-    def failure(self, who: str, what: str) -> RunFailedError:
+    def build_failure_error(self, who: str, what: str) -> RunFailedError:
         """Build the error for a failed process, including the last line of its output.
 
         `what` says what went wrong, such as "didn't start".
@@ -80,7 +88,7 @@ class Processes:
         last = log.rpartition("\n")[2] or "nothing"
         return RunFailedError(f"{self._title}'s process {who!r} {what}. Its last line: {last}")
 
-    def exited(self) -> list[str]:
+    def list_exited(self) -> list[str]:
         """Return the names of the processes that are no longer running."""
         return [who for who, process in self._by_name.items() if process.poll() is not None]
 

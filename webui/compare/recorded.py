@@ -11,8 +11,8 @@ from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
-from webui.compare.driver import Progress, play, why_not_live
-from webui.compare.outcome import Line, Run
+from webui.compare.driver import Progress, describe_why_cannot_run, run_experiment
+from webui.compare.outcome import Run, RunEvent
 from webui.compare.systems import STORIES, SYSTEMS, Settings, find
 
 RECORDED = Path(__file__).with_name("recorded.jsonl")
@@ -32,11 +32,11 @@ def recorded_runs() -> tuple[Run, ...]:
     runs = []
     for row in RECORDED.read_text(encoding="utf-8").splitlines():
         system, story, settings, versions, millis, lines = json.loads(row)
-        runs.append(Run(system, story, settings, versions, millis, tuple(Line(*line) for line in lines)))
+        runs.append(Run(system, story, settings, versions, millis, tuple(RunEvent(*line) for line in lines)))
     return tuple(runs)
 
 
-def save(runs: Iterable[Run]) -> None:
+def save_recorded_runs(runs: Iterable[Run]) -> None:
     """Overwrite recorded.jsonl with these runs."""
     rows = []
     for run in runs:
@@ -66,8 +66,8 @@ def live_or_recorded(system: str, story: str, changes: Settings, *, safer: bool,
     """
     find("experiment", story, STORIES)
     settings = find("system", system, SYSTEMS).settings(changes, safer=safer)
-    why = why_not_live(system)
-    return recorded(system, story, settings, why) if why else play(system, story, settings, progress)
+    why = describe_why_cannot_run(system)
+    return recorded(system, story, settings, why) if why else run_experiment(system, story, settings, progress)
 
 
 def table() -> dict[str, list[Run]]:

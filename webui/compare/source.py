@@ -5,9 +5,9 @@ from pathlib import Path
 
 from webui.compare.systems import SYSTEMS, find
 
-_TASK_OF = {"rq": "submit", "sqs": "run_worker"}
+_TASK_FUNCTION_NAMES = {"rq": "submit", "sqs": "run_worker"}
 """The adapter function to show for RQ and SQS, which have no task function named `invoice`."""
-_WORK = "# work(), in webui/compare/job.py, sleeps for a second or more, and then notes its effect."
+_WORK_COMMENT = "# work(), in webui/compare/job.py, sleeps for a second or more, and then notes its effect."
 
 
 def task_source(system: str) -> str:
@@ -16,6 +16,8 @@ def task_source(system: str) -> str:
     name = f"adapters/on_{system}.py"
     source = (Path(__file__).parent / name).read_text(encoding="utf-8")
     functions = {node.name: node for node in ast.parse(source).body if isinstance(node, ast.FunctionDef)}
-    task = functions[_TASK_OF.get(system, "invoice")]
+    task = functions[_TASK_FUNCTION_NAMES.get(system, "invoice")]
     first = min([task.lineno, *(node.lineno for node in task.decorator_list)])
-    return "\n".join([f"# webui/compare/{name}", *source.splitlines()[first - 1 : task.end_lineno], _WORK])
+    return "\n".join(
+        [f"# webui/compare/{name}", *source.splitlines()[first - 1 : task.end_lineno], _WORK_COMMENT]
+    )

@@ -22,12 +22,12 @@ from flask import Response, abort, after_this_request, current_app, g, request, 
 
 from exercises.course import FIRST_HOUR, CoursePath, Idea
 from exercises.grader import ExerciseError
-from exercises.grader.progress.mission_wins import note_win
+from exercises.grader.progress.mission_wins import record_win
 from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.missions import MISSIONS
-from webui.jupyter.proxy import LESSONS_VARIABLE, SIGNED_IN_VARIABLE, running_lesson
+from webui.jupyter.proxy import LESSONS_VARIABLE, SIGNED_IN_VARIABLE, build_jupyter_lesson_url
 
 WINS_COOKIE = "won"
 COURSE_COOKIE = "course"
@@ -35,14 +35,14 @@ CHOICE_COOKIE = "chose_path"
 """Set once a path is chosen. The first path is the default, so the progress alone can't show that choice."""
 READ_COOKIE = "read_here"
 """Set while the learner prefers pages to notebooks. Its value is their last finished lesson at that time."""
-_A_YEAR = 365 * 86_400
+_YEAR_SECONDS = 365 * 86_400
 _MOVE_COUNT = re.compile(r"[1-9][0-9]{0,2}")
-_MOST_BYTES = 20_000
+_MAX_DECOMPRESSED_BYTES = 20_000
 """How far the course's cookie is decompressed. Anybody can send one, and a small one could expand hugely."""
 _writing = Lock()
 
 
-def is_shared() -> bool:
+def is_shared_board() -> bool:
     """Return whether this board serves many people, and so has no work folder with answers or progress."""
     return current_app.config["WORK_FOLDER"] is None
 
@@ -51,22 +51,22 @@ def notebook_address(name: str) -> str:
     """Return the URL that opens an exercise's or a lesson's notebook in Jupyter; "" if there is none."""
     lessons = current_app.config["LESSONS_FOLDER"]
     is_missing = lessons is not None and not (lessons / f"{name}.ipynb").exists()
-    return "" if is_shared() or is_missing else running_lesson(name)
+    return "" if is_shared_board() or is_missing else build_jupyter_lesson_url(name)
 
 
-def progress() -> Progress:
+def load_progress() -> Progress:
     """Return the current learner's progress."""
-    if is_shared():
-        return Progress(Path(), missions=_cookie_wins(), course=_cookie_course())
+    if is_shared_board():
+        return Progress(Path(), missions=_read_wins_cookie(), course=_read_course_cookie())
     saved = Progress.read(Path(current_app.config["WORK_FOLDER"]))
     if g.get("has_old_cookies"):
-        saved.course.take_in(_cookie_course())
-        for name, moves in _cookie_wins().items():
-            note_win(saved.missions, name, moves)
+        saved.course.merge(_read_course_cookie())
+        for name, moves in _read_wins_cookie().items():
+            record_win(saved.missions, name, moves)
     return saved
 
 
-def carry_cookies_over() -> None:
+def migrate_cookie_progress() -> None:
     """Merge in the progress that a shared board at the same address has left in cookies.
 
     A POST request also saves that progress to the file, and deletes the cookies.
@@ -76,7 +76,7 @@ def carry_cookies_over() -> None:
         return
     try:
         with _writing:
-            progress().write()
+            load_progress().write()
     except (ExerciseError, OSError):
         return  # the cookies stay
     g.has_old_cookies = False
@@ -84,40 +84,40 @@ def carry_cookies_over() -> None:
         _set_cookie(name, "", seconds=0)
 
 
-def ahead(after: Idea | None = None) -> Outlook:
+def build_outlook(after: Idea | None = None) -> Outlook:
     """Return the current learner's next steps, as seen from the course map or the end of the lesson `after`."""
-    return outlook(progress(), after, sees_answers=not is_shared(), can_pay=True)
+    return outlook(load_progress(), after, sees_answers=not is_shared_board(), can_pay=True)
 
 
-def chosen_path() -> CoursePath | None:
+def find_chosen_path() -> CoursePath | None:
     """Return the current learner's path; None if they have never chosen one."""
-    standing = progress().course
+    standing = load_progress().course
     has_chosen = standing.path != FIRST_HOUR or CHOICE_COOKIE in request.cookies
     return standing.chosen if has_chosen else None
 
 
 def choose_path(name: str) -> None:
     """Save the current learner's choice of a path."""
-    with changing("Your path") as current:
+    with edit_progress("Your path") as current:
         current.course.path = name
     _set_cookie(CHOICE_COOKIE, "yes")
 
 
 def finish_lesson(idea: Idea) -> None:
     """Save that the current learner has finished a lesson on its page."""
-    with changing(f"Lesson {idea.number}") as current:
+    with edit_progress(f"Lesson {idea.number}") as current:
         current.course.note_finished(idea.number)
-    choose_pages(prefers_pages=True)
+    save_page_preference(prefers_pages=True)
 
 
-def choose_pages(*, prefers_pages: bool) -> None:
+def save_page_preference(*, prefers_pages: bool) -> None:
     """Remember whether this browser's links open lessons as pages, or as notebooks."""
-    if not is_shared():
-        _set_cookie(READ_COOKIE, _last_finished(), seconds=_A_YEAR if prefers_pages else 0)
+    if not is_shared_board():
+        _set_cookie(READ_COOKIE, _get_last_finished_lesson(), seconds=_YEAR_SECONDS if prefers_pages else 0)
 
 
-def _last_finished() -> str:
-    finished = progress().course.finished
+def _get_last_finished_lesson() -> str:
+    finished = load_progress().course.finished
     return finished[-1] if finished else "none"
 
 
@@ -126,7 +126,7 @@ def can_open_notebooks() -> bool:
 
     Jupyter must be running, the browser must be signed in to it, and the board must not be shared.
     """
-    if is_shared() or not os.environ.get(LESSONS_VARIABLE):
+    if is_shared_board() or not os.environ.get(LESSONS_VARIABLE):
         return False
     # Without this variable, the board is behind Jupyter, which lets only a signed-in browser through.
     proof = os.environ.get(SIGNED_IN_VARIABLE)
@@ -140,7 +140,7 @@ def prefers_notebooks() -> bool:
     """
     if not can_open_notebooks():
         return False
-    return READ_COOKIE not in request.cookies or request.cookies[READ_COOKIE] != _last_finished()
+    return READ_COOKIE not in request.cookies or request.cookies[READ_COOKIE] != _get_last_finished_lesson()
 
 
 def lesson_address(name: str) -> str:
@@ -161,7 +161,7 @@ def other_lesson_address(name: str) -> str:
 
 
 @contextmanager
-def changing(requested_change: str = "") -> Iterator[Progress]:
+def edit_progress(requested_change: str = "") -> Iterator[Progress]:
     """Yield the current learner's progress, and save it afterwards if the block has changed it.
 
     Args:
@@ -169,18 +169,18 @@ def changing(requested_change: str = "") -> Iterator[Progress]:
             can't be saved, the request fails and says so. For a guess and the like, that is only logged.
     """
     with _writing:  # a page reports a guess and the story's end at nearly the same time
-        current = progress()
-        before = json.dumps(current.packed())
+        current = load_progress()
+        before = json.dumps(current.to_json_values())
         yield current
-        if json.dumps(current.packed()) == before:
+        if json.dumps(current.to_json_values()) == before:
             return
-        if is_shared():
-            _set_cookies(current)
+        if is_shared_board():
+            _set_progress_cookies(current)
         else:
-            _write_file(current, requested_change)
+            _write_progress_file(current, requested_change)
 
 
-def _write_file(current: Progress, requested_change: str) -> None:
+def _write_progress_file(current: Progress, requested_change: str) -> None:
     try:
         current.write()
     except (ExerciseError, OSError) as error:
@@ -192,7 +192,7 @@ def _write_file(current: Progress, requested_change: str) -> None:
             )
 
 
-def _set_cookies(current: Progress) -> None:
+def _set_progress_cookies(current: Progress) -> None:
     # Compressed, since a browser drops a cookie of more than 4 KB.
     course = urlsafe_b64encode(zlib.compress(json.dumps(asdict(current.course)).encode())).decode()
     # As in "zombie-4.no_cap-7": each mission that was won, with its number of moves.
@@ -201,15 +201,15 @@ def _set_cookies(current: Progress) -> None:
     _set_cookie(COURSE_COOKIE, course)
 
 
-def _set_cookie(name: str, text: str, seconds: int = _A_YEAR) -> None:
+def _set_cookie(name: str, text: str, seconds: int = _YEAR_SECONDS) -> None:
     @after_this_request
-    def set_it(response: Response) -> Response:
+    def add_cookie_to_response(response: Response) -> Response:
         path = f"{request.script_root}/"
         response.set_cookie(name, text, max_age=seconds, path=path, httponly=True, samesite="Lax")
         return response
 
 
-def _cookie_wins() -> dict[str, int]:
+def _read_wins_cookie() -> dict[str, int]:
     """Return the number of moves of each mission won, from the cookie. Invalid entries are skipped."""
     won: dict[str, int] = {}
     for part in request.cookies.get(WINS_COOKIE, "").split("."):
@@ -219,11 +219,11 @@ def _cookie_wins() -> dict[str, int]:
     return won
 
 
-def _cookie_course() -> Standing:
+def _read_course_cookie() -> Standing:
     """Return the learner's standing in the course, from the cookie; a new one if that's missing or damaged."""
     with suppress(ValueError, zlib.error, RecursionError):
         packed = urlsafe_b64decode(request.cookies.get(COURSE_COOKIE, ""))
-        text = zlib.decompressobj().decompress(packed, _MOST_BYTES)
+        text = zlib.decompressobj().decompress(packed, _MAX_DECOMPRESSED_BYTES)
         standing, _ = Standing.read(json.loads(text))
         return standing
     return Standing()

@@ -11,17 +11,19 @@ from jobqueue.simulation import Scenario
 from jobqueue.simulation.missions import Mission
 
 
-def next_story(story: Scenario, path: CoursePath) -> str | None:
+def find_next_story(story: Scenario, path: CoursePath) -> str | None:
     """Return the name of the path's next story; None after its last."""
-    return _next(story.name, story.lesson, path, names_in=lambda idea: idea.stories)
+    return _find_next_on_path(story.name, story.lesson, path, names_in=lambda idea: idea.stories)
 
 
-def next_mission(mission: Mission, path: CoursePath) -> str | None:
+def find_next_mission(mission: Mission, path: CoursePath) -> str | None:
     """Return the name of the path's next mission; None after its last."""
-    return _next(mission.name, mission.lesson, path, names_in=lambda idea: idea.missions)
+    return _find_next_on_path(mission.name, mission.lesson, path, names_in=lambda idea: idea.missions)
 
 
-def _next(name: str, lesson: str, path: CoursePath, names_in: Callable[[Idea], Sequence[str]]) -> str | None:
+def _find_next_on_path(
+    name: str, lesson: str, path: CoursePath, names_in: Callable[[Idea], Sequence[str]]
+) -> str | None:
     """Return the name of the story or mission that follows `name` on the path; None after the last.
 
     If `name` isn't on the path, return the path's first item that belongs to a later lesson.
@@ -33,7 +35,7 @@ def _next(name: str, lesson: str, path: CoursePath, names_in: Callable[[Idea], S
         later = on_path[on_path.index(name) + 1 :]
         return later[0] if later else None
 
-    own_number = _lesson_number(name, lesson, names_in)
+    own_number = _get_lesson_number(name, lesson, names_in)
     for idea in path.ideas:
         # Lesson numbers have two digits, so they sort as text: "02" < "02b" < "03" < "10".
         if idea.number > own_number and names_in(idea):
@@ -41,7 +43,7 @@ def _next(name: str, lesson: str, path: CoursePath, names_in: Callable[[Idea], S
     return None
 
 
-def _lesson_number(name: str, lesson: str, names_in: Callable[[Idea], Sequence[str]]) -> str:
+def _get_lesson_number(name: str, lesson: str, names_in: Callable[[Idea], Sequence[str]]) -> str:
     """Return the number of the lesson that a story or a mission belongs to, such as "02b"."""
     for idea in IDEAS.values():
         if name in names_in(idea):

@@ -11,25 +11,25 @@ from flask import Blueprint, Response, abort, redirect, render_template, request
 from werkzeug.wrappers import Response as BaseResponse
 
 from exercises.course import (
-    FEW_GUESSES,
-    FOR_REAL,
     IDEAS,
+    MAX_OFFERED_GUESSES,
     OWN_QUEUE,
     PATHS,
     PAY_ONCE,
     READ_AT_THE_END,
+    REAL_PROCESSES_LESSON,
     WHOLE_COURSE,
     CourseStep,
     Idea,
-    idea_of,
-    part_of,
+    find_idea_for_exercise,
+    get_part_title,
 )
-from exercises.course.pace import path_duration
+from exercises.course.pace import format_path_duration
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.progress import ending
-from exercises.grader.progress.built import built_by
-from exercises.grader.progress.outlook import exercise_groups, optional_exercise_beside, outlook, titled
+from exercises.grader.progress.built import list_built_work
+from exercises.grader.progress.outlook import find_optional_exercise, group_exercise_folders, outlook, titled
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import STORY
 from jobqueue.simulation import SCENARIOS
@@ -38,25 +38,25 @@ from webui.course import learner
 from webui.course.map import (
     BEGUN,
     DONE,
-    Item,
-    beyond_path,
+    MapItem,
+    build_exercise_item,
+    build_lesson_item,
+    build_rows_by_part,
+    build_step_item,
     can_build,
     can_take,
+    choose_build_it_link,
     exercise_address,
-    exercise_item,
-    exercises,
-    has_page,
-    lesson_item,
+    has_editor_page,
+    list_items_outside_path,
+    load_exercises,
+    load_teacher_exercises,
     own_queue_address,
-    parts,
     step_address,
-    step_item,
-    teachers_exercises,
-    where_to_build,
 )
-from webui.course.questions import Question, find_question, missed_questions
-from webui.failures import problem
-from webui.reading.prose import prose
+from webui.course.questions import Question, find_question, list_missed_questions
+from webui.failures import render_error_page
+from webui.reading.prose import render_markdown
 
 course = Blueprint("course", __name__)
 course.add_app_template_global(titled)
@@ -64,10 +64,10 @@ course.add_app_template_global(can_take)
 course.add_app_template_test(can_take)
 course.add_app_template_global(step_address)
 course.add_app_template_global(can_build)
-course.add_app_template_global(has_page)
+course.add_app_template_global(has_editor_page)
 course.add_app_template_global(own_queue_address)
 course.add_app_template_global(exercise_address)
-course.add_app_template_global(where_to_build)
+course.add_app_template_global(choose_build_it_link)
 course.add_app_template_global(learner.lesson_address)
 course.add_app_template_global(learner.other_lesson_address)
 course.add_app_template_global(learner.prefers_notebooks)
@@ -76,13 +76,13 @@ course.add_app_template_global(learner.can_open_notebooks)
 
 @course.app_errorhandler(BadExerciseError)
 def _show_bad_exercise(error: BadExerciseError) -> Response:
-    return problem(500, "An exercise can't be loaded", str(error))
+    return render_error_page(500, "An exercise can't be loaded", str(error))
 
 
 @course.app_template_global()
-def exercise_problems() -> list[str]:
+def list_exercise_load_errors() -> list[str]:
     """Return an error message for each of a teacher's exercises that fails to load."""
-    _working, problems = teachers_exercises()
+    _working, problems = load_teacher_exercises()
     return problems
 
 
@@ -95,17 +95,17 @@ def lesson_title(name: str) -> str:
 @course.app_template_global()
 def exercise_title(name: str) -> str:
     """Return the title of an exercise, such as "ex03"."""
-    return exercises()[name].title
+    return load_exercises()[name].title
 
 
 @course.app_template_global()
-def part_with(idea: Idea) -> str:
+def get_course_part_title(idea: Idea) -> str:
     """Return the title of the course part that contains this lesson on the learner's path."""
-    return part_of(idea, learner.progress().course.way)
+    return get_part_title(idea, learner.load_progress().course.way)
 
 
 @course.app_template_global()
-def pages_at_the_end() -> dict[str, str]:
+def list_further_reading() -> dict[str, str]:
     """Return the titles of the manual's pages that are recommended at the end of a path, by URL."""
     return {
         url_for("manual.page", name=file.removesuffix(".md")): title for file, title in READ_AT_THE_END.items()
@@ -115,49 +115,49 @@ def pages_at_the_end() -> dict[str, str]:
 @course.app_template_global()
 def onward_address() -> str:
     """Return the URL of the learner's next step, or of the course map if their path is finished."""
-    step = learner.ahead().step
+    step = learner.build_outlook().step
     return step_address(step) if step else url_for("course.home")
 
 
 @course.app_template_global()
 def next_lesson() -> Idea | None:
     """Return the learner's next step if it's a lesson."""
-    step = learner.ahead().step
+    step = learner.build_outlook().step
     return step.idea if step and not step.exercise else None
 
 
 @course.get("/course", strict_slashes=False)
 def home() -> str:
     """Show the map of the learner's path, with a link to the next lesson or task."""
-    return render_map(learner.progress())
+    return render_map(learner.load_progress())
 
 
 def render_map(progress: Progress) -> str:
     """Render the course's map for a learner's progress, as HTML."""
     standing = progress.course
-    rows = parts(progress)
-    ahead = outlook(progress, sees_answers=not learner.is_shared())
-    knows_the_work = ahead.ends_course and not learner.is_shared()
+    rows = build_rows_by_part(progress)
+    ahead = outlook(progress, sees_answers=not learner.is_shared_board())
+    knows_the_work = ahead.ends_course and not learner.is_shared_board()
     return render_template(
         "course/home.html",
         standing=standing,
         paths=PATHS,
-        path_duration=path_duration,
+        format_path_duration=format_path_duration,
         parts=rows,
-        beyond=beyond_path(list(chain(*rows.values())), progress),
+        beyond=list_items_outside_path(list(chain(*rows.values())), progress),
         ahead=ahead,
-        following=step_item(ahead.step, progress) if ahead.step else None,
-        offer=optional_exercise_beside(progress, ahead.step),
-        built=built_by(progress) if knows_the_work else [],
-        summary=ending.describe_work(progress) if knows_the_work else [],
-        feats=ending.list_feats(progress),
-        all_feats=ending.FEATS,
+        following=build_step_item(ahead.step, progress) if ahead.step else None,
+        offer=find_optional_exercise(progress, ahead.step),
+        built=list_built_work(progress) if knows_the_work else [],
+        summary=ending.describe_passed_work(progress) if knows_the_work else [],
+        feats=ending.list_built_features(progress),
+        all_feats=ending.QUEUE_FEATURES,
         readme=_render_readme(progress) if knows_the_work else "",
-        last_lesson=IDEAS[FOR_REAL],
+        last_lesson=IDEAS[REAL_PROCESSES_LESSON],
         answers=progress.path.parent.resolve(),
-        missed=len(missed_questions(standing)),
-        few=FEW_GUESSES,
-        is_shared=learner.is_shared(),
+        missed=len(list_missed_questions(standing)),
+        few=MAX_OFFERED_GUESSES,
+        is_shared=learner.is_shared_board(),
         stories=len(SCENARIOS),
         missions=len(MISSIONS),
     )
@@ -169,18 +169,18 @@ def _render_readme(progress: Progress) -> str:
     if readme is None:
         return ""
     try:
-        return prose(readme.read_text(encoding="utf-8-sig", errors="replace"))
+        return render_markdown(readme.read_text(encoding="utf-8-sig", errors="replace"))
     except OSError as error:
         return f"{readme.name} can't be read: {error.strerror}."
 
 
-class Entry(NamedTuple):
+class ListEntry(NamedTuple):
     """An entry in the list of lessons or exercises, with a one-line description.
 
     For a lesson, `lesson` is the notebook's name.
     """
 
-    item: Item
+    item: MapItem
     about: str
     lesson: str = ""
 
@@ -188,18 +188,19 @@ class Entry(NamedTuple):
 @course.get("/lessons", strict_slashes=False)
 def lessons() -> str:
     """List all lessons, in the course's order."""
-    progress = learner.progress()
+    progress = learner.load_progress()
     groups = {}
     for title, ideas in PATHS[WHOLE_COURSE].parts.items():
         groups[title] = [
-            Entry(lesson_item(idea, progress), f"{idea.teaser} {idea.question}", idea.lesson) for idea in ideas
+            ListEntry(build_lesson_item(idea, progress), f"{idea.teaser} {idea.question}", idea.lesson)
+            for idea in ideas
         ]
     idea = outlook(progress).lesson
     return render_template(
         "course/list.html",
         column="learn",
         groups=groups,
-        following=lesson_item(idea, progress) if idea else None,
+        following=build_lesson_item(idea, progress) if idea else None,
         has_begun=progress.course.begun or progress.course.finished,
     )
 
@@ -210,18 +211,20 @@ def all_exercises() -> str:
 
     Each entry says what the learner builds, and which lesson comes before it.
     """
-    progress = learner.progress()
-    groups: dict[str, list[Entry]] = {}
-    working = {exercise.folder: exercise for exercise in exercises().values()}
-    for heading, folders in exercise_groups().items():
-        if entries := [_entry(working[folder], progress) for folder in folders if folder in working]:
+    progress = learner.load_progress()
+    groups: dict[str, list[ListEntry]] = {}
+    working = {exercise.folder: exercise for exercise in load_exercises().values()}
+    for heading, folders in group_exercise_folders().items():
+        if entries := [
+            _build_exercise_entry(working[folder], progress) for folder in folders if folder in working
+        ]:
             groups[heading] = entries
 
     items = [entry.item for entry in chain(*groups.values())]
     begun = [item for item in items if item.state == BEGUN]
     on_the_way = {step.exercise for step in PATHS[WHOLE_COURSE].steps}
     required = [item for item in items if item.number in on_the_way and item.state != DONE]
-    is_finished = not progress.open_ids([exercise.id for exercise in exercises().values()])
+    is_finished = not progress.list_unpassed_ids([exercise.id for exercise in load_exercises().values()])
     return render_template(
         "course/list.html",
         column="build",
@@ -231,32 +234,32 @@ def all_exercises() -> str:
     )
 
 
-def _entry(exercise: Exercise, progress: Progress) -> Entry:
-    idea = None if exercise.is_own else idea_of(exercise.short)
+def _build_exercise_entry(exercise: Exercise, progress: Progress) -> ListEntry:
+    idea = None if exercise.is_teacher_made else find_idea_for_exercise(exercise.short)
     after = f" It follows the lesson “{idea.title}”." if idea else ""
-    return Entry(exercise_item(exercise, progress), exercise.summary + after)
+    return ListEntry(build_exercise_item(exercise, progress), exercise.summary + after)
 
 
 @course.get("/review")
 def review() -> str:
     """Ask the oldest missed question again. The query parameter `lesson` limits the review to one lesson."""
-    return _review_page(answered=None, option="")
+    return _render_review_page(answered=None, option="")
 
 
 @course.post("/review/answer")
 def answer() -> str:
     """Record the option that the learner chose in the review, and show the feedback."""
     question, option = _record_guess()
-    return _review_page(question, option)
+    return _render_review_page(question, option)
 
 
-def _review_page(answered: Question | None, option: str) -> str:
+def _render_review_page(answered: Question | None, option: str) -> str:
     """Render the next question to review or, if one was just `answered` with `option`, its feedback."""
-    standing = learner.progress().course
+    standing = learner.load_progress().course
     idea = IDEAS.get(request.args.get("lesson", ""))
-    left = missed_questions(standing)
+    left = list_missed_questions(standing)
     if idea:
-        left = [question for question in left if question.name in standing.missed_in(idea)]
+        left = [question for question in left if question.name in standing.list_missed_questions(idea)]
     question = answered or next(iter(left), None)
     asked = request.args.get("asked", 0, type=int)  # questions answered in a row; the URL carries the count
     if answered:
@@ -267,14 +270,14 @@ def _review_page(answered: Question | None, option: str) -> str:
         option=option,
         left=len(left),
         asked=asked,
-        few=FEW_GUESSES,
-        place=_address_of(question) if question else "",
+        few=MAX_OFFERED_GUESSES,
+        place=_get_question_address(question) if question else "",
         lesson=idea.number if idea else None,
-        prose=prose,
+        prose=render_markdown,
     )
 
 
-def _address_of(question: Question) -> str:
+def _get_question_address(question: Question) -> str:
     """Return the address of the story or the lesson that asks a question."""
     kind, _, name = question.name.partition("/")
     if kind == STORY:
@@ -296,7 +299,7 @@ def _record_guess() -> tuple[Question, str]:
     if question is None or index is None or not 0 <= index < len(question.options):
         abort(422, "There is no such question or option. Reload the page.")
     option = question.options[index]
-    with learner.changing() as progress:
+    with learner.edit_progress() as progress:
         progress.course.note_guess(question.name, is_right=option == question.answer)
     return question, option
 
@@ -307,8 +310,8 @@ def watched() -> Response:
     story = request.form.get("story", "")
     if story not in SCENARIOS:
         abort(422, "There is no such story.")
-    with learner.changing() as progress:
-        progress.course.note_watched(story)
+    with learner.edit_progress() as progress:
+        progress.course.note_story_watched(story)
     return Response(status=204)
 
 
@@ -324,7 +327,7 @@ def finished() -> BaseResponse:
     learner.finish_lesson(idea)
     task = PAY_ONCE if request.form.get("task") == PAY_ONCE else request.form.get("task", type=int)
     name = request.form.get("exercise", OWN_QUEUE if task else "")
-    if name in exercises():
+    if name in load_exercises():
         return redirect(step_address(CourseStep(idea, name, task)), 303)
     if following := IDEAS.get(request.form.get("next", "")):
         return redirect(url_for("texts.lesson", name=following.lesson), 303)
@@ -337,7 +340,7 @@ def choose_lessons_form() -> Response:
     form = request.form.get("as")
     if form not in {"page", "notebook"}:
         abort(422, "A lesson can only be opened as a page or as a notebook.")
-    learner.choose_pages(prefers_pages=form == "page")
+    learner.save_page_preference(prefers_pages=form == "page")
     return Response(status=204)
 
 

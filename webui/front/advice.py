@@ -4,7 +4,7 @@
 the six troubles. For each trouble, the caption goes through these steps:
 
     1. It suggests how to cause the trouble.                              `suggested_trouble`
-    2. It has no button while the trouble unfolds in the picture.         `points_to_picture`
+    2. It has no button while the trouble unfolds in the picture.         `should_watch_picture`
     3. The clock is stopped, and the caption offers the fix.                 `trouble_to_fix`
     4. Once the fix is on, "Try again" replays the trouble.               `button`
     5. The caption compares the two runs, and "Next" leads to step 1.     `measured_changes`
@@ -17,7 +17,7 @@ from typing import Literal
 from webui.front.bank import Payment
 from webui.front.caption import News, NewsKind
 from webui.front.troubles import TROUBLES, OptionalTrouble
-from webui.front.world import World
+from webui.front.world import FrontWorld
 
 # A storm whose invoices have all died never stops the clock, so the caption waits only this long for it.
 MAX_OVERDUE_MILLIS = 6000
@@ -44,7 +44,7 @@ class Advice:
         is_returning: whether the visitor has begun the course.
     """
 
-    world: World
+    world: FrontWorld
     news: News
     is_flooded: bool = False
     frozen_zombies: Sequence[str] = ()
@@ -94,7 +94,7 @@ class Advice:
         return self.world.discoveries.next_trouble if self.is_between_troubles else ""
 
     @property
-    def welcomes_back(self) -> bool:
+    def should_welcome_back(self) -> bool:
         """Whether the caption greets a returning learner, and suggests the course before a trouble."""
         return self.is_returning and not self.world.has_played and bool(self.suggested_trouble)
 
@@ -106,7 +106,7 @@ class Advice:
     # -- 2. letting it unfold ----------------------------------------------------------------------------
 
     @property
-    def points_to_picture(self) -> bool:
+    def should_watch_picture(self) -> bool:
         """Whether the visitor's next action is in the picture, rather than in the caption.
 
         That action is to watch, or to press one of the picture's buttons.
@@ -135,7 +135,7 @@ class Advice:
             case "twice" if lease:
                 # The tour stops the clock once the worker that paid again has reported.
                 will_stop_clock = self.world.is_guided and not self.world.caption.spotlight
-                return will_stop_clock and self.world.workers[self.worker_name].holds(lease)
+                return will_stop_clock and self.world.workers[self.worker_name].believes_it_holds(lease)
             case _:
                 return False
 
@@ -147,7 +147,7 @@ class Advice:
             case "bank":
                 return not self.world.bank.is_up
             case "rate":
-                return self.world.is_rush
+                return self.world.is_job_rate_high
             case _:
                 return False
 
@@ -157,7 +157,7 @@ class Advice:
     def trouble_to_fix(self) -> OptionalTrouble:
         """The trouble for which the caption shows a switch that turns its fix on, or ""."""
         shows_working_fix = self.world.caption.spotlight and self.news.is_fixed
-        if self.points_to_picture or shows_working_fix:
+        if self.should_watch_picture or shows_working_fix:
             return ""
 
         # A zombie's fix is the token check, which acts only when the zombie reports.
@@ -183,7 +183,7 @@ class Advice:
     def can_replay(self) -> bool:
         """Whether the caption offers the fix of a trouble that "Try again" can replay."""
         trouble = self.trouble_to_fix
-        return trouble != "" and trouble == self.world.replayable
+        return trouble != "" and trouble == self.world.replayable_trouble
 
     @property
     def button(self) -> Literal["again", "carry on", "next", ""]:
@@ -197,7 +197,7 @@ class Advice:
         if is_stopped_at_trouble and not needs_restart:
             return "carry on"
 
-        return "" if self.points_to_picture else "next"
+        return "" if self.should_watch_picture else "next"
 
     # -- 5. comparing the two runs -----------------------------------------------------------------------
 

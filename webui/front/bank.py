@@ -11,8 +11,8 @@ from typing import Literal
 from jobqueue import Lease
 
 # How many missed calls the picture can show, and for how many different invoices.
-MOST_CALLS = 24
-MOST_CALLERS = 8
+MAX_SHOWN_CALLS = 24
+MAX_SHOWN_INVOICES = 8
 
 
 class BankDownError(Exception):
@@ -43,7 +43,7 @@ class Bank:
         self.ledger = deque[Payment](maxlen=9)  # newest first
         self.payments: dict[str, Payment] = {}  # by job id
 
-    def switch(self, *, is_up: bool) -> None:
+    def set_availability(self, *, is_up: bool) -> None:
         """Switch the bank on or off, and reset the count of missed calls."""
         self.is_up = is_up
         self.missed_calls = 0
@@ -53,8 +53,8 @@ class Bank:
         """Accept a call about an invoice, or count it as missed and raise `BankDownError`."""
         if not self.is_up:
             self.missed_calls += 1
-            has_room = job_id in self.first_calls or len(self.first_calls) < MOST_CALLERS
-            if has_room and self.missed_calls <= MOST_CALLS:
+            has_room = job_id in self.first_calls or len(self.first_calls) < MAX_SHOWN_INVOICES
+            if has_room and self.missed_calls <= MAX_SHOWN_CALLS:
                 self.first_calls[job_id] += 1
             raise BankDownError("the bank is down")
 
@@ -87,6 +87,6 @@ class Bank:
             self.ledger.appendleft(earlier)
         self.ledger.appendleft(payment)
 
-    def keep_only(self, job_ids: Container[str]) -> None:
+    def forget_other_payments(self, job_ids: Container[str]) -> None:
         """Forget the payments of all jobs that aren't in `job_ids`."""
         self.payments = {job_id: payment for job_id, payment in self.payments.items() if job_id in job_ids}

@@ -9,12 +9,12 @@ from webui.front.caption import News, NewsKind
 from webui.front.discoveries import BACKLOG_JOBS
 from webui.front.options import YOUR_JOBS
 from webui.front.troubles import TROUBLES
-from webui.front.world import FULL_LINE, World
+from webui.front.world import READY_LINE_JOBS, FrontWorld
 
 FLOOD_JOBS = 4 * BACKLOG_JOBS  # from this many pending jobs on, the caption stops explaining troubles
 
 
-def current_news(world: World, pending_jobs: int) -> list[News]:
+def list_current_news(world: FrontWorld, pending_jobs: int) -> list[News]:
     """Return the news that is still true, the most important first.
 
     The caption shows the first in full, and only names the other troubles. If there is nothing to show,
@@ -32,15 +32,15 @@ def current_news(world: World, pending_jobs: int) -> list[News]:
     events = [news for news in caption.events.values() if _is_still_true(news, world, pending_jobs)]
 
     # Each move clears the events, but a frozen zombie still waits for the visitor.
-    zombie_lease = _frozen_zombies_lease(world)
+    zombie_lease = _find_frozen_zombie_lease(world)
     if zombie_lease and not any(news.kind == "zombie" for news in events):
         events.append(News("zombie", lease=zombie_lease))
 
     # Equally important events stay oldest first, so that there is time to read each.
-    return sorted(events, key=_rank) or [News("next")]
+    return sorted(events, key=_rank_by_importance) or [News("next")]
 
 
-def _rank(event: News) -> int:
+def _rank_by_importance(event: News) -> int:
     """Return an event's sort key for the caption.
 
     A double payment comes first, then other news about a zombie, and then the rest.
@@ -50,7 +50,7 @@ def _rank(event: News) -> int:
     return 1 if event.lease else 2
 
 
-def _frozen_zombies_lease(world: World) -> Lease | None:
+def _find_frozen_zombie_lease(world: FrontWorld) -> Lease | None:
     """Return the expired lease of a frozen worker, if there is one."""
     for worker in world.workers.values():
         if worker.state == "frozen" and worker.lease and worker.lease.lease_until <= world.clock.now():
@@ -58,38 +58,38 @@ def _frozen_zombies_lease(world: World) -> Lease | None:
     return None
 
 
-def _is_still_true(news: News, world: World, pending_jobs: int) -> bool:
+def _is_still_true(news: News, world: FrontWorld, pending_jobs: int) -> bool:
     """Return whether the picture still shows what the news says."""
     if news.lease:
-        return _is_true_of_lease(news.kind, news.lease, world)
+        return _is_lease_news_current(news.kind, news.lease, world)
 
     asks_to_watch_workers = news.kind in {"broken", "bank", "rate"}
     if asks_to_watch_workers and not any(worker.state == "awake" for worker in world.workers.values()):
         return False
 
     explains_a_trouble = news.kind in TROUBLES and not news.is_fixed
-    if explains_a_trouble and world.is_rush and pending_jobs >= FLOOD_JOBS:
+    if explains_a_trouble and world.is_job_rate_high and pending_jobs >= FLOOD_JOBS:
         return False
 
     if news.job_id:
-        return _is_true_of_job(news.kind, news.job_id, world)
-    return _is_true_of_queue(news, world, pending_jobs)
+        return _is_job_news_current(news.kind, news.job_id, world)
+    return _is_queue_news_current(news, world, pending_jobs)
 
 
-def _is_true_of_lease(kind: NewsKind, lease: Lease, world: World) -> bool:
+def _is_lease_news_current(kind: NewsKind, lease: Lease, world: FrontWorld) -> bool:
     """Return whether news about a lease and its worker is still true."""
     match kind:
         case "frozen" | "crashed":
             return lease.lease_until > world.clock.now()
         case "woke" | "zombie":
-            return world.workers[lease.worker_id].holds(lease)
+            return world.workers[lease.worker_id].believes_it_holds(lease)
         case "twice":
             return any(payment.lease.token == lease.token for payment in world.bank.ledger)
         case _:  # the other kinds describe past events
             return True
 
 
-def _is_true_of_job(kind: NewsKind, job_id: str, world: World) -> bool:
+def _is_job_news_current(kind: NewsKind, job_id: str, world: FrontWorld) -> bool:
     """Return whether news about a job is still true."""
     is_deleted = job_id not in world.drawer.lives
     if is_deleted:
@@ -105,11 +105,11 @@ def _is_true_of_job(kind: NewsKind, job_id: str, world: World) -> bool:
     return True
 
 
-def _is_true_of_queue(news: News, world: World, pending_jobs: int) -> bool:
+def _is_queue_news_current(news: News, world: FrontWorld, pending_jobs: int) -> bool:
     """Return whether news about the whole queue is still true."""
     if news.kind == "storm":
         has_breaker_paused = bool(world.queue.paused())
         return not world.bank.is_up and news.is_fixed == has_breaker_paused
     if news.kind == "backlog":
-        return world.is_rush and (news.is_fixed or pending_jobs > FULL_LINE)
+        return world.is_job_rate_high and (news.is_fixed or pending_jobs > READY_LINE_JOBS)
     return news.kind != "next"  # "next" means that there is no news

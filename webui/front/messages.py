@@ -15,15 +15,15 @@ from webui.front.advice import Advice
 from webui.front.caption import News, NewsKind
 from webui.front.options import YOUR_JOBS
 from webui.front.troubles import TROUBLES, TroubleKey
-from webui.front.workers import HEARTBEAT, WORK, Fix
-from webui.front.world import World
+from webui.front.workers import HEARTBEAT_MILLIS, WORK_MILLIS_BY_TYPE, Fix
+from webui.front.world import FrontWorld
 
-_RATES = {
+_RATE_MESSAGES = {
     0: "**No new jobs are arriving.**",
     1: "**About 1 job arrives per second.**",
     5: "**5 jobs arrive per second.** Watch the pending jobs.",
 }
-_IN_A_REPLAY: dict[TroubleKey, str] = {
+_REPLAY_MESSAGES: dict[TroubleKey, str] = {
     "twice": "The same frozen worker wakes up.",
     "crash": "The same worker crashes.",
     "storm": "The bank goes down again. Count the missed calls.",
@@ -31,19 +31,19 @@ _IN_A_REPLAY: dict[TroubleKey, str] = {
 }
 
 
-def message(advice: Advice) -> Markup:
+def render_message(advice: Advice) -> Markup:
     """Return the caption's main message as HTML."""
     trouble = advice.trouble_to_fix
     if trouble and advice.button == "again" and advice.kind != "next":
         fix = TROUBLES[trouble].fix_title
         text = f"**{fix}: on.** Press Try again to replay what just happened, this time with the fix."
     else:
-        text = _WORDED_BY.get(advice.kind, _other_news)(advice)
+        text = _DESCRIBERS.get(advice.kind, _describe_other_news)(advice)
     html = re.sub(r"\*\*(.+?)\*\*", r"<b>\1</b>", escape(text, quote=False))
     return Markup(html.replace("♥", '<span aria-hidden="true">♥</span>'))  # noqa: S704 - it's escaped above
 
 
-def reminder(advice: Advice) -> str:
+def render_reminder(advice: Advice) -> str:
     """Return a sentence that reminds the visitor to switch a fix on or restart a worker, or ""."""
     is_stopped = bool(advice.world.caption.spotlight)
     if is_stopped and advice.can_replay and not advice.is_fix_on:
@@ -55,7 +55,7 @@ def reminder(advice: Advice) -> str:
     return ""
 
 
-def how_to_cause(trouble: TroubleKey, world: World) -> str:
+def describe_how_to_cause(trouble: TroubleKey, world: FrontWorld) -> str:
     """Return an instruction for causing a trouble in the world's current state.
 
     It begins in lowercase, because it ends another sentence.
@@ -71,18 +71,18 @@ def how_to_cause(trouble: TroubleKey, world: World) -> str:
     if trouble == "storm" and not world.bank.is_up:
         by_hand = "add a job while the bank is down."
         return "watch the workers try to pay while the bank is down." if world.jobs_a_second else by_hand
-    if trouble == "backlog" and world.is_rush:
+    if trouble == "backlog" and world.is_job_rate_high:
         return "watch the number of pending jobs."
     return TROUBLES[trouble].how.lower()
 
 
-def _job(news: News) -> str:
+def _format_job_name(news: News) -> str:
     return f"{news.lease.type} {news.lease.job_id}" if news.lease else ""
 
 
-def _other_news(advice: Advice) -> str:
+def _describe_other_news(advice: Advice) -> str:
     """Return the message for a kind of news that has no function of its own in `_DESCRIBERS`."""
-    news, who, job = advice.news, advice.worker_name, _job(advice.news)
+    news, who, job = advice.news, advice.worker_name, _format_job_name(advice.news)
     delay = YOUR_JOBS["delayed"].delay_millis // 1000
     attempts = advice.world.rules.attempts
     jobs = "job" if news.jobs == 1 else "jobs"
@@ -115,7 +115,7 @@ def _other_news(advice: Advice) -> str:
 # -- the tour --------------------------------------------------------------------------------------------
 
 
-def _next(advice: Advice) -> str:
+def _describe_next_action(advice: Advice) -> str:
     world = advice.world
     if advice.is_flooded and advice.crashed_workers:
         return (
@@ -128,23 +128,25 @@ def _next(advice: Advice) -> str:
         return f"**Worker {advice.crashed_workers[0]} is still down.** Restart the worker, or press Next."
     if not world.bank.is_up:
         return "**The bank is still down.** Switch the bank on, or press Next."
-    return _next_trouble(advice)
+    return _describe_next_trouble(advice)
 
 
-def _next_trouble(advice: Advice) -> str:
+def _describe_next_trouble(advice: Advice) -> str:
     world = advice.world
     goal = world.discoveries.next_trouble
-    if goal and advice.welcomes_back:
-        return f"**Welcome back.** Continue the course, or break the queue: {how_to_cause(goal, world)}"
+    if goal and advice.should_welcome_back:
+        return (
+            f"**Welcome back.** Continue the course, or break the queue: {describe_how_to_cause(goal, world)}"
+        )
     is_newcomer = not advice.is_returning and not world.discoveries.found
-    if is_newcomer and how_to_cause("zombie", world) == TROUBLES["zombie"].how.lower():
+    if is_newcomer and describe_how_to_cause("zombie", world) == TROUBLES["zombie"].how.lower():
         return "**Start here:** press Freeze on a worker."
     if goal:
-        return f"**Next:** {how_to_cause(goal, world)}"
+        return f"**Next:** {describe_how_to_cause(goal, world)}"
     return "**You broke the queue in six ways, and saw all six fixes work.** Each fix links to its lesson."
 
 
-def _forgotten(advice: Advice) -> str:
+def _describe_lost_world(advice: Advice) -> str:
     text = "Your previous queue is gone, because the server restarted or had too many visitors."
     if advice.is_on_site:
         text = "Your browser stopped Python, so your previous queue is gone."
@@ -153,12 +155,12 @@ def _forgotten(advice: Advice) -> str:
     return f"**This is a new queue.** {text}"
 
 
-def _replay(advice: Advice) -> str:
+def _describe_replay(advice: Advice) -> str:
     world = advice.world
     trouble = cast("TroubleKey", advice.news.trouble)  # this kind of news always names one
     if trouble == "storm" and world.trial and world.trial.aftermath:
         return "**↻ Replay:** the bank is up again, so the circuit breaker lets the waiting invoices run."
-    to_watch = _IN_A_REPLAY.get(trouble, "")
+    to_watch = _REPLAY_MESSAGES.get(trouble, "")
     if trouble == "dead" and world.flaky_job:
         to_watch = f"Watch your broken job. Also watch photo {world.flaky_job}, which fails only once."
     return f"**↻ Replay** with {TROUBLES[trouble].fix_title.lower()}. {to_watch}"
@@ -167,10 +169,10 @@ def _replay(advice: Advice) -> str:
 # -- the responses to a move -----------------------------------------------------------------------------
 
 
-def _switched(advice: Advice) -> str:
+def _describe_switched_fix(advice: Advice) -> str:
     trouble = cast("TroubleKey", advice.news.trouble)  # this kind of news always names one
     fix = TROUBLES[trouble].fix_title
-    step = how_to_cause(trouble, advice.world)
+    step = describe_how_to_cause(trouble, advice.world)
     if trouble == "zombie" and advice.frozen_zombies:
         step = f"wake {advice.frozen_zombies[0]}."
     if advice.crashed_workers and "restart" not in step:
@@ -183,7 +185,7 @@ def _switched(advice: Advice) -> str:
     return f"**{fix}: off.**"
 
 
-def _frozen(advice: Advice) -> str:
+def _describe_frozen_worker(advice: Advice) -> str:
     if not advice.news.lease:
         return f"**Worker {advice.worker_name} is frozen,** but it wasn't running a job."
     return (
@@ -192,20 +194,20 @@ def _frozen(advice: Advice) -> str:
     )
 
 
-def _crashed(advice: Advice) -> str:
+def _describe_crashed_worker(advice: Advice) -> str:
     if not advice.news.lease:
         return f"**Worker {advice.worker_name} crashed,** but it wasn't running a job."
     return f"**Worker {advice.worker_name} crashed.** Watch its lease expire."
 
 
-def _woke(advice: Advice) -> str:
+def _describe_woken_worker(advice: Advice) -> str:
     text = f"**Worker {advice.worker_name} woke up,** and continues where it stopped."
     if advice.news.lease and advice.news.lease.lease_until > advice.world.clock.now():
         text += " Its lease hasn't expired yet."
     return text
 
 
-def _broken(advice: Advice) -> str:
+def _describe_broken_job(advice: Advice) -> str:
     world = advice.world
     if Fix.FAIL_FAST in world.fixes:
         return "**You added a broken job.** Watch it fail."
@@ -216,7 +218,7 @@ def _broken(advice: Advice) -> str:
     return text
 
 
-def _bank(advice: Advice) -> str:
+def _describe_bank_state(advice: Advice) -> str:
     if advice.world.bank.is_up:
         return "**The bank is up.** Invoices can be paid again."
     return "**The bank is down.** " + (
@@ -224,25 +226,25 @@ def _bank(advice: Advice) -> str:
     )
 
 
-def _rate(advice: Advice) -> str:
-    return _RATES[advice.world.jobs_a_second]
+def _describe_job_rate(advice: Advice) -> str:
+    return _RATE_MESSAGES[advice.world.jobs_a_second]
 
 
-def _lease(advice: Advice) -> str:
+def _describe_lease_setting(advice: Advice) -> str:
     seconds = advice.world.rules.lease
     if Fix.HEARTBEATS in advice.world.fixes:
         return f"**New leases will last {seconds} s** once you switch heartbeats off."
-    if seconds * 1000 < WORK["invoice"]:
+    if seconds * 1000 < WORK_MILLIS_BY_TYPE["invoice"]:
         return f"**New leases last {seconds} s.** An invoice takes longer to pay, so watch the bank."
     return f"**New leases last {seconds} s.** Crash a worker, and see how long its job is stuck."
 
 
-def _retries(advice: Advice) -> str:
+def _describe_retry_settings(advice: Advice) -> str:
     rules = advice.world.rules
     headline = f"**Each job now gets {rules.attempts} attempts,**"
     if not rules.backoff:
         return f"{headline} with no delay between them. Add a broken job to see the retries."
-    backoffs = map(rules.policy.backoff_millis, range(1, rules.attempts))
+    backoffs = map(rules.retry_policy.backoff_millis, range(1, rules.attempts))
     *earlier, last = [f"{millis // 1000} s" for millis in backoffs]
     delays = f"{', '.join(earlier)}, then {last}" if earlier else last
     return f"{headline} and waits {delays} between them. Add a broken job to see the retries."
@@ -251,9 +253,12 @@ def _retries(advice: Advice) -> str:
 # -- the six troubles ------------------------------------------------------------------------------------
 
 
-def _zombie(advice: Advice) -> str:
+def _describe_zombie(advice: Advice) -> str:
     who = advice.worker_name
-    text = f"**You made a zombie:** worker {who} doesn't know that the queue took {_job(advice.news)} back. "
+    text = (
+        f"**You made a zombie:** worker {who} doesn't know that the queue "
+        f"took {_format_job_name(advice.news)} back. "
+    )
     if who in advice.to_wake:
         if payment := advice.to_wake[who]:
             text += f"Worker {payment.lease.worker_id} has paid the invoice. "
@@ -263,18 +268,18 @@ def _zombie(advice: Advice) -> str:
     return text
 
 
-def _twice(advice: Advice) -> str:
-    news, who, job = advice.news, advice.worker_name, _job(advice.news)
+def _describe_double_payment(advice: Advice) -> str:
+    news, who, job = advice.news, advice.worker_name, _format_job_name(advice.news)
     if news.earlier and not news.is_fixed:
         text = f"**Paid twice!** {news.earlier.worker_id} paid {job}, then {who} paid it again."
         if news.key:
             text += " The first payment had no idempotency key."
     else:
         text = f"**Paid once.** The bank recognized the key, so it ignored {who}'s payment of {job}."
-    return f"{text} {_late_report(advice)}"
+    return f"{text} {_describe_late_report(advice)}"
 
 
-def _late_report(advice: Advice) -> str:
+def _describe_late_report(advice: Advice) -> str:
     """Return a sentence on whether the queue accepted a zombie's report on the repeated invoice.
 
     Return "" if the zombie hasn't reported.
@@ -289,7 +294,7 @@ def _late_report(advice: Advice) -> str:
     return f"The queue rejected {late.lease.worker_id}'s report, but can't undo the payment."
 
 
-def _crash(advice: Advice) -> str:
+def _describe_stuck_job(advice: Advice) -> str:
     who, job_id = advice.worker_name, advice.news.job_id
     stuck = f"{advice.news.millis / 1000:g} s"
     if advice.news.is_fixed:
@@ -297,7 +302,7 @@ def _crash(advice: Advice) -> str:
         headline = "Recovered." if has_no_gain else "Recovered sooner."
         return (
             f"**{headline}** {who}'s heartbeats stopped, so {job_id} was stuck for {stuck}. "
-            f"A heartbeat ♥ renews a short lease every {HEARTBEAT / 1000} s."
+            f"A heartbeat ♥ renews a short lease every {HEARTBEAT_MILLIS / 1000} s."
         )
     text = (
         f"**A stuck job.** After worker {who} crashed, {job_id} was stuck for {stuck}, until the lease expired."
@@ -307,7 +312,7 @@ def _crash(advice: Advice) -> str:
     return text
 
 
-def _dead(advice: Advice) -> str:
+def _describe_dead_letter(advice: Advice) -> str:
     if advice.measured_changes and advice.measured_changes["lost"] > 0:
         photo = advice.world.flaky_job
         return (
@@ -325,9 +330,9 @@ def _dead(advice: Advice) -> str:
     )
 
 
-def _storm(advice: Advice) -> str:
+def _describe_retry_storm(advice: Advice) -> str:
     if advice.measured_changes:
-        held = advice.world.awaited_jobs
+        held = advice.world.awaited_job_ids
         paid = [job_id for job_id in held if job_id in advice.world.bank.payments]
         return (
             "**The circuit breaker paused the invoices** during the outage. "
@@ -344,7 +349,7 @@ def _storm(advice: Advice) -> str:
     )
 
 
-def _backlog(advice: Advice) -> str:
+def _describe_backlog(advice: Advice) -> str:
     if advice.news.is_fixed:
         return (
             "**The backlog stopped growing.** New jobs are rejected immediately "
@@ -353,9 +358,24 @@ def _backlog(advice: Advice) -> str:
     return "**A backlog.** Jobs arrive faster than the workers finish them, so each new job waits longer."
 
 
-_WORDED_BY: dict[NewsKind, Callable[[Advice], str]] = {
-    "next": _next, "forgotten": _forgotten, "replay": _replay,
-    "switched": _switched, "frozen": _frozen, "crashed": _crashed, "woke": _woke, "broken": _broken,
-    "bank": _bank, "rate": _rate, "lease": _lease, "backoff": _retries, "attempts": _retries,
-    "zombie": _zombie, "twice": _twice, "crash": _crash, "dead": _dead, "storm": _storm, "backlog": _backlog,
-}  # fmt: skip
+_DESCRIBERS: dict[NewsKind, Callable[[Advice], str]] = {
+    "next": _describe_next_action,
+    "forgotten": _describe_lost_world,
+    "replay": _describe_replay,
+    "switched": _describe_switched_fix,
+    "frozen": _describe_frozen_worker,
+    "crashed": _describe_crashed_worker,
+    "woke": _describe_woken_worker,
+    "broken": _describe_broken_job,
+    "bank": _describe_bank_state,
+    "rate": _describe_job_rate,
+    "lease": _describe_lease_setting,
+    "backoff": _describe_retry_settings,
+    "attempts": _describe_retry_settings,
+    "zombie": _describe_zombie,
+    "twice": _describe_double_payment,
+    "crash": _describe_stuck_job,
+    "dead": _describe_dead_letter,
+    "storm": _describe_retry_storm,
+    "backlog": _describe_backlog,
+}

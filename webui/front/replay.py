@@ -1,7 +1,7 @@
 """Records a visitor's moves for "Try again", and compares a trouble without and with its fix.
 
 Nothing in a world is random. So the same moves at the same instants lead to the same state, and
-`World.try_again` gets back to a trouble by playing the journal on a new queue.
+`World.replay_with_fix` gets back to a trouble by playing the journal on a new queue.
 """
 
 from dataclasses import dataclass, field
@@ -14,10 +14,10 @@ from webui.front.troubles import TROUBLES, TroubleKey
 from webui.front.workers import Fix
 
 # One request plays the whole journal, so a queue that is older or busier than this has no replay.
-MOST_MOVES = 200
-MOST_MILLIS = 900_000
-LONGEST_MOVE = 40  # a request can name a job by any text
-LONGEST_AFTERMATH = 20_000  # in a backlog, a job that the replay waits for can starve
+MAX_JOURNAL_MOVES = 200
+MAX_JOURNAL_MILLIS = 900_000
+MAX_MOVE_CHARS = 40  # a request can name a job by any text
+MAX_AFTERMATH_MILLIS = 20_000  # in a backlog, a job that the replay waits for can starve
 
 CAUSES: dict[NewsKind, TroubleKey] = {
     "woke": "twice",
@@ -57,13 +57,13 @@ class Journal:
 
     def record(self, move: Move) -> None:
         """Add a move to the journal, or mark the journal as incomplete if it's too long or too old."""
-        self.is_whole = len(self.moves) < MOST_MOVES and move.at <= MOST_MILLIS
+        self.is_whole = len(self.moves) < MAX_JOURNAL_MOVES and move.at <= MAX_JOURNAL_MILLIS
         if self.is_whole:
-            self.moves.append(move._replace(text=" ".join(move.text.split())[:LONGEST_MOVE]))
+            self.moves.append(move._replace(text=" ".join(move.text.split())[:MAX_MOVE_CHARS]))
 
 
 @dataclass
-class Trial:
+class FixTrial:
     """A comparison of two runs of one trouble, without and with its fix.
 
     It's dropped if the visitor makes another move that changes the simulation.
@@ -72,7 +72,7 @@ class Trial:
     trouble: TroubleKey
     moves: list[Move]  # the journal, which ends with the move that caused the trouble
     job_id: str  # the job that it's about, if any
-    jobs: list[tuple[str, int, str | None]]  # the `job_states` right after that move
+    jobs: list[tuple[str, int, str | None]]  # the `list_job_states` right after that move
     totals: dict[str, int]  # `World.totals` when the latest run began
     ended_at: int = 0
     without_fix: dict[str, float] | None = None  # the results, by `Measure.name`
@@ -88,7 +88,7 @@ class Trial:
         is_under_way = self.is_replaying or not (self.without_fix or news.is_fixed)
         return is_under_way and not self.aftermath and (news.kind, news.job_id) == (self.trouble, self.job_id)
 
-    def measure(self, news: News, queue: JobQueue, bank: Bank, totals: dict[str, int]) -> dict[str, float]:
+    def measure_run(self, news: News, queue: JobQueue, bank: Bank, totals: dict[str, int]) -> dict[str, float]:
         """Return the measurements of a run that ends with this news.
 
         `Trouble.measures` picks the measurements to show.
@@ -109,7 +109,7 @@ class Trial:
             "taken": added["ended"] + queue.stats().running,
         }
 
-    def finish(self, results: dict[str, float], now: int) -> None:
+    def finish_run(self, results: dict[str, float], now: int) -> None:
         """Store the results of the current run, as the run without or with the fix."""
         if self.is_replaying:
             self.with_fix = results
@@ -118,7 +118,7 @@ class Trial:
         self.ended_at = now
         self.is_replaying = False
 
-    def moves_with_fix(self) -> list[Move]:
+    def list_moves_with_fix(self) -> list[Move]:
         """Return the trial's moves, plus a move that switches the fix on before the trouble's cause."""
         *earlier, cause = self.moves
         fix = Move(max(0, cause.at - TROUBLES[self.trouble].head_start), f"cure {self.trouble} on")
@@ -127,7 +127,7 @@ class Trial:
         return [*before, fix, *after, cause]
 
 
-def job_states(queue: JobQueue) -> list[tuple[str, int, str | None]]:
+def list_job_states(queue: JobQueue) -> list[tuple[str, int, str | None]]:
     """Return each job's status, attempts and worker.
 
     Two runs are compared only if they start with the same states.

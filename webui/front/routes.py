@@ -21,17 +21,17 @@ from flask import Blueprint, abort, current_app, redirect, render_template, requ
 from werkzeug.wrappers import Response
 
 from webui.course import learner
-from webui.failures import is_fragment_wanted
+from webui.failures import is_htmx_request
 from webui.front.caption import News
-from webui.front.listings import listings
-from webui.front.picture import picture_of
+from webui.front.listings import build_listings
+from webui.front.picture import build_picture_context
 from webui.front.visitors import Visitors
-from webui.front.world import UnknownMoveError, World
+from webui.front.world import FrontWorld, UnknownMoveError
 
 front = Blueprint("front", __name__)
 
 COOKIE = "world"
-A_YEAR = 365 * 86_400
+COOKIE_MAX_AGE_SECONDS = 365 * 86_400
 
 
 @front.get("/")
@@ -46,13 +46,13 @@ def page() -> str:
     cookie = "" if is_bare or requested == "new" else request.cookies.get(COOKIE, "")
     last_played, _, cards = cookie.partition(":")
 
-    name = world_name(requested or last_played)
-    existing = visitors().find(name)
-    world = existing or World(cards)  # a new world isn't stored, since a GET must create nothing
+    name = parse_world_name(requested or last_played)
+    existing = get_visitors().find(name)
+    world = existing or FrontWorld(cards)  # a new world isn't stored, since a GET must create nothing
     if not existing and not requested:  # only the cookie remembers it, so the visitor just starts over
         name = ""
 
-    standing = learner.progress().course
+    standing = learner.load_progress().course
     is_returning = not is_bare and bool(standing.begun or standing.finished)
     with world.lock:
         return render_template(
@@ -60,8 +60,8 @@ def page() -> str:
             name=name,
             is_bare=is_bare,
             standing=standing,
-            listings=listings(),
-            **picture_here(world, is_forgotten=bool(name) and not existing, is_returning=is_returning),
+            listings=build_listings(),
+            **build_page_context(world, is_forgotten=bool(name) and not existing, is_returning=is_returning),
         )
 
 
@@ -71,46 +71,53 @@ def move() -> Response:
 
     The first move creates the world.
     """
-    requested = world_name(request.form.get("world", ""))
+    requested = parse_world_name(request.form.get("world", ""))
     is_bare = "bare" in request.form
     name = requested or token_hex(8)
-    existing = visitors().find(requested)
-    world = existing or World(request.form.get("cards", ""))
+    existing = get_visitors().find(requested)
+    world = existing or FrontWorld(request.form.get("cards", ""))
     address = url_for("front.bare_page" if is_bare else "front.page", world=name)
 
     with world.lock:
         world.is_guided = "guided" in request.values
-        play(world, request.form.get("move", ""))
+        apply_move_or_tick(world, request.form.get("move", ""))
         if requested and not existing:
             world.caption.show(News("forgotten"))
-        visitors().keep(name, world)
+        get_visitors().store_world(name, world)
 
-        if is_fragment_wanted():
+        if is_htmx_request():
             # The form carries this, so that a tick doesn't have to read the progress.
-            variables = picture_here(world, is_returning="returning" in request.form)
+            variables = build_page_context(world, is_returning="returning" in request.form)
             picture = render_template("front/world.html", name=name, is_bare=is_bare, **variables)
             response = Response(picture, mimetype="text/html")
             if not requested:  # the address names the new world, so that Reload and Back find it
                 response.headers["HX-Replace-Url"] = address
         else:
             response = redirect(address, 303)
-        cookie = f"{name}:{world.discoveries.cards}"  # `page` reads it
+        cookie = f"{name}:{world.discoveries.cards_text}"  # `page` reads it
 
     if not is_bare and cookie != request.cookies.get(COOKIE):
         response.set_cookie(
-            COOKIE, cookie, A_YEAR, path=f"{request.script_root}/", httponly=True, samesite="Lax"
+            COOKIE,
+            cookie,
+            COOKIE_MAX_AGE_SECONDS,
+            path=f"{request.script_root}/",
+            httponly=True,
+            samesite="Lax",
         )
     return response
 
 
-def picture_here(world: World, *, is_forgotten: bool = False, is_returning: bool = False) -> dict[str, Any]:
+def build_page_context(
+    world: FrontWorld, *, is_forgotten: bool = False, is_returning: bool = False
+) -> dict[str, Any]:
     """Return the picture's template variables for this application.
 
     On a static site, the first picture waits for the browser's Python to start.
     """
     site: Any = current_app.jinja_env.globals.get("site")
-    waits = bool(site and site.waits_for_python())
-    return picture_of(
+    waits = bool(site and site.page_needs_python())
+    return build_picture_context(
         world,
         is_forgotten=is_forgotten,
         is_on_site=bool(site),
@@ -119,7 +126,7 @@ def picture_here(world: World, *, is_forgotten: bool = False, is_returning: bool
     )
 
 
-def play(world: World, move: str) -> None:
+def apply_move_or_tick(world: FrontWorld, move: str) -> None:
     """Apply a button's move or a clock tick to the world.
 
     Abort with status 422 if the move is unknown.
@@ -130,15 +137,15 @@ def play(world: World, move: str) -> None:
         except UnknownMoveError:
             abort(422, "The front page has no such button. Reload the page.")
     elif not world.is_stopped:
-        world.catch_up(visitors().real_time.now())
+        world.catch_up(get_visitors().real_time.now())
 
 
-def world_name(text: str) -> str:
+def parse_world_name(text: str) -> str:
     """Return the text if it's a valid world name, or else ""."""
     return text if re.fullmatch(r"[0-9a-f]{16}", text) else ""
 
 
-def visitors() -> Visitors:
+def get_visitors() -> Visitors:
     """Return this application's table of visitors' worlds."""
     found: Visitors = current_app.extensions["visitors"]
     return found

@@ -4,9 +4,9 @@ from collections import OrderedDict
 from threading import Lock
 
 from jobqueue import TimeSource
-from webui.front.world import World
+from webui.front.world import FrontWorld
 
-MOST_WORLDS = 200
+MAX_WORLDS = 200
 
 
 class Visitors:
@@ -20,15 +20,15 @@ class Visitors:
 
     def __init__(self, real_time: TimeSource) -> None:
         self.real_time = real_time
-        self._worlds = OrderedDict[str, World]()
+        self._worlds = OrderedDict[str, FrontWorld]()
         self._lock = Lock()
 
-    def find(self, name: str) -> World | None:
+    def find(self, name: str) -> FrontWorld | None:
         """Return a world, or None if there is none of this name."""
         with self._lock:
             return self._worlds.get(name)
 
-    def keep(self, name: str, world: World) -> None:
+    def store_world(self, name: str, world: FrontWorld) -> None:
         """Store a world as the most recently played.
 
         If there are too many worlds, forget the one that has been idle longest.
@@ -36,5 +36,5 @@ class Visitors:
         with self._lock:
             self._worlds[name] = world
             self._worlds.move_to_end(name)
-            if len(self._worlds) > MOST_WORLDS:
+            if len(self._worlds) > MAX_WORLDS:
                 self._worlds.popitem(last=False)

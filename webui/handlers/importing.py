@@ -10,7 +10,7 @@ from types import ModuleType
 from jobqueue.arguments import error_text
 from jobqueue.wording import masked
 from jobqueue.worker.handler_calls import traceback_of
-from webui.name_clashes import name_clashes
+from webui.name_clashes import describe_name_clashes
 
 
 class HandlersError(Exception):
@@ -26,7 +26,7 @@ class HandlersError(Exception):
         self.traceback = "\n".join(masked(line) for line in traceback.split("\n"))
 
 
-def import_own(module: str) -> ModuleType:
+def import_user_module(module: str) -> ModuleType:
     """Import a user's module, which can also be in the current directory.
 
     Raise `HandlersError` if the import fails.
@@ -50,12 +50,12 @@ def import_own(module: str) -> ModuleType:
 
 
 @contextmanager
-def explaining_clashes() -> Iterator[None]:
+def explain_name_clashes() -> Iterator[None]:
     """Extend a `HandlersError` from the block with the user's packages that jobkit's packages shadow."""
     try:
         yield
     except HandlersError as error:
-        clashes = name_clashes(error.__cause__)
+        clashes = describe_name_clashes(error.__cause__)
         if not clashes:
             raise
         # "Not installed" would be wrong for a module that is only hidden.

@@ -10,15 +10,15 @@ from hashlib import sha256
 from pathlib import Path
 
 from exercises.course import OWN_QUEUE_ID
-from exercises.files import read_whole, write_new, write_whole
-from exercises.grader.judging.answers import COPIED
-from webui.jupyter.terms import as_tooltip, with_terms_marked, without_tooltips
+from exercises.files import create_if_missing, read_when_free, write_whole
+from exercises.grader.judging.answers import LESSON_COPIES_MARKER
+from webui.jupyter.terms import mark_glossary_terms, render_tooltip, strip_tooltips
 
 NOTEBOOKS = Path(__file__).resolve().parents[2] / "notebooks"
-NOTES = COPIED
+HASHES_FILE = LESSON_COPIES_MARKER
 """The file beside the copies that holds the hash of each one's original. It also marks a folder of copies."""
 
-_FINDER = '''"""Leads `import lesson` to the kit's own module, for the lessons in this folder."""
+_IMPORT_SHIM = '''"""Leads `import lesson` to the kit's own module, for the lessons in this folder."""
 
 import os
 import sys
@@ -45,11 +45,11 @@ finally:
     sys.path[:] = _path
 '''
 """The `lesson.py` beside the copies: VS Code, Notebook 7 and nbconvert can import only from that folder."""
-_FINDERS_FIRST_LINE = _FINDER.partition("\n")[0]
+_IMPORT_SHIM_FIRST_LINE = _IMPORT_SHIM.partition("\n")[0]
 """The line by which our `lesson.py` is recognized. If it changed, existing folders would be rejected."""
 
 
-def originals(folder: Path) -> list[Path]:
+def list_original_lessons(folder: Path) -> list[Path]:
     """Return the paths of the kit's own notebooks in `folder`.
 
     The notebook for ex18 is left out, because in a JupyterHub a learner's own ex18 can be in the same folder.
@@ -68,27 +68,27 @@ def copy_lessons(folder: Path) -> list[str]:
         OSError: a file can't be written, or the file of hashes exists but can't be read.
     """
     folder.mkdir(parents=True, exist_ok=True)
-    _write_finder(folder)
-    original_hashes = _read_hashes(folder / NOTES)
+    _write_lesson_import_shim(folder)
+    original_hashes = _read_hashes(folder / HASHES_FILE)
     outdated = [
         name for name in original_hashes if not (NOTEBOOKS / name).exists() and (folder / name).exists()
     ]
-    for original in originals(NOTEBOOKS):
+    for original in list_original_lessons(NOTEBOOKS):
         copy = folder / original.name
         if not copy.exists():
-            write_new(copy, _with_tooltips(original))
-            original_hashes[copy.name] = _hash_of(original)
+            create_if_missing(copy, _add_glossary_tooltips(original))
+            original_hashes[copy.name] = _hash_file(original)
         elif _is_outdated(copy, original, hash_when_copied=original_hashes.get(copy.name)):
             outdated.append(copy.name)
-    write_whole(folder / NOTES, json.dumps(original_hashes))
+    write_whole(folder / HASHES_FILE, json.dumps(original_hashes))
     return outdated
 
 
-def _write_finder(folder: Path) -> None:
+def _write_lesson_import_shim(folder: Path) -> None:
     shim = folder / "lesson.py"
-    if shim.exists() and not read_whole(shim).startswith(_FINDERS_FIRST_LINE.encode()):
+    if shim.exists() and not read_when_free(shim).startswith(_IMPORT_SHIM_FIRST_LINE.encode()):
         raise FileExistsError(f"{shim} is a file of your own; choose another folder")
-    write_whole(shim, _FINDER)
+    write_whole(shim, _IMPORT_SHIM)
 
 
 def _is_outdated(copy: Path, original: Path, hash_when_copied: str | None) -> bool:
@@ -97,23 +97,23 @@ def _is_outdated(copy: Path, original: Path, hash_when_copied: str | None) -> bo
     The learner's edits don't make a copy outdated.
     """
     try:
-        sources = _sources(copy)
+        sources = _read_cell_sources(copy)
     except OSError:  # it may be intact, so the learner mustn't be told to replace it
         return False
     if sources is None:
         return True
-    return _hash_of(original) != hash_when_copied and sources != _sources(original)
+    return _hash_file(original) != hash_when_copied and sources != _read_cell_sources(original)
 
 
-def _hash_of(file: Path) -> str:
+def _hash_file(file: Path) -> str:
     return sha256(file.read_bytes()).hexdigest()
 
 
-def _with_tooltips(original: Path) -> bytes:
+def _add_glossary_tooltips(original: Path) -> bytes:
     """Return a lesson's notebook file with a tooltip added to the first use of each glossary term."""
     notebook = json.loads(original.read_bytes())
     lesson_number = original.name.partition("_")[0]
-    cells = with_terms_marked(notebook["cells"], lesson_number, as_tooltip)
+    cells = mark_glossary_terms(notebook["cells"], lesson_number, render_tooltip)
     if cells == notebook["cells"]:
         return original.read_bytes()
     return json.dumps(notebook | {"cells": cells}, indent=1, ensure_ascii=False).encode()
@@ -125,16 +125,16 @@ def _read_hashes(hashes_file: Path) -> dict[str, str]:
     The result is empty if the file is missing or damaged.
     """
     try:
-        hashes = json.loads(read_whole(hashes_file).decode())
+        hashes = json.loads(read_when_free(hashes_file).decode())
     except (FileNotFoundError, ValueError):
         return {}
     return hashes if isinstance(hashes, dict) else {}
 
 
-def _sources(notebook: Path) -> list[str] | None:
+def _read_cell_sources(notebook: Path) -> list[str] | None:
     """Return the source text of each cell without tooltips, or None if the notebook is damaged."""
     try:
-        cells = json.loads(read_whole(notebook).decode())["cells"]
-        return [without_tooltips("".join(cell["source"])) for cell in cells]
+        cells = json.loads(read_when_free(notebook).decode())["cells"]
+        return [strip_tooltips("".join(cell["source"])) for cell in cells]
     except (ValueError, KeyError, TypeError):
         return None

@@ -11,24 +11,24 @@ from pathlib import Path
 from typing import NamedTuple
 
 from exercises.grader.judging.answers import (
-    COPIED,
     FOLDER,
-    LARGEST_ANSWER_BYTES,
+    LESSON_COPIES_MARKER,
     LESSON_PACKAGE,
+    MAX_ANSWER_BYTES,
     is_starter,
-    read_regular,
+    read_regular_file,
     source_of,
     work_folder_of_lessons,
 )
-from exercises.grader.judging.catalogue import EXERCISES, own_folder
+from exercises.grader.judging.catalogue import EXERCISES, find_teacher_folder
 from exercises.grader.progress.progress_file import Progress
 
 _USUAL_FOLDERS = ("", "lessons/", "answers/lessons/", "notebooks/")
-_SIGNS_OF_A_COURSE = (LESSON_PACKAGE, COPIED)
+_COURSE_MARKERS = (LESSON_PACKAGE, LESSON_COPIES_MARKER)
 FIRST_LESSON = "00_start_here.ipynb"
 
 
-class _Work(NamedTuple):
+class _WorkFolderRank(NamedTuple):
     """A sort key that ranks work folders by how much of the learner's work they hold.
 
     Each field matters only if the earlier fields tie.
@@ -41,69 +41,69 @@ class _Work(NamedTuple):
     seniority: float = float("-inf")  # the negated time of its oldest file, so an original beats its copy
 
 
-def lessons_folder(root: Path = Path()) -> str | None:
+def find_lessons_folder(root: Path = Path()) -> str | None:
     """Return the learner's lessons folder relative to `root`, such as "notebooks/", or None."""
-    work = work_folder_below(root)
+    work = choose_work_folder(root)
     return max(
-        _folders_with_lessons(root),
-        key=lambda lessons: (_is_course(root / lessons), _work_folder(root / lessons) == work),
+        _list_lesson_folders(root),
+        key=lambda lessons: (_is_course_folder(root / lessons), _resolve_work_folder(root / lessons) == work),
         default=None,
     )
 
 
-def work_folder_below(root: Path) -> Path:
+def choose_work_folder(root: Path) -> Path:
     """Return the folder below `root` whose `answers/` holds the learner's work.
 
     If the learner has no work yet, return the work folder that belongs to their lessons.
     """
-    lesson_folders = [root / lessons for lessons in _folders_with_lessons(root)]
-    courses = [lessons for lessons in lesson_folders if _is_course(lessons)] or lesson_folders or [root]
-    candidates = list(dict.fromkeys(map(_work_folder, courses)))
+    lesson_folders = [root / lessons for lessons in _list_lesson_folders(root)]
+    courses = [lessons for lessons in lesson_folders if _is_course_folder(lessons)] or lesson_folders or [root]
+    candidates = list(dict.fromkeys(map(_resolve_work_folder, courses)))
     # The editor also works before a class's files arrive, and beside a stray lesson.
-    for work in map(_work_folder, [*lesson_folders, root]):
-        if work not in candidates and _work_in(work).has_edits:
+    for work in map(_resolve_work_folder, [*lesson_folders, root]):
+        if work not in candidates and _rank_work_folder(work).has_edits:
             candidates.append(work)
-    return candidates[0] if len(candidates) == 1 else max(candidates, key=_work_in)
+    return candidates[0] if len(candidates) == 1 else max(candidates, key=_rank_work_folder)
 
 
-def _folders_with_lessons(root: Path) -> list[str]:
+def _list_lesson_folders(root: Path) -> list[str]:
     """Return the relative path of each folder that has a whole course, or just its first lesson."""
     candidates = []
     for parent_pattern in "", "*/":  # a class often gets its files as a clone in the home folder
         for usual_folder in _USUAL_FOLDERS:
             matches = glob(parent_pattern + usual_folder or ".", root_dir=root)  # noqa: PTH207 - it raises no errors
             candidates += sorted(map(Path, matches))
-    with_lessons = [path for path in candidates if _has(root / path, FIRST_LESSON, *_SIGNS_OF_A_COURSE)]
+    with_lessons = [path for path in candidates if _contains_any(root / path, FIRST_LESSON, *_COURSE_MARKERS)]
     return ["".join(f"{part}/" for part in path.parts) for path in with_lessons]
 
 
-def _is_course(lessons: Path) -> bool:
-    return _has(lessons, *_SIGNS_OF_A_COURSE)
+def _is_course_folder(lessons: Path) -> bool:
+    return _contains_any(lessons, *_COURSE_MARKERS)
 
 
-def _has(folder: Path, *names: str) -> bool:
+def _contains_any(folder: Path, *names: str) -> bool:
     return any(os.path.exists(folder / name) for name in names)  # noqa: PTH110 - it raises no errors
 
 
-def _work_folder(lessons: Path) -> Path:
+def _resolve_work_folder(lessons: Path) -> Path:
     return work_folder_of_lessons(lessons.resolve())
 
 
-def _work_in(work: Path) -> _Work:
+def _rank_work_folder(work: Path) -> _WorkFolderRank:
     answers = work / FOLDER
-    has_answers = _has(work, FOLDER)
+    has_answers = _contains_any(work, FOLDER)
     if not os.access(answers if has_answers else work, os.R_OK | os.W_OK | os.X_OK):
-        return _Work(is_writable=False)  # such as a teacher's shared folder
+        return _WorkFolderRank(is_writable=False)  # such as a teacher's shared folder
     if not has_answers:
-        return _Work()
+        return _WorkFolderRank()
 
     progress = Progress.read(work)
     points = sum(state.best for state in progress.exercises.values())
     has_edits = any(_is_edited(answer) for answer in answers.glob("ex[0-9][0-9]_*.py"))
     # Reading a lesson in another copy mustn't hide an edited answer.
     finished = 0 if has_edits else len(progress.course.finished)
-    return _Work(
-        has_edits=has_edits, points=points, finished_lessons=finished, seniority=-_oldest_change(answers)
+    return _WorkFolderRank(
+        has_edits=has_edits, points=points, finished_lessons=finished, seniority=-_read_oldest_ctime(answers)
     )
 
 
@@ -113,16 +113,18 @@ def _is_edited(answer: Path) -> bool:
     That the file exists isn't enough, because opening the editor writes the starter code.
     """
     exercise_id = answer.name.partition(".")[0]
-    starter_paths = [folder / exercise_id / "starter.py" for folder in (EXERCISES, own_folder()) if folder]
+    starter_paths = [
+        folder / exercise_id / "starter.py" for folder in (EXERCISES, find_teacher_folder()) if folder
+    ]
     try:
-        source = source_of(read_regular(answer, LARGEST_ANSWER_BYTES))
+        source = source_of(read_regular_file(answer, MAX_ANSWER_BYTES))
         starters = [path.read_text(encoding="utf-8") for path in starter_paths if path.exists()]
     except (OSError, ValueError):
         return False
     return not any(is_starter(source, starter) for starter in starters)
 
 
-def _oldest_change(answers: Path) -> float:
+def _read_oldest_ctime(answers: Path) -> float:
     times = []
     for path in answers.glob("*"):
         with suppress(OSError):  # a save has just renamed it

@@ -14,19 +14,19 @@ from typing import Any
 
 from exercises.cell_starter import for_a_cell
 from exercises.course import OWN_QUEUE_ID, PATHS, WHOLE_COURSE
-from exercises.files import write_new, write_whole
+from exercises.files import create_if_missing, write_whole
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders, load
-from exercises.grader.progress.outlook import exercise_groups, steps_of, titled
+from exercises.grader.progress.outlook import group_exercise_folders, steps_of, titled
 from exercises.grader.reports import tasks
-from webui.jupyter.course_folders import lessons_folder
+from webui.jupyter.course_folders import find_lessons_folder
 
-_HOW = """\
+_HOW_TO_ANSWER = """\
 ## Your answer
 
 Run the next two cells with Shift+Enter, or the toolbar's ▶. The second cell holds your code. Each time you
 run it, it's saved as `answers/{name}.py` and checked, and the report appears below it."""
-_HOW_IT_GROWS = """
+_COPIED_CODE_NOTE = """
 
 The first run fills that cell with a copy of your code for {origin}, so finish that exercise first."""
 _OWN_QUEUE_IN_HUB = """\
@@ -56,7 +56,7 @@ Run the next two cells with Shift+Enter. The first opens a page beside them, wit
 checks. The second holds your code. Each run saves it as `answers/{name}.py`, and restarts that page.
 
 Ctrl+Enter runs a cell and stays in it. If the file browser is open, Ctrl+B closes it to make more room."""
-_TRY = """\
+_EXAMPLE_INTRO = """\
 ## Try it
 
 After you've run the cell with your code, you can call that code from any cell. This one tries {example},
@@ -83,7 +83,7 @@ def write_exercise_notebooks(lessons: Path) -> None:
         _write_if_missing(folder, lessons)
 
 
-def write_contents(lessons: Path) -> None:
+def write_contents_notebook(lessons: Path) -> None:
     """Write the table-of-contents notebook, which lists the lessons and exercises in the course's order.
 
     An existing file is kept, unless it's the unedited table of contents from release 0.9.0.
@@ -103,16 +103,16 @@ def write_contents(lessons: Path) -> None:
             lines.append(line)
 
     lines.append("\n## The exercises")
-    for heading, group in exercise_groups().items():
+    for heading, group in group_exercise_folders().items():
         lines.append(f"\n### {heading}\n")
-        lines += [_exercise_line(folder) for folder in group]
-    notebook = _notebook([_text_cell("contents", "\n".join(lines))])
+        lines += [_format_exercise_link(folder) for folder in group]
+    notebook = _build_notebook([_build_text_cell("contents", "\n".join(lines))])
     file = lessons / "00_contents.ipynb"
-    write = write_whole if _is_outdated_contents(file) else write_new
+    write = write_whole if _is_outdated_contents(file) else create_if_missing
     write(file, json.dumps(notebook, indent=1))
 
 
-def _exercise_line(folder: Path) -> str:
+def _format_exercise_link(folder: Path) -> str:
     short, _, title = folder.name.partition("_")
     with suppress(BadExerciseError):  # a teacher's draft gets its title from its folder's name
         title = load(folder).title
@@ -134,17 +134,17 @@ def write_own_queue_notebook() -> None:
 
     It's for a JupyterHub whose board can't run learners' answers.
     """
-    if (lessons := lessons_folder()) is not None:
+    if (lessons := find_lessons_folder()) is not None:
         with suppress(OSError):  # `%%exercise ex18` works in any other notebook
             _write_if_missing(EXERCISES / OWN_QUEUE_ID, Path(lessons), has_board=False, has_threads=True)
 
 
 def _write_if_missing(folder: Path, lessons: Path, **surroundings: bool) -> None:
     if not (file := lessons / f"{folder.name}.ipynb").exists():
-        write_new(file, json.dumps(exercise_notebook(folder, **surroundings), indent=1))
+        create_if_missing(file, json.dumps(build_exercise_notebook(folder, **surroundings), indent=1))
 
 
-def exercise_notebook(
+def build_exercise_notebook(
     folder: Path, *, has_board: bool = True, has_build_page: bool = False, has_threads: bool = False
 ) -> dict[str, Any]:
     """Return the notebook for the exercise in `folder`, in Jupyter's file format.
@@ -157,39 +157,39 @@ def exercise_notebook(
     short = folder.name.partition("_")[0]
     example = EXAMPLES.get(short, "")
     example_name = "the worked example"
-    instructions = _HOW.format(name=folder.name)
+    instructions = _HOW_TO_ANSWER.format(name=folder.name)
     with suppress(BadExerciseError):  # a teacher's draft gets its whole text, and the check says what's wrong
         if (exercise := load(folder)).task_by_task:
-            task = _first_task(exercise, has_build_page=has_build_page, has_threads=has_threads)
-            example = tasks.example(exercise, 1)
+            task = _describe_first_task(exercise, has_build_page=has_build_page, has_threads=has_threads)
+            example = tasks.read_example(exercise, 1)
             example_name = "the example of task 1"
         if origin := exercise.origin:  # the notebook is made before there is an answer to copy
-            instructions += _HOW_IT_GROWS.format(origin=origin.short)
+            instructions += _COPIED_CODE_NOTE.format(origin=origin.short)
     if folder.name == OWN_QUEUE_ID and has_board:
         cells = [
-            _text_cell("how", _HOW_TO_BUILD.format(name=folder.name)),
-            _code_cell("import", "import lesson  # turns on %%exercise\n\nlesson.build()"),
+            _build_text_cell("how", _HOW_TO_BUILD.format(name=folder.name)),
+            _build_code_cell("import", "import lesson  # turns on %%exercise\n\nlesson.build()"),
         ]
     else:
         cells = [
-            _text_cell("task", task),
-            _text_cell("how", instructions),
-            _code_cell("import", "import lesson  # turns on %%exercise"),
+            _build_text_cell("task", task),
+            _build_text_cell("how", instructions),
+            _build_code_cell("import", "import lesson  # turns on %%exercise"),
         ]
-    cells.append(_code_cell("answer", f"%%exercise {short}\n{for_a_cell(starter)}"))
+    cells.append(_build_code_cell("answer", f"%%exercise {short}\n{for_a_cell(starter)}"))
     if example:
-        cells.append(_text_cell("example-intro", _TRY.format(example=example_name)))
-        cells.append(_code_cell("example", f"# The worked example from the task.\n{example.strip()}"))
-    return _notebook(cells)
+        cells.append(_build_text_cell("example-intro", _EXAMPLE_INTRO.format(example=example_name)))
+        cells.append(_build_code_cell("example", f"# The worked example from the task.\n{example.strip()}"))
+    return _build_notebook(cells)
 
 
-def _notebook(cells: list[dict[str, object]]) -> dict[str, Any]:
+def _build_notebook(cells: list[dict[str, object]]) -> dict[str, Any]:
     kernel = {"name": "python3", "display_name": "Python 3", "language": "python"}
     metadata = {"kernelspec": kernel, "language_info": {"name": "python"}}
     return {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}
 
 
-def _first_task(exercise: Exercise, *, has_build_page: bool, has_threads: bool) -> str:
+def _describe_first_task(exercise: Exercise, *, has_build_page: bool, has_threads: bool) -> str:
     """Return Markdown with an exercise's title, an overview of its tasks, and the first task."""
     opening = exercise.text("task.md").partition("\n## ")[0].strip()
     if exercise.id == OWN_QUEUE_ID and has_threads:
@@ -200,11 +200,11 @@ def _first_task(exercise: Exercise, *, has_build_page: bool, has_threads: bool) 
     return "\n\n".join([opening, overview, _LATER_TASKS, tasks.as_markdown(exercise, 1)])
 
 
-def _text_cell(cell_id: str, source: str) -> dict[str, object]:
+def _build_text_cell(cell_id: str, source: str) -> dict[str, object]:
     return {"cell_type": "markdown", "metadata": {}, "id": cell_id, "source": source}
 
 
-def _code_cell(cell_id: str, source: str) -> dict[str, object]:
+def _build_code_cell(cell_id: str, source: str) -> dict[str, object]:
     return {
         "cell_type": "code",
         "metadata": {},

@@ -19,15 +19,15 @@ from pathlib import Path
 from typing import NamedTuple
 
 from exercises.grader.judging.answers import FOLDER
-from exercises.process_groups import own_console
+from exercises.process_groups import build_detached_options
 from webui.jupyter.copies import NOTEBOOKS
-from webui.jupyter.lab_settings import EXTENSIONS, LAB_EXTENSIONS, prepended, settings
+from webui.jupyter.lab_settings import EXTENSIONS, LAB_EXTENSIONS, prepend_to_search_path, write_settings
 from webui.jupyter.proxy import ADDRESS_VARIABLE, LESSONS_VARIABLE, SIGN_IN_PATH, SIGNED_IN_VARIABLE
 from webui.jupyter.workspace import write_workspace
 
 FIRST_PORT = 8888
-_LONGEST_START_SECONDS = 60
-_LONGEST_STOP_SECONDS = 10
+_MAX_START_SECONDS = 60
+_MAX_STOP_SECONDS = 10
 
 # The program of the child process. It runs JupyterLab, after four preparations:
 # - It moves the pipe from its parent away from stdin. On Windows, loading a library blocks while another thread
@@ -38,7 +38,7 @@ _LONGEST_STOP_SECONDS = 10
 # - It blocks the import of rfc3987_syntax, which takes seconds to build 38 parsers that Jupyter never uses.
 # - It makes the token an argument, because the user's own configuration would override the variable. Added here
 #   in the child, the argument doesn't appear in a list of processes.
-_CHILD = """
+_CHILD_PROGRAM = """
 import os, signal, sys, threading
 pipe = os.dup(0)
 os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
@@ -62,7 +62,7 @@ class JupyterFailedError(Exception):
     """
 
 
-class Links(NamedTuple):
+class SignInLinks(NamedTuple):
     """Two URLs that sign a browser in to Jupyter with its token."""
 
     front_page: str
@@ -77,7 +77,7 @@ def is_installed() -> bool:
 @contextmanager
 def jupyter(
     board_url: str, lessons: Path, work: Path, scratch: Path, port: int | None = None
-) -> Iterator[Links]:
+) -> Iterator[SignInLinks]:
     """Run JupyterLab on a folder of lessons during the `with` block, and yield the URLs to open.
 
     Args:
@@ -95,32 +95,34 @@ def jupyter(
     token = secrets.token_hex(16)
     environment = {
         **os.environ,
-        **settings(scratch / "settings", work, board_url, lessons_path),
+        **write_settings(scratch / "settings", work, board_url, lessons_path),
         ADDRESS_VARIABLE: board_url,
         "JUPYTER_TOKEN": token,
         SIGNED_IN_VARIABLE: secrets.token_hex(8),
-        "PYTHONPATH": prepended(NOTEBOOKS, "PYTHONPATH"),  # for `import lesson`
+        "PYTHONPATH": prepend_to_search_path(NOTEBOOKS, "PYTHONPATH"),  # for `import lesson`
         "JUPYTER_RUNTIME_DIR": str(scratch),
         "JUPYTERLAB_WORKSPACES_DIR": str(write_workspace(lessons, lessons_path, f"/{SIGN_IN_PATH}")),
     }
     environment.setdefault("PYTHONSTARTUP", str(NOTEBOOKS / "lesson" / "startup.py"))
 
     log = scratch / "jupyter.log"
-    with _running(_command(root, port), root, environment, log) as process:
+    with _run_child_process(_build_jupyter_command(root, port), root, environment, log) as process:
         base = f"http://127.0.0.1:{_wait_for_port(process, scratch, token, log)}"
         # The board runs in this process, and reads these variables to link a story to its lesson.
         os.environ[LESSONS_VARIABLE] = f"{base}/lab/tree/{lessons_path}"
         os.environ[SIGNED_IN_VARIABLE] = environment[SIGNED_IN_VARIABLE]
         try:
-            yield Links(front_page=f"{base}/{SIGN_IN_PATH}?token={token}", lessons=f"{base}/lab?token={token}")
+            yield SignInLinks(
+                front_page=f"{base}/{SIGN_IN_PATH}?token={token}", lessons=f"{base}/lab?token={token}"
+            )
         finally:
             os.environ.pop(LESSONS_VARIABLE, None)
             os.environ.pop(SIGNED_IN_VARIABLE, None)
 
 
-def _command(root: Path, port: int | None) -> list[str]:
+def _build_jupyter_command(root: Path, port: int | None) -> list[str]:
     return [
-        *(sys.executable, "-P", "-c", _CHILD),
+        *(sys.executable, "-P", "-c", _CHILD_PROGRAM),
         "--no-browser",
         "--allow-root",
         "--ip=127.0.0.1",
@@ -134,7 +136,7 @@ def _command(root: Path, port: int | None) -> list[str]:
 
 
 @contextmanager
-def _running(
+def _run_child_process(
     command: list[str], folder: Path, environment: dict[str, str], log: Path
 ) -> Iterator["subprocess.Popen[bytes]"]:
     """Run a command in `folder` for the duration of the `with` block, with its output in the file `log`."""
@@ -147,33 +149,33 @@ def _running(
             stdin=subprocess.PIPE,
             stdout=output,
             stderr=output,
-            **own_console(),
+            **build_detached_options(),
         )
         try:
             yield process
         finally:
-            _stop(process)
+            _stop_jupyterlab(process)
 
 
 def _wait_for_port(process: "subprocess.Popen[bytes]", scratch: Path, token: str, log: Path) -> int:
     """Wait until JupyterLab responds, and return the port that it wrote to its runtime file."""
-    deadline = time.monotonic() + _LONGEST_START_SECONDS
+    deadline = time.monotonic() + _MAX_START_SECONDS
     while time.monotonic() < deadline and process.poll() is None:
         # The folder is ours alone, so any such file in it is this server's. Its name holds the server's process
         # id, which is not `process.pid` where python is a launcher, as in a virtual environment on Windows.
         for runtime_file in scratch.glob("jpserver-*.json"):
             with suppress(OSError, ValueError, KeyError, HTTPException):  # it isn't ready yet
                 port = int(json.loads(runtime_file.read_text(encoding="utf-8"))["port"])
-                if _answers(port, token):
+                if _is_responding(port, token):
                     return port
         time.sleep(0.2)
     if process.poll() is None:  # its log's last line can be about anything
-        raise JupyterFailedError(f"no response within {_LONGEST_START_SECONDS} seconds. Please try again.")
+        raise JupyterFailedError(f"no response within {_MAX_START_SECONDS} seconds. Please try again.")
     lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
     raise JupyterFailedError(lines[-1] if lines else f"it exited with status {process.returncode}.")
 
 
-def _answers(port: int, token: str) -> bool:
+def _is_responding(port: int, token: str) -> bool:
     """Return whether JupyterLab responds on this port.
 
     This avoids urllib, which would send the token to an `http_proxy`.
@@ -183,7 +185,7 @@ def _answers(port: int, token: str) -> bool:
         return connection.getresponse().status == HTTPStatus.OK
 
 
-def _stop(process: "subprocess.Popen[bytes]") -> None:
+def _stop_jupyterlab(process: "subprocess.Popen[bytes]") -> None:
     """Stop JupyterLab by closing its standard input, and kill it if that takes too long.
 
     A signal isn't used first, because it might reach only a launcher process in front of JupyterLab.
@@ -191,7 +193,7 @@ def _stop(process: "subprocess.Popen[bytes]") -> None:
     if process.stdin is not None:
         process.stdin.close()
     try:
-        process.wait(_LONGEST_STOP_SECONDS)
+        process.wait(_MAX_STOP_SECONDS)
     except subprocess.TimeoutExpired:
         process.kill()
         process.wait()

@@ -9,7 +9,7 @@ import os
 import sys
 from pathlib import Path
 
-from webui.jupyter.copies import NOTEBOOKS, originals
+from webui.jupyter.copies import NOTEBOOKS, list_original_lessons
 from webui.jupyter.proxy import SIGN_IN_PATH
 
 EXTENSIONS = Path(__file__).with_name("extensions")
@@ -37,7 +37,7 @@ _LAB_DEFAULTS = DEFAULTS | {
 }
 
 
-def settings(folder: Path, work: Path, board_url: str = "", lessons_path: str = "") -> dict[str, str]:
+def write_settings(folder: Path, work: Path, board_url: str = "", lessons_path: str = "") -> dict[str, str]:
     """Write JupyterLab's extra settings, and return the environment variables that make Jupyter load them.
 
     Args:
@@ -51,7 +51,7 @@ def settings(folder: Path, work: Path, board_url: str = "", lessons_path: str = 
     page_config = {
         "disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True},
         "jobkitBoard": board_url,
-        "jobkitLessons": [lessons_path + lesson.name for lesson in originals(NOTEBOOKS)],
+        "jobkitLessons": [lessons_path + lesson.name for lesson in list_original_lessons(NOTEBOOKS)],
         "jobkitSignIn": SIGN_IN_PATH,
     }
     (lab_config / "page_config.json").write_text(json.dumps(page_config), encoding="utf-8")
@@ -65,13 +65,13 @@ def settings(folder: Path, work: Path, board_url: str = "", lessons_path: str = 
     server = {"ServerApp": {"terminado_settings": {"shell_command": shell}}}
     (folder / "jupyter_server_config.json").write_text(json.dumps(server), encoding="utf-8")
     return {
-        "JUPYTER_CONFIG_PATH": prepended(folder, "JUPYTER_CONFIG_PATH"),
+        "JUPYTER_CONFIG_PATH": prepend_to_search_path(folder, "JUPYTER_CONFIG_PATH"),
         "JOBKIT_WORK_FOLDER": str(work),  # unlike an argument of PowerShell, a variable needs no quotes
         "PATH": os.pathsep.join([scripts_folder, os.environ.get("PATH", "")]),
     }
 
 
-def prepended(folder: Path, variable: str) -> str:
+def prepend_to_search_path(folder: Path, variable: str) -> str:
     """Return the search path in an environment variable, with this folder in front of it."""
     others = os.environ.get(variable)
     return f"{folder}{os.pathsep}{others}" if others else str(folder)

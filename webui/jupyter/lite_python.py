@@ -17,7 +17,7 @@ from typing import Any
 
 from exercises.course import OWN_QUEUE_ID, PART_TWO_ID
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders
-from exercises.grader.judging.in_browser import missing_feature, without_solution
+from exercises.grader.judging.in_browser import missing_feature, read_publishable_files
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.lite_tools import run_tool
 
@@ -37,26 +37,26 @@ _OWN_DEPENDENCIES = {
 }
 """The dependencies of the packages for which Pyodide's lock file has no entry."""
 
-_Entries = dict[str, dict[str, Any]]
+_LockEntries = dict[str, dict[str, Any]]
 """Entries of a lock file, by package name or by file name."""
 
 
-def write_python(folder: Path, npm_package: Path, exercises: Sequence[Exercise] = ()) -> str:
+def write_pyodide_and_wheels(folder: Path, npm_package: Path, exercises: Sequence[Exercise] = ()) -> str:
     """Write Pyodide's runtime, the wheels and their lock file into `folder`.
 
     Return the site-packages path at which the kernel installs the wheels.
     """
     _unpack_runtime(npm_package, folder)
     lock = json.loads((folder / _LOCK).read_text(encoding="utf-8"))
-    known = _kernel_packages(lock["packages"])
+    known = _collect_kernel_packages(lock["packages"])
 
     # The npm package has no wheels, so pip downloads them, in the versions that the lock file names.
     pinned = [f"{entry['name']}=={entry['version']}" for entry in known.values()]
     pinned += [f"{name}=={version(name)}" for name in _FOR_EXERCISES]
     _download_wheels([*pinned, *_WIDGETS, _SIMPY], folder, python_version=lock["info"]["python"])
-    _write_kit(folder, exercises)
+    _write_jobkit_wheel(folder, exercises)
 
-    lock["packages"] = dict(_lock_entries(folder, known))
+    lock["packages"] = dict(_build_lock_entries(folder, known))
     (folder / _LOCK).write_text(json.dumps(lock), encoding="utf-8")
     major, minor, *_ = lock["info"]["python"].split(".")
     return f"/lib/python{major}.{minor}/site-packages"
@@ -71,9 +71,9 @@ def _unpack_runtime(npm_package: Path, folder: Path) -> None:
             (folder / name).write_bytes(file.read())
 
 
-def _kernel_packages(packages: _Entries) -> _Entries:
+def _collect_kernel_packages(packages: _LockEntries) -> _LockEntries:
     """Return the Pyodide packages that the kernel needs, with all their dependencies, by file name."""
-    needed: _Entries = {}
+    needed: _LockEntries = {}
     unvisited = list(_KERNEL_NEEDS)
     while unvisited:
         name = unvisited.pop().lower().replace("_", "-")  # as the lock file's keys spell it
@@ -91,7 +91,7 @@ def _download_wheels(requirements: list[str], folder: Path, python_version: str)
     run_tool([sys.executable, "-m", "pip", "download", "--quiet", *options, *requirements], folder)
 
 
-def _write_kit(folder: Path, exercises: Sequence[Exercise] = ()) -> None:
+def _write_jobkit_wheel(folder: Path, exercises: Sequence[Exercise] = ()) -> None:
     """Write the kit as a wheel, in which the packages that lessons import, such as `lesson`, are top-level.
 
     Those `exercises` that are a teacher's own are added, without their solutions.
@@ -104,8 +104,8 @@ def _write_kit(folder: Path, exercises: Sequence[Exercise] = ()) -> None:
                 if path.is_file() and _belongs_in_wheel(path.relative_to(KIT)):
                     wheel.write(path, path.relative_to(base))
         for exercise in exercises:
-            if exercise.is_own and not missing_feature(exercise):
-                for file, text in without_solution(exercise).items():
+            if exercise.is_teacher_made and not missing_feature(exercise):
+                for file, text in read_publishable_files(exercise).items():
                     wheel.writestr(f"exercises/{exercise.id}/{file}", text)
 
         # The three files that make a zip file a wheel.
@@ -134,7 +134,7 @@ def _belongs_in_wheel(path: Path) -> bool:
     return path.parts[1] in {"feedback", "lesson", "lesson_exercise.py", "recorded"}
 
 
-def _lock_entries(folder: Path, known: _Entries) -> Iterator[tuple[str, Any]]:
+def _build_lock_entries(folder: Path, known: _LockEntries) -> Iterator[tuple[str, Any]]:
     """Yield each wheel's package name and its entry for Pyodide's lock file.
 
     `known` has Pyodide's own entries by file name. The hash is always that of the file in `folder`.

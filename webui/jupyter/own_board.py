@@ -17,14 +17,14 @@ from wsgiref.types import StartResponse, WSGIEnvironment
 from flask import Flask, request
 
 from webui.app import create_app
-from webui.course.learner import carry_cookies_over
+from webui.course.learner import migrate_cookie_progress
 from webui.jupyter import proxy
-from webui.jupyter.course_folders import lessons_folder, work_folder_below
-from webui.server import serving
-from webui.stopping import stop_politely
+from webui.jupyter.course_folders import choose_work_folder, find_lessons_folder
+from webui.server import serve_in_background
+from webui.stopping import interrupt_on_stop_signals
 
 
-def own_board(root: Path, base_url: str, key: str) -> Flask:
+def create_own_board(root: Path, base_url: str, key: str) -> Flask:
     """Create the Flask application for the learner whose lessons are below Jupyter's `root`.
 
     Requests from guests, who may not run kernels, go to a second application, which is a shared board.
@@ -40,35 +40,35 @@ def own_board(root: Path, base_url: str, key: str) -> Flask:
     guest_app = create_app(config).wsgi_app
 
     @app.before_request
-    def find_the_lessons() -> None:
+    def update_folder_settings() -> None:
         # For each page: a class's files can arrive after the board has started.
         if app.config["WORK_FOLDER"] is None or (request.method == "GET" and request.endpoint != "static"):
-            app.config["WORK_FOLDER"] = str(work_folder_below(root))
-            if (lessons := lessons_folder(root)) is not None:
+            app.config["WORK_FOLDER"] = str(choose_work_folder(root))
+            if (lessons := find_lessons_folder(root)) is not None:
                 os.environ[proxy.LESSONS_VARIABLE] = f"{base_url}lab/tree/{quote(lessons)}"
                 app.config["LESSONS_FOLDER"] = root / lessons
 
-    app.before_request(carry_cookies_over)
+    app.before_request(migrate_cookie_progress)
 
-    def by_role(environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
+    def dispatch_by_role(environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
         is_learner = environ.get(f"HTTP_{proxy.ROLE_HEADER.upper()}") == proxy.LEARNER
         board = learner_app if is_learner else guest_app
         return board(environ, start_response)
 
-    app.wsgi_app = by_role  # type: ignore[method-assign]
+    app.wsgi_app = dispatch_by_role  # type: ignore[method-assign]
     return app
 
 
 def serve(socket_file: Path) -> None:
     """Serve the board on a Unix socket until Jupyter stops this process, or Jupyter itself is killed."""
-    stop_politely()
+    interrupt_on_stop_signals()
     jupyter_pid = os.getppid()
     key = os.environ.pop(proxy.KEY_VARIABLE)  # so that no answer or lesson can print it
-    app = own_board(Path(os.environ[proxy.ROOT_VARIABLE]), os.environ[proxy.BASE_VARIABLE], key)
+    app = create_own_board(Path(os.environ[proxy.ROOT_VARIABLE]), os.environ[proxy.BASE_VARIABLE], key)
 
     socket_file.unlink(missing_ok=True)  # the proxy restarts a killed board with the same path
     sock = socket.create_server(str(socket_file), family=socket.AF_UNIX)
-    with serving(app, sock), suppress(KeyboardInterrupt):
+    with serve_in_background(app, sock), suppress(KeyboardInterrupt):
         while os.getppid() == jupyter_pid:
             time.sleep(0.5)
 

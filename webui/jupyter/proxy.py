@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from webui.jupyter.course_folders import FIRST_LESSON as FIRST_LESSON  # noqa: PLC0414 - exported here too
-from webui.jupyter.course_folders import lessons_folder, work_folder_below
+from webui.jupyter.course_folders import choose_work_folder, find_lessons_folder
 
 NAME = "jobkit"
 ADDRESS_VARIABLE = "JOBKIT_BOARD"
@@ -40,7 +40,7 @@ def server() -> dict[str, Any]:
     command = [sys.executable, "-P", "-m", "webui.cli", "board"]
     # jupyter-server-proxy fills in {port} and {base_url}.
     command += ["--port", "{port}", "--prefix", f"{{base_url}}{NAME}"]
-    folder = lessons_folder()
+    folder = find_lessons_folder()
     icon = Path(__file__).parent.parent / "static" / "img" / "icon.svg"
     return {
         "command": command,
@@ -60,7 +60,7 @@ def own_board_path(work: Path) -> str:
     Return "" if there is no such board, or if that board's work folder isn't `work`.
     """
     root = os.environ.get(ROOT_VARIABLE)
-    if root is None or ADDRESS_VARIABLE in os.environ or work_folder_below(Path(root)) != work.resolve():
+    if root is None or ADDRESS_VARIABLE in os.environ or choose_work_folder(Path(root)) != work.resolve():
         return ""
     return os.environ[BASE_VARIABLE] + NAME
 
@@ -73,7 +73,7 @@ def is_in_a_notebook() -> bool:
     return "JPY_PARENT_PID" in os.environ
 
 
-def running_lesson(name: str) -> str:
+def build_jupyter_lesson_url(name: str) -> str:
     """Return the URL that opens a lesson in Jupyter, or "" if no running Jupyter is known."""
     lessons = os.environ.get(LESSONS_VARIABLE, "")
     return f"{lessons}{name}.ipynb" if lessons else ""

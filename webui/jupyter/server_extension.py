@@ -22,27 +22,27 @@ from packaging.version import Version
 from tornado.web import authenticated
 
 from webui.jupyter import proxy
-from webui.jupyter.lab_settings import EXTENSIONS, prepended
+from webui.jupyter.lab_settings import EXTENSIONS, prepend_to_search_path
 
-_OLDEST_PROXY = Version("4.6")
-_RIGHT = ("execute", "kernels")
-_POLLS = {"i#ticker", "i#watcher"}  # htmx's names for the elements that poll the board
+_MIN_PROXY_VERSION = Version("4.6")
+_KERNEL_PERMISSION = ("execute", "kernels")
+_POLLING_ELEMENTS = {"i#ticker", "i#watcher"}  # htmx's names for the elements that poll the board
 
 
-class _EditorKey(APIHandler):
+class _EditorKeyHandler(APIHandler):
     _track_activity = False
 
     def initialize(self, key: str) -> None:
         self._key = key
 
     @authenticated
-    @authorized(*_RIGHT)  # type: ignore[untyped-decorator]
+    @authorized(*_KERNEL_PERMISSION)  # type: ignore[untyped-decorator]
     def post(self) -> None:
         self.set_header("Cache-Control", "no-store")
         self.finish({"key": self._key})
 
 
-class _WithRole(JupyterHandler):
+class _RoleHeaderHandler(JupyterHandler):
     """Adds a header that tells the board whether the signed-in user is the learner or a guest."""
 
     _editor_key = ""
@@ -52,7 +52,7 @@ class _WithRole(JupyterHandler):
         self._editor_key = self.request.headers.pop("Editor-Key", self._editor_key)
         await super().prepare(*args, **options)
         user = self.current_user
-        is_learner = user and await ensure_async(self.authorizer.is_authorized(self, user, *_RIGHT))
+        is_learner = user and await ensure_async(self.authorizer.is_authorized(self, user, *_KERNEL_PERMISSION))
         self.request.headers[proxy.ROLE_HEADER] = proxy.LEARNER if is_learner else "guest"
         if is_learner and self.request.path.endswith("/build"):
             _ = self.xsrf_token  # sets Jupyter's cookie, for a browser that has seen none of Jupyter's pages
@@ -63,30 +63,30 @@ class _WithRole(JupyterHandler):
         return headers
 
 
-def _is_activity(handler: JupyterHandler) -> bool:
+def _is_user_activity(handler: JupyterHandler) -> bool:
     """Return whether a person caused the request, rather than a page's automatic polling.
 
     A page that is left open mustn't keep an idle server alive.
     """
-    return handler.request.headers.get("HX-Source") not in _POLLS
+    return handler.request.headers.get("HX-Source") not in _POLLING_ELEMENTS
 
 
-def _board_handler(key: str) -> tuple[type, dict[str, Any]]:
+def _build_board_handler(key: str) -> tuple[type, dict[str, Any]]:
     """Return the Tornado handler class that starts `own_board.py` and forwards to it, and its arguments."""
     from jupyter_server_proxy.config import ServerProcess  # type: ignore[import-untyped]  # noqa: PLC0415 - an extra
 
     environment = {proxy.KEY_VARIABLE: key}
     if os.environ.get("PYTHONPATH"):  # it can have somebody else's webui.py, so the kit goes first
-        search_path = prepended(Path(__file__).parents[2], "PYTHONPATH")
+        search_path = prepend_to_search_path(Path(__file__).parents[2], "PYTHONPATH")
         environment["PYTHONPATH"] = search_path.replace("{", "{{").replace("}", "}}")  # the proxy formats it
     settings = proxy.server() | {
         "command": [sys.executable, "-P", "-m", "webui.jupyter.own_board", "{unix_socket}"],
         "unix_socket": True,  # in a folder that only this user can enter
         "environment": environment,
-        "update_last_activity": _is_activity,
+        "update_last_activity": _is_user_activity,
     }
     handler, arguments = ServerProcess(name=proxy.NAME, **settings).make_proxy_handler()
-    return type("OwnBoardHandler", (_WithRole, handler), {}), arguments
+    return type("OwnBoardHandler", (_RoleHeaderHandler, handler), {}), arguments
 
 
 def _link_jupyter_server_extension(server: ServerApp) -> None:
@@ -100,9 +100,9 @@ def _link_jupyter_server_extension(server: ServerApp) -> None:
     # On Windows, asyncio has no Unix sockets.
     if os.name != "posix" or has_a_board or not proxy_extension or not proxy_extension.enabled:
         return
-    if Version(proxy_extension.version) < _OLDEST_PROXY:
+    if Version(proxy_extension.version) < _MIN_PROXY_VERSION:
         message = "jobkit's editor is off: it needs jupyter-server-proxy %s or newer, and found %s."
-        server.log.warning(message, _OLDEST_PROXY, proxy_extension.version)
+        server.log.warning(message, _MIN_PROXY_VERSION, proxy_extension.version)
         return
     os.environ[proxy.ROOT_VARIABLE] = server.root_dir
     for lab in server.extension_manager.extension_apps.get("jupyterlab", ()):
@@ -118,8 +118,8 @@ def _load_jupyter_server_extension(server: ServerApp) -> None:
         return
     key = secrets.token_urlsafe(32)
     handlers = [
-        (f"{server.base_url}{proxy.KEY_PATH}", _EditorKey, {"key": key}),
-        (f"{server.base_url}{proxy.NAME}/(.*)", *_board_handler(key)),
+        (f"{server.base_url}{proxy.KEY_PATH}", _EditorKeyHandler, {"key": key}),
+        (f"{server.base_url}{proxy.NAME}/(.*)", *_build_board_handler(key)),
     ]
     server.web_app.add_handlers(".*$", handlers)  # type: ignore[no-untyped-call]
     # Tornado has put them last but one, behind the shared board's handler.

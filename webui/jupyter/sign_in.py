@@ -17,7 +17,7 @@ from webui.jupyter.proxy import ADDRESS_VARIABLE, SIGN_IN_PATH, SIGNED_IN_VARIAB
 from webui.running_boards import with_key
 
 
-class _ToTheBoard(JupyterHandler):
+class _SignInRedirectHandler(JupyterHandler):
     @authenticated
     def get(self) -> None:
         board = os.environ[ADDRESS_VARIABLE].removesuffix("/")
@@ -34,7 +34,7 @@ def _load_jupyter_server_extension(server: ServerApp) -> None:
 
     Jupyter calls a function of this name.
     """
-    server.web_app.add_handlers(".*$", [(f"{server.base_url}{SIGN_IN_PATH}", _ToTheBoard)])  # type: ignore[no-untyped-call]
+    server.web_app.add_handlers(".*$", [(f"{server.base_url}{SIGN_IN_PATH}", _SignInRedirectHandler)])  # type: ignore[no-untyped-call]
 
 
 def _jupyter_server_extension_points() -> list[dict[str, str]]:

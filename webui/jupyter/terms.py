@@ -8,10 +8,10 @@ import re
 from collections.abc import Callable
 from html import escape
 
-from exercises.course.pace import Cell, with_tasks
+from exercises.course.pace import Cell, pair_cells_with_tasks
 from jobqueue.simulation.glossary import TERMS
 
-Mark = Callable[[str, str], str]
+TermFormatter = Callable[[str, str], str]
 """Takes a term and its spelling in the lesson, and returns the Markdown to put in that place."""
 
 _SPELLINGS = {
@@ -42,7 +42,7 @@ _SKIPPED = (
 _TOOLTIP = re.compile(r'<abbr title="[^"]*">(.*?)</abbr>', re.DOTALL)
 
 
-def with_terms_marked(cells: list[Cell], lesson: str, mark: Mark) -> list[Cell]:
+def mark_glossary_terms(cells: list[Cell], lesson: str, mark: TermFormatter) -> list[Cell]:
     """Return a lesson's cells with `mark` applied to the first use of each glossary term.
 
     `lesson` is the lesson's number, such as "02b".
@@ -57,14 +57,16 @@ def with_terms_marked(cells: list[Cell], lesson: str, mark: Mark) -> list[Cell]:
     ]
     marker = _FirstUseMarker(terms, mark)
 
-    task_of_cell = [task for task, _cell in with_tasks(cells)]  # each cell's optional task, if it's in one
+    task_of_cell = [
+        task for task, _cell in pair_cells_with_tasks(cells)
+    ]  # each cell's optional task, if it's in one
     main_text = [index for index, task in enumerate(task_of_cell) if not task]
     optional = [index for index, task in enumerate(task_of_cell) if task]
     marked = list(cells)
     for index in main_text + optional:
         cell = cells[index]
         if cell["cell_type"] == "markdown":
-            text = marker.mark_in("".join(cell["source"]))
+            text = marker.mark_terms("".join(cell["source"]))
             marked[index] = {**cell, "source": text.splitlines(keepends=True)}
     return marked
 
@@ -72,20 +74,20 @@ def with_terms_marked(cells: list[Cell], lesson: str, mark: Mark) -> list[Cell]:
 class _FirstUseMarker:
     """Marks each term once, in the first of the texts that uses it."""
 
-    def __init__(self, terms: list[str], mark: Mark) -> None:
+    def __init__(self, terms: list[str], mark: TermFormatter) -> None:
         self._terms = terms
         self._mark = mark
         self._marked: set[str] = set()
         # Skipped text comes first in the pattern, so that it swallows the terms inside it. It has no group, and
         # `terms[0]` has group 1, and so on. A term must be a whole word: the one in "re-lease" doesn't count.
-        any_term = "|".join(f"({_pattern_of(term)})" for term in terms)
+        any_term = "|".join(f"({_build_term_pattern(term)})" for term in terms)
         whole_word = rf"(?<![\w-])(?i:{any_term})(?![\w-])"
         self._pattern = re.compile("|".join([*_SKIPPED, whole_word]), re.DOTALL | re.MULTILINE)
 
-    def mark_in(self, text: str) -> str:
-        return self._pattern.sub(self._replacement, text)
+    def mark_terms(self, text: str) -> str:
+        return self._pattern.sub(self._mark_if_first_use, text)
 
-    def _replacement(self, match: re.Match[str]) -> str:
+    def _mark_if_first_use(self, match: re.Match[str]) -> str:
         text = match[0]
         if match.lastindex is None:  # skipped text
             return text
@@ -96,7 +98,7 @@ class _FirstUseMarker:
         return self._mark(term, text)
 
 
-def _pattern_of(term: str) -> str:
+def _build_term_pattern(term: str) -> str:
     """Return a regular expression that matches a term's spellings.
 
     A space in the term also matches a line break.
@@ -104,21 +106,21 @@ def _pattern_of(term: str) -> str:
     return _SPELLINGS.get(term, f"{term}(?:s|d|ed|ing)?").replace(" ", r"\s")
 
 
-def as_link(term: str, spelling: str) -> str:
+def format_glossary_link(term: str, spelling: str) -> str:
     """Return a Markdown link to the term's entry in the glossary, with its meaning as the link's title."""
-    return f'[{spelling}](../docs/glossary.md#{term.replace(" ", "-")} "{_meaning(term)}")'
+    return f'[{spelling}](../docs/glossary.md#{term.replace(" ", "-")} "{_escape_definition(term)}")'
 
 
-def as_tooltip(term: str, spelling: str) -> str:
+def render_tooltip(term: str, spelling: str) -> str:
     """Return HTML that shows the term's meaning when the pointer rests on it."""
-    return f'<abbr title="{_meaning(term)}">{spelling}</abbr>'
+    return f'<abbr title="{_escape_definition(term)}">{spelling}</abbr>'
 
 
-def without_tooltips(text: str) -> str:
+def strip_tooltips(text: str) -> str:
     """Return a cell's text without the glossary tooltips that `render_tooltip` added."""
     return _TOOLTIP.sub(r"\1", text)
 
 
-def _meaning(term: str) -> str:
+def _escape_definition(term: str) -> str:
     """Return a term's glossary definition, escaped for use between double quotes."""
     return escape(TERMS[term].meaning.replace("`", ""), quote=False).replace('"', "&quot;")

@@ -20,7 +20,7 @@ def _import_from_kit(module: str) -> Any:
     original = sys.path[:]
     other_folders = [folder for folder in original if Path(folder).resolve() != Path.cwd()]
     # The current folder comes last, because it can be a clone of another version.
-    kit = next(folder for folder in (*other_folders, *original) if _is_kit(folder))
+    kit = next(folder for folder in (*other_folders, *original) if _contains_jobkit(folder))
     sys.path[:] = [kit, *other_folders]
     try:
         return import_module(module)
@@ -28,7 +28,7 @@ def _import_from_kit(module: str) -> Any:
         sys.path[:] = original
 
 
-def _is_kit(folder: str) -> bool:
+def _contains_jobkit(folder: str) -> bool:
     return os.path.isfile(Path(folder, "webui", "jupyter", "server_extension.py"))  # noqa: PTH113 - never raises
 
 
@@ -37,7 +37,7 @@ def server() -> Any:
     return _import_from_kit("webui.jupyter.proxy").server()
 
 
-def _is_configured_by_full_name(app: Any) -> bool:
+def _is_extension_configured(app: Any) -> bool:
     """Return whether Jupyter's settings enable or disable `webui.jupyter.server_extension` directly.
 
     Release 0.9.0 documented that setting.
@@ -49,12 +49,12 @@ def _is_configured_by_full_name(app: Any) -> bool:
 
 
 def _link_jupyter_server_extension(app: Any) -> None:
-    if not _is_configured_by_full_name(app):
+    if not _is_extension_configured(app):
         _import_from_kit(_EXTENSION)._link_jupyter_server_extension(app)  # noqa: SLF001
 
 
 def _load_jupyter_server_extension(app: Any) -> None:
-    if not _is_configured_by_full_name(app):
+    if not _is_extension_configured(app):
         _import_from_kit(_EXTENSION)._load_jupyter_server_extension(app)  # noqa: SLF001
 
 

@@ -8,7 +8,7 @@ import json
 from pathlib import Path
 from typing import Any
 
-from exercises.files import read_whole, write_whole
+from exercises.files import read_when_free, write_whole
 from webui.jupyter.proxy import FIRST_LESSON, NAME
 
 _BOARD_TAB = f"server-proxy:server-proxy:{NAME}"  # the tab that the launcher's tile opens, too
@@ -35,10 +35,10 @@ def write_workspace(lessons: Path, lessons_path: str, board_url: str) -> Path:
     folder.mkdir(parents=True, exist_ok=True)
     file = folder / _FILE_NAME
     try:
-        workspace = json.loads(read_whole(file))
+        workspace = json.loads(read_when_free(file))
         data = workspace["data"]
     except (FileNotFoundError, ValueError, KeyError, TypeError):  # there is none yet, or it's damaged
-        data = _first_visit(lessons_path)
+        data = _build_default_workspace(lessons_path)
         workspace = {"data": data, "metadata": {"id": "default"}}
     except OSError:  # it may still hold the learner's tabs
         return folder
@@ -51,7 +51,7 @@ def write_workspace(lessons: Path, lessons_path: str, board_url: str) -> Path:
     return folder
 
 
-def _first_visit(lessons_path: str) -> dict[str, Any]:
+def _build_default_workspace(lessons_path: str) -> dict[str, Any]:
     """Return workspace data that opens the first lesson and the board, with the file browser closed."""
     lesson_tab = f"notebook:{lessons_path}{FIRST_LESSON}"
     tabs = {"type": "tab-area", "currentIndex": 0, "widgets": [lesson_tab, _BOARD_TAB]}

@@ -7,9 +7,9 @@ from flask import Blueprint, Response, abort, redirect, render_template, request
 from werkzeug.wrappers import Response as BaseResponse
 
 from jobqueue import StoreError
-from webui.api.calls import service
+from webui.api.calls import get_service
 from webui.auth import Grant, Role
-from webui.failures import problem
+from webui.failures import render_error_page
 
 live = Blueprint("live", __name__, url_prefix="/live")
 
@@ -21,28 +21,28 @@ _WITHOUT_SIGN_IN = frozenset({"live.sign_in", "live.enter"})
 @live.before_request
 def _require_operator() -> BaseResponse | None:
     """Allow an operator's request, and redirect everybody else to the sign-in page."""
-    access = service().access
-    if not access.admits(request.remote_addr):
+    access = get_service().access
+    if not access.accepts_address(request.remote_addr):
         abort(403, "No tokens are configured, so you can only open these pages on the server's own machine.")
-    if request.endpoint in _WITHOUT_SIGN_IN or grant() is not None:
+    if request.endpoint in _WITHOUT_SIGN_IN or find_operator_grant() is not None:
         return None
     if request.method not in {"GET", "HEAD"} or request.endpoint == "live.stream":
         abort(401, "Sign in first.")  # only a page that a person looks at is redirected
     return redirect(url_for("live.sign_in"), 303)
 
 
-def grant() -> Grant | None:
+def find_operator_grant() -> Grant | None:
     """Return the permissions of the operator who makes this request, or None if no operator is signed in."""
-    access = service().access
+    access = get_service().access
     if not access.is_configured:
         return Grant("operator on this machine", Role.OPERATOR)
-    found = access.find(request.cookies.get(COOKIE, ""))
+    found = access.find_grant(request.cookies.get(COOKIE, ""))
     return found if found is not None and _is_operator_of_all_tenants(found) else None
 
 
-def operator() -> Grant:
+def get_operator_grant() -> Grant:
     """Return the current operator's permissions, in a route that only signed-in operators can reach."""
-    found = grant()
+    found = find_operator_grant()
     assert found is not None, "_require_operator admits nobody else"  # noqa: S101 - for the type checker
     return found
 
@@ -62,7 +62,7 @@ def sign_in() -> str:
 def enter() -> BaseResponse | tuple[str, int]:
     """Sign in by checking the submitted token and storing it in a session cookie."""
     token = request.form.get("token", "").strip()
-    found = service().access.find(token)
+    found = get_service().access.find_grant(token)
     if found is None or not _is_operator_of_all_tenants(found):
         return render_template("live/sign_in.html", is_wrong=True), 401
     response = redirect(url_for("live.overview"), 303)
@@ -87,8 +87,8 @@ def _uses_tls() -> bool:
 
 
 @live.context_processor
-def _layout() -> dict[str, object]:
-    return {"can_sign_out": service().access.is_configured, "store": service().store}
+def _build_layout_context() -> dict[str, object]:
+    return {"can_sign_out": get_service().access.is_configured, "store": get_service().store}
 
 
 @live.post("/sign-out")
@@ -101,7 +101,7 @@ def leave() -> BaseResponse:
 
 @live.errorhandler(StoreError)
 def _show_outage(error: StoreError) -> Response:
-    response = problem(503, "The queue isn't responding", f"{error}.")
+    response = render_error_page(503, "The queue isn't responding", f"{error}.")
     if request.method == "GET":
         response.headers["Refresh"] = "5"  # an error page has no script that reloads it
     return response

@@ -11,13 +11,20 @@ from flask import render_template, request, url_for
 from werkzeug.wrappers import Response
 
 from jobqueue import JobQueueError, Redrive, StoreError, Submission
-from webui.api.calls import service
-from webui.live.access import live, operator
-from webui.live.forms import error_sentence, filters_of, millis_field, number_field, place_of, versions_field
-from webui.live.instants import utc
-from webui.live.job_details import SHOWN_PAYLOAD, digest_of, with_plain_line_breaks
+from webui.api.calls import get_service
+from webui.live.access import get_operator_grant, live
+from webui.live.forms import (
+    describe_error,
+    parse_job_filters,
+    parse_pagination,
+    read_integer_field,
+    read_job_versions,
+    read_seconds_as_millis,
+)
+from webui.live.instants import format_utc
+from webui.live.job_details import MAX_SHOWN_PAYLOAD_CHARS, hash_text, normalize_line_breaks
 from webui.live.labels import truncate
-from webui.live.navigation import job_or_404, page_url, redirect_with_notice
+from webui.live.navigation import build_page_url, get_job_or_404, redirect_with_notice
 
 
 @live.post("/jobs")
@@ -31,24 +38,24 @@ def submit() -> Response | tuple[str, int]:
     except StoreError:
         raise
     except (JobQueueError, TypeError, ValueError) as error:
-        return render_template("live/submit.html", draft=request.form, wrong=error_sentence(error)), 422
+        return render_template("live/submit.html", draft=request.form, wrong=describe_error(error)), 422
     outcome = "was already submitted with this request key" if submitted.replayed else "was submitted"
     return redirect_with_notice(url_for("live.job", job_id=submitted.job_id), f"{submitted.job_id} {outcome}.")
 
 
 def _submit_from_form() -> Submission:
     form = request.form
-    queue = service().queue
+    queue = get_service().queue
     now = queue.stats().at  # the queue's time, which can differ from this machine's
     options: dict[str, Any] = {
         "payload": form.get("payload", "").replace("\r\n", "\n"),  # a browser sends each line break as CRLF
-        "priority": number_field("priority", default=0),
+        "priority": read_integer_field("priority", default=0),
         "tenant": form.get("tenant", "").strip() or "default",
-        "cost": number_field("cost", default=1),
+        "cost": read_integer_field("cost", default=1),
     }
-    if (delay := millis_field("delay")) is not None:
+    if (delay := read_seconds_as_millis("delay")) is not None:
         options["run_at_millis"] = now + delay
-    if (deadline := millis_field("deadline")) is not None:
+    if (deadline := read_seconds_as_millis("deadline")) is not None:
         options["deadline_millis"] = now + deadline
 
     job_type = form.get("type", "").strip()
@@ -60,52 +67,59 @@ def _submit_from_form() -> Submission:
 @live.post("/jobs/<job_id>/cancel")
 def cancel(job_id: str) -> Response:
     """Cancel a pending job, and redirect to a page that shows the result."""
-    job = job_or_404(job_id)
-    url = _return_url(default=url_for("live.job", job_id=job.id))
-    if missed := _redrives_since(job.id, _form_version()):
-        return redirect_with_notice(url, f"{job.id} wasn't cancelled. {_describe(missed)}", is_refusal=True)
+    job = get_job_or_404(job_id)
+    url = _choose_return_url(default=url_for("live.job", job_id=job.id))
+    if missed := _list_redrives_since(job.id, _read_form_version()):
+        return redirect_with_notice(
+            url, f"{job.id} wasn't cancelled. {_describe_missed_redrives(missed)}", is_refusal=True
+        )
     try:
-        service().queue.cancel(job.id)
+        get_service().queue.cancel(job.id)
     except StoreError:
         raise
     except JobQueueError as error:
-        return redirect_with_notice(url, error_sentence(error), is_refusal=True)
+        return redirect_with_notice(url, describe_error(error), is_refusal=True)
     return redirect_with_notice(url, f"{job.id} was cancelled.")
 
 
-def _return_url(default: str) -> str:
+def _choose_return_url(default: str) -> str:
     """Return the URL of the job list that the form was sent from, with its filters, or else `default`."""
     origin = request.values.get("back", "")
     if origin == "jobs":
-        return page_url("live.jobs", **filters_of(request.values), **place_of(request.values))
+        return build_page_url(
+            "live.jobs", **parse_job_filters(request.values), **parse_pagination(request.values)
+        )
     return url_for("live.dead") if origin == "dead" else default
 
 
 @live.post("/jobs/<job_id>/redrive")
 def redrive(job_id: str) -> Response:
     """Redrive one dead letter."""
-    job = job_or_404(job_id)
+    job = get_job_or_404(job_id)
     form = request.form
     url = url_for("live.job", job_id=job.id)
-    version = _form_version()
+    version = _read_form_version()
     try:
-        deadline_in = millis_field("deadline")
-        service().queue.redrive(
+        deadline_in = read_seconds_as_millis("deadline")
+        get_service().queue.redrive(
             job.id,
-            actor=operator().name,
+            actor=get_operator_grant().name,
             note=form.get("note", "").strip(),
-            payload=_corrected_payload(form.get("payload", ""), service().queue.payload(job.id)),
-            deadline_millis=None if deadline_in is None else service().queue.stats().at + deadline_in,
+            payload=_find_corrected_payload(form.get("payload", ""), get_service().queue.payload(job.id)),
+            deadline_millis=None if deadline_in is None else get_service().queue.stats().at + deadline_in,
             unchanged=form.get("unchanged") == "yes",
             expected_redrive_generation=version,
         )
     except StoreError:
         raise
     except (JobQueueError, TypeError, ValueError) as error:
-        typed = _typed_fields()
-        text = error_sentence(error)
-        if missed := _redrives_since(job.id, version):
-            text = f"Your redrive wasn't applied. {_describe(missed)} What you typed is still in the form."
+        typed = _read_fields_to_refill()
+        text = describe_error(error)
+        if missed := _list_redrives_since(job.id, version):
+            text = (
+                "Your redrive wasn't applied. "
+                f"{_describe_missed_redrives(missed)} What you typed is still in the form."
+            )
             version = missed[-1].redrive_generation
         if version is not None:  # the refilled form must carry this version, even if it's loaded later
             typed["version"] = str(version)
@@ -113,55 +127,55 @@ def redrive(job_id: str) -> Response:
     return redirect_with_notice(url, f"{job.id} was redriven, with a new set of attempts.")
 
 
-def _form_version() -> int | None:
+def _read_form_version() -> int | None:
     """Return the `redrive_generation` that the job had when the submitted form was rendered.
 
     Return None if the form doesn't include it.
     """
-    return next(iter(versions_field()), None)
+    return next(iter(read_job_versions()), None)
 
 
-def _redrives_since(job_id: str, version: int | None) -> list[Redrive]:
+def _list_redrives_since(job_id: str, version: int | None) -> list[Redrive]:
     """Return the job's redrives whose `redrive_generation` is greater than `version`."""
     if version is None:
         return []
-    return [redrive for redrive in service().queue.redrives(job_id) if redrive.redrive_generation > version]
+    return [redrive for redrive in get_service().queue.redrives(job_id) if redrive.redrive_generation > version]
 
 
-def _describe(missed: list[Redrive]) -> str:
+def _describe_missed_redrives(missed: list[Redrive]) -> str:
     """Describe the redrives of a job since the operator opened its page, and the job's current state."""
     last = missed[-1]
-    job = job_or_404(last.job_id)
+    job = get_job_or_404(last.job_id)
     times = "" if len(missed) == 1 else f" {len(missed)} times, most recently"
-    who = f"by {last.actor or 'somebody'} at {utc(last.at)}"
+    who = f"by {last.actor or 'somebody'} at {format_utc(last.at)}"
     why = truncate(last.note or "no reason given", 200).removesuffix(".")
     sentences = [f"Since you opened the page, {job.id} was redriven{times} {who}: {why}."]
     if any(redrive.has_new_payload for redrive in missed):
         sentences.append("Its payload was replaced.")
     if job.deadline is not None:
-        sentences.append(f"Its deadline is {utc(job.deadline)}.")
+        sentences.append(f"Its deadline is {format_utc(job.deadline)}.")
     sentences.append(f"It is {job.status} now.")
     if job.last_error is not None:
         sentences.append(f"Its last error: {truncate(job.last_error, 200).removesuffix('.')}.")
     return " ".join(sentences)
 
 
-def _typed_fields() -> dict[str, str]:
+def _read_fields_to_refill() -> dict[str, str]:
     """Return what was typed into the redrive form, apart from texts that are too long to keep in memory."""
     fields = {name: request.form.get(name, "") for name in ("note", "deadline", "payload", "unchanged")}
     # An unedited payload must not be filled in again: the job can have a corrected one by now.
-    if digest_of(fields["payload"]) == request.form.get("digest"):
+    if hash_text(fields["payload"]) == request.form.get("digest"):
         del fields["payload"]
-    return {name: text for name, text in fields.items() if len(text) <= SHOWN_PAYLOAD}
+    return {name: text for name, text in fields.items() if len(text) <= MAX_SHOWN_PAYLOAD_CHARS}
 
 
-def _corrected_payload(typed: str, old: str) -> str | None:
+def _find_corrected_payload(typed: str, old: str) -> str | None:
     """Return the new payload that the operator typed for a redrive.
 
     Return None if it's empty, or equal to the old payload apart from line endings.
     """
-    new = with_plain_line_breaks(typed)
-    is_unchanged = new == with_plain_line_breaks(old)
+    new = normalize_line_breaks(typed)
+    is_unchanged = new == normalize_line_breaks(old)
     return None if is_unchanged or not new else new
 
 
@@ -174,10 +188,10 @@ def set_paused(verb: Literal["pause", "resume"]) -> Response:
     """
     url = url_for("live.overview")
     job_type = request.values.get("type", "")
-    change = service().queue.pause if verb == "pause" else service().queue.resume
+    change = get_service().queue.pause if verb == "pause" else get_service().queue.resume
     try:
         change(job_type)
     except ValueError as error:
-        return redirect_with_notice(url, error_sentence(error), is_refusal=True)
+        return redirect_with_notice(url, describe_error(error), is_refusal=True)
     outcome = "is paused, so workers won't get its jobs" if verb == "pause" else "is resumed"
     return redirect_with_notice(url, f"Type {job_type} {outcome}.")

@@ -15,39 +15,45 @@ from flask import abort, render_template, request
 from werkzeug.wrappers import Response
 
 from jobqueue import JobQueueError, JobView, Redrivable, StoreError
-from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.arguments import MAX_INTEGER
 from jobqueue.ids import ID_PATTERN, id_of, job_number
-from webui.api.calls import service
-from webui.api.table import LARGEST_PAGE, MOST_REDRIVEN
-from webui.live.access import live, operator
-from webui.live.forms import dead_filters_of, error_sentence, millis_field, place_of, versions_field
-from webui.live.instants import utc
-from webui.live.job_rows import cause_row
-from webui.live.navigation import page_url, redirect_with_notice
+from webui.api.calls import get_service
+from webui.api.table import MAX_PAGE_SIZE, MAX_REDRIVEN_JOBS
+from webui.live.access import get_operator_grant, live
+from webui.live.forms import (
+    describe_error,
+    parse_dead_filters,
+    parse_pagination,
+    read_job_versions,
+    read_seconds_as_millis,
+)
+from webui.live.instants import format_utc
+from webui.live.job_rows import build_cause_row
+from webui.live.navigation import build_page_url, redirect_with_notice
 
 _ID = re.compile(ID_PATTERN)
 
 
-class _Message(NamedTuple):
+class _SkipMessage(NamedTuple):
     singular: str
     plural: str
 
 
 _SKIP_MESSAGES = {
-    "unknown": _Message("has been deleted.", "have been deleted."),
-    "wrong_state": _Message("is no longer dead.", "are no longer dead."),
-    "changed": _Message(
+    "unknown": _SkipMessage("has been deleted.", "have been deleted."),
+    "wrong_state": _SkipMessage("is no longer dead.", "are no longer dead."),
+    "changed": _SkipMessage(
         "was redriven in the meantime, and died again.", "were redriven in the meantime, and died again."
     ),
-    "deadline": _Message(
+    "deadline": _SkipMessage(
         "has passed its deadline. Redrive it from its own page, with a new deadline.",
         "have passed their deadlines. Redrive each from its own page, with a new deadline.",
     ),
-    "late": _Message(
+    "late": _SkipMessage(
         "couldn't start before its deadline. Redrive it from its own page, with a new deadline.",
         "couldn't start before their deadlines. Redrive each from its own page, with a new deadline.",
     ),
-    "permanent": _Message(
+    "permanent": _SkipMessage(
         "failed permanently. Redrive it from its own page: correct its payload, or keep it unchanged.",
         "failed permanently. Redrive each from its own page: correct its payload, or keep it unchanged.",
     ),
@@ -62,20 +68,20 @@ def confirm() -> str:
     This request changes nothing.
     """
     # The filters come in the URL, not in hidden fields: a browser would change the line breaks in a name.
-    listed = dead_filters_of(request.values)
+    listed = parse_dead_filters(request.values)
     cause = request.form.get("whole")  # from a group's button
     filters = listed | {"cause": cause} if cause else listed
     group = None
     if cause or request.form.get("which") == "all":
-        group = service().dead_letters.matching(filters).of(filters.get("cause"))
-        rows, is_all = _matching(group.numbers)
+        group = get_service().dead_letters.matching(filters).get_group(filters.get("cause"))
+        rows, is_all = _select_redrive_batch(group.numbers)
     else:
-        ids = _checked_ids(request.form.get("group", "").split() or request.form.getlist("ids"))
-        rows = service().queue.redrivable(ids)
+        ids = _validate_job_ids(request.form.get("group", "").split() or request.form.getlist("ids"))
+        rows = get_service().queue.redrivable(ids)
         is_all = True
 
-    jobs = service().queue._views([row.job_id for row in rows if row.reason is None])  # noqa: SLF001
-    starts = _earlier_starts(jobs)
+    jobs = get_service().queue._list_job_views([row.job_id for row in rows if row.reason is None])  # noqa: SLF001
+    starts = _list_earlier_round_starts(jobs)
     gap_millis = starts[0] - starts[-1] if starts else 0
     return render_template(
         "live/confirm.html",
@@ -85,29 +91,29 @@ def confirm() -> str:
         skipped=_count_skipped(row.reason for row in rows),
         filters=filters,
         matching=None if group is None else len(group.numbers),
-        cause=None if group is None else cause_row(group),
-        back=listed | place_of(request.values),
+        cause=None if group is None else build_cause_row(group),
+        back=listed | parse_pagination(request.values),
         last_start=starts[0] if starts else None,
         spread=f"{gap_millis / 1000:.3f}".rstrip("0").rstrip("."),
         is_all=is_all,  # False if the limit has left some out
-        most=MOST_REDRIVEN,
+        most=MAX_REDRIVEN_JOBS,
     )
 
 
 @live.post("/dead/redrive")
 def redrive_many() -> Response:
     """Redrive exactly the dead letters that were confirmed."""
-    ids = _checked_ids(request.form.get("ids", "").split())
-    versions = versions_field()
+    ids = _validate_job_ids(request.form.get("ids", "").split())
+    versions = read_job_versions()
     if not ids or str(len(ids)) != request.form.get("count") or len(versions) not in {0, len(ids)}:
         abort(400, "The request doesn't match what you confirmed, so nothing was done. Select the jobs again.")
-    url = page_url("live.dead", **dead_filters_of(request.values), **place_of(request.values))
+    url = build_page_url("live.dead", **parse_dead_filters(request.values), **parse_pagination(request.values))
     try:
-        spread_millis = millis_field("spread") or 0
-        first_start = _first_start(ids, spread_millis)
-        rows = service().queue.redrive_many(
+        spread_millis = read_seconds_as_millis("spread") or 0
+        first_start = _compute_first_start_time(ids, spread_millis)
+        rows = get_service().queue.redrive_many(
             ids,
-            actor=operator().name,
+            actor=get_operator_grant().name,
             note=request.form.get("note", "").strip(),
             spread_millis=spread_millis,
             first_run_at_millis=first_start,
@@ -116,7 +122,7 @@ def redrive_many() -> Response:
     except StoreError:  # an outage, not a rejection: `access.py` turns it into a 503
         raise
     except (JobQueueError, TypeError, ValueError) as error:
-        return redirect_with_notice(url, error_sentence(error), is_refusal=True)
+        return redirect_with_notice(url, describe_error(error), is_refusal=True)
 
     # A deadline that hadn't passed at the confirmation can still lie before the job's start.
     skipped = _count_skipped("late" if row.reason == "deadline" else row.reason for row in rows)
@@ -125,42 +131,44 @@ def redrive_many() -> Response:
     starts = [row.redrive.run_at for row in rows if row.redrive]
     is_delayed = first_start is not None or len(set(starts)) > 1
     if starts and spread_millis and is_delayed:
-        details += f" The first job starts at {utc(min(starts))}, and the last at {utc(max(starts))}."
+        details += (
+            f" The first job starts at {format_utc(min(starts))}, and the last at {format_utc(max(starts))}."
+        )
     return redirect_with_notice(
         url, f"{done} of {len(rows)} dead letters redriven.{details}", is_refusal=bool(skipped)
     )
 
 
-def _first_start(ids: list[str], spread_millis: int) -> int | None:
+def _compute_first_start_time(ids: list[str], spread_millis: int) -> int | None:
     """Return the time at which the first job of a bulk redrive should start, or None for now.
 
     A redrive that is spread over time starts after earlier ones, because their rates would otherwise add up.
     """
     if not spread_millis or request.form.get("now") == "yes":
         return None
-    starts = _earlier_starts(service().queue._views(ids))  # noqa: SLF001
-    return min(starts[0] + spread_millis, LARGEST_INTEGER) if starts else None
+    starts = _list_earlier_round_starts(get_service().queue._list_job_views(ids))  # noqa: SLF001
+    return min(starts[0] + spread_millis, MAX_INTEGER) if starts else None
 
 
-def _earlier_starts(jobs: Iterable[JobView]) -> list[int]:
+def _list_earlier_round_starts(jobs: Iterable[JobView]) -> list[int]:
     """Return the last two start times from an earlier bulk redrive of these job types, latest first.
 
     A redrive of another type probably calls another service, so it doesn't delay these jobs.
     """
     types = {job.type for job in jobs}
-    starts = (service().queue._last_redriven_starts(type_) for type_ in types)  # noqa: SLF001 - it isn't public
+    starts = (get_service().queue._list_latest_redrive_times(type_) for type_ in types)  # noqa: SLF001 - it isn't public
     return max(starts, default=[])
 
 
-def _matching(numbers: list[int]) -> tuple[list[Redrivable], bool]:
+def _select_redrive_batch(numbers: list[int]) -> tuple[list[Redrivable], bool]:
     """Select the newest dead letters for one bulk redrive, given their job numbers.
 
     Return them oldest first, and whether all were selected. Only jobs that can be redriven count toward the
     limit. The others stay dead, so they would hide the older jobs each time.
     """
     rows: list[Redrivable] = []
-    remaining = MOST_REDRIVEN
-    for row in _newest_first(numbers):
+    remaining = MAX_REDRIVEN_JOBS
+    for row in _iter_newest_first(numbers):
         if row.reason is None:
             if remaining == 0:
                 return rows[::-1], False
@@ -169,17 +177,17 @@ def _matching(numbers: list[int]) -> tuple[list[Redrivable], bool]:
     return rows[::-1], True
 
 
-def _newest_first(numbers: list[int]) -> Iterator[Redrivable]:
-    for end in range(len(numbers), 0, -LARGEST_PAGE):
-        rows = service().queue.redrivable(map(id_of, numbers[max(0, end - LARGEST_PAGE) : end]))
+def _iter_newest_first(numbers: list[int]) -> Iterator[Redrivable]:
+    for end in range(len(numbers), 0, -MAX_PAGE_SIZE):
+        rows = get_service().queue.redrivable(map(id_of, numbers[max(0, end - MAX_PAGE_SIZE) : end]))
         yield from sorted(rows, key=lambda row: job_number(row.job_id), reverse=True)
 
 
-def _checked_ids(given: list[str]) -> list[str]:
+def _validate_job_ids(given: list[str]) -> list[str]:
     """Return the job ids without duplicates. Abort with 400 if one is malformed, or there are too many."""
     ids = list(dict.fromkeys(given))
-    if len(ids) > MOST_REDRIVEN or not all(_ID.fullmatch(job_id) for job_id in ids):
-        abort(400, f"Expected at most {MOST_REDRIVEN} valid job ids.")
+    if len(ids) > MAX_REDRIVEN_JOBS or not all(_ID.fullmatch(job_id) for job_id in ids):
+        abort(400, f"Expected at most {MAX_REDRIVEN_JOBS} valid job ids.")
     return ids
 
 

@@ -1,14 +1,14 @@
 """Decides which errors have the same cause: those that differ only in numbers or ids.
 
 An HTTP status is a number too, but 404 and 503 are different causes. Only the words around a number show
-whether it's a status, so `_is_status` is a guess. It depends on nothing but the error itself, so that a dead
-letter never changes its group.
+whether it's a status, so `_is_http_status` is a guess. It depends on nothing but the error itself, so that a
+dead letter never changes its group.
 """
 
 import re
 from http import HTTPStatus
 
-LONGEST_PATTERN = 500
+MAX_PATTERN_CHARS = 500
 """How many characters are compared. It's half of what is read, because a long id shortens to one character."""
 
 _VARIABLE = re.compile(
@@ -44,23 +44,23 @@ _COUNTS_SOMETHING = re.compile(
 )
 
 
-def pattern_of(error: str) -> str:
+def mask_numbers_and_ids(error: str) -> str:
     """Return an error with "#" in place of each number and id, apart from HTTP statuses.
 
-    >>> pattern_of("503 for /orders/404 after 1.5 s")
+    >>> mask_numbers_and_ids("503 for /orders/404 after 1.5 s")
     '503 for /orders/# after # s'
     """
-    pattern = _VARIABLE.sub(_masked, _EMAIL.sub("#", error) if "@" in error else error)
-    return pattern.replace(" -#", " #")[:LONGEST_PATTERN]
+    pattern = _VARIABLE.sub(_mask_match, _EMAIL.sub("#", error) if "@" in error else error)
+    return pattern.replace(" -#", " #")[:MAX_PATTERN_CHARS]
 
 
-def _masked(match: re.Match[str]) -> str:
+def _mask_match(match: re.Match[str]) -> str:
     word = match[0]
-    is_kept = _is_status(match) if word in _PHRASES else _NAME.fullmatch(word)
+    is_kept = _is_http_status(match) if word in _PHRASES else _NAME.fullmatch(word)
     return word if is_kept else "#"
 
 
-def _is_status(match: re.Match[str]) -> bool:
+def _is_http_status(match: re.Match[str]) -> bool:
     """Guess from the surrounding text whether a matched number is an HTTP status code."""
     error = match.string
     start, end = match.span()

@@ -15,13 +15,13 @@ from hashlib import sha256
 from typing import NamedTuple
 
 from jobqueue import JobStatus, Stats
-from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.arguments import MAX_INTEGER
 from jobqueue.store import Search
-from webui.live.causes import pattern_of
+from webui.live.causes import mask_numbers_and_ids
 from webui.live.served_queue import ServedQueue
 
-READ_AT_ONCE = 2000
-MOST_FILTERS = 8
+READ_BATCH_SIZE = 2000
+MAX_CACHED_FILTERS = 8
 """How many filters have their groups cached."""
 
 
@@ -38,14 +38,14 @@ class Cause(NamedTuple):
 
 
 @dataclass(slots=True)
-class Group:
+class DeadLetterGroup:
     """A group of dead letters, with their job numbers in ascending order and their counts by type."""
 
     cause: Cause | None = None  # None for all causes together
     numbers: list[int] = field(default_factory=list)
     types: Counter[str] = field(default_factory=Counter)
 
-    def below(self, before: int | None, most: int) -> list[int]:
+    def list_numbers_before(self, before: int | None, most: int) -> list[int]:
         """Return the highest job numbers below `before`, at most `most` of them, in ascending order."""
         end = len(self.numbers) if before is None else bisect_left(self.numbers, before)
         return self.numbers[max(0, end - most) : end]
@@ -57,15 +57,15 @@ class Matches(NamedTuple):
     `by_cause` is keyed by `Cause.key`, and has the largest group first.
     """
 
-    together: Group
-    by_cause: Mapping[str, Group]
+    together: DeadLetterGroup
+    by_cause: Mapping[str, DeadLetterGroup]
 
-    def of(self, key: str | None) -> Group:
+    def get_group(self, key: str | None) -> DeadLetterGroup:
         """Return the group for the cause with this key, which can be empty.
 
         If `key` is None, return all matching dead letters.
         """
-        return self.together if key is None else self.by_cause.get(key, Group())
+        return self.together if key is None else self.by_cause.get(key, DeadLetterGroup())
 
 
 class DeadLetters:
@@ -73,7 +73,7 @@ class DeadLetters:
 
     def __init__(self, queue: ServedQueue) -> None:
         self._queue = queue
-        self._selection = lru_cache(MOST_FILTERS)(_Selection)
+        self._selection = lru_cache(MAX_CACHED_FILTERS)(_FilterCache)
 
     def matching(self, filters: Mapping[str, str], stats: Stats | None = None) -> Matches:
         """Return the dead letters that match the filters `type`, `tenant` and `q`, grouped by cause.
@@ -81,7 +81,7 @@ class DeadLetters:
         With `stats`, a cached result is reused if it's at least as recent as those statistics.
         """
         selection = self._selection(filters.get("type"), filters.get("tenant"), filters.get("q"))
-        state = None if stats is None else _state_of(stats)
+        state = None if stats is None else _compute_change_marker(stats)
         with selection.lock:  # a second viewer waits for the first one's result
             if state is None or state != selection.state:
                 selection.update(self._queue)
@@ -89,20 +89,20 @@ class DeadLetters:
             return selection.matches
 
 
-def _state_of(stats: Stats) -> tuple[int, ...]:
+def _compute_change_marker(stats: Stats) -> tuple[int, ...]:
     """Return a tuple that changes whenever a job dies, or a dead letter is redriven or deleted."""
     ages = stats.dead_ages_millis
     return len(ages), stats.redrives, stats.at - ages[-1] if ages else 0
 
 
-class _Selection:
+class _FilterCache:
     """The cached dead letters that match one filter."""
 
     def __init__(self, type_: str | None, tenant: str | None, text: str | None) -> None:
         self.lock = threading.Lock()
         self.state: tuple[int, ...] | None = None
-        self.matches = Matches(Group(), {})
-        self._search = Search(JobStatus.DEAD, type_, tenant, limit=LARGEST_INTEGER)
+        self.matches = Matches(DeadLetterGroup(), {})
+        self._search = Search(JobStatus.DEAD, type_, tenant, limit=MAX_INTEGER)
         self._text = text
         self._versions: dict[int, int] = {}  # by job number, also of those that don't have the text
         self._kinds: dict[int, tuple[Cause, str]] = {}  # the cause and type of each that matches
@@ -112,36 +112,36 @@ class _Selection:
 
         If the store fails halfway, the cache is unchanged.
         """
-        versions = dict(queue._versions(self._search))  # noqa: SLF001 - it isn't public
+        versions = dict(queue._list_redrive_generations(self._search))  # noqa: SLF001 - it isn't public
         if versions == self._versions:
             return
         new = [number for number, version in versions.items() if self._versions.get(number) != version]
-        kinds = self._read_kinds(queue, new)
+        kinds = self._read_causes_and_types(queue, new)
 
         for number in (*new, *(self._versions.keys() - versions.keys())):
             self._kinds.pop(number, None)
         self._kinds |= kinds
         self._versions = versions
-        self.matches = _grouped(self._kinds)
+        self.matches = _group_by_cause(self._kinds)
 
-    def _read_kinds(self, queue: ServedQueue, numbers: list[int]) -> dict[int, tuple[Cause, str]]:
-        pattern = lru_cache(READ_AT_ONCE)(pattern_of)
+    def _read_causes_and_types(self, queue: ServedQueue, numbers: list[int]) -> dict[int, tuple[Cause, str]]:
+        pattern = lru_cache(READ_BATCH_SIZE)(mask_numbers_and_ids)
         # Equal kinds share one object, or each dead letter would keep a copy of its pattern.
         kind = cache(lambda reason, text, type_: (Cause(reason, text), type_))
         kinds = {}
-        for first in range(0, len(numbers), READ_AT_ONCE):
-            deaths = queue._deaths(numbers[first : first + READ_AT_ONCE], self._text)  # noqa: SLF001
+        for first in range(0, len(numbers), READ_BATCH_SIZE):
+            deaths = queue._list_death_causes(numbers[first : first + READ_BATCH_SIZE], self._text)  # noqa: SLF001
             for number, type_, reason, error in deaths:
                 kinds[number] = kind(reason, pattern(error), type_)
         return kinds
 
 
-def _grouped(kinds: Mapping[int, tuple[Cause, str]]) -> Matches:
+def _group_by_cause(kinds: Mapping[int, tuple[Cause, str]]) -> Matches:
     by_kind = defaultdict(list)
     for number, kind in kinds.items():
         by_kind[kind].append(number)
 
-    groups = {cause: Group(cause) for cause, _ in by_kind}
+    groups = {cause: DeadLetterGroup(cause) for cause, _ in by_kind}
     for (cause, type_), numbers in by_kind.items():
         groups[cause].numbers += numbers
         groups[cause].types[type_] = len(numbers)
@@ -149,4 +149,6 @@ def _grouped(kinds: Mapping[int, tuple[Cause, str]]) -> Matches:
         group.numbers.sort()
 
     largest_first = sorted(groups, key=lambda cause: (-len(groups[cause].numbers), cause))
-    return Matches(Group(numbers=sorted(kinds)), {cause.key: groups[cause] for cause in largest_first})
+    return Matches(
+        DeadLetterGroup(numbers=sorted(kinds)), {cause.key: groups[cause] for cause in largest_first}
+    )

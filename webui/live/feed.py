@@ -9,11 +9,11 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from jobqueue import Attempt, JobView, Outcome
-from webui.live.instants import span
+from webui.live.instants import format_duration
 from webui.live.trend import GAP_MILLIS
 
-MOST_LINES = 30
-SHOWN_ERROR = 80
+MAX_FEED_LINES = 30
+MAX_ERROR_CHARS = 80
 
 
 class Tally(NamedTuple):
@@ -24,7 +24,7 @@ class Tally(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class FeedLine:
     """One event in the feed, which links to `job_id` if that is set.
 
     A line that only counts attempts has a `tally`.
@@ -38,12 +38,12 @@ class Line:
 
 
 class Feed:
-    """The latest `MOST_LINES` events, newest first."""
+    """The latest `MAX_FEED_LINES` events, newest first."""
 
     def __init__(self) -> None:
-        self.lines: list[Line] = []
+        self.lines: list[FeedLine] = []
 
-    def count_attempts(self, at: int, done: int, failed: int, since: int) -> None:
+    def add_attempt_counts(self, at: int, done: int, failed: int, since: int) -> None:
         """Add counts of successful and failed attempts to the feed.
 
         They are merged into the newest line if that line only counts attempts too, unless the last update was
@@ -51,7 +51,7 @@ class Feed:
         """
         if done <= 0 and failed <= 0:
             return
-        period = _period(since, at)
+        period = _describe_update_gap(since, at)
         if not period and self.lines and (earlier := self.lines[0].tally) is not None:
             done += earlier.done
             failed += earlier.failed
@@ -59,35 +59,35 @@ class Feed:
         counts = {"done": done, "failed": failed}
         text = ", ".join(f"{count:,} {outcome}" for outcome, count in counts.items() if count > 0)
         tally = None if period else Tally(done, failed)
-        self._add(Line(at, "ok" if done > 0 else "run", text + period, tally=tally))
+        self._insert_line(FeedLine(at, "ok" if done > 0 else "run", text + period, tally=tally))
 
     def add_failure(self, at: int, job: JobView, attempt: Attempt) -> None:
         """Add a line for an attempt that failed or expired. `job` is the job as it was while it ran."""
         if attempt.outcome == Outcome.EXPIRED:
-            line = Line(at, "ghost", f"{job.worker_id}'s lease on {job.id} expired", job.id)
+            line = FeedLine(at, "ghost", f"{job.worker_id}'s lease on {job.id} expired", job.id)
         else:
             error = attempt.error or "no error given"
-            line = Line(at, "run", f"{job.id} failed on {job.worker_id}: {error[:SHOWN_ERROR]}", job.id)
-        self._add(line)
+            line = FeedLine(at, "run", f"{job.id} failed on {job.worker_id}: {error[:MAX_ERROR_CHARS]}", job.id)
+        self._insert_line(line)
 
     def add_dead_letters(self, at: int, count: int, since: int) -> None:
         """Add a line for new dead letters, if there are any. The template links a "dead" line to their page."""
         if count > 0:
             phrase = "job became a dead letter" if count == 1 else "jobs became dead letters"
-            self._add(Line(at, "dead", f"{count:,} {phrase}{_period(since, at)}"))
+            self._insert_line(FeedLine(at, "dead", f"{count:,} {phrase}{_describe_update_gap(since, at)}"))
 
     def add_takeover(self, at: int, job: JobView, successor: str) -> None:
         """Add a line for a job that the worker `successor` has leased after another worker's lease expired."""
-        self._add(Line(at, "run", f"{successor} took over {job.id} from {job.worker_id}", job.id))
+        self._insert_line(FeedLine(at, "run", f"{successor} took over {job.id} from {job.worker_id}", job.id))
 
-    def _add(self, line: Line) -> None:
+    def _insert_line(self, line: FeedLine) -> None:
         """Insert a line in order of time.
 
         A time from a job's history can be earlier than lines that are already in the feed.
         """
-        self.lines = sorted([line, *self.lines], key=attrgetter("at"), reverse=True)[:MOST_LINES]
+        self.lines = sorted([line, *self.lines], key=attrgetter("at"), reverse=True)[:MAX_FEED_LINES]
 
 
-def _period(since: int, at: int) -> str:
+def _describe_update_gap(since: int, at: int) -> str:
     """Return a phrase such as " in the 2 min since the last update", or "" if the gap is short."""
-    return f" in the {span(at - since)} since the last update" if at - since > GAP_MILLIS else ""
+    return f" in the {format_duration(at - since)} since the last update" if at - since > GAP_MILLIS else ""

@@ -16,14 +16,14 @@ import traceback
 from typing import Any
 
 from webui.live.service import Service
-from webui.live.slots import MOST_CLAIMS, MOST_STREAMS, Slots, SubmitSlots
+from webui.live.slots import MAX_CLAIMS, MAX_STREAMS, Slots, SubmitSlots
 
 _logger = logging.getLogger(__name__)
 
-_LOOK_SECONDS = 0.2
+_POLL_SECONDS = 0.2
 
 
-def fit_to_gunicorn(service: Service) -> None:
+def configure_for_gunicorn(service: Service) -> None:
     """Limit a service's open requests to fit gunicorn's threads, and stop it when gunicorn stops.
 
     Call this during gunicorn's first request.
@@ -40,15 +40,17 @@ def fit_to_gunicorn(service: Service) -> None:
         )
         return
     if not isinstance(worker, AsyncWorker):  # which has no fixed number of threads
-        service.claims = Slots(min(MOST_CLAIMS, worker.cfg.threads // 2))
-        service.streams = Slots(min(MOST_STREAMS, worker.cfg.threads // 4))
+        service.claims = Slots(min(MAX_CLAIMS, worker.cfg.threads // 2))
+        service.streams = Slots(min(MAX_STREAMS, worker.cfg.threads // 4))
         reserved = max(1, worker.cfg.threads // 8)
         service.submits = SubmitSlots(worker.cfg.threads - reserved, beside=(service.claims, service.streams))
-    threading.Thread(target=_stop_with, args=(worker, service), name="gunicorn", daemon=True).start()
+    threading.Thread(
+        target=_stop_when_worker_exits, args=(worker, service), name="gunicorn", daemon=True
+    ).start()
 
 
-def _stop_with(worker: Any, service: Service) -> None:
-    while not service.health.wait(_LOOK_SECONDS):
+def _stop_when_worker_exits(worker: Any, service: Service) -> None:
+    while not service.health.wait_for_stop(_POLL_SECONDS):
         if worker.ppid != os.getppid():  # if its master dies, gunicorn stops serving but leaves `alive` set
             worker.alive = False
         if not worker.alive:

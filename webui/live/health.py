@@ -1,7 +1,7 @@
 """Health checks for the live queue, and the thread that sweeps it.
 
 A sweep applies what time alone has changed: it ends expired leases, and gives up jobs that have missed their
-deadline. `problems` serves the API's /healthz, and `complaints` the overview page.
+deadline. `problems` serves the API's /healthz, and `describe_problems` the overview page.
 """
 
 import logging
@@ -15,12 +15,12 @@ from webui.live.snapshots import Snapshots
 _logger = logging.getLogger(__name__)
 
 SWEEP_MILLIS = 1000
-LONGEST_WITHOUT_SWEEP = 30_000
-LARGEST_LAG_MILLIS = 5000
-LONGEST_TRANSACTION_MILLIS = 60_000
+MAX_SWEEP_GAP_MILLIS = 30_000
+MAX_LAG_MILLIS = 5000
+MAX_TRANSACTION_MILLIS = 60_000
 
 
-class Problem(NamedTuple):
+class HealthProblem(NamedTuple):
     """One problem that the health check has found.
 
     Attributes:
@@ -73,7 +73,7 @@ class Health:
 
     def start(self) -> None:
         """Start the background thread that sweeps the queue."""
-        self._thread = threading.Thread(target=self._run, name="sweeper", daemon=True)
+        self._thread = threading.Thread(target=self._sweep_until_stopped, name="sweeper", daemon=True)
         self._thread.start()
 
     def stop(self) -> None:
@@ -87,16 +87,18 @@ class Health:
         """Whether `stop` has been called, as it is when the server shuts down."""
         return self._stopped.is_set()
 
-    def wait(self, seconds: float) -> bool:
+    def wait_for_stop(self, seconds: float) -> bool:
         """Sleep for `seconds`, or until `stop` is called. Return True if it has been called."""
         return self._stopped.wait(seconds)
 
-    def problems(self) -> list[Problem]:
+    def list_problems(self) -> list[HealthProblem]:
         """Return the queue's current health problems, or an empty list if it's healthy."""
         problems = []
         since_sweep = self._monotonic.now() - self._swept_at
-        if since_sweep >= LONGEST_WITHOUT_SWEEP:
-            problems.append(Problem(f"no sweep for {since_sweep // 1000} s", is_outage=True, error=self._error))
+        if since_sweep >= MAX_SWEEP_GAP_MILLIS:
+            problems.append(
+                HealthProblem(f"no sweep for {since_sweep // 1000} s", is_outage=True, error=self._error)
+            )
 
         # Only a queue in a database has transactions.
         oldest_transaction_millis = getattr(self._queue, "oldest_transaction_millis", lambda: None)
@@ -104,25 +106,29 @@ class Health:
             lag = self._snapshots.current().stats.at - self._wall.now()
             transaction_age = oldest_transaction_millis()
         except JobQueueError as error:
-            return [*problems, Problem("the store does not answer", is_outage=True, error=str(error))]
+            return [*problems, HealthProblem("the store does not answer", is_outage=True, error=str(error))]
 
-        if lag > LARGEST_LAG_MILLIS:
+        if lag > MAX_LAG_MILLIS:
             problems.append(
-                Problem(
+                HealthProblem(
                     f"the queue's time is {lag} ms ahead of this machine's: a clock went back, "
                     "or the database server's clock differs"
                 )
             )
-        if transaction_age is not None and transaction_age > LONGEST_TRANSACTION_MILLIS:
+        if transaction_age is not None and transaction_age > MAX_TRANSACTION_MILLIS:
             problems.append(
-                Problem(f"a transaction has been open for {transaction_age // 1000} s, which can slow polls")
+                HealthProblem(
+                    f"a transaction has been open for {transaction_age // 1000} s, which can slow polls"
+                )
             )
         return problems
 
-    def complaints(self) -> list[str]:
+    def describe_problems(self) -> list[str]:
         """Return each problem as a sentence for an operator, with the store's own error."""
-        return [": ".join(filter(None, [problem.description, problem.error])) for problem in self.problems()]
+        return [
+            ": ".join(filter(None, [problem.description, problem.error])) for problem in self.list_problems()
+        ]
 
-    def _run(self) -> None:
-        while not self.wait(SWEEP_MILLIS / 1000):
+    def _sweep_until_stopped(self) -> None:
+        while not self.wait_for_stop(SWEEP_MILLIS / 1000):
             self.sweep()

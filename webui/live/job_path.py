@@ -14,20 +14,20 @@ from jobqueue import Attempt, JobStatus, JobView, Outcome, Redrive
 from jobqueue.simulation.drawing.state_diagram import MISS, LifeDiagram, Step
 from jobqueue.simulation.units import in_seconds, seconds
 from jobqueue.transitions import TRANSITIONS
-from webui.live.instants import utc
+from webui.live.instants import format_utc
 from webui.live.labels import STATUS_LABELS
 
-MOST_STEPS = 60
-_WORDS = STATUS_LABELS | {"bury": "give up", MISS: "miss deadline", "retry_dead": "redrive"}
+MAX_TRANSITIONS = 60
+_LABELS = STATUS_LABELS | {"bury": "give up", MISS: "miss deadline", "retry_dead": "redrive"}
 
 
-def with_dates(text: str) -> str:
+def format_timestamps(text: str) -> str:
     """Return a message of the queue with its millisecond timestamps replaced by UTC dates.
 
-    >>> with_dates("cannot cancel J1: the current lease is J1:1, held by w until 1627824019000")
+    >>> format_timestamps("cannot cancel J1: the current lease is J1:1, held by w until 1627824019000")
     'cannot cancel J1: the current lease is J1:1, held by w until 2021-08-01 13:20:19Z'
     """
-    return in_seconds(text, utc)
+    return in_seconds(text, format_utc)
 
 
 class StepRow(NamedTuple):
@@ -39,32 +39,32 @@ class StepRow(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Life:
+class JobLifecycle:
     """A job's state transitions as an SVG diagram, and as a list for narrow screens."""
 
     svg: str
     steps: list[StepRow]
 
 
-def life_of(job: JobView, history: Sequence[Attempt], redrives: Sequence[Redrive]) -> Life:
+def build_lifecycle(job: JobView, history: Sequence[Attempt], redrives: Sequence[Redrive]) -> JobLifecycle:
     """Build the diagram and the list of a job's state transitions.
 
     Times are counted from the job's submission.
     """
-    steps = [Step(step.verb, step.at - job.submitted_at) for step in steps_of(job, history, redrives)]
-    if len(steps) > MOST_STEPS:
+    steps = [Step(step.verb, step.at - job.submitted_at) for step in iter_transitions(job, history, redrives)]
+    if len(steps) > MAX_TRANSITIONS:
         submit = steps[0]
-        latest = steps[-(MOST_STEPS - 1) :]
+        latest = steps[-(MAX_TRANSITIONS - 1) :]
         steps = [submit, *latest]
 
     rows = []
     for step in steps:
         state = TRANSITIONS[step.verb].target
-        rows.append(StepRow(seconds(step.at), _WORDS.get(step.verb, step.verb), _WORDS[state]))
-    return Life(LifeDiagram(steps, job.id, words=_WORDS).svg(), rows)
+        rows.append(StepRow(seconds(step.at), _LABELS.get(step.verb, step.verb), _LABELS[state]))
+    return JobLifecycle(LifeDiagram(steps, job.id, words=_LABELS).svg(), rows)
 
 
-def steps_of(job: JobView, history: Sequence[Attempt], redrives: Sequence[Redrive]) -> Iterator[Step]:
+def iter_transitions(job: JobView, history: Sequence[Attempt], redrives: Sequence[Redrive]) -> Iterator[Step]:
     """Yield each state transition of a job, in order, derived from its attempts and redrives."""
     yield Step("submit", job.submitted_at)
     redrive_by_era = {redrive.redrive_generation: redrive for redrive in redrives}  # the era that it begins
@@ -72,12 +72,14 @@ def steps_of(job: JobView, history: Sequence[Attempt], redrives: Sequence[Redriv
         if era in redrive_by_era:
             yield Step("retry_dead", redrive_by_era[era].at)
         attempts = [attempt for attempt in history if attempt.era == era]
-        yield from _steps_of_era(job, attempts, ended_by=redrive_by_era.get(era + 1))
+        yield from _iter_era_transitions(job, attempts, ended_by=redrive_by_era.get(era + 1))
     if job.status is JobStatus.CANCELLED and job.finished_at is not None:
         yield Step("cancel", job.finished_at)
 
 
-def _steps_of_era(job: JobView, attempts: Sequence[Attempt], ended_by: Redrive | None) -> Iterator[Step]:
+def _iter_era_transitions(
+    job: JobView, attempts: Sequence[Attempt], ended_by: Redrive | None
+) -> Iterator[Step]:
     """Yield a job's state transitions between two redrives.
 
     `ended_by` is the redrive that ended this period, if any. The transitions then end in a dead letter.
@@ -89,7 +91,7 @@ def _steps_of_era(job: JobView, attempts: Sequence[Attempt], ended_by: Redrive |
             continue
         is_last = number == len(attempts)
         was_buried = is_last and (ended_by is not None or died_at == attempt.ended_at)
-        yield Step(_verb(attempt.outcome, was_buried=was_buried), attempt.ended_at)
+        yield Step(_name_final_transition(attempt.outcome, was_buried=was_buried), attempt.ended_at)
     # A job that died, but not at the end of an attempt, has missed its deadline.
     if died_at is not None and (not attempts or attempts[-1].ended_at != died_at):
         yield Step(MISS, died_at)
@@ -98,7 +100,7 @@ def _steps_of_era(job: JobView, attempts: Sequence[Attempt], ended_by: Redrive |
         yield Step(MISS, ended_by.at)  # the true time isn't recorded, so use the redrive's time
 
 
-def _verb(outcome: Outcome | None, *, was_buried: bool) -> str:
+def _name_final_transition(outcome: Outcome | None, *, was_buried: bool) -> str:
     if outcome is Outcome.SUCCEEDED:
         return "complete"
     if was_buried:

@@ -7,19 +7,19 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from jobqueue import JobStatus, JobView
-from webui.live.dead_letters import Group
-from webui.live.instants import span
+from webui.live.dead_letters import DeadLetterGroup
+from webui.live.instants import format_duration
 from webui.live.labels import (
     DEAD_REASONS,
     SCHEDULED_CLASS,
     STATUS_CLASSES,
     STATUS_LABELS,
-    cause_of_death,
+    format_dead_reason,
     truncate,
 )
 
-LONGEST_ERROR = 160
-_NAMED_TYPES = 3
+MAX_ERROR_CHARS = 160
+_MAX_NAMED_TYPES = 3
 _OBSTACLES = {
     "deadline": "Open a job to give it a new deadline.",
     "permanent": "The same payload would fail again. Open a job to correct it.",
@@ -55,12 +55,12 @@ class JobRow:
     version: int
 
 
-class _Note(NamedTuple):
+class _StateNote(NamedTuple):
     text: str
     at: int
 
 
-def job_row(job: JobView, now: int) -> JobRow:
+def build_job_row(job: JobView, now: int) -> JobRow:
     """Return a job's row as of the time `now`."""
     status = STATUS_LABELS[job.status]
     css_class = STATUS_CLASSES[job.status]
@@ -71,7 +71,7 @@ def job_row(job: JobView, now: int) -> JobRow:
             status = "scheduled"
             css_class = SCHEDULED_CLASS
 
-    note = _note(job, now)
+    note = _build_state_note(job, now)
     return JobRow(
         id=job.id,
         type=job.type,
@@ -82,7 +82,7 @@ def job_row(job: JobView, now: int) -> JobRow:
         attempts=job.attempts,
         note=note.text,
         at=note.at,
-        error=truncate(job.last_error or "", LONGEST_ERROR),
+        error=truncate(job.last_error or "", MAX_ERROR_CHARS),
         has_succeeded=job.status is JobStatus.SUCCEEDED,
         can_cancel=job.status is JobStatus.PENDING,
         can_redrive=job.status is JobStatus.DEAD,
@@ -90,34 +90,37 @@ def job_row(job: JobView, now: int) -> JobRow:
     )
 
 
-def running_note(job: JobView, now: int) -> str:
+def describe_running_time(job: JobView, now: int) -> str:
     """Describe how long a job has been running, and how much of its lease is left.
 
     The lease alone doesn't reveal a hung job, because that job's lease is renewed too.
     """
     running_for = max(0, now - (job.started_at or 0))
-    return f"running for {span(running_for)}, {span((job.lease_until or now) - now)} of lease left"
+    return (
+        f"running for {format_duration(running_for)}, "
+        f"{format_duration((job.lease_until or now) - now)} of lease left"
+    )
 
 
-def _note(job: JobView, now: int) -> _Note:
+def _build_state_note(job: JobView, now: int) -> _StateNote:
     """Return a short description of a job's state, with the time that it refers to.
 
     Each status has its time set, so the `or` is only for the type checker.
     """
     if job.status is JobStatus.RUNNING:
         until = job.lease_until or now
-        return _Note(f"held by {job.worker_id}, {running_note(job, now)}", until)
+        return _StateNote(f"held by {job.worker_id}, {describe_running_time(job, now)}", until)
     if job.status is JobStatus.DEAD:
         died = job.failed_at or 0
-        return _Note(f"{cause_of_death(job)}, {span(now - died)} ago", died)
+        return _StateNote(f"{format_dead_reason(job)}, {format_duration(now - died)} ago", died)
     if job.status in {JobStatus.SUCCEEDED, JobStatus.CANCELLED}:
         ended = job.finished_at or 0
-        return _Note(f"{span(now - ended)} ago", ended)
+        return _StateNote(f"{format_duration(now - ended)} ago", ended)
     if job.next_run_at > now:
-        return _Note(f"due in {span(job.next_run_at - now)}", job.next_run_at)
+        return _StateNote(f"due in {format_duration(job.next_run_at - now)}", job.next_run_at)
     ready_since = max(job.next_run_at, job.submitted_at)  # a job can be submitted to run at a past time
     held = ", held back by the retry budget" if job.hold else ""
-    return _Note(f"ready for {span(now - ready_since)}{held}", job.next_run_at)
+    return _StateNote(f"ready for {format_duration(now - ready_since)}{held}", job.next_run_at)
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,13 +138,13 @@ class CauseRow:
     obstacle: str
 
 
-def cause_row(group: Group) -> CauseRow | None:
+def build_cause_row(group: DeadLetterGroup) -> CauseRow | None:
     """Return the table row for a group of dead letters, or None if the group has no single cause."""
     if group.cause is None:
         return None
-    types = [f"{name} ({count:,})" for name, count in group.types.most_common(_NAMED_TYPES)]
-    if len(group.types) > _NAMED_TYPES:
-        types.append(f"and {len(group.types) - _NAMED_TYPES:,} more")
+    types = [f"{name} ({count:,})" for name, count in group.types.most_common(_MAX_NAMED_TYPES)]
+    if len(group.types) > _MAX_NAMED_TYPES:
+        types.append(f"and {len(group.types) - _MAX_NAMED_TYPES:,} more")
     return CauseRow(
         key=group.cause.key,
         count=len(group.numbers),

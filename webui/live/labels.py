@@ -2,8 +2,8 @@
 
 from jobqueue import JobStatus, JobView
 
-MOST_COUNTED = 100_000
-LONGEST_TEXT = 4096
+MAX_SHOWN_COUNT = 100_000
+MAX_TEXT_CHARS = 4096
 
 STATUS_LABELS: dict[str, str] = {
     JobStatus.PENDING: "pending",
@@ -31,7 +31,7 @@ DEAD_REASONS = {
 }
 
 
-def cause_of_death(job: JobView) -> str:
+def format_dead_reason(job: JobView) -> str:
     """Return why a job became a dead letter, such as "out of attempts", or "" for any other job."""
     return DEAD_REASONS.get(job.dead_reason or "", "")
 
@@ -42,9 +42,9 @@ def format_count(number: int) -> str:
     >>> format_count(12345), format_count(250_000)
     ('12,345', '100,000+')
     """
-    return f"{number:,}" if number <= MOST_COUNTED else f"{MOST_COUNTED:,}+"
+    return f"{number:,}" if number <= MAX_SHOWN_COUNT else f"{MAX_SHOWN_COUNT:,}+"
 
 
-def truncate(text: str, max_chars: int = LONGEST_TEXT) -> str:
+def truncate(text: str, max_chars: int = MAX_TEXT_CHARS) -> str:
     """Truncate a text to `max_chars` characters, and append its full length if anything was cut."""
     return text if len(text) <= max_chars else f"{text[:max_chars]}... ({len(text):,} characters in total)"

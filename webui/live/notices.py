@@ -10,7 +10,7 @@ from secrets import token_urlsafe
 from threading import Lock
 from typing import NamedTuple
 
-MOST_NOTICES = 500
+MAX_NOTICES = 500
 
 
 class Notice(NamedTuple):
@@ -31,12 +31,12 @@ class Notices:
         self._lock = Lock()
         self._notices: OrderedDict[str, Notice] = OrderedDict()
 
-    def keep(self, text: str, *, is_refusal: bool = False, typed: Mapping[str, str] | None = None) -> str:
+    def add(self, text: str, *, is_refusal: bool = False, typed: Mapping[str, str] | None = None) -> str:
         """Store a notice, and return a random key for `find`."""
         key = token_urlsafe(9)
         with self._lock:
             self._notices[key] = Notice(text, is_refusal, typed or {})
-            if len(self._notices) > MOST_NOTICES:
+            if len(self._notices) > MAX_NOTICES:
                 self._notices.popitem(last=False)
         return key
 

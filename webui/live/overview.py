@@ -1,6 +1,6 @@
 """Turns a snapshot of the queue into the data for `templates/live/overview.html`.
 
-`overview_of` collects the page's parts, and each function below it builds one. Counts, ages and shares are
+`build_overview` collects the page's parts, and each function below it builds one. Counts, ages and shares are
 already formatted, with "-" where there is no value. A job is *open* while it is pending or running.
 """
 
@@ -10,17 +10,17 @@ from typing import NamedTuple
 
 from jobqueue import JobStatus, Stats
 from jobqueue.model import BANDS
-from webui.live.feed import Line
-from webui.live.instants import span
+from webui.live.feed import FeedLine
+from webui.live.instants import format_duration
 from webui.live.labels import SCHEDULED_CLASS, STATUS_CLASSES, STATUS_LABELS, format_count
-from webui.live.scheduled import MOST_SCHEDULED, Scheduled, summarize_scheduled
-from webui.live.sightings import Seen
+from webui.live.scheduled import MAX_SCHEDULED_JOBS, ScheduledChart, summarize_scheduled
+from webui.live.sightings import LastSeen
 from webui.live.snapshots import Snapshot
-from webui.live.trend import Trend, trend_of
-from webui.live.worker_cards import WorkerCard, count_states, worker_cards
+from webui.live.trend import Trend, build_trend_charts
+from webui.live.worker_cards import WorkerCard, build_worker_cards, format_state_counts
 
-MOST_ROWS = 20
-SHOWN_LINES = 9
+MAX_TABLE_ROWS = 20
+MAX_SHOWN_FEED_LINES = 9
 _BAND_NAMES = {"H": "high", "N": "normal", "L": "low"}
 
 
@@ -74,7 +74,7 @@ class Overview:
     is_empty: bool  # the queue has no jobs
     untaken: Mapping[str, str]  # the job types that no worker seems to take, each with a waiting job's id
     tiles: list[Tile]
-    scheduled: Scheduled | None
+    scheduled: ScheduledChart | None
     next_up: tuple[str, ...]  # job ids
     has_ready: bool
     holds: tuple[str, ...]  # why no ready job is next
@@ -82,7 +82,7 @@ class Overview:
     worker_states: str  # such as "2 working, 1 idle"
     longest: LongestRunning | None
     trend: Trend | None
-    lines: tuple[Line, ...]  # the latest events, newest first
+    lines: tuple[FeedLine, ...]  # the latest events, newest first
     bands: list[BandRow]
     has_shares: bool  # whether the bands' actual shares are known
     sampled: int  # from how many leases those shares are estimated; 0 if they aren't an estimate
@@ -93,49 +93,49 @@ class Overview:
     totals: dict[str, str]  # by label
 
 
-def overview_of(snapshot: Snapshot, seen: Mapping[str, Seen]) -> Overview:
+def build_overview(snapshot: Snapshot, seen: Mapping[str, LastSeen]) -> Overview:
     """Build the data for the overview page. `seen` says when each worker was last seen, by name."""
     stats = snapshot.stats
-    workers = worker_cards(snapshot, seen)
-    shares = _actual_shares(snapshot)
-    types = _types(snapshot)
-    tenants = _tenants(stats)
+    workers = build_worker_cards(snapshot, seen)
+    shares = _compute_band_shares(snapshot)
+    types = _build_type_rows(snapshot)
+    tenants = _build_tenant_rows(stats)
     return Overview(
         at=stats.at,
         is_empty=not any(stats.by_status.values()),
         untaken=snapshot.untaken,
-        tiles=_tiles(snapshot),
+        tiles=_build_status_tiles(snapshot),
         scheduled=summarize_scheduled(snapshot.waiting_until, stats.at),
         next_up=snapshot.next_up,
         has_ready=bool(stats.oldest_ready_millis_by_band),
         holds=snapshot.holds,
         workers=workers,
-        worker_states=count_states(workers),
-        longest=longest_running_of(stats),
-        trend=trend_of(snapshot.samples, stats.at),
-        lines=snapshot.lines[:SHOWN_LINES],
-        bands=[_band(stats, band, shares.by_band.get(band)) for band in BANDS],
+        worker_states=format_state_counts(workers),
+        longest=find_longest_running(stats),
+        trend=build_trend_charts(snapshot.samples, stats.at),
+        lines=snapshot.lines[:MAX_SHOWN_FEED_LINES],
+        bands=[_build_band_row(stats, band, shares.by_band.get(band)) for band in BANDS],
         has_shares=bool(shares.by_band),
         sampled=shares.sampled,
-        types=types[:MOST_ROWS],
-        more_types=len(types[MOST_ROWS:]),
-        tenants=tenants[:MOST_ROWS],
-        more_tenants=len(tenants[MOST_ROWS:]),
-        totals=_totals(stats),
+        types=types[:MAX_TABLE_ROWS],
+        more_types=len(types[MAX_TABLE_ROWS:]),
+        tenants=tenants[:MAX_TABLE_ROWS],
+        more_tenants=len(tenants[MAX_TABLE_ROWS:]),
+        totals=_format_totals(stats),
     )
 
 
-def longest_running_of(stats: Stats) -> LongestRunning | None:
+def find_longest_running(stats: Stats) -> LongestRunning | None:
     """Return the job that has been running longest in the whole queue, or None if none is running.
 
     That job may not be on a worker's card or on the current page of the list.
     """
     if stats.longest_running_id is None:
         return None
-    return LongestRunning(stats.longest_running_id, span(stats.longest_running_millis))
+    return LongestRunning(stats.longest_running_id, format_duration(stats.longest_running_millis))
 
 
-def _tiles(snapshot: Snapshot) -> list[Tile]:
+def _build_status_tiles(snapshot: Snapshot) -> list[Tile]:
     """Return a tile with the number of jobs for each status.
 
     Pending jobs are split into scheduled and ready, unless too many are scheduled to count them all.
@@ -144,7 +144,7 @@ def _tiles(snapshot: Snapshot) -> list[Tile]:
     tiles = []
     for status in JobStatus:
         count = snapshot.stats.by_status.get(status, 0)
-        if status is JobStatus.PENDING and scheduled < MOST_SCHEDULED:
+        if status is JobStatus.PENDING and scheduled < MAX_SCHEDULED_JOBS:
             tiles.append(Tile(status, "scheduled", format_count(scheduled), SCHEDULED_CLASS))
             tiles.append(Tile(status, "ready", format_count(max(0, count - scheduled)), STATUS_CLASSES[status]))
         else:
@@ -157,7 +157,7 @@ class _Shares(NamedTuple):
     sampled: int
 
 
-def _actual_shares(snapshot: Snapshot) -> _Shares:
+def _compute_band_shares(snapshot: Snapshot) -> _Shares:
     """Return each priority band's share of the deliveries.
 
     This process's own counts are used if it has any. Workers that open the store themselves count their own
@@ -170,17 +170,17 @@ def _actual_shares(snapshot: Snapshot) -> _Shares:
     return _Shares({band: snapshot.leases_by_band.get(band, 0) / sampled for band in BANDS}, sampled)
 
 
-def _band(stats: Stats, band: str, share: float | None) -> BandRow:
+def _build_band_row(stats: Stats, band: str, share: float | None) -> BandRow:
     return BandRow(
         name=f"{band} {_BAND_NAMES[band]}",
         open_jobs=format_count(stats.by_band.get(band, 0)),
-        oldest=_age(stats.oldest_ready_millis_by_band.get(band)),
-        promised=_percent(stats.promised_share.get(band)),
-        actual=_percent(share),
+        oldest=_format_age(stats.oldest_ready_millis_by_band.get(band)),
+        promised=_format_percent(stats.promised_share.get(band)),
+        actual=_format_percent(share),
     )
 
 
-def _types(snapshot: Snapshot) -> list[TypeRow]:
+def _build_type_rows(snapshot: Snapshot) -> list[TypeRow]:
     """Return a row for each job type, with the paused types first and otherwise sorted by name.
 
     A paused type has a row even if it has no jobs.
@@ -192,14 +192,16 @@ def _types(snapshot: Snapshot) -> list[TypeRow]:
     ]
 
 
-def _tenants(stats: Stats) -> list[TenantRow]:
+def _build_tenant_rows(stats: Stats) -> list[TenantRow]:
     """Return a row for each tenant, sorted by longest wait, with tenants without a ready job last."""
     waits = stats.oldest_ready_millis_by_tenant
     names = sorted(stats.by_tenant, key=lambda name: (name not in waits, -waits.get(name, 0), name))
-    return [TenantRow(name, format_count(stats.by_tenant[name]), _age(waits.get(name))) for name in names]
+    return [
+        TenantRow(name, format_count(stats.by_tenant[name]), _format_age(waits.get(name))) for name in names
+    ]
 
 
-def _totals(stats: Stats) -> dict[str, str]:
+def _format_totals(stats: Stats) -> dict[str, str]:
     done = stats.by_status.get(JobStatus.SUCCEEDED, 0)
     finished = done + stats.by_status.get(JobStatus.DEAD, 0)
     amplification = stats.attempt_amplification
@@ -211,13 +213,13 @@ def _totals(stats: Stats) -> dict[str, str]:
         "attempts per success": "-" if amplification is None else f"{amplification:.2f}",
         "reports with a stale token": f"{stats.refused_tokens:,}",
         "redrives": f"{stats.redrives:,}",
-        "oldest dead letter": _age(max(stats.dead_ages_millis, default=None)),
+        "oldest dead letter": _format_age(max(stats.dead_ages_millis, default=None)),
     }
 
 
-def _age(millis: int | None) -> str:
-    return "-" if millis is None else span(millis)
+def _format_age(millis: int | None) -> str:
+    return "-" if millis is None else format_duration(millis)
 
 
-def _percent(share: float | None) -> str:
+def _format_percent(share: float | None) -> str:
     return "-" if share is None else f"{share:.0%}"

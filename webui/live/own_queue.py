@@ -16,8 +16,8 @@ from jobqueue.installation import jobkit
 from jobqueue.wording import masked
 from jobqueue.worker.handler_calls import traceback_of
 from webui.cli.terminal import say_lines
-from webui.handlers.importing import HandlersError, explaining_clashes, import_own
-from webui.live.opening import store_of
+from webui.handlers.importing import HandlersError, explain_name_clashes, import_user_module
+from webui.live.opening import format_store_address
 
 _NAME = re.compile(r"(?P<module>\w[\w.-]*?)(\.py)?:(?P<attribute>\w+)(\(\))?")
 _STORE = re.compile(r"://|@|^(sqlite|memory):|\.(db|sqlite3?)$")
@@ -41,14 +41,14 @@ explicit_queue_flag = click.option(
 )
 
 
-def split_name(name: str) -> tuple[str, str]:
+def split_queue_name(name: str) -> tuple[str, str]:
     """Return the module and the attribute in a value of --queue."""
     if match := _NAME.fullmatch(name):
         return match["module"], match["attribute"]
-    raise _refusal(f"expected MODULE:NAME, such as shop:queue. {_advice_for(name)}")
+    raise _build_usage_error(f"expected MODULE:NAME, such as shop:queue. {_suggest_queue_name_fix(name)}")
 
 
-def _advice_for(name: str) -> str:  # noqa: PLR0911 - one for each kind of mistake
+def _suggest_queue_name_fix(name: str) -> str:  # noqa: PLR0911 - one for each kind of mistake
     """Return advice for a malformed value of --queue.
 
     The advice never quotes a URL's password.
@@ -84,54 +84,54 @@ def load_queue(name: str, *, is_shared: bool, is_worker: bool = False) -> JobQue
         is_worker: the command applies --timeout itself.
     """
     for flag in ("db", "url", "token"):
-        if _source_of(flag) is ParameterSource.COMMANDLINE:
+        if _get_parameter_source(flag) is ParameterSource.COMMANDLINE:
             remedy = "pass only one of them"
             if flag == "url" and is_worker:
                 remedy = "to work through a board, name your handlers with --handlers MODULE instead"
-            raise _refusal(
+            raise _build_usage_error(
                 f"your queue opens its own database, so it can't be combined with --{flag}; {remedy}"
             )
 
     queue = _import_queue(name)
     if not isinstance(queue._time, SystemClock):
-        raise _refusal(
+        raise _build_usage_error(
             f"{name} has a {type(queue._time).__name__}, but leases and retries need real time here. "
             "Leave the clock out, or pass a SystemClock"
         )
     if is_shared and not hasattr(queue, "_database"):
-        raise _refusal(
+        raise _build_usage_error(
             f"{name} is in memory, so each process would have its own queue. "
             'Open a database, such as open_queue("sqlite:///jobs.db")'
         )
-    _refuse_contradictions(name, queue, is_worker=is_worker)
+    _reject_conflicting_flags(name, queue, is_worker=is_worker)
     return queue
 
 
 def _import_queue(name: str) -> JobQueue:
     try:
-        with explaining_clashes():
-            found = _find(name)
+        with explain_name_clashes():
+            found = _import_named_object(name)
     except HandlersError as error:
         if isinstance(error.__cause__, StoreError):  # not a usage error, so exit with 1, as for --db
             raise click.ClickException(f"{name}: {error.__cause__}") from error
         if error.traceback:
             say_lines(error.traceback)
-        raise _refusal(masked(str(error))) from error
+        raise _build_usage_error(masked(str(error))) from error
     if not isinstance(found, JobQueue):
-        raise _refusal(
+        raise _build_usage_error(
             f"{name} is or returns an object of type {type(found).__name__}; "
             "expected a queue from open_queue, or a function that returns one"
         )
     return found
 
 
-def _find(name: str) -> object:
+def _import_named_object(name: str) -> object:
     """Import the object that "MODULE:NAME" names.
 
     If the object is callable, call it and return its result.
     """
-    module_name, attribute = split_name(name)
-    module = import_own(module_name)
+    module_name, attribute = split_queue_name(name)
+    module = import_user_module(module_name)
     if not hasattr(module, attribute):
         raise HandlersError(f"{module_name} has no {attribute!a}; name a queue, or a function that returns one")
     found = getattr(module, attribute)
@@ -143,7 +143,7 @@ def _find(name: str) -> object:
         raise HandlersError(f"calling {name} failed: {error_text(error)}", traceback_of(error)) from error
 
 
-def _refuse_contradictions(name: str, queue: JobQueue, *, is_worker: bool) -> None:
+def _reject_conflicting_flags(name: str, queue: JobQueue, *, is_worker: bool) -> None:
     """Raise a usage error if a flag such as --max-attempts conflicts with the queue's own option.
 
     The flags are those of `rule_flags.py`. Their environment variables count too.
@@ -151,15 +151,15 @@ def _refuse_contradictions(name: str, queue: JobQueue, *, is_worker: bool) -> No
     options = queue._options
     queue_values: dict[str, Any] = {
         "max_attempts": options.policy.max_attempts,
-        "backoff": _seconds(options.policy.base_backoff_millis),
-        "max_backoff": _seconds(options.policy.max_backoff_millis),
-        "timeout": _seconds(options.max_run_millis),
+        "backoff": _millis_to_seconds(options.policy.base_backoff_millis),
+        "max_backoff": _millis_to_seconds(options.policy.max_backoff_millis),
+        "timeout": _millis_to_seconds(options.max_run_millis),
         "order": "strict" if isinstance(options.scheduler, StrictPriority) else "fair",
-        "aging": _seconds(options.scheduler.aging_millis),
+        "aging": _millis_to_seconds(options.scheduler.aging_millis),
     }
     for parameter, value in queue_values.items():
         given: Any = click.get_current_context().params.get(parameter)
-        source = _source_of(parameter)
+        source = _get_parameter_source(parameter)
         if source in {None, ParameterSource.DEFAULT} or given == value:
             continue
         if parameter == "timeout" and is_worker and (value is None or given < value):
@@ -167,33 +167,35 @@ def _refuse_contradictions(name: str, queue: JobQueue, *, is_worker: bool) -> No
         flag = f"--{parameter.replace('_', '-')}"
         if source is ParameterSource.ENVIRONMENT:
             flag = f"JOBKIT_{parameter.upper()}"
-        raise _refusal(f"{flag} is {given}, but {name} has {value}. Leave {flag} out, and set it on the queue")
+        raise _build_usage_error(
+            f"{flag} is {given}, but {name} has {value}. Leave {flag} out, and set it on the queue"
+        )
 
 
-def _seconds(millis: int | None) -> float | None:
+def _millis_to_seconds(millis: int | None) -> float | None:
     return None if millis is None else millis / 1000
 
 
-def _source_of(parameter: str) -> ParameterSource | None:
+def _get_parameter_source(parameter: str) -> ParameterSource | None:
     return click.get_current_context().get_parameter_source(parameter)
 
 
-def _refusal(message: str) -> click.UsageError:
-    flag = "JOBKIT_QUEUE" if _source_of("queue_name") is ParameterSource.ENVIRONMENT else "--queue"
+def _build_usage_error(message: str) -> click.UsageError:
+    flag = "JOBKIT_QUEUE" if _get_parameter_source("queue_name") is ParameterSource.ENVIRONMENT else "--queue"
     return click.UsageError(f"{flag}: {message}")
 
 
-def rules_in_force(name: str, queue: JobQueue) -> list[str]:
+def describe_queue_options(name: str, queue: JobQueue) -> list[str]:
     """Return lines that say where a queue's jobs are, and which options it has."""
     defaults = JobQueue()._options.as_keywords()
-    lines = [f"rules of {name}, in {store_of(queue)}:"]
+    lines = [f"rules of {name}, in {format_store_address(queue)}:"]
     for option, value in queue._options.as_keywords().items():
         if option in {"policy", "scheduler"} or value != defaults[option]:
-            lines.append(f"- {option}: {_describe(value)}")
+            lines.append(f"- {option}: {_format_option(value)}")
     return lines
 
 
-def _describe(value: object) -> str:
+def _format_option(value: object) -> str:
     """Return an option's `repr`, without the fields that aren't set."""
     if not is_dataclass(value) or isinstance(value, type):
         return repr(value)

@@ -3,7 +3,8 @@
 A durable queue keeps counters, not events. So the feed usually gets only a count, such as "12 done". It can
 name a job only if a snapshot saw that job running: when its lease is gone, the job's history says how it ended.
 
-`snapshots.py` calls `Recent.note` for each new snapshot, and copies the results into that snapshot.
+`snapshots.py` calls `RecentActivity.record_snapshot` for each new snapshot, and copies the results into that
+snapshot.
 """
 
 from collections import Counter, deque
@@ -15,11 +16,11 @@ from jobqueue.model import band_of
 from webui.live.feed import Feed
 from webui.live.trend import SPAN_MILLIS, Sample
 
-MOST_NAMED = 5
+MAX_NAMED_JOBS = 5
 """How many jobs one snapshot looks up and names. Each costs a query, so any others are only counted."""
-MOST_SAMPLED = 200
+MAX_SAMPLED_LEASES = 200
 """How many of the most recently seen leases are used to estimate each band's share."""
-MOST_TAKEOVERS = 30
+MAX_TAKEOVERS = 30
 """How many expired leases are remembered, both before and after another worker takes the job over."""
 
 History = Callable[[str], Sequence[Attempt]]
@@ -29,7 +30,7 @@ _Key = TypeVar("_Key")
 _Value = TypeVar("_Value")
 
 
-class _State(NamedTuple):
+class _SnapshotState(NamedTuple):
     """The queue's statistics and running jobs in one snapshot.
 
     `running` is keyed by job id.
@@ -39,14 +40,14 @@ class _State(NamedTuple):
     running: Mapping[str, JobView]
 
     @property
-    def failures(self) -> int:
+    def failure_count(self) -> int:
         return self.stats.attempts_failed + self.stats.attempts_expired
 
     @property
-    def dead_letters(self) -> int:
+    def dead_letter_count(self) -> int:
         return self.stats.by_status.get(JobStatus.DEAD, 0)
 
-    def has_lease_of(self, job: JobView) -> bool:
+    def has_same_lease(self, job: JobView) -> bool:
         """Return whether a job from another snapshot is running here too, with the same lease."""
         return job.id in self.running and self.running[job.id].generation == job.generation
 
@@ -61,61 +62,63 @@ class _EndedLease(NamedTuple):
     attempt: Attempt
 
 
-class Recent:
+class RecentActivity:
     """Tracks a queue's recent events, chart samples, job takeovers, and leases per priority band."""
 
     def __init__(self, history: History) -> None:
         self._history = history
-        self._previous: _State | None = None
-        self._bands: deque[str] = deque(maxlen=MOST_SAMPLED)  # the band of each lease that was seen
+        self._previous: _SnapshotState | None = None
+        self._bands: deque[str] = deque(maxlen=MAX_SAMPLED_LEASES)  # the band of each lease that was seen
         self.feed = Feed()
         self.samples: deque[Sample] = deque()  # oldest first
         self.takeovers = Takeovers(history, self.feed)
 
-    def note(self, stats: Stats, running: Sequence[JobView]) -> list[JobView]:
+    def record_snapshot(self, stats: Stats, running: Sequence[JobView]) -> list[JobView]:
         """Record the next snapshot. Return the jobs whose lease has expired, each as it was while it ran."""
-        current = _State(stats, {job.id: job for job in running})
+        current = _SnapshotState(stats, {job.id: job for job in running})
         previous = self._previous
         self._add_sample(current)
 
         expired = []
         if previous is not None:
-            ended = self._ended_leases(previous, current)
+            ended = self._list_ended_leases(previous, current)
             self._add_to_feed(previous, current, ended)
             expired = [job for job, attempt in ended if attempt.outcome == Outcome.EXPIRED]
             has_new_attempts = stats.attempts_started != previous.stats.attempts_started
             if expired or has_new_attempts:  # otherwise there can be no new takeover
                 self.takeovers.update(expired, current)
 
-        newly_leased = [job for job in running if previous is None or not previous.has_lease_of(job)]
+        newly_leased = [job for job in running if previous is None or not previous.has_same_lease(job)]
         self._bands.extend(band_of(job.priority) for job in newly_leased)
         self._previous = current
         return expired
 
-    def leases_by_band(self) -> Counter[str]:
+    def count_leases_by_band(self) -> Counter[str]:
         """Return how many of the latest leases that a snapshot saw were in each band."""
         return Counter(self._bands)
 
-    def _add_sample(self, current: _State) -> None:
+    def _add_sample(self, current: _SnapshotState) -> None:
         stats = current.stats
         pending = stats.by_status.get(JobStatus.PENDING, 0)
         self.samples.append(
-            Sample(stats.at, done=stats.attempts_succeeded, failed=current.failures, pending=pending)
+            Sample(stats.at, done=stats.attempts_succeeded, failed=current.failure_count, pending=pending)
         )
         # The last sample from before the charts' five minutes stays.
         while len(self.samples) > 1 and self.samples[1].at <= stats.at - SPAN_MILLIS:
             self.samples.popleft()
 
-    def _ended_leases(self, previous: _State, current: _State) -> list[_EndedLease]:
+    def _list_ended_leases(self, previous: _SnapshotState, current: _SnapshotState) -> list[_EndedLease]:
         """Return the leases that ended between two snapshots, each with its attempt.
 
         Return none if there was no new failure. If many leases ended, only those past their expiry time are
         looked up.
         """
-        if current.failures <= previous.failures:  # so a busy queue's many successes cost no query each
+        if (
+            current.failure_count <= previous.failure_count
+        ):  # so a busy queue's many successes cost no query each
             return []
-        ended_jobs = [job for job in previous.running.values() if not current.has_lease_of(job)]
-        if len(ended_jobs) > MOST_NAMED:
+        ended_jobs = [job for job in previous.running.values() if not current.has_same_lease(job)]
+        if len(ended_jobs) > MAX_NAMED_JOBS:
             ended_jobs = [job for job in ended_jobs if (job.lease_until or 0) <= current.stats.at]
 
         ended = []
@@ -125,23 +128,27 @@ class Recent:
                 ended.append(_EndedLease(job, by_generation[job.generation]))
         return ended
 
-    def _add_to_feed(self, previous: _State, current: _State, ended: Sequence[_EndedLease]) -> None:
+    def _add_to_feed(
+        self, previous: _SnapshotState, current: _SnapshotState, ended: Sequence[_EndedLease]
+    ) -> None:
         """Add the events between two snapshots to the feed.
 
         The first few failures get a line each. All other attempts and the new dead letters are only counted.
         """
         at = current.stats.at
         failures = [lease for lease in ended if lease.attempt.outcome in {Outcome.FAILED, Outcome.EXPIRED}]
-        named = failures[:MOST_NAMED]
-        self.feed.count_attempts(
+        named = failures[:MAX_NAMED_JOBS]
+        self.feed.add_attempt_counts(
             at,
             done=current.stats.attempts_succeeded - previous.stats.attempts_succeeded,
-            failed=current.failures - previous.failures - len(named),
+            failed=current.failure_count - previous.failure_count - len(named),
             since=previous.stats.at,
         )
         for job, attempt in named:
             self.feed.add_failure(at if attempt.ended_at is None else attempt.ended_at, job, attempt)
-        self.feed.add_dead_letters(at, current.dead_letters - previous.dead_letters, since=previous.stats.at)
+        self.feed.add_dead_letters(
+            at, current.dead_letter_count - previous.dead_letter_count, since=previous.stats.at
+        )
 
 
 class Takeovers:
@@ -157,11 +164,11 @@ class Takeovers:
         self._lost: dict[str, JobView] = {}  # the jobs that nobody has taken over yet, by id, oldest first
         self.successors: dict[tuple[str, str], str] = {}
 
-    def update(self, expired: Sequence[JobView], current: _State) -> None:
+    def update(self, expired: Sequence[JobView], current: _SnapshotState) -> None:
         """Start tracking the `expired` jobs, and record which tracked jobs have been leased again."""
         self._lost |= {job.id: job for job in expired}
         # A short job can run between two snapshots, so the newest are looked up even if they aren't running.
-        newest = list(self._lost)[-MOST_NAMED:]
+        newest = list(self._lost)[-MAX_NAMED_JOBS:]
         to_look_up = [job for job in self._lost.values() if job.id in current.running or job.id in newest]
         for job in to_look_up:
             later = [attempt for attempt in self._history(job.id) if attempt.generation > job.generation]
@@ -170,9 +177,9 @@ class Takeovers:
                 del self._lost[job.id]
                 self.successors[job.worker_id or "", job.id] = successor
                 self._feed.add_takeover(later[0].started_at, job, successor)
-        self._lost = _newest(self._lost)
-        self.successors = _newest(self.successors)
+        self._lost = _keep_newest_entries(self._lost)
+        self.successors = _keep_newest_entries(self.successors)
 
 
-def _newest(entries: dict[_Key, _Value]) -> dict[_Key, _Value]:
-    return dict(list(entries.items())[-MOST_TAKEOVERS:])
+def _keep_newest_entries(entries: dict[_Key, _Value]) -> dict[_Key, _Value]:
+    return dict(list(entries.items())[-MAX_TAKEOVERS:])

@@ -24,19 +24,25 @@ from webui.auth import Access, Grant, Role
 from webui.live.dead_letters import DeadLetters
 from webui.live.health import Health
 from webui.live.notices import Notices
-from webui.live.opening import DEFAULT_RULES, Rules, open_shared, own_token_file, store_of
+from webui.live.opening import (
+    DEFAULT_RULES,
+    QueueRules,
+    format_store_address,
+    get_default_token_path,
+    open_live_queue,
+)
 from webui.live.served_queue import ServedQueue
 from webui.live.sightings import Sightings
-from webui.live.slots import MOST_CLAIMS, MOST_STREAMS, Slots, SubmitSlots
+from webui.live.slots import MAX_CLAIMS, MAX_STREAMS, Slots, SubmitSlots
 from webui.live.snapshots import TICK_MILLIS, Snapshots
 from webui.live.waiting_claims import WaitingClaims
-from webui.token_files import own_tokens, read_tokens
+from webui.token_files import load_or_create_tokens, read_tokens
 
-ENOUGH_CHARACTERS = 1024 * 1024
+PAGE_RESULT_BUDGET_CHARS = 1024 * 1024
 """A page of jobs ends early once the jobs' results total this many characters."""
 
 
-class Page(NamedTuple):
+class JobPage(NamedTuple):
     """One page of a list of jobs, newest first.
 
     `cursor` is the `after` of the next page; None if this is the last. If a text search has ended before the
@@ -68,12 +74,12 @@ class Service:
         *,
         wall: TimeSource | None = None,
         monotonic: TimeSource | None = None,
-        most_streams: int = MOST_STREAMS,
-        most_claims: int = MOST_CLAIMS,
+        most_streams: int = MAX_STREAMS,
+        most_claims: int = MAX_CLAIMS,
         tick_millis: int = TICK_MILLIS,
     ) -> None:
         self.queue = queue
-        self.store = store_of(queue)
+        self.store = format_store_address(queue)
         self.access = access
         self.wall = SystemClock() if wall is None else wall
         monotonic = MonotonicClock() if monotonic is None else monotonic
@@ -98,49 +104,51 @@ class Service:
         tenant: str | None = None,
         q: str | None = None,
         after: str | None = None,
-    ) -> Page:
+    ) -> JobPage:
         """Return a page of up to `limit` jobs that the caller's `grant` permits them to see.
 
         The filters are those of the queue's `list_jobs`.
         """
         # Fetch one extra job, to find out whether there is a next page.
-        tenants = _tenants_to_query(grant, tenant)
+        tenants = _list_tenant_filters(grant, tenant)
         lists = [
             self.queue.list_jobs(status=status, type=type, tenant=name, q=q, after=after, limit=limit + 1)
             for name in tenants
         ]
         jobs = list(merge(*lists, key=lambda job: -job_number(job.id)))  # each list is newest first already
-        shown = _as_many_as_fit(jobs[:limit])
+        shown = _limit_by_result_size(jobs[:limit])
         cursor = shown[-1].id if len(jobs) > len(shown) else None
         if not q or number_of(q) is not None:  # a whole id is found however old it is
-            return Page(shown, cursor)
+            return JobPage(shown, cursor)
 
         state = None if status is None else JobStatus(status)
         before = None if after is None else job_number(after)
-        ends = (self._end_of_search(store.Search(state, type, name, before=before)) for name in tenants)
+        ends = (
+            self._find_oldest_searched_job(store.Search(state, type, name, before=before)) for name in tenants
+        )
         end = max(ends, default=0)
         is_partial = end > (0 if cursor is None else job_number(cursor))
-        return Page(shown, cursor, unsearched=id_of(end) if is_partial else None)
+        return JobPage(shown, cursor, unsearched=id_of(end) if is_partial else None)
 
-    def _end_of_search(self, search: store.Search) -> int:
+    def _find_oldest_searched_job(self, search: store.Search) -> int:
         """Return the number of the oldest job that a text search reads, or 0 if it reads all jobs."""
-        rows = self.queue._versions(replace(search, limit=store.SEARCHED_JOBS + 1))  # noqa: SLF001
-        return rows[-2][0] if len(rows) > store.SEARCHED_JOBS else 0
+        rows = self.queue._list_redrive_generations(replace(search, limit=store.MAX_SEARCHED_JOBS + 1))  # noqa: SLF001
+        return rows[-2][0] if len(rows) > store.MAX_SEARCHED_JOBS else 0
 
 
-def _tenants_to_query(grant: Grant, wanted: str | None) -> Sequence[str | None]:
+def _list_tenant_filters(grant: Grant, wanted: str | None) -> Sequence[str | None]:
     """Return the `tenant` argument for each `list_jobs` call that is needed to cover a grant.
 
     `list_jobs` takes only one tenant, or None for all.
     """
     if wanted is not None:
-        return [wanted] if grant.covers(wanted) else []
+        return [wanted] if grant.covers_tenant(wanted) else []
     if grant.tenants is not None:
         return sorted(grant.tenants)
     return [None]
 
 
-def _as_many_as_fit(jobs: list[JobView]) -> list[JobView]:
+def _limit_by_result_size(jobs: list[JobView]) -> list[JobView]:
     """Cut off a list of jobs once their results total `PAGE_RESULT_BUDGET_CHARS`.
 
     The job that reaches this total is included.
@@ -148,14 +156,17 @@ def _as_many_as_fit(jobs: list[JobView]) -> list[JobView]:
     characters = 0
     for count, job in enumerate(jobs, 1):
         characters += len(job.result or "")
-        if characters >= ENOUGH_CHARACTERS:
+        if characters >= PAGE_RESULT_BUDGET_CHARS:
             return jobs[:count]
     return jobs
 
 
 @contextmanager
-def serving_queue(
-    url: str | None, token_file: Path | None, rules: Rules = DEFAULT_RULES, own_queue: JobQueue | None = None
+def open_service(
+    url: str | None,
+    token_file: Path | None,
+    rules: QueueRules = DEFAULT_RULES,
+    own_queue: JobQueue | None = None,
 ) -> Iterator[tuple[Service, dict[Role, str]]]:
     """Open a queue for serving, and sweep it in the background, until the `with` block ends.
 
@@ -163,15 +174,15 @@ def serving_queue(
 
     Yields:
         The service, and the tokens by role that were generated because none are configured, for the caller to
-            show. They stay valid after a restart only if `keep_tokens` saves them.
+            show. They stay valid after a restart only if `save_token_hashes` saves them.
     """
     access: Access
     tokens: dict[Role, str] = {}
     if token_file is None:
-        access, tokens = own_tokens(own_token_file())
+        access, tokens = load_or_create_tokens(get_default_token_path())
     else:
         access = read_tokens(token_file)
-    queue = open_shared(url, rules) if own_queue is None else own_queue
+    queue = open_live_queue(url, rules) if own_queue is None else own_queue
     service = Service(queue, access)
     service.health.start()
     try:

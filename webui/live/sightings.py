@@ -12,9 +12,9 @@ from dataclasses import dataclass, replace
 
 from jobqueue import TimeSource
 
-MOST_WORKERS = 200
-MOST_TYPES = 1000
-FORGOTTEN_MILLIS = 15 * 60_000
+MAX_WORKERS = 200
+MAX_JOB_TYPES = 1000
+FORGET_AFTER_MILLIS = 15 * 60_000
 """A worker that hasn't been seen for this long is no longer shown."""
 SERVED_MILLIS = 60_000
 """A type counts as having a worker for this long after the last sign of one."""
@@ -23,7 +23,7 @@ _EVERY_TYPE = None  # what a worker asks for if it names no types
 
 
 @dataclass(frozen=True, slots=True)
-class Seen:
+class LastSeen:
     """When a worker was last seen, and what is known about it.
 
     Attributes:
@@ -58,32 +58,32 @@ class Sightings:
         self._workers: OrderedDict[str, _Sighting] = OrderedDict()
         self._type_served_at: OrderedDict[str | None, int] = OrderedDict()
 
-    def note_worker(self, worker_id: str, *, polls: bool = False) -> None:
+    def record_worker(self, worker_id: str, *, polls: bool = False) -> None:
         """Record that a worker was seen now. `polls` means that it polled through this server."""
         with self._lock:
             earlier = self._workers.pop(worker_id, None)
             has_polled = earlier is not None and earlier.polls
             self._workers[worker_id] = _Sighting(self._time.now(), polls=polls or has_polled)
-            if len(self._workers) > MOST_WORKERS:
+            if len(self._workers) > MAX_WORKERS:
                 self._workers.popitem(last=False)
 
-    def note_lost_lease(self, worker_id: str, job_id: str) -> None:
+    def record_lost_lease(self, worker_id: str, job_id: str) -> None:
         """Record that a worker's lease expired without a report."""
         with self._lock:
             if worker_id in self._workers:
                 self._workers[worker_id] = replace(self._workers[worker_id], lost_job=job_id)
 
-    def recently_seen(self) -> dict[str, Seen]:
-        """Return the workers seen within `FORGOTTEN_MILLIS`, by name, the latest first."""
+    def get_recent_workers(self) -> dict[str, LastSeen]:
+        """Return the workers seen within `FORGET_AFTER_MILLIS`, by name, the latest first."""
         with self._lock:
             now = self._time.now()
             return {
-                name: Seen(now - sighting.at, sighting.polls, sighting.lost_job)
+                name: LastSeen(now - sighting.at, sighting.polls, sighting.lost_job)
                 for name, sighting in reversed(self._workers.items())
-                if now - sighting.at < FORGOTTEN_MILLIS
+                if now - sighting.at < FORGET_AFTER_MILLIS
             }
 
-    def note_served_types(self, types: Iterable[str] | None) -> None:
+    def record_served_types(self, types: Iterable[str] | None) -> None:
         """Record that a worker polls for or runs these job types.
 
         None means all types.
@@ -92,10 +92,10 @@ class Sightings:
             for job_type in [_EVERY_TYPE] if types is None else types:
                 self._type_served_at[job_type] = self._time.now()
                 self._type_served_at.move_to_end(job_type)
-            while len(self._type_served_at) > MOST_TYPES:
+            while len(self._type_served_at) > MAX_JOB_TYPES:
                 self._type_served_at.popitem(last=False)
 
-    def is_served(self, job_type: str) -> bool:
+    def has_worker_for_type(self, job_type: str) -> bool:
         """Return whether a worker has recently polled for this job type, or run it."""
         with self._lock:
             times = [

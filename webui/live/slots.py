@@ -12,11 +12,11 @@ from time import monotonic
 from jobqueue.errors import NOT_DONE, StoreError
 from jobqueue.stores.wait_limit import shortened_waits
 
-STALLED = f"cannot submit: earlier submits are still waiting for the store; {NOT_DONE}"
-MOST_STREAMS = 100
-MOST_CLAIMS = 100
+STALLED_MESSAGE = f"cannot submit: earlier submits are still waiting for the store; {NOT_DONE}"
+MAX_STREAMS = 100
+MAX_CLAIMS = 100
 STALL_SECONDS = 5  # as long as the commands wait for a lock, and well within the default lease
-SHARE_IN_A_STALL = 1 / 3
+STALL_TIMEOUT_FRACTION = 1 / 3
 
 
 class Slots:
@@ -30,7 +30,7 @@ class Slots:
         self._lock = threading.Lock()
         self.open = 0
 
-    def enter(self) -> bool:
+    def try_acquire(self) -> bool:
         """Take a slot. Return False if all slots are in use."""
         with self._lock:
             if self.open >= self._limit:
@@ -38,8 +38,8 @@ class Slots:
             self.open += 1
             return True
 
-    def leave(self) -> None:
-        """Release the slot that `enter` took."""
+    def release(self) -> None:
+        """Release the slot that `try_acquire` took."""
         with self._lock:
             self.open -= 1
 
@@ -72,7 +72,7 @@ class SubmitSlots:
         return len(self._open) + sum(slots.open for slots in self._beside) >= self._limit
 
     @contextmanager
-    def taken(self) -> Iterator[None]:
+    def hold_slot(self) -> Iterator[None]:
         """Hold a slot during the block. Raise `StoreError` if stalled submits hold them all."""
         submit = object()
         with self._changed:
@@ -80,12 +80,12 @@ class SubmitSlots:
                 self._is_stalled = False  # nothing has tried the lock lately, so it may be free again
             while self.is_full():
                 if self._is_stalled:
-                    raise StoreError(STALLED)
+                    raise StoreError(STALLED_MESSAGE)
                 if not self._changed.wait(STALL_SECONDS):
                     self._is_stalled = True
                     self._changed.notify_all()
             self._open.append(submit)
-            share = SHARE_IN_A_STALL if self._is_stalled else 1
+            share = STALL_TIMEOUT_FRACTION if self._is_stalled else 1
 
         is_answered = True
         try:

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from flask import Response
 
 from jobqueue import StoreError
-from webui.api.calls import service
-from webui.failures import problem
+from webui.api.calls import get_service
+from webui.failures import render_error_page
 from webui.live.access import live
 from webui.live.service import Service
 
@@ -24,26 +24,28 @@ def stream() -> Response:
 
     Each stream takes a thread, so their number is limited; pages without a stream poll now and then instead.
     """
-    shared = service()
-    if not shared.streams.enter():
-        response = problem(
+    shared = get_service()
+    if not shared.streams.try_acquire():
+        response = render_error_page(
             503, "Too many live connections", "The board can't open another stream. Poll instead."
         )
         response.headers["Retry-After"] = "5"
         return response
-    response = Response(_events(shared), mimetype="text/event-stream")
+    response = Response(_generate_events(shared), mimetype="text/event-stream")
     response.headers["X-Accel-Buffering"] = "no"  # or nginx holds the events back
     # Not in the generator's `finally`: that never runs if the generator is never started.
-    response.call_on_close(shared.streams.leave)
+    response.call_on_close(shared.streams.release)
     return response
 
 
-def _events(shared: Service) -> Iterator[str]:
+def _generate_events(shared: Service) -> Iterator[str]:
     """Check the queue at regular intervals until the server stops, and yield a message for each change."""
     yield ": welcome\n\n"
     previous = None
     quiet_ticks = 0
-    while not shared.health.wait(shared.tick_seconds):  # it sleeps, and returns True once the server stops
+    while not shared.health.wait_for_stop(
+        shared.tick_seconds
+    ):  # it sleeps, and returns True once the server stops
         try:
             snapshot = shared.snapshots.current()
         except StoreError:  # the page's own request fails too, and it then says that its numbers are old
@@ -52,11 +54,11 @@ def _events(shared: Service) -> Iterator[str]:
             continue
         quiet_ticks += 1
         # The first snapshot counts as a change: something can have happened since the page was made.
-        if previous is None or not snapshot.is_like(previous):
+        if previous is None or not snapshot.renders_same_page(previous):
             quiet_ticks = 0
             yield f"data: {snapshot.stats.at}\n\n"
         elif quiet_ticks >= KEEP_ALIVE_TICKS:
             quiet_ticks = 0
             # A worker's "last seen" grows older even if nothing else changes.
-            yield "data: workers\n\n" if shared.workers.recently_seen() else ": nothing new\n\n"
+            yield "data: workers\n\n" if shared.workers.get_recent_workers() else ": nothing new\n\n"
         previous = snapshot

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from itertools import chain, pairwise
 from typing import NamedTuple
 
-from webui.live.instants import span
+from webui.live.instants import format_duration
 
 SPAN_MILLIS = 5 * 60_000
 GAP_MILLIS = 10_000
@@ -24,7 +24,7 @@ HEIGHT = 100
 
 # Rates are averaged over steps. The chart has about this many, unless they would be shorter than that.
 STEPS = 60
-SHORTEST_STEP_MILLIS = 3000
+MIN_STEP_MILLIS = 3000
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,11 +71,11 @@ class _Stretch:
     rates: list[_Attempts]
 
     @property
-    def begin(self) -> int:
+    def start_time(self) -> int:
         return self.samples[0].at
 
     @property
-    def end(self) -> int:
+    def end_time(self) -> int:
         return self.samples[-1].at
 
 
@@ -86,11 +86,11 @@ class _TimeAxis:
     now: int
     length: int
 
-    def x(self, at: int) -> float:
+    def time_to_x(self, at: int) -> float:
         return WIDTH - (self.now - at) * WIDTH / self.length
 
 
-def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
+def build_trend_charts(samples: Sequence[Sample], now: int) -> Trend | None:
     """Build the charts of attempts and pending jobs, for up to the last five minutes.
 
     Return None if there is nothing to draw.
@@ -100,8 +100,8 @@ def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
         return None
     first_sample = parts[0][0]
     axis = _TimeAxis(now, length=now - first_sample.at)
-    step_millis = max(SHORTEST_STEP_MILLIS, axis.length // STEPS)
-    stretches = [_Stretch(part, _rates(part, step_millis)) for part in parts]
+    step_millis = max(MIN_STEP_MILLIS, axis.length // STEPS)
+    stretches = [_Stretch(part, _compute_attempt_rates(part, step_millis)) for part in parts]
 
     all_rates = list(chain.from_iterable(stretch.rates for stretch in stretches))
     peak_done = max(rate.done for rate in all_rates)
@@ -109,17 +109,17 @@ def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
     peak_pending = max(sample.pending for sample in chain.from_iterable(parts))
     if not (peak_done or peak_failed or peak_pending):
         return None
-    top_rate = round_top(max(peak_done, peak_failed))
-    top_pending = round_top(peak_pending)
+    top_rate = round_up_axis_max(max(peak_done, peak_failed))
+    top_pending = round_up_axis_max(peak_pending)
 
     done = failed = pending = ""
     for stretch in stretches:
-        left = axis.x(stretch.begin)
-        right = axis.x(stretch.end)
-        done += _stairs_path([rate.done for rate in stretch.rates], top_rate, left, right)
-        failed += _stairs_path([rate.failed for rate in stretch.rates], top_rate, left, right)
-        pending += _pending_path(stretch, top_pending, axis)
-    gaps = _gaps_path(stretches, axis)
+        left = axis.time_to_x(stretch.start_time)
+        right = axis.time_to_x(stretch.end_time)
+        done += _render_step_curve([rate.done for rate in stretch.rates], top_rate, left, right)
+        failed += _render_step_curve([rate.failed for rate in stretch.rates], top_rate, left, right)
+        pending += _render_pending_area(stretch, top_pending, axis)
+    gaps = _render_gaps(stretches, axis)
 
     summary = (
         f"The peaks were {peak_done:.1f} done and {peak_failed:.1f} failed attempts per second, "
@@ -134,7 +134,7 @@ def trend_of(samples: Sequence[Sample], now: int) -> Trend | None:
         gaps=gaps,
         top_rate=top_rate,
         top_pending=top_pending,
-        ticks=(f"{span(axis.length)} ago", f"{span(axis.length // 2)} ago", "now"),
+        ticks=(f"{format_duration(axis.length)} ago", f"{format_duration(axis.length // 2)} ago", "now"),
         summary=summary,
     )
 
@@ -154,17 +154,17 @@ def _split_at_gaps(samples: Sequence[Sample]) -> list[list[Sample]]:
     return [part for part in parts if part[-1].at > part[0].at]
 
 
-def _rates(samples: Sequence[Sample], shortest_step_millis: int) -> list[_Attempts]:
+def _compute_attempt_rates(samples: Sequence[Sample], shortest_step_millis: int) -> list[_Attempts]:
     """Return the attempts per second, in equal steps from the first sample to the last.
 
-    >>> _rates([Sample(0, 0, 0, 9), Sample(6000, 12, 0, 3)], 3000)
+    >>> _compute_attempt_rates([Sample(0, 0, 0, 9), Sample(6000, 12, 0, 3)], 3000)
     [_Attempts(done=2.0, failed=0.0), _Attempts(done=2.0, failed=0.0)]
     """
     begin = samples[0].at
     length = samples[-1].at - begin
     steps = max(1, length // shortest_step_millis)
     step_millis = length / steps
-    totals = [_totals_at(samples, begin + step_millis * step) for step in range(steps + 1)]
+    totals = [_interpolate_totals(samples, begin + step_millis * step) for step in range(steps + 1)]
     return [
         _Attempts(
             (end.done - start.done) * 1000 / step_millis, (end.failed - start.failed) * 1000 / step_millis
@@ -173,7 +173,7 @@ def _rates(samples: Sequence[Sample], shortest_step_millis: int) -> list[_Attemp
     ]
 
 
-def _totals_at(samples: Sequence[Sample], at: float) -> _Attempts:
+def _interpolate_totals(samples: Sequence[Sample], at: float) -> _Attempts:
     """Return the total successful and failed attempts at the time `at`, interpolated between samples.
 
     `at` must not be before the first sample.
@@ -190,10 +190,10 @@ def _totals_at(samples: Sequence[Sample], at: float) -> _Attempts:
     )
 
 
-def round_top(highest: float) -> int:
+def round_up_axis_max(highest: float) -> int:
     """Round a chart's highest value up, so that the axis maximum and its half are round numbers.
 
-    >>> round_top(0), round_top(3.8), round_top(191), round_top(601)
+    >>> round_up_axis_max(0), round_up_axis_max(3.8), round_up_axis_max(191), round_up_axis_max(601)
     (2, 4, 200, 1000)
     """
     unit = 1
@@ -202,30 +202,36 @@ def round_top(highest: float) -> int:
     return next(digit * unit for digit in (2, 4, 6, 10) if digit * unit >= highest)
 
 
-def _stairs_path(values: Sequence[float], top: int, left: float, right: float) -> str:
+def _render_step_curve(values: Sequence[float], top: int, left: float, right: float) -> str:
     """Return the SVG path of the area below a step curve, whose values share the width from left to right."""
     width = (right - left) / len(values)
-    stairs = (f"V{_y(value, top)}H{left + number * width:.0f}" for number, value in enumerate(values, 1))
+    stairs = (
+        f"V{_format_y_coordinate(value, top)}H{left + number * width:.0f}"
+        for number, value in enumerate(values, 1)
+    )
     return f"M{left:.0f} {HEIGHT}{''.join(stairs)}V{HEIGHT}z"
 
 
-def _pending_path(stretch: _Stretch, top: int, axis: _TimeAxis) -> str:
+def _render_pending_area(stretch: _Stretch, top: int, axis: _TimeAxis) -> str:
     """Return the SVG path of the area below the curve of pending jobs, for one series of samples."""
-    points = "".join(f"L{axis.x(sample.at):.0f} {_y(sample.pending, top)}" for sample in stretch.samples)
-    return f"M{axis.x(stretch.begin):.0f} {HEIGHT}{points}V{HEIGHT}z"
+    points = "".join(
+        f"L{axis.time_to_x(sample.at):.0f} {_format_y_coordinate(sample.pending, top)}"
+        for sample in stretch.samples
+    )
+    return f"M{axis.time_to_x(stretch.start_time):.0f} {HEIGHT}{points}V{HEIGHT}z"
 
 
-def _gaps_path(stretches: Sequence[_Stretch], axis: _TimeAxis) -> str:
+def _render_gaps(stretches: Sequence[_Stretch], axis: _TimeAxis) -> str:
     """Return the SVG path of the rectangles that cover the periods without samples."""
-    gap_ends = [stretch.begin for stretch in stretches[1:]] + [axis.now]
+    gap_ends = [stretch.start_time for stretch in stretches[1:]] + [axis.now]
     path = ""
     for stretch, gap_end in zip(stretches, gap_ends, strict=True):
-        left = axis.x(stretch.end)
-        right = axis.x(gap_end)
+        left = axis.time_to_x(stretch.end_time)
+        right = axis.time_to_x(gap_end)
         if left < right:
             path += f"M{left:.0f} 0H{right:.0f}V{HEIGHT}H{left:.0f}z"
     return path
 
 
-def _y(value: float, top: int) -> str:
+def _format_y_coordinate(value: float, top: int) -> str:
     return f"{HEIGHT - value * HEIGHT / top:.1f}"

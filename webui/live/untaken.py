@@ -24,20 +24,20 @@ class UntakenFinder:
     def __init__(self, queue: ServedQueue, workers: Sightings) -> None:
         self._queue = queue
         self._workers = workers
-        self._cached_views: dict[str, JobView] = {}  # the last result of `_views`, by id
+        self._cached_views: dict[str, JobView] = {}  # the last result of `_load_job_views`, by id
 
     def find(self, stats: Stats, next_up: Sequence[str]) -> dict[str, str]:
         """Return the job types that no worker seems to take, each with the id of a waiting job.
 
         `next_up` has the ids of the jobs that are next in line.
         """
-        unserved = {job_type for job_type in stats.by_type if not self._workers.is_served(job_type)}
+        unserved = {job_type for job_type in stats.by_type if not self._workers.has_worker_for_type(job_type)}
         longest_wait = max(stats.oldest_ready_millis_by_band.values(), default=0)
         if not unserved or longest_wait < UNTAKEN_MILLIS:
             return {}
 
         waiting: dict[str, str] = {}
-        for job in self._views(next_up):
+        for job in self._load_job_views(next_up):
             ready_since = max(job.next_run_at, job.submitted_at)
             if job.type in unserved and stats.at - ready_since >= UNTAKEN_MILLIS:
                 waiting.setdefault(job.type, job.id)
@@ -45,10 +45,10 @@ class UntakenFinder:
         return {
             job_type: job_id
             for job_type, job_id in waiting.items()
-            if not self._succeeded_lately(job_type, stats.at)
+            if not self._has_recent_success(job_type, stats.at)
         }
 
-    def _views(self, next_up: Sequence[str]) -> list[JobView]:
+    def _load_job_views(self, next_up: Sequence[str]) -> list[JobView]:
         """Return the `JobView` for each job id in `next_up`.
 
         Views that the previous call returned are reused without a query.
@@ -60,6 +60,6 @@ class UntakenFinder:
         self._cached_views = views
         return list(views.values())
 
-    def _succeeded_lately(self, job_type: str, now: int) -> bool:
+    def _has_recent_success(self, job_type: str, now: int) -> bool:
         newest = self._queue.list_jobs(status="SUCCEEDED", type=job_type, limit=1)
         return any(now - (job.finished_at or 0) < SERVED_MILLIS for job in newest)

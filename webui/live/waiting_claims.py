@@ -14,11 +14,11 @@ from typing import NamedTuple
 from jobqueue import StoreError
 from webui.live.served_queue import ServedQueue
 
-_LONGEST_SLEEP_MILLIS = 2000
+_MAX_SLEEP_MILLIS = 2000
 """How long the listener sleeps at most, since a notification can get lost."""
 
 
-class Wanted(NamedTuple):
+class ClaimFilter(NamedTuple):
     """The job types and tenants that a worker's claim accepts.
 
     None means any.
@@ -37,11 +37,11 @@ class WaitingClaims:
     def __init__(self, queue: ServedQueue) -> None:
         self._queue = queue
         self._lock = threading.Lock()  # guards the fields below
-        self._lines: dict[Wanted, list[threading.Event]] = {}
+        self._lines: dict[ClaimFilter, list[threading.Event]] = {}
         self._listener: threading.Thread | None = None
 
     @contextmanager
-    def in_line(self, wanted: Wanted) -> Iterator[threading.Event]:
+    def join_line(self, wanted: ClaimFilter) -> Iterator[threading.Event]:
         """Add a claim to the line of waiting claims, and yield an event that is set when it should poll.
 
         If the event is still set when the block ends, the next claim in line polls.
@@ -49,7 +49,7 @@ class WaitingClaims:
         turn = threading.Event()
         with self._lock:
             if self._listener is None or not self._listener.is_alive():
-                self._listener = threading.Thread(target=self._listen, name="claims", daemon=True)
+                self._listener = threading.Thread(target=self._listen_for_jobs, name="claims", daemon=True)
                 self._listener.start()
             line = self._lines.setdefault(wanted, [])
             if not line:  # nobody has watched for these jobs since the claim's first poll
@@ -65,7 +65,7 @@ class WaitingClaims:
                 elif turn.is_set():
                     line[0].set()
 
-    def _listen(self) -> None:
+    def _listen_for_jobs(self) -> None:
         with self._queue.listening(lambda: not self._lines) as sleep:
             while True:
                 with self._lock:
@@ -73,10 +73,10 @@ class WaitingClaims:
                         self._listener = None
                         return
                     types = {*chain.from_iterable(wanted.types or () for wanted in self._lines)}
-                self._wake(self._ready_among(types))
-                sleep(_LONGEST_SLEEP_MILLIS)
+                self._wake_first_claims(self._filter_ready_types(types))
+                sleep(_MAX_SLEEP_MILLIS)
 
-    def _ready_among(self, types: set[str]) -> set[str]:
+    def _filter_ready_types(self, types: set[str]) -> set[str]:
         """Return those of the job types that may have a ready job.
 
         For a queue in memory that is all of them, because a poll is cheap there.
@@ -86,7 +86,7 @@ class WaitingClaims:
                 return set(self._queue.ready_types(types))
         return types
 
-    def _wake(self, ready_types: set[str]) -> None:
+    def _wake_first_claims(self, ready_types: set[str]) -> None:
         with self._lock:
             for wanted, line in self._lines.items():
                 if wanted.types is None or wanted.types & ready_types:

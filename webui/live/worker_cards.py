@@ -3,9 +3,9 @@
 The queue keeps no list of workers. A worker with a lease is working. For any other, the state is a guess from
 when it was last seen (`sightings.py`).
 
-A `Snapshot` is the queue's state at one instant. In a worker's `Seen`, `polls` says that it polls through this
-server, so that even its empty polls are seen. A worker that opens the database itself is seen only when it has
-a job.
+A `Snapshot` is the queue's state at one instant. In a worker's `LastSeen`, `polls` says that it polls through
+this server, so that even its empty polls are seen. A worker that opens the database itself is seen only when it
+has a job.
 """
 
 from collections import Counter
@@ -13,13 +13,13 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from webui.live.instants import span
-from webui.live.job_rows import running_note
-from webui.live.sightings import Seen
+from webui.live.instants import format_duration
+from webui.live.job_rows import describe_running_time
+from webui.live.sightings import LastSeen
 from webui.live.snapshots import Snapshot
 from webui.live.untaken import UNTAKEN_MILLIS
 
-MOST_CARDS = 20
+MAX_CARDS = 20
 SILENT_MILLIS = 30_000
 """How long a worker can go unseen before it no longer counts as idle: six of its longest poll intervals."""
 
@@ -70,16 +70,16 @@ class WorkerCard:
         return min((lease.left_millis * 100 // lease.length_millis for lease in self.leases), default=0)
 
 
-def worker_cards(snapshot: Snapshot, seen: Mapping[str, Seen]) -> list[WorkerCard]:
-    """Return up to `MOST_CARDS` cards, preferring workers with a lease. `seen` has the sightings by name."""
-    leases = _leases_by_worker(snapshot)
+def build_worker_cards(snapshot: Snapshot, seen: Mapping[str, LastSeen]) -> list[WorkerCard]:
+    """Return up to `MAX_CARDS` cards, preferring workers with a lease. `seen` has the sightings by name."""
+    leases = _group_leases_by_worker(snapshot)
     cards = [WorkerCard(name, WorkerState.WORKING, leases=leases[name]) for name in sorted(leases)]
-    cards += [_card_without_lease(name, seen[name], snapshot) for name in seen if name not in leases]
+    cards += [_build_card_without_lease(name, seen[name], snapshot) for name in seen if name not in leases]
     # By name, so that a card keeps its place, whatever its worker does.
-    return sorted(cards[:MOST_CARDS], key=lambda card: card.name)
+    return sorted(cards[:MAX_CARDS], key=lambda card: card.name)
 
 
-def _leases_by_worker(snapshot: Snapshot) -> dict[str, list[LeaseBar]]:
+def _group_leases_by_worker(snapshot: Snapshot) -> dict[str, list[LeaseBar]]:
     leases: dict[str, list[LeaseBar]] = {}
     # The longest running first, because a card shows only a few.
     for job in sorted(snapshot.running, key=lambda job: job.started_at or 0):
@@ -90,19 +90,19 @@ def _leases_by_worker(snapshot: Snapshot) -> dict[str, list[LeaseBar]]:
             attempt=job.attempts,
             left_millis=max(0, left),
             length_millis=snapshot.lease_lengths[job.id],
-            note=running_note(job, snapshot.stats.at),
+            note=describe_running_time(job, snapshot.stats.at),
         )
         leases.setdefault(job.worker_id or "", []).append(bar)
     return leases
 
 
-def _card_without_lease(name: str, seen: Seen, snapshot: Snapshot) -> WorkerCard:
+def _build_card_without_lease(name: str, seen: LastSeen, snapshot: Snapshot) -> WorkerCard:
     if seen.lost_job is not None:
         successor = snapshot.successors.get((name, seen.lost_job))
         note = f"{successor} took over the job." if successor else "No takeover has been seen yet."
         return WorkerCard(name, WorkerState.LOST, note, lost_job=seen.lost_job)
 
-    ago = f"{span(seen.millis_ago)} ago"
+    ago = f"{format_duration(seen.millis_ago)} ago"
     if seen.millis_ago < SILENT_MILLIS:
         last_sign = "poll" if seen.polls else "job"
         return WorkerCard(name, WorkerState.IDLE, f"Last {last_sign} {ago}.")
@@ -121,7 +121,7 @@ def _card_without_lease(name: str, seen: Seen, snapshot: Snapshot) -> WorkerCard
     return WorkerCard(name, WorkerState.SILENT, note)
 
 
-def count_states(cards: Iterable[WorkerCard]) -> str:
+def format_state_counts(cards: Iterable[WorkerCard]) -> str:
     """Format the number of workers in each state, such as "2 working, 1 idle".
 
     The working ones come first.

@@ -34,7 +34,7 @@ class Control:
         """The number to divide a value by for display, so that milliseconds are shown as seconds."""
         return 1000 if self.name.endswith("_millis") else 1
 
-    def shown(self, settings: LoadSettings) -> str:
+    def format_value(self, settings: LoadSettings) -> str:
         """Return this control's value in `settings` as display text, such as "on" or "2 s"."""
         value = getattr(settings, self.name)
         if self.bounds is None:
@@ -72,7 +72,7 @@ SLIDERS = {
 CONTROLS = (*SWITCHES, *chain.from_iterable(SLIDERS.values()))
 
 
-def settings_of(preset: str, query: Mapping[str, str]) -> LoadSettings:
+def parse_load_settings(preset: str, query: Mapping[str, str]) -> LoadSettings:
     """Return a preset's settings with a URL query's overrides. Raise `ValueError` for an invalid value."""
     changes: dict[str, Any] = {
         control.name: control.parse(query[control.name]) for control in CONTROLS if control.name in query
@@ -80,13 +80,13 @@ def settings_of(preset: str, query: Mapping[str, str]) -> LoadSettings:
     return replace(PRESETS[preset].settings, **changes)
 
 
-def differing(settings: LoadSettings, other: LoadSettings) -> list[Control]:
+def list_differing_controls(settings: LoadSettings, other: LoadSettings) -> list[Control]:
     """Return the controls whose values differ between two sets of settings."""
     return [control for control in CONTROLS if getattr(settings, control.name) != getattr(other, control.name)]
 
 
-def query_of(preset: str, settings: LoadSettings) -> str:
+def build_run_query(preset: str, settings: LoadSettings) -> str:
     """Return the URL query that names a preset and the settings that differ from it."""
-    changed = differing(settings, PRESETS[preset].settings)
+    changed = list_differing_controls(settings, PRESETS[preset].settings)
     values = {control.name: int(getattr(settings, control.name)) for control in changed}
     return urlencode({"preset": preset} | values)

@@ -26,7 +26,7 @@ SHELF_ROWS = 5
 WORKER_ROWS = 10
 
 
-def charts_of(run: LoadRun, earlier_run: LoadRun | None, second: int) -> dict[str, Markup]:
+def render_charts(run: LoadRun, earlier_run: LoadRun | None, second: int) -> dict[str, Markup]:
     """Render the charts of backlog, work and wait, and their time axis, with a cursor at `second`.
 
     `earlier_run`, if given, is drawn on the same scales.
@@ -39,7 +39,10 @@ def charts_of(run: LoadRun, earlier_run: LoadRun | None, second: int) -> dict[st
         backlog["before"] = curves.backlog(earlier_run)["plain"]
         work["before"] = curves.attempts(earlier_run)["wasted" if is_stuck(earlier_run) else "good"]
         wait["before"] = curves.waits(earlier_run)["slowest"]
-    attributes = {"x": _playhead(second), "data-set": "x playhead"}  # each frame's "playhead" becomes its x
+    attributes = {
+        "x": _format_playhead_x(second),
+        "data-set": "x playhead",
+    }  # each frame's "playhead" becomes its x
     playhead = tag("rect", cls="playhead", width=2, y="-8%", height="116%", **attributes)
     draw = partial(curves.draw, run, front=playhead)
     last = run.samples[-1]
@@ -52,7 +55,7 @@ def charts_of(run: LoadRun, earlier_run: LoadRun | None, second: int) -> dict[st
     return {name: Markup(html) for name, html in charts.items()}  # noqa: S704 - `tag` escapes
 
 
-def _playhead(second: int) -> str:
+def _format_playhead_x(second: int) -> str:
     return f"{second * 100 / SECONDS:.2f}%"
 
 
@@ -61,35 +64,38 @@ def is_stuck(run: LoadRun) -> bool:
     return verdict_of(run).word == STUCK
 
 
-def is_good(run: LoadRun) -> bool:
+def has_good_verdict(run: LoadRun) -> bool:
     """Return whether a load run's verdict is neither "Stuck" nor "Unfair"."""
     return verdict_of(run).word not in {STUCK, UNFAIR}
 
 
-def jobs_per_dot(run: LoadRun) -> int:
+def choose_jobs_per_dot(run: LoadRun) -> int:
     """Return how many jobs one dot represents, so that the run's largest job counts fit their grids."""
     ready = max(sample.new + sample.retries for sample in run.samples) / (COLUMNS * READY_ROWS)
     shelf = max(sample.backing_off for sample in run.samples) / (COLUMNS * SHELF_ROWS)
     return next((jobs for jobs in (1, 2, 5, 10) if jobs >= max(ready, shelf)), 50)
 
 
-def frames_of(run: LoadRun) -> list[dict[str, str]]:
+def build_frames(run: LoadRun) -> list[dict[str, str]]:
     """Return the page's texts and SVG shapes by name, for each second of a run.
 
     JavaScript only copies them into the page.
     """
-    per_dot = jobs_per_dot(run)
+    per_dot = choose_jobs_per_dot(run)
     return [
-        _counts(run, second) | _rates(run, second) | _bank(run, second) | _dots(run, second, per_dot)
+        _format_counts(run, second)
+        | _format_rates(run, second)
+        | _format_bank_status(run, second)
+        | _render_dot_grids(run, second, per_dot)
         for second in range(len(run.samples))
     ]
 
 
-def _counts(run: LoadRun, second: int) -> dict[str, str]:
+def _format_counts(run: LoadRun, second: int) -> dict[str, str]:
     sample = run.samples[second]
     return {
         "clock": f"{second} s",
-        "playhead": _playhead(second),
+        "playhead": _format_playhead_x(second),
         "backing_off": f"{sample.backing_off:,}",
         "ready": f"{sample.new + sample.retries:,}",
         "bo_ready": f"{sample.bo_early + sample.bo_late:,}",
@@ -102,7 +108,7 @@ def _counts(run: LoadRun, second: int) -> dict[str, str]:
     }
 
 
-def _rates(run: LoadRun, second: int) -> dict[str, str]:
+def _format_rates(run: LoadRun, second: int) -> dict[str, str]:
     """Return the attempts per second by their outcome, as numbers and as the widths of arrows."""
     useful = round(run.rate("done", second))
     wasted = round(run.rate("wasted", second))
@@ -112,15 +118,15 @@ def _rates(run: LoadRun, second: int) -> dict[str, str]:
         "wasted": str(wasted),
         "dying": str(dying),
         "failing": f"{wasted}/s time out" if wasted else "no call times out",
-        "arrival_flow": _arrow_width(run.settings.arrivals),
-        "attempt_flow": _arrow_width(useful + wasted),
-        "retry_flow": _arrow_width(wasted - dying),
-        "done_flow": _arrow_width(useful),
-        "dead_flow": _arrow_width(dying),
+        "arrival_flow": _format_arrow_width(run.settings.arrivals),
+        "attempt_flow": _format_arrow_width(useful + wasted),
+        "retry_flow": _format_arrow_width(wasted - dying),
+        "done_flow": _format_arrow_width(useful),
+        "dead_flow": _format_arrow_width(dying),
     }
 
 
-def _bank(run: LoadRun, second: int) -> dict[str, str]:
+def _format_bank_status(run: LoadRun, second: int) -> dict[str, str]:
     calls = run.samples[second].running
     is_down = second * 1000 in run.settings.outage
     needs_millis = run.settings.work_millis * slowdown(calls)
@@ -129,29 +135,31 @@ def _bank(run: LoadRun, second: int) -> dict[str, str]:
         "calls": f"{plural(calls, 'call')} in progress",
         "needs": "none gets a response" if is_down else f"each needs {needs_millis / 1000:.1f} s",
         # The page marks the capacity at a fifth of its gauge, and the timeout at the half.
-        "calls_bar": _bar_width(calls / BANK_CAPACITY / 5),
-        "needs_bar": _bar_width(1 if is_down else needs_millis / TIMEOUT_MILLIS / 2),
+        "calls_bar": _format_bar_width(calls / BANK_CAPACITY / 5),
+        "needs_bar": _format_bar_width(1 if is_down else needs_millis / TIMEOUT_MILLIS / 2),
     }
 
 
-def _dots(run: LoadRun, second: int, per_dot: int) -> dict[str, str]:
+def _render_dot_grids(run: LoadRun, second: int, per_dot: int) -> dict[str, str]:
     sample = run.samples[second]
     # The grid of ready jobs has the retries first, and then the new jobs.
     ready = math.ceil((sample.new + sample.retries) / per_dot)
     retries = math.ceil(sample.retries / per_dot)
     bo_dots = ""
     if run.settings.neighbour:
-        bo_dots = _bo_dots(sample, range(retries, ready), per_dot, takes_turns=run.settings.turns)
+        bo_dots = _render_small_tenant_dots(
+            sample, range(retries, ready), per_dot, takes_turns=run.settings.turns
+        )
     return {
-        "shelf_dots": cells(0, math.ceil(sample.backing_off / per_dot), SHELF_ROWS),
-        "retry_dots": cells(0, retries, READY_ROWS),
-        "new_dots": cells(retries, ready, READY_ROWS),
+        "shelf_dots": render_cell_outline(0, math.ceil(sample.backing_off / per_dot), SHELF_ROWS),
+        "retry_dots": render_cell_outline(0, retries, READY_ROWS),
+        "new_dots": render_cell_outline(retries, ready, READY_ROWS),
         "bo_dots": bo_dots,
-        "busy_squares": cells(0, sample.running, WORKER_ROWS),
+        "busy_squares": render_cell_outline(0, sample.running, WORKER_ROWS),
     }
 
 
-def _bo_dots(sample: Sample, new_dots: range, per_dot: int, *, takes_turns: bool) -> str:
+def _render_small_tenant_dots(sample: Sample, new_dots: range, per_dot: int, *, takes_turns: bool) -> str:
     """Return the SVG outline of the dots that represent the new jobs of the small tenant, bo.
 
     Bo's jobs are ahead of acme's burst and behind it, or all ahead if tenants take turns.
@@ -160,13 +168,13 @@ def _bo_dots(sample: Sample, new_dots: range, per_dot: int, *, takes_turns: bool
     jobs_behind = 0 if takes_turns else sample.bo_late
     ahead = new_dots[: math.ceil(jobs_ahead / per_dot)]
     behind = new_dots[max(0, len(new_dots) - math.ceil(jobs_behind / per_dot)) :]
-    return "".join(cells(dots.start, dots.stop, READY_ROWS) for dots in (ahead, behind) if dots)
+    return "".join(render_cell_outline(dots.start, dots.stop, READY_ROWS) for dots in (ahead, behind) if dots)
 
 
-def cells(start: int, stop: int, rows: int) -> str:
+def render_cell_outline(start: int, stop: int, rows: int) -> str:
     """Return an SVG path around a range of cells, in a grid that fills column by column. A cell is 1 by 1.
 
-    >>> cells(0, 5, rows=3)
+    >>> render_cell_outline(0, 5, rows=3)
     'M0 0V3H1V2H2V0H1V0Z'
     """
     # The range starts in column `first` at row `top`, and ends in column `last` above row `bottom`.
@@ -182,10 +190,10 @@ def _format_wait(millis: int) -> str:
     return f"{millis / 1000:.{decimals}f} s"
 
 
-def _bar_width(share: float) -> str:
+def _format_bar_width(share: float) -> str:
     return f"{min(1, share):.0%}"
 
 
-def _arrow_width(per_second: int) -> str:
+def _format_arrow_width(per_second: int) -> str:
     """Return the stroke width of the arrow for a rate of jobs per second, or "0" for a rate of 0."""
     return f"{min(10, 1 + math.sqrt(per_second)):.1f}" if per_second > 0 else "0"

@@ -10,9 +10,9 @@ from flask import Blueprint, Response, abort, current_app, make_response, render
 
 from jobqueue.simulation.drawing import plot_style
 from jobqueue.simulation.load import PRESETS, LoadRun, LoadSettings, settings, verdict_of
-from webui.board.forms import query_number
+from webui.board.forms import parse_query_number
 from webui.load import drawing
-from webui.load.controls import SLIDERS, SWITCHES, differing, query_of, settings_of
+from webui.load.controls import SLIDERS, SWITCHES, build_run_query, list_differing_controls, parse_load_settings
 
 load = Blueprint("load", __name__)
 
@@ -28,20 +28,20 @@ def lab() -> Response | str:
     if preset not in PRESETS:
         abort(404, f"There's no such preset. The load lab's presets are {', '.join(PRESETS)}.")
     try:
-        chosen = settings_of(preset, request.args)
-        earlier = settings_of(preset, dict(parse_qsl(before))) if before else chosen
+        chosen = parse_load_settings(preset, request.args)
+        earlier = parse_load_settings(preset, dict(parse_qsl(before))) if before else chosen
     except ValueError as error:
         abort(422, str(error))
 
     # `create_app` sets up this `Background`, with the functions of `runs.py`.
-    runs: list[LoadRun] | None = current_app.extensions["runs"].find(chosen, earlier)
+    runs: list[LoadRun] | None = current_app.extensions["runs"].find_or_compute(chosen, earlier)
     if runs is None:
         response = make_response(render_template("waiting.html", what="This run is being computed"), 202)
         response.headers["Refresh"] = "1"
         return response
-    second = min(query_number(request.args.get("at", str(_FIRST_SECOND))) or 0, settings.SECONDS)
+    second = min(parse_query_number(request.args.get("at", str(_FIRST_SECOND))) or 0, settings.SECONDS)
     run, earlier_run = runs
-    return _page(preset, run, None if earlier == chosen else earlier_run, second)
+    return _render_run_page(preset, run, None if earlier == chosen else earlier_run, second)
 
 
 @load.get("/plot.css")
@@ -53,7 +53,7 @@ def plot_sheet() -> Response:
     return Response(plot_style.STYLE, mimetype="text/css")
 
 
-def _page(preset: str, run: LoadRun, earlier_run: LoadRun | None, second: int) -> str:
+def _render_run_page(preset: str, run: LoadRun, earlier_run: LoadRun | None, second: int) -> str:
     """Render the page of a load run, with the charts' cursor at `second`.
 
     `earlier_run` is drawn behind the run, for comparison.
@@ -65,23 +65,23 @@ def _page(preset: str, run: LoadRun, earlier_run: LoadRun | None, second: int) -
         preset=preset,
         run=run,
         ghost=earlier_run,
-        changed=differing(run.settings, earlier_run.settings) if earlier_run else [],
+        changed=list_differing_controls(run.settings, earlier_run.settings) if earlier_run else [],
         switches=[switch for switch in SWITCHES if switch.name != "turns" or has_two_tenants],
         sliders=SLIDERS,
         verdict=verdict_of(run),
-        charts=drawing.charts_of(run, earlier_run, second),
-        frames=drawing.frames_of(run),
+        charts=drawing.render_charts(run, earlier_run, second),
+        frames=drawing.build_frames(run),
         second=second,
-        query=query_of(preset, run.settings),
-        address=_address(preset, run.settings, earlier_run.settings if earlier_run else None),
-        swapped=_address(preset, earlier_run.settings, run.settings) if earlier_run else "",
+        query=build_run_query(preset, run.settings),
+        address=_build_comparison_url(preset, run.settings, earlier_run.settings if earlier_run else None),
+        swapped=_build_comparison_url(preset, earlier_run.settings, run.settings) if earlier_run else "",
         drawing=drawing,  # the template reads the grids' sizes from this module,
         fixed=settings,  # and from this one the constants that no control changes
     )
 
 
-def _address(preset: str, shown: LoadSettings, before: LoadSettings | None) -> str:
-    query = query_of(preset, shown)
+def _build_comparison_url(preset: str, shown: LoadSettings, before: LoadSettings | None) -> str:
+    query = build_run_query(preset, shown)
     if before:
-        query += "&" + urlencode({"before": query_of(preset, before)})
+        query += "&" + urlencode({"before": build_run_query(preset, before)})
     return f"?{query}"

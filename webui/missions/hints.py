@@ -22,9 +22,9 @@ from jobqueue.simulation.missions import MISSIONS, Mission, Move, Play, played
 from jobqueue.simulation.missions.fingerprint import fingerprint
 from jobqueue.simulation.missions.mission import codes_of, moves_of
 from jobqueue.simulation.missions.proofs import proofs
-from webui.background import IN_BROWSER, Background, output_of
+from webui.background import IN_BROWSER, BackgroundCache, capture_module_output
 
-MOST_CACHED = 5000
+MAX_CACHED_HINTS = 5000
 SEARCH_SECONDS = 5
 _START_SECONDS = 10  # a busy machine takes a while to start a program
 _GAVE_UP_SECONDS = 60  # how long the cache remembers that a search gave up
@@ -58,7 +58,7 @@ class _Position:
     made: tuple[Move, ...] = field(compare=False)
 
     @classmethod
-    def of(cls, play: Play) -> "_Position":
+    def from_play(cls, play: Play) -> "_Position":
         made = tuple(step.move for step in play.steps)
         return cls(key=(play.mission.name, fingerprint(play)), mission=play.mission, made=made)
 
@@ -68,8 +68,8 @@ class Hints:
 
     def __init__(self) -> None:
         # Two pools, so that a long search in a learner's own mission can't hold up the kit's missions.
-        self._built_in = Background(self._search, at_once=1, most_cached=MOST_CACHED)
-        self._custom = Background(self._search, at_once=1, most_cached=MOST_CACHED)
+        self._built_in = BackgroundCache(self._search, at_once=1, most_cached=MAX_CACHED_HINTS)
+        self._custom = BackgroundCache(self._search, at_once=1, most_cached=MAX_CACHED_HINTS)
         self._recorded_wins = dict(proofs())  # those that aren't in the cache yet
         self._lock = Lock()
 
@@ -79,15 +79,15 @@ class Hints:
         Return `NOT_YET` until that search finishes.
         """
         self._cache_recorded_win(play.mission)
-        finished = self._pool(play.mission).find(_Position.of(play))
+        finished = self._get_search_pool(play.mission).find_or_compute(_Position.from_play(play))
         return finished[0] if finished else NOT_YET
 
-    def known(self, play: Play) -> Hint:
+    def get_cached(self, play: Play) -> Hint:
         """Return the cached hint for a position, or `NOT_YET`. No search is started."""
         self._cache_recorded_win(play.mission)
-        return self._pool(play.mission).known(_Position.of(play)) or NOT_YET
+        return self._get_search_pool(play.mission).find_cached(_Position.from_play(play)) or NOT_YET
 
-    def _pool(self, mission: Mission) -> Background[_Position, Hint]:
+    def _get_search_pool(self, mission: Mission) -> BackgroundCache[_Position, Hint]:
         return self._built_in if mission.name in MISSIONS else self._custom
 
     def _cache_recorded_win(self, mission: Mission) -> None:
@@ -102,15 +102,15 @@ class Hints:
 
         This runs in a thread of the pool, which caches the result.
         """
-        hint = searched(position.mission, position.made)
+        hint = search_in_subprocess(position.mission, position.made)
         self._cache_win(position.mission, position.made, hint.way or ())
         if hint == GAVE_UP and not IN_BROWSER:  # Python in a browser has no threads for a timer
-            self._forget_later(position)
+            self._schedule_cache_eviction(position)
         return hint
 
-    def _forget_later(self, position: _Position) -> None:
+    def _schedule_cache_eviction(self, position: _Position) -> None:
         """Drop a position from the cache after a while, so that asking again starts a new search."""
-        timer = Timer(_GAVE_UP_SECONDS, self._pool(position.mission).forget, [position])
+        timer = Timer(_GAVE_UP_SECONDS, self._get_search_pool(position.mission).forget, [position])
         timer.daemon = True
         timer.start()
 
@@ -120,11 +120,11 @@ class Hints:
         Each hint holds the remaining moves. `made` has the moves that come before `way`.
         """
         for number in range(len(way)):
-            position = _Position.of(played(mission, (*made, *way[:number])))
-            self._pool(mission).keep(position, Hint(way[number:]))
+            position = _Position.from_play(played(mission, (*made, *way[:number])))
+            self._get_search_pool(mission).add_result(position, Hint(way[number:]))
 
 
-def hint_of(play: Play, *, search: bool = True) -> Hint | None:
+def find_hint(play: Play, *, search: bool = True) -> Hint | None:
     """Return the hint for a play's position, or None after a win or against the correct queue.
 
     Args:
@@ -134,10 +134,10 @@ def hint_of(play: Play, *, search: bool = True) -> Hint | None:
     if play.is_won or play.right:
         return None
     hints: Hints = current_app.extensions["hints"]  # `create_app` puts it there
-    return hints.find(play) if search else hints.known(play)
+    return hints.find(play) if search else hints.get_cached(play)
 
 
-def searched(mission: Mission, made: tuple[Move, ...]) -> Hint:
+def search_in_subprocess(mission: Mission, made: tuple[Move, ...]) -> Hint:
     """Search in a subprocess for the fewest moves that win after the moves `made`.
 
     Return `GAVE_UP` if the subprocess times out or fails.
@@ -145,7 +145,7 @@ def searched(mission: Mission, made: tuple[Move, ...]) -> Hint:
     module = "jobqueue.simulation.missions.hint"
     arguments = [mission.name, codes_of(made), str(mission.bound), str(SEARCH_SECONDS)]
     try:
-        printed = output_of(module, *arguments, seconds=SEARCH_SECONDS + _START_SECONDS)
+        printed = capture_module_output(module, *arguments, seconds=SEARCH_SECONDS + _START_SECONDS)
     except (subprocess.SubprocessError, OSError):
         return GAVE_UP
     result = json.loads(printed)  # its "way" is a list of the moves' codes, or null

@@ -10,26 +10,26 @@ from functools import lru_cache
 from flask import Blueprint, Response, abort, redirect, render_template, request
 from werkzeug.wrappers import Response as BaseResponse
 
-from exercises.grader.progress.mission_wins import note_win
+from exercises.grader.progress.mission_wins import record_win
 from jobqueue.simulation.missions import CHAPTERS, MISSIONS, find_mission
 from jobqueue.simulation.missions.mission import as_test, codes_of, moves_of, short_name
 from jobqueue.simulation.missions.proofs import won_words
 from jobqueue.simulation.missions.staged import StagedPlay, staged
-from webui.board.catalogue import card_of_mission
-from webui.board.forms import query_number
+from webui.board.catalogue import get_mission_main_story
+from webui.board.forms import parse_query_number
 from webui.course import learner
-from webui.missions.play_page import address_of, moves_made, render_outlook, render_play
+from webui.missions.play_page import build_mission_url, list_moves_made, render_outlook, render_play
 
 missions = Blueprint("missions", __name__)
 
-MOST_MOVES = 60
-_HIGHEST_HINT_LEVEL = 2
+MAX_MOVES = 60
+_MAX_HINT_LEVEL = 2
 
 
 @missions.get("/missions", strict_slashes=False)
 def all_missions() -> str:
     """Show all missions, and which are won."""
-    wins = learner.progress().missions
+    wins = learner.load_progress().missions
     still_open = [mission for name, mission in MISSIONS.items() if name not in wins]
     return render_template(
         "missions/list.html",
@@ -39,22 +39,24 @@ def all_missions() -> str:
         total=len(MISSIONS),
         next=still_open[0] if still_open else None,
         won_words=won_words,
-        card_of=card_of_mission,
+        card_of=get_mission_main_story,
     )
 
 
 @missions.get("/missions/<name>")
 def mission(name: str) -> str:
     """Show a mission after the moves that the URL lists."""
-    staged_play = _replay(name, request.args.get("made", ""), right=request.args.get("queue") == "right")
-    hint_level = min(query_number(request.args.get("hint", "")) or 0, _HIGHEST_HINT_LEVEL)
+    staged_play = _replay_or_abort(
+        name, request.args.get("made", ""), right=request.args.get("queue") == "right"
+    )
+    hint_level = min(parse_query_number(request.args.get("hint", "")) or 0, _MAX_HINT_LEVEL)
     return render_play(staged_play, hint_level)
 
 
 @missions.get("/missions/<name>/outlook")
 def outlook(name: str) -> str:
     """Return the HTML fragment that says whether the mission can still be won from this position."""
-    return render_outlook(_replay(name, request.args.get("made", "")).play)
+    return render_outlook(_replay_or_abort(name, request.args.get("made", "")).play)
 
 
 @missions.post("/missions/<name>/moves")
@@ -63,38 +65,38 @@ def move(name: str) -> BaseResponse:
 
     If the move wins, the win is saved in the learner's progress.
     """
-    play = _replay(name, request.form.get("made", ""), right=request.form.get("queue") == "right").play
+    play = _replay_or_abort(name, request.form.get("made", ""), right=request.form.get("queue") == "right").play
     offered = {offer.code: offer for offer in play.moves()}
     chosen = offered.get(request.form.get("move", ""))
     if chosen is None:
         abort(409, "That move isn't possible at this point. Go back, and choose one of the moves on the page.")
-    if len(play.steps) >= MOST_MOVES:
+    if len(play.steps) >= MAX_MOVES:
         abort(
             409,
             (
-                f"You can make at most {MOST_MOVES} moves. Go back and undo some, because you need far fewer "
+                f"You can make at most {MAX_MOVES} moves. Go back and undo some, because you need far fewer "
                 "to win."
             ),
         )
 
-    moves = (*moves_made(play), chosen)
+    moves = (*list_moves_made(play), chosen)
     counts_for_progress = name in MISSIONS and not play.right  # a learner's own mission doesn't
-    if counts_for_progress and _replay(name, codes_of(moves)).play.is_won:
-        with learner.changing() as progress:
-            note_win(progress.missions, name, len(moves))
-    return redirect(address_of(play.mission, moves, right=play.right), 303)
+    if counts_for_progress and _replay_or_abort(name, codes_of(moves)).play.is_won:
+        with learner.edit_progress() as progress:
+            record_win(progress.missions, name, len(moves))
+    return redirect(build_mission_url(play.mission, moves, right=play.right), 303)
 
 
 @missions.get("/missions/<name>/test.py")
 def save_as_test(name: str) -> Response:
     """Download the moves made in a mission as a pytest file."""
-    play = _replay(name, request.args.get("made", "")).play
+    play = _replay_or_abort(name, request.args.get("made", "")).play
     text = as_test(play.mission, [step.move for step in play.steps])
     headers = {"Content-Disposition": f'attachment; filename="test_{short_name(play.mission)}.py"'}
     return Response(text, mimetype="text/x-python", headers=headers)
 
 
-def _replay(name: str, made: str, *, right: bool = False) -> StagedPlay:
+def _replay_or_abort(name: str, made: str, *, right: bool = False) -> StagedPlay:
     """Replay the moves in `made`, and return the mission's state after them.
 
     Abort with 404 if the mission's name is unknown, and with 400 if a move is invalid.
@@ -103,16 +105,16 @@ def _replay(name: str, made: str, *, right: bool = False) -> StagedPlay:
         find_mission(name)
     except LookupError:
         abort(404, "There's no such mission. Choose one from the list of missions.")
-    if made.count(".") >= MOST_MOVES:
-        abort(400, f"You can make at most {MOST_MOVES} moves. Start the mission again.")
+    if made.count(".") >= MAX_MOVES:
+        abort(400, f"You can make at most {MAX_MOVES} moves. Start the mission again.")
     try:
-        return _cached_replay(name, made, right=right)
+        return _replay_with_cache(name, made, right=right)
     except (LookupError, ValueError) as error:
         abort(400, f"This link isn't valid for this mission: {error}. Start the mission again.")
 
 
 @lru_cache(maxsize=1000)
-def _cached_replay(name: str, made: str, *, right: bool) -> StagedPlay:
+def _replay_with_cache(name: str, made: str, *, right: bool) -> StagedPlay:
     """Play a mission's moves, and return the state after them with its animation.
 
     `made` has the moves in the format of the page's URL. With `right`, they are played on the correct queue

@@ -31,15 +31,15 @@ from jobqueue.simulation.missions.words import (
 )
 from jobqueue.simulation.units import seconds
 from webui.course import learner
-from webui.course.onward import next_mission
-from webui.missions.hints import hint_of
-from webui.missions.stage import stage_payload
+from webui.course.onward import find_next_mission
+from webui.missions.hints import find_hint
+from webui.missions.stage import build_mission_payload
 
-_WIDEST_RULE = 31  # as many as fit at the full font size
+_MAX_RULE_LINE_CHARS = 31  # as many as fit at the full font size
 _KEYWORD = re.compile(r"\b(def|if|else|for|in|not|with|return)\b")
 
 
-class OnRightQueue(NamedTuple):
+class CorrectQueueReplay(NamedTuple):
     """The result of replaying the learner's moves on the correct queue.
 
     `allowed` has the moves that this queue allows, and `refusal` says where it first acts differently.
@@ -49,7 +49,7 @@ class OnRightQueue(NamedTuple):
     refusal: Refusal | None = None
 
 
-def address_of(mission: Mission, moves: Sequence[Move], *, right: bool, hint: int = 0) -> str:
+def build_mission_url(mission: Mission, moves: Sequence[Move], *, right: bool, hint: int = 0) -> str:
     """Return the URL of a mission after these moves."""
     return url_for(
         "missions.mission",
@@ -60,7 +60,7 @@ def address_of(mission: Mission, moves: Sequence[Move], *, right: bool, hint: in
     )
 
 
-def moves_made(play: Play) -> tuple[Move, ...]:
+def list_moves_made(play: Play) -> tuple[Move, ...]:
     """Return the moves that the learner has made so far in a mission."""
     return tuple(step.move for step in play.steps)
 
@@ -75,18 +75,18 @@ def render_play(staged_play: StagedPlay, hint_level: int) -> str:
         play=play,
         words=terms_of(play.mission),
         rule=[(line, _split_at_keywords(line.text)) for line in rule],
-        is_long=any(len(line.text) > _WIDEST_RULE for line in rule),
-        **_stage_variables(staged_play, rule),
-        **_move_variables(play, hint_level),
-        **_result_variables(play),
-        **_hint_variables(play, hint_level, search=hint_level > 0),
+        is_long=any(len(line.text) > _MAX_RULE_LINE_CHARS for line in rule),
+        **_build_stage_context(staged_play, rule),
+        **_build_move_context(play, hint_level),
+        **_build_result_context(play),
+        **_build_hint_context(play, hint_level, search=hint_level > 0),
     )
 
 
 def render_outlook(play: Play) -> str:
     """Render the note on whether the mission can still be won, and start the search for that if needed."""
     return render_template(
-        "missions/outlook.html", mission=play.mission, **_hint_variables(play, 0, search=True)
+        "missions/outlook.html", mission=play.mission, **_build_hint_context(play, 0, search=True)
     )
 
 
@@ -98,7 +98,7 @@ def _split_at_keywords(line: str) -> list[str]:
     return [line] if "#" in line else _KEYWORD.split(line)
 
 
-def _stage_variables(staged_play: StagedPlay, rule: Sequence[Line]) -> dict[str, object]:
+def _build_stage_context(staged_play: StagedPlay, rule: Sequence[Line]) -> dict[str, object]:
     """Return the template variables for the picture, its caption, and its text-only fallback."""
     play = staged_play.play
     animation = staged_play.animation
@@ -108,18 +108,18 @@ def _stage_variables(staged_play: StagedPlay, rule: Sequence[Line]) -> dict[str,
         "story": animation,
         "scene": animation.scene(len(animation.steps)),
         "begins": staged_play.beats_before_last_move,
-        "payload": stage_payload(staged_play, rule, summary),
+        "payload": build_mission_payload(staged_play, rule, summary),
         "summary": summary,
         "now": seconds(play.now()),
-        "said": animation.beats()[-1].text if moves_made(play) else play.mission.story,
+        "said": animation.beats()[-1].text if list_moves_made(play) else play.mission.story,
     }
 
 
-def _move_variables(play: Play, hint_level: int) -> dict[str, object]:
+def _build_move_context(play: Play, hint_level: int) -> dict[str, object]:
     """Return the template variables for the move buttons and the links to other positions."""
     mission = play.mission
-    made = moves_made(play)
-    on_same_queue = partial(address_of, mission, right=play.right)
+    made = list_moves_made(play)
+    on_same_queue = partial(build_mission_url, mission, right=play.right)
     return {
         "made": codes_of(made),
         "offered": play.moves(),
@@ -130,25 +130,29 @@ def _move_variables(play: Play, hint_level: int) -> dict[str, object]:
         "again": on_same_queue(()),
         "ask": on_same_queue(made, hint=hint_level + 1),
         "outlook": url_for("missions.outlook", name=mission.name, made=codes_of(made)),
-        "against_right": address_of(mission, (), right=True),
-        "against_flawed": address_of(mission, (), right=False),
+        "against_right": build_mission_url(mission, (), right=True),
+        "against_flawed": build_mission_url(mission, (), right=False),
     }
 
 
-def _result_variables(play: Play) -> dict[str, object]:
+def _build_result_context(play: Play) -> dict[str, object]:
     """Return the template variables for the comparison with the correct queue, and the next mission."""
     mission = play.mission
-    on_right = _on_right_queue(mission.name, moves_made(play)) if play.is_won or play.right else OnRightQueue()
-    variables: dict[str, object] = {"refusal": on_right.refusal, "following": _next_mission(mission)}
+    on_right = (
+        _replay_on_correct_queue(mission.name, list_moves_made(play))
+        if play.is_won or play.right
+        else CorrectQueueReplay()
+    )
+    variables: dict[str, object] = {"refusal": on_right.refusal, "following": _find_next_mission(mission)}
     if play.is_won:
-        variables["same_on_right"] = address_of(mission, on_right.allowed, right=True)
+        variables["same_on_right"] = build_mission_url(mission, on_right.allowed, right=True)
         variables["codes"] = [("Wrong", code_of(mission.flaw.wrong)), ("Correct", code_of(mission.flaw.right))]
     return variables
 
 
-def _hint_variables(play: Play, level: int, *, search: bool) -> dict[str, object]:
+def _build_hint_context(play: Play, level: int, *, search: bool) -> dict[str, object]:
     return {
-        "hint": hint_of(play, search=search),
+        "hint": find_hint(play, search=search),
         "level": level,
         "proof": proofs().get(play.mission.name),  # the recorded shortest win
         "steps_made": len(play.steps),
@@ -156,7 +160,7 @@ def _hint_variables(play: Play, level: int, *, search: bool) -> dict[str, object
 
 
 @lru_cache(maxsize=1000)
-def _on_right_queue(name: str, moves: tuple[Move, ...]) -> OnRightQueue:
+def _replay_on_correct_queue(name: str, moves: tuple[Move, ...]) -> CorrectQueueReplay:
     mission = find_mission(name)
     play = Play(mission, right=True)
     allowed = []
@@ -165,16 +169,16 @@ def _on_right_queue(name: str, moves: tuple[Move, ...]) -> OnRightQueue:
             break
         play.make(move)
         allowed.append(move)
-    return OnRightQueue(tuple(allowed), refusal(mission, moves))
+    return CorrectQueueReplay(tuple(allowed), refusal(mission, moves))
 
 
-def _next_mission(mission: Mission) -> Mission | None:
+def _find_next_mission(mission: Mission) -> Mission | None:
     """Return the next mission on the learner's chosen path, or else in the list of missions.
 
     Return None after the last mission, and for a mission that the learner built.
     """
     if mission.name not in MISSIONS:
         return None
-    path = learner.chosen_path()
-    name = next_mission(mission, path) if path else dict(pairwise(MISSIONS)).get(mission.name)
+    path = learner.find_chosen_path()
+    name = find_next_mission(mission, path) if path else dict(pairwise(MISSIONS)).get(mission.name)
     return MISSIONS[name] if name else None

@@ -10,13 +10,13 @@ from dataclasses import replace
 
 from jobqueue.simulation.missions.rules import Line, is_about_tokens
 from jobqueue.simulation.missions.staged import StagedPlay
-from webui.board.payload import Payload, payload_of
-from webui.board.plan import Plan, TokenCheck
+from webui.board.payload import Payload, build_player_payload
+from webui.board.plan import StageLayout, TokenCheck
 
 _SECOND = 1000
 
 
-class _MissionPlan(Plan):
+class _MissionPlan(StageLayout):
     isMission: bool  # noqa: N815 - the page's name for it
 
 
@@ -27,7 +27,9 @@ class MissionPayload(Payload):
     setup: str  # the caption before the first move; empty after it
 
 
-def stage_payload(staged_play: StagedPlay, rule: Sequence[Line], summary: Mapping[str, str]) -> MissionPayload:
+def build_mission_payload(
+    staged_play: StagedPlay, rule: Sequence[Line], summary: Mapping[str, str]
+) -> MissionPayload:
     """Return a play's animation as JSON values.
 
     Args:
@@ -39,14 +41,14 @@ def stage_payload(staged_play: StagedPlay, rule: Sequence[Line], summary: Mappin
     animation = staged_play.animation
     # As planned tasks, the jobs that a move can submit get their rows before they exist.
     tasks = (*mission.jobs, *(move.task for move in mission.moves if move.task))
-    payload = payload_of(replace(animation, scenario=replace(animation.scenario, tasks=tasks)))
+    payload = build_player_payload(replace(animation, scenario=replace(animation.scenario, tasks=tasks)))
 
     leases_matter = any(move.millis >= _SECOND or move.verb == "renews" for move in mission.moves)
     can_succeed = any(move.verb == "succeeds" for move in mission.moves)
     plan: _MissionPlan = {
         **payload["plan"],
         "isMission": True,
-        "check": _token_check(rule) if is_about_tokens(mission) else "",
+        "check": _choose_token_check_mode(rule) if is_about_tokens(mission) else "",
         "leases": leases_matter,
         "tokens": leases_matter or (can_succeed and not mission.options.limits),
         "shelf": payload["plan"]["shelf"] or mission.policy.base_backoff_millis,
@@ -62,7 +64,7 @@ def stage_payload(staged_play: StagedPlay, rule: Sequence[Line], summary: Mappin
     }
 
 
-def _token_check(rule: Sequence[Line]) -> TokenCheck:
+def _choose_token_check_mode(rule: Sequence[Line]) -> TokenCheck:
     """Return when the picture shows two tokens being compared, given the lines of the queue's code.
 
     The result is "always", "if wrong", or "" for never.

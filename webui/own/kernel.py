@@ -25,10 +25,10 @@ class Kernel:
         """
         has_ended = threading.Event()
         # By default, asyncio copies the caller's context variables, and with them the board's Flask request.
-        self._loop.call_soon_threadsafe(self._run, work, has_ended, context=contextvars.Context())
+        self._loop.call_soon_threadsafe(self._run_interruptibly, work, has_ended, context=contextvars.Context())
         return has_ended
 
-    def _run(self, work: Callable[[], None], has_ended: threading.Event) -> None:
+    def _run_interruptibly(self, work: Callable[[], None], has_ended: threading.Event) -> None:
         # An interrupt that reached the event loop would end the kernel.
         with suppress(KeyboardInterrupt), ExitStack() as afterwards:
             afterwards.callback(has_ended.set)

@@ -9,11 +9,11 @@ from contextlib import contextmanager
 
 import pytest
 
-from exercises.grader.checking import Checked
+from exercises.grader.checking import CheckedAnswer
 from exercises.grader.debugging.plan import CannotDebugError
-from exercises.grader.debugging.session import Session
+from exercises.grader.debugging.session import DebugSession
 from exercises.grader.judging.records import CheckResult
-from exercises.grader.lines import Line, wrapped
+from exercises.grader.lines import Line, wrap_lines
 from exercises.grader.process.interpreter import has_editor_debugger
 from webui.cli.debug import debug_check
 from webui.cli.terminal import say, show
@@ -29,19 +29,21 @@ def wants_debugger(config: pytest.Config, *, has_passed: bool) -> bool:
     return bool(config.getoption("trace", default=False)) or has_editor_debugger()
 
 
-def debug(item: pytest.Item, checked: Checked, check: CheckResult, report_lines: list[Line]) -> None:
+def rerun_in_debugger(
+    item: pytest.Item, checked: CheckedAnswer, check: CheckResult, report_lines: list[Line]
+) -> None:
     """Print the report, and run the check again under the debugger.
 
     If the learner quits the debugger, pytest stops after this check.
     """
-    session = Session(checked.exercise, checked.answer, checked.text)
-    with _uncaptured(item.config):
+    session = DebugSession(checked.exercise, checked.answer, checked.text)
+    with _suspend_capture(item.config):
         say()
         show(report_lines)
         try:
             plan = session.plan(check)
         except CannotDebugError as error:
-            show(wrapped(str(error), "strong"))
+            show(wrap_lines(str(error), "strong"))
             return
         if not debug_check(session, plan):
             # `pytest.exit` would drop this check's verdict, and the run would end with "16 passed".
@@ -49,7 +51,7 @@ def debug(item: pytest.Item, checked: Checked, check: CheckResult, report_lines:
 
 
 @contextmanager
-def _uncaptured(config: pytest.Config) -> Iterator[None]:
+def _suspend_capture(config: pytest.Config) -> Iterator[None]:
     """Suspend pytest's capture of input and output for the duration of the `with` block.
 
     `capsys.disabled` isn't enough, because it keeps capturing the input.

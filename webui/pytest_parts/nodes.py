@@ -13,20 +13,20 @@ from typing import Any
 
 import pytest
 
-from exercises.escaping import plain_text
+from exercises.escaping import escape_text
 from exercises.grader import ExerciseError
-from exercises.grader.checking import Checked, check_answer
+from exercises.grader.checking import CheckedAnswer, check_answer
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.lines import Line
-from exercises.grader.reports.explanation import broken_promise, can_step_through
+from exercises.grader.reports.explanation import can_step_through, describe_failed_requirement
 from webui.cli.terminal import say_lines
-from webui.pytest_parts.debugger import debug, wants_debugger
-from webui.pytest_parts.failure import failure_report
+from webui.pytest_parts.debugger import rerun_in_debugger, wants_debugger
+from webui.pytest_parts.failure import build_failure_report
 
-CHECKED_ANSWERS = pytest.StashKey[list[Checked]]()
+CHECKED_ANSWERS = pytest.StashKey[list[CheckedAnswer]]()
 """Where pytest's configuration keeps the answers that were graded, for the summary at the end."""
 
 
@@ -51,21 +51,25 @@ class Answer(pytest.Module):
         return catalogue.find(self.path.stem)
 
     @cached_property
-    def checked(self) -> Checked:
+    def graded_answer(self) -> CheckedAnswer:
         """The answer with its grading result.
 
         The grader runs on first access, when the first check needs the result.
         """
-        answer = AnswerFile.of(self.exercise, self._work_folder())
+        answer = AnswerFile.of(self.exercise, self._get_work_folder())
         # `pytest answers` checks them all, but `jobkit hint` should stay with the one that's being edited.
         checked = check_answer(
-            self.exercise, answer, answer.read(self.exercise), only_changes_count=True, printed=self.printed
+            self.exercise,
+            answer,
+            answer.read(self.exercise),
+            only_changes_count=True,
+            printed=self.output_by_check,
         )
         self.config.stash.setdefault(CHECKED_ANSWERS, []).append(checked)
         return checked
 
     @cached_property
-    def printed(self) -> dict[str, str]:
+    def output_by_check(self) -> dict[str, str]:
         """The text that the answer printed, by check name.
 
         The grader fills this dict when it runs.
@@ -73,24 +77,27 @@ class Answer(pytest.Module):
         return {}
 
     @cached_property
-    def chosen_failures(self) -> set[str]:
+    def selected_failing_checks(self) -> set[str]:
         """The names of the checks that this pytest run selected, and that neither passed nor were skipped."""
         selected = [
             item for item in self.session.items if isinstance(item, CheckItem) and item.path == self.path
         ]
         names = {item.name for item in selected}
-        return names - {*self.checked.result.named(Verdict.PASS), *self.checked.result.named(Verdict.SKIPPED)}
+        return names - {
+            *self.graded_answer.result.list_checks_with_verdict(Verdict.PASS),
+            *self.graded_answer.result.list_checks_with_verdict(Verdict.SKIPPED),
+        }
 
-    def awaited_by(self, skipped_check: CheckResult) -> CheckResult:
+    def find_blocking_check(self, skipped_check: CheckResult) -> CheckResult:
         """Return the failing check that caused `skipped_check` to be skipped, directly or indirectly."""
-        results = {result.name: result for result in self.checked.result.checks}
+        results = {result.name: result for result in self.graded_answer.result.checks}
         needs = next(check.needs for check in self.exercise.checks if check.name == skipped_check.name)
         for need in (results[name] for name in needs):
             if need.verdict is not Verdict.PASS:
-                return self.awaited_by(need) if need.verdict is Verdict.SKIPPED else need
-        return self.checked.result.reported_check or skipped_check  # its task isn't started yet
+                return self.find_blocking_check(need) if need.verdict is Verdict.SKIPPED else need
+        return self.graded_answer.result.reported_check or skipped_check  # its task isn't started yet
 
-    def _work_folder(self) -> Path:
+    def _get_work_folder(self) -> Path:
         """Return the folder that contains `answers/`, as a relative path if possible, for use in reports."""
         try:
             return Path(os.path.relpath(self.path.parents[1]))
@@ -104,13 +111,13 @@ class Answer(pytest.Module):
         except ExerciseError as problem:
             raise self.CollectError(str(problem)) from None
         if self.exercise.kind == "tests":
-            yield from self._own_tests()
+            yield from self._collect_learner_tests()
         for check in checks:
             item = CheckItem.from_parent(self, name=check.name)
             item.extra_keyword_matches.add(f"task{check.task}")
             yield item
 
-    def _own_tests(self) -> list[pytest.Item | pytest.Collector]:
+    def _collect_learner_tests(self) -> list[pytest.Item | pytest.Collector]:
         # A failed `assert` shows its values only in a rewritten module, whose name depends on the import mode.
         names = {self.path.stem, f"{FOLDER}.{self.path.stem}"}
         pytest.register_assert_rewrite(*(names - set(sys.modules)))
@@ -129,7 +136,7 @@ class CheckItem(pytest.Item):
     def result(self) -> CheckResult:
         """The grader's result for this check."""
         try:
-            results = self.parent.checked.result.checks
+            results = self.parent.graded_answer.result.checks
         except ExerciseError as problem:
             raise pytest.fail.Exception(str(problem), pytrace=False) from None
         return next(result for result in results if result.name == self.name)
@@ -142,15 +149,15 @@ class CheckItem(pytest.Item):
         """
         result = self.result
         answer = self.parent
-        if answer.has_failed_check and _cannot_load(answer.checked.result):
+        if answer.has_failed_check and _has_failed_to_load(answer.graded_answer.result):
             return result.reason
         if result.verdict is Verdict.SKIPPED:
-            return result.reason if answer.chosen_failures or answer.has_failed_check else ""
+            return result.reason if answer.selected_failing_checks or answer.has_failed_check else ""
 
         # With -x only one failure is shown, so it should be the one that `jobkit check` explains.
-        reported = answer.checked.result.reported_check
+        reported = answer.graded_answer.result.reported_check
         would_stop = result.verdict is not Verdict.PASS and self.config.getoption("maxfail") == 1
-        if would_stop and reported and reported.name in answer.chosen_failures - {self.name}:
+        if would_stop and reported and reported.name in answer.selected_failing_checks - {self.name}:
             return f"This check fails too. Fix {reported.name} first."
         return ""
 
@@ -160,19 +167,19 @@ class CheckItem(pytest.Item):
         If the learner asked for a debugger, the check first runs again in the debugger.
         """
         result = self.result
-        printed = self.parent.printed.get(self.name)
+        printed = self.parent.output_by_check.get(self.name)
         if printed and (self.config.getoption("capture") == "no" or not result.printed):  # or the report has it
             say_lines(printed)
 
         lines = []
         if result.verdict is Verdict.SKIPPED:
-            result = self.parent.awaited_by(result)
+            result = self.parent.find_blocking_check(result)
             lines += [Line(f"{self.name} can't run until the check {result.name} passes."), Line()]
         has_passed = result.verdict is Verdict.PASS
         if not has_passed:
-            lines += failure_report(self.parent.checked, result)
+            lines += build_failure_report(self.parent.graded_answer, result)
         if wants_debugger(self.config, has_passed=has_passed):
-            debug(self, self.parent.checked, result, lines)
+            rerun_in_debugger(self, self.parent.graded_answer, result, lines)
         elif can_step_through(self.parent.exercise, result):
             lines.append(Line("To step through the check, run pytest again with --pdb."))
         if not has_passed:
@@ -187,8 +194,8 @@ class CheckItem(pytest.Item):
         failure = super().repr_failure(excinfo, style)
         crash = getattr(failure, "reprcrash", None)  # the one line for that list, and its place
         if crash is not None and excinfo.errisinstance(pytest.fail.Exception):
-            promise = broken_promise(self.result, self.parent.exercise)
-            crash.message = plain_text(self.result.reason or self.result.cause or promise)
+            promise = describe_failed_requirement(self.result, self.parent.exercise)
+            crash.message = escape_text(self.result.reason or self.result.cause or promise)
             crash.path = str(self.path)
             crash.lineno = self.result.line.number if self.result.line else 1
         return failure
@@ -198,7 +205,7 @@ class CheckItem(pytest.Item):
         return self.path, 0, f"{self.parent.exercise.short}: {self.name.replace('_', ' ')}"
 
 
-def _cannot_load(result: Result) -> bool:
+def _has_failed_to_load(result: Result) -> bool:
     """Return whether all checks fail for one reason before their first call, as after a syntax error."""
     first = result.checks[0]
     is_same_everywhere = all(check.reason == first.reason and not check.trace for check in result.checks)

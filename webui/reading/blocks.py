@@ -81,7 +81,7 @@ class Quiz(Block):
     question: Question | None
 
 
-class Frame(NamedTuple):
+class SliderFrame(NamedTuple):
     """One choice of a `Slider`, with the picture that it shows.
 
     For a puzzle, the choice is a proposed solution, and `code` is shown above the picture.
@@ -99,7 +99,7 @@ class Slider(Block):
 
     kind = "slider"
     label: str
-    frames: list[Frame]
+    frames: list[SliderFrame]
     has_names: bool  # whether the values are names, as opposed to numbers
     radio_name: str  # unique on the page
     puzzle_cell: str = ""  # the id of the cell with a puzzle's goal

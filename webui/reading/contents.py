@@ -29,12 +29,12 @@ class Entry(NamedTuple):
     about: str
 
 
-def entries(table: str) -> list[Entry]:
+def parse_contents_table(table: str) -> list[Entry]:
     r"""Return the manual's pages in the order of the table in docs/README.md.
 
     A row without a group belongs to the group above it.
 
-    >>> entries("| Use | [Rules](rules.md) | promises |\n| | [Limits](limits.md) | sizes |")[1]
+    >>> parse_contents_table("| Use | [Rules](rules.md) | promises |\n| | [Limits](limits.md) | sizes |")[1]
     Entry(group='Use', title='Limits', name='docs/limits', about='sizes')
     """
     pages: list[Entry] = []

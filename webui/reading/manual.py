@@ -17,10 +17,10 @@ from markupsafe import Markup
 
 from jobqueue.simulation.drawing.state_diagram import LifeDiagram
 from webui.jupyter.copies import NOTEBOOKS
-from webui.reading.contents import Entry, entries
+from webui.reading.contents import Entry, parse_contents_table
 from webui.reading.pages import resolve_link
-from webui.reading.prose import first_words, prose, split_title
-from webui.reading.search import passages
+from webui.reading.prose import extract_description, render_markdown, split_title
+from webui.reading.search import list_search_passages
 from webui.reading.sections import sections
 from webui.reading.source import source_files
 
@@ -56,7 +56,7 @@ def manual_folder() -> Path | None:
     return next((Path(file.locate()).parent for file in copies), None)
 
 
-def _file(name: str) -> Path:
+def _get_file_or_404(name: str) -> Path:
     """Return the path of one of the manual's files, or abort with 404.
 
     The name is looked up in a list of known files rather than joined to a path, because a clone also holds the
@@ -76,48 +76,48 @@ def _file(name: str) -> Path:
 @manual.get("/manual", strict_slashes=False)
 def contents() -> str:
     """Show the manual's first page."""
-    return _render(_entries()[0].name)
+    return _render_page(_list_manual_pages()[0].name)
 
 
 @manual.get("/manual/search.json")
 def search_index() -> Response:
     """Return all searchable passages of the manual, lessons, stories and exercises as JSON."""
     pages = []
-    for entry in _entries():
-        _title, text = _read(entry.name)
+    for entry in _list_manual_pages():
+        _title, text = _read_page(entry.name)
         pages.append((entry, text))
-    return jsonify(list(passages(pages)))
+    return jsonify(list(list_search_passages(pages)))
 
 
 @manual.get("/manual/<path:name>")
 def page(name: str) -> Response | str:
     """Show a page of the manual, or one of its pictures."""
     if mimetype := _PICTURE_MIMETYPES.get(PurePosixPath(name).suffix):
-        return Response(_file(name).read_bytes(), mimetype=mimetype)
+        return Response(_get_file_or_404(name).read_bytes(), mimetype=mimetype)
     name = name.removesuffix(".md")
-    return _render(_MOVED_PAGES.get(name, name))
+    return _render_page(_MOVED_PAGES.get(name, name))
 
 
-def _entries() -> list[Entry]:
-    return entries(_file("docs/README.md").read_text(encoding="utf-8"))
+def _list_manual_pages() -> list[Entry]:
+    return parse_contents_table(_get_file_or_404("docs/README.md").read_text(encoding="utf-8"))
 
 
-def _read(name: str) -> tuple[str, str]:
+def _read_page(name: str) -> tuple[str, str]:
     """Return a page's title, and the Markdown below it."""
-    return split_title(_COMMENT.sub("", _file(f"{name}.md").read_text(encoding="utf-8")).lstrip())
+    return split_title(_COMMENT.sub("", _get_file_or_404(f"{name}.md").read_text(encoding="utf-8")).lstrip())
 
 
-def _render(name: str) -> str:
-    title, text = _read(name)
-    html = prose(text, partial(_resolve, posixpath.dirname(name)), has_anchors=True)
+def _render_page(name: str) -> str:
+    title, text = _read_page(name)
+    html = render_markdown(text, partial(_resolve_manual_link, posixpath.dirname(name)), has_anchors=True)
     with_diagram = _MERMAID_STATE_DIAGRAM.sub(_draw_state_diagram, html)
     return render_template(
         "manual.html",
         name=name,
         title=title,
         text=Markup(with_diagram),  # noqa: S704 - both parts are escaped
-        about=first_words(html),
-        entries=_entries(),
+        about=extract_description(html),
+        entries=_list_manual_pages(),
         headings=[part for part in sections(text) if part.level in _LISTED_LEVELS],
     )
 
@@ -126,7 +126,7 @@ def _draw_state_diagram(_mermaid: re.Match[str]) -> str:
     return f'<div class="machine scroll" tabindex="0">{LifeDiagram().svg()}</div>'
 
 
-def _resolve(folder: str, address: str) -> str | None:
+def _resolve_manual_link(folder: str, address: str) -> str | None:
     """Return the board's URL for a link on a manual page in `folder`, or None if the target has no page."""
     path, _, anchor = address.partition("#")
     if not path:

@@ -20,15 +20,15 @@ from exercises.files import write_whole
 from jobqueue.installation import NO_COLORS, PLAIN_COMMANDS, install_command, module_command
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.proxy import ADDRESS_VARIABLE
-from webui.user_folder import own_folder
+from webui.user_folder import get_user_data_folder
 
 Outputs = dict[str, list[Any]]
 """Maps each code cell's id to its outputs, as `notebooks/lesson/runner.py` writes them."""
 
-BOARD = "http://board.invalid/"
+BOARD_PLACEHOLDER = "http://board.invalid/"
 """A placeholder for the board's address in cached outputs, since that can change."""
 
-_LONGEST_SECONDS = 600
+_MAX_RUN_SECONDS = 600
 
 
 class LessonFailedError(Exception):
@@ -43,7 +43,7 @@ def run_lesson(name: str) -> Outputs:
 
     Raise `LessonFailedError` if a cell fails.
     """
-    text = _without_install_commands(_run_notebook(name))
+    text = _reword_install_commands(_run_notebook(name))
     with suppress(OSError):  # then it runs again at the next start
         _write_cache(name, text)
     outputs: Outputs = json.loads(text)
@@ -54,7 +54,7 @@ def _run_notebook(name: str) -> str:
     """Run a lesson in a subprocess and an empty folder, and return its outputs as JSON."""
     environment = os.environ | {
         **NO_COLORS,
-        ADDRESS_VARIABLE: BOARD,
+        ADDRESS_VARIABLE: BOARD_PLACEHOLDER,
         PLAIN_COMMANDS: "1",  # a site publishes these outputs too
         "JOBKIT_WIDGETS": "0",
         "JOBKIT_COMPARE": "recorded",  # replay other queues' runs, even where those queues are installed
@@ -65,7 +65,7 @@ def _run_notebook(name: str) -> str:
         command = module_command("lesson.runner", str(NOTEBOOKS / f"{name}.ipynb"), str(result))
         try:
             subprocess.run(  # noqa: S603 - our own program
-                command, cwd=folder, env=environment, capture_output=True, timeout=_LONGEST_SECONDS, check=True
+                command, cwd=folder, env=environment, capture_output=True, timeout=_MAX_RUN_SECONDS, check=True
             )
         except (subprocess.CalledProcessError, subprocess.TimeoutExpired) as error:
             stderr = (error.stderr or b"").decode(errors="replace").strip()
@@ -76,13 +76,13 @@ def _run_notebook(name: str) -> str:
 
 def _write_cache(name: str, text: str) -> None:
     """Write a lesson's cache file, and delete its cache files from other versions of the kit."""
-    file = _cache_file(name)
+    file = _get_cache_path(name)
     write_whole(file, text)
     for outdated in set(file.parent.glob(f"{name}-*.json")) - {file}:
         outdated.unlink()
 
 
-def _without_install_commands(text: str) -> str:
+def _reword_install_commands(text: str) -> str:
     """Replace the install commands in the outputs' JSON with a general instruction.
 
     The commands name local folders, and the pages may be published.
@@ -95,21 +95,25 @@ def _without_install_commands(text: str) -> str:
     return text
 
 
-def cached_outputs(name: str) -> Outputs | None:
+def read_cached_outputs(name: str) -> Outputs | None:
     """Return a lesson's cached outputs, or None if this version of the kit hasn't run the lesson."""
     try:
-        outputs: Outputs = json.loads(_cache_file(name).read_text(encoding="utf-8"))
+        outputs: Outputs = json.loads(_get_cache_path(name).read_text(encoding="utf-8"))
     except (OSError, ValueError):
         return None
     return outputs
 
 
-def _cache_file(name: str) -> Path:
-    return own_folder(sys.platform, os.environ, Path.home()) / "lesson-outputs" / f"{name}-{_version()}.json"
+def _get_cache_path(name: str) -> Path:
+    return (
+        get_user_data_folder(sys.platform, os.environ, Path.home())
+        / "lesson-outputs"
+        / f"{name}-{_hash_kit_sources()}.json"
+    )
 
 
 @cache
-def _version() -> str:
+def _hash_kit_sources() -> str:
     """Return a hash of all the kit's files that a lesson's output can depend on."""
     digest = sha256()
     for folder in ("notebooks", "jobqueue", "webui/compare", "exercises/course"):

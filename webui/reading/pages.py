@@ -11,31 +11,31 @@ from pathlib import Path
 
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, url_for
 
-from exercises.course import IDEAS, OWN_QUEUE_ID, idea_of
+from exercises.course import IDEAS, OWN_QUEUE_ID, find_idea_for_exercise
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import folders, load
 from jobqueue.installation import jobkit, with_programs
 from jobqueue.simulation import Scenario
 from webui.course import learner
 from webui.jupyter.copies import NOTEBOOKS
-from webui.jupyter.proxy import running_lesson
-from webui.jupyter.terms import as_link, with_terms_marked
-from webui.reading.essay import blocks_of_lesson
-from webui.reading.notebook_cleanup import without_jupyter
+from webui.jupyter.proxy import build_jupyter_lesson_url
+from webui.jupyter.terms import format_glossary_link, mark_glossary_terms
+from webui.reading.essay import build_lesson_blocks
+from webui.reading.notebook_cleanup import strip_jupyter_only_text
 from webui.reading.outputs import LessonFailedError, Outputs
-from webui.reading.prose import coloured, first_words, prose, split_title
-from webui.security import content_policy
+from webui.reading.prose import extract_description, highlight_python, render_markdown, split_title
+from webui.security import build_content_policy
 
 texts = Blueprint("texts", __name__)
 
 _LESSONS = {idea.lesson: idea for idea in IDEAS.values()}
 _PLAYGROUND = "playground"
-_ON_THE_WEB = ("https://", "http://")
+_WEB_SCHEMES = ("https://", "http://")
 _DRAFT = "This exercise can't be checked yet. If it's yours, find out why by running: {jobkit} verify {name}"
 
 
 @dataclass(frozen=True, slots=True)
-class Further:
+class FurtherReading:
     """The names of the lesson and the exercise that go with a scenario.
 
     A name is empty if there is no such lesson or exercise.
@@ -57,13 +57,13 @@ class LessonRun:
     failure: str = ""
 
 
-def further_of(scenario: Scenario) -> Further:
+def find_further_reading(scenario: Scenario) -> FurtherReading:
     """Return the names of the lesson and the exercise that go with a scenario."""
     lesson = scenario.lesson if scenario.lesson in _LESSONS else ""
-    return Further(lesson, scenario.exercise if scenario.exercise in _task_files() else "")
+    return FurtherReading(lesson, scenario.exercise if scenario.exercise in _list_task_files() else "")
 
 
-def _task_files() -> dict[str, Path]:
+def _list_task_files() -> dict[str, Path]:
     """Return each exercise's task.md by its short name, such as "ex03"."""
     return {folder.name.partition("_")[0]: folder / "task.md" for folder in folders()}
 
@@ -74,45 +74,45 @@ def lesson(name: str) -> Response:
     if name not in _LESSONS:
         abort(404, "There is no such lesson.")
     idea = _LESSONS[name]
-    standing = learner.progress().course
-    run = _run_of(name)
+    standing = learner.load_progress().course
+    run = _start_or_get_lesson_run(name)
 
     cells = json.loads((NOTEBOOKS / f"{name}.ipynb").read_text(encoding="utf-8"))["cells"]
-    title_cell, *body = with_terms_marked(cells, idea.number, as_link)
+    title_cell, *body = mark_glossary_terms(cells, idea.number, format_glossary_link)
     # A lesson's first cell has its title, then a paragraph of facts about it, then its opening.
-    title, below_title = split_title(without_jupyter("".join(title_cell["source"])))
+    title, below_title = split_title(strip_jupyter_only_text("".join(title_cell["source"])))
     facts, _, opening = below_title.strip().partition("\n\n")
     page = render_template(
         "lesson.html",
         idea=idea,
         title=title,
-        facts=prose(facts, _resolve_to_pages),
-        opening=prose(opening, _resolve_to_pages),
-        blocks=list(blocks_of_lesson(body, run.outputs, _resolve_to_pages)),
+        facts=render_markdown(facts, _resolve_link_to_page),
+        opening=render_markdown(opening, _resolve_link_to_page),
+        blocks=list(build_lesson_blocks(body, run.outputs, _resolve_link_to_page)),
         is_running=run.is_running,
         failure=run.failure,
-        jupyter=running_lesson(name),
+        jupyter=build_jupyter_lesson_url(name),
         is_finished=idea.number in standing.finished,
         path=standing.path,
-        ahead=learner.ahead(after=idea),
-        is_shared=learner.is_shared(),
-        prose=prose,
+        ahead=learner.build_outlook(after=idea),
+        is_shared=learner.is_shared_board(),
+        prose=render_markdown,
     )
     response = make_response(page)
     # The outputs are made for notebooks, so their styles are inline. They're the kit's own, so that's safe.
-    response.headers["Content-Security-Policy"] = content_policy(inline_styles=True)
+    response.headers["Content-Security-Policy"] = build_content_policy(inline_styles=True)
     if run.is_running:
         response.headers["Refresh"] = "1"
     return response
 
 
-def _run_of(name: str) -> LessonRun:
+def _start_or_get_lesson_run(name: str) -> LessonRun:
     """Return the state of a lesson's background run, after starting it if needed and waiting briefly.
 
     `create_app` sets up the `Background` object that runs the lessons.
     """
     try:
-        finished = current_app.extensions["lesson_outputs"].find(name)
+        finished = current_app.extensions["lesson_outputs"].find_or_compute(name)
     except LessonFailedError as error:
         return LessonRun({}, failure=str(error))
     return LessonRun(finished[0]) if finished else LessonRun({}, is_running=True)
@@ -125,25 +125,25 @@ def playground() -> str:
     The page has no outputs, because the playground's board needs a kernel.
     """
     title_cell, *body = json.loads((NOTEBOOKS / f"{_PLAYGROUND}.ipynb").read_text(encoding="utf-8"))["cells"]
-    title, opening = split_title(without_jupyter("".join(title_cell["source"])))
+    title, opening = split_title(strip_jupyter_only_text("".join(title_cell["source"])))
     every_line: Outputs = {cell["id"]: [("whole", None)] for cell in body}
     return render_template(
         "playground.html",
         title=title,
         opening=opening.strip(),
-        blocks=list(blocks_of_lesson(body, every_line, resolve_link)),
-        jupyter=running_lesson(_PLAYGROUND),
+        blocks=list(build_lesson_blocks(body, every_line, resolve_link)),
+        jupyter=build_jupyter_lesson_url(_PLAYGROUND),
     )
 
 
 @texts.get("/exercises/<name>")
 def exercise(name: str) -> str:
     """Show an exercise's page, with the learner's score, the task, the starter code and how to begin."""
-    path = _task_files().get(name)
+    path = _list_task_files().get(name)
     if path is None:
         abort(404, "There is no such exercise.")
     title, task = split_title(path.read_text(encoding="utf-8-sig"))
-    html = prose(with_programs(task), resolve_link, has_anchors=True)
+    html = render_markdown(with_programs(task), resolve_link, has_anchors=True)
     try:
         loaded_exercise = load(path.parent)
     except BadExerciseError:  # a teacher's draft
@@ -153,17 +153,17 @@ def exercise(name: str) -> str:
     return render_template(
         "exercise.html",
         exercise=loaded_exercise,
-        record=learner.progress().exercises.get(loaded_exercise.id),
+        record=learner.load_progress().exercises.get(loaded_exercise.id),
         starter=loaded_exercise.text("starter.py"),
-        coloured=coloured,
+        coloured=highlight_python,
         jupyter=learner.notebook_address(path.parent.name),
         name=name,
         title=title,
         task=html,
-        about=first_words(html),
-        idea=None if loaded_exercise.is_own else idea_of(name),
+        about=extract_description(html),
+        idea=None if loaded_exercise.is_teacher_made else find_idea_for_exercise(name),
         is_own_queue=path.parent.name == OWN_QUEUE_ID,
-        is_shared=learner.is_shared(),
+        is_shared=learner.is_shared_board(),
     )
 
 
@@ -173,7 +173,7 @@ def starter(name: str) -> Response:
 
     The URL ends in .txt, because some hosts of a static site would run a .py file.
     """
-    path = _task_files().get(name)
+    path = _list_task_files().get(name)
     if path is None or not (file := path.with_name("starter.py")).is_file():
         abort(404, "There is no such exercise.")
     return Response(file.read_bytes(), mimetype="text/plain")
@@ -184,23 +184,23 @@ def resolve_link(address: str) -> str | None:
 
     Return None for any other target.
     """
-    name = _name_in(address)
-    if name in _LESSONS and not address.startswith(_ON_THE_WEB):
+    name = _parse_link_target_name(address)
+    if name in _LESSONS and not address.startswith(_WEB_SCHEMES):
         return learner.lesson_address(name)
-    return _resolve_to_pages(address)
+    return _resolve_link_to_page(address)
 
 
-def _name_in(address: str) -> str:
+def _parse_link_target_name(address: str) -> str:
     return address.rpartition("/")[2].removesuffix(".ipynb")
 
 
-def _resolve_to_pages(address: str) -> str | None:
+def _resolve_link_to_page(address: str) -> str | None:
     """Return the URL for a Markdown link, or None if its target has no page.
 
     Unlike with `resolve_link`, a link to a lesson always leads to that lesson's web page, never to Jupyter.
     """
-    name = _name_in(address)
-    if address.startswith(_ON_THE_WEB):
+    name = _parse_link_target_name(address)
+    if address.startswith(_WEB_SCHEMES):
         return address
     if name.startswith("glossary.md#"):
         return url_for("manual.page", name="docs/glossary", _anchor=name.partition("#")[2])
@@ -208,4 +208,4 @@ def _resolve_to_pages(address: str) -> str | None:
         return url_for("texts.playground")
     if name in _LESSONS:
         return url_for("texts.lesson", name=name)
-    return url_for("texts.exercise", name=name) if name in _task_files() else None
+    return url_for("texts.exercise", name=name) if name in _list_task_files() else None

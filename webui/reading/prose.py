@@ -22,8 +22,8 @@ LinkResolver = Callable[[str], str | None]
 """Maps a Markdown link's target to a URL on the site, or to None to show only the link's text."""
 
 
-_HIGHEST_HEADING = 2  # level 1 is reserved for the page's title
-_LONGEST_DESCRIPTION = 200
+_MIN_HEADING_LEVEL = 2  # level 1 is reserved for the page's title
+_MAX_DESCRIPTION_CHARS = 200
 
 _ESCAPED_SUP = re.compile(r"&lt;sup&gt;([^<&]*)&lt;/sup&gt;")
 _ESCAPED_DETAILS = re.compile(
@@ -43,16 +43,16 @@ _FLAG_OUTSIDE_MARKUP = re.compile(
 )
 
 
-def prose(text: str, resolve: LinkResolver = lambda _: None, *, has_anchors: bool = False) -> Markup:
+def render_markdown(text: str, resolve: LinkResolver = lambda _: None, *, has_anchors: bool = False) -> Markup:
     """Render Markdown as HTML, turning level 1 headings into level 2.
 
     With `has_anchors`, headings get the ids that GitHub gives them, so the same links work in both places.
     """
     text = text.replace("<small>", "").replace("</small>", "")  # a notebook's fine print is ordinary text here
-    parser = markdown_parser()
+    parser = get_markdown_parser()
     tokens = parser.parse(text)
-    for token in _walk(tokens):
-        _adapt_to_site(token, resolve)
+    for token in _walk_tokens(tokens):
+        _adapt_token_to_site(token, resolve)
     if has_anchors:
         add_anchors(tokens)
 
@@ -63,7 +63,7 @@ def prose(text: str, resolve: LinkResolver = lambda _: None, *, has_anchors: boo
     return Markup(html)  # noqa: S704 - the parser escapes all HTML
 
 
-def coloured(source: str) -> Markup:
+def highlight_python(source: str) -> Markup:
     """Return Python source as HTML that Pygments has highlighted.
 
     No HTML element spans two lines.
@@ -73,29 +73,29 @@ def coloured(source: str) -> Markup:
 
 
 @cache
-def markdown_parser() -> MarkdownIt:
+def get_markdown_parser() -> MarkdownIt:
     """Return the shared CommonMark parser, with tables and Python highlighting but without raw HTML."""
 
     def highlight_listing(code: str, language: str, _attributes: str) -> str:
         # A plain str: joined to Markup, the tags that the renderer puts around it would be escaped.
-        return str(coloured(code)) if language in {"python", "pycon"} else ""
+        return str(highlight_python(code)) if language in {"python", "pycon"} else ""
 
     return MarkdownIt("commonmark", {"html": False, "highlight": highlight_listing}).enable("table")
 
 
-def _walk(tokens: list[Token]) -> Iterator[Token]:
+def _walk_tokens(tokens: list[Token]) -> Iterator[Token]:
     for token in tokens:
         yield token
-        yield from _walk(token.children or [])
+        yield from _walk_tokens(token.children or [])
 
 
-def _adapt_to_site(token: Token, resolve: LinkResolver) -> None:
+def _adapt_token_to_site(token: Token, resolve: LinkResolver) -> None:
     """Adjust a Markdown token's heading level, link target or keyboard focus in place."""
     token.attrs.pop("style", None)  # a table column's alignment
     match token.type:
         case "heading_open" | "heading_close":
             level = int(token.tag.removeprefix("h"))
-            token.tag = f"h{max(level, _HIGHEST_HEADING)}"
+            token.tag = f"h{max(level, _MIN_HEADING_LEVEL)}"
         case "table_open":
             token.attrs["tabindex"] = "0"  # so that a keyboard can scroll it
         case "link_open":
@@ -131,16 +131,16 @@ def add_anchors(tokens: list[Token]) -> None:
             seen[anchor] += 1
 
 
-def first_words(html: Markup) -> str:
+def extract_description(html: Markup) -> str:
     r"""Return the start of a text's first paragraph, as a page's description.
 
-    >>> first_words(prose("## Leases\n\nA **lease** expires.\n\nThen the job is retried."))
+    >>> extract_description(render_markdown("## Leases\n\nA **lease** expires.\n\nThen the job is retried."))
     'A lease expires.'
     """
     _, _, after_opening_tag = html.partition("<p>")
     paragraph, _, _ = after_opening_tag.partition("</p>")
     text = Markup(paragraph).striptags()  # noqa: S704 - a part of markup
-    return textwrap.shorten(text, _LONGEST_DESCRIPTION, placeholder=" ...")
+    return textwrap.shorten(text, _MAX_DESCRIPTION_CHARS, placeholder=" ...")
 
 
 def split_title(text: str) -> tuple[str, str]:

@@ -16,7 +16,7 @@ from exercises.grader.judging.catalogue import folders
 from jobqueue.simulation import SCENARIOS
 from webui.jupyter.copies import NOTEBOOKS
 from webui.reading.contents import Entry
-from webui.reading.notebook_cleanup import without_jupyter
+from webui.reading.notebook_cleanup import strip_jupyter_only_text
 from webui.reading.prose import split_title
 from webui.reading.sections import sections
 
@@ -36,31 +36,31 @@ class Passage(TypedDict):
     href: str
 
 
-def passages(manual: Iterable[tuple[Entry, str]]) -> Iterator[Passage]:
+def list_search_passages(manual: Iterable[tuple[Entry, str]]) -> Iterator[Passage]:
     """Yield every passage for the search index.
 
     `manual` has each of the manual's pages with its Markdown, without the title.
     """
     for entry, markdown in manual:
-        yield from _manual_passages(entry, markdown)
+        yield from _list_manual_passages(entry, markdown)
     for idea in IDEAS.values():
-        yield from _lesson_passages(idea)
+        yield from _list_lesson_passages(idea)
     for name, story in SCENARIOS.items():
         href = url_for("pages.scenario", name=name)
         yield Passage(
             page=f"Story: {story.title}", heading="", text=f"{story.story} {story.question}", href=href
         )
     for folder in folders():
-        yield from _exercise_passages(folder)
+        yield from _list_exercise_passages(folder)
 
 
-def _manual_passages(entry: Entry, markdown: str) -> Iterator[Passage]:
+def _list_manual_passages(entry: Entry, markdown: str) -> Iterator[Passage]:
     for section in sections(markdown):
         href = url_for("manual.page", name=entry.name, _anchor=section.anchor or None)
         yield Passage(page=entry.title, heading=section.heading, text=section.text or entry.about, href=href)
 
 
-def _exercise_passages(folder: Path) -> Iterator[Passage]:
+def _list_exercise_passages(folder: Path) -> Iterator[Passage]:
     short_name, _, _ = folder.name.partition("_")  # such as "ex03"
     title, task = split_title((folder / "task.md").read_text(encoding="utf-8-sig"))
     for section in sections(task):
@@ -68,7 +68,7 @@ def _exercise_passages(folder: Path) -> Iterator[Passage]:
         yield Passage(page=f"Exercise {title}", heading=section.heading, text=section.text, href=href)
 
 
-def _lesson_passages(idea: Idea) -> Iterator[Passage]:
+def _list_lesson_passages(idea: Idea) -> Iterator[Passage]:
     """Yield the searchable passages of a lesson's Markdown cells, including collapsed parts.
 
     Each passage links to its place on the lesson's page.
@@ -79,7 +79,7 @@ def _lesson_passages(idea: Idea) -> Iterator[Passage]:
     for cell in notebook["cells"]:
         if cell["cell_type"] != "markdown":
             continue
-        text = _TAG.sub("", without_jupyter("".join(cell["source"])))
+        text = _TAG.sub("", strip_jupyter_only_text("".join(cell["source"])))
         if cell is notebook["cells"][0]:
             _, below_title = split_title(text)
             _facts, _, text = below_title.strip().partition(

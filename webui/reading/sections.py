@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from markdown_it.token import Token
 
-from webui.reading.prose import add_anchors, markdown_parser
+from webui.reading.prose import add_anchors, get_markdown_parser
 
 _CELL_SEPARATOR = " · "
 _TEXT_AFTER = {
@@ -47,30 +47,32 @@ def sections(text: str) -> tuple[Section, ...]:
     'at least once · Not promised: exactly once'
     """
     # The tokens are a flat list: an opening tag, an "inline" token with the text, a closing tag, and so on.
-    tokens = markdown_parser().parse(text)
+    tokens = get_markdown_parser().parse(text)
     add_anchors(tokens)
     boundaries = [index for index, token in enumerate(tokens) if token.type == "heading_open"] + [len(tokens)]
 
-    result = [Section(level=0, anchor="", heading="", text=_plain_text(tokens[: boundaries[0]]))]
+    result = [Section(level=0, anchor="", heading="", text=_join_plain_text(tokens[: boundaries[0]]))]
     for start, end in pairwise(boundaries):
         opening, heading, *body = tokens[start:end]
         level = int(opening.tag.removeprefix("h"))
-        result.append(Section(level, str(opening.attrs["id"]), _inline_text(heading), _plain_text(body)))
+        result.append(
+            Section(level, str(opening.attrs["id"]), _extract_inline_text(heading), _join_plain_text(body))
+        )
     return tuple(result)
 
 
-def _plain_text(tokens: Sequence[Token]) -> str:
-    text = "".join(_text_pieces(tokens))
+def _join_plain_text(tokens: Sequence[Token]) -> str:
+    text = "".join(_extract_token_texts(tokens))
     return text.replace(f"{_CELL_SEPARATOR}\n", "\n").strip()  # a row's last cell needs no separator
 
 
-def _text_pieces(tokens: Sequence[Token]) -> Iterator[str]:
+def _extract_token_texts(tokens: Sequence[Token]) -> Iterator[str]:
     """Yield the plain text of each token, except for Mermaid diagrams."""
     column_titles: list[str] = []  # of the current table
     column = 0
     previous_type = ""
     for token in tokens:
-        text = _inline_text(token)
+        text = _extract_inline_text(token)
         if token.type == "table_open":
             column_titles = []
         elif token.type == "tr_open":
@@ -87,6 +89,6 @@ def _text_pieces(tokens: Sequence[Token]) -> Iterator[str]:
         previous_type = token.type
 
 
-def _inline_text(token: Token) -> str:
+def _extract_inline_text(token: Token) -> str:
     """Return an inline token's text on one line and without markup, or "" for any other token."""
     return "".join(" " if child.type == "softbreak" else child.content for child in token.children or [])

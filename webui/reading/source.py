@@ -8,7 +8,7 @@ from typing import NamedTuple
 from markupsafe import Markup
 
 import jobqueue
-from webui.reading.prose import coloured
+from webui.reading.prose import highlight_python
 
 # The folders below `jobqueue/` whose files are shown; "" is a folder's own top level.
 _SIMULATION = ("", "animation/", "drawing/", "flawed/", "guarantees/", "load/", "saved_runs/")
@@ -22,7 +22,7 @@ _FOLDERS = (
 )
 
 
-class Line(NamedTuple):
+class SourceLine(NamedTuple):
     """A highlighted line of source code."""
 
     number: int
@@ -41,24 +41,24 @@ def source_files() -> dict[str, Path]:
 
 
 @cache
-def blocks_of(name: str) -> list[list[Line]]:
+def split_into_blocks(name: str) -> list[list[SourceLine]]:
     """Return a source file's highlighted lines, grouped into blocks.
 
     Each function is one block. Each line outside a function is a block of its own.
     """
     text = source_files()[name].read_text(encoding="utf-8")
-    function_ends = _function_ends(text)
-    blocks: list[list[Line]] = []
+    function_ends = _map_function_end_lines(text)
+    blocks: list[list[SourceLine]] = []
     block_end = 0
-    for number, html in enumerate(coloured(text).split("\n"), start=1):
+    for number, html in enumerate(highlight_python(text).split("\n"), start=1):
         if number > block_end:
             blocks.append([])
             block_end = function_ends.get(number, number)
-        blocks[-1].append(Line(number, html))
+        blocks[-1].append(SourceLine(number, html))
     return blocks
 
 
-def _function_ends(source: str) -> dict[int, int]:
+def _map_function_end_lines(source: str) -> dict[int, int]:
     """Return a dict from each function's first line number to its last line number.
 
     The first line is that of the first decorator, if there is one.

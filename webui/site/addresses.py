@@ -12,25 +12,27 @@ _ADDRESS = re.compile(re.escape(ROOT) + r"""(/load\?preset=\w+(?=")|/[^\s"'<>?#\
 _FILE_TYPES = {".html", ".css", ".js", ".json", ".svg", ".gif", ".webp", ".txt"}
 
 
-def file_of(address: str) -> str:
+def url_to_file_name(address: str) -> str:
     """Return the static site's file name for one of the board's URLs.
 
     Links name the file, so a host needs no rewrite rules.
 
-    >>> [file_of(address) for address in ("/", "/lessons", "/load?preset=storm", "/static/site.css")]
+    >>> [url_to_file_name(address) for address in ("/", "/lessons", "/load?preset=storm", "/static/site.css")]
     ['index.html', 'lessons.html', 'load/storm.html', 'static/site.css']
     """
     path = address.replace("?preset=", "/").strip("/") or "index"
     return path if PurePosixPath(path).suffix in _FILE_TYPES else f"{path}.html"
 
 
-def address_of(file: str, query: str = "") -> str:
+def file_name_to_url(file: str, query: str = "") -> str:
     """Return the board's URL for a file of the static site.
 
     JavaScript may have appended a path to the file name.
 
-    >>> address_of("index.html"), address_of("b/x.html/steps", "from=3"), address_of("load/storm.html")
-    ('/', '/b/x/steps?from=3', '/load?preset=storm')
+    >>> file_name_to_url("index.html"), file_name_to_url("b/x.html/steps", "from=3")
+    ('/', '/b/x/steps?from=3')
+    >>> file_name_to_url("load/storm.html")
+    '/load?preset=storm'
     """
     path = re.sub(r"\.html(?=/|$)", "", file)
     if path.startswith("load/"):
@@ -41,14 +43,14 @@ def address_of(file: str, query: str = "") -> str:
     return f"/{path}?{query}" if query else f"/{path}"
 
 
-def addresses_in(text: str) -> list[str]:
+def list_board_urls(text: str) -> list[str]:
     """Return the board's URLs that occur in a page's text."""
     return _ADDRESS.findall(text)
 
 
-def relocated(text: str, link_to_file: Callable[[str], str]) -> str:
+def rewrite_board_urls(text: str, link_to_file: Callable[[str], str]) -> str:
     """Replace each of the board's URLs in a text with `link_to_file(file)`.
 
     `file` is the static site's file name for that URL.
     """
-    return _ADDRESS.sub(lambda found: link_to_file(file_of(found[1])), text)
+    return _ADDRESS.sub(lambda found: link_to_file(url_to_file_name(found[1])), text)

@@ -17,8 +17,8 @@ from werkzeug.test import EnvironBuilder
 from werkzeug.wrappers import Response
 
 from exercises import OWN_EXERCISES
-from webui.site.addresses import ROOT, address_of, relocated
-from webui.site.pages import Site, static_board
+from webui.site.addresses import ROOT, file_name_to_url, rewrite_board_urls
+from webui.site.pages import Site, create_static_board
 
 TEACHERS_FOLDER = "own_exercises"
 SETTINGS_FILE = "site.json"
@@ -26,7 +26,7 @@ _UNPACKED = Path(__file__).resolve().parents[2]
 
 
 @cache
-def packed_site() -> Site:
+def load_site_options() -> Site:
     """Return the site's options, which `bundle.py` packed into the zip file with this code."""
     if not (_UNPACKED / SETTINGS_FILE).exists():  # outside a browser
         return Site(has_lite=True, is_running=True)
@@ -48,20 +48,22 @@ def add_teachers_exercises() -> None:
 @cache
 def application() -> Flask:
     """Return the Flask application that runs in the browser, which is created on the first call."""
-    app = static_board(packed_site(), outputs={})
+    app = create_static_board(load_site_options(), outputs={})
     # The site can be on any host, and an error should become an error page.
     app.config.update(ALLOWED_HOSTS=None, PROPAGATE_EXCEPTIONS=False)
     return app
 
 
-def rendered(site_url: str, template: str, variables: dict[str, Any]) -> str:
+def render_site_template(site_url: str, template: str, variables: dict[str, Any]) -> str:
     """Render a template, with its links pointing into the static site at `site_url`."""
     with application().test_request_context(environ_overrides={"SCRIPT_NAME": ROOT}):
-        return _on_the_site(site_url, render_template(template, **variables))
+        return _rewrite_urls_for_site(site_url, render_template(template, **variables))
 
 
-def _on_the_site(site_url: str, text: str) -> str:
-    return relocated(text, lambda file: urlsplit(site_url).path + packed_site().versioned(file))
+def _rewrite_urls_for_site(site_url: str, text: str) -> str:
+    return rewrite_board_urls(
+        text, lambda file: urlsplit(site_url).path + load_site_options().get_versioned_path(file)
+    )
 
 
 def answer(
@@ -73,7 +75,7 @@ def answer(
     """
     site = urlsplit(top)
     requested = urlsplit(url)
-    address = address_of(requested.path.removeprefix(site.path), requested.query)
+    address = file_name_to_url(requested.path.removeprefix(site.path), requested.query)
     request = EnvironBuilder(
         address, f"{site.scheme}://{site.netloc}", method=method, headers=headers.items(), data=body
     )
@@ -81,6 +83,12 @@ def answer(
 
     # Content-Length is dropped, because the body changes.
     response_headers = [
-        [name, _on_the_site(top, value)] for name, value in response.headers if name != "Content-Length"
+        [name, _rewrite_urls_for_site(top, value)]
+        for name, value in response.headers
+        if name != "Content-Length"
     ]
-    return response.status_code, response_headers, _on_the_site(top, response.get_data(as_text=True)).encode()
+    return (
+        response.status_code,
+        response_headers,
+        _rewrite_urls_for_site(top, response.get_data(as_text=True)).encode(),
+    )

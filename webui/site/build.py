@@ -11,10 +11,10 @@ from jobqueue.installation import plain_commands
 from webui.jupyter import lite
 from webui.jupyter.lite_tools import LiteFailedError
 from webui.reading.manual import manual_folder
-from webui.reading.outputs import LessonFailedError, Outputs, cached_outputs, run_lesson
-from webui.site.bundle import static_folder_for, write_bundle
-from webui.site.files import SiteError, Writer
-from webui.site.pages import LITE_FOLDER, Site, static_board
+from webui.reading.outputs import LessonFailedError, Outputs, read_cached_outputs, run_lesson
+from webui.site.bundle import compute_static_folder_name, write_bundle
+from webui.site.files import SiteError, SiteWriter
+from webui.site.pages import LITE_FOLDER, Site, create_static_board
 
 MARKER = ".jobkit-site"
 """Lists the files and folders that the last build put into a folder. The next build replaces only those."""
@@ -23,7 +23,7 @@ _PAGES_PER_REPORT = 25
 
 
 @plain_commands()
-def build(out: Path, site: Site, report: Callable[[str], None]) -> int:
+def build_site(out: Path, site: Site, report: Callable[[str], None]) -> int:
     """Write the static site into the folder `out`, and return its number of pages.
 
     `report` is called with each progress message.
@@ -32,7 +32,7 @@ def build(out: Path, site: Site, report: Callable[[str], None]) -> int:
         SiteError: the folder holds something else, or a part can't be made. The folder is then unchanged.
     """
     out = out.resolve()
-    previous_paths = _former_site(out)
+    previous_paths = _list_previous_build(out)
     if manual_folder() is None:
         raise SiteError("This installation has no manual (README.md and docs/). Run the command in a clone.")
 
@@ -43,21 +43,21 @@ def build(out: Path, site: Site, report: Callable[[str], None]) -> int:
         new_site.mkdir()
         old.mkdir()
         if site.has_lite:  # first: it needs npm and the network, so it is the likeliest part to fail
-            site = replace(site, static_folder=static_folder_for(site))
+            site = replace(site, static_folder=compute_static_folder_name(site))
             _write_python_for_browsers(new_site, site, report)
 
-        writer = Writer(static_board(site, _lesson_outputs(report)), site, new_site)
+        writer = SiteWriter(create_static_board(site, _collect_lesson_outputs(report)), site, new_site)
         start_urls = ["/"]
         if site.has_lite:  # no link has to lead to these
-            start_urls += ["/404", *(f"/exercises/{name}" for name in site.with_a_page)]
+            start_urls += ["/404", *(f"/exercises/{name}" for name in site.exercises_with_editor)]
         pages = _write_pages(writer, start_urls, report)
         (new_site / ".nojekyll").touch()  # else GitHub Pages, serving a branch, drops names that begin with _
-        (new_site / MARKER).write_text("\n".join(_contents(new_site)), encoding="utf-8")
-        _replace(out, previous_paths, new_site, old)
+        (new_site / MARKER).write_text("\n".join(_list_relative_paths(new_site)), encoding="utf-8")
+        _swap_in_new_site(out, previous_paths, new_site, old)
     return pages
 
 
-def _former_site(out: Path) -> list[Path]:
+def _list_previous_build(out: Path) -> list[Path]:
     """Return the top-level paths in `out` that the previous build wrote.
 
     Raise `SiteError` if replacing the site would delete other files.
@@ -67,7 +67,7 @@ def _former_site(out: Path) -> list[Path]:
             return []
         raise SiteError(f"{out} isn't empty, and isn't a site that jobkit wrote. Choose a new or empty folder.")
     written = {MARKER, *(out / MARKER).read_text(encoding="utf-8", errors="replace").splitlines()}
-    for name in _contents(out):
+    for name in _list_relative_paths(out):
         is_in_our_folder = name.partition("/")[0] in written
         if is_in_our_folder and name not in written and not name.endswith("/.DS_Store"):
             raise SiteError(
@@ -76,7 +76,7 @@ def _former_site(out: Path) -> list[Path]:
     return [path for path in out.iterdir() if path.name in written]
 
 
-def _contents(folder: Path) -> list[str]:
+def _list_relative_paths(folder: Path) -> list[str]:
     """Return all files and folders below a folder, as relative paths."""
     return sorted(path.relative_to(folder).as_posix() for path in folder.rglob("*"))
 
@@ -84,7 +84,7 @@ def _contents(folder: Path) -> list[str]:
 def _write_python_for_browsers(folder: Path, site: Site, report: Callable[[str], None]) -> None:
     report("Building the lessons that run in the browser; this takes a minute or two ...")
     try:
-        lite.build(
+        lite.build_lite_site(
             folder / LITE_FOLDER,
             stands_alone=False,
             publishes_checks=site.publishes_checks,
@@ -96,11 +96,11 @@ def _write_python_for_browsers(folder: Path, site: Site, report: Callable[[str],
     write_bundle(folder, site)
 
 
-def _lesson_outputs(report: Callable[[str], None]) -> dict[str, Outputs]:
+def _collect_lesson_outputs(report: Callable[[str], None]) -> dict[str, Outputs]:
     """Return every lesson's outputs by its name, from the cache or else from a run."""
     outputs = {}
     for number, idea in enumerate(IDEAS.values(), 1):
-        lesson_outputs = cached_outputs(idea.lesson)
+        lesson_outputs = read_cached_outputs(idea.lesson)
         if lesson_outputs is None:
             report(f"Running lesson {idea.number} ({number} of {len(IDEAS)}) ...")
             try:
@@ -111,13 +111,13 @@ def _lesson_outputs(report: Callable[[str], None]) -> dict[str, Outputs]:
     return outputs
 
 
-def _write_pages(writer: Writer, start_urls: list[str], report: Callable[[str], None]) -> int:
+def _write_pages(writer: SiteWriter, start_urls: list[str], report: Callable[[str], None]) -> int:
     """Write the pages at `start_urls` and all pages that their links reach, and return the page count."""
     report("Writing the pages ...")
-    writer.write_static()
+    writer.copy_static_files()
     addresses = list(start_urls)
     for count, address in enumerate(addresses, 1):  # the list grows as links are found
-        for link in writer.write(address):
+        for link in writer.write_page(address):
             if link not in addresses:
                 addresses.append(link)
         if count % _PAGES_PER_REPORT == 0:
@@ -125,7 +125,7 @@ def _write_pages(writer: Writer, start_urls: list[str], report: Callable[[str], 
     return len(addresses)
 
 
-def _replace(out: Path, previous_paths: list[Path], new_site: Path, old: Path) -> None:
+def _swap_in_new_site(out: Path, previous_paths: list[Path], new_site: Path, old: Path) -> None:
     """Replace the previous site in `out` with the new site, and undo every move if one fails.
 
     Other files, such as .git, stay.

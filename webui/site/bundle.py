@@ -18,7 +18,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from exercises.grader.judging.catalogue import EXERCISES, catalogue, folders
-from exercises.grader.judging.in_browser import without_solution
+from exercises.grader.judging.in_browser import read_publishable_files
 from webui.jupyter.lite_python import KIT
 from webui.site.bridge import SETTINGS_FILE, TEACHERS_FOLDER
 from webui.site.files import SiteError
@@ -45,10 +45,10 @@ serve({{ loadPython, bundles: {bundles}, size: {size} }});
 """
 
 
-def static_folder_for(site: Site) -> str:
+def compute_static_folder_name(site: Site) -> str:
     """Return a name for the static folder that changes whenever a static or bundled file changes."""
     digest = sha256()
-    for files in _bundles(site).values():
+    for files in _collect_bundle_contents(site).values():
         for name, content in sorted(files.items()):
             digest.update(name.encode() + content)
     for path in sorted((KIT / "webui" / "static").rglob("*.*")):
@@ -64,19 +64,19 @@ def write_bundle(folder: Path, site: Site) -> None:
     """
     static = folder / site.static_folder
     static.mkdir(exist_ok=True)
-    bundles = _bundles(site)
+    bundles = _collect_bundle_contents(site)
     for bundle_name, files in bundles.items():
         with zipfile.ZipFile(static / bundle_name, "w", zipfile.ZIP_DEFLATED) as bundle:
             for name, content in sorted(files.items()):
                 bundle.writestr(name, content)
-    _compile(folder, [static / name for name in bundles])
+    _compile_bundles(folder, [static / name for name in bundles])
 
-    _write_worker(folder / "python.js", static, "worker.js", [_BUNDLE])
+    _write_worker_script(folder / "python.js", static, "worker.js", [_BUNDLE])
     if site.can_build:
-        _write_worker(static / "own_queue.js", static, "own_queue_worker.js", list(bundles))
+        _write_worker_script(static / "own_queue.js", static, "own_queue_worker.js", list(bundles))
 
 
-def _write_worker(file: Path, static: Path, script: str, bundles: list[str]) -> None:
+def _write_worker_script(file: Path, static: Path, script: str, bundles: list[str]) -> None:
     downloads = [static.parent / name for name in _RUNTIME] + [static / name for name in bundles]
     worker = _WORKER.format(
         top=".." if file.parent == static else ".",
@@ -88,7 +88,7 @@ def _write_worker(file: Path, static: Path, script: str, bundles: list[str]) -> 
     file.write_text(worker, encoding="utf-8")
 
 
-def _compile(folder: Path, bundles: list[Path]) -> None:
+def _compile_bundles(folder: Path, bundles: list[Path]) -> None:
     node = shutil.which("node") or "node"
     script = Path(__file__).with_name("compile.mjs")
     result = subprocess.run(  # noqa: S603 - our own script
@@ -102,20 +102,20 @@ def _compile(folder: Path, bundles: list[Path]) -> None:
         raise SiteError(f"The pages don't run under Pyodide: {result.stderr.strip()[-500:]}")
 
 
-def _bundles(site: Site) -> dict[str, dict[str, bytes]]:
+def _collect_bundle_contents(site: Site) -> dict[str, dict[str, bytes]]:
     """Return the files for each zip file, as `{zip name: {file name: content}}`."""
-    application = dict(_application_files())
-    settings = {"static_folder": site.static_folder, "exercises": site.with_a_page}
+    application = dict(_read_application_files())
+    settings = {"static_folder": site.static_folder, "exercises": site.exercises_with_editor}
     application[SETTINGS_FILE] = json.dumps(settings).encode()
     # Leave out the kit's exercises that a teacher has replaced, or the Python in the browser would offer them.
     for replaced in set(folders(EXERCISES)) - set(folders()):
         del application[f"exercises/{replaced.name}/task.md"]
     if not site.can_build:
         return {_BUNDLE: application}
-    return {_BUNDLE: application, _OWN_QUEUE_BUNDLE: dict(_exercise_files(site))}
+    return {_BUNDLE: application, _OWN_QUEUE_BUNDLE: dict(_read_exercise_files(site))}
 
 
-def _application_files() -> Iterator[tuple[str, bytes]]:
+def _read_application_files() -> Iterator[tuple[str, bytes]]:
     """Yield the name and the content of each file of the kit and its libraries that a page needs."""
     packages = [KIT / name for name in ("jobqueue", "webui", "exercises")]
     for library in _LIBRARIES.split():
@@ -126,27 +126,27 @@ def _application_files() -> Iterator[tuple[str, bytes]]:
     for package in packages:
         for path in package.rglob("*"):
             name = path.relative_to(package.parent)
-            if path.is_file() and _is_needed(name):
+            if path.is_file() and _belongs_in_bundle(name):
                 yield name.as_posix(), path.read_bytes()
 
 
-def _exercise_files(site: Site) -> Iterator[tuple[str, bytes]]:
+def _read_exercise_files(site: Site) -> Iterator[tuple[str, bytes]]:
     """Yield the name and content of each exercise file that the checks need in the browser.
 
     All of the kit's exercises are included, even those without a page, because others reuse their checks or
     hints.
     """
     for exercise in catalogue():
-        if not exercise.is_own:
+        if not exercise.is_teacher_made:
             for path in exercise.folder.rglob("*"):
                 if path.suffix in {".py", ".toml"}:
                     yield path.relative_to(KIT).as_posix(), path.read_bytes()
         elif site.can_check(exercise):
-            for name, text in without_solution(exercise).items():
+            for name, text in read_publishable_files(exercise).items():
                 yield f"{TEACHERS_FOLDER}/{exercise.id}/{name}", text.encode()
 
 
-def _is_needed(name: Path) -> bool:
+def _belongs_in_bundle(name: Path) -> bool:
     if name.parent.name == "lexers" and name.name not in _LEXERS:
         return False
     if name.as_posix().startswith("exercises/ex"):

@@ -1,7 +1,8 @@
 """Writes pages as files, with relative addresses.
 
-`build.py` calls `Writer.write` for each address that it finds. An address is a URL of the board, such as
-"/lessons". In a page's text it has `ROOT` in front, until `relocated` replaces it with a file's path.
+`build.py` calls `SiteWriter.write_page` for each address that it finds. An address is a URL of the board, such
+as "/lessons". In a page's text it has `ROOT` in front, until `rewrite_board_urls` replaces it with a file's
+path.
 """
 
 import posixpath
@@ -15,7 +16,7 @@ from pathlib import Path
 from flask import Flask, render_template
 
 from webui.site import preview
-from webui.site.addresses import ROOT, addresses_in, file_of, relocated
+from webui.site.addresses import ROOT, list_board_urls, rewrite_board_urls, url_to_file_name
 from webui.site.pages import LITE_FOLDER, Site
 
 _TITLE = re.compile(r"<title>(.*?)(?: - jobkit)?</title>", re.DOTALL)
@@ -38,7 +39,7 @@ class SiteError(Exception):
     """
 
 
-class Writer:
+class SiteWriter:
     """Requests pages from the Flask application, and writes them into a folder as the static site."""
 
     def __init__(self, app: Flask, site: Site, folder: Path) -> None:
@@ -46,7 +47,7 @@ class Writer:
         self._site = site
         self._folder = folder
 
-    def write_static(self) -> None:
+    def copy_static_files(self) -> None:
         """Copy the style sheets and scripts into the site's static folder.
 
         They are also copied to the folder `static`, which other pages can link to.
@@ -59,13 +60,13 @@ class Writer:
                 dirs_exist_ok=True,
             )
 
-    def write(self, address: str) -> list[str]:
+    def write_page(self, address: str) -> list[str]:
         """Write one page, and return the addresses of the pages that it links to.
 
         Raises:
             SiteError: the board has no such page.
         """
-        file = file_of(address)
+        file = url_to_file_name(address)
         response = self._app.test_client().get(address)
         if response.status_code != HTTPStatus.OK:
             raise SiteError(f"A page links to {address}, which doesn't exist. Correct that link.")
@@ -75,33 +76,33 @@ class Writer:
 
         text = response.text
         if response.mimetype == "text/html":
-            text = self._with_preview(text, file)
+            text = self._add_link_preview(text, file)
         if not self._site.has_lite:  # the lite site has a Python that runs in the browser
             text = _LINK_TO_PYTHON.sub(r'\1 <small class="needs">needs Python</small>\2', text)
-        self._write_file(file, relocated(text, partial(self._link, file)).encode())
-        return [link for link in addresses_in(text) if _is_page_to_write(link)]
+        self._write_file(file, rewrite_board_urls(text, partial(self._build_link_url, file)).encode())
+        return [link for link in list_board_urls(text) if _is_page_to_write(link)]
 
-    def _link(self, source: str, target: str) -> str:
+    def _build_link_url(self, source: str, target: str) -> str:
         """Return the URL by which the file `source` links to the file `target`."""
-        target = self._site.versioned(target)
+        target = self._site.get_versioned_path(target)
         # A host shows its page for missing files in any folder, so relative links wouldn't work there.
         if source == "404.html" and self._site.base_url:
             return self._site.base_url + target
         return posixpath.relpath(f"/{target}", posixpath.dirname(f"/{source}"))
 
-    def _with_preview(self, page: str, file: str) -> str:
+    def _add_link_preview(self, page: str, file: str) -> str:
         """Draw a page's preview picture, and return the page with the meta tags for link previews."""
         title = unescape(_TITLE.findall(page)[0]).strip()
         description = unescape(_DESCRIPTION.findall(page)[0]).strip()
         name = file.removesuffix(".html")
 
         picture = ""
-        if preview.can_draw():
+        if preview.is_pillow_installed():
             picture = f"previews/{name}.png"
             story = name.removeprefix("scenarios/") if name.startswith("scenarios/") else "zombie"
             # A page that isn't a story gets the zombie's timeline. The route is in `webui/released.py`.
             timeline_svg = self._app.test_client().get(f"/scenarios/{story}/strip.svg").text
-            self._write_file(picture, preview.draw(title, description, timeline_svg))
+            self._write_file(picture, preview.draw_preview_png(title, description, timeline_svg))
         with self._app.app_context():
             tags = render_template(
                 "site/_preview.html",

@@ -30,20 +30,20 @@ from exercises.grader.process.watchdog import awake_seconds
 from exercises.grader.progress.progress_file import ExerciseProgress
 from webui.site import bridge
 from webui.workbench.bench import Workbench
-from webui.workbench.editor_requests import reply_to
+from webui.workbench.editor_requests import handle_editor_request
 from webui.workbench.guidance import FileState
 from webui.workbench.revisions import Revision
-from webui.workbench.tab import Tab
+from webui.workbench.tab import BrowserTab
 
-_OTHER_WAYS = (
+_OTHER_BROWSER_ADVICE = (
     "To test that, download your file, and load it into this page in a recent Chrome, Edge or Firefox."
 )
-_NO_JSPI = f"This browser can't run two threads on your code, because it lacks JSPI. {_OTHER_WAYS}"
+_NO_JSPI = f"This browser can't run two threads on your code, because it lacks JSPI. {_OTHER_BROWSER_ADVICE}"
 _HAS_CRASHED = (
     "Python crashed in this browser, so it has stopped running two threads on your code. "
     "Press Check again, or download your file and load it into this page in another browser."
 )
-TROUBLES = {
+RESTART_MESSAGES = {
     "hang": (
         "Your code didn't return, so Python had to restart and can't tell which line was running. Look for a "
         "call that never finishes, such as sum(itertools.count()), or one that waits forever. Then press Run."
@@ -66,7 +66,7 @@ class StoredFile(TypedDict):
     seconds: int
 
 
-class _Stored(NamedTuple):
+class _StoredSnapshot(NamedTuple):
     """The files in the page's storage, and the progress that they record for this board's exercise."""
 
     files: dict[str, StoredFile]
@@ -103,7 +103,7 @@ class Worker(Protocol):
         """Tell the page that the learner's code has stopped, so it expects no more keep-alive messages."""
 
 
-class _CautiousWorkbench(Workbench):
+class _CrashGuardWorkbench(Workbench):
     """A workbench that doesn't rerun an answer that made Python crash or hang.
 
     The answer runs again once the learner changes it or presses Run.
@@ -113,13 +113,13 @@ class _CautiousWorkbench(Workbench):
     _troubled_text: bytes | None = None
 
     def check_part_one(self) -> None:
-        if self.trouble and self.file_state() is FileState.CHECKS_PART_ONE:
+        if self.trouble and self.read_file_state() is FileState.CHECKS_PART_ONE:
             raise ExerciseError(
                 "Python had to restart before part one was checked. Go to part one, and press Run."
             )
         super().check_part_one()
 
-    def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
+    def load_revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
         """Return the answer's current revision, or raise `ExerciseError` if that code forced a restart.
 
         With `again`, the code runs anyway.
@@ -130,11 +130,11 @@ class _CautiousWorkbench(Workbench):
                 self._troubled_text = text
                 raise ExerciseError(self.trouble)
         self.trouble = ""
-        return super().revision(in_cell=in_cell, again=again)
+        return super().load_revision(in_cell=in_cell, again=again)
 
 
-def _can_take(step: CourseStep) -> bool:
-    return not step.exercise or step.exercise in bridge.packed_site().with_a_page
+def _is_step_available(step: CourseStep) -> bool:
+    return not step.exercise or step.exercise in bridge.load_site_options().exercises_with_editor
 
 
 class Board:
@@ -154,7 +154,7 @@ class Board:
         self._top = top
         self._worker = worker
         self._folder = folder
-        self._stored = _Stored({}, ExerciseProgress())
+        self._stored = _StoredSnapshot({}, ExerciseProgress())
         self._stored_before_reply = self._stored
         self._checks = deque[Callable[[], None]]()
         self._scenes = deque[Callable[[], None]]()  # and examples; both are short, so they run during a check
@@ -162,14 +162,14 @@ class Board:
         self._has_shown_revision = False
 
         bridge.add_teachers_exercises()
-        self._bench = _CautiousWorkbench(find(exercise), folder, self._start)
-        self._bench.trouble = TROUBLES.get(trouble, "")
+        self._bench = _CrashGuardWorkbench(find(exercise), folder, self._enqueue_work)
+        self._bench.trouble = RESTART_MESSAGES.get(trouble, "")
 
         awake_seconds.longest_gap = 1.0
         PAGE.can_race = worker.has_jspi and trouble != "crash"  # JSPI is a crash's likeliest cause
         PAGE.no_races = _HAS_CRASHED if worker.has_jspi else _NO_JSPI
         PAGE.slowdown_after_a_stop = 1
-        PAGE.between_commands = self._let_the_page_go_on
+        PAGE.between_commands = self._pause_for_page_requests
         PAGE.on_answer_runs = worker.answer_runs
         PAGE.on_answer_leaves = worker.answer_has_left
 
@@ -178,14 +178,14 @@ class Board:
 
         JavaScript calls this method by name.
         """
-        self._answer_requests()
+        self._handle_pending_requests()
         # Without JSPI, no request arrives during a check. So the page first has to drop the old verdict.
         while self._checks and self._has_shown_revision:
             PAGE.call_slowdown = CALL_SLOWDOWN  # so the call that a report shows has had its full time
             self._checks.popleft()()
-            self._answer_requests()
+            self._handle_pending_requests()
 
-    def _start(self, work: Callable[[], None], *, is_check: bool) -> None:
+    def _enqueue_work(self, work: Callable[[], None], *, is_check: bool) -> None:
         if is_check:
             self._checks.append(work)
             self._has_shown_revision = False
@@ -193,28 +193,28 @@ class Board:
         else:
             self._scenes.append(work)
 
-    def _let_the_page_go_on(self) -> None:
+    def _pause_for_page_requests(self) -> None:
         if self._is_answering or not self._worker.has_jspi:
             return
         if promise := self._worker.pause():
             import_module("exercises.grader.races.stacks").wait_for(promise)
-            self._answer_requests()
+            self._handle_pending_requests()
 
-    def _answer_requests(self) -> None:
+    def _handle_pending_requests(self) -> None:
         self._is_answering = True
         while request := self._worker.next_request():
-            BrowserAnswer.step_aside()
-            self._worker.reply(json.dumps(self._answer(json.loads(request))))
+            BrowserAnswer.deactivate_current()
+            self._worker.reply(json.dumps(self._handle_request(json.loads(request))))
             while self._scenes:
                 self._scenes.popleft()()
-            BrowserAnswer.step_aside()  # for the answer that a free play runs
+            BrowserAnswer.deactivate_current()  # for the answer that a free play runs
         self._is_answering = False
 
-    def _answer(self, request: dict[str, Any]) -> dict[str, Any]:
+    def _handle_request(self, request: dict[str, Any]) -> dict[str, Any]:
         if request.get("hasRefusedReply"):
             self._stored = self._stored_before_reply
         if "files" in request:
-            self._copy_in(request["files"])
+            self._sync_files_from_page(request["files"])
         if self._bench.part.has_scenes and not self._bench.waits_for_part_one():
             self._bench.create_files()
 
@@ -222,36 +222,38 @@ class Board:
         action = PurePosixPath(address.path).stem
         if action == "moves":
             # Only a tab in view makes moves, so hidden tabs don't all store this at the same moment.
-            self._note_course(request["course"])
+            self._save_course_progress(request["course"])
             step = dict(parse_qsl(address.query))["task"]
-            status, body = self._move(step, dict(parse_qsl(request["body"])))
+            status, body = self._handle_scene_move(step, dict(parse_qsl(request["body"])))
         else:
-            file, status = reply_to(self._bench, action, json.loads(request["body"]))
+            file, status = handle_editor_request(self._bench, action, json.loads(request["body"]))
             body = json.dumps(file)
 
         reply: dict[str, Any] = {"status": status, "body": body, "canRace": PAGE.can_race}
         self._stored_before_reply = self._stored
-        files = self._read_files()
-        self._stored = _Stored(files, self._state())
+        files = self._read_learner_files()
+        self._stored = _StoredSnapshot(files, self._read_exercise_progress())
         if files != self._stored_before_reply.files:
-            reply["changed"] = {"files": files, **self._standing()}
+            reply["changed"] = {"files": files, **self._summarize_progress()}
         return reply
 
-    def _move(self, step: str, form: dict[str, str]) -> tuple[int, str]:
+    def _handle_scene_move(self, step: str, form: dict[str, str]) -> tuple[int, str]:
         if form.get("move") == "check":  # "Check again"
             PAGE.can_race = self._worker.has_jspi
-        view = Tab(self._bench, self._bench.steps[step], form, can_take=_can_take).move()
+        view = BrowserTab(self._bench, self._bench.steps[step], form, can_take=_is_step_available).handle_move()
         self._has_shown_revision = True
         if view is None:
             return HTTPStatus.NO_CONTENT, ""
-        return HTTPStatus.OK, bridge.rendered(self._top, "workbench/world.html", view.variables())
+        return HTTPStatus.OK, bridge.render_site_template(
+            self._top, "workbench/world.html", view.build_template_context()
+        )
 
-    def _copy_in(self, files: dict[str, StoredFile]) -> None:
+    def _sync_files_from_page(self, files: dict[str, StoredFile]) -> None:
         """Apply the changes in the page's stored files to the work folder.
 
         Only changed files are written, because a check may have written other files in the meantime.
         """
-        own_state = self._state()
+        own_state = self._read_exercise_progress()
         has_unstored_result = own_state != self._stored.state
         for name in self._stored.files.keys() - files.keys():
             (self._folder / name).unlink(missing_ok=True)
@@ -264,12 +266,14 @@ class Board:
             progress = self._bench.progress()
             progress.exercises[self._bench.exercise.id] = own_state
             save(progress)
-        self._stored = _Stored(files, self._stored.state if has_unstored_result else self._state())
+        self._stored = _StoredSnapshot(
+            files, self._stored.state if has_unstored_result else self._read_exercise_progress()
+        )
 
-    def _state(self) -> ExerciseProgress:
+    def _read_exercise_progress(self) -> ExerciseProgress:
         return self._bench.progress().of(self._bench.exercise.id)
 
-    def _read_files(self) -> dict[str, StoredFile]:
+    def _read_learner_files(self) -> dict[str, StoredFile]:
         """Return the learner's own files in the work folder, by relative path.
 
         The task's Markdown and pytest's conftest.py are left out, because they belong to the kit.
@@ -283,7 +287,7 @@ class Board:
                 files[path.relative_to(self._folder).as_posix()] = file
         return files
 
-    def _note_course(self, course: dict[str, Any]) -> None:
+    def _save_course_progress(self, course: dict[str, Any]) -> None:
         """Save the visitor's learning path and finished lessons, which the page sends, in the progress file.
 
         They determine which step follows a task.
@@ -296,16 +300,16 @@ class Board:
             progress.course.path = path
             save(progress)
 
-    def _standing(self) -> dict[str, Any]:
+    def _summarize_progress(self) -> dict[str, Any]:
         """Return the learner's progress in this exercise as JSON values for the page to store.
 
         The page shows them before Python has started, and the course map uses them to mark steps as done.
         """
         bench = self._bench
-        state = self._state()
+        state = self._read_exercise_progress()
         progress = bench.progress()
-        ticks = [str(task) for task in sorted(progress.earned_tasks(bench.exercise))]
-        ticks += [name for name, step in bench.steps.items() if step.has_been_won(progress)]
+        ticks = [str(task) for task in sorted(progress.list_passed_tasks(bench.exercise))]
+        ticks += [name for name, step in bench.steps.items() if step.is_completed(progress)]
         key = f"exercises/{bench.exercise.short}"
         done = [f"{key}#task-{tick}" for tick in ticks]
         if state.has_passed:
@@ -313,17 +317,17 @@ class Board:
         held_up = [
             f"{key}#task-{name}"
             for name, step in bench.steps.items()
-            if progress.is_held_up(bench.exercise, step.task)
+            if progress.has_failed_up_to_task(bench.exercise, step.task)
         ]
         if held_up:
             held_up.append(key)
         if state.is_pay_outdated:
             held_up.append(f"{key}#task-{PAY_ONCE}")
         undecided = [f"{key}#task-{task}" for task in state.undecided_tasks]
-        opened, _status = reply_to(bench, "open", {})
+        opened, _status = handle_editor_request(bench, "open", {})
         return {
             "opened": opened,
-            "step": bench.current_step(),
+            "step": bench.get_current_step_name(),
             "ticks": ticks,
             "done": done,
             "undecided": undecided,

@@ -2,7 +2,7 @@
 
 A story's page includes all of its steps, and pages that need a server tell the visitor to get the kit.
 
-`static_board` makes an ordinary board, and swaps some of its views for those at the end of this file.
+`create_static_board` makes an ordinary board, and swaps some of its views for those at the end of this file.
 `files.py` then requests each page from it. With `--lite`, `bridge.py` runs the same application in the
 visitor's browser, so the interactive pages keep their own views.
 """
@@ -25,28 +25,28 @@ from exercises.course import (
     CoursePath,
     CourseStep,
     Idea,
-    part_of,
+    get_part_title,
 )
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue, find, folders
 from exercises.grader.judging.in_browser import missing_feature
-from exercises.grader.progress.outlook import exercise_groups, steps_of, titled
+from exercises.grader.progress.outlook import group_exercise_folders, steps_of, titled
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.missions import MISSIONS
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from webui.app import create_app
-from webui.background import Background
+from webui.background import BackgroundCache
 from webui.board.boards import Board
 from webui.board.drawers import TITLES, render_drawer
 from webui.board.story_page import render_story
-from webui.course.map import can_take, exercises, step_address
+from webui.course.map import can_take, load_exercises, step_address
 from webui.course.pages import render_map
-from webui.jupyter.lite import NEEDS
+from webui.jupyter.lite import MISSING_FEATURES
 from webui.reading.outputs import Outputs
 from webui.site.addresses import ROOT
 from webui.workbench.bench import Workbench
-from webui.workbench.editing import NO_FILE, version_of
-from webui.workbench.tab import Tab
+from webui.workbench.editing import NO_FILE, compute_version
+from webui.workbench.tab import BrowserTab
 
 LITE_FOLDER = "lite"
 
@@ -109,7 +109,7 @@ class Site:
         return self.has_lite and EXERCISES / OWN_QUEUE_ID in folders()
 
     @cached_property
-    def with_a_page(self) -> tuple[str, ...]:
+    def exercises_with_editor(self) -> tuple[str, ...]:
         """The short names of the exercises that have a page with a code editor on this site."""
         if self.is_running:
             return self.packed_exercises
@@ -119,20 +119,20 @@ class Site:
 
     def can_check(self, exercise: Exercise) -> bool:
         """Return whether a visitor's browser can check an exercise."""
-        is_private = exercise.is_own and not self.publishes_checks
+        is_private = exercise.is_teacher_made and not self.publishes_checks
         return self.has_lite and not is_private and not missing_feature(exercise)
 
-    def versioned(self, file: str) -> str:
+    def get_versioned_path(self, file: str) -> str:
         """Return a file's path with a leading "static/" replaced by the versioned `static_folder`."""
         folder, _, name = file.partition("/")
         return f"{self.static_folder}/{name}" if folder == "static" else file
 
-    def waits_for_python(self) -> bool:
+    def page_needs_python(self) -> bool:
         """Return whether the page being written needs Python in the browser before it can react to a click."""
         is_interactive = request.endpoint == "load.lab" or (self.has_lite and request.endpoint in _INTERACTIVE)
         return is_interactive and not self.is_running
 
-    def paths(self) -> dict[str, object]:
+    def serialize_learning_paths(self) -> dict[str, object]:
         """Return each learning path as JSON values, from which next_step.js picks the next lesson or task."""
         paths = {}
         for name, path in PATHS.items():
@@ -141,31 +141,31 @@ class Site:
                 "title": path.title,
                 "href": url_for("site.path", name=name),
                 "endsWith": path.ends_with,
-                "lessons": [_as_json(CourseStep(idea), path) for idea in path.ideas],
-                "steps": [_as_json(step, Standing(name).way) for step in steps],
+                "lessons": [_serialize_step(CourseStep(idea), path) for idea in path.ideas],
+                "steps": [_serialize_step(step, Standing(name).way) for step in steps],
             }
         names = {"usual": Standing().path, "whole": WHOLE_COURSE, "partOne": OWN_QUEUE, "partTwo": PART_TWO}
         return {"paths": paths, **names}
 
-    def work(self) -> dict[str, str]:
+    def list_exercise_titles(self) -> dict[str, str]:
         """Return the titles of the exercises that the site can check, by short name, in the course's order."""
-        names = [folder.name.partition("_")[0] for folder in chain(*exercise_groups().values())]
-        return {name: exercises()[name].title for name in names if name in self.with_a_page}
+        names = [folder.name.partition("_")[0] for folder in chain(*group_exercise_folders().values())]
+        return {name: load_exercises()[name].title for name in names if name in self.exercises_with_editor}
 
-    def lite_address(self, idea: Idea) -> str:
+    def build_lesson_url(self, idea: Idea) -> str:
         """Return the JupyterLite URL of a lesson, or "" if the lesson can't run in the browser."""
-        if not self.has_lite or idea.lesson in NEEDS:
+        if not self.has_lite or idea.lesson in MISSING_FEATURES:
             return ""
         return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={idea.lesson}.ipynb"
 
-    def notebook_address(self, exercise: Exercise) -> str:
+    def build_notebook_url(self, exercise: Exercise) -> str:
         """Return the JupyterLite URL of an exercise's notebook, or "" if a browser can't check the exercise."""
         if not self.can_check(exercise):
             return ""
         return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={exercise.id}.ipynb"
 
 
-def _as_json(step: CourseStep, path: CoursePath) -> dict[str, object]:
+def _serialize_step(step: CourseStep, path: CoursePath) -> dict[str, object]:
     idea = step.idea
     return {
         "key": step.key,
@@ -175,12 +175,12 @@ def _as_json(step: CourseStep, path: CoursePath) -> dict[str, object]:
         "task": step.task,
         "lesson": CourseStep(idea).key,
         "isRequired": idea.is_required,
-        "about": "your own queue" if step.task else f"{part_of(idea, path)} · {idea.minutes} min",
+        "about": "your own queue" if step.task else f"{get_part_title(idea, path)} · {idea.minutes} min",
         "teaser": "Write a few lines, and watch them run." if step.task else idea.teaser,
     }
 
 
-def static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:
+def create_static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:
     """Create the Flask application whose pages are saved as the static site.
 
     It has no work folder, so it reads no learner's progress.
@@ -191,15 +191,15 @@ def static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:
     """
     app = create_app({"PREFIX": ROOT, "PROPAGATE_EXCEPTIONS": True})
     app.register_blueprint(site_pages)
-    app.extensions["lesson_outputs"] = Background(compute=outputs.__getitem__, stored=outputs.get)
+    app.extensions["lesson_outputs"] = BackgroundCache(compute=outputs.__getitem__, stored=outputs.get)
     # Only the views are replaced. The routes stay, so the board's templates can link to them as usual.
-    app.view_functions["pages.scenario"] = _story
+    app.view_functions["pages.scenario"] = _render_story_page
     if not site.has_lite:
-        app.view_functions["missions.mission"] = _mission
-        app.view_functions |= dict.fromkeys(("front.page", "front.bare_page"), _front_page)
-        app.view_functions |= dict.fromkeys(_NEED_PYTHON, _needs_python_page)
+        app.view_functions["missions.mission"] = _render_mission_placeholder
+        app.view_functions |= dict.fromkeys(("front.page", "front.bare_page"), _render_front_page)
+        app.view_functions |= dict.fromkeys(_NEED_PYTHON, _render_needs_python_page)
     if site.can_build:
-        app.view_functions["workbench.page"] = _build_page
+        app.view_functions["workbench.page"] = _render_editor_page
         # A host ignores queries, so each exercise needs a path of its own.
         app.add_url_rule("/build/<exercise>", "workbench.page")
     app.jinja_env.globals["site"] = site
@@ -229,13 +229,13 @@ def no_file() -> str:
 # -- the views that replace the board's own ---------------------------------------------------------------
 
 
-def _front_page() -> str:
+def _render_front_page() -> str:
     return render_template(
         "site/front.html", standing=Standing(), is_bare=request.endpoint == "front.bare_page"
     )
 
 
-def _build_page(exercise: str = OWN_QUEUE) -> str:
+def _render_editor_page(exercise: str = OWN_QUEUE) -> str:
     """Render an exercise's editor page, with each step's first picture included.
 
     Those pictures can be shown before Python has loaded in the browser.
@@ -245,33 +245,36 @@ def _build_page(exercise: str = OWN_QUEUE) -> str:
         if bench.part.has_scenes:
             bench.create_files()
         if bench.part_one:  # else each picture would say that part one comes first
-            bench.open().replace("# The visitor's own queue")
-        answer = bench.open()
-        views = {name: Tab(bench, step).first_view().variables() for name, step in bench.steps.items()}
+            bench.open_answer().replace("# The visitor's own queue")
+        answer = bench.open_answer()
+        views = {
+            name: BrowserTab(bench, step).build_first_view().build_template_context()
+            for name, step in bench.steps.items()
+        }
 
     pictures = {step: render_template("workbench/world.html", **view) for step, view in views.items()}
-    version = version_of(answer.text.encode()) if bench.part.has_scenes else NO_FILE
+    version = compute_version(answer.text.encode()) if bench.part.has_scenes else NO_FILE
     starter = {"text": answer.text, "version": version, "earlier": []}
     # If an answer starts as a copy of an earlier answer, its text is known only in the visitor's browser.
     initial_state = {"pictures": pictures, "file": None if bench.exercise.origin else starter}
     return render_template("site/build.html", beginning=initial_state, **next(iter(views.values())))
 
 
-def _needs_python_page() -> str:
+def _render_needs_python_page() -> str:
     title, about = _NEED_PYTHON[str(request.endpoint)]
     return render_template("site/get.html", title=title, about=about, needs_python=True)
 
 
-def _mission(name: str) -> str:
+def _render_mission_placeholder(name: str) -> str:
     mission = MISSIONS[name]
     return render_template(
         "site/get.html", title=f"Mission: {mission.title}", about=mission.goal, needs_python=True, mission=name
     )
 
 
-def _story(name: str) -> str:
+def _render_story_page(name: str) -> str:
     """Render a story's page with all its steps and side panels, since no server can send them later."""
-    board = Board.start((Recipe(name),))
+    board = Board.at_start((Recipe(name),))
     base = url_for("pages.scenario", name=name)
     panels = {drawer: render_drawer(board, drawer, base=base) for drawer in _DRAWERS}
     titles = {drawer: TITLES[drawer] for drawer in _DRAWERS}

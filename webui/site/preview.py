@@ -2,7 +2,8 @@
 
 The picture has the page's title, its description and a story's timeline.
 
-`files.py` calls `draw` for each page. Pillow is optional, so it's imported only then. All sizes are pixels.
+`files.py` calls `draw_preview_png` for each page. Pillow is optional, so it's imported only then. All sizes are
+pixels.
 """
 
 import re
@@ -47,12 +48,12 @@ _TITLE = TextStyle(font_size=64, colour=_INK, line_length=32, max_lines=2)
 _DESCRIPTION = TextStyle(font_size=34, colour=_FAINT, line_length=62, max_lines=3)
 
 
-def can_draw() -> bool:
+def is_pillow_installed() -> bool:
     """Return whether Pillow is installed."""
     return find_spec("PIL") is not None
 
 
-def draw(title: str, description: str, strip: str) -> bytes:
+def draw_preview_png(title: str, description: str, strip: str) -> bytes:
     """Return a page's link preview picture as PNG bytes.
 
     `strip` is a story's timeline, as the SVG that `strip_of` draws.
@@ -67,14 +68,14 @@ def draw(title: str, description: str, strip: str) -> bytes:
             pen.text((_MARGIN, top), line, style.colour, ImageFont.load_default(style.font_size))
             top += round(style.font_size * _LINE_SPACING)
         top += _PARAGRAPH_GAP
-    _draw_strip(pen, strip)
+    _draw_timeline(pen, strip)
 
     png = BytesIO()
     image.save(png, "PNG")
     return png.getvalue()
 
 
-def _draw_strip(pen: "Pen", svg: str) -> None:
+def _draw_timeline(pen: "Pen", svg: str) -> None:
     """Draw an SVG's rectangles one by one, since Pillow can't read SVG."""
     from PIL import ImageColor  # noqa: PLC0415 - comes with an extra
 

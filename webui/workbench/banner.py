@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from exercises.grader.judging.records import Verdict
 from webui.workbench.guidance import Situation
-from webui.workbench.report import Report
+from webui.workbench.report import FailureReport
 from webui.workbench.scenes import pay_once
 from webui.workbench.scenes.world import Ending
 from webui.workbench.status import TaskState, TaskStatus
@@ -70,7 +70,7 @@ class Banner(NamedTuple):
         return _HUES.get(self.kind, "")
 
 
-def choose_banner(situation: Situation, report: Report | None, earned_tasks: set[int]) -> Banner:
+def choose_banner(situation: Situation, report: FailureReport | None, earned_tasks: set[int]) -> Banner:
     """Return the page's verdict. `earned_tasks` are the tasks that any version has passed."""
     status = situation.status
     if status.state is TaskState.CHECKING:
@@ -78,53 +78,57 @@ def choose_banner(situation: Situation, report: Report | None, earned_tasks: set
     if status.state is TaskState.DIAGNOSING:
         return Banner(BannerKind.DIAGNOSING, "Not passing yet", "Looking for the cause…")
     if report:
-        return _describe_failure(report, has_passed_earlier=report.check.task in earned_tasks)
+        return _build_failure_banner(report, has_passed_earlier=report.check.task in earned_tasks)
 
     match situation.step:
         case PayOnce():
-            banner = _describe_payments(situation)
+            banner = _build_pay_once_banner(situation)
         case Finale():
-            banner = _describe_finale(situation)
+            banner = _build_finale_banner(situation)
         case _:
-            banner = _describe_pass(situation)
+            banner = _build_pass_banner(situation)
     if broken := status.findings.broken_task:
         return banner._replace(detail=f"Task {broken} now fails.", failing_task=broken)
     return banner
 
 
-def _describe_pass(situation: Situation) -> Banner:
+def _build_pass_banner(situation: Situation) -> Banner:
     status = situation.status
     if status.state is not TaskState.PASSED:
-        return Banner(BannerKind.UNDECIDED, f"Task {status.task.number} is undecided", _count_passes(status))
-    all_pass = "" if status.following else situation.part.all_pass
-    return Banner(BannerKind.PASSED, all_pass or f"Task {status.task.number} passes", _count_passes(status))
+        return Banner(
+            BannerKind.UNDECIDED, f"Task {status.task.number} is undecided", _format_pass_count(status)
+        )
+    all_pass = "" if status.next_task else situation.part.all_pass
+    return Banner(
+        BannerKind.PASSED, all_pass or f"Task {status.task.number} passes", _format_pass_count(status)
+    )
 
 
 def _describe_progress(status: TaskStatus) -> str:
     """Say how many of the page's own checks have run."""
     ended = {result.name for result in status.findings.all_results}
-    count = sum(check.name in ended for check in status.own_checks)
-    if status.is_earlier or count == len(status.own_checks):
+    count = sum(check.name in ended for check in status.page_checks)
+    if status.is_earlier or count == len(status.page_checks):
         return "Checking the other tasks too"
-    return f"{count} of {len(status.own_checks)} checks have run"
+    return f"{count} of {len(status.page_checks)} checks have run"
 
 
-def _count_passes(status: TaskStatus) -> str:
-    return f"{len(status.passed_checks)} of {len(status.own_checks)} checks pass"
+def _format_pass_count(status: TaskStatus) -> str:
+    return f"{len(status.passed_checks)} of {len(status.page_checks)} checks pass"
 
 
-def _kind_of_failure(report: Report) -> BannerKind:
-    if report.is_a_mistake or report.result.setback_in or report.result.is_emptied:
+def _classify_failure(report: FailureReport) -> BannerKind:
+    if report.is_confirmed_mistake or report.result.setback_in or report.result.is_code_missing:
         return BannerKind.MISTAKE
-    if report.status.is_to_write or report.check.verdict is Verdict.NOT_ATTEMPTED:
+    if report.status.is_task_unstarted or report.check.verdict is Verdict.NOT_ATTEMPTED:
         return BannerKind.TO_DO
     return BannerKind.UNDECIDED
 
 
-def _describe_failure(report: Report, *, has_passed_earlier: bool) -> Banner:
+def _build_failure_banner(report: FailureReport, *, has_passed_earlier: bool) -> Banner:
     status = report.status
     check = report.check
-    kind = _kind_of_failure(report)
+    kind = _classify_failure(report)
     cause = "" if kind is BannerKind.TO_DO else report.cause
 
     match status.state:
@@ -144,13 +148,13 @@ def _describe_failure(report: Report, *, has_passed_earlier: bool) -> Banner:
         title = f"Next, write `{check.line.function}`"
     else:
         title = f"Task {check.task}: to do"
-    return Banner(kind, title, _count_passes(status), cause)
+    return Banner(kind, title, _format_pass_count(status), cause)
 
 
-def _describe_payments(situation: Situation) -> Banner:
+def _build_pay_once_banner(situation: Situation) -> Banner:
     playback = situation.playback
-    count = f"{playback.frame.held} of {len(pay_once.PARTS)} invoices paid once"
-    if playback.has_held:
+    count = f"{playback.frame.held} of {len(pay_once.CASES)} invoices paid once"
+    if playback.has_succeeded:
         return Banner(BannerKind.PASSED, "Pay once passes", count)
     if not playback.is_over:
         return Banner(
@@ -163,9 +167,9 @@ def _describe_payments(situation: Situation) -> Banner:
     return Banner(BannerKind.MISTAKE, "Pay once fails", count, f"{caption.headline} {caption.text}")
 
 
-def _describe_finale(situation: Situation) -> Banner:
+def _build_finale_banner(situation: Situation) -> Banner:
     playback = situation.playback
-    if playback.has_held:
+    if playback.has_succeeded:
         return Banner(BannerKind.PASSED, "The day went well")
     if playback.has_failed:
         return Banner(BannerKind.MISTAKE, "The day went badly", cause=playback.frame.caption.headline)

@@ -9,7 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
-from exercises.grader.checking import Original, hash_pay, is_rehearsed, save
+from exercises.grader.checking import Original, hash_pay_function, is_in_no_hints_challenge, save
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
@@ -17,10 +17,10 @@ from exercises.grader.progress.progress_file import Progress
 from webui.cli.pytest_setup import write_conftest
 from webui.workbench.editing import OpenAnswer
 from webui.workbench.guidance import FileState
-from webui.workbench.parts import own_queue, part_of
-from webui.workbench.revisions import Content, Revision, Starter, in_a_thread
+from webui.workbench.parts import build_exercise_part, load_own_queue_exercise
+from webui.workbench.revisions import Revision, RevisionContent, WorkLauncher, start_in_thread
 from webui.workbench.scenes import pay_once
-from webui.workbench.scenes.plays import Plays
+from webui.workbench.scenes.plays import FreePlaySessions
 from webui.workbench.scenes.world import Frame
 from webui.workbench.steps import list_steps
 
@@ -36,15 +36,19 @@ class Workbench:
         editing: A lock that is held while an editor's request is handled.
     """
 
-    def __init__(self, exercise: Exercise, folder: Path, start: Starter = in_a_thread) -> None:
+    def __init__(self, exercise: Exercise, folder: Path, start: WorkLauncher = start_in_thread) -> None:
         self.exercise = exercise
         self.folder = folder
         self.file = AnswerFile.of(exercise, folder)
-        self.part = part_of(exercise)
+        self.part = build_exercise_part(exercise)
         self.steps = list_steps(self.part)
-        self.part_one = Original(own_queue(), self.file.beside(own_queue())) if self.part.is_a_copy else None
+        self.part_one = (
+            Original(load_own_queue_exercise(), self.file.get_sibling_answer(load_own_queue_exercise()))
+            if self.part.is_a_copy
+            else None
+        )
         self.task_in_view = 0
-        self.plays = Plays()
+        self.plays = FreePlaySessions()
         self.editing = threading.Lock()
         self._start = start
         self._latest: dict[bool, Revision] = {}  # by `in_cell`, which changes the line numbers
@@ -54,13 +58,13 @@ class Workbench:
 
     # -- the answer ---------------------------------------------------------------------------------------
 
-    def open(self) -> OpenAnswer:
+    def open_answer(self) -> OpenAnswer:
         """Read the answer file, and return it for showing or editing."""
         return OpenAnswer(self.exercise, self.file)
 
-    def is_unbegun(self) -> bool:
+    def is_unstarted(self) -> bool:
         """Return whether the learner has no answer, and no earlier passing version to restore."""
-        if self.file.first_passes():
+        if self.file.list_passing_versions():
             return False
         if self.part_one and self.file.is_an_untouched_copy(self.exercise):
             # `jobkit start` copies part one even if it's unfinished.
@@ -69,11 +73,11 @@ class Workbench:
 
     def waits_for_part_one(self) -> bool:
         """Return whether part two can't begin yet, because the queue to copy hasn't passed its checks."""
-        return self.part_one is not None and self.is_unbegun() and not self.part_one.has_passed()
+        return self.part_one is not None and self.is_unstarted() and not self.part_one.has_passed()
 
-    def file_state(self) -> FileState:
+    def read_file_state(self) -> FileState:
         """Return whether the answer file is present, is missing, or has to wait for part one."""
-        is_unbegun = self.is_unbegun()
+        is_unbegun = self.is_unstarted()
         has_part_one_passed = self.part_one.has_passed() if self.part_one and is_unbegun else True
         if has_part_one_passed is None:
             return FileState.CHECKS_PART_ONE
@@ -86,7 +90,7 @@ class Workbench:
 
         This runs the learner's code, and waits for it.
         """
-        if self.part_one and self.is_unbegun():
+        if self.part_one and self.is_unstarted():
             self.part_one.check()
 
     def create_files(self) -> bool:
@@ -94,25 +98,25 @@ class Workbench:
 
         Return whether the answer file is new.
         """
-        if self.file.is_an_outdated_copy(self.exercise) and self.is_unbegun():
+        if self.file.is_an_outdated_copy(self.exercise) and self.is_unstarted():
             self.file.keep()
         is_new = self.file.start(self.exercise)
         write_conftest(self.file.path.parent)
         return is_new
 
-    def begin(self) -> None:
+    def start_exercise(self) -> None:
         """Create the answer from the starter code and reset its progress, unless there is an answer already."""
         if not self.waits_for_part_one() and self.create_files():
             progress = self.progress()
-            progress.note_reset(self.exercise.id)
-            self._save(progress)
+            progress.record_reset(self.exercise.id)
+            self._save_progress(progress)
 
-    def add_pay(self, answer: OpenAnswer) -> None:
+    def add_pay_stub(self, answer: OpenAnswer) -> None:
         """Add a stub of the function `pay` to the learner's own queue, unless the file already defines it."""
         if PAY_ONCE in self.steps:
-            answer.save(pay_once.with_stub(answer.text), answer.version)
+            answer.save(pay_once.append_pay_stub(answer.text), answer.version)
 
-    def revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
+    def load_revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
         """Return the revision of what is in the file now; None if there is nothing to run.
 
         `again` means that the learner pressed Run. Then even an unchanged file is checked, and the result
@@ -122,7 +126,7 @@ class Workbench:
             ExerciseError: The file can't be read.
         """
         with self._lock:
-            content = self._content()
+            content = self._read_content()
             for revision in self._latest.values():
                 if again or revision.content != content:
                     revision.is_outdated = True
@@ -140,15 +144,15 @@ class Workbench:
                 )
             return self._latest[in_cell]
 
-    def _content(self) -> Content | None:
-        has_hints = not is_rehearsed(self.progress(), self.exercise)
-        is_unbegun = self.is_unbegun()
+    def _read_content(self) -> RevisionContent | None:
+        has_hints = not is_in_no_hints_challenge(self.progress(), self.exercise)
+        is_unbegun = self.is_unstarted()
         if self.file.path.exists() and not is_unbegun:
             text = self.file.read(self.exercise)
             part_one = self.file.starter(self.exercise) if self.part_one else ""
-            return Content(text, self.file.helpers(text), has_hints, part_one=part_one)
+            return RevisionContent(text, self.file.helpers(text), has_hints, part_one=part_one)
         if is_unbegun and not self.part.has_scenes:  # viewing leaves no file for pytest or a teacher
-            return Content(self.exercise.text("starter.py").encode(), {}, has_hints, is_saved=False)
+            return RevisionContent(self.exercise.text("starter.py").encode(), {}, has_hints, is_saved=False)
         return None
 
     # -- the progress -------------------------------------------------------------------------------------
@@ -157,11 +161,11 @@ class Workbench:
         """Read the learner's progress."""
         return Progress.read(self.folder)
 
-    def _save(self, progress: Progress) -> None:
+    def _save_progress(self, progress: Progress) -> None:
         self._save_warnings = save(progress)
         self._progress_after_save = self.progress()
 
-    def warnings_about(self, progress: Progress) -> list[str]:
+    def list_progress_warnings(self, progress: Progress) -> list[str]:
         """Return the warnings about reading this progress, or else about the last save.
 
         A save's warnings apply only until the progress file changes.
@@ -170,7 +174,7 @@ class Workbench:
             return [progress.read_problem]
         return self._save_warnings if progress == self._progress_after_save else []
 
-    def current_step(self) -> str:
+    def get_current_step_name(self) -> str:
         """Return the name of the furthest step that the learner has reached."""
         progress = self.progress()
         state = progress.of(self.exercise.id)
@@ -183,29 +187,29 @@ class Workbench:
         reached = [str(task.number) for task in self.exercise.tasks if task.number <= furthest]
         return reached[-1] if reached else next(iter(self.steps))
 
-    def note_payments(self, revision: Revision, last_frame: Frame) -> None:
+    def record_pay_once_result(self, revision: Revision, last_frame: Frame) -> None:
         """Save in the progress whether the scene of "Pay once" has passed.
 
         Nothing is saved unless the learner's queue passes the task that adds tokens.
         """
-        if not revision.findings().passes_now(PAY_ONCE_FOLLOWS):
+        if not revision.collect_findings().is_task_passing(PAY_ONCE_FOLLOWS):
             return
         progress = self.progress()
         state = progress.of(self.exercise.id)
         before = replace(state)
         if last_frame.has_paid_once and revision.answer:
             state.has_paid_once = True
-            state.passed_pay = hash_pay(revision.answer.source)
+            state.passed_pay = hash_pay_function(revision.answer.source)
         state.is_pay_outdated = state.has_paid_once and not last_frame.has_paid_once
         if state != before:
-            self._save(progress)
+            self._save_progress(progress)
 
-    def note_finale(self) -> None:
+    def record_finale_completed(self) -> None:
         """Save in the progress that the learner has passed part two's finale."""
         progress = self.progress()
         if FINALE_STORY not in progress.course.watched:
-            progress.course.note_watched(FINALE_STORY)
-            self._save(progress)
+            progress.course.note_story_watched(FINALE_STORY)
+            self._save_progress(progress)
 
 
 class Workbenches:
@@ -215,7 +219,7 @@ class Workbenches:
         self._benches: dict[Path, Workbench] = {}  # by the exercise's folder
         self._lock = threading.Lock()
 
-    def of(self, exercise: Exercise, folder: Path) -> Workbench:
+    def get_or_create(self, exercise: Exercise, folder: Path) -> Workbench:
         """Return an exercise's workbench. An exercise that a teacher has edited gets a new one."""
         with self._lock:
             bench = self._benches.get(exercise.folder)

@@ -12,13 +12,13 @@ from typing import Any, NamedTuple
 from exercises.grader.judging.acts import Script
 from jobqueue.wording import plural
 
-MOST_COLUMNS = 14
-MOST_LANES = 8
+MAX_COLUMNS = 14
+MAX_LANES = 8
 NOBODY = "-"
-LONGEST_CREDIT = 9_999  # a longer number doesn't fit into a column
+MAX_SHOWN_CREDIT = 9_999  # a longer number doesn't fit into a column
 
 
-class Job(NamedTuple):
+class SubmittedJob(NamedTuple):
     """A submitted job. Its owner is its band in ex08, and its tenant in ex09."""
 
     owner: str
@@ -29,7 +29,7 @@ class Job(NamedTuple):
 
 
 @dataclass
-class Column:
+class LaneColumn:
     """A column of the table, which shows one poll.
 
     If `number` is 0, the column shows a job's completion instead.
@@ -65,36 +65,36 @@ class Lanes:
             self.quantum, self.limit, *_ = *script.args, 0, 0
         else:
             self.cycle, *_ = *script.args, "HHHNNL"
-        self.jobs: dict[str, Job] = {}
-        self.columns: list[Column] = []
+        self.jobs: dict[str, SubmittedJob] = {}
+        self.columns: list[LaneColumn] = []
         self.mistake = ""
-        self._waiting: dict[str, Job] = {}
+        self._waiting: dict[str, SubmittedJob] = {}
         self._running = Counter[str]()
         self._credit: dict[str, Counter[str]] = {}  # by band
         self._served_last: dict[str, str] = {}  # by band
 
         for method, arguments, value in script.calls:
             if method == "submit":
-                self._submit(arguments)
+                self._record_submit(arguments)
             elif method == "complete":
                 owner = self.jobs[arguments["job_id"]].owner
                 self._running[owner] -= 1
-                self.columns.append(Column(0, arguments["job_id"], owner))
+                self.columns.append(LaneColumn(0, arguments["job_id"], owner))
             elif "due" in arguments:
                 is_batch = method == "poll_many" and isinstance(value, list)
                 for got, due in zip_longest(value if is_batch else [value], arguments["due"]):
-                    self._poll(arguments.get("band", ""), got, NOBODY if due is None else due)
+                    self._record_poll(arguments.get("band", ""), got, NOBODY if due is None else due)
 
     @property
-    def polls(self) -> list[Column]:
+    def polls(self) -> list[LaneColumn]:
         """The columns that are polls."""
         return [column for column in self.columns if column.number]
 
     @property
-    def shown(self) -> list[Column]:
+    def visible_columns(self) -> list[LaneColumn]:
         """The columns that fit on the page, including the wrong poll."""
         wrong = next((index for index, column in enumerate(self.columns) if column.is_wrong), 0)
-        return self.columns[: max(wrong + 3, MOST_COLUMNS)][-MOST_COLUMNS:]
+        return self.columns[: max(wrong + 3, MAX_COLUMNS)][-MAX_COLUMNS:]
 
     @property
     def owners(self) -> list[str]:
@@ -107,7 +107,7 @@ class Lanes:
         return len({job.band for job in self.jobs.values()} | {poll.band for poll in self.polls}) > 1
 
     @property
-    def submitted(self) -> dict[int, list[str]]:
+    def submission_labels(self) -> dict[int, list[str]]:
         """Labels for the submitted jobs, such as "J1 to J6 for A, cost 10", by the number of earlier polls."""
         has_priorities = any(abs(job.priority) > 1 for job in self.jobs.values())
         groups: dict[int, list[str]] = {}
@@ -124,7 +124,7 @@ class Lanes:
         return groups
 
     @property
-    def starved(self) -> str:
+    def starved_owner(self) -> str:
         """The band or tenant that has a job waiting at every poll but never gets a delivery, or "".
 
         It counts only if the check expects or allows more than one poll to serve it.
@@ -141,24 +141,26 @@ class Lanes:
     @property
     def headline(self) -> str:
         """A sentence about the starved owner or the first wrong poll, or "" if there is neither."""
-        if self.starved:
-            return f"{self.starved} has jobs waiting, but none of the {len(self.polls)} polls returns one"
+        if self.starved_owner:
+            return f"{self.starved_owner} has jobs waiting, but none of the {len(self.polls)} polls returns one"
         return self.mistake
 
-    def _submit(self, arguments: dict[str, Any]) -> None:
+    def _record_submit(self, arguments: dict[str, Any]) -> None:
         polls = len(self.polls)
         if self.has_tenants:
-            job = Job(arguments["tenant"], arguments["band"], arguments["cost"], priority=0, after_poll=polls)
+            job = SubmittedJob(
+                arguments["tenant"], arguments["band"], arguments["cost"], priority=0, after_poll=polls
+            )
         else:
-            job = Job(
+            job = SubmittedJob(
                 arguments.get("band", "N"), band="", cost=1, priority=arguments["priority"], after_poll=polls
             )
         job_id = f"J{len(self.jobs) + 1}"
         self.jobs[job_id] = self._waiting[job_id] = job
 
-    def _poll(self, band: str, returned: object, due: str) -> None:
+    def _record_poll(self, band: str, returned: object, due: str) -> None:
         job = self.jobs.get(returned) if isinstance(returned, str) else None
-        poll = Column(len(self.polls) + 1, "" if returned is None else repr(returned), "", band, due=due)
+        poll = LaneColumn(len(self.polls) + 1, "" if returned is None else repr(returned), "", band, due=due)
         if job:
             poll.job = str(returned)
             poll.owner = job.owner
@@ -169,14 +171,14 @@ class Lanes:
             ready = [name for name, other in self._waiting.items() if (other.owner, other.band) == (due, band)]
             poll.next_job = max(ready, key=lambda name: self.jobs[name].priority, default="")
             if self.quantum and poll.next_job:
-                self._pay(poll, self.jobs[poll.next_job].cost, is_last_job=len(ready) == 1)
-            self.mistake = self._mistake_in(poll)
+                self._update_tenant_credits(poll, self.jobs[poll.next_job].cost, is_last_job=len(ready) == 1)
+            self.mistake = self._describe_poll_mistake(poll)
             poll.is_wrong = bool(self.mistake)
         if self._waiting.pop(poll.job, None):
             self._running[poll.owner] += 1
         self.columns.append(poll)
 
-    def _mistake_in(self, poll: Column) -> str:
+    def _describe_poll_mistake(self, poll: LaneColumn) -> str:
         next_job = poll.next_job
         if poll.job == next_job:
             return ""
@@ -193,12 +195,12 @@ class Lanes:
         elif poll.owner == poll.due:
             problem = f"returns {poll.job} before {next_job}"
         elif next_job:
-            problem = f"serves {poll.owner}, {self._why_not(poll)}"
+            problem = f"serves {poll.owner}, {self._describe_wrong_owner(poll)}"
         else:
             problem = "returns one more job than the batch asked for"
         return f"Poll {poll.number} {problem}"
 
-    def _why_not(self, poll: Column) -> str:
+    def _describe_wrong_owner(self, poll: LaneColumn) -> str:
         """Return a clause that says why the poll shouldn't have served this band or tenant."""
         if not self.has_tenants:  # the turn may belong to an empty band
             return f"but should serve {poll.due}"
@@ -207,7 +209,7 @@ class Lanes:
             return f"whose credit of {credit:,} doesn't cover the job's cost of {poll.cost:,}"
         return f"but it's {poll.due}'s turn"
 
-    def _pay(self, poll: Column, cost: int, *, is_last_job: bool) -> None:
+    def _update_tenant_credits(self, poll: LaneColumn, cost: int, *, is_last_job: bool) -> None:
         """Update the tenants' credits for one poll, by the task's rules.
 
         The credits inside the learner's queue can't be read.
@@ -222,15 +224,15 @@ class Lanes:
                     rounds -= 1  # the last round ends here
                 elif rounds:
                     poll.passed_over[tenant] = credit[tenant]
-        if max(job.cost for job in self.jobs.values()) <= LONGEST_CREDIT:
+        if max(job.cost for job in self.jobs.values()) <= MAX_SHOWN_CREDIT:
             poll.credit = {tenant: credit[tenant] for tenant in poll.waiting}
         credit[poll.due] = 0 if is_last_job else credit[poll.due] - cost
         self._served_last[poll.band] = poll.due
 
 
-def lanes_of(script: Script) -> Lanes | None:
+def build_lanes(script: Script) -> Lanes | None:
     """Return the table of deliveries for a check's script, or None if it can't be drawn."""
     if script.class_name not in {"BandedQueue", "TenantQueue"}:
         return None
     lanes = Lanes(script)
-    return lanes if lanes.polls and lanes.jobs and len(lanes.owners) <= MOST_LANES else None
+    return lanes if lanes.polls and lanes.jobs and len(lanes.owners) <= MAX_LANES else None

@@ -11,20 +11,20 @@ from exercises.course import (
     PART_TWO_ID,
     PAY_ONCE,
     Idea,
+    find_idea_for_exercise,
     idea_for_task,
-    idea_of,
 )
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
 from webui.workbench.scenes.world import Caption
 
 
 @cache
-def own_queue() -> Exercise:
+def load_own_queue_exercise() -> Exercise:
     """Return the kit's ex18, even if a teacher's exercise has taken its number."""
     return load(EXERCISES / OWN_QUEUE_ID)
 
 
-class Part:
+class ExercisePart:
     """The page settings of an exercise.
 
     This base class is for exercises other than the learner's own queue. They have still figures instead of
@@ -53,26 +53,26 @@ class Part:
         self.exercise = exercise
 
     @property
-    def name_in_addresses(self) -> str | None:
+    def url_name(self) -> str | None:
         """The value of the `exercise` parameter in the page's URLs."""
         return self.exercise.short
 
-    def lesson_of(self, task: int) -> Idea | None:  # noqa: ARG002
+    def find_task_lesson(self, task: int) -> Idea | None:  # noqa: ARG002
         """Return the lesson to link beside a task's text."""
-        return None if self.exercise.is_own else idea_of(self.exercise.short)
+        return None if self.exercise.is_teacher_made else find_idea_for_exercise(self.exercise.short)
 
 
-class PartWithScenes(Part):
+class PartWithScenes(ExercisePart):
     """The page settings that both parts of the learner's own queue share."""
 
     has_scenes = True
     picture_template = "workbench/playing.html"
     crumb = ("Course", "course.home")
 
-    def lesson_of(self, task: int) -> Idea | None:
+    def find_task_lesson(self, task: int) -> Idea | None:
         """Return a task's lesson, or None unless the task is the first one for that lesson."""
         idea = idea_for_task(task, self.exercise.short)
-        return idea if task == idea.tasks_of(self.exercise.short)[0] else None
+        return idea if task == idea.get_queue_tasks(self.exercise.short)[0] else None
 
 
 class PartOne(PartWithScenes):
@@ -85,7 +85,7 @@ class PartOne(PartWithScenes):
     )
 
     @property
-    def name_in_addresses(self) -> None:
+    def url_name(self) -> None:
         """None, because a URL without an `exercise` parameter means ex18."""
         return None
 
@@ -102,10 +102,10 @@ class PartTwo(PartWithScenes):
     starter_name = "A new copy of part one"
 
 
-def part_of(exercise: Exercise) -> Part:
+def build_exercise_part(exercise: Exercise) -> ExercisePart:
     """Return the page settings for an exercise.
 
     A teacher's exercise gets still figures, even if it has the number of ex18 or ex19.
     """
     parts = {EXERCISES / OWN_QUEUE_ID: PartOne, EXERCISES / PART_TWO_ID: PartTwo}
-    return parts.get(exercise.folder, Part)(exercise)
+    return parts.get(exercise.folder, ExercisePart)(exercise)

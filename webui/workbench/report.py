@@ -7,17 +7,17 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
-from exercises.grader.judging.acts import ActKind, act_of
+from exercises.grader.judging.acts import ActKind, get_act
 from exercises.grader.judging.records import SEEN_AT_THE_END, CheckResult, How, Result, SourceLine, Verdict
-from exercises.grader.judging.runner import REFUTING
-from exercises.grader.reports.explanation import Explanation, explain, setback_hint
+from exercises.grader.judging.runner import FAILING_VERDICTS
+from exercises.grader.reports.explanation import Explanation, describe_broken_task_hint, explain
 from jobqueue.installation import with_programs
 from webui.workbench.figures import Figure
 from webui.workbench.status import TaskState, TaskStatus
 
-LONGEST_HEADLINE = 200
+MAX_HEADLINE_CHARS = 200
 MAX_UNFOLDED_LINES = 5
-_WORTH_ANOTHER_TRY = {Verdict.INCONCLUSIVE, Verdict.STOPPED, Verdict.GRADER_FAULT}
+_RETRYABLE_VERDICTS = {Verdict.INCONCLUSIVE, Verdict.STOPPED, Verdict.GRADER_FAULT}
 
 
 class Hint(NamedTuple):
@@ -31,7 +31,7 @@ class Hint(NamedTuple):
     otherwise: str = ""
 
 
-def what_happened(check: CheckResult) -> str:
+def describe_check_failure(check: CheckResult) -> str:
     """Return the headline for a check that didn't pass.
 
     The headline describes this run, whereas the check's `promise` states the general rule.
@@ -46,7 +46,7 @@ def what_happened(check: CheckResult) -> str:
 
 
 @dataclass(frozen=True)
-class Report:
+class FailureReport:
     """The texts that explain one check that didn't pass.
 
     Any of them can be empty. On a page without a scene, `has_caption` is true: the `headline` appears above the
@@ -69,7 +69,7 @@ class Report:
         return findings.checked.result if findings.checked else Result(findings.exercise.id, "", (self.check,))
 
     @property
-    def why_another_check(self) -> str:
+    def changed_check_notice(self) -> str:
         """A notice that the page showed a different failing check a moment ago, or "" if none is needed."""
         tasks = {check.name: check.task for check in self.status.findings.exercise.checks}
         banner_says_why = self.status.state in {TaskState.UNLOADABLE, TaskState.SETBACK}
@@ -95,10 +95,10 @@ class Report:
         return f"report-{self.check.name}-{diagnosis.misconception if diagnosis else ''}"
 
     @property
-    def classes(self) -> str:
+    def css_classes(self) -> str:
         """The CSS classes of the report's element."""
         classes = ["report"]
-        if self.status.is_to_write:
+        if self.status.is_task_unstarted:
             classes.append("to-write")
         if self.result.setback_in:
             classes.append("setback")
@@ -110,8 +110,8 @@ class Report:
 
         The page shows it while the full report is collapsed.
         """
-        if self.status.is_to_write and not self.result.is_emptied:
-            return self.headline if self.stub else self.to_do or self.headline
+        if self.status.is_task_unstarted and not self.result.is_code_missing:
+            return self.headline if self.stub_line else self.to_do_message or self.headline
         explanation = self.explanation
         diagnosis = self.result.diagnosis
         if diagnosis and explanation.repaired:
@@ -120,10 +120,10 @@ class Report:
             return explanation.lead
         if explanation.hints and not self.check.cause:
             finding = explanation.lead
-        elif self.result.is_emptied or explanation.states_values:
+        elif self.result.is_code_missing or explanation.states_values:
             finding = explanation.headline
         else:
-            finding = what_happened(self.check)
+            finding = describe_check_failure(self.check)
         return f"{explanation.calls} {finding}".lstrip()
 
     # -- in the caption -----------------------------------------------------------------------------------
@@ -133,25 +133,27 @@ class Report:
         """The caption's headline about what went wrong in this run, or "" if the report has no caption."""
         if not self.has_caption:
             return ""
-        if self.result.is_emptied:
+        if self.result.is_code_missing:
             return self.explanation.headline
-        if self.stub:
-            return f"You haven't implemented `{self.stub.function}` yet"
-        return self.figure.headline if self.figure and self.figure.headline else what_happened(self.check)
+        if self.stub_line:
+            return f"You haven't implemented `{self.stub_line.function}` yet"
+        return (
+            self.figure.headline if self.figure and self.figure.headline else describe_check_failure(self.check)
+        )
 
     @property
-    def is_a_mistake(self) -> bool:
+    def is_confirmed_mistake(self) -> bool:
         """Whether the check has found a mistake in code that the learner has written.
 
         This is false until all checks have ended, because only then is it known whether the task was started.
         """
         is_final = self.status.findings.checked is not None
-        return is_final and self.check.verdict in REFUTING and not self.status.is_to_write
+        return is_final and self.check.verdict in FAILING_VERDICTS and not self.status.is_task_unstarted
 
     @property
-    def goal(self) -> str:
+    def labeled_rule(self) -> str:
         """The rule that the check tests, after a label such as "Goal:"."""
-        if self.status.state is TaskState.UNLOADABLE or self.status.is_to_write:
+        if self.status.state is TaskState.UNLOADABLE or self.status.is_task_unstarted:
             return ""
         label = "Goal" if self.status.findings.exercise.kind == "tests" else "In the check"
         return f"{label}: {self.check.promise}"
@@ -159,13 +161,13 @@ class Report:
     # -- about a task that isn't started ------------------------------------------------------------------
 
     @property
-    def stub(self) -> SourceLine | None:
+    def stub_line(self) -> SourceLine | None:
         """The line of the unimplemented starter code at which the check stopped, or None.
 
         It's always None on a page with a scene, whose caption already names that line.
         """
         is_plain_stub = not self.check.trace and not self.check.how and not self.result.is_unloadable
-        return self.check.line if self.has_caption and self.status.is_to_write and is_plain_stub else None
+        return self.check.line if self.has_caption and self.status.is_task_unstarted and is_plain_stub else None
 
     @property
     def introduction(self) -> str:
@@ -174,13 +176,13 @@ class Report:
         return exercise.summary if self.check.task == 1 and exercise.task_by_task else ""
 
     @property
-    def to_do(self) -> str:
+    def to_do_message(self) -> str:
         """A sentence about what the learner still has to implement, or "" if the headline already says it."""
         reason = self.check.reason or f"Your code doesn't pass this check yet: {self.check.promise}"
         return "" if self._is_in_headline(reason) else reason
 
     @property
-    def can_be_a_slip(self) -> bool:
+    def suggests_second_run(self) -> bool:
         """Whether to suggest pressing Run again.
 
         A second run would treat the failure as a mistake rather than an unstarted task, and name its cause.
@@ -190,7 +192,7 @@ class Report:
     # -- about a failure ----------------------------------------------------------------------------------
 
     @property
-    def failure(self) -> str:
+    def failure_summary(self) -> str:
         """The description of the failure that the report shows in bold."""
         headline = self.explanation.headline
         if self.has_caption:
@@ -207,7 +209,7 @@ class Report:
     @property
     def details(self) -> str:
         """The description of the failure, or "" if the caption or the expected and actual values cover it."""
-        happened = what_happened(self.check)
+        happened = describe_check_failure(self.check)
         has_only_values = self.check.expected and not self.check.cause
         return "" if not self.has_caption or has_only_values or self._is_in_headline(happened) else happened
 
@@ -217,7 +219,7 @@ class Report:
 
         A line isn't blamed merely because it ran.
         """
-        if self.status.is_to_write:
+        if self.status.is_task_unstarted:
             return None if self.check.trace else self.check.line
         return None if self.explanation.has_proof else self.check.blamed_line
 
@@ -227,7 +229,7 @@ class Report:
 
         A crash that the check itself injects at that line is no evidence of a mistake there.
         """
-        faults = [index for index, step in enumerate(self.check.trace) if act_of(step).kind == ActKind.FAULT]
+        faults = [index for index, step in enumerate(self.check.trace) if get_act(step).kind == ActKind.FAULT]
         return self.check.here not in faults or self.check.how == How.CRASHED
 
     @property
@@ -236,16 +238,16 @@ class Report:
         if not self.check.expected:
             return False
         if self.has_caption:
-            return bool(self.check.cause) or not self._is_in_headline(what_happened(self.check))
+            return bool(self.check.cause) or not self._is_in_headline(describe_check_failure(self.check))
         return not self.explanation.states_values
 
     @property
-    def calls(self) -> list[tuple[str, bool]]:
+    def check_steps(self) -> list[tuple[str, bool]]:
         """The check's steps, each paired with whether it's the failing step.
 
         The list is empty if a race or a figure already shows the steps.
         """
-        if self.check.schedule or self.result.is_emptied or (self.figure and self.figure.shows_calls):
+        if self.check.schedule or self.result.is_code_missing or (self.figure and self.figure.shows_calls):
             return []
         failing = len(self.check.trace) - 1 if self.check.here is None else self.check.here
         return [(step, index == failing) for index, step in enumerate(self.check.trace)]
@@ -259,7 +261,7 @@ class Report:
         is_known = self.check.note != SEEN_AT_THE_END
         if not self.result.closer_look and (self.status.findings.checked or not is_known):
             return ""
-        return next((step for step, is_failing in self.calls if is_failing), "")
+        return next((step for step, is_failing in self.check_steps if is_failing), "")
 
     @property
     def ended_at(self) -> SourceLine | None:
@@ -267,7 +269,7 @@ class Report:
 
         That line is usually correct, so the report shows it only in the collapsed list of calls.
         """
-        return self.check.line if self.check.has_returned or self.check.has_rejected else None
+        return self.check.line if self.check.is_line_only_a_return or self.check.is_line_a_rejection else None
 
     @property
     def note(self) -> str:
@@ -277,23 +279,23 @@ class Report:
     @property
     def is_worth_another_try(self) -> bool:
         """Whether checking the same code again could give a different verdict."""
-        return self.status.findings.checked is not None and self.check.verdict in _WORTH_ANOTHER_TRY
+        return self.status.findings.checked is not None and self.check.verdict in _RETRYABLE_VERDICTS
 
     @property
     def hints(self) -> list[Hint]:
         """The hints for the diagnosed mistake, or else a hint about where to start the task."""
         result = self.result
-        if result.is_emptied:
+        if result.is_code_missing:
             return []
         if task := self.explanation.hinted_task:
-            return [Hint(f"Hint for task {task.number}", setback_hint(task))]
+            return [Hint(f"Hint for task {task.number}", describe_broken_task_hint(task))]
 
         texts = tuple(map(with_programs, self.explanation.hints))
         if not self._gives_hints or result.is_unloadable:
             return []
         if not texts and self.explanation.undos:  # part two's first task has broken part one
             return [Hint("Hint: the broken rule", self.check.note or self.check.promise)]
-        if not texts or self.status.is_to_write:
+        if not texts or self.status.is_task_unstarted:
             return [
                 Hint(
                     "Hint: where to start", self.status.findings.exercise.tasks[self.check.task - 1].first_step
@@ -305,23 +307,23 @@ class Report:
         return hints
 
     @property
-    def shows_edit(self) -> bool:
+    def shows_changed_lines(self) -> bool:
         """Whether to list the lines that have changed since an earlier pass."""
-        return bool(self.explanation.since) and not self.status.is_to_write
+        return bool(self.explanation.since) and not self.status.is_task_unstarted
 
     @property
-    def unfolds_edit(self) -> bool:
+    def unfolds_changed_lines(self) -> bool:
         """Whether the first list of changed lines starts out expanded.
 
         New lines are suspect only if the edit has broken a task that passed earlier.
         """
-        is_short = len(self.explanation.edit.lists[0].lines) <= MAX_UNFOLDED_LINES
+        is_short = len(self.explanation.edit.labeled_line_lists[0].lines) <= MAX_UNFOLDED_LINES
         return bool(self.result.setback_in) and not self.explanation.undos and is_short
 
     @property
-    def debugging(self) -> str:
+    def debugging_advice(self) -> str:
         """Advice on how to debug the failure, or "" if the last hint includes it or the task isn't started."""
-        return "" if self.status.is_to_write or self.explanation.hints else self.explanation.debugging
+        return "" if self.status.is_task_unstarted or self.explanation.hints else self.explanation.debugging
 
     @property
     def _gives_hints(self) -> bool:
@@ -329,4 +331,4 @@ class Report:
         return checked is not None and checked.hints
 
     def _is_in_headline(self, text: str) -> bool:
-        return text == self.headline and len(text) <= LONGEST_HEADLINE
+        return text == self.headline and len(text) <= MAX_HEADLINE_CHARS

@@ -5,11 +5,11 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import cached_property
 
-from exercises.grader.checking import Checked
+from exercises.grader.checking import CheckedAnswer
 from exercises.grader.judging.catalogue import Exercise, Task
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.records import CheckResult, Verdict
-from exercises.grader.judging.runner import REFUTING
+from exercises.grader.judging.runner import FAILING_VERDICTS
 
 
 class TaskState(StrEnum):
@@ -37,10 +37,10 @@ class Findings:
 
     exercise: Exercise
     results: Mapping[str, CheckResult] = field(default_factory=dict)
-    checked: Checked | None = None
+    checked: CheckedAnswer | None = None
     early_results: Mapping[str, CheckResult] = field(default_factory=dict)
 
-    def verdict_of(self, check: Check) -> Verdict | None:
+    def find_verdict(self, check: Check) -> Verdict | None:
         """Return a check's verdict; None if it hasn't ended."""
         result = self.results.get(check.name)
         return result.verdict if result else None
@@ -51,18 +51,18 @@ class Findings:
         return {name: result for name, result in self.results.items() if result.is_undecided_race}
 
     @cached_property
-    def open_tasks(self) -> set[int]:
+    def unpassed_tasks(self) -> set[int]:
         """The numbers of the tasks that have a check that hasn't passed so far.
 
         A race check that this browser couldn't decide doesn't count.
         """
         checks = [check for check in self.exercise.checks if check.name not in self.undecided_races]
-        return {check.task for check in checks if self.verdict_of(check) is not Verdict.PASS}
+        return {check.task for check in checks if self.find_verdict(check) is not Verdict.PASS}
 
     @property
     def undecided_tasks(self) -> set[int]:
         """The numbers of the tasks that pass, except for race checks that this browser couldn't decide."""
-        return {race.task for race in self.undecided_races.values()} - self.open_tasks
+        return {race.task for race in self.undecided_races.values()} - self.unpassed_tasks
 
     @property
     def warnings(self) -> list[str]:
@@ -75,18 +75,18 @@ class Findings:
         result = self.checked.result if self.checked else None
         return result.open_task if result and result.setback_in else 0
 
-    def passes_now(self, task: int) -> bool:
+    def is_task_passing(self, task: int) -> bool:
         """Return whether a task's checks pass in this version.
 
         If the exercise goes task by task, the earlier tasks' checks must pass too.
         """
         if self.exercise.task_by_task:
-            return all(task < number for number in self.open_tasks)
-        return task not in self.open_tasks
+            return all(task < number for number in self.unpassed_tasks)
+        return task not in self.unpassed_tasks
 
-    def holds_up(self, task: int) -> bool:
+    def has_failure_up_to_task(self, task: int) -> bool:
         """Return whether the checks have ended, and this task or an earlier one doesn't pass."""
-        return self.checked is not None and any(number <= task for number in self.open_tasks)
+        return self.checked is not None and any(number <= task for number in self.unpassed_tasks)
 
     @property
     def all_results(self) -> list[CheckResult]:
@@ -118,10 +118,10 @@ class TaskStatus:
             is_undecided = self.task.number in self.findings.undecided_tasks
             return TaskState.UNDECIDED if is_undecided else TaskState.PASSED
         if checked is None:
-            return TaskState.DIAGNOSING if self.failed else TaskState.CHECKING
-        if checked.result.is_unloadable or checked.result.is_emptied:
+            return TaskState.DIAGNOSING if self.reported_failure else TaskState.CHECKING
+        if checked.result.is_unloadable or checked.result.is_code_missing:
             return TaskState.UNLOADABLE
-        if self.failed and (self.failed.task < self.task.number or self.is_earlier):
+        if self.reported_failure and (self.reported_failure.task < self.task.number or self.is_earlier):
             return TaskState.SETBACK if checked.result.setback_in else TaskState.BLOCKED
         return TaskState.FAILING
 
@@ -131,11 +131,11 @@ class TaskStatus:
 
         This includes an undecided task, which no text may describe as passed.
         """
-        open_tasks = self.findings.open_tasks
+        open_tasks = self.findings.unpassed_tasks
         return not open_tasks or (self.findings.exercise.task_by_task and self.task.number < min(open_tasks))
 
     @property
-    def failed(self) -> CheckResult | None:
+    def reported_failure(self) -> CheckResult | None:
         """The result of the check that the learner should fix first, or None.
 
         While the checks run, this is the first failure so far.
@@ -145,26 +145,26 @@ class TaskStatus:
         if self.findings.checked:
             return self.findings.checked.result.reported_check
 
-        failures = [result for result in self.findings.all_results if result.verdict in REFUTING]
+        failures = [result for result in self.findings.all_results if result.verdict in FAILING_VERDICTS]
         if self.findings.exercise.task_by_task:
             failures = [result for result in failures if result.task <= self.task.number]
         return min(failures, key=lambda result: result.task, default=None)
 
     @property
-    def is_to_write(self) -> bool:
+    def is_task_unstarted(self) -> bool:
         """Whether the learner hasn't started the first unpassed task, so that its failures aren't mistakes."""
         checked = self.findings.checked
         return checked is not None and checked.progress.of(checked.exercise.id).verdict == Verdict.NOT_ATTEMPTED
 
     @property
-    def following(self) -> Task | None:
+    def next_task(self) -> Task | None:
         """The task on the next page; None if this page is the last."""
         exercise = self.findings.exercise
         later = [task for task in exercise.tasks if task.number > self.task.number]
         return later[0] if later and exercise.task_by_task else None
 
     @property
-    def own_checks(self) -> list[Check]:
+    def page_checks(self) -> list[Check]:
         """The checks that belong to this page."""
         exercise = self.findings.exercise
         return [
@@ -174,10 +174,10 @@ class TaskStatus:
     @property
     def passed_checks(self) -> list[Check]:
         """This page's checks that have passed."""
-        return [check for check in self.own_checks if self.findings.verdict_of(check) is Verdict.PASS]
+        return [check for check in self.page_checks if self.findings.find_verdict(check) is Verdict.PASS]
 
     @property
-    def why_undecided(self) -> str:
+    def undecided_reason(self) -> str:
         """The reason why this browser couldn't decide the task's race checks, or "" if the task is decided."""
         if self.state is not TaskState.UNDECIDED:
             return ""

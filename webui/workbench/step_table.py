@@ -16,26 +16,26 @@ from exercises.grader.judging.acts import Act, ActKind
 from exercises.grader.judging.records import CheckResult
 
 RowMark = Literal["", "ghost", "dead"]  # a CSS class
-FAULT: RowMark = "ghost"  # a fault, a wait or a thread switch
-DAMAGE: RowMark = "dead"  # the step at which the check failed
-MOST_LINES = 21
+FAULT_MARK: RowMark = "ghost"  # a fault, a wait or a thread switch
+DAMAGE_MARK: RowMark = "dead"  # the step at which the check failed
+MAX_TABLE_LINES = 21
 # The columns' widths on a laptop's screen.
-FIRST_COLUMN = 82
-OTHER_COLUMNS = 56
-LONGEST_RESULT = 60
-LONGEST_CALL = 120
+FIRST_COLUMN_CHARS = 82
+OTHER_COLUMN_CHARS = 56
+MAX_RESULT_CHARS = 60
+MAX_CALL_CHARS = 120
 
 # A long statement is abbreviated in this order, until it fits. Its conditions and locking clause always stay.
 _NO_CLAUSE = r"(?:(?!\b(?:SELECT|FROM|WHERE|FOR)\b).)"
-_CUTS = (
+_SQL_ABBREVIATIONS = (
     (r"\bRETURNING [\w\s,.*]{12,}", "RETURNING …"),
     (rf"\bSELECT {_NO_CLAUSE}{{16,}} FROM\b", "SELECT … FROM"),
     (r"\b(INTO \w+) ?\([\w\s,]+\)", r"\1 …"),
 )
-_CUT_IN_A_RACE = (rf"\b(SET [^,()]+),{_NO_CLAUSE}+ (WHERE|FROM)\b", r"\1, … \2")
+_RACE_SQL_ABBREVIATION = (rf"\b(SET [^,()]+),{_NO_CLAUSE}+ (WHERE|FROM)\b", r"\1, … \2")
 
 
-class Weight(IntEnum):
+class StepImportance(IntEnum):
     """How much a step helps to explain the result.
 
     The least important steps are folded first.
@@ -48,7 +48,7 @@ class Weight(IntEnum):
 
 
 @dataclass(frozen=True)
-class Turn:
+class StepRow:
     """One row of the step table.
 
     A click shows its `details`, which are the whole SQL statement, or the statements of a call.
@@ -62,14 +62,14 @@ class Turn:
     line: int = 0  # in the learner's file
     is_after_gap: bool = False
     details: tuple[str, ...] = ()
-    weight: Weight = Weight.ROUTINE
+    weight: StepImportance = StepImportance.ROUTINE
     takes: int | None = None  # the number of the job that the worker takes in this step
 
 
-class Stretch(NamedTuple):
+class RowGroup(NamedTuple):
     """Consecutive rows that are all shown, or all folded."""
 
-    turns: list[Turn]
+    turns: list[StepRow]
     is_folded: bool = False
 
     @property
@@ -82,22 +82,22 @@ class StepTable(NamedTuple):
     """A table of steps. Without workers, it's a plain list."""
 
     workers: Sequence[str]
-    stretches: list[Stretch]
+    stretches: list[RowGroup]
     title: str = "Worker"
 
 
-def failing_step(check: CheckResult) -> int:
+def get_failing_step_index(check: CheckResult) -> int:
     """Return the index of the step at which a check has failed."""
     return len(check.rows or check.trace) - 1 if check.here is None else check.here
 
 
-def turns_of(acts: Sequence[Act], damage: int | None, deciding: Collection[int] = ()) -> list[Turn]:
+def build_step_rows(acts: Sequence[Act], damage: int | None, deciding: Collection[int] = ()) -> list[StepRow]:
     """Return the table rows for a run's recorded steps.
 
     `damage` is the index in `acts` of the failing step. `deciding` has the indexes of the steps that decided
     the result.
     """
-    opened = _calls_to_open(acts, damage)
+    opened = _choose_calls_to_expand(acts, damage)
     rivals = [index for index, act in enumerate(acts) if act.kind == ActKind.BEGIN][1:]
     # Two more steps are decisive: the interrupted worker's last statement, and the other worker's first rows.
     deciding = list(deciding)
@@ -107,15 +107,18 @@ def turns_of(acts: Sequence[Act], damage: int | None, deciding: Collection[int] 
 
     turns = []
     for index, act in enumerate(acts):
-        turns += [_turn(part, is_race=bool(rivals)) for part in (act.opened() if index in opened else [act])]
+        turns += [
+            _build_step_row(part, is_race=bool(rivals))
+            for part in (act.expand_statements() if index in opened else [act])
+        ]
         if index in deciding:
-            turns[-1] = replace(turns[-1], weight=Weight.DECIDING)
+            turns[-1] = replace(turns[-1], weight=StepImportance.DECIDING)
         if index == damage:
-            turns[-1] = replace(turns[-1], mark=DAMAGE)
+            turns[-1] = replace(turns[-1], mark=DAMAGE_MARK)
     return turns
 
 
-def _calls_to_open(acts: Sequence[Act], damage: int | None) -> set[int]:
+def _choose_calls_to_expand(acts: Sequence[Act], damage: int | None) -> set[int]:
     """Return the indexes of the calls whose SQL statements each get a row.
 
     If the run has an interrupted call, return none, because that call's statements already have rows.
@@ -134,24 +137,24 @@ def _calls_to_open(acts: Sequence[Act], damage: int | None) -> set[int]:
     return {*opened, *(calls[-1:] if opened else calls[-2:])}
 
 
-def _turn(act: Act, *, is_race: bool) -> Turn:
+def _build_step_row(act: Act, *, is_race: bool) -> StepRow:
     is_sql = act.kind == ActKind.SQL or bool(act.in_full)
-    text = short_sql(act.what, is_race=is_race) if is_sql else _cut(act.what, LONGEST_CALL)
-    result = _cut(act.result, LONGEST_RESULT)
-    details = [_in_one_line(part) for part in act.inside]
+    text = shorten_sql(act.what, is_race=is_race) if is_sql else _truncate(act.what, MAX_CALL_CHARS)
+    result = _truncate(act.result, MAX_RESULT_CHARS)
+    details = [_format_act_with_result(part) for part in act.inside]
     if (text, result) != (act.what, act.result):
-        details.append(_in_one_line(act))
+        details.append(_format_act_with_result(act))
     if act.in_full and "?" in text:
         details = [act.in_full]
 
-    weight = Weight.FINDS_ROWS if act.rows else Weight.USEFUL
+    weight = StepImportance.FINDS_ROWS if act.rows else StepImportance.USEFUL
     if act.kind in {ActKind.BEGIN, ActKind.END, ActKind.TIME, ActKind.ROLLBACK, ActKind.NOTE}:
-        weight = Weight.DECIDING
-    return Turn(
+        weight = StepImportance.DECIDING
+    return StepRow(
         "" if act.kind == ActKind.END else text,
         act.who,
         result,
-        mark=FAULT if act.kind in {ActKind.FAULT, ActKind.WAIT} else "",
+        mark=FAULT_MARK if act.kind in {ActKind.FAULT, ActKind.WAIT} else "",
         is_code=is_sql or act.kind == ActKind.CODE,
         details=tuple(details),
         weight=weight,
@@ -159,47 +162,49 @@ def _turn(act: Act, *, is_race: bool) -> Turn:
     )
 
 
-def _in_one_line(act: Act) -> str:
+def _format_act_with_result(act: Act) -> str:
     return f"{act.what} → {act.result}" if act.result else act.what
 
 
-def _cut(text: str, max_chars: int) -> str:
+def _truncate(text: str, max_chars: int) -> str:
     return text if len(text) <= max_chars else f"{text[: max_chars - 1]}…"
 
 
-def short_sql(statement: str, *, is_race: bool = False) -> str:
+def shorten_sql(statement: str, *, is_race: bool = False) -> str:
     """Shorten a long SQL statement by leaving out its lists of columns.
 
     With `is_race`, the SET clause is shortened too, because it matters less in a race.
 
-    >>> short_sql("SELECT number, type, payload FROM jobs WHERE status = 'PENDING' FOR UPDATE")
+    >>> shorten_sql("SELECT number, type, payload FROM jobs WHERE status = 'PENDING' FOR UPDATE")
     "SELECT … FROM jobs WHERE status = 'PENDING' FOR UPDATE"
     """
-    for pattern, replacement in (*_CUTS, _CUT_IN_A_RACE) if is_race else _CUTS:
-        if len(statement) > OTHER_COLUMNS:
+    for pattern, replacement in (
+        (*_SQL_ABBREVIATIONS, _RACE_SQL_ABBREVIATION) if is_race else _SQL_ABBREVIATIONS
+    ):
+        if len(statement) > OTHER_COLUMN_CHARS:
             statement = re.sub(pattern, replacement, statement, flags=re.IGNORECASE)
     return statement
 
 
-def step_table(turns: list[Turn], max_lines: int = MOST_LINES) -> StepTable:
+def build_step_table(turns: list[StepRow], max_lines: int = MAX_TABLE_LINES) -> StepTable:
     """Return a table of these rows, folded until it's about `max_lines` lines high.
 
     A marked row is never folded.
     """
-    workers = Stretch(turns).workers
+    workers = RowGroup(turns).workers
     marked = [index for index, turn in enumerate(turns) if turn.mark]
-    heights = [_height(turn, workers) for turn in turns]
-    claim_indexes = _takes(turns)
+    heights = [_count_row_lines(turn, workers) for turn in turns]
+    claim_indexes = _list_claim_row_indexes(turns)
     marked_jobs = {turns[claim_indexes[index]].takes for index in marked}
     if workers:
         max_lines -= 1  # for their names
 
-    def importance(index: int) -> tuple[int, bool, int]:
+    def rank_row(index: int) -> tuple[int, bool, int]:
         job = turns[claim_indexes[index]].takes
         distance = min(abs(index - other) for other in marked or [0, len(turns)])
         return turns[index].weight, job is None or job in marked_jobs, -distance
 
-    def runs(shown: set[int]) -> list[tuple[list[int], bool]]:
+    def group_rows(shown: set[int]) -> list[tuple[list[int], bool]]:
         """Return each group of consecutive row indexes, with whether the group is folded."""
         groups = []
         for is_shown, group in groupby(range(len(turns)), key=lambda index: index in shown):
@@ -209,18 +214,20 @@ def step_table(turns: list[Turn], max_lines: int = MOST_LINES) -> StepTable:
             groups.append((run, not is_shown and (saves_room or lacks_its_job)))
         return groups
 
-    def height(shown: set[int]) -> int:
-        return sum(1 if is_folded else sum(heights[index] for index in run) for run, is_folded in runs(shown))
+    def count_table_lines(shown: set[int]) -> int:
+        return sum(
+            1 if is_folded else sum(heights[index] for index in run) for run, is_folded in group_rows(shown)
+        )
 
     shown = {*marked, *(claim_indexes[index] for index in marked)}
-    for index in sorted(range(len(turns)), key=importance, reverse=True)[: 3 * max_lines]:
-        if height(shown | {index, claim_indexes[index]}) <= max_lines:
+    for index in sorted(range(len(turns)), key=rank_row, reverse=True)[: 3 * max_lines]:
+        if count_table_lines(shown | {index, claim_indexes[index]}) <= max_lines:
             shown |= {index, claim_indexes[index]}
-    stretches = [Stretch([turns[index] for index in run], is_folded) for run, is_folded in runs(shown)]
+    stretches = [RowGroup([turns[index] for index in run], is_folded) for run, is_folded in group_rows(shown)]
     return StepTable(workers, stretches)
 
 
-def _takes(turns: list[Turn]) -> list[int]:
+def _list_claim_row_indexes(turns: list[StepRow]) -> list[int]:
     """Return, for each row, the index of the row in which its worker took its current job.
 
     If there is no such row, use the row's own index. A step that is shown without that row would seem to belong
@@ -235,6 +242,6 @@ def _takes(turns: list[Turn]) -> list[int]:
     return takes
 
 
-def _height(turn: Turn, workers: list[str]) -> int:
-    width = OTHER_COLUMNS if turn.who in workers[1:] else FIRST_COLUMN
+def _count_row_lines(turn: StepRow, workers: list[str]) -> int:
+    width = OTHER_COLUMN_CHARS if turn.who in workers[1:] else FIRST_COLUMN_CHARS
     return math.ceil(len(f"{turn.text} → {turn.result}") / width)

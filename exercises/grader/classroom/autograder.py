@@ -17,27 +17,27 @@ from importlib.metadata import distribution
 from pathlib import Path
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.downloads.download import files_below
-from exercises.grader.classroom.formats.autograders import gradescope
-from exercises.grader.classroom.gradebooks.results import Results, file_names
-from exercises.grader.classroom.grading.assigned_tasks import task_numbers, with_tasks
-from exercises.grader.classroom.grading.class_run import Run
+from exercises.grader.classroom.downloads.download import read_download
+from exercises.grader.classroom.formats.autograders import format_gradescope_json
+from exercises.grader.classroom.gradebooks.results import ResultsFolder, assign_file_names
+from exercises.grader.classroom.grading.assigned_tasks import narrow_to_tasks, parse_task_numbers
+from exercises.grader.classroom.grading.class_run import ClassRun
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
 from exercises.grader.classroom.owners.learners import Learner
-from exercises.grader.classroom.owners.submissions import sort_out
+from exercises.grader.classroom.owners.submissions import sort_download
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue
 from exercises.grader.process.interpreter import PACKAGE_ROOT
 from exercises.grader.process.workspace import working_folder
 
 SCRIPTS = Path(__file__).parent / "gradescope"
 PACKAGES = ("jobqueue", "exercises", "webui", "notebooks")
-ASSIGNED = "assigned.txt"  # in the zip file: the exercises' ids
-TASKS = "tasks.txt"  # in the zip file, with --tasks: the numbers of the one exercise's tasks
-OWN = "own_exercises"  # in the zip file: the teacher's own exercises
+ASSIGNED_FILE = "assigned.txt"  # in the zip file: the exercises' ids
+TASKS_FILE = "tasks.txt"  # in the zip file, with --tasks: the numbers of the one exercise's tasks
+OWN_EXERCISES_FOLDER = "own_exercises"  # in the zip file: the teacher's own exercises
 LEARNER = "learner"
 EXECUTABLE_FILE = 0o100755
 PLAIN_FILE = 0o100644
-WHEEL = "Wheel-Version: 1.0\nGenerator: jobkit\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
+WHEEL_METADATA = "Wheel-Version: 1.0\nGenerator: jobkit\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
 
 
 def write_autograder(exercises: Sequence[Exercise], path: Path, *, replace: bool = False) -> None:
@@ -49,27 +49,30 @@ def write_autograder(exercises: Sequence[Exercise], path: Path, *, replace: bool
     """
     # A checkout on Windows can have other line ends, which bash doesn't accept.
     files = {script.name: script.read_bytes().replace(b"\r\n", b"\n") for script in SCRIPTS.iterdir()}
-    files |= _wheel()
-    files[ASSIGNED] = "".join(f"{exercise.id}\n" for exercise in exercises).encode()
+    files |= _build_wheel()
+    files[ASSIGNED_FILE] = "".join(f"{exercise.id}\n" for exercise in exercises).encode()
     if tasks := exercises[0].only_tasks:
-        files[TASKS] = ",".join(map(str, tasks)).encode()
+        files[TASKS_FILE] = ",".join(map(str, tasks)).encode()
     if any(exercise.server for exercise in exercises):
         files["requirements.txt"] = b"psycopg[binary]\npixeltable-pgserver\n"
     for exercise in exercises:
-        if exercise.is_own:
-            files |= {f"{OWN}/{name}": content for name, content in _files_in(exercise.folder)}
+        if exercise.is_teacher_made:
+            files |= {
+                f"{OWN_EXERCISES_FOLDER}/{name}": content
+                for name, content in _read_folder_files(exercise.folder)
+            }
 
     path.parent.mkdir(parents=True, exist_ok=True)
     try:
         with path.open("wb" if replace else "xb") as file:
-            file.write(_zipped(files))
+            file.write(_build_zip(files))
     except FileExistsError:
         raise ExerciseError(
             f"{path} already exists. Choose a different path with --out, or use --replace."
         ) from None
 
 
-def _wheel() -> dict[str, bytes]:
+def _build_wheel() -> dict[str, bytes]:
     """Build a wheel of the installed kit, and return its content by its file name.
 
     The wheel is packed by hand, because an installed kit has no build tools.
@@ -78,22 +81,24 @@ def _wheel() -> dict[str, bytes]:
     stem = f"jobkit-{installed.version}"
     files: dict[str, bytes] = {}
     for package in PACKAGES:
-        files.update(_files_in(PACKAGE_ROOT / package))
+        files.update(_read_folder_files(PACKAGE_ROOT / package))
 
     for name in ("METADATA", "entry_points.txt", "licenses/LICENSE"):
         files[f"{stem}.dist-info/{name}"] = (installed.read_text(name) or "").encode()
-    files[f"{stem}.dist-info/WHEEL"] = WHEEL.encode()
+    files[f"{stem}.dist-info/WHEEL"] = WHEEL_METADATA.encode()
     # A wheel's RECORD lists each file with its hash and size, and itself without them.
-    record = "".join(f"{name},sha256={_digest(content)},{len(content)}\n" for name, content in files.items())
+    record = "".join(
+        f"{name},sha256={_hash_for_wheel_record(content)},{len(content)}\n" for name, content in files.items()
+    )
     files[f"{stem}.dist-info/RECORD"] = f"{record}{stem}.dist-info/RECORD,,\n".encode()
-    return {f"{stem}-py3-none-any.whl": _zipped(files)}
+    return {f"{stem}-py3-none-any.whl": _build_zip(files)}
 
 
-def _digest(content: bytes) -> str:
+def _hash_for_wheel_record(content: bytes) -> str:
     return base64.urlsafe_b64encode(hashlib.sha256(content).digest()).rstrip(b"=").decode()
 
 
-def _files_in(folder: Path) -> Iterator[tuple[str, bytes]]:
+def _read_folder_files(folder: Path) -> Iterator[tuple[str, bytes]]:
     """Yield the path and content of each file in a folder, except hidden files and caches.
 
     Each path starts with the folder's own name.
@@ -104,7 +109,7 @@ def _files_in(folder: Path) -> Iterator[tuple[str, bytes]]:
             yield name.as_posix(), path.read_bytes()
 
 
-def _zipped(files: Mapping[str, bytes]) -> bytes:
+def _build_zip(files: Mapping[str, bytes]) -> bytes:
     content = io.BytesIO()
     with zipfile.ZipFile(content, "w") as archive:
         for name, data in files.items():
@@ -116,29 +121,33 @@ def _zipped(files: Mapping[str, bytes]) -> bytes:
     return content.getvalue()
 
 
-def results_for(root: Path) -> str:
+def grade_submission(root: Path) -> str:
     """Grade the submission in Gradescope's folder layout, and return the text of results.json."""
     source = root / "source"
-    assigned = (source / ASSIGNED).read_text(encoding="utf-8").split()
+    assigned = (source / ASSIGNED_FILE).read_text(encoding="utf-8").split()
     exercises = {exercise.id: exercise for exercise in catalogue(EXERCISES)}
-    if (source / OWN).is_dir():
-        exercises |= {exercise.id: exercise for exercise in catalogue(source / OWN)}
-    if (source / TASKS).exists():
-        tasks = task_numbers((source / TASKS).read_text(encoding="utf-8"))
-        exercises[assigned[0]] = with_tasks(exercises[assigned[0]], tasks)
+    if (source / OWN_EXERCISES_FOLDER).is_dir():
+        exercises |= {exercise.id: exercise for exercise in catalogue(source / OWN_EXERCISES_FOLDER)}
+    if (source / TASKS_FILE).exists():
+        tasks = parse_task_numbers((source / TASKS_FILE).read_text(encoding="utf-8"))
+        exercises[assigned[0]] = narrow_to_tasks(exercises[assigned[0]], tasks)
 
     try:
-        download = sort_out(files_below(root / "submission"), list(exercises.values()), LEARNER, only=assigned)
+        download = sort_download(
+            read_download(root / "submission"), list(exercises.values()), LEARNER, only=assigned
+        )
     except ExerciseError as problem:
         expected = ", ".join(f"{name}.py" for name in assigned)
         return json.dumps({"score": 0, "output": f"Not graded: {problem} Hand in only {expected}."})
 
     download.learners.setdefault(LEARNER, Learner(LEARNER))  # an empty submission needs a record too
     with working_folder() as scratch:
-        run = Run(download, exercises, Results(scratch, file_names([LEARNER]), formats=()))
+        run = ClassRun(download, exercises, ResultsFolder(scratch, assign_file_names([LEARNER]), formats=()))
         run.go(WorkerPool(exercises), at_once=1, on_graded=lambda _: None)
-    return gradescope(run.records[0])
+    return format_gradescope_json(run.records[0])
 
 
 if __name__ == "__main__":
-    Path(sys.argv[1], "results", "results.json").write_text(results_for(Path(sys.argv[1])), encoding="utf-8")
+    Path(sys.argv[1], "results", "results.json").write_text(
+        grade_submission(Path(sys.argv[1])), encoding="utf-8"
+    )

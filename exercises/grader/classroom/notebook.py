@@ -17,21 +17,23 @@ from typing import Any
 
 from exercises.cell_starter import for_a_cell
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.answer_code.answer_cells import newest_answer
+from exercises.grader.classroom.answer_code.answer_cells import find_newest_answer
 from exercises.grader.classroom.answer_code.cells import CellKind
-from exercises.grader.classroom.answer_code.required_code import what_to_define
+from exercises.grader.classroom.answer_code.required_code import describe_required_code
 from exercises.grader.judging import runner
-from exercises.grader.judging.catalogue import Exercise, find, patient
+from exercises.grader.judging.catalogue import Exercise, find, scale_time_limits
 from exercises.grader.reports import report
 
-HOLE = re.compile(r"^([ \t]*)raise NotImplementedError\(.*\)$", re.MULTILINE)
-PATIENCE = 4  # the time limit is this many times that of `jobkit check`, since nbgrader never tries again
-HOW = """\
+STUB_LINE = re.compile(r"^([ \t]*)raise NotImplementedError\(.*\)$", re.MULTILINE)
+TIME_LIMIT_FACTOR = (
+    4  # the time limit is this many times that of `jobkit check`, since nbgrader never tries again
+)
+INSTRUCTIONS = """\
 Write all of your code in the next cell, including the imports, and run that cell. Then run the last cell, which
 checks your code in a new process. jobkit must be installed where this notebook's kernel runs. You can add cells
 to try things out, but they aren't graded. Wherever a task says `jobkit check`, run the last cell instead."""
 
-TEST = """\
+TEST_CELL = """\
 try:
     from exercises.grader.classroom.notebook import points
 except ImportError:
@@ -40,7 +42,7 @@ except ImportError:
 points("{short}")"""
 
 
-def notebook(exercise: Exercise, *, source: bool = False) -> dict[str, Any]:
+def build_notebook(exercise: Exercise, *, source: bool = False) -> dict[str, Any]:
     """Return an exercise's nbgrader notebook, as a dictionary to save as JSON.
 
     With `source`, nbgrader's solution marks surround each stub, for `nbgrader generate_assignment`. Without
@@ -48,10 +50,12 @@ def notebook(exercise: Exercise, *, source: bool = False) -> dict[str, Any]:
     """
     starter = for_a_cell(exercise.text("starter.py"), "the last cell").rstrip("\n")
     cells = [
-        _cell("task", exercise.text("task.md").rstrip("\n"), "markdown", locked=True),
-        _cell("how", HOW, "markdown", locked=True),
-        _cell("answer", with_marks(starter) if source else starter, "code", solution=True),
-        _cell("points", TEST.format(short=exercise.short), "code", locked=True, points=exercise.points),
+        _build_cell("task", exercise.text("task.md").rstrip("\n"), "markdown", locked=True),
+        _build_cell("how", INSTRUCTIONS, "markdown", locked=True),
+        _build_cell("answer", add_solution_marks(starter) if source else starter, "code", solution=True),
+        _build_cell(
+            "points", TEST_CELL.format(short=exercise.short), "code", locked=True, points=exercise.points
+        ),
     ]
     for cell in cells:
         cell["metadata"]["nbgrader"]["grade_id"] = f"{exercise.id}_{cell['id']}"
@@ -60,16 +64,16 @@ def notebook(exercise: Exercise, *, source: bool = False) -> dict[str, Any]:
     return {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}
 
 
-def with_marks(starter: str) -> str:
+def add_solution_marks(starter: str) -> str:
     r"""Put nbgrader's BEGIN and END SOLUTION comments around each `raise NotImplementedError`.
 
-    >>> print(with_marks("def f():\n    raise NotImplementedError('f')"))
+    >>> print(add_solution_marks("def f():\n    raise NotImplementedError('f')"))
     def f():
         ### BEGIN SOLUTION
         raise NotImplementedError('f')
         ### END SOLUTION
     """
-    return HOLE.sub(r"\1### BEGIN SOLUTION\n\g<0>\n\1### END SOLUTION", starter)
+    return STUB_LINE.sub(r"\1### BEGIN SOLUTION\n\g<0>\n\1### END SOLUTION", starter)
 
 
 def write_notebook(exercise: Exercise, path: Path, *, source: bool = False, replace: bool = False) -> None:
@@ -84,7 +88,7 @@ def write_notebook(exercise: Exercise, path: Path, *, source: bool = False, repl
             f"{path} is a folder. Give a file name instead, such as {path / exercise.short}.ipynb."
         )
     path.parent.mkdir(parents=True, exist_ok=True)
-    text = json.dumps(notebook(exercise, source=source), indent=1, ensure_ascii=False) + "\n"
+    text = json.dumps(build_notebook(exercise, source=source), indent=1, ensure_ascii=False) + "\n"
     try:
         with path.open("w" if replace else "x", encoding="utf-8", newline="\n") as file:
             file.write(text)
@@ -92,7 +96,7 @@ def write_notebook(exercise: Exercise, path: Path, *, source: bool = False, repl
         raise ExerciseError(f"{path} already exists. Choose a different name, or use --replace.") from None
 
 
-def _cell(
+def _build_cell(
     name: str,
     text: str,
     kind: CellKind,
@@ -134,17 +138,22 @@ def points(name: str, cells: Sequence[str] | None = None) -> int:
         cells: The texts of the cells that were run, oldest first; by default those of this notebook.
     """
     exercise = find(name)
-    answer = newest_answer(exercise, _cells_run() if cells is None else cells)
+    answer = find_newest_answer(exercise, _list_executed_cells() if cells is None else cells)
     if answer is None:
-        print(f"No cell that was run defines {what_to_define(exercise)}. Run the cell with your answer first.")
+        print(
+            f"No cell that was run defines {describe_required_code(exercise)}. "
+            "Run the cell with your answer first."
+        )
         return 0
-    result = runner.run(patient(exercise, PATIENCE), answer.encode(), Path(f"{exercise.id}.py"))
-    for line in report.lines(result, exercise, commands=False):
+    result = runner.run(
+        scale_time_limits(exercise, TIME_LIMIT_FACTOR), answer.encode(), Path(f"{exercise.id}.py")
+    )
+    for line in report.build_report(result, exercise, commands=False):
         print(line.text)
     return result.points
 
 
-def _cells_run() -> list[str]:
+def _list_executed_cells() -> list[str]:
     """Return the text of each cell that this kernel has run, oldest first, including those that failed."""
     shell: Any = getattr(builtins, "get_ipython", lambda: None)()
     return list(shell.history_manager.input_hist_raw) if shell is not None else []

@@ -5,10 +5,10 @@ import ast
 from exercises.grader.judging.syntax import parse
 
 
-def first_breakpoint(source: str) -> int | None:
+def find_first_breakpoint(source: str) -> int | None:
     r"""Return the number of the first line that calls `breakpoint` or `set_trace`, or None.
 
-    >>> first_breakpoint("# breakpoint()\nimport pdb; pdb.set_trace()")
+    >>> find_first_breakpoint("# breakpoint()\nimport pdb; pdb.set_trace()")
     2
     """
     try:
@@ -16,11 +16,12 @@ def first_breakpoint(source: str) -> int | None:
     except (SyntaxError, ValueError, RecursionError, MemoryError):
         return None
     return min(
-        (node.lineno for node in ast.walk(tree) if isinstance(node, ast.Call) and _stops(node)), default=None
+        (node.lineno for node in ast.walk(tree) if isinstance(node, ast.Call) and _is_breakpoint_call(node)),
+        default=None,
     )
 
 
-def _stops(call: ast.Call) -> bool:
+def _is_breakpoint_call(call: ast.Call) -> bool:
     match call.func:
         case ast.Name("breakpoint" | "set_trace") | ast.Attribute(attr="set_trace"):
             return True

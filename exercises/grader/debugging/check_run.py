@@ -1,14 +1,14 @@
 """Runs one check without the grader's runner, and so without its limits and its points.
 
-A check sends commands to the answer. `run_check` describes each command as a `Step`, and lets its caller carry
-it out: dry_run.py only records the steps, and debug_run.py stops in one of them.
+A check sends commands to the answer. `run_check` describes each command as a `CheckStep`, and lets its caller
+carry it out: dry_run.py only records the steps, and debug_run.py stops in one of them.
 """
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from exercises.grader.debugging.plan import CannotDebugError, Message, Step
+from exercises.grader.debugging.plan import CannotDebugError, CheckStep, Message
 from exercises.grader.judging.case import Broken, Case, Hole, Stop, Undecided
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult
@@ -37,7 +37,7 @@ def run_check(
     answer: AnswerCode,
     result: CheckResult,
     load_command: Message,
-    carry_out: Callable[[Message, Step], Message],
+    carry_out: Callable[[Message, CheckStep], Message],
 ) -> str:
     """Rerun the check that gave this result, and return a sentence that says how it ended.
 
@@ -52,12 +52,12 @@ def run_check(
     """
     kits_handles: set[str] = set()
 
-    def ask(command: Message, _serve: object = None, /) -> Message:
+    def send_command(command: Message, _serve: object = None, /) -> Message:
         if command["do"] == "meet":  # a command for the race finder
-            raise CannotDebugError(_why_not_with_threads(answer.exercise, result))
+            raise CannotDebugError(_describe_thread_limitation(answer.exercise, result))
         if command.get("from_library"):
             kits_handles.add(command["handle"])
-        step = _step_for(command, case.trace)
+        step = _build_step(command, case.trace)
         reply = carry_out(command, step)
         # An object of the kit can call the answer in turn. Then the reply names a line of the answer.
         step.is_kits_own = command.get("handle") in kits_handles and not reply.get("line")
@@ -65,14 +65,14 @@ def run_check(
             raise KeyboardInterrupt
         return reply
 
-    def load(**_: object) -> None:
-        ask(load_command)
+    def load_answer(**_: object) -> None:
+        send_command(load_command)
 
-    case = Case(ask, answer.source)
-    case.begin_again = load
+    case = Case(send_command, answer.source)
+    case.begin_again = load_answer
     check = next(check for check in answer.exercise.checks if check.name == result.name)
     try:
-        load()
+        load_answer()
         check.run(case)
     except Broken as broken:
         return f"The check fails: {broken}."
@@ -81,8 +81,8 @@ def run_check(
     return "The check passes."
 
 
-def _step_for(command: Message, trace: tuple[str, ...]) -> Step:
-    step = Step(trace, is_call=False, is_job=command["do"] == "crash_test")
+def _build_step(command: Message, trace: tuple[str, ...]) -> CheckStep:
+    step = CheckStep(trace, is_call=False, is_job=command["do"] == "crash_test")
     if command["do"] == "make":
         step.is_call = not command["from_library"]  # the answer's constructor, not the kit's
     else:
@@ -90,7 +90,7 @@ def _step_for(command: Message, trace: tuple[str, ...]) -> Step:
     return step
 
 
-def _why_not_with_threads(exercise: Exercise, result: CheckResult) -> str:
+def _describe_thread_limitation(exercise: Exercise, result: CheckResult) -> str:
     advice = "Add print(...) to your code instead, and the report will show the output."
     if result.schedule:
         schedule = f"{result.name}/{result.schedule}"

@@ -3,7 +3,7 @@
 Normal grading never does that.
 
 An answer is a learner's file. dry_run.py goes through a check once to list its steps, and debug_run.py does it
-again under the debugger. Both enter `answer_environment`, and create a `LocalAnswer` inside it.
+again under the debugger. Both enter `use_answer_environment`, and create a `LocalAnswer` inside it.
 
 A `LoadedAnswer` executes the answer's file, and carries out a check's commands, such as a call. One command is
 the *crash test*, which runs a job function of the answer many times, with faults.
@@ -18,16 +18,16 @@ from typing import Any
 
 from exercises.grader.debugging.check_run import AnswerCode
 from exercises.grader.debugging.debuggers import Debugger
-from exercises.grader.debugging.plan import Step
+from exercises.grader.debugging.plan import CheckStep
 from exercises.grader.process.loaded_answer import LoadedAnswer
-from exercises.grader.process.stand_ins import replaced, restore, stand_ins
+from exercises.grader.process.stand_ins import build_debug_stand_ins, replace_temporarily, restore_name
 from exercises.grader.process.workspace import working_folder
 
 Function = Callable[..., Any]
 
 
 @contextmanager
-def answer_environment(
+def use_answer_environment(
     answer: AnswerCode, debugger: Debugger, on_breakpoint: Callable[..., None]
 ) -> Iterator[None]:
     """Set up this process to run a learner's code, and restore the process afterward.
@@ -41,16 +41,16 @@ def answer_environment(
         undo.callback(sys.path.remove, str(answer.path.parent))
         for helper in answer.helpers:
             module = helper.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
-            undo.callback(restore, sys.modules, module, sys.modules.get(module))
+            undo.callback(restore_name, sys.modules, module, sys.modules.get(module))
 
         all_source = "\n".join([answer.source, *answer.helpers.values()])
         # Replace what the answer may use, such as `breakpoint()`, `pdb.set_trace` and a notebook's `display`.
-        undo.enter_context(replaced(stand_ins(all_source, on_breakpoint)))
+        undo.enter_context(replace_temporarily(build_debug_stand_ins(all_source, on_breakpoint)))
 
         undo.callback(random.setstate, random.getstate())
         random.seed(0)  # the dry run and the real one must take the same steps
 
-        debugger.heed_breakpoints(on=False)
+        debugger.switch_breakpoints(on=False)
         undo.callback(debugger.finish)
         yield
 
@@ -67,7 +67,7 @@ class LocalAnswer(LoadedAnswer):
 
     def __init__(
         self,
-        on_job_run: Callable[[Step], None],
+        on_job_run: Callable[[CheckStep], None],
         wrap: Callable[[Function], Function] | None = None,
     ) -> None:
         super().__init__()
@@ -75,30 +75,31 @@ class LocalAnswer(LoadedAnswer):
         self._wrap = wrap
         self._job_name: str | None = None  # the job function's, once a crash test has begun
 
-    def _run(self, function: Function, args: list[Any], options: dict[str, Any]) -> Any:
+    def _call_and_record_line(self, function: Function, args: list[Any], options: dict[str, Any]) -> Any:
         """Call one of the learner's functions through the `wrap` hook.
 
         An argument can be a handle that stands for one of the learner's objects.
         """
         if self._wrap is None:
-            return super()._run(function, args, options)
-        resolved = [self._resolve(arg) for arg in args]
+            return super()._call_and_record_line(function, args, options)
+        resolved = [self._resolve_argument(arg) for arg in args]
         return self._wrap(function)(*resolved, **options)
 
-    def _crash_test(self, order: dict[str, Any]) -> Any:
+    def _run_crash_test(self, order: dict[str, Any]) -> Any:
         """Run the crash test with the arguments in `order`, calling `on_job_run` before each run of the job."""
         self._job_name = order["function"]
-        return super()._crash_test(order | {"before_run": self._begin_job_run})
+        return super()._run_crash_test(order | {"before_run": self._begin_job_run})
 
     def _begin_job_run(self) -> None:
-        self._on_job_run(Step(trace=(), is_call=True, is_job=True))
+        self._on_job_run(CheckStep(trace=(), is_call=True, is_job=True))
 
-    def _execute(self, code: CodeType) -> dict[str, Any]:
+    def _execute_as_module(self, code: CodeType) -> dict[str, Any]:
         """Execute the learner's file, and return its global names with the job function wrapped.
 
-        The crash test executes the file for each attempt, and calls the job directly instead of through `_run`.
+        The crash test executes the file for each attempt, and calls the job directly instead of through
+        `_call_and_record_line`.
         """
-        names = super()._execute(code)
+        names = super()._execute_as_module(code)
         if self._wrap and self._job_name is not None and self._job_name in names:
             names[self._job_name] = self._wrap(names[self._job_name])
         return names

@@ -18,7 +18,7 @@ class CannotDebugError(ExerciseError):
 
 
 @dataclass(slots=True)
-class Step:
+class CheckStep:
     """One step of a check, which is a command to the learner's code or one crash test run of a job.
 
     Attributes:
@@ -49,7 +49,7 @@ class Step:
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class DebugPlan:
     """The place in a check where the debugger stops.
 
     Steps are counted from 0.
@@ -63,7 +63,7 @@ class Plan:
     """
 
     check: CheckResult
-    earlier_steps: list[Step]
+    earlier_steps: list[CheckStep]
     stop_at: int | None
     is_job: bool = False
     is_marked: bool = True

@@ -9,12 +9,12 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 
-from exercises.grader.checking import code_of
-from exercises.grader.debugging.breakpoints import first_breakpoint
+from exercises.grader.checking import build_answer_code
+from exercises.grader.debugging.breakpoints import find_first_breakpoint
 from exercises.grader.debugging.check_run import AnswerCode
-from exercises.grader.debugging.debug_run import debug_run
-from exercises.grader.debugging.dry_run import dry_run, dry_run_in_own_process
-from exercises.grader.debugging.plan import UNANSWERED, CannotDebugError, Plan, Step
+from exercises.grader.debugging.debug_run import run_under_debugger
+from exercises.grader.debugging.dry_run import dry_run, dry_run_in_subprocess
+from exercises.grader.debugging.plan import UNANSWERED, CannotDebugError, CheckStep, DebugPlan
 from exercises.grader.judging.answers import AnswerFile, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
@@ -22,7 +22,7 @@ from jobqueue.installation import argument, program
 
 
 @dataclass(frozen=True, slots=True)
-class Session:
+class DebugSession:
     """A debugging session for one answer.
 
     `jobkit check --debug` and `pytest --pdb` get a `DebugPlan` from the session, and pass it to `run`.
@@ -32,7 +32,7 @@ class Session:
     file: AnswerFile
     text: bytes
 
-    def choose(self, result: Result) -> Plan:
+    def choose_plan(self, result: Result) -> DebugPlan:
         """Choose the check to debug, and return the plan for where to stop in it.
 
         The reported check is preferred, then another failing check. If no check fails, one that reaches a
@@ -41,7 +41,7 @@ class Session:
         Raises:
             CannotDebugError: There is no such check, or none that can run under a debugger.
         """
-        failing = [check for check in result.checks if _fails(check)]
+        failing = [check for check in result.checks if _has_failed(check)]
         failing.sort(key=lambda check: check is not result.reported_check)  # the reported check first
         errors = []
         for check in failing:
@@ -53,13 +53,13 @@ class Session:
             raise errors[0]
         return self._plan_for_breakpoint(result)
 
-    def _plan_for_breakpoint(self, result: Result) -> Plan:
+    def _plan_for_breakpoint(self, result: Result) -> DebugPlan:
         """Return a plan for the first check that reaches a breakpoint in the learner's code.
 
         This is used when no check has failed.
         """
-        code = code_of(self.file, self.text)
-        if code is None or first_breakpoint(code.source) is None:
+        code = build_answer_code(self.file, self.text)
+        if code is None or find_first_breakpoint(code.source) is None:
             state = result.reported_check.reason.rstrip(".") if result.reported_check else "All checks pass"
             raise CannotDebugError(f"{state}. To stop in your code, put breakpoint() into {result.path}.")
         for check in result.checks:
@@ -72,7 +72,7 @@ class Session:
             "No check fails, and your breakpoint isn't reached by any check that can run in a debugger."
         )
 
-    def plan(self, check: CheckResult) -> Plan:
+    def plan(self, check: CheckResult) -> DebugPlan:
         """Do a dry run of a check, and return the plan for where the debugger stops in it.
 
         Raises:
@@ -82,19 +82,19 @@ class Session:
         # Only the answer's own process has a time limit, and locks that notice a deadlock.
         never_returned = bool(check.trace) and check.trace[-1].endswith(UNANSWERED)
         if never_returned or check.verdict is Verdict.STOPPED or self.exercise.threads:
-            steps = dry_run_in_own_process(self._code(), check)
+            steps = dry_run_in_subprocess(self._build_answer_code(), check)
         else:
-            steps = dry_run(self._code(), check)
+            steps = dry_run(self._build_answer_code(), check)
         return _plan_from_steps(check, steps)
 
-    def run(self, plan: Plan, announce: Callable[[str], None]) -> str | None:
+    def run(self, plan: DebugPlan, announce: Callable[[str], None]) -> str | None:
         """Run the planned check under the debugger, and call `announce` with each call being debugged.
 
         Return a sentence that says how the check ended, or None if the learner quit.
         """
-        return debug_run(self._code(), plan, announce)
+        return run_under_debugger(self._build_answer_code(), plan, announce)
 
-    def _code(self) -> AnswerCode:
+    def _build_answer_code(self) -> AnswerCode:
         return AnswerCode(
             self.exercise, self.file.path.absolute(), source_of(self.text), self.file.helpers(self.text)
         )
@@ -111,11 +111,11 @@ class Session:
                 f"The check {check.name} uses hidden inputs, which a debugger would reveal. Write your own "
                 "test for the same rule in answers/test_mine.py, and debug that test."
             )
-        if not check.trace and _fails(check) and not check.expected:
+        if not check.trace and _has_failed(check) and not check.expected:
             raise CannotDebugError(f"No check can run yet. {check.reason}")
 
 
-def _plan_from_steps(check: CheckResult, steps: list[Step]) -> Plan:
+def _plan_from_steps(check: CheckResult, steps: list[CheckStep]) -> DebugPlan:
     """Return a plan that says which of a check's steps to debug, and at which step to stop."""
     calls = [index for index, step in enumerate(steps) if step.is_call]
     if not calls:
@@ -123,17 +123,17 @@ def _plan_from_steps(check: CheckResult, steps: list[Step]) -> Plan:
 
     breakpoints = [index for index, step in enumerate(steps) if step.has_breakpoint]
     calls_of_the_answer = [index for index in calls if not steps[index].is_kits_own] or calls
-    if _fails(check):
+    if _has_failed(check):
         target = calls_of_the_answer[-1]  # a check ends with the call that fails, or with a look at its effect
     elif breakpoints:
         target = breakpoints[0]
     else:
         target = calls_of_the_answer[0]
 
-    script_start = _script_start(steps, target)
+    script_start = _find_script_start(steps, target)
     # A breakpoint of the learner's replaces our own stop.
     reaches_breakpoint = any(index >= script_start for index in breakpoints)
-    return Plan(
+    return DebugPlan(
         check,
         earlier_steps=steps[:script_start],
         stop_at=None if reaches_breakpoint else target,
@@ -142,7 +142,7 @@ def _plan_from_steps(check: CheckResult, steps: list[Step]) -> Plan:
     )
 
 
-def _fails(check: CheckResult) -> bool:
+def _has_failed(check: CheckResult) -> bool:
     """Return whether a check has failed or was stopped.
 
     A check marked as not attempted also counts as failed if it has a trace of calls.
@@ -152,7 +152,7 @@ def _fails(check: CheckResult) -> bool:
     return check.verdict in {Verdict.FAIL, Verdict.STOPPED}
 
 
-def _script_start(steps: list[Step], index: int) -> int:
+def _find_script_start(steps: list[CheckStep], index: int) -> int:
     """Return the index of the first step in the script (sequence of calls) that contains step `index`.
 
     A script's trace starts empty and only grows. So go back until the step before has a longer trace, or until

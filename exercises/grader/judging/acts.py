@@ -48,7 +48,7 @@ class Act(NamedTuple):
     takes: int | None = None
     method: str = ""
 
-    def opened(self) -> list["Act"]:
+    def expand_statements(self) -> list["Act"]:
         """Expand this call into a begin step, its statements and an end step.
 
         A step without statements is returned unchanged, as a list of one.
@@ -68,25 +68,25 @@ class _StepText(str):  # noqa: SLOT000  it has an attribute
     act: Act
 
 
-def with_act(text: str, act: Act) -> str:
+def attach_act(text: str, act: Act) -> str:
     """Return a trace step that is equal to `text` and also carries the structured fields in `act`."""
     step = _StepText(text)
     step.act = act
     return step
 
 
-def act_of(step: str) -> Act:
+def get_act(step: str) -> Act:
     """Return the structured fields of a trace step.
 
     A plain string gives an `Act` without a worker, whatever the string says.
 
-    >>> act_of("A new job arrives").who, act_of(with_act("A polls", Act("polls", who="A"))).who
+    >>> get_act("A new job arrives").who, get_act(attach_act("A polls", Act("polls", who="A"))).who
     ('', 'A')
     """
     return step.act if isinstance(step, _StepText) else Act(step)
 
 
-class Asked(NamedTuple):
+class RecordedCall(NamedTuple):
     """A call of a declared method, with its arguments by name and what it returned."""
 
     method: str
@@ -99,13 +99,13 @@ class Script(NamedTuple):
 
     class_name: str
     args: tuple[Any, ...]
-    calls: list[Asked]
+    calls: list[RecordedCall]
 
 
 ServiceItemFlaw = Literal["", "extra", "missing", "wrong"]
 
 
-class Holding(NamedTuple):
+class ServiceItem(NamedTuple):
     """One item that a service holds after a job has run, such as a database row.
 
     `flaw` is empty if the item is correct.
@@ -129,5 +129,5 @@ class Watch:
     has_passed: bool
     traces: list[tuple[str, ...]] = field(default_factory=list)
     scripts: list[Script] = field(default_factory=list)
-    holdings: list[Holding] = field(default_factory=list)
+    holdings: list[ServiceItem] = field(default_factory=list)
     headline: str = ""

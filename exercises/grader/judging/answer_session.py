@@ -22,10 +22,10 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.endings import Hole, Stop, Undecided
 from exercises.grader.judging.records import UNREADABLE, How, SourceLine, Verdict
 from exercises.grader.judging.replies import Reply, problem_of, source_line
-from exercises.grader.judging.syntax import lines_of
+from exercises.grader.judging.syntax import split_lines
 from exercises.grader.process.answer_process import NoAnswer, OutOfMemory, Serve, Starved, Stopped
 from exercises.grader.process.browser_answer import CALL_SLOWDOWN, PAGE, start_answer
-from exercises.grader.process.stopwatch import NET
+from exercises.grader.process.stopwatch import WALL_LIMIT_FACTOR
 from exercises.grader.process.watchdog import awake_seconds
 from exercises.grader.process.workspace import Host
 
@@ -33,12 +33,12 @@ from exercises.grader.process.workspace import Host
 FREE_STARTS = 30
 # A start is timed on the wall clock and is mostly the kit's own imports, which can be slow on other systems.
 MAX_START_SECONDS = math.inf if sys.platform == "linux" else 0.1
-SHORTEST_LIMIT_SECONDS = 0.05  # each command gets at least this long, however little of the total is left
+MIN_LIMIT_SECONDS = 0.05  # each command gets at least this long, however little of the total is left
 NEEDS_A_DEFAULT = (
     "Python cannot import the file: this field needs a default, because a field above it has one. "
     "Add a default after its type, such as `= 0` or `= None`."
 )
-_REFUSED_FIELD = re.compile(r"non-default argument '(\w+)' follows default argument")
+_REJECTED_FIELD = re.compile(r"non-default argument '(\w+)' follows default argument")
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,8 +81,10 @@ class AnswerSession:
         self._is_racing = False  # whether the latest command was the race finder's
 
         self.used_seconds = 0.0
-        net = NET * CALL_SLOWDOWN if IN_BROWSER else NET  # the checks themselves are slower there, too
-        self._wall_deadline = _now() + exercise.limits.total_seconds * net
+        net = (
+            WALL_LIMIT_FACTOR * CALL_SLOWDOWN if IN_BROWSER else WALL_LIMIT_FACTOR
+        )  # the checks themselves are slower there, too
+        self._wall_deadline = _read_clock_seconds() + exercise.limits.total_seconds * net
 
         # Each load gets another seed, made of these two: a reload must not draw the same random values again.
         self._check_name = ""
@@ -92,7 +94,7 @@ class AnswerSession:
         """Reload the answer for a new check, and discard what it has printed so far."""
         self._check_name = name
         self._loads_in_check = 0
-        self._load(keep_output=False)
+        self._load_answer(keep_output=False)
 
     def reload(self, *, new_process: bool = False) -> None:
         """Load the answer again in the middle of a check.
@@ -101,7 +103,7 @@ class AnswerSession:
         """
         if new_process or self.has_stray_threads:
             self.end_process()
-        self._load(keep_output=True)
+        self._load_answer(keep_output=True)
 
     def end_process(self) -> None:
         """End the answer's process.
@@ -120,17 +122,17 @@ class AnswerSession:
             Undecided: The command needs threads, and this is a browser.
         """
         self._is_racing = command["do"] == "meet"
-        if self._is_racing and not can_race():
+        if self._is_racing and not can_run_race_finder():
             raise Undecided(PAGE.no_races)
         if command["do"] == "crash_test" and IN_BROWSER:
             raise Undecided(needs_the_kit("This check", "threads"))
-        reply = self._ask_in_time(command, serve)
+        reply = self._ask_with_time_limit(command, serve)
         if reply["threads"] > 1:  # one thread is always the grader's own listener
             self.has_stray_threads = True
         return reply
 
     @property
-    def races_in_a_browser(self) -> bool:
+    def is_racing_in_browser(self) -> bool:
         """Whether the current check is running a race test in a browser."""
         return IN_BROWSER and self._is_racing
 
@@ -140,10 +142,10 @@ class AnswerSession:
         The result is at most 0 once the wall-clock limit has passed.
         """
         left = self.exercise.limits.total_seconds - self.used_seconds
-        return left if _now() < self._wall_deadline else min(left, 0.0)
+        return left if _read_clock_seconds() < self._wall_deadline else min(left, 0.0)
 
     @contextmanager
-    def off_the_clock(self) -> Iterator[None]:
+    def exclude_from_time_limit(self) -> Iterator[None]:
         """Run the `with` block without any effect on the time limits of later checks."""
         used_seconds = self.used_seconds
         call_slowdown = PAGE.call_slowdown  # in a browser, a stopped call lowers it
@@ -167,7 +169,7 @@ class AnswerSession:
             self.end_process()
             return ""
 
-    def line_of(self, stopped: Stopped) -> SourceLine | None:
+    def find_stopped_line(self, stopped: Stopped) -> SourceLine | None:
         """Return the innermost line of the answer that was running when its process was stopped.
 
         Return None if the process simply ended.
@@ -175,10 +177,10 @@ class AnswerSession:
         escaped_path = str(self.answer.path).encode("ascii", "backslashreplace").decode()  # as in a stack dump
         for frame in stopped.frames:
             if frame.path == escaped_path:
-                return source_line((frame.line, frame.function), lines_of(self.answer.source))
+                return source_line((frame.line, frame.function), split_lines(self.answer.source))
         return None
 
-    def _load(self, *, keep_output: bool) -> None:
+    def _load_answer(self, *, keep_output: bool) -> None:
         """Execute the answer's file, starting a process if none is running.
 
         Raise `Unloadable` if that fails.
@@ -198,15 +200,17 @@ class AnswerSession:
         try:
             if needs_process or not keep_output:
                 self.begin_output()
-            reply = self._ask_in_time(command)
+            reply = self._ask_with_time_limit(command)
         except Stopped as stopped:
             reason = f"While the file was being imported: {stopped.reason}"
-            raise Unloadable(Verdict.STOPPED, reason, self.line_of(stopped), how_stopped(stopped)) from None
+            raise Unloadable(
+                Verdict.STOPPED, reason, self.find_stopped_line(stopped), get_stop_label(stopped)
+            ) from None
         _raise_unless_loaded(reply, self.answer.source)
 
     def _start_process(self) -> None:
         self.end_process()
-        before = _now()
+        before = _read_clock_seconds()
         try:
             self._host.process = start_answer(self.exercise.folder, self.exercise.limits, self._host.folder)
         except Stopped as stopped:
@@ -214,9 +218,9 @@ class AnswerSession:
             raise Unloadable(Verdict.GRADER_FAULT, reason) from None
         self._process_starts += 1
         if self._process_starts > FREE_STARTS:
-            self.used_seconds += min(_now() - before, MAX_START_SECONDS)
+            self.used_seconds += min(_read_clock_seconds() - before, MAX_START_SECONDS)
 
-    def _ask_in_time(self, command: dict[str, Any], serve: Serve | None = None) -> Reply:
+    def _ask_with_time_limit(self, command: dict[str, Any], serve: Serve | None = None) -> Reply:
         """Send a command with the time limits that apply now, and count the time that it takes."""
         process = self._host.process
         assert process is not None  # noqa: S101  for the type checker: each check begins with a load
@@ -224,11 +228,11 @@ class AnswerSession:
         if total_left <= 0:  # a check of many quick calls ends here, too
             raise OutOfTime
         call_limit = self.exercise.limits.call_seconds * command.get("patience", 1)
-        limit = max(SHORTEST_LIMIT_SECONDS, min(call_limit, total_left))
+        limit = max(MIN_LIMIT_SECONDS, min(call_limit, total_left))
 
         used_before = process.used_seconds
         try:
-            return process.ask(command, limit, serve, net_seconds=self._wall_deadline - _now())
+            return process.ask(command, limit, serve, net_seconds=self._wall_deadline - _read_clock_seconds())
         except NoAnswer:
             if total_left < call_limit:  # the call didn't get its full time, so it isn't to blame
                 raise OutOfTime from None
@@ -239,16 +243,16 @@ class AnswerSession:
             self.used_seconds += process.used_seconds - used_before
 
 
-def can_race() -> bool:
+def can_run_race_finder() -> bool:
     """Return whether the race finder can run here."""
     return PAGE.can_race or not IN_BROWSER
 
 
-def _now() -> float:
+def _read_clock_seconds() -> float:
     return awake_seconds() if IN_BROWSER else time.monotonic()
 
 
-def how_stopped(stop: Stop | Stopped) -> str:
+def get_stop_label(stop: Stop | Stopped) -> str:
     """Return the `How` label that says why the answer was stopped, or "" if no label applies.
 
     A report chooses its advice by this label.
@@ -269,14 +273,14 @@ def needs_the_kit(what: str, feature: str) -> str:
 
 
 def _raise_unless_loaded(reply: Reply, source: str) -> None:
-    line = source_line(reply["line"], lines_of(source))
-    caller = _about_the_caller(reply, line, source)
+    line = source_line(reply["line"], split_lines(source))
+    caller = _describe_import_caller(reply, line, source)
     problem = problem_of(reply, line)
     if problem is not None:
         verdict = Verdict.NOT_ATTEMPTED if isinstance(problem, Hole) else Verdict.STOPPED
         raise Unloadable(verdict, problem.reason + caller, problem.line, problem.how)
     if reply["kind"] == "raised":
-        if field_line := _field_without_default(reply, line, source):
+        if field_line := _find_field_without_default(reply, line, source):
             raise Unloadable(Verdict.FAIL, NEEDS_A_DEFAULT, field_line)
         # For a null byte, Debian 12's Python 3.11.2 raises a ValueError instead.
         is_unreadable = "SyntaxError" in reply["ancestors"] or "\0" in source
@@ -284,27 +288,27 @@ def _raise_unless_loaded(reply: Reply, source: str) -> None:
         raise Unloadable(Verdict.FAIL, f"{finding}: {reply['error']}: {reply['message']}{caller}", line)
 
 
-def _field_without_default(reply: Reply, line: SourceLine | None, source: str) -> SourceLine | None:
+def _find_field_without_default(reply: Reply, line: SourceLine | None, source: str) -> SourceLine | None:
     """Return the line of a dataclass field that Python rejected for lacking a default, or None.
 
     Python's own error points only to the decorator's line.
     """
-    rejected = _REFUSED_FIELD.match(reply["message"])
+    rejected = _REJECTED_FIELD.match(reply["message"])
     if rejected is None or line is None:
         return None
-    lines = lines_of(source)
+    lines = split_lines(source)
     for number, text in enumerate(lines[line.number :], start=line.number + 1):
         if re.match(rf"\s+{rejected[1]}\s*:", text):
             return source_line((number, line.function), lines)
     return None
 
 
-def _about_the_caller(reply: Reply, line: SourceLine | None, source: str) -> str:
+def _describe_import_caller(reply: Reply, line: SourceLine | None, source: str) -> str:
     """Return a note on the top-level statement whose call made the import fail, or "".
 
     The line that raised the error can be correct, for example if it rejects an invalid call.
     """
-    caller = source_line((reply.get("top_line", 0), ""), lines_of(source))
+    caller = source_line((reply.get("top_line", 0), ""), split_lines(source))
     if line is None or caller is None or caller.text == line.text or caller.text.startswith(("class ", "@")):
         return ""
     return (

@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 
 from exercises.grader.judging.case import Case
 
-LONGEST_PROMISE = 200  # the exercise page cuts a longer headline
+MAX_PROMISE_CHARS = 200  # the exercise page cuts a longer headline
 
 Story = Callable[[Case], None]
 """The function of a check."""
@@ -62,32 +62,32 @@ def check(
         hidden: For a check with hidden inputs, the name of its family, which is all that a report shows.
 
     Raises:
-        ValueError: The promise is empty or longer than `LONGEST_PROMISE`, or `points` is less than 1.
+        ValueError: The promise is empty or longer than `MAX_PROMISE_CHARS`, or `points` is less than 1.
     """
-    if not promise or len(promise) > LONGEST_PROMISE:
+    if not promise or len(promise) > MAX_PROMISE_CHARS:
         raise ValueError(
-            f"a promise must have 1 to {LONGEST_PROMISE} characters, not {len(promise)}: {promise!r}"
+            f"a promise must have 1 to {MAX_PROMISE_CHARS} characters, not {len(promise)}: {promise!r}"
         )
     if points < 1:
         raise ValueError(f"a check must be worth at least one point, not {points}")
 
-    def make(function: Story) -> Check:
+    def build_check(function: Story) -> Check:
         about = (inspect.getdoc(function) or "").partition("\n")[0]
         return Check(
             name=function.__name__,
             promise=promise,
             task=task,
             points=points,
-            needs=tuple(map(_name, needs)),
+            needs=tuple(map(_get_check_name, needs)),
             about=about,
             run=function,
             hidden=hidden,
         )
 
-    return make
+    return build_check
 
 
-def followed_by(checks: Iterable[Check], name: str, more: Story) -> tuple[Check, ...]:
+def extend_check(checks: Iterable[Check], name: str, more: Story) -> tuple[Check, ...]:
     """Return the checks, with the named check extended to call `more` after its own function.
 
     That check's points stay the same.
@@ -95,13 +95,13 @@ def followed_by(checks: Iterable[Check], name: str, more: Story) -> tuple[Check,
     by_name = {check.name: check for check in checks}
     first = by_name[name].run
 
-    def run(case: Case) -> None:
+    def run_both(case: Case) -> None:
         first(case)
         more(case)
 
-    by_name[name] = replace(by_name[name], run=run)
+    by_name[name] = replace(by_name[name], run=run_both)
     return tuple(by_name.values())
 
 
-def _name(need: Check | str) -> str:
+def _get_check_name(need: Check | str) -> str:
     return need if isinstance(need, str) else need.name

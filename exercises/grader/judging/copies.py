@@ -24,29 +24,29 @@ def is_copy(source: str, originals: Iterable[str]) -> bool:
     of_same_size = [original for original in originals if _count_statements(parse(original)) == size]
     if not of_same_size:
         return False
-    shape = shape_of(source)
-    return shape is not None and any(shape_of(original) == shape for original in of_same_size)
+    shape = dump_normalized_tree(source)
+    return shape is not None and any(dump_normalized_tree(original) == shape for original in of_same_size)
 
 
-def shape_of(source: str) -> str | None:
+def dump_normalized_tree(source: str) -> str | None:
     r"""Return a dump of the source's syntax tree that ignores its choice of names, docstrings and type hints.
 
     Return None if the source can't be parsed.
 
-    >>> shape = shape_of("def f(x: int) -> int:\n    return x + 1")
-    >>> shape == shape_of("def g(n):  # better\n    'Add one.'\n    return n + 1")
+    >>> shape = dump_normalized_tree("def f(x: int) -> int:\n    return x + 1")
+    >>> shape == dump_normalized_tree("def g(n):  # better\n    'Add one.'\n    return n + 1")
     True
-    >>> shape == shape_of("def g(n):\n    return n + 2")
+    >>> shape == dump_normalized_tree("def g(n):\n    return n + 2")
     False
     """
     try:
         tree = parse(source)
-        return ast.dump(_Normaliser(set(_own_names(tree))).visit(tree))
+        return ast.dump(_TreeNormalizer(set(_find_defined_names(tree))).visit(tree))
     except UNREADABLE:
         return None
 
 
-def _own_names(tree: ast.Module) -> Iterator[str]:
+def _find_defined_names(tree: ast.Module) -> Iterator[str]:
     """Yield each name that the code defines or assigns, and that its author could therefore choose."""
     for node in ast.walk(tree):
         match node:
@@ -60,7 +60,7 @@ def _own_names(tree: ast.Module) -> Iterator[str]:
                 yield defined
 
 
-class _Normaliser(ast.NodeTransformer):
+class _TreeNormalizer(ast.NodeTransformer):
     """Replaces names with numbers, and removes docstrings and type hints."""
 
     def __init__(self, own_names: set[str]) -> None:

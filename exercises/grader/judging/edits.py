@@ -16,14 +16,14 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from exercises.grader.judging.records import Edit, SourceLine
-from exercises.grader.judging.syntax import FUNCTIONS, lines_of, statements
+from exercises.grader.judging.syntax import FUNCTIONS, parse_statements, split_lines
 
 BRANCHING = (ast.If, ast.For, ast.While, ast.Match)
 STUB = "raise NotImplementedError"
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 
 
-class Code(NamedTuple):
+class CodeLine(NamedTuple):
     """One line of code in an answer.
 
     `function` is the innermost function that contains the line.
@@ -51,10 +51,10 @@ class Code(NamedTuple):
         return self.text.replace("'", '"')
 
 
-_Pair = tuple[Code | None, Code | None]  # a line in the old and in the new version
+_Pair = tuple[CodeLine | None, CodeLine | None]  # a line in the old and in the new version
 
 
-def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
+def compare_versions(before: str, after: str, ran: set[int] | None) -> Edit:
     """Return the differences between two versions of an answer that can affect one check.
 
     Args:
@@ -62,15 +62,17 @@ def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
         after: The source now.
         ran: The numbers of the lines of `after` that ran in the check; None if they aren't known.
     """
-    if not statements(lines_of(before)) or not statements(lines_of(after)):  # Python can't read one of them
+    if not parse_statements(split_lines(before)) or not parse_statements(
+        split_lines(after)
+    ):  # Python can't read one of them
         return Edit()
-    old_code = code_of(before)
-    new_code = code_of(after)
-    reach = _Reach(after, new_code, ran)
-    pairs = _with_whole_blocks(list(_aligned(old_code, new_code)))
-    twins = [(old, new) for old, new in pairs if old and new and reach.has_entered(new.function_name)]
+    old_code = parse_code_lines(before)
+    new_code = parse_code_lines(after)
+    reach = _Coverage(after, new_code, ran)
+    pairs = _align_diff_to_blocks(list(_pair_matching_lines(old_code, new_code)))
+    twins = [(old, new) for old, new in pairs if old and new and reach.has_function_run(new.function_name)]
     added = [new for old, new in pairs if new and not old]
-    dropped = [old for old, new in pairs if old and not new and reach.has_entered(old.function_name)]
+    dropped = [old for old, new in pairs if old and not new and reach.has_function_run(old.function_name)]
 
     old_names = {line.function_name for line in old_code}
     changed = []
@@ -79,29 +81,34 @@ def edit_between(before: str, after: str, ran: set[int] | None) -> Edit:
         is_new_head = line.text.startswith("def ") and line.function_name not in old_names
         if any((old.key, old.function_name) == (line.key, line.function_name) for old in dropped):
             moved.append(line)
-        elif reach.has_run(line) and not is_new_head:
+        elif reach.has_line_run(line) and not is_new_head:
             changed.append(line)
 
     still_there = {line.key for line in (*changed, *moved)}
     removed = [line for line in dropped if line.key not in still_there and not line.text.startswith(STUB)]
     if not (changed or moved or removed):
         moved = [new for old, new in twins if old.indent != new.indent]
-    return Edit(_source_lines(changed), _source_lines(moved), _source_lines(removed), ran is not None)
+    return Edit(
+        _to_sorted_source_lines(changed),
+        _to_sorted_source_lines(moved),
+        _to_sorted_source_lines(removed),
+        ran is not None,
+    )
 
 
-def _source_lines(code: list[Code]) -> tuple[SourceLine, ...]:
+def _to_sorted_source_lines(code: list[CodeLine]) -> tuple[SourceLine, ...]:
     in_order = sorted(code, key=lambda line: line.number)
     return tuple(line.source_line for line in in_order)
 
 
-def _aligned(old_code: list[Code], new_code: list[Code]) -> Iterator[_Pair]:
+def _pair_matching_lines(old_code: list[CodeLine], new_code: list[CodeLine]) -> Iterator[_Pair]:
     """Yield pairs of matching old and new lines, with None for a line that only one version has.
 
     Unchanged functions are left out.
     """
-    unchanged = _functions_of(old_code) & _functions_of(new_code)  # wherever they stand now
-    old_code = [line for line in old_code if _text_of(line.function) not in unchanged]
-    new_code = [line for line in new_code if _text_of(line.function) not in unchanged]
+    unchanged = _dump_functions(old_code) & _dump_functions(new_code)  # wherever they stand now
+    old_code = [line for line in old_code if _dump_function(line.function) not in unchanged]
+    new_code = [line for line in new_code if _dump_function(line.function) not in unchanged]
 
     matcher = SequenceMatcher(
         None, [line.key for line in old_code], [line.key for line in new_code], autojunk=False
@@ -116,7 +123,7 @@ def _aligned(old_code: list[Code], new_code: list[Code]) -> Iterator[_Pair]:
             yield from ((None, line) for line in new_lines)
 
 
-def _with_whole_blocks(pairs: list[_Pair]) -> list[_Pair]:
+def _align_diff_to_blocks(pairs: list[_Pair]) -> list[_Pair]:
     """Shift each run of added lines so that it starts at the head of a block, where the diff is ambiguous.
 
     A second `if ...:` with `continue` can look like a new `continue` and a new `if`, before the old `continue`.
@@ -133,13 +140,13 @@ def _with_whole_blocks(pairs: list[_Pair]) -> list[_Pair]:
     return pairs
 
 
-class _Reach:
+class _Coverage:
     """Records which lines and functions of a source ran during a check.
 
     If that is unknown, everything counts as having run.
     """
 
-    def __init__(self, source: str, code: list[Code], ran: set[int] | None) -> None:
+    def __init__(self, source: str, code: list[CodeLine], ran: set[int] | None) -> None:
         self._functions = {line.function_name for line in code}
         self._ran = {line.number for line in code} if ran is None else set(ran)
         self._entered = {
@@ -149,8 +156,8 @@ class _Reach:
         }
 
         in_statements: set[int] = set()
-        for statement in statements(lines_of(source)):
-            own_lines = _own_lines(statement)
+        for statement in parse_statements(split_lines(source)):
+            own_lines = _get_lines_without_body(statement)
             in_statements.update(own_lines)
             if isinstance(statement, FUNCTIONS):  # its head runs on import, but matters only in a call
                 self._ran.difference_update(own_lines)
@@ -162,10 +169,10 @@ class _Reach:
             if line.number not in in_statements and following.number in self._ran:
                 self._ran.add(line.number)
 
-    def has_run(self, line: Code) -> bool:
+    def has_line_run(self, line: CodeLine) -> bool:
         return line.number in self._ran
 
-    def has_entered(self, function_name: str) -> bool:
+    def has_function_run(self, function_name: str) -> bool:
         """Return whether the named function ran during the check.
 
         Code outside any function counts as having run. So does a deleted function, because the check may need
@@ -174,19 +181,19 @@ class _Reach:
         return not function_name or function_name in self._entered or function_name not in self._functions
 
 
-def _own_lines(statement: ast.stmt) -> range:
+def _get_lines_without_body(statement: ast.stmt) -> range:
     """Return a statement's line numbers, including its decorators but not its nested blocks."""
     first = min(part.lineno for part in (statement, *getattr(statement, "decorator_list", ())))
     if isinstance(statement, ast.Match):
         return range(first, statement.cases[0].pattern.lineno)
     if body := getattr(statement, "body", None):
-        return range(first, max(_own_lines(body[0]).start, statement.lineno + 1))
+        return range(first, max(_get_lines_without_body(body[0]).start, statement.lineno + 1))
     return range(first, (statement.end_lineno or first) + 1)
 
 
-def code_of(source: str) -> list[Code]:
+def parse_code_lines(source: str) -> list[CodeLine]:
     """Return the lines of a valid Python source, without comments, docstrings and blank lines."""
-    lines = list(lines_of(source))
+    lines = list(split_lines(source))
     for token in tokenize.generate_tokens(StringIO("\n".join(lines)).readline):
         if token.type == tokenize.COMMENT:
             number, column = token.start
@@ -195,19 +202,19 @@ def code_of(source: str) -> list[Code]:
     functions: dict[int, Function] = {}
     docstrings: set[int] = set()
     depths: Counter[int] = Counter()
-    for statement in statements(lines_of(source)):  # the outer ones come first
+    for statement in parse_statements(split_lines(source)):  # the outer ones come first
         if isinstance(statement, FUNCTIONS):
-            numbers = range(_own_lines(statement).start, (statement.end_lineno or 0) + 1)
+            numbers = range(_get_lines_without_body(statement).start, (statement.end_lineno or 0) + 1)
             functions |= dict.fromkeys(numbers, statement)
         elif isinstance(statement, BRANCHING):
             # An `elif` is an `if` inside an `else`, but its lines stand no deeper.
             if not lines[statement.lineno - 1].lstrip().startswith("elif"):
-                depths.update(range(_own_lines(statement).stop, (statement.end_lineno or 0) + 1))
+                depths.update(range(_get_lines_without_body(statement).stop, (statement.end_lineno or 0) + 1))
         elif _is_a_docstring(statement) and not lines[statement.lineno - 1][: statement.col_offset].strip():
-            docstrings.update(_own_lines(statement))
+            docstrings.update(_get_lines_without_body(statement))
 
     return [
-        Code(number, line.strip(), len(line) - len(line.lstrip()), depths[number], functions.get(number))
+        CodeLine(number, line.strip(), len(line) - len(line.lstrip()), depths[number], functions.get(number))
         for number, line in enumerate(lines, start=1)
         if line.strip() and number not in docstrings
     ]
@@ -220,10 +227,10 @@ def _is_a_docstring(statement: ast.stmt) -> bool:
     return False
 
 
-def _functions_of(code: list[Code]) -> set[str]:
-    return {_text_of(line.function) for line in code if line.function}
+def _dump_functions(code: list[CodeLine]) -> set[str]:
+    return {_dump_function(line.function) for line in code if line.function}
 
 
 @lru_cache(maxsize=1_000)  # each line of a function asks for it
-def _text_of(function: Function | None) -> str:
+def _dump_function(function: Function | None) -> str:
     return ast.dump(function) if function else ""

@@ -25,10 +25,10 @@ from exercises.grader.judging.records import SourceLine
 from exercises.grader.judging.replies import problem_of, source_line
 from exercises.grader.judging.syntax import FUNCTIONS, parse
 from exercises.grader.process.answer_process import Stopped
-from exercises.grader.process.remote_objects import Asked, RemoteObjects
+from exercises.grader.process.remote_objects import RemoteCallRecord, RemoteObjects
 from exercises.grader.wire import NEVER_RUN, Opaque, unpack
 
-MOST_TESTS = 60
+MAX_TESTS = 60
 # What a test returns if it's a generator or a coroutine, whose body a plain call never runs.
 NOTHING_RAN = tuple(map(Opaque, NEVER_RUN.values()))
 
@@ -77,9 +77,9 @@ class LearnersTests:
         # `case.memory` lasts for all checks of an answer, so only the first check's findings are stored.
         new_findings = _Findings(reserved_seconds=case.seconds_left() / 2)
         self._findings: _Findings = case.memory.setdefault("tests", new_findings)
-        self.first_lines = _tests_in(case.source)
+        self.first_lines = _find_test_line_numbers(case.source)
 
-    def on_correct_queues(self) -> dict[str, dict[str, Outcome]]:
+    def run_on_correct_queues(self) -> dict[str, dict[str, Outcome]]:
         """Return each test's outcome on each correct queue, running the tests that haven't run yet.
 
         Tests for which no time was left are missing.
@@ -98,10 +98,10 @@ class LearnersTests:
             known[test] = outcomes  # stored last, so that an exception in `run` leaves no partial entry
         return known
 
-    def sound(self) -> list[str]:
+    def list_sound_tests(self) -> list[str]:
         """Return the names of the tests that pass on every correct queue and aren't flaky."""
         sound = []
-        for test, outcomes in self.on_correct_queues().items():
+        for test, outcomes in self.run_on_correct_queues().items():
             if all(outcome.end is End.PASSED for outcome in outcomes.values()) and not self.is_flaky(test):
                 sound.append(test)
         return sound
@@ -115,27 +115,27 @@ class LearnersTests:
 
         The test must be sound.
         """
-        return bool(self._recording(test).asked)
+        return bool(self._get_recorded_queue(test).asked)
 
-    def calls_until_difference(self, test: str, make: Maker) -> tuple[Asked, ...] | None:
+    def find_calls_until_difference(self, test: str, make: Maker) -> tuple[RemoteCallRecord, ...] | None:
         """Return a test's recorded calls, up to the first call for which this queue gives a wrong result.
 
         Return None if every result is correct. The test must be sound.
         """
         if self._case.seconds_left() <= 0:
             raise Undecided(f"The time limit was reached before {test} could run on this queue.")
-        return self._recording(test).difference(make)
+        return self._get_recorded_queue(test).replay_until_difference(make)
 
-    def _recording(self, test: str) -> RemoteObjects:
+    def _get_recorded_queue(self, test: str) -> RemoteObjects:
         return self._findings.on_correct_queues[test][self._main_queue].queue
 
-    def failing_on(self, make: Maker) -> Iterator[str]:
+    def find_failing_tests(self, make: Maker) -> Iterator[str]:
         """Yield the names of the sound tests that fail on the queue that `make` creates.
 
         A test is run only if one of its recorded calls gives a different result on that queue.
         """
-        for test in self.sound():
-            if self.calls_until_difference(test, make) and self.run(test, make).end is not End.PASSED:
+        for test in self.list_sound_tests():
+            if self.find_calls_until_difference(test, make) and self.run(test, make).end is not End.PASSED:
                 yield test
 
     def confirm_failure(self, test: str, make: Maker) -> bool:
@@ -161,7 +161,7 @@ class LearnersTests:
         try:
             reply = self._case.call_with_objects(test, "make_queue", queue.serve)
         except Stopped as stopped:
-            return Outcome(test, End.STOPPED, queue, stopped.reason, self.first_line(test))
+            return Outcome(test, End.STOPPED, queue, stopped.reason, self.get_definition_line(test))
 
         line = self._case.line
         problem = problem_of(reply, line)
@@ -182,14 +182,14 @@ class LearnersTests:
             return Outcome(test, End.FAILED, queue, message, line, how="never runs")
         return Outcome(test, End.PASSED, queue)
 
-    def first_line(self, test: str) -> SourceLine | None:
+    def get_definition_line(self, test: str) -> SourceLine | None:
         """Return the test's `def` line, which a report shows for the test as a whole."""
         return source_line((self.first_lines[test], test), self._case.source)
 
 
 @lru_cache(maxsize=8)
-def _tests_in(source: tuple[str, ...]) -> dict[str, int]:
+def _find_test_line_numbers(source: tuple[str, ...]) -> dict[str, int]:
     """Return the number of the first line of each test at a file's top level, by the test's name."""
     functions = [node for node in parse("\n".join(source)).body if isinstance(node, FUNCTIONS)]
     tests = {function.name: function.lineno for function in functions if function.name.startswith("test")}
-    return dict(list(tests.items())[:MOST_TESTS])
+    return dict(list(tests.items())[:MAX_TESTS])

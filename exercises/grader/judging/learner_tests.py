@@ -14,11 +14,11 @@ from exercises.grader.judging.case import Case
 from exercises.grader.judging.endings import Hole, Stop, Undecided
 from exercises.grader.judging.learner_test_runs import End, LearnersTests, Outcome
 from exercises.grader.judging.queues_under_test import Flaw, Maker, Subjects
-from exercises.grader.process.remote_objects import Asked
+from exercises.grader.process.remote_objects import RemoteCallRecord
 from exercises.grader.wire import Record
 
-SHOWN_CALLS = 30
-LONGEST_ARGUMENT = 40  # in a trace
+MAX_SHOWN_CALLS = 30
+MAX_ARGUMENT_CHARS = 40  # in a trace
 # The two labels for a flaw that isn't caught.
 NOT_MET = "not met"  # no test makes a call at which the flaw shows
 NOT_NOTICED = "not noticed"  # some test does, and passes all the same
@@ -37,24 +37,24 @@ class Trials:
 
     def demands_a_sound_test(self) -> None:
         """Require at least one test that calls the queue and passes on every correct queue."""
-        if self._any_sound_test_calls():
+        if self._does_any_test_call_queue():
             return
         self._require_no_stub()
         self.demands_passing(*self._subjects.rights)  # it fails, and says why
 
     def demands_passing(self, *rights: str) -> None:
         """Require that every test that the learner has written passes on the correct queues of these names."""
-        not_passed = self._outcomes({End.FAILED, End.STOPPED}, queues=rights)
+        not_passed = self._list_runs_by_ending({End.FAILED, End.STOPPED}, queues=rights)
         if not_passed:
             self._fail_on_correct_queue(not_passed)
 
-        are_all_stubs = len(self._outcomes({End.HOLE})) == len(self._tests.on_correct_queues())
+        are_all_stubs = len(self._list_runs_by_ending({End.HOLE})) == len(self._tests.run_on_correct_queues())
         if are_all_stubs:
             self._require_no_stub()
-        if not self._any_sound_test_calls():
-            if stopped := self._outcomes({End.STOPPED}):  # on another correct queue
+        if not self._does_any_test_call_queue():
+            if stopped := self._list_runs_by_ending({End.STOPPED}):  # on another correct queue
                 self._fail_on_correct_queue(stopped)
-            got = f"{', '.join(self._tests.sound())}: no call"
+            got = f"{', '.join(self._tests.list_sound_tests())}: no call"
             self._case.broken("a test that calls a method of the queue", got, "asks nothing")
         self.demand_tried()
 
@@ -64,27 +64,29 @@ class Trials:
             return
         make = self._subjects.flawed(flaw)
         self._require_no_stub(task)
-        differences = {test: self._tests.calls_until_difference(test, make) for test in self._tests.sound()}
+        differences = {
+            test: self._tests.find_calls_until_difference(test, make) for test in self._tests.list_sound_tests()
+        }
         # A test that wasn't tried, or was stopped, might have caught this flaw.
         self.demand_tried()
-        if stopped := self._outcomes({End.STOPPED}):
-            raise _stop_for(stopped[0])
+        if stopped := self._list_runs_by_ending({End.STOPPED}):
+            raise _build_stop_error(stopped[0])
 
         expected = "a test that fails on this queue"
         for test, calls in differences.items():
             if calls:
-                self._case.line = self._tests.first_line(test)
-                self._case.retell(_trace_of(test, calls))
+                self._case.line = self._tests.get_definition_line(test)
+                self._case.retell(_build_test_trace(test, calls))
                 got = f"a different result than the correct queue gives, but {test} passes anyway"
                 self._case.broken(expected, got, NOT_NOTICED)
-        self._case.retell(tuple(self._which_tests_count()))
+        self._case.retell(tuple(self._describe_counted_tests()))
         self._case.line = None
         got = "for every call in your tests, this queue gives the same result as the correct queue"
         self._case.broken(expected, got, NOT_MET)
 
     def demand_tried(self) -> None:
         """End the check as undecided if there wasn't enough time to run every test."""
-        tried = len(self._tests.on_correct_queues())
+        tried = len(self._tests.run_on_correct_queues())
         written = len(self._tests.first_lines)
         if tried < written:
             raise Undecided(
@@ -99,22 +101,22 @@ class Trials:
 
     def catching(self, make: Maker) -> Iterator[str]:
         """Yield the names of the learner's sound tests that fail on the queue that `make` creates."""
-        return self._tests.failing_on(make)
+        return self._tests.find_failing_tests(make)
 
     def end(self, name: str, make: Maker) -> End:
         """Run the named test on the queue from `make`, and return how it ended."""
         return self._tests.run(name, make).end
 
-    def _any_sound_test_calls(self) -> bool:
-        return any(self._tests.calls_the_queue(test) for test in self._tests.sound())
+    def _does_any_test_call_queue(self) -> bool:
+        return any(self._tests.calls_the_queue(test) for test in self._tests.list_sound_tests())
 
-    def _outcomes(self, ends: Container[End], queues: Container[str] | None = None) -> list[Outcome]:
+    def _list_runs_by_ending(self, ends: Container[End], queues: Container[str] | None = None) -> list[Outcome]:
         """Return the test runs on correct queues whose ending is in `ends`.
 
         If `queues` is given, only runs on those queues are returned.
         """
         found = []
-        for outcomes in self._tests.on_correct_queues().values():
+        for outcomes in self._tests.run_on_correct_queues().values():
             for queue, outcome in outcomes.items():
                 if outcome.end in ends and (queues is None or queue in queues):
                     found.append(outcome)
@@ -125,34 +127,34 @@ class Trials:
 
         If `task` is given, only that task's stubs count.
         """
-        for stub in self._outcomes({End.HOLE}):
+        for stub in self._list_runs_by_ending({End.HOLE}):
             if (
                 task is None or f"task {task}:" in stub.message
             ):  # as in "Not implemented yet: ex13, task 2: ..."
                 raise Hole(stub.message, stub.line)
-        if not self._tests.on_correct_queues():
+        if not self._tests.run_on_correct_queues():
             raise Hole("There's no test in the file yet. A test is a function whose name starts with test_.")
 
     def _fail_on_correct_queue(self, not_passed: Sequence[Outcome]) -> NoReturn:
         """End the check with the first test that failed, or else with the first that was stopped."""
         shown = next((outcome for outcome in not_passed if outcome.end is End.FAILED), not_passed[0])
         self._case.line = shown.line
-        self._case.retell(_trace_of(shown.test, shown.queue.asked))
+        self._case.retell(_build_test_trace(shown.test, shown.queue.asked))
         if shown.end is End.STOPPED:
-            raise _stop_for(shown)
+            raise _build_stop_error(shown)
         self._case.here = len(self._case.trace) - 1  # the test has raised at its line, and not returned
         others = sorted({outcome.test for outcome in not_passed} - {shown.test})
         also = f"; so does {', '.join(others)}" if others else ""
         expected = f"{shown.test} passes, because this queue follows every rule"
         self._case.broken(expected, shown.message + also, shown.how)
 
-    def _which_tests_count(self) -> Iterator[str]:
+    def _describe_counted_tests(self) -> Iterator[str]:
         """Yield trace lines that say why some tests are ignored, and how many tests remain.
 
         They are shown for a flaw that no test reaches.
         """
-        sound = self._tests.sound()
-        for test, outcomes in self._tests.on_correct_queues().items():
+        sound = self._tests.list_sound_tests()
+        for test, outcomes in self._tests.run_on_correct_queues().items():
             is_stub = all(outcome.end is End.HOLE for outcome in outcomes.values())
             if self._tests.is_flaky(test):
                 yield f"{test} -> passes once and fails the next time, so it doesn't count"
@@ -164,26 +166,26 @@ class Trials:
             yield f"{len(sound)} tests that count -> all pass"
 
 
-def _stop_for(outcome: Outcome) -> Stop:
+def _build_stop_error(outcome: Outcome) -> Stop:
     return Stop(f"{outcome.test}, on the correct queue: {outcome.message}", outcome.line)
 
 
-def _trace_of(test: str, calls: Sequence[Asked]) -> tuple[str, ...]:
+def _build_test_trace(test: str, calls: Sequence[RemoteCallRecord]) -> tuple[str, ...]:
     """Return a trace with a test's name and its last calls to the queue."""
     trace = [f"{test}:"]
-    if len(calls) > SHOWN_CALLS:
-        trace.append(f"({len(calls) - SHOWN_CALLS} earlier calls)")
-    trace += [_format_call(call) for call in calls[-SHOWN_CALLS:]]
+    if len(calls) > MAX_SHOWN_CALLS:
+        trace.append(f"({len(calls) - MAX_SHOWN_CALLS} earlier calls)")
+    trace += [_format_call(call) for call in calls[-MAX_SHOWN_CALLS:]]
     return tuple(trace)
 
 
-def _format_call(call: Asked) -> str:
+def _format_call(call: RemoteCallRecord) -> str:
     """Format a call to the queue as a trace line with its time, method, arguments and result.
 
-    >>> _format_call(Asked(1_500, "submit", ("mail",), "J1"))
+    >>> _format_call(RemoteCallRecord(1_500, "submit", ("mail",), "J1"))
     "      1.5 s  submit('mail') -> 'J1'"
     """
-    arguments = ", ".join(repr(argument)[:LONGEST_ARGUMENT] for argument in call.args)
+    arguments = ", ".join(repr(argument)[:MAX_ARGUMENT_CHARS] for argument in call.args)
     result = f"raises {call.error}" if call.error else _format_value(call.value)
     return f"{call.at / 1_000:>9,} s  {call.method}({arguments}) -> {result}"
 

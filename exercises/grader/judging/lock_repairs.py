@@ -10,7 +10,7 @@ name that mistake. So a repair that guesses wrong only fails to help. `repairs.p
 import ast
 from collections import Counter
 
-from exercises.grader.judging.syntax import last_name, parse_expression
+from exercises.grader.judging.syntax import get_unqualified_name, parse_expression
 
 NOT_LOCKS = {"property", "cached_property", "setter", "staticmethod", "classmethod"}  # among decorators
 
@@ -19,7 +19,7 @@ def lock_every_method(tree: ast.Module) -> None:
     """Add locking to each public method that lacks it, in the way that most methods of its class lock."""
     classes = [node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)]
     for class_node in classes:
-        _lock_methods([node for node in class_node.body if isinstance(node, ast.FunctionDef)])
+        _add_missing_locks([node for node in class_node.body if isinstance(node, ast.FunctionDef)])
 
 
 def share_one_lock(tree: ast.Module) -> None:
@@ -28,31 +28,33 @@ def share_one_lock(tree: ast.Module) -> None:
     kept_locks = [item.context_expr for item in items if not isinstance(item.context_expr, ast.Call)]
     for item in items:
         match item.context_expr:
-            case ast.Call(func=made) if kept_locks and last_name(made) in {"Lock", "RLock"}:
+            case ast.Call(func=made) if kept_locks and get_unqualified_name(made) in {"Lock", "RLock"}:
                 item.context_expr = kept_locks[0]
 
 
-def _lock_methods(methods: list[ast.FunctionDef]) -> None:
+def _add_missing_locks(methods: list[ast.FunctionDef]) -> None:
     public_methods = [method for method in methods if not method.name.startswith("_")]
-    guard_counts = Counter(guard for method in public_methods if (guard := _guard_of(method)))
+    guard_counts = Counter(guard for method in public_methods if (guard := _find_lock_guard(method)))
     if not guard_counts:
         return
     usual_guard, _count = guard_counts.most_common(1)[0]
-    guarded_names = {method.name for method in methods if _guard_of(method)}
+    guarded_names = {method.name for method in methods if _find_lock_guard(method)}
     for method in public_methods:
-        called_names = {last_name(node.func) for node in ast.walk(method) if isinstance(node, ast.Call)}
+        called_names = {
+            get_unqualified_name(node.func) for node in ast.walk(method) if isinstance(node, ast.Call)
+        }
         # A method that calls a guarded one is left alone: it might wait for its own lock.
         if method.name not in guarded_names and guarded_names.isdisjoint(called_names):
-            _add_guard(method, usual_guard)
+            _add_lock_guard(method, usual_guard)
 
 
-def _guard_of(method: ast.FunctionDef) -> str | None:
+def _find_lock_guard(method: ast.FunctionDef) -> str | None:
     """Return the text of the decorator or `with` statement by which a method seems to take a lock, or None.
 
     The guess can be wrong, in which case the repair just doesn't help.
     """
     for decorator in method.decorator_list:
-        if last_name(decorator) not in NOT_LOCKS:
+        if get_unqualified_name(decorator) not in NOT_LOCKS:
             return f"@{ast.unparse(decorator)}"
     for node in ast.walk(method):
         if isinstance(node, ast.With):
@@ -60,7 +62,7 @@ def _guard_of(method: ast.FunctionDef) -> str | None:
     return None
 
 
-def _add_guard(method: ast.FunctionDef, guard: str) -> None:
+def _add_lock_guard(method: ast.FunctionDef, guard: str) -> None:
     if guard.startswith("@"):
         method.decorator_list.append(parse_expression(guard.removeprefix("@")))
     else:

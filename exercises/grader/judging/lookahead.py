@@ -51,8 +51,11 @@ class Lookahead:
         Before a check of an earlier task, this first runs some checks early.
         """
         if check.task < self._task:
-            while self._waiting and self._seconds_ahead() < HEAD_START_SECONDS + self._session.used_seconds:
-                self._run_early(self._waiting.popleft())
+            while (
+                self._waiting
+                and self._sum_early_run_seconds() < HEAD_START_SECONDS + self._session.used_seconds
+            ):
+                self._run_check_early(self._waiting.popleft())
             return None
 
         early = self._early.get(check.name)
@@ -61,11 +64,11 @@ class Lookahead:
         self._session.used_seconds += early.seconds
         return early.result
 
-    def _seconds_ahead(self) -> float:
+    def _sum_early_run_seconds(self) -> float:
         return sum(early.seconds for early in self._early.values())
 
-    def _run_early(self, check: Check) -> None:
-        with self._session.off_the_clock():
+    def _run_check_early(self, check: Check) -> None:
+        with self._session.exclude_from_time_limit():
             used_before = self._session.used_seconds
             (result,) = run_checks(self._session, checks=[replace(check, needs=())], printed=self._printed)
             self._early[check.name] = _EarlyResult(result, self._session.used_seconds - used_before)

@@ -30,7 +30,7 @@ Table = Mapping[str, Any]  # as read from a TOML file
 
 
 @dataclass(frozen=True, slots=True)
-class Written:
+class RecordedVerdicts:
     """The behavior of one variant of a mistake, as recorded in verdicts.toml.
 
     `fails` maps each check that it fails to how that check fails. `report` is the start of the learner's
@@ -41,7 +41,7 @@ class Written:
     report: str = ""
 
 
-def read_verdicts(folder: Path) -> dict[str, list[Written]]:
+def read_verdicts(folder: Path) -> dict[str, list[RecordedVerdicts]]:
     """Return the recorded failures of each mistake's variants from verdicts.toml, by the mistake's id.
 
     The result is empty if the file is missing.
@@ -58,13 +58,15 @@ def read_verdicts(folder: Path) -> dict[str, list[Written]]:
         raise BadExerciseError(f"{folder.name}: {FILE} can't be read: {cause}. {advice}") from problem
 
 
-def parse_verdicts(text: str) -> dict[str, list[Written]]:
+def parse_verdicts(text: str) -> dict[str, list[RecordedVerdicts]]:
     """Parse the text of a verdicts.toml into the records of each mistake's variants, by id."""
     table = tomllib.loads(text)
-    return {name: [_read_written(**form) for form in forms] for name, forms in table.items()}
+    return {name: [_read_recorded_verdicts(**form) for form in forms] for name, forms in table.items()}
 
 
-def _read_written(fails: Mapping[str, Sequence[str]] | None = None, report: str = "") -> Written:
+def _read_recorded_verdicts(
+    fails: Mapping[str, Sequence[str]] | None = None, report: str = ""
+) -> RecordedVerdicts:
     """Build a `RecordedVerdicts` from its TOML table.
 
     The file groups the checks by failure label, so this function inverts that mapping.
@@ -72,10 +74,10 @@ def _read_written(fails: Mapping[str, Sequence[str]] | None = None, report: str 
     how_by_check: dict[str, str] = {}
     for how, checks in (fails or {}).items():
         how_by_check |= dict.fromkeys(checks, how)
-    return Written(how_by_check, report)
+    return RecordedVerdicts(how_by_check, report)
 
 
-def edited(text: str, edits: Sequence[tuple[str, str]], name: str) -> str:
+def apply_replacements(text: str, edits: Sequence[tuple[str, str]], name: str) -> str:
     """Return `text` after applying each (old, new) replacement in `edits`.
 
     Raises:
@@ -97,7 +99,7 @@ class Form:
 
     edits: tuple[tuple[str, str], ...]
     killed_by: str
-    written: Written = field(default=Written({}), repr=False)
+    written: RecordedVerdicts = field(default=RecordedVerdicts({}), repr=False)
 
     @property
     def fails(self) -> Mapping[str, str]:
@@ -113,7 +115,7 @@ class Form:
         Raises:
             BadExerciseError: An old text is not there exactly once.
         """
-        return edited(solution, self.edits, "solution.py")
+        return apply_replacements(solution, self.edits, "solution.py")
 
 
 @dataclass(frozen=True, slots=True)
@@ -136,7 +138,7 @@ class Misconception:
     also_in_tasks: tuple[int, ...] = ()  # tasks beside that of `killed_by`, whose code can bring it in too
     got: str = ""
 
-    def fits(self, code: str) -> bool:
+    def matches_code_patterns(self, code: str) -> bool:
         """Return whether the code matches the pattern `code_has` and doesn't match `code_lacks`.
 
         The code must have no comments or docstrings.
@@ -157,7 +159,7 @@ class Misconception:
 
 
 def read_misconception(
-    entry: Table, verdicts: Mapping[str, Sequence[Written]], shared: Mapping[str, Table]
+    entry: Table, verdicts: Mapping[str, Sequence[RecordedVerdicts]], shared: Mapping[str, Table]
 ) -> Misconception:
     """Build a `Misconception` from an entry of mutants.toml.
 
@@ -176,7 +178,9 @@ def read_misconception(
     forms = []
     for index, table in enumerate([entry, *entry.get("form", [])]):
         edits = tuple(zip(_as_list(table["old"]), _as_list(table["new"]), strict=True))
-        written = recorded[index] if index < len(recorded) else Written({})  # a new form has no record yet
+        written = (
+            recorded[index] if index < len(recorded) else RecordedVerdicts({})
+        )  # a new form has no record yet
         forms.append(Form(edits, table.get("killed_by", entry["killed_by"]), written))
 
     return Misconception(
@@ -193,12 +197,12 @@ def read_misconception(
     )
 
 
-def read_repairable(name: str, texts: Table) -> Misconception:
+def read_repairable_mistake(name: str, texts: Table) -> Misconception:
     """Build a `Misconception` without variants, for a mistake that `repairs` detects in any exercise."""
     return Misconception(name, texts["title"], texts["sentence"], tuple(texts["hints"]), forms=())
 
 
-def inherited(
+def merge_inherited_mutants(
     base: Sequence[Table],
     own: Sequence[Table],
     without: Sequence[str],
@@ -215,7 +219,7 @@ def inherited(
         killed_by: Checks of this exercise, each with the ids in `base` that it shows best.
     """
 
-    def rename(text: str) -> str:
+    def apply_renames(text: str) -> str:
         for old, new in renamed.items():
             text = text.replace(old, new)
         return text
@@ -223,8 +227,8 @@ def inherited(
     found: dict[str, Mapping[str, Any]] = {}
     for entry in base:
         if entry["id"] not in without:
-            old = [rename(text) for text in _as_list(entry["old"])]
-            new = [rename(text) for text in _as_list(entry["new"])]
+            old = [apply_renames(text) for text in _as_list(entry["old"])]
+            new = [apply_renames(text) for text in _as_list(entry["new"])]
             found[entry["id"]] = {**entry, "old": old, "new": new, "form": [], "also_in_tasks": []}
     for check, ids in (killed_by or {}).items():
         for name in ids:
@@ -238,7 +242,7 @@ def _as_list(value: str | list[str]) -> list[str]:
     return [value] if isinstance(value, str) else value
 
 
-def contradictions(known: Sequence[Misconception], checks: Sequence[str]) -> Iterator[str]:
+def describe_invalid_mistakes(known: Sequence[Misconception], checks: Sequence[str]) -> Iterator[str]:
     """Yield a message for each known mistake with an unknown check, a wrong number of hints or a reused id."""
     for mistake in known:
         for form in mistake.forms:

@@ -14,11 +14,11 @@ import ast
 import re
 from collections.abc import Iterator
 
-from exercises.grader.judging.syntax import FUNCTIONS, last_name, parse_expression
+from exercises.grader.judging.syntax import FUNCTIONS, get_unqualified_name, parse_expression
 
-INSERTING = {"insort", "insort_left", "insort_right", "heappush"}
+INSERT_FUNCTIONS = {"insort", "insort_left", "insort_right", "heappush"}
 HEAP_FUNCTIONS = {"heappush", "heappop", "heapify", "heapreplace", "heappushpop"}
-TAKING = {"heappop", "pop", "popleft"}
+POP_FUNCTIONS = {"heappop", "pop", "popleft"}
 ABOUT_LEASES = re.compile(r"lease|expir", re.IGNORECASE)
 # An expression, and no function at the file's end: an example in the answer can use a heap before that.
 # It leaves a sound heap alone: heapify could reorder equal entries, and so hide another mistake.
@@ -29,43 +29,47 @@ MEND_HEAP = """lambda heap: (
 )"""
 
 
-def mend_heaps(tree: ast.Module) -> None:
+def restore_heap_order(tree: ast.Module) -> None:
     """Restore the order of each heap wherever the answer reads its top or takes an entry from it."""
     heaps = {
-        _without_keys(node.args[0])
+        _unparse_without_keys(node.args[0])
         for node in ast.walk(tree)
-        if isinstance(node, ast.Call) and last_name(node.func) in HEAP_FUNCTIONS and node.args
+        if isinstance(node, ast.Call) and get_unqualified_name(node.func) in HEAP_FUNCTIONS and node.args
     }
     if not heaps:
         return
     for node in list(ast.walk(tree)):
         match node:
-            case ast.Call(func=called, args=[heap, *_]) if last_name(called) in HEAP_FUNCTIONS:  # heappop(heap)
-                node.args[0] = _mended(heap)
+            case ast.Call(func=called, args=[heap, *_]) if (
+                get_unqualified_name(called) in HEAP_FUNCTIONS
+            ):  # heappop(heap)
+                node.args[0] = _wrap_in_heap_repair(heap)
             case ast.Call(
                 func=ast.Attribute(value=heap, attr="pop") as method, args=[ast.Constant(0)]
             ):  # heap.pop(0)
-                if _without_keys(heap) in heaps:
-                    method.value = _mended(heap)
-            case ast.Subscript(value=heap, slice=ast.Constant(0)) if _without_keys(heap) in heaps:  # heap[0]
-                node.value = _mended(heap)
+                if _unparse_without_keys(heap) in heaps:
+                    method.value = _wrap_in_heap_repair(heap)
+            case ast.Subscript(value=heap, slice=ast.Constant(0)) if (
+                _unparse_without_keys(heap) in heaps
+            ):  # heap[0]
+                node.value = _wrap_in_heap_repair(heap)
 
 
-def _mended(heap: ast.expr) -> ast.expr:
+def _wrap_in_heap_repair(heap: ast.expr) -> ast.expr:
     return ast.Call(func=parse_expression(MEND_HEAP), args=[heap], keywords=[])
 
 
-def _without_keys(node: ast.expr) -> str:
+def _unparse_without_keys(node: ast.expr) -> str:
     """Return an expression's text with its subscripts emptied, as in `self.heaps[]`.
 
     All heaps in one dict then have the same name.
     """
     if isinstance(node, ast.Subscript):
-        return f"{_without_keys(node.value)}[]"
+        return f"{_unparse_without_keys(node.value)}[]"
     return ast.unparse(node)
 
 
-class LoopOverTheFront(ast.NodeTransformer):
+class ReplaceIfWithWhile(ast.NodeTransformer):
     """Turns each `if` that looks at a list's first entry, and takes it out, into a `while`.
 
     With `of_leases`, it changes those that mention leases or expiry; without, the others.
@@ -78,17 +82,19 @@ class LoopOverTheFront(ast.NodeTransformer):
         """Convert the `if` to a `while` if the repair applies to it, or else return it unchanged."""
         self.generic_visit(node)
         is_about_leases = ABOUT_LEASES.search(ast.unparse(node)) is not None
-        if node.orelse or is_about_leases != self._of_leases or not _takes_the_front(node):
+        if node.orelse or is_about_leases != self._of_leases or not _pops_first_entry(node):
             return node
         return ast.While(test=node.test, body=node.body, orelse=[])
 
 
-def _takes_the_front(branch: ast.If) -> bool:
+def _pops_first_entry(branch: ast.If) -> bool:
     """Return whether an `if` tests a first entry and removes an entry, without leaving the function."""
     if "[0]" not in ast.unparse(branch.test) or isinstance(branch.body[-1], ast.Return | ast.Raise):
         return False
     for node in ast.walk(branch):
-        if isinstance(node, ast.Delete) or (isinstance(node, ast.Call) and last_name(node.func) in TAKING):
+        if isinstance(node, ast.Delete) or (
+            isinstance(node, ast.Call) and get_unqualified_name(node.func) in POP_FUNCTIONS
+        ):
             return True
     return False
 
@@ -98,10 +104,10 @@ def insert_in_order(tree: ast.Module) -> None:
     functions = [node for node in ast.walk(tree) if isinstance(node, FUNCTIONS)]
     orderings: dict[str, ast.Call] = {}  # by a list's name, a call that keeps it in order
     for function in functions:
-        orderings.update(_orderings(function))
+        orderings.update(_find_sorting_calls(function))
 
     for function in functions:
-        ordered_here = dict(_orderings(function))
+        ordered_here = dict(_find_sorting_calls(function))
         for statement in [node for node in ast.walk(function) if isinstance(node, ast.Expr)]:
             match statement.value:
                 # As in `self._ready.append(job)`.
@@ -112,27 +118,29 @@ def insert_in_order(tree: ast.Module) -> None:
                 ):
                     name = ast.unparse(target)
                     if name in orderings and name not in ordered_here:
-                        statement.value = _in_order(append, target, orderings[name])
+                        statement.value = _build_ordered_insert(append, target, orderings[name])
 
 
-def _in_order(append: ast.Call, target: ast.expr, ordering: ast.Call) -> ast.expr:
+def _build_ordered_insert(append: ast.Call, target: ast.expr, ordering: ast.Call) -> ast.expr:
     """Return an expression that replaces an `append` call and keeps the list sorted.
 
     It uses the same kind of call and the same sort key as `ordering`.
     """
-    if last_name(ordering.func) in INSERTING:
+    if get_unqualified_name(ordering.func) in INSERT_FUNCTIONS:
         return ast.Call(func=ordering.func, args=[target, *append.args], keywords=ordering.keywords)
     sort = ast.Call(func=ast.Attribute(target, "sort"), args=[], keywords=ordering.keywords)
     return ast.Tuple([append, sort])  # both calls as one expression
 
 
-def _orderings(function: ast.AST) -> Iterator[tuple[str, ast.Call]]:
+def _find_sorting_calls(function: ast.AST) -> Iterator[tuple[str, ast.Call]]:
     """Yield each list that a function sorts or inserts into in order, with the call that does it."""
     for node in ast.walk(function):
         match node:
             case ast.Call(func=ast.Attribute(value=target, attr="sort")):  # target.sort()
                 yield ast.unparse(target), node
-            case ast.Call(func=called, args=[target, _]) if last_name(called) in INSERTING:  # insort(target, x)
+            case ast.Call(func=called, args=[target, _]) if (
+                get_unqualified_name(called) in INSERT_FUNCTIONS
+            ):  # insort(target, x)
                 yield ast.unparse(target), node
             case ast.Assign(targets=[target], value=ast.Call(func=ast.Name("sorted")) as call):
                 yield ast.unparse(target), call

@@ -12,11 +12,11 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.copies import is_copy, shape_of
+from exercises.grader.judging.copies import dump_normalized_tree, is_copy
 from exercises.grader.judging.records import SourceLine
-from exercises.grader.judging.syntax import UNREADABLE, last_name, lines_of, parse
+from exercises.grader.judging.syntax import UNREADABLE, get_unqualified_name, parse, split_lines
 
-__all__ = ["Objection", "objection", "shape_of"]
+__all__ = ["Objection", "dump_normalized_tree", "find_objection"]
 
 LIBRARY = "jobqueue"
 KIT = "exercises"
@@ -39,7 +39,7 @@ class _Import(NamedTuple):
     name: str = WHOLE_MODULE
 
 
-def objection(exercise: Exercise, source: str, *, copies: bool = True) -> Objection | None:
+def find_objection(exercise: Exercise, source: str, *, copies: bool = True) -> Objection | None:
     """Return why an answer isn't the learner's own work, or None.
 
     Args:
@@ -52,14 +52,14 @@ def objection(exercise: Exercise, source: str, *, copies: bool = True) -> Object
     except UNREADABLE:
         return None
 
-    allowed_names = _library_names_in(exercise.text("starter.py")) | CLOCKS
-    for found in _imports(tree):
-        if reason := _why_forbidden(found, allowed_names):
-            lines = lines_of(source)
+    allowed_names = _find_jobqueue_imports(exercise.text("starter.py")) | CLOCKS
+    for found in _find_imports(tree):
+        if reason := _describe_forbidden_import(found, allowed_names):
+            lines = split_lines(source)
             text = lines[found.line - 1].strip() if found.line <= len(lines) else ""
             return Objection(reason, SourceLine(found.line, "", text))
 
-    kits_answers = [exercise.folder / "solution.py", *exercise.alternatives()]
+    kits_answers = [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]
     if copies and is_copy(source, (path.read_text(encoding="utf-8") for path in kits_answers)):
         return Objection(
             "This is jobkit's own solution, perhaps with different names. Write your own code, and use the "
@@ -68,8 +68,8 @@ def objection(exercise: Exercise, source: str, *, copies: bool = True) -> Object
     return None
 
 
-def _why_forbidden(found: _Import, allowed_names: set[str]) -> str | None:
-    package = _package_of(found.module)
+def _describe_forbidden_import(found: _Import, allowed_names: set[str]) -> str | None:
+    package = _get_top_level_package(found.module)
     if EXAMPLES in {found.module, f"{found.module}.{found.name}"}:
         return (
             f"{EXAMPLES} is only for trying out your code, so it can't be imported during a check. Remove the "
@@ -87,37 +87,39 @@ def _why_forbidden(found: _Import, allowed_names: set[str]) -> str | None:
 
 
 @lru_cache(maxsize=16)
-def _library_names_in(starter: str) -> set[str]:
-    return {found.name for found in _imports(parse(starter)) if found.module == LIBRARY}
+def _find_jobqueue_imports(starter: str) -> set[str]:
+    return {found.name for found in _find_imports(parse(starter)) if found.module == LIBRARY}
 
 
-def _imports(tree: ast.AST) -> Iterator[_Import]:
+def _find_imports(tree: ast.AST) -> Iterator[_Import]:
     """Yield each import that could run during grading, including dynamic ones such as `import_module`."""
     for node in _walk_without_main_block(tree):
         match node:
             case ast.Import():  # import jobqueue
                 for alias in node.names:
                     if alias.name == LIBRARY:
-                        used = _attributes_used(tree, alias.asname or alias.name)
+                        used = _find_attributes_used(tree, alias.asname or alias.name)
                         yield from (_Import(node.lineno, LIBRARY, name) for name in used)
                     else:
                         yield _Import(node.lineno, alias.name)
             case ast.ImportFrom(level=0, module=str(module)):  # from jobqueue import JobQueue
                 yield from (_Import(node.lineno, module, alias.name) for alias in node.names)
             case ast.Call(args=[ast.Constant(str(module)), *_]):
-                called = last_name(node.func)
+                called = get_unqualified_name(node.func)
                 # As in `import_module("jobqueue")` or `sys.modules.get("jobqueue")`.
-                if called in LOADERS or (called in {"get", "pop"} and _is_ours(module)):
+                if called in LOADERS or (called in {"get", "pop"} and _is_jobkit_module(module)):
                     yield _Import(node.lineno, module)
-            case ast.Subscript(slice=ast.Constant(str(module))) if _is_ours(module):  # sys.modules["jobqueue"]
+            case ast.Subscript(slice=ast.Constant(str(module))) if _is_jobkit_module(
+                module
+            ):  # sys.modules["jobqueue"]
                 yield _Import(node.lineno, module)
 
 
-def _is_ours(module: str) -> bool:
-    return _package_of(module) in {LIBRARY, KIT}
+def _is_jobkit_module(module: str) -> bool:
+    return _get_top_level_package(module) in {LIBRARY, KIT}
 
 
-def _package_of(module: str) -> str:
+def _get_top_level_package(module: str) -> str:
     return module.partition(".")[0]
 
 
@@ -134,12 +136,12 @@ def _walk_without_main_block(tree: ast.AST) -> Iterator[ast.AST]:
                 waiting += ast.iter_child_nodes(node)
 
 
-def _attributes_used(tree: ast.AST, module: str) -> list[str]:
+def _find_attributes_used(tree: ast.AST, module: str) -> list[str]:
     """Return the attribute names that the code reads from a module.
 
     Any other use of the module, or no use at all, is returned as `WHOLE_MODULE`.
 
-    >>> _attributes_used(parse("clock = jobqueue.ManualClock(); show(jobqueue)"), "jobqueue")
+    >>> _find_attributes_used(parse("clock = jobqueue.ManualClock(); show(jobqueue)"), "jobqueue")
     ['', 'ManualClock']
     """
     attribute_of: dict[ast.expr, str] = {

@@ -14,14 +14,14 @@ from itertools import combinations_with_replacement
 from typing import Any
 
 from exercises.grader.judging.case import Case, Undecided
-from exercises.grader.judging.race_search import LONGEST_SHOWN_ID, RaceSearch
+from exercises.grader.judging.race_search import MAX_SHOWN_ID_CHARS, RaceSearch
 from exercises.grader.races.race_test import Call, Judge, RaceTest, Seen, Wrong
 from exercises.grader.races.schedules import Bounds
 
 DEADLOCK_BOUNDS = Bounds(
     two=0, drawn=0, nested=True
 )  # one switch, where a thread goes from one lock to another
-MOST_UNDECIDED = 2  # race tests in one check
+MAX_UNDECIDED_TESTS = 2  # race tests in one check
 
 
 def holds(case: Case, story: RaceTest, judge: Judge, bounds: Bounds | None = None) -> None:
@@ -56,23 +56,23 @@ def none_waits(case: Case, stories: Mapping[str, RaceTest]) -> None:
     """
     searches = [RaceSearch(case, story, lambda _: None, name) for name, story in stories.items()]
     if case.replay is not None:
-        _replay_one_of(searches, case.replay)
+        _replay_matching_search(searches, case.replay)
         return
-    same_method = [search for search in searches if _calls_one_method(search.test)]
+    same_method = [search for search in searches if _calls_only_one_method(search.test)]
     different_methods = [search for search in searches if search not in same_method]
 
-    undecided = _search_each(same_method, DEADLOCK_BOUNDS, MOST_UNDECIDED)
+    undecided = _run_searches(same_method, DEADLOCK_BOUNDS, MAX_UNDECIDED_TESTS)
     if undecided or any(search.has_nested_locks for search in same_method):
-        undecided += _search_each(different_methods, DEADLOCK_BOUNDS, MOST_UNDECIDED - len(undecided))
+        undecided += _run_searches(different_methods, DEADLOCK_BOUNDS, MAX_UNDECIDED_TESTS - len(undecided))
         which = "each interrupts a thread that holds one lock and needs another"
     else:
         which = "no call needs a second lock"
-    case.note = f"tried {sum(search.tried.all for search in searches)} interleavings: {which}"
+    case.note = f"tried {sum(search.tried.total for search in searches)} interleavings: {which}"
     if undecided:
         raise undecided[0]
 
 
-def _calls_one_method(test: RaceTest) -> bool:
+def _calls_only_one_method(test: RaceTest) -> bool:
     methods: set[str] = set()
     for calls in test.threads.values():
         methods.update(call.method for call in calls)
@@ -85,15 +85,17 @@ def all_hold(
     """Require that `judge` accepts the results of each named race test in every interleaving that is tried."""
     searches = [RaceSearch(case, story, partial(judge, story), name) for name, story in stories.items()]
     if case.replay is not None:
-        _replay_one_of(searches, case.replay)
+        _replay_matching_search(searches, case.replay)
         return
-    undecided = _search_each(searches, bounds, MOST_UNDECIDED)
-    case.note = f"tried {sum(search.tried.all for search in searches)} interleavings of {len(searches)} scripts"
+    undecided = _run_searches(searches, bounds, MAX_UNDECIDED_TESTS)
+    case.note = (
+        f"tried {sum(search.tried.total for search in searches)} interleavings of {len(searches)} scripts"
+    )
     if undecided:
         raise undecided[0]
 
 
-def _search_each(searches: Sequence[RaceSearch], bounds: Bounds, max_undecided: int) -> list[Undecided]:
+def _run_searches(searches: Sequence[RaceSearch], bounds: Bounds, max_undecided: int) -> list[Undecided]:
     """Run the searches, and return the exception of each that was undecided.
 
     A later race test may still find a bug, but each undecided one can cost a second of the checks' shared time.
@@ -110,14 +112,16 @@ def _search_each(searches: Sequence[RaceSearch], bounds: Bounds, max_undecided: 
     return undecided
 
 
-def _replay_one_of(searches: Sequence[RaceSearch], full_id: str) -> None:
+def _replay_matching_search(searches: Sequence[RaceSearch], full_id: str) -> None:
     """Replay a schedule whose id starts with the name of its race test, like "empty:poll+poll/AB-A93"."""
     name, _, schedule_id = full_id.rpartition("/")
     for search in searches:
         if search.name == name:
             search.replay(schedule_id)
             return
-    raise Undecided(f"The schedule {full_id[:LONGEST_SHOWN_ID]} doesn't match any pair of calls in this check.")
+    raise Undecided(
+        f"The schedule {full_id[:MAX_SHOWN_ID_CHARS]} doesn't match any pair of calls in this check."
+    )
 
 
 def pairs_of(

@@ -11,21 +11,21 @@ from exercises.grader.judging.records import How
 from exercises.grader.races.events import Event, EventKind, Wait, describe_wait
 from exercises.grader.races.play import AFTER, BEFORE
 from exercises.grader.races.race_test import RaceTest, Seen, Wrong
-from exercises.grader.races.schedule_ids import read_id
+from exercises.grader.races.schedule_ids import parse_schedule_id
 
 PHASE_NAMES = {BEFORE: "the setup", AFTER: "the next caller"}
 
 
-def deadlock_failure(waits: list[Wait]) -> Wrong:
+def build_deadlock_failure(waits: list[Wait]) -> Wrong:
     """Return the failure for a run in which all threads are blocked, saying who waits for what."""
     sentences = []
     for wait in waits:
         who = PHASE_NAMES.get(wait["thread"], wait["thread"])
         sentences.append(f"{who} waits {describe_wait(wait)}")
-    return Wrong("every call returns", "; ".join(sentences), _kind_of_deadlock(waits))
+    return Wrong("every call returns", "; ".join(sentences), _classify_deadlock(waits))
 
 
-def _kind_of_deadlock(waits: list[Wait]) -> How:
+def _classify_deadlock(waits: list[Wait]) -> How:
     lock_wait = next((wait for wait in waits if wait["for"] == "a lock"), None)
     if lock_wait is None:
         return How.NEVER_WOKEN
@@ -36,23 +36,23 @@ def _kind_of_deadlock(waits: list[Wait]) -> How:
     return How.LEFT_HELD
 
 
-def label_with_locking(wrong: Wrong, events: Sequence[Event]) -> str:
+def format_label_with_lock_use(wrong: Wrong, events: Sequence[Event]) -> str:
     """Return a failure's label, extended by how locks were used when it happened.
 
     >>> kinds = [EventKind.CALLS, EventKind.ACQUIRES, EventKind.RELEASES, EventKind.IS_INTERRUPTED]
-    >>> label_with_locking(Wrong("one lease", "two", how="twice"), [Event(kind, "A") for kind in kinds])
+    >>> format_label_with_lock_use(Wrong("one lease", "two", how="twice"), [Event(kind, "A") for kind in kinds])
     'twice, lock given back'
     """
     if wrong.by:
-        took_a_lock = EventKind.ACQUIRES in _kinds_of(wrong.by, events)
+        took_a_lock = EventKind.ACQUIRES in _list_thread_event_kinds(wrong.by, events)
         return f"{wrong.how}, with a lock" if took_a_lock else f"{wrong.how}, without a lock"
-    switch = _index_of_first_switch(events)
+    switch = _find_first_switch_index(events)
     if switch is None:
         return wrong.how
-    return f"{wrong.how}, {_locking_at_switch(events, switch)}"
+    return f"{wrong.how}, {_describe_lock_use_at_switch(events, switch)}"
 
 
-def _locking_at_switch(events: Sequence[Event], switch: int) -> str:
+def _describe_lock_use_at_switch(events: Sequence[Event], switch: int) -> str:
     """Describe how the interrupted call uses locks before and after the thread switch at index `switch`."""
     thread = events[switch].thread
     call_start = max(
@@ -60,20 +60,22 @@ def _locking_at_switch(events: Sequence[Event], switch: int) -> str:
         for index, event in enumerate(events[:switch])
         if event.thread == thread and event.kind == EventKind.CALLS
     )
-    before = _kinds_of(thread, events[call_start:switch])
-    after = _kinds_of(thread, events[switch:])
+    before = _list_thread_event_kinds(thread, events[call_start:switch])
+    after = _list_thread_event_kinds(thread, events[switch:])
     if EventKind.RETURNS in after:
         after = after[: after.index(EventKind.RETURNS)]
 
     if _holds_a_lock(before):
-        others_took_a_lock = any(event.kind == EventKind.ACQUIRES for event in _events_despite_lock(events))
+        others_took_a_lock = any(
+            event.kind == EventKind.ACQUIRES for event in _list_events_while_locked(events)
+        )
         return "lock held, another in the other" if others_took_a_lock else "lock held, none in the other"
     if EventKind.ACQUIRES in before:
         return "between two locks" if EventKind.ACQUIRES in after else "lock given back"
     return "lock taken later" if EventKind.ACQUIRES in after else "no lock"
 
 
-def line_that_raised(wrong: Wrong, seen: Seen) -> int:
+def find_line_that_raised(wrong: Wrong, seen: Seen) -> int:
     """Return the number of the line that raised the error in a failure's text, or 0 if there is none."""
     for thread, index in wrong.calls:
         got = seen.of(thread)[index]
@@ -82,18 +84,18 @@ def line_that_raised(wrong: Wrong, seen: Seen) -> int:
     return 0
 
 
-def line_to_blame(test: RaceTest, seen: Seen, events: Sequence[Event], schedule_id: str) -> int:
+def find_line_to_blame(test: RaceTest, seen: Seen, events: Sequence[Event], schedule_id: str) -> int:
     """Return the number of the line that a report shows for a failed run, or 0 if there is none."""
     waits = seen.end.get("waits") if seen.end else None
     if waits:
         return int(waits[0]["line"])
 
     # If the interrupted thread held a lock, as it should, the thread that got in all the same is at fault.
-    for event in _events_despite_lock(events):
+    for event in _list_events_while_locked(events):
         if event.kind == EventKind.RUNS_LINE:
             return int(event.line)
 
-    parsed = read_id(schedule_id)
+    parsed = parse_schedule_id(schedule_id)
     if parsed is not None and parsed.locations:
         return parsed.locations[0].line
 
@@ -105,25 +107,25 @@ def line_to_blame(test: RaceTest, seen: Seen, events: Sequence[Event], schedule_
     return 0
 
 
-def _events_despite_lock(events: Sequence[Event]) -> list[Event]:
+def _list_events_while_locked(events: Sequence[Event]) -> list[Event]:
     """Return the other threads' events while the first interrupted thread was paused holding a lock.
 
     The list is empty if that thread held no lock.
     """
-    switch = _index_of_first_switch(events)
+    switch = _find_first_switch_index(events)
     if switch is None:
         return []
     thread = events[switch].thread
-    if not _holds_a_lock(_kinds_of(thread, events[:switch])):
+    if not _holds_a_lock(_list_thread_event_kinds(thread, events[:switch])):
         return []
     return list(takewhile(lambda event: event.thread != thread, events[switch + 1 :]))
 
 
-def _index_of_first_switch(events: Sequence[Event]) -> int | None:
+def _find_first_switch_index(events: Sequence[Event]) -> int | None:
     return next((index for index, event in enumerate(events) if event.kind == EventKind.IS_INTERRUPTED), None)
 
 
-def _kinds_of(thread: str, events: Sequence[Event]) -> list[EventKind]:
+def _list_thread_event_kinds(thread: str, events: Sequence[Event]) -> list[EventKind]:
     return [event.kind for event in events if event.thread == thread]
 
 

@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, field
 from enum import StrEnum
 from typing import Any, NamedTuple
 
-from exercises.grader.judging.acts import Act, ActKind, act_of
+from exercises.grader.judging.acts import Act, ActKind, get_act
 
 JOB_ID = re.compile(r"\bJ\d+\b")
 # In an error or a value that comes from using a class in place of its object, as in `Lease.token`.
@@ -22,7 +22,7 @@ CLASS_FOR_OBJECT = re.compile(
     re.VERBOSE,
 )
 NEW_OBJECT = "a new "  # how a trace's step starts that creates an object of the answer's class
-CHANGES_A_GIVEN = (
+CHANGED_ARGUMENT_PREFIX = (
     "Your code changes an object that it was given: "  # a cause with this prefix needs no diagnosis
 )
 TOO_BUSY = "The machine was too busy to run your code"  # how the reason begins at the wall-clock limit
@@ -80,12 +80,12 @@ class How(StrEnum):
 
 
 # The failures in which a call never returns.
-WITHOUT_END = (How.WAITS, How.OWN_LOCK, How.DEADLOCK, How.LEFT_HELD, How.NEVER_WOKEN)
+HANG_LABELS = (How.WAITS, How.OWN_LOCK, How.DEADLOCK, How.LEFT_HELD, How.NEVER_WOKEN)
 
 PAID_TWICE = "paid twice"  # a way to fail that does harm: it is reported before any other
 BY_A_GAP = ", by a gap"  # in the label of a race that needs several thread switches
 # A report shows the check whose verdict has the lowest number here.
-REPORTED_FIRST = {
+REPORT_PRIORITY = {
     Verdict.GRADER_FAULT: 0,
     Verdict.FAIL: 1,
     Verdict.STOPPED: 1,
@@ -198,7 +198,7 @@ class CheckResult:
 
         A race check has `rows` instead.
         """
-        return tuple(act_of(step) for step in self.trace)
+        return tuple(get_act(step) for step in self.trace)
 
     @property
     def is_undecided_race(self) -> bool:
@@ -234,7 +234,7 @@ class CheckResult:
 
         A line is only context if it merely ran, returned or rejected a call.
         """
-        is_only_context = self.note == SEEN_AT_THE_END or self.has_returned or self.has_rejected
+        is_only_context = self.note == SEEN_AT_THE_END or self.is_line_only_a_return or self.is_line_a_rejection
         return None if is_only_context else self.line
 
     @property
@@ -245,12 +245,12 @@ class CheckResult:
         """
         if self.note == SEEN_AT_THE_END:
             return "context"
-        if self.has_rejected:
+        if self.is_line_a_rejection:
             return "raised at"
-        return "returned at" if self.has_returned else "your line"
+        return "returned at" if self.is_line_only_a_return else "your line"
 
     @property
-    def has_rejected(self) -> bool:
+    def is_line_a_rejection(self) -> bool:
         """Whether `line` is a `raise` statement that rejected a valid call.
 
         The mistake is then in the code that led to that line.
@@ -261,7 +261,7 @@ class CheckResult:
         return self.line.text.startswith(f"raise {error}")
 
     @property
-    def has_returned(self) -> bool:
+    def is_line_only_a_return(self) -> bool:
         """Whether `line` is only where the last call returned, so that the mistake can be anywhere."""
         # A step between a call's statements can be marked, but the line is still where that call ended.
         is_of_last_call = self.here is None or any(act.kind == ActKind.SQL for act in self.acts)
@@ -326,7 +326,7 @@ class Edit:
     knows_what_ran: bool = True
 
     @property
-    def lists(self) -> list[LineList]:
+    def labeled_line_lists(self) -> list[LineList]:
         """The changed, moved and removed lines as labeled groups, without the empty groups."""
         lists = [
             LineList(
@@ -389,7 +389,7 @@ class CloserLook:
     def finding(self) -> list[str]:
         """A few lines that summarize these findings, for `Result.finding`."""
         found = [f"afterwards {view}" for view in self.afterwards]
-        for listed in self.edit.lists:
+        for listed in self.edit.labeled_line_lists:
             if listed.are_present and not self.has_cause:
                 numbers = ", ".join(str(line.number) for line in listed.lines)
                 found.append(f"{listed.label}, since task {self.since_task} first passed: {numbers}")
@@ -469,7 +469,7 @@ class Result:
         return look.mistake if look and look.has_cause else self.diagnosis
 
     @property
-    def is_emptied(self) -> bool:
+    def is_code_missing(self) -> bool:
         """Whether the learner's code is gone from the file."""
         return self.closer_look is not None and bool(self.closer_look.loss)
 
@@ -478,15 +478,15 @@ class Result:
         """The check that the report shows in detail, or None if all passed.
 
         It is the diagnosis's check if there is one. Otherwise a double payment comes first, then the order of
-        `REPORTED_FIRST`, then the earliest task.
+        `REPORT_PRIORITY`, then the earliest task.
         """
         if self.diagnosis:
             return next(check for check in self.checks if check.name == self.diagnosis.check)
         return min(
-            (check for check in self.checks if check.verdict in REPORTED_FIRST),
+            (check for check in self.checks if check.verdict in REPORT_PRIORITY),
             key=lambda failed: (
                 failed.how != PAID_TWICE,
-                REPORTED_FIRST[failed.verdict],
+                REPORT_PRIORITY[failed.verdict],
                 failed.task,
                 failed.verdict is Verdict.STOPPED,
             ),
@@ -510,7 +510,7 @@ class Result:
         if check.note and not check.schedule:
             found.append(check.note)
         look = self.closer_look
-        has_better_line = look and look.setback_in and (look.has_cause or check.has_returned)
+        has_better_line = look and look.setback_in and (look.has_cause or check.is_line_only_a_return)
         if self.diagnosis and self.diagnosis.is_proved:
             line = self.diagnosis.repaired[0].line
             found.append(f"your line {self.path}:{line.number}: {line.text}")
@@ -522,7 +522,7 @@ class Result:
             found += self.closer_look.finding
         return tuple(found)
 
-    def named(self, verdict: Verdict) -> list[str]:
+    def list_checks_with_verdict(self, verdict: Verdict) -> list[str]:
         """Return the names of the checks that ended with this verdict."""
         return [check.name for check in self.checks if check.verdict is verdict]
 
@@ -551,7 +551,7 @@ class TaskByTaskResult(Result):
         The choice is among all checks if there is a diagnosis or a grader fault, or if only undecided races
         remain.
         """
-        if self.diagnosis or self.named(Verdict.GRADER_FAULT) or self.lacks_only_races:
+        if self.diagnosis or self.list_checks_with_verdict(Verdict.GRADER_FAULT) or self.lacks_only_races:
             return super().reported_check
         open_task = self.open_task
         checks = tuple(check for check in self.checks if check.task == open_task)

@@ -10,10 +10,10 @@ from difflib import SequenceMatcher
 from typing import NamedTuple
 
 from exercises.grader.judging.records import RepairedLine, SourceLine
-from exercises.grader.judging.shown_lines import statement_text
-from exercises.grader.judging.syntax import FUNCTIONS, lines_of, parse, statements
+from exercises.grader.judging.shown_lines import get_statement_text
+from exercises.grader.judging.syntax import FUNCTIONS, parse, parse_statements, split_lines
 
-MOST_TRIES = 12  # each runs the failed check again
+MAX_TRIES = 12  # each runs the failed check again
 
 
 class _Change(NamedTuple):
@@ -24,24 +24,24 @@ class _Change(NamedTuple):
     new: list[str]
 
 
-def repaired_lines(source: str, repaired: str, passes: Callable[[str], bool]) -> tuple[RepairedLine, ...]:
+def find_repaired_lines(source: str, repaired: str, passes: Callable[[str], bool]) -> tuple[RepairedLine, ...]:
     r"""Return the lines of `source` whose repair is needed to make the check pass.
 
     Where the repair adds code, the `def` line of the function is returned.
 
-    >>> (found,) = repaired_lines("a is b\n\nc is d", "a == b\nc == d", passes=lambda code: "c ==" in code)
+    >>> (found,) = find_repaired_lines("a is b\n\nc is d", "a == b\nc == d", passes=lambda code: "c ==" in code)
     >>> found.line.number, found.line.text, found.repaired
     (3, 'c is d', 'c == d')
     """
     plain = ast.unparse(parse(source)).split("\n")
-    changes = _changes(plain, repaired.split("\n"))
-    for change in changes[:MOST_TRIES]:
+    changes = _diff_lines(plain, repaired.split("\n"))
+    for change in changes[:MAX_TRIES]:
         others = [other for other in changes if other != change]
-        if others and passes(_applied(plain, others)):
+        if others and passes(_apply_changes(plain, others)):
             changes = others
 
-    own_lines = lines_of(source)
-    statement_pairs = list(zip(statements(tuple(plain)), statements(own_lines), strict=True))
+    own_lines = split_lines(source)
+    statement_pairs = list(zip(parse_statements(tuple(plain)), parse_statements(own_lines), strict=True))
     found: dict[int, RepairedLine] = {}
     for change in changes:
         is_one_line = len(change.new) == change.end - change.start
@@ -49,7 +49,7 @@ def repaired_lines(source: str, repaired: str, passes: Callable[[str], bool]) ->
         for unparsed, own in statement_pairs:
             if unparsed.lineno <= change.start + 1 and (is_one_line or isinstance(own, FUNCTIONS)):
                 number = max(number, own.lineno)
-        text = statement_text(own_lines, number)
+        text = get_statement_text(own_lines, number)
         is_part_of_a_head = is_one_line and plain[change.start].endswith(":") and ":" not in text
         if is_part_of_a_head:  # such as `if (`. The repair replaces the whole head
             text = plain[change.start].strip()
@@ -58,7 +58,7 @@ def repaired_lines(source: str, repaired: str, passes: Callable[[str], bool]) ->
     return tuple(found.values())
 
 
-def _changes(old: list[str], new: list[str]) -> list[_Change]:
+def _diff_lines(old: list[str], new: list[str]) -> list[_Change]:
     changes = []
     for _, start, end, new_start, new_end in SequenceMatcher(a=old, b=new, autojunk=False).get_opcodes():
         lines = new[new_start:new_end]
@@ -71,7 +71,7 @@ def _changes(old: list[str], new: list[str]) -> list[_Change]:
     return changes
 
 
-def _applied(old: list[str], changes: list[_Change]) -> str:
+def _apply_changes(old: list[str], changes: list[_Change]) -> str:
     lines = list(old)
     for change in reversed(changes):
         lines[change.start : change.end] = change.new

@@ -8,16 +8,16 @@ import ast
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from exercises.grader.judging.instance_repairs import use_the_objects
+from exercises.grader.judging.instance_repairs import replace_classes_with_objects
 from exercises.grader.judging.lock_repairs import lock_every_method, share_one_lock
-from exercises.grader.judging.order_repairs import LoopOverTheFront, insert_in_order, mend_heaps
+from exercises.grader.judging.order_repairs import ReplaceIfWithWhile, insert_in_order, restore_heap_order
 from exercises.grader.judging.syntax import (
     FUNCTIONS,
     UNREADABLE,
-    last_name,
+    fill_expression_template,
+    get_unqualified_name,
     parse,
     parse_expression,
-    with_inserted,
 )
 from exercises.grader.judging.time_repairs import keep_millis_as_floats, keep_millis_as_fractions
 
@@ -34,12 +34,12 @@ class Repair(NamedTuple):
     is_model: bool = True  # whether a learner could write the repaired line just so
 
 
-def repaired(source: str, repairs: Sequence[Repair]) -> Iterator[tuple[str, str]]:
+def apply_repairs(source: str, repairs: Sequence[Repair]) -> Iterator[tuple[str, str]]:
     """Apply each repair to the source separately, and yield its mistake's id and the repaired source.
 
     A repair that changes nothing is skipped.
 
-    >>> list(repaired("ok = token is job.token and job.error is not None", REPAIRS))
+    >>> list(apply_repairs("ok = token is job.token and job.error is not None", REPAIRS))
     [('compared_with_is', 'ok = token == job.token and job.error is not None')]
     """
     try:
@@ -64,24 +64,24 @@ def _compare_by_value(tree: ast.Module) -> None:
 def _is_singleton(node: ast.expr) -> bool:
     if isinstance(node, ast.Constant):
         return not isinstance(node.value, str)
-    return last_name(node).isupper()
+    return get_unqualified_name(node).isupper()
 
 
-def _refuse_if_either_is_wrong(tree: ast.Module) -> None:
+def _use_or_in_token_check(tree: ast.Module) -> None:
     """Replace `and` with `or` in a condition like `status != RUNNING and token != job.token`."""
     for node in ast.walk(tree):
-        if isinstance(node, ast.BoolOp) and _tests_the_holder(node, (ast.NotEq, ast.IsNot)):
+        if isinstance(node, ast.BoolOp) and _compares_status_and_token(node, (ast.NotEq, ast.IsNot)):
             node.op = ast.Or()
 
 
-def _accept_if_both_are_right(tree: ast.Module) -> None:
+def _use_and_in_token_check(tree: ast.Module) -> None:
     """Replace `or` with `and` in a condition like `status == RUNNING or token == job.token`."""
     for node in ast.walk(tree):
-        if isinstance(node, ast.BoolOp) and _tests_the_holder(node, (ast.Eq, ast.Is)):
+        if isinstance(node, ast.BoolOp) and _compares_status_and_token(node, (ast.Eq, ast.Is)):
             node.op = ast.And()
 
 
-def _tests_the_holder(test: ast.BoolOp, operators: tuple[type[ast.cmpop], ...]) -> bool:
+def _compares_status_and_token(test: ast.BoolOp, operators: tuple[type[ast.cmpop], ...]) -> bool:
     """Return whether a condition uses these operators to compare both a status with RUNNING and a token."""
     compared = " ".join(
         ast.unparse(part).lower()
@@ -91,7 +91,7 @@ def _tests_the_holder(test: ast.BoolOp, operators: tuple[type[ast.cmpop], ...]) 
     return "running" in compared and ("token" in compared or "generation" in compared)
 
 
-def _expire_only_running_jobs(tree: ast.Module) -> None:
+def _add_running_test_to_expiry(tree: ast.Module) -> None:
     """Add a missing test for RUNNING to each loop that begins with `if now >= job.lease_until`."""
     for node in ast.walk(tree):
         match node:
@@ -105,7 +105,7 @@ def _expire_only_running_jobs(tree: ast.Module) -> None:
                     branch.test = ast.BoolOp(ast.And(), [is_running, *others])
 
 
-def _with_powers(source: str) -> str:
+def _replace_xor_with_power(source: str) -> str:
     """Replace `^` with `**`, which binds more tightly."""
     has_xor = any(isinstance(node, ast.BitXor) for node in ast.walk(parse(source)))
     return source.replace("^", "**") if has_xor else source
@@ -141,7 +141,7 @@ class _RaiseInsteadOfReturning(ast.NodeTransformer):
 
 def _is_an_error(node: ast.expr) -> bool:
     named = node.func if isinstance(node, ast.Call) else node
-    return last_name(named).endswith("Error")
+    return get_unqualified_name(named).endswith("Error")
 
 
 def _unshare_class_containers(tree: ast.Module) -> None:
@@ -151,13 +151,17 @@ def _unshare_class_containers(tree: ast.Module) -> None:
         shared_names = set()
         for node in class_node.body:
             if isinstance(node, ast.Assign | ast.AnnAssign) and node.value and _is_container(node.value):
-                shared_names.add(last_name(node.targets[0] if isinstance(node, ast.Assign) else node.target))
+                shared_names.add(
+                    get_unqualified_name(node.targets[0] if isinstance(node, ast.Assign) else node.target)
+                )
                 # A `cached_property` builds the container once for each instance.
-                node.value = with_inserted("__import__('functools').cached_property(lambda _: {})", node.value)
-        _access_through_self(class_node, shared_names)
+                node.value = fill_expression_template(
+                    "__import__('functools').cached_property(lambda _: {})", node.value
+                )
+        _redirect_access_to_self(class_node, shared_names)
 
 
-def _unshare_defaults(tree: ast.Module) -> None:
+def _unshare_mutable_defaults(tree: ast.Module) -> None:
     """Give each call its own container, where a parameter says `history=[]` and so shares one."""
     functions = [node for node in ast.walk(tree) if isinstance(node, FUNCTIONS)]
     for function in functions:
@@ -199,11 +203,11 @@ def _drop_trailing_commas(tree: ast.Module) -> None:
 
 def _is_container(node: ast.expr) -> bool:
     if isinstance(node, ast.Call):
-        return last_name(node.func) in CONTAINERS
+        return get_unqualified_name(node.func) in CONTAINERS
     return ast.unparse(node) in {"{}", "[]"}
 
 
-def _access_through_self(class_node: ast.ClassDef, names: set[str]) -> None:
+def _redirect_access_to_self(class_node: ast.ClassDef, names: set[str]) -> None:
     """Replace `Queue.jobs` and the like with `self.jobs`, for the attributes of these names."""
     ways_to_the_class = {class_node.name, "type(self)", "self.__class__"}
     for node in ast.walk(class_node):
@@ -223,21 +227,21 @@ REPAIRS = (
     Repair("compared_and_not_assigned", _AssignInsteadOfComparing().visit),
     Repair("statement_without_effect", _RaiseAndCall().visit),
     Repair("returned_error", _RaiseInsteadOfReturning().visit),
-    Repair("class_for_object", use_the_objects),
-    Repair("and_for_or", _refuse_if_either_is_wrong),
-    Repair("or_for_and", _accept_if_both_are_right),
-    Repair("expires_without_a_lease", _expire_only_running_jobs),
-    Repair("caret_for_a_power", lambda _: None, edit=_with_powers),
+    Repair("class_for_object", replace_classes_with_objects),
+    Repair("and_for_or", _use_or_in_token_check),
+    Repair("or_for_and", _use_and_in_token_check),
+    Repair("expires_without_a_lease", _add_running_test_to_expiry),
+    Repair("caret_for_a_power", lambda _: None, edit=_replace_xor_with_power),
     Repair("shared_by_the_class", _unshare_class_containers, is_model=False),
-    Repair("shared_default", _unshare_defaults, is_model=False),
+    Repair("shared_default", _unshare_mutable_defaults, is_model=False),
     Repair("one_container_repeated", _UnshareRepeated().visit),
     Repair("trailing_comma", _drop_trailing_commas),
     Repair("cut_to_seconds", keep_millis_as_fractions, is_model=False),
     Repair("cut_to_seconds", keep_millis_as_floats, is_model=False),
-    Repair("broken_heap", mend_heaps, is_model=False),
+    Repair("broken_heap", restore_heap_order, is_model=False),
     Repair("appended_out_of_order", insert_in_order, is_model=False),
-    Repair("one_due_lease", LoopOverTheFront(of_leases=True).visit),
-    Repair("one_entry_of_the_front", LoopOverTheFront(of_leases=False).visit),
+    Repair("one_due_lease", ReplaceIfWithWhile(of_leases=True).visit),
+    Repair("one_entry_of_the_front", ReplaceIfWithWhile(of_leases=False).visit),
 )
 # Only for a race that matches no known mistake exactly, since a known mistake has more specific hints.
 LOCK_REPAIRS = (

@@ -17,18 +17,18 @@ from typing import Any
 
 from exercises.grader.judging.endings import Hole, Stop, Stub
 from exercises.grader.judging.records import How, SourceLine
-from exercises.grader.judging.shown_lines import shown_line, statement_text
+from exercises.grader.judging.shown_lines import choose_line_to_show, get_statement_text
 from exercises.grader.process.answer_process import TOO_MUCH_MEMORY
 from exercises.grader.wire import NEVER_RELEASED
 
 Reply = dict[str, Any]
 
-MOST_PRESENT_NAMES = 6
+MAX_PRESENT_NAMES = 6
 MISSING_NAME = "There is no {name} in the file yet."
 # Errors that no answer raises on purpose, so they count as a crash. An error like KeyError can be meant as a
 # rejection, so it counts as a crash only in a call that should have worked.
-SLIPS = {"AttributeError", "ImportError", "NameError", "RecursionError", "TypeError"}
-SLIPS_WHERE_ALL_IS_WELL = SLIPS | {"ArithmeticError", "LookupError"}
+CRASH_ERRORS = {"AttributeError", "ImportError", "NameError", "RecursionError", "TypeError"}
+SLIPS_WHERE_ALL_IS_WELL = CRASH_ERRORS | {"ArithmeticError", "LookupError"}
 # In the message of `WaitsForEver`, which races/patched_locks.py raises in place of a hang.
 LOCK_NEVER_RELEASED = re.compile(rf"taken in line (\d{{1,7}}) {NEVER_RELEASED}")
 
@@ -46,7 +46,7 @@ def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
             line,
         )
     if reply["kind"] == "missing":
-        present = reply["present"][:MOST_PRESENT_NAMES]
+        present = reply["present"][:MAX_PRESENT_NAMES]
         instead = f" The grader found these names: {', '.join(present)}." if present else ""
         return Hole(MISSING_NAME.format(name=reply["name"]) + instead)
     ancestors = reply.get("ancestors", [])
@@ -61,20 +61,21 @@ def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
     return None
 
 
-def missing_name(reason: str) -> str:
+def parse_missing_name(reason: str) -> str:
     """Extract the name from a "There is no ... in the file yet" message, or return "" for any other message.
 
-    >>> missing_name(problem_of({"kind": "missing", "name": "JobQueue.renew", "present": []}, None).reason)
+    >>> problem = problem_of({"kind": "missing", "name": "JobQueue.renew", "present": []}, None)
+    >>> parse_missing_name(problem.reason)
     'JobQueue.renew'
     """
     match = re.match(MISSING_NAME.format(name=r"([\w.]+)"), reason)
     return match[1] if match else ""
 
 
-def line_that_took_the_lock(message: str) -> int | None:
+def parse_lock_line_number(message: str) -> int | None:
     """Return the number of the line that took the lock, from a `WaitsForEver` error's message, or None.
 
-    >>> line_that_took_the_lock("a lock that was taken in line 12 was never released")
+    >>> parse_lock_line_number("a lock that was taken in line 12 was never released")
     12
     """
     match = LOCK_NEVER_RELEASED.search(message)
@@ -94,13 +95,13 @@ def source_line(place: Sequence[Any] | None, lines: Sequence[str]) -> SourceLine
     number, function, *earlier_lines = place
     if not 1 <= number <= len(lines):
         return None
-    return _source_line(tuple(lines), number, function, tuple(earlier_lines))
+    return _build_source_line(tuple(lines), number, function, tuple(earlier_lines))
 
 
 @lru_cache(maxsize=1_000)  # most calls return from the same few lines
-def _source_line(
+def _build_source_line(
     lines: tuple[str, ...], number: int, function: str, earlier_lines: tuple[int, ...]
 ) -> SourceLine:
-    number = shown_line(lines, number, earlier_lines, function)
-    text = statement_text(lines, number)
+    number = choose_line_to_show(lines, number, earlier_lines, function)
+    text = get_statement_text(lines, number)
     return SourceLine(number, function, text, is_joined=text != lines[number - 1].strip())

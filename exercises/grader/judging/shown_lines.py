@@ -10,13 +10,15 @@ Python says in which line a call ended, but that line often tells the learner no
 import ast
 from collections.abc import Sequence
 
-from exercises.grader.judging.syntax import FUNCTIONS, spans, statements
+from exercises.grader.judging.syntax import FUNCTIONS, contains_line, parse_statements
 
-LONGEST_TEXT = 2_000  # generous, because the mistake can be at the end of the quoted code
+MAX_QUOTED_CODE_CHARS = 2_000  # generous, because the mistake can be at the end of the quoted code
 BRANCHING = ast.If | ast.For | ast.While | ast.Match | ast.Try
 
 
-def shown_line(lines: Sequence[str], number: int, earlier_lines: Sequence[int] = (), function: str = "") -> int:
+def choose_line_to_show(
+    lines: Sequence[str], number: int, earlier_lines: Sequence[int] = (), function: str = ""
+) -> int:
     """Return the number of the line to show for a call that ended in line `number`.
 
     If that is cleanup code (a `with` line or a `finally` block), show what ran before the cleanup. If it's the
@@ -29,17 +31,21 @@ def shown_line(lines: Sequence[str], number: int, earlier_lines: Sequence[int] =
         function: What was running, if known. In a class or a module, a function's head is itself the place.
 
     >>> text = ["def f():", "    with lock:", "        x = 1", "        return x"]
-    >>> [shown_line(text, 2, [4, 3]), shown_line(text[:3], 2, [3, 1]), shown_line(text, 4, [3, 2])]
-    [4, 3, 4]
+    >>> choose_line_to_show(text, 2, [4, 3])
+    4
+    >>> choose_line_to_show(text[:3], 2, [3, 1])
+    3
+    >>> choose_line_to_show(text, 4, [3, 2])
+    4
     """
-    all_statements = statements(tuple(lines))
-    before_cleanup = _line_before_cleanup(all_statements, number, earlier_lines)
+    all_statements = parse_statements(tuple(lines))
+    before_cleanup = _find_line_before_cleanup(all_statements, number, earlier_lines)
     if before_cleanup is not None:
         # A `return` can have several lines; show its first.
         for statement in all_statements:
-            if isinstance(statement, ast.Return) and spans(statement, before_cleanup):
+            if isinstance(statement, ast.Return) and contains_line(statement, before_cleanup):
                 return statement.lineno
-        return _outside_branches(all_statements, before_cleanup, number)
+        return _find_enclosing_branch_line(all_statements, before_cleanup, number)
 
     for statement in all_statements:
         if isinstance(statement, FUNCTIONS) and function in {"", statement.name}:
@@ -49,22 +55,22 @@ def shown_line(lines: Sequence[str], number: int, earlier_lines: Sequence[int] =
     return number
 
 
-def _line_before_cleanup(
+def _find_line_before_cleanup(
     all_statements: Sequence[ast.stmt], number: int, earlier_lines: Sequence[int]
 ) -> int | None:
     """Return the last line that ran in the block that line `number` cleans up after, or None.
 
     Cleanup code is a `with` line or a `finally` block.
     """
-    blocks = [statement for statement in all_statements if _is_cleanup_of(statement, number)]
+    blocks = [statement for statement in all_statements if _is_cleanup_line(statement, number)]
     for line in earlier_lines:
-        is_cleanup_too = any(_is_cleanup_of(statement, line) for statement in all_statements)
+        is_cleanup_too = any(_is_cleanup_line(statement, line) for statement in all_statements)
         if not is_cleanup_too:
-            return line if any(spans(block, line) for block in blocks) else None
+            return line if any(contains_line(block, line) for block in blocks) else None
     return None
 
 
-def _outside_branches(all_statements: Sequence[ast.stmt], line: int, cleanup: int) -> int:
+def _find_enclosing_branch_line(all_statements: Sequence[ast.stmt], line: int, cleanup: int) -> int:
     """Return the first line of the outermost branch or loop around `line`, or `line` itself if there is none.
 
     Only that first line has run for certain. Statements that also contain the line `cleanup` are ignored.
@@ -72,40 +78,48 @@ def _outside_branches(all_statements: Sequence[ast.stmt], line: int, cleanup: in
     heads = [
         statement.lineno
         for statement in all_statements
-        if isinstance(statement, BRANCHING) and spans(statement, line) and not spans(statement, cleanup)
+        if isinstance(statement, BRANCHING)
+        and contains_line(statement, line)
+        and not contains_line(statement, cleanup)
     ]
     return min(heads, default=line)
 
 
-def _is_cleanup_of(statement: ast.stmt, number: int) -> bool:
+def _is_cleanup_line(statement: ast.stmt, number: int) -> bool:
     """Return whether a line is a statement's `with` line, or a line of its `finally` block."""
     if isinstance(statement, ast.With | ast.AsyncWith):
         return statement.lineno == number
-    return isinstance(statement, ast.Try) and any(spans(cleanup, number) for cleanup in statement.finalbody)
+    return isinstance(statement, ast.Try) and any(
+        contains_line(cleanup, number) for cleanup in statement.finalbody
+    )
 
 
-def statement_text(lines: Sequence[str], number: int) -> str:
+def get_statement_text(lines: Sequence[str], number: int) -> str:
     """Return the text of a line, or of the whole simple statement if that spans several lines.
 
-    >>> statement_text(["x = f(", "    1,", ")", "if x:", "    y = 2"], 1)
+    >>> get_statement_text(["x = f(", "    1,", ")", "if x:", "    y = 2"], 1)
     'x = f(1,)'
-    >>> statement_text(["if x:", "    y = 2"], 1)
+    >>> get_statement_text(["if x:", "    y = 2"], 1)
     'if x:'
     """
-    simple_statements = [statement for statement in statements(tuple(lines)) if not hasattr(statement, "body")]
-    statement = next((statement for statement in reversed(simple_statements) if spans(statement, number)), None)
+    simple_statements = [
+        statement for statement in parse_statements(tuple(lines)) if not hasattr(statement, "body")
+    ]
+    statement = next(
+        (statement for statement in reversed(simple_statements) if contains_line(statement, number)), None
+    )
     if statement is None or statement.lineno == statement.end_lineno:
         return lines[number - 1].strip()
-    text = _joined([line.strip() for line in lines[statement.lineno - 1 : statement.end_lineno]])
-    return clipped(text, LONGEST_TEXT)
+    text = _join_source_lines([line.strip() for line in lines[statement.lineno - 1 : statement.end_lineno]])
+    return truncate_text(text, MAX_QUOTED_CODE_CHARS)
 
 
-def clipped(text: str, longest: int) -> str:
+def truncate_text(text: str, longest: int) -> str:
     """Return the text, or its beginning with " ..." if it has more than `longest` characters."""
     return text if len(text) <= longest else text[: longest - len(" ...")] + " ..."
 
 
-def _joined(lines: list[str]) -> str:
+def _join_source_lines(lines: list[str]) -> str:
     """Join source lines into one, with a space between them except just inside brackets."""
     text = lines[0]
     for line in lines[1:]:

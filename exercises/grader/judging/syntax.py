@@ -37,32 +37,32 @@ def parse_expression(text: str) -> ast.expr:
         return ast.parse(text, mode="eval").body
 
 
-def with_inserted(template: str, inner: ast.expr) -> ast.expr:
+def fill_expression_template(template: str, inner: ast.expr) -> ast.expr:
     """Return the expression `template`, with `inner` in place of its braces.
 
-    >>> ast.unparse(with_inserted("{} / 1000", parse_expression("now + lease")))
+    >>> ast.unparse(fill_expression_template("{} / 1000", parse_expression("now + lease")))
     '(now + lease) / 1000'
     """
     return parse_expression(template.format(f"({ast.unparse(inner)})"))
 
 
 @lru_cache(maxsize=8)
-def lines_of(source: str) -> tuple[str, ...]:
+def split_lines(source: str) -> tuple[str, ...]:
     r"""Split source into lines as Python does, so that form feeds and Unicode line separators don't end a line.
 
-    >>> lines_of("a\u2028b\r\nc\x0c\n")
+    >>> split_lines("a\u2028b\r\nc\x0c\n")
     ('a\u2028b', 'c\x0c')
     """
     lines = tuple(_LINE_END.split(source))
     return lines[:-1] if lines[-1] == "" else lines  # a final newline begins no line
 
 
-def spans(statement: ast.stmt, number: int) -> bool:
+def contains_line(statement: ast.stmt, number: int) -> bool:
     """Return whether a statement's lines include this line number."""
     return statement.lineno <= number <= (statement.end_lineno or statement.lineno)
 
 
-def last_name(node: ast.AST) -> str:
+def get_unqualified_name(node: ast.AST) -> str:
     """Return a variable's name or the last part of a dotted name, or "" for any other expression."""
     match node:
         case ast.Name(id=name) | ast.Attribute(attr=name):
@@ -70,7 +70,7 @@ def last_name(node: ast.AST) -> str:
     return ""
 
 
-def definitions_in(source: str) -> dict[str, str]:
+def dump_definitions(source: str) -> dict[str, str]:
     """Return the `ast.dump` of each top-level class and function, by name.
 
     The result is empty if the source can't be parsed.
@@ -82,7 +82,7 @@ def definitions_in(source: str) -> dict[str, str]:
         return {}
 
 
-def methods_of(owner: ast.ClassDef) -> list[ast.FunctionDef]:
+def list_methods(owner: ast.ClassDef) -> list[ast.FunctionDef]:
     """Return the functions in a class's body."""
     return [node for node in owner.body if isinstance(node, ast.FunctionDef)]
 
@@ -92,13 +92,13 @@ def takes_self(method: ast.FunctionDef) -> bool:
     return any(parameter.arg == "self" for parameter in method.args.args)
 
 
-def attributes_of(owner: ast.ClassDef) -> set[str]:
+def find_attribute_names(owner: ast.ClassDef) -> set[str]:
     """Return the names of a class's methods, fields and members, and of what it assigns to `self`."""
-    names = {method.name for method in methods_of(owner)}
+    names = {method.name for method in list_methods(owner)}
     for statement in owner.body:
         match statement:
             case ast.Assign([target]) | ast.AnnAssign(target):
-                names.add(last_name(target))
+                names.add(get_unqualified_name(target))
     for node in ast.walk(owner):
         match node:
             case ast.Attribute(ast.Name("self"), name, ast.Store()):
@@ -106,10 +106,10 @@ def attributes_of(owner: ast.ClassDef) -> set[str]:
     return names
 
 
-def bare_code(source: str) -> str:
+def strip_comments_and_docstrings(source: str) -> str:
     """Return the source without its comments and docstrings, or unchanged if it can't be parsed.
 
-    >>> bare_code("'Not now().'; x = 1  # not now()").split()
+    >>> strip_comments_and_docstrings("'Not now().'; x = 1  # not now()").split()
     ['pass', 'x', '=', '1']
     """
     try:
@@ -124,24 +124,24 @@ class _WithoutDocstrings(ast.NodeTransformer):
 
 
 @lru_cache(maxsize=8)
-def statements(lines: tuple[str, ...]) -> list[ast.stmt]:
+def parse_statements(lines: tuple[str, ...]) -> list[ast.stmt]:
     """Return all statements in the source, each followed by the statements nested in it.
 
     The list is empty if the source can't be parsed.
     """
     try:
-        return list(_walk(parse("\n".join(lines)).body))
+        return list(_walk_statements(parse("\n".join(lines)).body))
     except UNREADABLE:
         return []
 
 
-def _walk(body: Sequence[ast.stmt]) -> Iterator[ast.stmt]:
+def _walk_statements(body: Sequence[ast.stmt]) -> Iterator[ast.stmt]:
     """Yield the statements of a block, each followed by those in its own blocks."""
     for statement in body:
         yield statement
         for name in ("body", "orelse", "finalbody"):
-            yield from _walk(getattr(statement, name, []))
+            yield from _walk_statements(getattr(statement, name, []))
         for handler in getattr(statement, "handlers", []):
-            yield from _walk(handler.body)
+            yield from _walk_statements(handler.body)
         for case in getattr(statement, "cases", []):
-            yield from _walk(case.body)
+            yield from _walk_statements(case.body)

@@ -11,7 +11,7 @@ Such an answer divides milliseconds by 1,000 and drops the rest. The repair keep
 import ast
 import re
 
-from exercises.grader.judging.syntax import last_name, with_inserted
+from exercises.grader.judging.syntax import fill_expression_template, get_unqualified_name
 
 MILLIS_PER_SECOND = 1_000
 ROUNDING_FUNCTIONS = {"int", "round", "floor", "ceil", "trunc"}
@@ -21,15 +21,15 @@ SQL_DIVISION = re.compile(r"/\s*1000(?![\d.])")  # "/ 1000", but neither "/ 1000
 
 def keep_millis_as_fractions(tree: ast.Module) -> None:
     """Make divisions by 1,000 give a `Fraction`, which compares exactly."""
-    _keep_millis(tree, "__import__('fractions').Fraction({}) / 1000")
+    _make_divisions_exact(tree, "__import__('fractions').Fraction({}) / 1000")
 
 
 def keep_millis_as_floats(tree: ast.Module) -> None:
     """Make divisions by 1,000 give a float, since `timedelta` and the databases don't accept a `Fraction`."""
-    _keep_millis(tree, "{} / 1000")
+    _make_divisions_exact(tree, "{} / 1000")
 
 
-def _keep_millis(tree: ast.Module, division: str) -> None:
+def _make_divisions_exact(tree: ast.Module, division: str) -> None:
     before = ast.dump(tree)
     _ExactDivisions(division).visit(tree)
     if ast.dump(tree) != before:
@@ -47,22 +47,24 @@ class _ExactDivisions(ast.NodeTransformer):
 
     def visit_BinOp(self, node: ast.BinOp) -> ast.expr:
         self.generic_visit(node)
-        if _is_by_thousand(node, ast.FloorDiv):  # millis // 1000
-            return with_inserted(self._division, node.left)
-        if _is_by_thousand(node, ast.Mod):  # the quotient has the remainder now, so it must not be added again
+        if _is_operation_by_thousand(node, ast.FloorDiv):  # millis // 1000
+            return fill_expression_template(self._division, node.left)
+        if _is_operation_by_thousand(
+            node, ast.Mod
+        ):  # the quotient has the remainder now, so it must not be added again
             return ast.Constant(0)
         return node
 
     def visit_Call(self, node: ast.Call) -> ast.expr:
-        called = last_name(node.func)
+        called = get_unqualified_name(node.func)
         if called in METHODS_WITH_A_KEY:
             return node
         self.generic_visit(node)
         match node.args:
-            case [ast.BinOp() as argument] if called in ROUNDING_FUNCTIONS and _is_by_thousand(
+            case [ast.BinOp() as argument] if called in ROUNDING_FUNCTIONS and _is_operation_by_thousand(
                 argument, ast.Div
             ):
-                return with_inserted(self._division, argument.left)  # it was int(millis / 1000)
+                return fill_expression_template(self._division, argument.left)  # it was int(millis / 1000)
         return node
 
     def visit_Subscript(self, node: ast.Subscript) -> ast.expr:
@@ -80,10 +82,12 @@ class _RoundedProducts(ast.NodeTransformer):
 
     def visit_BinOp(self, node: ast.BinOp) -> ast.expr:
         self.generic_visit(node)
-        return with_inserted("round({})", node) if _is_by_thousand(node, ast.Mult) else node
+        return (
+            fill_expression_template("round({})", node) if _is_operation_by_thousand(node, ast.Mult) else node
+        )
 
 
-def _is_by_thousand(node: ast.BinOp, operator: type[ast.operator]) -> bool:
+def _is_operation_by_thousand(node: ast.BinOp, operator: type[ast.operator]) -> bool:
     return (
         isinstance(node.op, operator)
         and isinstance(node.right, ast.Constant)

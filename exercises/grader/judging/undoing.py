@@ -14,15 +14,15 @@ from difflib import SequenceMatcher
 from itertools import groupby
 from typing import NamedTuple
 
-from exercises.grader.judging.edits import Code, code_of
+from exercises.grader.judging.edits import CodeLine, parse_code_lines
 from exercises.grader.judging.records import Edit, SourceLine, Undo
-from exercises.grader.judging.syntax import lines_of, statements
+from exercises.grader.judging.syntax import parse_statements, split_lines
 
-MOST_TRIES = 30
-MOST_LINES = 6  # a longer change wouldn't show the learner where to look
-MOST_SUSPECTS = 3
-LEAST_LIKENESS = 0.8  # between a line and its replacement
-_NO_VARIABLES = {"self", *keyword.kwlist, *dir(builtins)}
+MAX_TRIES = 30
+MAX_CHANGE_LINES = 6  # a longer change wouldn't show the learner where to look
+MAX_SUSPECTS = 3
+MIN_SIMILARITY = 0.8  # between a line and its replacement
+_RESERVED_NAMES = {"self", *keyword.kwlist, *dir(builtins)}
 
 
 class _Change(NamedTuple):
@@ -31,57 +31,60 @@ class _Change(NamedTuple):
     If `new` is empty, the old lines came after the line `place`.
     """
 
-    old: list[Code]
-    new: list[Code]
-    place: Code
+    old: list[CodeLine]
+    new: list[CodeLine]
+    place: CodeLine
 
     @property
-    def adds_work(self) -> bool:
+    def adds_new_logic(self) -> bool:
         """Whether the change only adds lines, or uses names that the old lines didn't use.
 
         A deletion or a changed operator does neither.
         """
-        return not self.old or bool(_variables(self.new) - _variables(self.old))
+        return not self.old or bool(_find_variable_names(self.new) - _find_variable_names(self.old))
 
 
-def helpful_undos(
+def find_undos_that_pass(
     before: str, after: str, edit: Edit, passes: Callable[[str], bool | None]
 ) -> tuple[Undo, ...]:
     """Return the changes that make the failed check pass when they are undone.
 
     `passes` runs the check on a source. It returns None if the time is up.
     """
-    if not edit.lists:
+    if not edit.labeled_line_lists:
         return ()
-    old_code = code_of(before)
-    new_code = code_of(after)
-    changes = sorted(_changes(old_code, new_code, edit), key=lambda change: (change.adds_work, len(change.new)))
+    old_code = parse_code_lines(before)
+    new_code = parse_code_lines(after)
+    changes = sorted(
+        _find_relevant_changes(old_code, new_code, edit),
+        key=lambda change: (change.adds_new_logic, len(change.new)),
+    )
 
     helpful: list[_Change] = []
-    has_tried_all = len(changes) <= MOST_TRIES
-    for change in changes[:MOST_TRIES]:
+    has_tried_all = len(changes) <= MAX_TRIES
+    for change in changes[:MAX_TRIES]:
         if any(other.place in change.new for other in helpful):  # a part of it is enough
             continue
-        outcomes = [passes(source) for source in _without(change, after)]
-        if any(outcomes) and not change.adds_work:
+        outcomes = [passes(source) for source in _undo_change(change, after)]
+        if any(outcomes) and not change.adds_new_logic:
             helper = _find_new_helper(change, old_code, new_code)
-            return (replace(_undo_of(change), is_cause=True, helper=helper),)
+            return (replace(_build_undo(change), is_cause=True, helper=helper),)
         if any(outcomes):
             helpful.append(change)
         if None in outcomes:
             has_tried_all = False
             break
 
-    if has_tried_all and len(helpful) == 1 and _stands_alone(helpful[0], old_code, new_code, edit):
-        return (replace(_undo_of(helpful[0]), is_cause=True),)
+    if has_tried_all and len(helpful) == 1 and _is_independent_change(helpful[0], old_code, new_code, edit):
+        return (replace(_build_undo(helpful[0]), is_cause=True),)
     helpful.sort(key=lambda change: not change.place.text.startswith("if "))  # a condition decides the rest
     return tuple(
-        replace(_undo_of(change), helper=_find_new_helper(change, old_code, new_code))
-        for change in helpful[:MOST_SUSPECTS]
+        replace(_build_undo(change), helper=_find_new_helper(change, old_code, new_code))
+        for change in helpful[:MAX_SUSPECTS]
     )
 
 
-def _find_new_helper(change: _Change, old_code: list[Code], new_code: list[Code]) -> SourceLine | None:
+def _find_new_helper(change: _Change, old_code: list[CodeLine], new_code: list[CodeLine]) -> SourceLine | None:
     """Return the first line of a newly added function that is called at or next to a change, or None.
 
     That function may be meant to replace the old lines.
@@ -95,17 +98,21 @@ def _find_new_helper(change: _Change, old_code: list[Code], new_code: list[Code]
     return None
 
 
-def _stands_alone(change: _Change, old_code: list[Code], new_code: list[Code], edit: Edit) -> bool:
+def _is_independent_change(
+    change: _Change, old_code: list[CodeLine], new_code: list[CodeLine], edit: Edit
+) -> bool:
     """Return whether a change is one line that depends on no other new code, such as a helper with a bug."""
     if not change.old:  # a new line can be right, and only bring out a fault elsewhere
         return len(edit.changed) == 1
-    new_names = _variables([line for line in new_code if line != change.place]) - _variables(old_code)
+    new_names = _find_variable_names(
+        [line for line in new_code if line != change.place]
+    ) - _find_variable_names(old_code)
     new_methods = {line.function_name for line in new_code} - {line.function_name for line in old_code}
     new_names.update(f".{name}" for name in new_methods)
-    return len(change.new) == 1 and new_names.isdisjoint(_variables(change.new))
+    return len(change.new) == 1 and new_names.isdisjoint(_find_variable_names(change.new))
 
 
-def _changes(old_code: list[Code], new_code: list[Code], edit: Edit) -> Iterator[_Change]:
+def _find_relevant_changes(old_code: list[CodeLine], new_code: list[CodeLine], edit: Edit) -> Iterator[_Change]:
     """Yield the changes that can matter to the check, function by function."""
     changed = {line.number for line in edit.changed}
     for name in dict.fromkeys(line.function for line in (*edit.removed, *edit.changed)):
@@ -117,18 +124,20 @@ def _changes(old_code: list[Code], new_code: list[Code], edit: Edit) -> Iterator
             if kind == "equal" or not new:
                 continue
             dropped = [line for line in old[old_start:old_end] if line.text not in moved]
-            for change in _changes_in_block(dropped, new[start:end], new[max(start - 1, 0)]):
+            for change in _find_changes_in_block(dropped, new[start:end], new[max(start - 1, 0)]):
                 has_run = change.old or change.place.number in changed
-                if has_run and max(len(change.old), len(change.new)) <= MOST_LINES:
+                if has_run and max(len(change.old), len(change.new)) <= MAX_CHANGE_LINES:
                     yield change
 
 
-def _changes_in_block(dropped: list[Code], added: list[Code], above: Code) -> Iterator[_Change]:
+def _find_changes_in_block(
+    dropped: list[CodeLine], added: list[CodeLine], above: CodeLine
+) -> Iterator[_Change]:
     """Yield the replaced, the deleted and the new lines of a block that differs, and then the whole block."""
-    replaced_lines: dict[Code, Code] = {}
+    replaced_lines: dict[CodeLine, CodeLine] = {}
     for line in added:
-        old = max(dropped, key=lambda old: _likeness(old, line), default=None)
-        if old and _likeness(old, line) >= LEAST_LIKENESS:
+        old = max(dropped, key=lambda old: _compute_similarity(old, line), default=None)
+        if old and _compute_similarity(old, line) >= MIN_SIMILARITY:
             replaced_lines[line] = old
             yield _Change([old], [line], line)
         elif line.function and (line.text.startswith("if ") or not line.text.endswith(":")):
@@ -146,7 +155,7 @@ def _changes_in_block(dropped: list[Code], added: list[Code], above: Code) -> It
         yield _Change(dropped, added, added[0])
 
 
-def _likeness(old: Code, new: Code) -> float:
+def _compute_similarity(old: CodeLine, new: CodeLine) -> float:
     """Return a similarity score for two lines of code.
 
     Lines that start with the same word, such as the same variable or `return`, always reach `MIN_SIMILARITY`.
@@ -154,10 +163,10 @@ def _likeness(old: Code, new: Code) -> float:
     if old.depth != new.depth:
         return 0
     ratio = SequenceMatcher(a=old.key, b=new.key).ratio()
-    return ratio + LEAST_LIKENESS if old.key.split()[0] == new.key.split()[0] else ratio
+    return ratio + MIN_SIMILARITY if old.key.split()[0] == new.key.split()[0] else ratio
 
 
-def _without(change: _Change, source: str) -> Iterator[str]:
+def _undo_change(change: _Change, source: str) -> Iterator[str]:
     """Yield the source with a change undone, once for each plausible indentation that gives valid Python."""
     place = change.place
     start = place.number - 1 if change.new else place.number
@@ -165,21 +174,21 @@ def _without(change: _Change, source: str) -> Iterator[str]:
     old = change.old or [place._replace(text="if False:" if place.text.endswith(":") else "pass")]
     indents = {place.indent} if change.new else {place.indent, old[0].indent, old[0].indent + 4}
     for indent in sorted(indents):
-        lines = list(lines_of(source))
+        lines = list(split_lines(source))
         lines[start:end] = [" " * (indent + line.indent - old[0].indent) + line.text for line in old]
-        if statements(tuple(lines)):
+        if parse_statements(tuple(lines)):
             yield "\n".join(lines)
 
 
-def _undo_of(change: _Change) -> Undo:
+def _build_undo(change: _Change) -> Undo:
     earlier = tuple(" " * (line.indent - change.old[0].indent) + line.text for line in change.old)
     return Undo(tuple(line.source_line for line in change.new), earlier, change.place.source_line)
 
 
-def _variables(code: list[Code]) -> set[str]:
+def _find_variable_names(code: list[CodeLine]) -> set[str]:
     """Return the variable and attribute names in these lines, with a dot before each attribute.
 
     Enum members are left out, because they are only values.
     """
     names = re.findall(r"\.[a-z_]\w*|(?<![\w.])[A-Za-z_]\w*", " ".join(line.text for line in code))
-    return set(names) - _NO_VARIABLES
+    return set(names) - _RESERVED_NAMES

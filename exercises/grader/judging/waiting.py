@@ -18,10 +18,10 @@ from exercises.grader.judging.check import Check
 from exercises.grader.judging.check_loop import run_checks
 from exercises.grader.judging.records import CheckResult, Verdict
 
-MOST_STOPS = 3  # each costs a whole time limit, and one endless loop can stop every check
+MAX_STOPPED_CHECKS = 3  # each costs a whole time limit, and one endless loop can stop every check
 
 
-def passes_without_waiting(
+def retry_skipped_checks(
     session: AnswerSession, results: Sequence[CheckResult], printed: dict[str, str] | None = None
 ) -> Iterator[CheckResult]:
     """Run the eligible skipped checks despite their failed prerequisites, and yield the results that pass.
@@ -30,8 +30,8 @@ def passes_without_waiting(
     """
     passed = {result.name for result in results if result.verdict is Verdict.PASS}
     stops = 0
-    for check, result in _independent_first(session.exercise, results):
-        if result.verdict is not Verdict.SKIPPED or not _can_try(check, passed, session.exercise):
+    for check, result in _sort_independent_first(session.exercise, results):
+        if result.verdict is not Verdict.SKIPPED or not _can_run_skipped_check(check, passed, session.exercise):
             continue
         (tried,) = run_checks(session, checks=[replace(check, needs=())], printed=printed)
         if tried.verdict is Verdict.PASS:
@@ -39,16 +39,18 @@ def passes_without_waiting(
             yield tried
         elif tried.verdict is Verdict.STOPPED:
             stops += 1
-        if stops == MOST_STOPS:
+        if stops == MAX_STOPPED_CHECKS:
             return
 
 
-def _independent_first(exercise: Exercise, results: Sequence[CheckResult]) -> list[tuple[Check, CheckResult]]:
+def _sort_independent_first(
+    exercise: Exercise, results: Sequence[CheckResult]
+) -> list[tuple[Check, CheckResult]]:
     pairs = zip(exercise.checks, results, strict=True)
     return sorted(pairs, key=lambda pair: pair[0].name not in exercise.independent)
 
 
-def _can_try(check: Check, passed: set[str], exercise: Exercise) -> bool:
+def _can_run_skipped_check(check: Check, passed: set[str], exercise: Exercise) -> bool:
     awaited = set(check.needs) - passed
     if check.name in exercise.independent:
         return True
@@ -57,7 +59,7 @@ def _can_try(check: Check, passed: set[str], exercise: Exercise) -> bool:
     return task_works and awaited.isdisjoint(of_its_task)
 
 
-def with_passes(
+def merge_late_passes(
     exercise: Exercise, results: Sequence[CheckResult], passes: Sequence[CheckResult]
 ) -> tuple[CheckResult, ...]:
     """Return the results, with each skipped check that passed on a retry replaced by that pass.

@@ -12,8 +12,8 @@ from typing import Any, NamedTuple
 from exercises.grader.races.bytecode import COMPREHENSIONS
 from jobqueue import ManualClock
 
-MOST_LINES_BEFORE = 12
-_MOVES_A_CLOCK = {ManualClock.advance.__code__, ManualClock.advance_to.__code__}
+MAX_LINES_BEFORE = 12
+_CLOCK_ADVANCE_CODE = {ManualClock.advance.__code__, ManualClock.advance_to.__code__}
 
 Place = tuple[Any, ...]
 """A line's number, the name of its function, and then the numbers of the lines before it, nearest first.
@@ -61,21 +61,21 @@ class ReturnWatcher:
         if value is True and code.co_name == "__exit__" and frame.f_back:
             self._left_by_error = frame.f_back.f_code
         if code.co_filename != self._path:
-            if code.co_name.startswith("advance") and code in _MOVES_A_CLOCK:
-                self._note_moved_clock(frame)
+            if code.co_name.startswith("advance") and code in _CLOCK_ADVANCE_CODE:
+                self._record_clock_advance(frame)
             return
         # A decorator's wrapper returns even later than the method, but merely passes the value on.
         method_has_returned = self._latest is not None and self._latest.code.co_name == self._method
         if code.co_name == self._method or not method_has_returned:
             self._latest = _Return(code, frame.f_lasti, frame.f_lineno)
 
-    def _note_moved_clock(self, frame: FrameType) -> None:
+    def _record_clock_advance(self, frame: FrameType) -> None:
         caller = frame.f_back
         is_given = any(frame.f_locals["self"] is given for given in self._givens)
         if is_given and caller and caller.f_code.co_filename == self._path:
             self.clock_moved_at = (caller.f_lineno, caller.f_code.co_name)
 
-    def place(self) -> Place | None:
+    def find_return_location(self) -> Place | None:
         """Return the location of the `return` statement that produced the call's result.
 
         Return None if nothing in the answer's file has returned.
@@ -84,7 +84,7 @@ class ReturnWatcher:
             return None
         if self._latest.code is self._left_by_error:  # the lines before the return may never have run
             return self._latest.line, self._latest.code.co_name
-        return _place_of_return(self._latest)
+        return _build_return_location(self._latest)
 
 
 class LineWatcher:
@@ -97,7 +97,7 @@ class LineWatcher:
     def __init__(self, path: str, max_steps: int) -> None:
         self.lines: set[int] = set()
         self._path = path
-        self._most_steps = max_steps
+        self._max_steps = max_steps
         self._steps = 0
 
     def on_event(self, frame: FrameType, event: str, _: object) -> Any:
@@ -107,22 +107,22 @@ class LineWatcher:
         if event == "line":
             self.lines.add(frame.f_lineno)
             self._steps += 1
-            if self._steps == self._most_steps:
+            if self._steps == self._max_steps:
                 raise SystemExit
         return self.on_event
 
 
 @lru_cache(maxsize=256)
-def _place_of_return(returned: _Return) -> Place:
+def _build_return_location(returned: _Return) -> Place:
     earlier_lines = [
         line
         for offset, _, line in returned.code.co_lines()
         if offset < returned.offset and line and line != returned.line
     ]
-    return returned.line, returned.code.co_name, *reversed(earlier_lines[-MOST_LINES_BEFORE:])
+    return returned.line, returned.code.co_name, *reversed(earlier_lines[-MAX_LINES_BEFORE:])
 
 
-def place_of_error(error: BaseException, path: str) -> Place | None:
+def find_error_location(error: BaseException, path: str) -> Place | None:
     """Return the innermost line of the answer's file in an error's traceback, or None."""
     if isinstance(error, SyntaxError) and error.filename == path:
         return (error.lineno or 1, "")
@@ -139,7 +139,7 @@ def place_of_error(error: BaseException, path: str) -> Place | None:
     return place
 
 
-def top_line_of_error(error: BaseException, path: str) -> int:
+def find_outermost_error_line(error: BaseException, path: str) -> int:
     """Return the number of the outermost line of the answer's file in an error's traceback, or 0."""
     traceback = error.__traceback__
     while traceback is not None:

@@ -20,20 +20,20 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Self
 
-from exercises.grader.channel import CANNOT_REPLY, DUMP_COMMAND, TELL_WHERE, WATCHDOG_SHARE
+from exercises.grader.channel import CANNOT_REPLY, DUMP_COMMAND, STACK_DUMP_SIGNAL, WATCHDOG_SHARE
 from exercises.grader.process import usage
 from exercises.grader.process.command_writer import CommandWriter
 from exercises.grader.process.interpreter import (
     close_quietly,
+    get_pipes,
     has_ended,
     kill_with_descendants,
-    pipes_of,
     signal_name,
     spawn,
 )
-from exercises.grader.process.loaded_answer import kit_module_needed_by
+from exercises.grader.process.loaded_answer import find_needed_kit_module
 from exercises.grader.process.output_reader import FLOOD_MEGABYTES, OutputReader
-from exercises.grader.process.reply_reader import Frame, ReplyReader
+from exercises.grader.process.reply_reader import ReplyReader, StackFrame
 from exercises.grader.process.stopwatch import Stopwatch
 
 START_SECONDS = 20.0  # Python itself may start slowly on a busy machine; that is not the answer's fault
@@ -41,7 +41,7 @@ PIPE_SECONDS = 1.0  # the longest wait for something that is already on its way 
 ENDING_SECONDS = 5.0  # the longest wait for a stack dump, or for a killed process to end
 MEMORY_DUMP_SECONDS = 0.3  # the wait for a stack dump while the answer may still be taking more memory
 SPARE_CPU_SECONDS = 10  # the system's limit is only a last resort, well above what the `Stopwatch` enforces
-KILLED = -9  # the exit code after SIGKILL, as a number because Windows has no such signal
+KILLED_EXIT_CODE = -9  # the exit code after SIGKILL, as a number because Windows has no such signal
 MISUSED_PIPE = "Your code was stopped because it wrote to a pipe that the grader uses."
 TOO_LARGE = "Your code returned a value that is too large to check."
 TOO_MUCH_MEMORY = "Your code exceeded the memory limit and was stopped."
@@ -66,7 +66,7 @@ class Limits:
 class Stopped(Exception):  # noqa: N818  a verdict, not a fault
     """The process that runs the learner's code was killed, or exited, before it replied."""
 
-    def __init__(self, reason: str, frames: Iterable[Frame] = ()) -> None:
+    def __init__(self, reason: str, frames: Iterable[StackFrame] = ()) -> None:
         super().__init__(reason)
         self.reason = reason
         self.frames = tuple(frames)
@@ -76,7 +76,7 @@ class NoAnswer(Stopped):
     """The answer's process didn't reply within the time limit of a command."""
 
     @classmethod
-    def within(cls, seconds: float, frames: Iterable[Frame]) -> Self:
+    def within(cls, seconds: float, frames: Iterable[StackFrame]) -> Self:
         """Build the error for a call that didn't return within `seconds`."""
         return cls(f"Your code didn't return within {seconds:.1f} s and was stopped.", frames)
 
@@ -113,7 +113,7 @@ class AnswerProcess:
 
         self._tree_mark = secrets.token_hex(16)  # identifies the answer's processes; see `process_tree.py`
         self._process = spawn(working_folder, self._tree_mark)
-        stdin, stdout, stderr = pipes_of(self._process)
+        stdin, stdout, stderr = get_pipes(self._process)
         nonce = secrets.token_hex(16)  # distinguishes the grader's messages from the answer's output
         self._commands = CommandWriter(stdin)
         self._replies = ReplyReader(stdout, nonce, self._kill)
@@ -157,7 +157,7 @@ class AnswerProcess:
             Starved: The wall-clock limit was reached first.
             Stopped: Too much output or memory, too large a reply, or the process ended.
         """
-        self._import_for(command)
+        self._import_needed_module(command)
         self._command_number += 1
         self._output.begin_command()
         self._replies.begin_command()
@@ -166,7 +166,7 @@ class AnswerProcess:
         try:
             reply = self._await_reply(stopwatch)
             while reply["kind"] == "asks":
-                self._respond(reply, serve, stopwatch)
+                self._respond_to_request(reply, serve, stopwatch)
                 reply = self._await_reply(stopwatch)
             if reply["kind"] == "too large":
                 raise Stopped(TOO_LARGE)  # noqa: TRY301
@@ -177,12 +177,12 @@ class AnswerProcess:
             self.used_seconds += stopwatch.counted
         return reply
 
-    def _import_for(self, command: dict[str, Any]) -> None:
+    def _import_needed_module(self, command: dict[str, Any]) -> None:
         """Make the process import the kit module that a command needs.
 
         The import doesn't count toward the answer's time limit.
         """
-        module = kit_module_needed_by(command)
+        module = find_needed_kit_module(command)
         if module is None or module in self._imported_modules:
             return
         self._imported_modules.add(module)
@@ -190,7 +190,7 @@ class AnswerProcess:
         self.ask({"do": "import", "module": module}, START_SECONDS)  # if it raises, so will the command
         self.used_seconds = used_seconds
 
-    def _respond(self, request: dict[str, Any], serve: Serve | None, stopwatch: Stopwatch) -> None:
+    def _respond_to_request(self, request: dict[str, Any], serve: Serve | None, stopwatch: Stopwatch) -> None:
         """Respond to a call that the learner's code makes to one of the grader's objects.
 
         The time that the grader needs for that counts toward the answer's time limit.
@@ -216,14 +216,14 @@ class AnswerProcess:
         end = self._print_separator()
         if self._output_start is None or end is None:
             return ""
-        return self._output.between(self._output_start, end, PIPE_SECONDS)
+        return self._output.read_between_separators(self._output_start, end, PIPE_SECONDS)
 
     def _print_separator(self) -> bytes | None:
         """Make the process print a new output separator, and return the separator.
 
         Return None if the answer has closed its output.
         """
-        separator = self._output.separator(self._command_number)
+        separator = self._output.build_separator(self._command_number)
         reply = self.ask({"do": "print", "text": separator.decode()}, PIPE_SECONDS)
         return separator if reply["kind"] == "value" else None
 
@@ -235,7 +235,7 @@ class AnswerProcess:
         try:
             self._exit_code = self._process.wait(timeout=ENDING_SECONDS)
         except subprocess.TimeoutExpired:  # stuck inside the system: it is killed as soon as it comes back
-            self._exit_code = KILLED
+            self._exit_code = KILLED_EXIT_CODE
 
         self._commands.stop()
         threads = (self._replies.thread, self._output.thread, self._commands.thread)
@@ -243,7 +243,7 @@ class AnswerProcess:
             thread.join(timeout=PIPE_SECONDS)
         # A thread that still waits holds its pipe open for a process that escaped: closing would block.
         if not any(thread.is_alive() for thread in threads):
-            for pipe in pipes_of(self._process):
+            for pipe in get_pipes(self._process):
                 close_quietly(pipe)
         return self._exit_code
 
@@ -259,7 +259,7 @@ class AnswerProcess:
             while True:
                 reply = self._replies.next_reply(timeout=stopwatch.seconds_to_next_sample(WATCHDOG_SHARE))
                 if reply is None and has_ended(self._process):
-                    return self._reply_left_in_pipe(stopwatch)
+                    return self._read_final_reply(stopwatch)
                 stopwatch.count(waited=reply is None)
                 self._enforce_memory_limit(reply)
                 if reply is None:
@@ -270,10 +270,10 @@ class AnswerProcess:
             exit_code = self.close()
             if self._replies.dump.is_requested and exit_code == -signal.SIGSEGV:
                 # The dump reads frames while they change, which can crash Python. The answer was only slow.
-                raise self._too_late(stopwatch) from None
-            raise Stopped(self._why_it_ended(exit_code)) from None
+                raise self._build_timeout_error(stopwatch) from None
+            raise Stopped(self._describe_exit(exit_code)) from None
 
-    def _reply_left_in_pipe(self, stopwatch: Stopwatch) -> dict[str, Any]:
+    def _read_final_reply(self, stopwatch: Stopwatch) -> dict[str, Any]:
         """Return the reply that a process sent just before it ended. Raise `EOFError` if it sent none."""
         self._kill()  # else a fork of the answer could keep the pipe open
         stopwatch.count(waited=False)
@@ -287,15 +287,15 @@ class AnswerProcess:
 
         Shortly before the limit, request a stack dump for the report.
         """
-        is_over = stopwatch.left <= 0 or stopwatch.starved
+        is_over = stopwatch.seconds_left <= 0 or stopwatch.is_past_wall_limit
         if is_over or stopwatch.counted >= WATCHDOG_SHARE * stopwatch.seconds:
-            self._request_dump()
+            self._request_stack_dump()
         if not is_over:
             return
         self._close_after_dump(ENDING_SECONDS)
-        if stopwatch.left > 0:
+        if stopwatch.seconds_left > 0:
             raise Starved("The machine was too busy to run your code.", self._replies.dump.frames)
-        raise self._too_late(stopwatch)
+        raise self._build_timeout_error(stopwatch)
 
     def _enforce_memory_limit(self, reply: dict[str, Any] | None) -> None:
         """Close the process and raise `OutOfMemory` if it uses too much memory.
@@ -305,7 +305,7 @@ class AnswerProcess:
         if SYSTEM_LIMITS_MEMORY or (usage.memory_bytes(self._process.pid) or 0) <= self._max_memory_bytes:
             return
         if reply is None:
-            self._request_dump()
+            self._request_stack_dump()
         self._close_after_dump(MEMORY_DUMP_SECONDS)
         raise OutOfMemory(TOO_MUCH_MEMORY, self._replies.dump.frames)
 
@@ -314,7 +314,7 @@ class AnswerProcess:
             self._replies.dump.complete.wait(max_wait_seconds)
         self.close()
 
-    def _request_dump(self) -> None:
+    def _request_stack_dump(self) -> None:
         """Ask the process to dump its stack, at most once per command.
 
         This works even during an endless loop.
@@ -323,29 +323,29 @@ class AnswerProcess:
         if self._is_starting or self._replies.dump.is_requested:
             return
         self._replies.dump.is_requested = True
-        if TELL_WHERE is None:
+        if STACK_DUMP_SIGNAL is None:
             self._commands.send(DUMP_COMMAND)
             return
         with suppress(OSError):
-            self._process.send_signal(TELL_WHERE)
+            self._process.send_signal(STACK_DUMP_SIGNAL)
 
     @property
     def _is_starting(self) -> bool:
         return self._command_number == 0
 
-    def _too_late(self, stopwatch: Stopwatch) -> NoAnswer:
+    def _build_timeout_error(self, stopwatch: Stopwatch) -> NoAnswer:
         if self._is_starting:
             return NoAnswer("Python itself didn't start in time.")
         return NoAnswer.within(stopwatch.seconds, self._replies.dump.frames)
 
-    def _why_it_ended(self, exit_code: int) -> str:
+    def _describe_exit(self, exit_code: int) -> str:
         if self._output.is_flooded or self._replies.is_flooded:
             return f"Your code printed more than {FLOOD_MEGABYTES} MB in one call and was stopped."
         if self._replies.has_malformed_reply:
             return MISUSED_PIPE
         if exit_code == CANNOT_REPLY:
             return "Your code closed the pipe to the grader, or broke a part of Python that the grader needs."
-        if exit_code == KILLED:
+        if exit_code == KILLED_EXIT_CODE:
             return "Your code closed the pipe to the grader, or the operating system killed the process."
         if exit_code < 0:
             return f"Your code crashed Python ({signal_name(-exit_code)})."

@@ -36,8 +36,13 @@ from exercises.grader.process.answer_process import (
 from exercises.grader.process.loaded_answer import LoadedAnswer
 from exercises.grader.process.output_reader import SHOWN_BYTES
 from exercises.grader.process.remote_proxies import RemoteProxies
-from exercises.grader.process.seeding import bookmark, seeded
-from exercises.grader.process.stand_ins import Replacement, replaced, restore, stand_ins
+from exercises.grader.process.seeding import save_random_state, seed_temporarily
+from exercises.grader.process.stand_ins import (
+    Replacement,
+    build_debug_stand_ins,
+    replace_temporarily,
+    restore_name,
+)
 from exercises.grader.process.watchdog import Watchdog, awake_seconds, watchdog
 
 # How many seconds count as one. Python is slower in a browser, and only wall time can be measured there.
@@ -46,7 +51,7 @@ TOTAL_SLOWDOWN = 8  # for the sum of the calls that return, which must leave roo
 
 
 @dataclass(slots=True)
-class Page:
+class BrowserPage:
     """The capabilities and callbacks of the web page that runs this Python interpreter.
 
     The defaults are for a notebook.
@@ -73,7 +78,7 @@ class Page:
     on_answer_leaves: Callable[[], None] = lambda: None
 
 
-PAGE = Page()
+PAGE = BrowserPage()
 
 
 def start_answer(closed_folder: Path, limits: Limits, working_folder: Path) -> "AnswerProcess | BrowserAnswer":
@@ -95,24 +100,24 @@ class BrowserAnswer:
         self.used_seconds = 0.0
         self.ended = False
         self._folder = working_folder
-        self._output = _Output()
+        self._output = _TruncatedOutput()
         self._serve: Serve | None = None
         self._passed_breakpoint = False
         self._watchdog = Watchdog(())
         self._load: dict[str, Any] | None = None  # the latest "load" command
         self._undo = ExitStack()  # undoes the patches that were applied for that command
         self._restore = ExitStack()  # restores the answer's own state when it becomes active again
-        self._take_charge()
-        self._answer = LoadedAnswer(RemoteProxies(self._ask_back))
+        self._activate()
+        self._answer = LoadedAnswer(RemoteProxies(self._send_request_to_grader))
 
     @classmethod
-    def step_aside(cls) -> None:
+    def deactivate_current(cls) -> None:
         """Undo the active answer's patches to this interpreter.
 
         The answer stays loaded.
         """
         if cls._active is not None:
-            cls._active._leave()  # noqa: SLF001  of this class
+            cls._active._deactivate()  # noqa: SLF001  of this class
 
     def ask(
         self,
@@ -124,9 +129,9 @@ class BrowserAnswer:
         """Execute one command, and return its reply, as `AnswerProcess.ask` does."""
         PAGE.between_commands()
         if BrowserAnswer._active is not self:
-            self._take_charge()
+            self._activate()
         if command["do"] == "load":
-            self._prepare(command)
+            self._patch_interpreter(command)
         self._serve = serve
         self._passed_breakpoint = False
         started_at = awake_seconds()
@@ -135,7 +140,7 @@ class BrowserAnswer:
             redirect_stderr(self._output),
             self._watchdog.limit(seconds * PAGE.call_slowdown),
         ):
-            reply = self._answer.carry_out(_as_sent(command))
+            reply = self._answer.execute_command(_copy_through_json(command))
 
         if self._watchdog.frames:
             PAGE.call_slowdown = PAGE.slowdown_after_a_stop
@@ -146,7 +151,7 @@ class BrowserAnswer:
         if reply["kind"] == "too large":
             self.close()
             raise Stopped(TOO_LARGE)
-        return _as_sent(reply) | {"at_breakpoint": self._passed_breakpoint}
+        return _copy_through_json(reply) | {"at_breakpoint": self._passed_breakpoint}
 
     def begin_output(self) -> None:
         """Make `printed` return only what the answer prints from now on."""
@@ -161,30 +166,30 @@ class BrowserAnswer:
         """Mark this answer as ended, and undo its patches to the interpreter."""
         self.ended = True
         if BrowserAnswer._active is self:
-            self._leave()
+            self._deactivate()
 
-    def _take_charge(self) -> None:
-        BrowserAnswer.step_aside()
+    def _activate(self) -> None:
+        BrowserAnswer.deactivate_current()
         BrowserAnswer._active = self
         self._former_folder = Path.cwd()
         os.chdir(self._folder)
         gc.freeze()  # each load collects garbage, and would go through all of the notebook's objects
         if self._load is not None:
-            self._prepare(self._load)
+            self._patch_interpreter(self._load)
             self._restore.close()
 
-    def _leave(self) -> None:
+    def _deactivate(self) -> None:
         if self._load is not None:  # before its first load, this state is another answer's
-            self._restore.callback(bookmark())  # else its random tokens would begin again, and repeat
+            self._restore.callback(save_random_state())  # else its random tokens would begin again, and repeat
             self._restore.callback(sys.setrecursionlimit, sys.getrecursionlimit())
-            self._restore.callback(restore, sys.modules, "answer", sys.modules.get("answer"))
+            self._restore.callback(restore_name, sys.modules, "answer", sys.modules.get("answer"))
         self._undo.close()
         os.chdir(self._former_folder)
         gc.unfreeze()
         BrowserAnswer._active = None
         PAGE.on_answer_leaves()
 
-    def _prepare(self, load: dict[str, Any]) -> None:
+    def _patch_interpreter(self, load: dict[str, Any]) -> None:
         """Patch this interpreter so that it behaves like the answer's own process.
 
         The patches last until the next "load" command, or until the answer is deactivated.
@@ -192,41 +197,41 @@ class BrowserAnswer:
         self._load = load
         self._undo.close()
         self._undo.callback(sys.setrecursionlimit, sys.getrecursionlimit())
-        self._undo.enter_context(seeded(load.get("seed", "")))
+        self._undo.enter_context(seed_temporarily(load.get("seed", "")))
         if load.get("helpers"):
-            self._undo.callback(self._forget_helpers)
+            self._undo.callback(self._unload_helper_modules)
         if load["threads"]:
-            self._undo.enter_context(_with_threads())
+            self._undo.enter_context(_patch_threading())
         else:
-            self._undo.enter_context(replaced([(vars(time), "sleep", _busy_sleep)]))
+            self._undo.enter_context(replace_temporarily([(vars(time), "sleep", _busy_sleep)]))
 
         source = "\n".join([load["source"], *load.get("helpers", {}).values()])
         replacements: list[Replacement] = [
-            *stand_ins(source, self._pass_over_breakpoint),
+            *build_debug_stand_ins(source, self._skip_breakpoint),
             (vars(builtins), "display", print),  # the notebook's own would add an output for each call
-            (vars(builtins), "input", _no_input),
+            (vars(builtins), "input", _raise_eof_on_input),
             (vars(sys), "path", list(sys.path)),
         ]
-        self._undo.enter_context(replaced(replacements))
+        self._undo.enter_context(replace_temporarily(replacements))
         watchdog_context = watchdog(load["path"], str(self._folder), at_each_tick=PAGE.on_answer_runs)
         self._watchdog = self._undo.enter_context(watchdog_context)
         PAGE.on_answer_runs()
 
-    def _forget_helpers(self) -> None:
+    def _unload_helper_modules(self) -> None:
         for name, module in list(sys.modules.items()):
             if str(getattr(module, "__file__", "")).startswith(str(self._folder)):
                 del sys.modules[name]
 
-    def _pass_over_breakpoint(self, *_: object, **__: object) -> None:
+    def _skip_breakpoint(self, *_: object, **__: object) -> None:
         self._passed_breakpoint = True
 
-    def _ask_back(self, request: dict[str, Any]) -> dict[str, Any]:
+    def _send_request_to_grader(self, request: dict[str, Any]) -> dict[str, Any]:
         if self._serve is None:
             raise Stopped(MISUSED_PIPE)
-        return _as_sent(self._serve(_as_sent(request)))
+        return _copy_through_json(self._serve(_copy_through_json(request)))
 
 
-class _Output(io.StringIO):
+class _TruncatedOutput(io.StringIO):
     """A text buffer that keeps only as much output as a report can show."""
 
     def write(self, text: str) -> int:
@@ -235,7 +240,7 @@ class _Output(io.StringIO):
         return len(text)
 
 
-def _as_sent(message: dict[str, Any]) -> dict[str, Any]:
+def _copy_through_json(message: dict[str, Any]) -> dict[str, Any]:
     """Copy a message by converting it to JSON and back, as a pipe would.
 
     That way, the answer and the check share no object.
@@ -243,12 +248,12 @@ def _as_sent(message: dict[str, Any]) -> dict[str, Any]:
     return dict(json.loads(json.dumps(message)))
 
 
-def _no_input(_prompt: object = "") -> NoReturn:
+def _raise_eof_on_input(_prompt: object = "") -> NoReturn:
     raise EOFError("EOF when reading a line")
 
 
 @contextmanager
-def _with_threads() -> Iterator[None]:
+def _patch_threading() -> Iterator[None]:
     """Install the race finder's locks and clocks during the `with` block.
 
     Even outside a race test, acquiring a lock twice then raises instead of hanging.
@@ -262,7 +267,7 @@ def _with_threads() -> Iterator[None]:
             patched_primitives.sleep(seconds)
 
     for_stacks = import_module("exercises.grader.races.stacks").STAND_INS if PAGE.can_race else []
-    with patched_primitives.patched(), replaced([(vars(time), "sleep", sleep), *for_stacks]):
+    with patched_primitives.patched(), replace_temporarily([(vars(time), "sleep", sleep), *for_stacks]):
         yield
 
 

@@ -33,7 +33,7 @@ from exercises.grader.process.process_tree import adopt_orphans, end_process_tre
 from exercises.grader.process.remote_proxies import RemoteProxies
 from exercises.grader.process.remove_tree import remove_tree
 from exercises.grader.process.seeding import seed_randomness
-from exercises.grader.process.stand_ins import stand_ins
+from exercises.grader.process.stand_ins import build_debug_stand_ins
 
 # Python's state before any answer has run, which `GuardedAnswer` restores.
 BUILTINS = dict(vars(builtins))
@@ -64,17 +64,19 @@ class GuardedAnswer(LoadedAnswer):
         self._race_control: Any = None  # `patched_locks.CONTROL`, in an exercise with threads
         self._has_foreign_code = False  # once True, it stays so: an imported module survives a `load`
         self._passed_breakpoint = False
-        sys.addaudithook(lambda event, args: self._audit(event, args) if event in WATCHED_EVENTS else None)
+        sys.addaudithook(
+            lambda event, args: self._handle_audit_event(event, args) if event in WATCHED_EVENTS else None
+        )
         # The class itself is patched, so it doesn't matter how the answer imports it.
-        jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]
+        jobqueue.JobQueue.__init__ = self._reject_forbidden_access  # type: ignore[method-assign]
 
-    def carry_out(self, command: dict[str, Any]) -> dict[str, Any]:
+    def execute_command(self, command: dict[str, Any]) -> dict[str, Any]:
         """Execute a command, and add to the reply whether a breakpoint in the answer was skipped."""
         self._passed_breakpoint = False
-        reply = super().carry_out(command)
+        reply = super().execute_command(command)
         return reply | {"at_breakpoint": self._passed_breakpoint}
 
-    def _pass_over_breakpoint(self, *_: object, **__: object) -> None:
+    def _skip_breakpoint(self, *_: object, **__: object) -> None:
         self._passed_breakpoint = True
 
     def _dispatch(self, command: dict[str, Any]) -> Any:
@@ -91,10 +93,10 @@ class GuardedAnswer(LoadedAnswer):
         seed_randomness(command.get("seed", ""))
         super()._load(command)
 
-    def _prepare(self, command: dict[str, Any]) -> None:
+    def _before_load(self, command: dict[str, Any]) -> None:
         """Disable breakpoints, and install the race finder's patched locks if race tests will run."""
         source = "\n".join([command["source"], *command.get("helpers", {}).values()])
-        for namespace, name, stand_in in stand_ins(source, self._pass_over_breakpoint):
+        for namespace, name, stand_in in build_debug_stand_ins(source, self._skip_breakpoint):
             namespace[name] = stand_in
         if command["threads"]:
             # Imported late, since most exercises need none of it. `service` comes before the patches, so that
@@ -105,37 +107,37 @@ class GuardedAnswer(LoadedAnswer):
             self._race_control = patched_locks.CONTROL
             self._race_control.has_untraced_code = self._has_foreign_code
 
-    def _crash_test(self, order: dict[str, Any]) -> Any:
+    def _run_crash_test(self, order: dict[str, Any]) -> Any:
         """Run the crash test with `JobQueue` temporarily allowed, because the test delivers jobs through it."""
         jobqueue.JobQueue.__init__ = QUEUE_INIT  # type: ignore[method-assign]
         try:
-            return super()._crash_test(order)
+            return super()._run_crash_test(order)
         finally:
-            jobqueue.JobQueue.__init__ = self._refuse  # type: ignore[method-assign]
+            jobqueue.JobQueue.__init__ = self._reject_forbidden_access  # type: ignore[method-assign]
 
-    def _audit(self, event: str, args: tuple[Any, ...]) -> None:
+    def _handle_audit_event(self, event: str, args: tuple[Any, ...]) -> None:
         """Block forbidden file access, and detect untraceable code, from one of Python's audit events.
 
         An audit event comes before its action, so an exception prevents the action.
         """
         if event not in CODE_EVENTS:
-            if self._closed_folder.is_touched_by(event, args):
-                self._refuse()
+            if self._closed_folder.is_accessed_by_event(event, args):
+                self._reject_forbidden_access()
         elif self._race_control is not None:
             # The race finder can only trace the code in the answer's file, so tell it about any other.
             caller = _getframe(2)  # this method and the hook are below it
-            if event == "exec" and self._is_foreign(args[0]):
+            if event == "exec" and self._is_untraceable_code(args[0]):
                 self._has_foreign_code = True
                 self._race_control.has_untraced_code = True
             elif caller.f_code.co_filename == self._path:  # the answer itself compiles or executes code
                 self._race_control.has_untraced_code = True
 
-    def _is_foreign(self, code: object) -> bool:
+    def _is_untraceable_code(self, code: object) -> bool:
         """Return whether code is from a .py file outside the answer, Python, its packages and the kit."""
         path: str = getattr(code, "co_filename", "")
         return path.endswith(".py") and path != self._path and not path.startswith(KNOWN_ROOTS)
 
-    def _refuse(self, *_: Any, **__: Any) -> None:
+    def _reject_forbidden_access(self, *_: Any, **__: Any) -> None:
         """Raise `PermissionError` for an attempt to open the exercise's files or to use the kit's queue.
 
         The reply reports the attempt, even if the answer catches the error.
@@ -150,10 +152,10 @@ def main() -> None:
     channel = Channel()
     settings = channel.opening  # from `AnswerProcess.__init__`
     # Each check executes the answer's file again, and `dataclasses` would compile the same methods each time.
-    vars(dataclasses)["exec"] = _execute_generated
+    vars(dataclasses)["exec"] = _exec_dataclass_source
     limit_resources(settings["memory_bytes"], settings["cpu_seconds"])
     adopt_orphans()
-    answer = GuardedAnswer(settings["closed_folder"], RemoteProxies(channel.ask_back))
+    answer = GuardedAnswer(settings["closed_folder"], RemoteProxies(channel.ask_grader))
 
     def on_grader_gone() -> None:
         """Kill the answer's processes, delete its folder and exit, because the grader has exited."""
@@ -169,15 +171,15 @@ def main() -> None:
     channel.reply({"number": 0, "kind": "ready"})
     try:
         while True:
-            serve(channel, answer, own_process)
+            serve_next_command(channel, answer, own_process)
     finally:
         _exit(CANNOT_REPLY)  # leftover threads would keep an ordinary exit waiting
 
 
-def serve(channel: Channel, answer: GuardedAnswer, own_process: int) -> None:
+def serve_next_command(channel: Channel, answer: GuardedAnswer, own_process: int) -> None:
     """Read the next command from the grader, execute it and send the reply."""
     command = channel.next_command()
-    reply = answer.carry_out(command)
+    reply = answer.execute_command(command)
     if getpid() != own_process:
         _exit(0)  # the answer forked, and only the original process may reply
     channel.reply({"number": command["number"], **reply})
@@ -186,7 +188,7 @@ def serve(channel: Channel, answer: GuardedAnswer, own_process: int) -> None:
 _compiled = lru_cache(maxsize=256)(partial(compile, filename="<string>", mode="exec"))
 
 
-def _execute_generated(text: str, *names: Any) -> None:
+def _exec_dataclass_source(text: str, *names: Any) -> None:
     """Execute source that `dataclasses` generates, and compile each text only once."""
     exec(_compiled(text), *names)  # noqa: S102  as `dataclasses` does
 

@@ -19,7 +19,7 @@ class ClosedFolder:
         self._path = os.path.normcase(os.path.realpath(path))
         self._name = os.path.basename(self._path)
 
-    def is_touched_by(self, event: str, args: tuple[object, ...]) -> bool:
+    def is_accessed_by_event(self, event: str, args: tuple[object, ...]) -> bool:
         """Return whether an audit event accesses this folder.
 
         That means opening a file in the folder, or starting a program whose arguments contain the folder's
@@ -28,10 +28,10 @@ class ClosedFolder:
         if event in PROGRAM_EVENTS:
             return self._name in repr(args)
         if event in FILE_EVENTS and isinstance(args[0], str | bytes):  # it can be a file descriptor too
-            return self._may_contain(os.path.normcase(os.fsdecode(args[0])))
+            return self._may_contain_path(os.path.normcase(os.fsdecode(args[0])))
         return False
 
-    def _may_contain(self, path: str) -> bool:
+    def _may_contain_path(self, path: str) -> bool:
         # Resolve the path: a symbolic link, or a path through /proc, can lead into the folder too.
         real_path = os.path.normcase(os.path.realpath(path))
         if (real_path + os.sep).startswith(self._path + os.sep):

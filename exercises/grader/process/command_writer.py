@@ -11,8 +11,8 @@ import threading
 from contextlib import suppress
 from typing import IO, Any
 
-SHORT_BYTES = 4_096  # a write of this size to an empty pipe doesn't block
-PROCESS_IS_GONE = (OSError, ValueError)  # these are ignored here: waiting for the reply shows what happened
+MAX_DIRECT_WRITE_BYTES = 4_096  # a write of this size to an empty pipe doesn't block
+CLOSED_PIPE_ERRORS = (OSError, ValueError)  # these are ignored here: waiting for the reply shows what happened
 
 
 class CommandWriter:
@@ -27,10 +27,10 @@ class CommandWriter:
     def send(self, command: dict[str, Any]) -> None:
         """Send a command. The process must have read all earlier ones, so that the pipe is empty."""
         line = json.dumps(command).encode() + b"\n"
-        if len(line) > SHORT_BYTES:
+        if len(line) > MAX_DIRECT_WRITE_BYTES:
             self._long_lines.put(line)
             return
-        with suppress(*PROCESS_IS_GONE):
+        with suppress(*CLOSED_PIPE_ERRORS):
             os.write(self._pipe.fileno(), line)
 
     def stop(self) -> None:
@@ -38,7 +38,7 @@ class CommandWriter:
         self._long_lines.put(None)
 
     def _write_long_lines(self) -> None:
-        with suppress(*PROCESS_IS_GONE):
+        with suppress(*CLOSED_PIPE_ERRORS):
             while line := self._long_lines.get():
                 self._pipe.write(line)
                 self._pipe.flush()

@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import IO
 
 from exercises.grader.process.process_tree import MARK, end_process_tree
-from exercises.process_groups import own_group
+from exercises.process_groups import build_new_group_options
 from jobqueue.installation import NO_COLORS, module_command
 
 PACKAGE_ROOT = Path(__file__).resolve().parents[3]
 
 
-def usable_processors() -> int:
+def count_usable_processors() -> int:
     """Count the processors that this process can use. Under `taskset`, that may not be all."""
     return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
 
@@ -49,7 +49,13 @@ def spawn(working_folder: Path, mark: str) -> subprocess.Popen[bytes]:
     # An editor's debugger would attach to this process too, and a stop in there would break the time limit.
     with sys.modules["pydevd"].skip_subprocess_arg_patch() if has_editor_debugger() else nullcontext():
         return subprocess.Popen(  # noqa: S603  the command is our own interpreter
-            command, stdin=pipe, stdout=pipe, stderr=pipe, cwd=working_folder, env=environment, **own_group()
+            command,
+            stdin=pipe,
+            stdout=pipe,
+            stderr=pipe,
+            cwd=working_folder,
+            env=environment,
+            **build_new_group_options(),
         )
 
 
@@ -71,7 +77,7 @@ def has_ended(process: subprocess.Popen[bytes]) -> bool:
         return True
 
 
-def stands_still(process: subprocess.Popen[bytes]) -> bool:
+def was_suspended(process: subprocess.Popen[bytes]) -> bool:
     """Return whether a signal has suspended the process since the last call.
 
     The result is always False on systems without `os.waitid`.
@@ -84,7 +90,7 @@ def stands_still(process: subprocess.Popen[bytes]) -> bool:
         return False
 
 
-def pipes_of(process: subprocess.Popen[bytes]) -> tuple[IO[bytes], IO[bytes], IO[bytes]]:
+def get_pipes(process: subprocess.Popen[bytes]) -> tuple[IO[bytes], IO[bytes], IO[bytes]]:
     """Return the stdin, stdout and stderr of a process from `spawn`."""
     if process.stdin is None or process.stdout is None or process.stderr is None:
         raise ValueError("the process was started without pipes")

@@ -16,7 +16,7 @@ from typing import IO
 CHUNK_BYTES = 65_536
 FLOOD_MEGABYTES = 16  # printed in one call: no debug output is that long, an endless loop is
 SHOWN_BYTES = 4_000
-LONGEST_SEPARATOR_BYTES = 64
+MAX_SEPARATOR_BYTES = 64
 
 
 class OutputReader:
@@ -31,7 +31,7 @@ class OutputReader:
 
     def __init__(self, pipe: IO[bytes], nonce: str, max_bytes: int, kill: Callable[[], None]) -> None:
         self._separator_start = f"[{nonce} ".encode()
-        self._most_bytes = max_bytes
+        self._max_bytes = max_bytes
         self._kill = kill
         self._output = bytearray()
         self._has_grown = threading.Condition()  # also guards `_output`
@@ -44,14 +44,14 @@ class OutputReader:
         """Reset the count of bytes that were printed during the current command."""
         self._bytes_in_command = 0
 
-    def separator(self, number: int) -> bytes:
+    def build_separator(self, number: int) -> bytes:
         """Build a marker that the process prints to divide its output.
 
         Each marker needs a different `number`.
         """
         return self._separator_start + f"{number}]".encode()
 
-    def between(self, start: bytes, end: bytes, timeout: float) -> str:
+    def read_between_separators(self, start: bytes, end: bytes, timeout: float) -> str:
         """Wait for the separator `end`, and return the output that follows the separator `start`.
 
         The result stops at the next separator, and is cut to `SHOWN_BYTES`.
@@ -78,18 +78,18 @@ class OutputReader:
                 continue  # keep draining the pipe, so that no writer blocks
             with self._has_grown:
                 self._output += chunk
-                if len(self._output) > self._most_bytes:
-                    self._cut()
+                if len(self._output) > self._max_bytes:
+                    self._trim_output()
                 self._has_grown.notify_all()
             self._bytes_in_command += len(chunk)
             if self._bytes_in_command > FLOOD_MEGABYTES * 1_000_000:
                 self.is_flooded = True
                 self._kill()
 
-    def _cut(self) -> None:
+    def _trim_output(self) -> None:
         """Discard buffered output, except the first bytes after each of the last two separators."""
-        head = LONGEST_SEPARATOR_BYTES + SHOWN_BYTES
-        tail = LONGEST_SEPARATOR_BYTES  # the next separator may have arrived only in part
+        head = MAX_SEPARATOR_BYTES + SHOWN_BYTES
+        tail = MAX_SEPARATOR_BYTES  # the next separator may have arrived only in part
         kept = bytearray()
         for part in self._output.split(self._separator_start)[-2:]:
             kept += self._separator_start

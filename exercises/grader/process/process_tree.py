@@ -10,8 +10,8 @@ import time
 from collections.abc import Iterator
 
 MARK = "JOBKIT_ANSWER"
-SHORTEST_MARK = 16
-LONGEST_HUNT_SECONDS = 1.0  # give up then: a fork bomb can grow as fast as it is killed
+MIN_MARK_CHARS = 16
+MAX_KILL_SECONDS = 1.0  # give up then: a fork bomb can grow as fast as it is killed
 SET_CHILD_SUBREAPER = 36  # from <linux/prctl.h>
 
 
@@ -53,29 +53,29 @@ def end_process_tree(mark: str, root: int | None) -> None:
         ValueError: The mark is too short to be unique, or `root` can't be an answer's process. Every process
             descends from pid 1, so a wrong root could kill everything on the machine.
     """
-    if len(mark) < SHORTEST_MARK:
+    if len(mark) < MIN_MARK_CHARS:
         raise ValueError(f"the mark {mark!r} is too short to tell an answer's processes from others")
     is_grader = root == os.getpid() and os.environ.get(MARK) != mark
     if root is not None and (root <= 1 or is_grader):
         raise ValueError(f"process {root} is not that of an answer")
     spared = {root, os.getpid(), os.getppid()}
-    until = time.monotonic() + LONGEST_HUNT_SECONDS
+    until = time.monotonic() + MAX_KILL_SECONDS
     # Look again after each round: a process can fork just before it's killed.
-    while found := set(_members(f"{MARK}={mark}".encode(), root)) - spared:
+    while found := set(_list_answer_pids(f"{MARK}={mark}".encode(), root)) - spared:
         for pid in found:
             _kill(pid)
         if time.monotonic() > until:
             return
 
 
-def _members(mark: bytes, root: int | None) -> Iterator[int]:
-    parents = dict(_living())
+def _list_answer_pids(mark: bytes, root: int | None) -> Iterator[int]:
+    parents = dict(_list_live_processes())
     for pid in parents:
-        if (root is not None and _descends(pid, root, parents)) or mark in _environment(pid):
+        if (root is not None and _is_descendant(pid, root, parents)) or mark in _read_environment(pid):
             yield pid
 
 
-def _descends(pid: int, root: int, parents: dict[int, int]) -> bool:
+def _is_descendant(pid: int, root: int, parents: dict[int, int]) -> bool:
     seen: set[int] = set()
     while pid in parents and pid not in seen:  # a pid reused while /proc was read can form a cycle
         seen.add(pid)
@@ -85,7 +85,7 @@ def _descends(pid: int, root: int, parents: dict[int, int]) -> bool:
     return False
 
 
-def _living() -> Iterator[tuple[int, int]]:
+def _list_live_processes() -> Iterator[tuple[int, int]]:
     """Yield the pid and the parent's pid of each live process in /proc."""
     try:
         numbers = [int(name) for name in os.listdir("/proc") if name.isdigit()]  # noqa: PTH208  pathlib loads slowly
@@ -94,18 +94,18 @@ def _living() -> Iterator[tuple[int, int]]:
     for pid in numbers:
         # The name may hold spaces and brackets; after the last bracket come the state and the parent.
         try:
-            state, parent, *_ = _read(f"/proc/{pid}/stat").rpartition(b")")[2].split()
+            state, parent, *_ = _read_proc_file(f"/proc/{pid}/stat").rpartition(b")")[2].split()
         except ValueError:  # it has ended meanwhile
             continue
         if state not in {b"Z", b"X"}:  # a zombie, or dead
             yield pid, int(parent)
 
 
-def _environment(pid: int) -> list[bytes]:
-    return _read(f"/proc/{pid}/environ").split(b"\0")
+def _read_environment(pid: int) -> list[bytes]:
+    return _read_proc_file(f"/proc/{pid}/environ").split(b"\0")
 
 
-def _read(path: str) -> bytes:
+def _read_proc_file(path: str) -> bytes:
     try:
         with open(path, "rb") as file:  # noqa: PTH123  pathlib loads slowly
             return file.read()

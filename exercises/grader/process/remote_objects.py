@@ -19,12 +19,12 @@ from typing import Any, NamedTuple
 from exercises.grader.process.answer_process import Stopped
 from exercises.grader.wire import Opaque, pack, unpack
 
-MOST_CALLS = 20_000
-LONGEST_MESSAGE = 500
+MAX_CALLS = 20_000
+MAX_MESSAGE_CHARS = 500
 
 
 @dataclass(frozen=True, slots=True)
-class Asked:
+class RemoteCallRecord:
     """The record of one call from the learner's code to an object in the grader's process.
 
     It has the call's `value`, or its `error` if the call raised.
@@ -37,7 +37,7 @@ class Asked:
     error: str = ""
 
 
-class _Exposed(NamedTuple):
+class _ExposedObject(NamedTuple):
     target: object
     methods: tuple[str, ...]  # those that the answer can call
 
@@ -59,12 +59,14 @@ class RemoteObjects:
         """
         self._make = make
         self._methods = methods
-        self._objects: list[_Exposed] = []  # by number
+        self._objects: list[_ExposedObject] = []  # by number
         self._clock: Any = None  # of the objects that were made last; it dates each call
-        self.asked: list[Asked] = []
-        self._exchanges: list[_Exchange] = []  # for `difference`
+        self.asked: list[RemoteCallRecord] = []
+        self._exchanges: list[_Exchange] = []  # for `replay_until_difference`
 
-    def difference(self, make: Callable[..., tuple[Any, ...]]) -> tuple[Asked, ...] | None:
+    def replay_until_difference(
+        self, make: Callable[..., tuple[Any, ...]]
+    ) -> tuple[RemoteCallRecord, ...] | None:
         """Replay the recorded calls on another factory's objects, and compare the results.
 
         Return the calls up to the first different result, or None if all results are the same. With None, the
@@ -80,23 +82,23 @@ class RemoteObjects:
         """Execute one call that the answer requests, record it, and return the response to send back.
 
         Raises:
-            Stopped: The answer has made more than `MOST_CALLS` calls.
+            Stopped: The answer has made more than `MAX_CALLS` calls.
         """
-        if len(self._exchanges) >= MOST_CALLS:
-            raise Stopped(f"Your code made more than {MOST_CALLS:,} calls and was stopped.")
-        response = self._respond(request)
+        if len(self._exchanges) >= MAX_CALLS:
+            raise Stopped(f"Your code made more than {MAX_CALLS:,} calls and was stopped.")
+        response = self._build_response(request)
         self._exchanges.append(_Exchange(request, response))
         return response
 
-    def _respond(self, request: dict[str, Any]) -> dict[str, Any]:
+    def _build_response(self, request: dict[str, Any]) -> dict[str, Any]:
         try:
             number, args, options = unpack(request["value"])
-            _require_plain([*args, *options.values()])
+            _require_plain_values([*args, *options.values()])
             if number is None:
                 return {"do": "answer", "remote": self._make_objects(args, options)}
             return {"do": "answer", "value": self._call(number, request["name"], args, options)}
         except Exception as error:  # whatever a call raises is for the answer to catch
-            message = str(error)[:LONGEST_MESSAGE]
+            message = str(error)[:MAX_MESSAGE_CHARS]
             return {"do": "answer", "error": type(error).__name__, "message": message}
 
     def _make_objects(self, args: list[Any], options: dict[str, Any]) -> list[tuple[int, tuple[str, ...]]]:
@@ -107,7 +109,7 @@ class RemoteObjects:
         for index, target in enumerate(made):
             methods = self._methods[index]
             numbered.append((len(self._objects), methods))
-            self._objects.append(_Exposed(target, methods))
+            self._objects.append(_ExposedObject(target, methods))
         return numbered
 
     def _call(self, number: int, name: str, args: list[Any], options: dict[str, Any]) -> Any:
@@ -119,13 +121,13 @@ class RemoteObjects:
         try:
             value = pack(getattr(target, name)(*args, **options))
         except Exception as error:
-            self.asked.append(Asked(at, name, all_args, error=type(error).__name__))
+            self.asked.append(RemoteCallRecord(at, name, all_args, error=type(error).__name__))
             raise
-        self.asked.append(Asked(at, name, all_args, unpack(value)))
+        self.asked.append(RemoteCallRecord(at, name, all_args, unpack(value)))
         return value
 
 
-def _require_plain(values: list[object]) -> None:
+def _require_plain_values(values: list[object]) -> None:
     for value in values:
         if isinstance(value, Opaque):
             raise TypeError(f"only plain values can be passed, not {value}")

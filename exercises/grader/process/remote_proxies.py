@@ -46,14 +46,14 @@ class RemoteProxies:
         self._ask = ask
         self._lock = allocate_lock()  # keeps responses in order if an answer calls from several threads
 
-    def maker(self, name: str) -> Callable[..., tuple[Proxy, ...]]:
+    def build_remote_factory(self, name: str) -> Callable[..., tuple[Proxy, ...]]:
         """Return a function that creates objects in the grader's process and returns their proxies."""
 
-        def make(*args: Any, **options: Any) -> tuple[Proxy, ...]:
+        def create_proxies(*args: Any, **options: Any) -> tuple[Proxy, ...]:
             proxies: tuple[Proxy, ...] = self._call(None, name, args, options)
             return proxies
 
-        return make
+        return create_proxies
 
     def _call(self, number: int | None, name: str, args: tuple[Any, ...], options: dict[str, Any]) -> Any:
         """Call a method of the remote object with this number, or call the factory if `number` is None."""
@@ -65,7 +65,7 @@ class RemoteProxies:
             return tuple(
                 Proxy(partial(self._call, new_number), methods) for new_number, methods in response["remote"]
             )
-        return _with_namespaces(unpack(response["value"]))
+        return _records_to_namespaces(unpack(response["value"]))
 
 
 def _rebuild_error(name: str, message: str) -> BaseException:
@@ -75,10 +75,10 @@ def _rebuild_error(name: str, message: str) -> BaseException:
     return error
 
 
-def _with_namespaces(value: Any) -> Any:
+def _records_to_namespaces(value: Any) -> Any:
     """Convert each `Record` in a value to a `SimpleNamespace`, which compares equal by its fields."""
     if isinstance(value, Record):
-        return SimpleNamespace(**{name: _with_namespaces(field) for name, field in value.fields.items()})
+        return SimpleNamespace(**{name: _records_to_namespaces(field) for name, field in value.fields.items()})
     if isinstance(value, list):
-        return [_with_namespaces(item) for item in value]
+        return [_records_to_namespaces(item) for item in value]
     return value

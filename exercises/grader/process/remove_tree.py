@@ -8,7 +8,7 @@ import os
 from collections.abc import Callable
 from functools import partial
 
-OWNER_MAY_ALL = 0o700
+OWNER_FULL_ACCESS = 0o700
 MANY_FOLDERS = 50
 THREADS = 8
 
@@ -24,7 +24,7 @@ def remove_tree(folder: str) -> None:
         path = waiting.pop()
         subfolders = _delete_files(path)
         if path != folder:
-            subfolders = [_move_up(subfolder, folder) for subfolder in subfolders]
+            subfolders = [_move_to_top_folder(subfolder, folder) for subfolder in subfolders]
         waiting += subfolders
         emptied.append(path)
     _remove_empty_folders(emptied)
@@ -39,24 +39,24 @@ def _remove_empty_folders(folders: list[str]) -> None:
         from concurrent.futures import ThreadPoolExecutor  # noqa: PLC0415  slow to load, seldom needed
 
         with ThreadPoolExecutor(THREADS) as threads:
-            removed = list(threads.map(partial(_attempt, os.rmdir), folders))
+            removed = list(threads.map(partial(_try_os_call, os.rmdir), folders))
         folders = [path for path, gone in zip(folders, removed, strict=True) if not gone]
     for path in reversed(folders):
-        _attempt(os.rmdir, path)
+        _try_os_call(os.rmdir, path)
 
 
-def _move_up(subfolder: str, top: str) -> str:
+def _move_to_top_folder(subfolder: str, top: str) -> str:
     """Move a subfolder directly under `top`. Return its new path, or the old one if that fails."""
     new_path = f"{top}{os.sep}{os.urandom(8).hex()}"
-    if _attempt(os.rename, subfolder, new_path):
+    if _try_os_call(os.rename, subfolder, new_path):
         return new_path
-    _attempt(os.chmod, subfolder, OWNER_MAY_ALL)  # a folder that moves has to be writable
-    return new_path if _attempt(os.rename, subfolder, new_path) else subfolder
+    _try_os_call(os.chmod, subfolder, OWNER_FULL_ACCESS)  # a folder that moves has to be writable
+    return new_path if _try_os_call(os.rename, subfolder, new_path) else subfolder
 
 
 def _delete_files(folder: str) -> list[str]:
     """Delete a folder's files and links, without following the links, and return its subfolders."""
-    _attempt(os.chmod, folder, OWNER_MAY_ALL)
+    _try_os_call(os.chmod, folder, OWNER_FULL_ACCESS)
     subfolders = []
     try:
         with os.scandir(folder) as entries:
@@ -64,13 +64,13 @@ def _delete_files(folder: str) -> list[str]:
                 if entry.is_dir(follow_symlinks=False):
                     subfolders.append(entry.path)
                 else:
-                    _attempt(os.unlink, entry.path)
+                    _try_os_call(os.unlink, entry.path)
     except OSError:
         return []
     return subfolders
 
 
-def _attempt(function: Callable[..., object], *args: object) -> bool:
+def _try_os_call(function: Callable[..., object], *args: object) -> bool:
     """Call a function of `os`, and return False if it raises `OSError`."""
     try:
         function(*args)

@@ -16,17 +16,17 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import IO, Any
 
-from exercises.grader.replies import LARGEST_REPLY_BYTES, read_reply
+from exercises.grader.replies import MAX_REPLY_BYTES, read_reply
 
-MOST_JUNK_BYTES = 4_000_000  # stack dumps count too
-MOST_FRAMES = 100
+MAX_JUNK_BYTES = 4_000_000  # stack dumps count too
+MAX_FRAMES = 100
 FRAME_LINE = re.compile(rb'  File "(?P<path>[ -~]+)", line (?P<line>\d{1,7}) in (?P<function>[ -~]+)')
 # The main thread comes last in a dump, down to its outermost frame, or to dots if its stack is too deep.
 DUMP_ENDINGS = (b"_run_module_as_main", b"  ...")
 
 
 @dataclass(frozen=True, slots=True)
-class Frame:
+class StackFrame:
     """One frame of the stack of a learner's code that didn't reply in time.
 
     Non-ASCII letters in `path` are escaped.
@@ -42,7 +42,7 @@ class StackDump:
     """The stack of an answer that takes too long, innermost frame first. It's empty until it's requested."""
 
     is_requested: bool = False
-    frames: list[Frame] = field(default_factory=list)
+    frames: list[StackFrame] = field(default_factory=list)
     complete: threading.Event = field(default_factory=threading.Event)  # also set if the pipe closes
 
 
@@ -96,21 +96,21 @@ class ReplyReader:
 
     def _read_lines(self, pipe: IO[bytes]) -> None:
         junk_bytes = 0
-        while line := pipe.readline(LARGEST_REPLY_BYTES):
+        while line := pipe.readline(MAX_REPLY_BYTES):
             if line.startswith(self._reply_prefix):
                 self._replies.put(read_reply(line.removeprefix(self._reply_prefix)))
                 continue
-            self._add_to_dump(line)
+            self._add_to_stack_dump(line)
             junk_bytes += len(line)
-            if junk_bytes > MOST_JUNK_BYTES and not self.is_flooded:
+            if junk_bytes > MAX_JUNK_BYTES and not self.is_flooded:
                 self.is_flooded = True
                 self._kill()
 
-    def _add_to_dump(self, line: bytes) -> None:
+    def _add_to_stack_dump(self, line: bytes) -> None:
         match = FRAME_LINE.match(line)
-        if match and len(self.dump.frames) < MOST_FRAMES:
+        if match and len(self.dump.frames) < MAX_FRAMES:
             self.dump.frames.append(
-                Frame(match["path"].decode(), int(match["line"]), match["function"].decode())
+                StackFrame(match["path"].decode(), int(match["line"]), match["function"].decode())
             )
         if line.rstrip().endswith(DUMP_ENDINGS):
             self.dump.complete.set()

@@ -20,13 +20,13 @@ def seed_randomness(seed: str) -> None:
     _SEED(_SOURCE, seed)
     os.urandom = _SOURCE.randbytes
     vars(random)["_urandom"] = _SOURCE.randbytes  # `random` imported it under this name
-    random.Random.seed = _seed  # type: ignore[method-assign]
+    random.Random.seed = _seed_reproducibly  # type: ignore[method-assign]
     random.seed = vars(random)["_inst"].seed  # it was bound to the old method
     random.seed()
 
 
 @contextmanager
-def seeded(seed: str) -> Iterator[None]:
+def seed_temporarily(seed: str) -> Iterator[None]:
     """Apply `seed_randomness` only during a `with` block."""
     with ExitStack() as undo:
         for owner, name in ((os, "urandom"), (random, "_urandom"), (random.Random, "seed"), (random, "seed")):
@@ -36,18 +36,18 @@ def seeded(seed: str) -> Iterator[None]:
         yield
 
 
-def bookmark() -> Callable[[], None]:
+def save_random_state() -> Callable[[], None]:
     """Save the state of the seeded random generators, and return a function that restores it."""
     entropy_state = _SOURCE.getstate()
     module_state = random.getstate()
 
-    def go_on() -> None:
+    def restore_random_state() -> None:
         _SOURCE.setstate(entropy_state)
         random.setstate(module_state)
 
-    return go_on
+    return restore_random_state
 
 
-def _seed(self: random.Random, a: Any = None, version: int = 2) -> None:
+def _seed_reproducibly(self: random.Random, a: Any = None, version: int = 2) -> None:
     """Seed a generator as `Random.seed` does, but take a missing seed from the seeded entropy source."""
     _SEED(self, _SOURCE.getrandbits(128) if a is None else a, version)

@@ -17,7 +17,7 @@ _DEBUGGERS = ("ipdb", "pudb", "IPython.core.debugger")
 REAL_SETTRACE = sys.settrace  # bound before an exercise with threads replaces it
 
 
-def stand_ins(source: str, at_breakpoint: Callable[..., None]) -> list[Replacement]:
+def build_debug_stand_ins(source: str, at_breakpoint: Callable[..., None]) -> list[Replacement]:
     """Return the patches that make `display` calls and breakpoints in `source` harmless.
 
     Once they are applied, every kind of breakpoint calls `at_breakpoint`.
@@ -31,7 +31,7 @@ def stand_ins(source: str, at_breakpoint: Callable[..., None]) -> list[Replaceme
 
         replacements.append((vars(pdb), "set_trace", at_breakpoint))
 
-    for name, module in _modules(at_breakpoint).items():
+    for name, module in _build_fake_modules(at_breakpoint).items():
         package = name.partition(".")[0]
         if package in source and package not in sys.modules:
             replacements.append((sys.modules, name, module))
@@ -39,16 +39,16 @@ def stand_ins(source: str, at_breakpoint: Callable[..., None]) -> list[Replaceme
 
 
 @contextmanager
-def replaced(replacements: Iterable[Replacement]) -> Iterator[None]:
+def replace_temporarily(replacements: Iterable[Replacement]) -> Iterator[None]:
     """Apply the replacements during the `with` block, and restore the original values afterward."""
     with ExitStack() as undo:
         for namespace, name, stand_in in replacements:
-            undo.callback(restore, namespace, name, namespace.get(name))
+            undo.callback(restore_name, namespace, name, namespace.get(name))
             namespace[name] = stand_in
         yield
 
 
-def restore(namespace: dict[str, Any], name: str, value: object) -> None:
+def restore_name(namespace: dict[str, Any], name: str, value: object) -> None:
     """Set a name in a namespace back to `value`, or remove the name if `value` is None."""
     if value is None:
         namespace.pop(name, None)
@@ -56,7 +56,7 @@ def restore(namespace: dict[str, Any], name: str, value: object) -> None:
         namespace[name] = value
 
 
-def _modules(at_breakpoint: Callable[..., None]) -> dict[str, ModuleType]:
+def _build_fake_modules(at_breakpoint: Callable[..., None]) -> dict[str, ModuleType]:
     """Build fake modules for IPython's `display` and for third-party debuggers."""
     names = ("IPython", "IPython.core", "IPython.display", *_DEBUGGERS)
     modules = {name: ModuleType(name) for name in names}
@@ -67,7 +67,9 @@ def _modules(at_breakpoint: Callable[..., None]) -> dict[str, ModuleType]:
     for name in _DEBUGGERS:
         vars(modules[name]).update(set_trace=at_breakpoint)
     vars(modules["IPython.display"]).update(display=_display, clear_output=lambda **_: None)
-    vars(modules["IPython.display"]).update(HTML=_unformatted, JSON=_unformatted, Markdown=_unformatted)
+    vars(modules["IPython.display"]).update(
+        HTML=_return_unchanged, JSON=_return_unchanged, Markdown=_return_unchanged
+    )
     return modules
 
 
@@ -76,5 +78,5 @@ def _display(*values: object, **_: object) -> None:
         sys.stdout.write(f"{value!r}\n")
 
 
-def _unformatted(data: object = None, **_: object) -> object:
+def _return_unchanged(data: object = None, **_: object) -> object:
     return data

@@ -11,9 +11,9 @@ from pathlib import Path
 from exercises.grader.process import usage
 
 SLICE_SECONDS = 0.1
-SHORTEST_SLICE_SECONDS = 0.001
+MIN_SLICE_SECONDS = 0.001
 IDLE_SHARE = 0.05  # of a slice: a process that computes more than that isn't idle
-NET = 10.0  # the default wall-clock limit, as a multiple of the time limit
+WALL_LIMIT_FACTOR = 10.0  # the default wall-clock limit, as a multiple of the time limit
 
 # For `_SleepDetector`:
 DETECTOR_SLICE_SECONDS = 0.04  # two fit into a usual slice, and each has two of Windows' ticks of CPU time
@@ -39,17 +39,19 @@ class Stopwatch:
         self.seconds = seconds
         self.counted = 0.0
         self._wall_at_sample = time.monotonic()
-        self._cpu_at_sample = self._cpu_seconds()
+        self._cpu_at_sample = self._read_cpu_seconds()
         self._sleep_detector = _SleepDetector()
-        self._wall_deadline = self._wall_at_sample + (seconds * NET if net_seconds is None else net_seconds)
+        self._wall_deadline = self._wall_at_sample + (
+            seconds * WALL_LIMIT_FACTOR if net_seconds is None else net_seconds
+        )
 
     @property
-    def left(self) -> float:
+    def seconds_left(self) -> float:
         """The seconds left of the command's time limit."""
         return self.seconds - self.counted
 
     @property
-    def starved(self) -> bool:
+    def is_past_wall_limit(self) -> bool:
         """Whether the wall-clock limit has been reached."""
         return time.monotonic() >= self._wall_deadline
 
@@ -60,9 +62,9 @@ class Stopwatch:
         limit, or the limit itself.
         """
         until_warning = self.seconds * warning_share - self.counted
-        until_deadline = until_warning if until_warning > 0 else self.left
+        until_deadline = until_warning if until_warning > 0 else self.seconds_left
         slice_seconds = DETECTOR_SLICE_SECONDS if self._clock is None else SLICE_SECONDS
-        return min(slice_seconds, max(until_deadline, SHORTEST_SLICE_SECONDS))
+        return min(slice_seconds, max(until_deadline, MIN_SLICE_SECONDS))
 
     def count(self, *, waited: bool) -> None:
         """Add the time that the process has used since the last sample to `counted`.
@@ -70,7 +72,7 @@ class Stopwatch:
         `waited` means that no reply came in that whole interval.
         """
         wall_now = time.monotonic()
-        cpu_now = self._cpu_seconds()
+        cpu_now = self._read_cpu_seconds()
         passed = wall_now - self._wall_at_sample
         used = passed if cpu_now is None or self._cpu_at_sample is None else cpu_now - self._cpu_at_sample
         self._wall_at_sample = wall_now
@@ -81,17 +83,17 @@ class Stopwatch:
             self._sleep_detector.reset()
         elif self._clock is None:
             # Detecting a sleep can take longer than the limit. The excess must not count for other calls.
-            self.counted += min(self._sleep_detector.add_slice(passed, used), max(self.left, 0.0))
-        elif used < passed * IDLE_SHARE and not _wants_to_compute(self._pid):
+            self.counted += min(self._sleep_detector.add_slice(passed, used), max(self.seconds_left, 0.0))
+        elif used < passed * IDLE_SHARE and not _has_runnable_thread(self._pid):
             # Little CPU time means either sleeping or waiting for a processor. Only the second is runnable.
             self.counted += passed - used
 
     def restart_sample(self) -> None:
         """Start a new sampling interval now, without counting the time since the last sample."""
         self._wall_at_sample = time.monotonic()
-        self._cpu_at_sample = self._cpu_seconds()
+        self._cpu_at_sample = self._read_cpu_seconds()
 
-    def _cpu_seconds(self) -> float | None:
+    def _read_cpu_seconds(self) -> float | None:
         """Return the process's CPU time in seconds, or None if it has ended or the system doesn't report it."""
         if self._clock is None:
             return None if self._pid is None else usage.cpu_seconds(self._pid)
@@ -115,9 +117,9 @@ class _SleepDetector:
     def reset(self) -> None:
         """Discard all measurements so far."""
         self._idle_at_sample: float | None = None
-        self._end_quiet_time()
+        self._reset_quiet_period()
 
-    def _end_quiet_time(self) -> None:
+    def _reset_quiet_period(self) -> None:
         self._quiet_seconds = 0.0
         self._cpu_seconds = 0.0  # used in that time
 
@@ -134,21 +136,21 @@ class _SleepDetector:
         self._quiet_seconds += passed
         self._cpu_seconds += used
         if self._cpu_seconds >= self._quiet_seconds * IDLE_SHARE:
-            self._end_quiet_time()
+            self._reset_quiet_period()
             return 0.0
         had_idle_processor = idle > passed / 2
-        if not had_idle_processor and not self._is_too_quiet_to_be_starved():
+        if not had_idle_processor and not self._is_idle_for_long():
             return 0.0
         slept = self._quiet_seconds - self._cpu_seconds
-        self._end_quiet_time()
+        self._reset_quiet_period()
         return slept
 
-    def _is_too_quiet_to_be_starved(self) -> bool:
+    def _is_idle_for_long(self) -> bool:
         is_long = self._quiet_seconds >= LONG_QUIET_SECONDS
         return is_long and self._cpu_seconds < self._quiet_seconds * STARVED_SHARE
 
 
-def _wants_to_compute(pid: int | None) -> bool:
+def _has_runnable_thread(pid: int | None) -> bool:
     """Return whether any thread of the process is running or runnable, according to /proc.
 
     Return False if /proc can't be read.

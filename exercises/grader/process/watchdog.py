@@ -12,7 +12,7 @@ from importlib import import_module
 from time import monotonic
 from types import FrameType
 
-from exercises.grader.process.reply_reader import Frame
+from exercises.grader.process.reply_reader import StackFrame
 
 # A timer can't fire while Python runs. But Pyodide keeps reading a signal's number from its interrupt buffer,
 # and this one has a getter that looks at the clock.
@@ -72,7 +72,7 @@ class Watchdog:
         self._at_each_tick = at_each_tick
         self._deadline: float | None = None
         self._undo = ExitStack()
-        self.frames: list[Frame] = []
+        self.frames: list[StackFrame] = []
 
     @contextmanager
     def limit(self, seconds: float) -> Iterator[None]:
@@ -93,9 +93,9 @@ class Watchdog:
             return
         frames = []
         while frame is not None:
-            if self._is_answers(frame):
+            if self._is_answer_frame(frame):
                 code = frame.f_code
-                frames.append(Frame(code.co_filename, frame.f_lineno or code.co_firstlineno, code.co_name))
+                frames.append(StackFrame(code.co_filename, frame.f_lineno or code.co_firstlineno, code.co_name))
             frame = frame.f_back
         if not frames:
             return
@@ -116,10 +116,10 @@ class Watchdog:
             self._undo.callback(sys.monitoring.set_events, tool, 0)
 
     def _on_line(self, *_: object) -> None:
-        if self._is_answers(sys._getframe(1)):  # noqa: SLF001  the documented way to the caller
+        if self._is_answer_frame(sys._getframe(1)):  # noqa: SLF001  the documented way to the caller
             raise TooSlow
 
-    def _is_answers(self, frame: FrameType) -> bool:
+    def _is_answer_frame(self, frame: FrameType) -> bool:
         return str(frame.f_globals.get("__file__")).startswith(self._paths)
 
 
@@ -127,12 +127,12 @@ class Watchdog:
 def watchdog(*paths: str, at_each_tick: Callable[[], None] = lambda: None) -> Iterator[Watchdog]:
     """Yield a `Watchdog` that monitors the code in these files and folders during the `with` block."""
     dog = Watchdog(paths, at_each_tick)
-    with _ticks(dog.on_tick):
+    with _call_periodically(dog.on_tick):
         yield dog
 
 
 @contextmanager
-def _ticks(handler: Callable[[int, FrameType | None], None]) -> Iterator[None]:
+def _call_periodically(handler: Callable[[int, FrameType | None], None]) -> Iterator[None]:
     """Call a signal handler about 20 times a second."""
     pyodide = import_module("pyodide_js")
     buffer = import_module("pyodide.code").run_js(_INTERRUPT_BUFFER)(int(signal.SIGALRM))

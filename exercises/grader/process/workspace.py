@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from exercises.grader.process.answer_process import AnswerProcess
     from exercises.grader.process.browser_answer import BrowserAnswer
 
-__all__ = ["Host", "host", "remove_tree", "working_folder"]
+__all__ = ["Host", "open_host", "remove_tree", "working_folder"]
 
 ENDING_SIGNALS = ("SIGTERM", "SIGHUP")  # Windows knows no SIGHUP
 
@@ -39,7 +39,7 @@ class Host:
 
 
 @contextmanager
-def host() -> Iterator[Host]:
+def open_host() -> Iterator[Host]:
     """Yield a `Host` with a new temporary folder. Afterwards, end its process and delete the folder."""
     with working_folder() as folder:
         new_host = Host(folder)
@@ -52,7 +52,7 @@ def host() -> Iterator[Host]:
 @contextmanager
 def working_folder() -> Iterator[Path]:
     """Yield a new temporary folder and delete it afterwards, even on Ctrl-C, SIGTERM or SIGHUP."""
-    with _ending_like_ctrl_c():
+    with _treat_signals_as_ctrl_c():
         folder = tempfile.mkdtemp(prefix="jobkit-")
         try:
             yield Path(folder)
@@ -61,7 +61,7 @@ def working_folder() -> Iterator[Path]:
 
 
 @contextmanager
-def _ending_like_ctrl_c() -> Iterator[None]:
+def _treat_signals_as_ctrl_c() -> Iterator[None]:
     """Make SIGTERM and SIGHUP raise `KeyboardInterrupt` during the `with` block, so that cleanup code runs.
 
     A signal that already has a handler, or is ignored (nohup), is left alone.

@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from exercises.course import PATHS, PAY_ONCE, QUEUE_IDS, WHOLE_COURSE, task_words
 from exercises.grader.judging.answers import PROJECT
-from exercises.grader.judging.catalogue import Exercise, load_working
-from exercises.grader.progress.outlook import exercise_groups, steps_of
+from exercises.grader.judging.catalogue import Exercise, load_valid_exercises
+from exercises.grader.progress.outlook import group_exercise_folders, steps_of
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.installation import jobkit
 
@@ -22,7 +22,7 @@ SOLVED_EIGHT = "solved_eight"
 """The key for the worker that last passed all eight rounds. Older copies of the lesson play only seven."""
 
 
-class Built(NamedTuple):
+class BuiltWork(NamedTuple):
     """A piece of passed work, and its file or folder in `answers/`.
 
     `file` is empty if the file is missing, as it is after an import.
@@ -32,22 +32,22 @@ class Built(NamedTuple):
     file: str
 
 
-def built_by(progress: Progress) -> list[Built]:
+def list_built_work(progress: Progress) -> list[BuiltWork]:
     """Return the exercises and tasks that have passed, in the course's order, and then lesson 14's project."""
     answers = progress.path.parent
     built = []
-    for exercise in _begun_exercises(progress):
-        title = _title_of_passed_work(exercise, progress)
+    for exercise in _load_begun_exercises(progress):
+        title = _describe_passed_work(exercise, progress)
         if title:
-            built.append(Built(title, _name_if_present(answers / f"{exercise.id}.py")))
+            built.append(BuiltWork(title, _get_name_if_file_exists(answers / f"{exercise.id}.py")))
     if (answers / PROJECT).is_dir():
-        rounds = rounds_won(answers / PROJECT)
+        rounds = count_rounds_won(answers / PROJECT)
         worker = (
             f"your worker, which has passed {rounds} rounds"
             if rounds
             else "its current worker hasn't passed yet"
         )
-        built.append(Built(f"The last lesson's project: {worker}", f"{PROJECT}/"))
+        built.append(BuiltWork(f"The last lesson's project: {worker}", f"{PROJECT}/"))
     return built
 
 
@@ -58,10 +58,10 @@ def digest(text: str) -> str:
 
 def has_solved_worker(project: Path) -> bool:
     """Return whether the project's current worker.py has solved either version of lesson 14's puzzle."""
-    return rounds_won(project) > 0
+    return count_rounds_won(project) > 0
 
 
-def rounds_won(project: Path) -> int:
+def count_rounds_won(project: Path) -> int:
     """Return how many rounds of lesson 14's puzzle the project's current worker.py has won.
 
     The result is 8, 7, or 0 if this version of the worker hasn't solved the puzzle.
@@ -76,7 +76,7 @@ def rounds_won(project: Path) -> int:
     return 7 if digests.get(SOLVED) == worker else 0
 
 
-def most_rounds_won(project: Path) -> int:
+def count_best_rounds_won(project: Path) -> int:
     """Return how many rounds of lesson 14's puzzle the best version of the worker has won (8, 7 or 0)."""
     digests = _read_digests(project)
     if SOLVED_EIGHT in digests:
@@ -91,13 +91,15 @@ def _read_digests(project: Path) -> dict[str, str]:
         return {}
 
 
-def _begun_exercises(progress: Progress) -> Iterator[Exercise]:
-    for folders in exercise_groups().values():
-        working, _problems = load_working(folder for folder in folders if folder.name in progress.exercises)
+def _load_begun_exercises(progress: Progress) -> Iterator[Exercise]:
+    for folders in group_exercise_folders().values():
+        working, _problems = load_valid_exercises(
+            folder for folder in folders if folder.name in progress.exercises
+        )
         yield from working
 
 
-def _title_of_passed_work(exercise: Exercise, progress: Progress) -> str:
+def _describe_passed_work(exercise: Exercise, progress: Progress) -> str:
     """Return a title for the passed part of an exercise, or "" if nothing has passed.
 
     Only the exercises of the learner's own queue can pass in part.
@@ -115,13 +117,13 @@ def _title_of_passed_work(exercise: Exercise, progress: Progress) -> str:
     return f"{exercise.title}: {tasks}{payment}"
 
 
-def _name_if_present(file: Path) -> str:
+def _get_name_if_file_exists(file: Path) -> str:
     return file.name if file.is_file() else ""
 
 
 def built_in_words(progress: Progress) -> tuple[str, list[str]]:
     """Return a heading and one line for each piece of passed work, for a terminal or a notebook."""
-    built = built_by(progress)
+    built = list_built_work(progress)
     if not built:
         return f"None of your exercises has passed yet. To start building your own queue: {jobkit()} build", []
     lines = [f"{work.title} ({work.file or 'its file is missing here'})" for work in built]

@@ -16,7 +16,7 @@ from exercises.grader.progress.exercise_progress import ExerciseProgress
 MINUTE = 60  # seconds
 
 
-def start(
+def start_timer(
     state: ExerciseProgress, exercise: Exercise, now: int, *, no_hints: bool = False, minutes: int = 0
 ) -> None:
     """Start the timer of a challenge, or restart it if it's running.
@@ -47,16 +47,16 @@ def is_rehearsal(state: ExerciseProgress, exercise: Exercise, now: int) -> bool:
     """
     if not state.no_hints or state.clock is None:
         return False
-    return now - state.clock < _limit_minutes(state, exercise) * MINUTE
+    return now - state.clock < _get_limit_minutes(state, exercise) * MINUTE
 
 
-def without_hints(result: Result) -> Result:
+def strip_hints(result: Result) -> Result:
     """Return a result without its diagnosis and check descriptions, leaving only traces and values."""
     checks = tuple(replace(check, about="") for check in result.checks)
     return replace(result, diagnosis=None, closer_look=None, checks=checks)
 
 
-def note(state: ExerciseProgress, exercise: Exercise, result: Result, now: int) -> None:
+def record_timed_result(state: ExerciseProgress, exercise: Exercise, result: Result, now: int) -> None:
     """Record a check's result in a timed challenge.
 
     Its points count toward `in_time` if the time isn't up. A pass stops the timer.
@@ -64,28 +64,28 @@ def note(state: ExerciseProgress, exercise: Exercise, result: Result, now: int) 
     if state.clock is None:
         return
     spent = max(0, now - state.clock)  # the system's clock may have been set back
-    if spent <= _limit_minutes(state, exercise) * MINUTE:
+    if spent <= _get_limit_minutes(state, exercise) * MINUTE:
         state.in_time = max(state.in_time, result.points)
     if result.passed:
         state.took = spent
         state.clock = None
 
 
-def words(state: ExerciseProgress, exercise: Exercise, now: int) -> str:
+def describe_timer(state: ExerciseProgress, exercise: Exercise, now: int) -> str:
     """Return a sentence on the time used in a timed challenge, or "" if no timer was started.
 
     >>> from types import SimpleNamespace
     >>> challenge = SimpleNamespace(minutes=45, points=42)
-    >>> words(ExerciseProgress(clock=1_000), challenge, 1_000 + 12 * 60)
+    >>> describe_timer(ExerciseProgress(clock=1_000), challenge, 1_000 + 12 * 60)
     'Timer: 12 of 45 minutes used.'
-    >>> words(ExerciseProgress(clock=1_000, no_hints=True), challenge, 1_000 + 12 * 60)
+    >>> describe_timer(ExerciseProgress(clock=1_000, no_hints=True), challenge, 1_000 + 12 * 60)
     'Timer: 12 of 45 minutes used. You get no hints until the time is up.'
-    >>> words(ExerciseProgress(clock=1_000, in_time=20), challenge, 1_000 + 46 * 60)
+    >>> describe_timer(ExerciseProgress(clock=1_000, in_time=20), challenge, 1_000 + 46 * 60)
     'Timer: the 45 minutes are up, and you earned 20 of 42 points in that time. You can keep working.'
-    >>> words(ExerciseProgress(took=38 * 60, in_time=42), challenge, 0)
+    >>> describe_timer(ExerciseProgress(took=38 * 60, in_time=42), challenge, 0)
     'Timer: you finished in 38 of 45 minutes.'
     """
-    minutes = _limit_minutes(state, exercise)
+    minutes = _get_limit_minutes(state, exercise)
     points = f"{state.in_time} of {exercise.points} points"
     if state.took is not None:
         spent = state.took // MINUTE
@@ -103,5 +103,5 @@ def words(state: ExerciseProgress, exercise: Exercise, now: int) -> str:
     return f"Timer: the {minutes} minutes are up, and you earned {points} in that time. {advice}"
 
 
-def _limit_minutes(state: ExerciseProgress, exercise: Exercise) -> int:
+def _get_limit_minutes(state: ExerciseProgress, exercise: Exercise) -> int:
     return state.minutes or exercise.minutes

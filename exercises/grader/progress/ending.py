@@ -8,11 +8,11 @@ from typing import NamedTuple
 
 from exercises.course import OWN_QUEUE, PART_TWO, CourseStep, idea_for_task
 from exercises.grader.judging.answers import PROJECT
-from exercises.grader.progress.built import most_rounds_won, rounds_won
+from exercises.grader.progress.built import count_best_rounds_won, count_rounds_won
 from exercises.grader.progress.progress_file import Progress
 
 
-class Feat(NamedTuple):
+class QueueFeature(NamedTuple):
     """A feature that a task adds to the learner's queue, and the failure that its checks simulate."""
 
     exercise: str
@@ -26,18 +26,18 @@ class Feat(NamedTuple):
         return CourseStep(idea_for_task(self.task, self.exercise), self.exercise, self.task)
 
 
-FEATS = (
-    Feat(OWN_QUEUE, 2, "leases", "a crashed worker"),
-    Feat(OWN_QUEUE, 3, "tokens", "a zombie"),
-    Feat(OWN_QUEUE, 4, "backoff", "an outage"),
-    Feat(OWN_QUEUE, 5, "dead letters", "a job that always fails"),
-    Feat(OWN_QUEUE, 8, "a lock", "racing threads"),
-    Feat(PART_TWO, 1, "heartbeats", "a slow job"),
-    Feat(PART_TWO, 2, "fair shares", "a flood of urgent jobs"),
-    Feat(PART_TWO, 3, "tenants", "one tenant's backlog"),
-    Feat(PART_TWO, 4, "jitter", "a herd of retries"),
-    Feat(PART_TWO, 5, "request keys", "a lost reply"),
-    Feat(PART_TWO, 6, "a store", "a power cut"),
+QUEUE_FEATURES = (
+    QueueFeature(OWN_QUEUE, 2, "leases", "a crashed worker"),
+    QueueFeature(OWN_QUEUE, 3, "tokens", "a zombie"),
+    QueueFeature(OWN_QUEUE, 4, "backoff", "an outage"),
+    QueueFeature(OWN_QUEUE, 5, "dead letters", "a job that always fails"),
+    QueueFeature(OWN_QUEUE, 8, "a lock", "racing threads"),
+    QueueFeature(PART_TWO, 1, "heartbeats", "a slow job"),
+    QueueFeature(PART_TWO, 2, "fair shares", "a flood of urgent jobs"),
+    QueueFeature(PART_TWO, 3, "tenants", "one tenant's backlog"),
+    QueueFeature(PART_TWO, 4, "jitter", "a herd of retries"),
+    QueueFeature(PART_TWO, 5, "request keys", "a lost reply"),
+    QueueFeature(PART_TWO, 6, "a store", "a power cut"),
 )
 SAFE_JOBS = {
     "ex14_charge_and_receipt": "a payment",
@@ -46,37 +46,37 @@ SAFE_JOBS = {
 }
 
 
-def list_feats(progress: Progress) -> list[Feat]:
+def list_built_features(progress: Progress) -> list[QueueFeature]:
     """Return the queue features whose tasks have passed."""
-    return [feat for feat in FEATS if progress.has_done(feat.step)]
+    return [feat for feat in QUEUE_FEATURES if progress.has_done(feat.step)]
 
 
-def describe_work(progress: Progress) -> list[str]:
+def describe_passed_work(progress: Progress) -> list[str]:
     """Return one sentence each about the learner's queue, jobs and worker, for those that have passed."""
     sentences = []
     if progress.has_built(1) or progress.has_built(1, PART_TWO):
-        features = [feat.feature for feat in list_feats(progress)]
+        features = [feat.feature for feat in list_built_features(progress)]
         sentences.append(
-            f"You built a job queue with {_join(features)}." if features else "You built a job queue."
+            f"You built a job queue with {_join_with_and(features)}." if features else "You built a job queue."
         )
 
     jobs = [job for exercise, job in SAFE_JOBS.items() if progress.has_passed(exercise)]
     if jobs:
-        sentences.append(f"You wrote {_join(jobs)} that passed the crash test.")
+        sentences.append(f"You wrote {_join_with_and(jobs)} that passed the crash test.")
 
     project = progress.path.parent / PROJECT
-    if rounds := rounds_won(project):
+    if rounds := count_rounds_won(project):
         sentences.append(f"You wrote a worker that passed {rounds} rounds with real processes.")
-    elif rounds := most_rounds_won(project):
+    elif rounds := count_best_rounds_won(project):
         sentences.append(f"An earlier version of your worker passed {rounds} rounds with real processes.")
     return sentences
 
 
-def summarize(progress: Progress) -> list[str]:
+def summarize_course(progress: Progress) -> list[str]:
     """Return sentences about the learner's passed work, and about the failures that their queue survived."""
-    sentences = describe_work(progress)
-    if troubles := [feat.trouble for feat in list_feats(progress)]:
-        sentences.append(f"In its checks, your queue has survived {_join(troubles)}.")
+    sentences = describe_passed_work(progress)
+    if troubles := [feat.trouble for feat in list_built_features(progress)]:
+        sentences.append(f"In its checks, your queue has survived {_join_with_and(troubles)}.")
     return sentences
 
 
@@ -86,6 +86,6 @@ def find_readme(progress: Progress) -> Path | None:
     return readme if readme.is_file() else None
 
 
-def _join(words: list[str]) -> str:
+def _join_with_and(words: list[str]) -> str:
     *first, last = words
     return f"{', '.join(first)} and {last}" if first else last

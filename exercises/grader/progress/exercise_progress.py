@@ -9,14 +9,14 @@ from dataclasses import dataclass, field, fields
 from typing import Any
 
 # Limits on what a progress file can hold. A field beyond its limit is ignored.
-MOST_POINTS = 100_000
-MOST_SECONDS = 2**40
-MOST_MINUTES = 7 * 24 * 60
-MOST_HINT_COUNTS = 50  # entries in `hints`; each new version of an answer can add one
-MOST_FINDING_LINES = 20
-MOST_HINTS_SHOWN = 20  # for one diagnosis
-MOST_MET = 200  # entries in `met`
-LONGEST_TEXT = 20_000  # characters
+MAX_POINTS = 100_000
+MAX_SECONDS = 2**40
+MAX_MINUTES = 7 * 24 * 60
+MAX_HINT_COUNTS = 50  # entries in `hints`; each new version of an answer can add one
+MAX_FINDING_LINES = 20
+MAX_HINTS_SHOWN = 20  # for one diagnosis
+MAX_MISTAKES_MET = 200  # entries in `met`
+MAX_TEXT_CHARS = 20_000  # characters
 
 
 @dataclass(slots=True)
@@ -79,12 +79,12 @@ class ExerciseProgress:
         """Derive `has_passed` from the scores, since older progress files lack it."""
         self.has_passed = self.has_passed or 0 < self.possible <= self.best
 
-    def note_mistakes(self, *names: str) -> None:
+    def record_mistakes(self, *names: str) -> None:
         """Add ids of diagnosed mistakes and names of failed checks to the list `met`.
 
         The list keeps its order, and has no duplicates.
         """
-        self.met = list(dict.fromkeys([*self.met, *names]))[:MOST_MET]
+        self.met = list(dict.fromkeys([*self.met, *names]))[:MAX_MISTAKES_MET]
 
     @property
     def shown(self) -> int:
@@ -94,10 +94,10 @@ class ExerciseProgress:
         """
         return self.hints.get(self._hint_key, 1)
 
-    def show_next(self, top: int) -> None:
+    def count_hint_shown(self, top: int) -> None:
         """Count one more hint as shown for the last diagnosed mistake, up to a count of `top`."""
         self.hints[self._hint_key] = min(self.shown + 1, top)
-        while len(self.hints) > MOST_HINT_COUNTS:
+        while len(self.hints) > MAX_HINT_COUNTS:
             oldest = next(iter(self.hints))
             del self.hints[oldest]
 
@@ -130,64 +130,62 @@ def read_progress(saved: Any, wanted: tuple[str, ...]) -> tuple[ExerciseProgress
     return ExerciseProgress(**valid), ignored
 
 
-def _is_points(saved: object) -> bool:
-    return type(saved) is int and 0 <= saved <= MOST_POINTS
+def _is_valid_score(saved: object) -> bool:
+    return type(saved) is int and 0 <= saved <= MAX_POINTS
 
 
 def _is_seconds_or_none(saved: object) -> bool:
-    return saved is None or (type(saved) is int and 0 <= saved <= MOST_SECONDS)
+    return saved is None or (type(saved) is int and 0 <= saved <= MAX_SECONDS)
 
 
 def _is_text(saved: object) -> bool:
-    return isinstance(saved, str) and len(saved) <= LONGEST_TEXT
+    return isinstance(saved, str) and len(saved) <= MAX_TEXT_CHARS
 
 
 def _is_text_or_none(saved: object) -> bool:
     return saved is None or _is_text(saved)
 
 
-def _is_finding(saved: object) -> bool:
-    return (
-        isinstance(saved, list) and len(saved) <= MOST_FINDING_LINES and all(_is_text(line) for line in saved)
-    )
+def _is_list_of_lines(saved: object) -> bool:
+    return isinstance(saved, list) and len(saved) <= MAX_FINDING_LINES and all(_is_text(line) for line in saved)
 
 
 def _is_list_of_names(saved: object) -> bool:
-    return isinstance(saved, list) and len(saved) <= MOST_MET and all(_is_text(name) for name in saved)
+    return isinstance(saved, list) and len(saved) <= MAX_MISTAKES_MET and all(_is_text(name) for name in saved)
 
 
-def _is_hint_counts(saved: object) -> bool:
-    if not isinstance(saved, dict) or len(saved) > MOST_HINT_COUNTS:
+def _is_hint_count_dict(saved: object) -> bool:
+    if not isinstance(saved, dict) or len(saved) > MAX_HINT_COUNTS:
         return False
-    return all(type(shown) is int and 1 <= shown <= MOST_HINTS_SHOWN for shown in saved.values())
+    return all(type(shown) is int and 1 <= shown <= MAX_HINTS_SHOWN for shown in saved.values())
 
 
 # Each field of `ExerciseProgress` needs an entry here. A new one also belongs in `OPTIONAL_FIELDS`.
 IS_VALID: dict[str, Callable[[object], bool]] = {
-    "points": _is_points,
-    "best": _is_points,
-    "possible": _is_points,
+    "points": _is_valid_score,
+    "best": _is_valid_score,
+    "possible": _is_valid_score,
     "passed": lambda saved: isinstance(saved, bool),
     "answer": _is_text,
     "check": _is_text_or_none,
     "verdict": _is_text,
-    "finding": _is_finding,
+    "finding": _is_list_of_lines,
     "misconception": _is_text_or_none,
-    "hints": _is_hint_counts,
+    "hints": _is_hint_count_dict,
     "clock": _is_seconds_or_none,
-    "in_time": _is_points,
+    "in_time": _is_valid_score,
     "took": _is_seconds_or_none,
     "met": _is_list_of_names,
     "has_passed": lambda saved: isinstance(saved, bool),
     "no_hints": lambda saved: isinstance(saved, bool),
-    "minutes": lambda saved: type(saved) is int and 0 <= saved <= MOST_MINUTES,
-    "task_shown": lambda saved: type(saved) is int and 1 <= saved <= MOST_POINTS,
-    "open_task": _is_points,
-    "way_on": _is_finding,
+    "minutes": lambda saved: type(saved) is int and 0 <= saved <= MAX_MINUTES,
+    "task_shown": lambda saved: type(saved) is int and 1 <= saved <= MAX_POINTS,
+    "open_task": _is_valid_score,
+    "way_on": _is_list_of_lines,
     "has_paid_once": lambda saved: isinstance(saved, bool),
     "passed_pay": _is_text,
     "is_pay_outdated": lambda saved: isinstance(saved, bool),
-    "undecided_tasks": lambda saved: isinstance(saved, list) and all(map(_is_points, saved)),
+    "undecided_tasks": lambda saved: isinstance(saved, list) and all(map(_is_valid_score, saved)),
 }
 # Older files lack these, so a file without them isn't damaged.
 OPTIONAL_FIELDS = {

@@ -6,9 +6,9 @@ from typing import Any
 from exercises.grader.lines import Line
 from jobqueue.installation import jobkit
 
-MOST_WINS = 500
-MOST_MOVES = 1_000
-LONGEST_NAME = 100
+MAX_WINS = 500
+MAX_MOVES = 1_000
+MAX_NAME_CHARS = 100
 
 
 def read_wins(saved: Any) -> tuple[dict[str, int], list[str]]:
@@ -17,28 +17,28 @@ def read_wins(saved: Any) -> tuple[dict[str, int], list[str]]:
     >>> read_wins({"zombie": 3, "undead": -1})
     ({'zombie': 3}, ['mission undead'])
     """
-    if not isinstance(saved, dict) or len(saved) > MOST_WINS:
+    if not isinstance(saved, dict) or len(saved) > MAX_WINS:
         return {}, ["missions"]
     valid = {
         name: moves
         for name, moves in saved.items()
-        if type(moves) is int and 1 <= moves <= MOST_MOVES and len(name) <= LONGEST_NAME
+        if type(moves) is int and 1 <= moves <= MAX_MOVES and len(name) <= MAX_NAME_CHARS
     }
-    return valid, [f"mission {name[:LONGEST_NAME]}" for name in saved if name not in valid]
+    return valid, [f"mission {name[:MAX_NAME_CHARS]}" for name in saved if name not in valid]
 
 
-def note_win(wins: dict[str, int], name: str, moves: int) -> bool:
+def record_win(wins: dict[str, int], name: str, moves: int) -> bool:
     """Record a mission win if it's the first or has the fewest moves so far.
 
     Return whether the win was recorded.
     """
-    is_best = moves < wins.get(name, MOST_MOVES + 1)
+    is_best = moves < wins.get(name, MAX_MOVES + 1)
     if is_best:
         wins[name] = moves
     return is_best
 
 
-def wins_line(wins: Collection[str]) -> Line:
+def build_wins_line(wins: Collection[str]) -> Line:
     """Return the report line that says how many missions the learner has won."""
     from jobqueue.simulation.missions import MISSIONS  # noqa: PLC0415 - a check would wait for all the stories
 

@@ -7,20 +7,20 @@ import json
 from dataclasses import dataclass
 from pathlib import Path
 
-from exercises.files import write_new
+from exercises.files import create_if_missing
 from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import FOLDER_NAME
-from exercises.grader.progress.exercise_progress import MOST_HINT_COUNTS, ExerciseProgress
-from exercises.grader.progress.mission_wins import note_win
+from exercises.grader.progress.exercise_progress import MAX_HINT_COUNTS, ExerciseProgress
+from exercises.grader.progress.mission_wins import record_win
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.installation import jobkit
 
-MOST_EXERCISES = 1_000
+MAX_EXERCISES = 1_000
 
 
 @dataclass(frozen=True, slots=True)
-class Merged:
+class MergeResult:
     """The names of the entries that an imported progress file has added, improved or left unchanged."""
 
     new: tuple[str, ...]
@@ -28,27 +28,27 @@ class Merged:
     same: tuple[str, ...]
 
 
-def export(progress: Progress, to: Path) -> None:
+def export_progress(progress: Progress, to: Path) -> None:
     """Write the learner's progress to a new JSON file.
 
     Raises:
         ExerciseError: There is no progress yet, it couldn't be read, or the file already exists.
         OSError: The file can't be written.
     """
-    progress.require_read()
+    progress.require_readable()
     if not progress.exercises and not progress.missions and progress.course == Standing():
         raise ExerciseError(f"There is no progress to export yet. Begin with: {jobkit()} start ex01")
-    if not write_new(to, json.dumps(progress.packed(), indent=2) + "\n"):
+    if not create_if_missing(to, json.dumps(progress.to_json_values(), indent=2) + "\n"):
         raise ExerciseError(f"{to} already exists. Choose another name.")
 
 
-def take_in(progress: Progress, source: Path) -> Merged:
+def import_progress(progress: Progress, source: Path) -> MergeResult:
     """Merge an exported file into the progress, keeping the better result for each exercise.
 
     Raises:
-        ExerciseError: The file is not what `export` writes; nothing was imported.
+        ExerciseError: The file is not what `export_progress` writes; nothing was imported.
     """
-    other = _read(source)
+    other = _read_exported_file(source)
     new: list[str] = []
     better: list[str] = []
     same: list[str] = []
@@ -62,11 +62,11 @@ def take_in(progress: Progress, source: Path) -> Merged:
             better.append(name)
         else:
             same.append(name)
-        _merge(mine, theirs)
+        _merge_exercise(mine, theirs)
 
     for name, moves in sorted(other.missions.items()):
         is_new = name not in progress.missions
-        is_better = note_win(progress.missions, name, moves)
+        is_better = record_win(progress.missions, name, moves)
         if is_new:
             new.append(name)
         elif is_better:
@@ -75,12 +75,12 @@ def take_in(progress: Progress, source: Path) -> Merged:
             same.append(name)
 
     new += [f"lesson {number}" for number in other.course.finished if number not in progress.course.finished]
-    progress.course.take_in(other.course)
+    progress.course.merge(other.course)
     progress.last = progress.last or other.last
-    return Merged(tuple(new), tuple(better), tuple(same))
+    return MergeResult(tuple(new), tuple(better), tuple(same))
 
 
-def _merge(mine: ExerciseProgress, theirs: ExerciseProgress) -> None:
+def _merge_exercise(mine: ExerciseProgress, theirs: ExerciseProgress) -> None:
     """Merge the best score and the hints of `theirs` into `mine`.
 
     The result of the last check in `mine` is kept.
@@ -90,20 +90,20 @@ def _merge(mine: ExerciseProgress, theirs: ExerciseProgress) -> None:
     mine.has_passed = mine.has_passed or theirs.has_passed
     mine.has_paid_once = mine.has_paid_once or theirs.has_paid_once
     for hint_key, shown in theirs.hints.items():
-        if hint_key in mine.hints or len(mine.hints) < MOST_HINT_COUNTS:
+        if hint_key in mine.hints or len(mine.hints) < MAX_HINT_COUNTS:
             mine.hints[hint_key] = max(shown, mine.hints.get(hint_key, 0))
 
 
-def _read(source: Path) -> Progress:
+def _read_exported_file(source: Path) -> Progress:
     if not source.is_file():
         raise ExerciseError(f"There is no file {source}.")
     other = Progress.read_file(source)
-    other.require_read()
+    other.require_readable()
     if other.newer is not None:
         raise ExerciseError(
             f"{source} comes from a newer jobkit (version {other.newer}). Upgrade jobkit first."
         )
-    problems = other.ignored or _contradictions(other)
+    problems = other.ignored or _list_impossible_values(other)
     if problems:
         raise ExerciseError(
             f"{source} isn't a progress file from jobkit; nothing was imported. Problem: {problems[0]}."
@@ -111,9 +111,9 @@ def _read(source: Path) -> Progress:
     return other
 
 
-def _contradictions(other: Progress) -> list[str]:
+def _list_impossible_values(other: Progress) -> list[str]:
     """Return a description of each impossible value in imported progress, such as a score above the maximum."""
-    if len(other.exercises) > MOST_EXERCISES:
+    if len(other.exercises) > MAX_EXERCISES:
         return [f"{len(other.exercises)} exercises"]
     names = list(other.exercises)
     if other.last:

@@ -11,12 +11,12 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Self
 
-from exercises.course import FIRST_HOUR, IDEAS, PATHS, WHOLE_COURSE, CoursePath, Idea, idea_of
+from exercises.course import FIRST_HOUR, IDEAS, PATHS, WHOLE_COURSE, CoursePath, Idea, find_idea_for_exercise
 
 STORY = "story"
 """The prefix in the names of a story's questions, as in "story/zombie". A lesson's look like "03/lease_end"."""
 
-_MOST_NAMES = 1000
+_MAX_NAMES = 1000
 _NAME = re.compile(r"\w{1,50}(/\w{1,50})?")  # a lesson's number, a story's name, or a question's
 _LIST_FIELDS = ("begun", "finished", "watched", "missed")
 
@@ -51,7 +51,7 @@ class Standing:
         if not isinstance(saved, dict):
             return cls(), ["the course"]
         given = {name: saved[name] for name in ("path", *_LIST_FIELDS) if name in saved}
-        valid = {name: value for name, value in given.items() if _is_valid(name, value)}
+        valid = {name: value for name, value in given.items() if _is_valid_field(name, value)}
         return cls(**valid), [f"{name} of the course" for name in given if name not in valid]
 
     @property
@@ -77,17 +77,17 @@ class Standing:
         if not is_right:
             self.missed.append(question)
         if (lesson := question.partition("/")[0]) in IDEAS:
-            _add_new(self.begun, lesson)
+            _append_missing(self.begun, lesson)
 
     def note_finished(self, lesson: str) -> None:
         """Record that the lesson with this number is finished."""
-        _add_new(self.finished, lesson)
+        _append_missing(self.finished, lesson)
 
-    def note_watched(self, story: str) -> None:
+    def note_story_watched(self, story: str) -> None:
         """Record that the learner has watched a story up to the answer to its question."""
-        _add_new(self.watched, story)
+        _append_missing(self.watched, story)
 
-    def take_in(self, other: Self) -> None:
+    def merge(self, other: Self) -> None:
         """Merge in the course progress from another machine.
 
         The local choice of path is kept, unless none was made.
@@ -95,12 +95,12 @@ class Standing:
         # Either of these can mean "not chosen": FIRST_HOUR is the default, and older files have WHOLE_COURSE.
         if self.path in {FIRST_HOUR, WHOLE_COURSE} and other.path != FIRST_HOUR:
             self.path = other.path
-        _add_new(self.begun, *other.begun)
-        _add_new(self.finished, *other.finished)
-        _add_new(self.watched, *other.watched)
-        _add_new(self.missed, *other.missed)
+        _append_missing(self.begun, *other.begun)
+        _append_missing(self.finished, *other.finished)
+        _append_missing(self.watched, *other.watched)
+        _append_missing(self.missed, *other.missed)
 
-    def missed_in(self, idea: Idea) -> list[str]:
+    def list_missed_questions(self, idea: Idea) -> list[str]:
         """Return the questions that the learner got wrong in one course topic's lesson and stories."""
         stories = {f"{STORY}/{name}" for name in idea.stories}
         return [name for name in self.missed if name in stories or name.startswith(f"{idea.number}/")]
@@ -116,21 +116,21 @@ class Standing:
         first.
         """
         unfinished = [
-            idea for idea in _ideas_after(self.chosen.ideas, after) if idea.number not in self.finished
+            idea for idea in _rotate_ideas(self.chosen.ideas, after) if idea.number not in self.finished
         ]
         if after is None:
             unfinished = [idea for idea in unfinished if idea.is_required]
         return unfinished[0] if unfinished else None
 
-    def next_exercise(self, after: str, left: Collection[str]) -> str | None:
+    def find_next_exercise(self, after: str, left: Collection[str]) -> str | None:
         """Return the exercise in `left` to do after the exercise `after`, or None.
 
         The names are short names, such as "ex03".
         """
-        current = idea_of(after)
+        current = find_idea_for_exercise(after)
         # Practice exercises build on each other in the order of their lessons' numbers.
         by_number = sorted([*self.way.ideas, *self.way.optional], key=lambda idea: idea.number)
-        ideas = _ideas_after(by_number, current)
+        ideas = _rotate_ideas(by_number, current)
         if current is not None:
             ideas.insert(0, current)
         for idea in ideas:
@@ -144,13 +144,13 @@ class Standing:
 
         Return None if both belong to the same lesson, or if that lesson is finished.
         """
-        idea = idea_of(following)
-        if idea is None or idea == idea_of(done) or idea.number in self.finished:
+        idea = find_idea_for_exercise(following)
+        if idea is None or idea == find_idea_for_exercise(done) or idea.number in self.finished:
             return None
         return idea
 
 
-def _ideas_after(ideas: Sequence[Idea], after: Idea | None) -> list[Idea]:
+def _rotate_ideas(ideas: Sequence[Idea], after: Idea | None) -> list[Idea]:
     """Return the lessons that come after `after`, followed by the earlier lessons."""
     if after in ideas:
         position = ideas.index(after)
@@ -160,13 +160,13 @@ def _ideas_after(ideas: Sequence[Idea], after: Idea | None) -> list[Idea]:
     return sorted(ideas, key=lambda idea: idea.number < number)
 
 
-def _add_new(names: list[str], *more: str) -> None:
+def _append_missing(names: list[str], *more: str) -> None:
     """Append those names that aren't in the list yet."""
     names[:] = dict.fromkeys([*names, *more])
 
 
-def _is_valid(name: str, value: Any) -> bool:
+def _is_valid_field(name: str, value: Any) -> bool:
     if name == "path":
         return isinstance(value, str) and value in PATHS
-    is_list = isinstance(value, list) and len(value) <= _MOST_NAMES
+    is_list = isinstance(value, list) and len(value) <= _MAX_NAMES
     return is_list and all(isinstance(item, str) and _NAME.fullmatch(item) for item in value)

@@ -13,7 +13,7 @@ INDIRECT_WRITES = frozenset(
 COMPREHENSIONS = frozenset(("<listcomp>", "<setcomp>", "<dictcomp>"))
 
 
-class Reassigned(NamedTuple):
+class ReassignedNames(NamedTuple):
     """The attribute and global names that a program may reassign.
 
     All other names keep their first value.
@@ -25,13 +25,13 @@ class Reassigned(NamedTuple):
     set_in_init: set[str]  # the attributes that any `__init__` sets or deletes, on whatever object
 
 
-def find_reassigned(codes: Sequence[CodeType]) -> Reassigned:
+def find_reassigned_names(codes: Sequence[CodeType]) -> ReassignedNames:
     """Return the attribute and global names that these code objects assign to.
 
     Nested code objects must be included in `codes`.
 
     >>> program = compile("def poll(self): self.count = self.limit", "answer.py", "exec")
-    >>> find_reassigned(list(with_nested_code(program)))
+    >>> find_reassigned_names(list(walk_code_objects(program)))
     Reassigned(attributes={'count'}, global_names=set(), any_attribute=False, set_in_init=set())
     """
     attributes = set()
@@ -47,19 +47,19 @@ def find_reassigned(codes: Sequence[CodeType]) -> Reassigned:
             elif instruction.opname in {"STORE_GLOBAL", "DELETE_GLOBAL"}:
                 global_names.add(instruction.argval)
     any_attribute = any(INDIRECT_WRITES & set(code.co_names) for code in codes)
-    return Reassigned(attributes, global_names, any_attribute, set_in_init)
+    return ReassignedNames(attributes, global_names, any_attribute, set_in_init)
 
 
-def with_nested_code(code: CodeType) -> Iterator[CodeType]:
+def walk_code_objects(code: CodeType) -> Iterator[CodeType]:
     """Yield a code object, and the code of all functions and classes that are defined in it."""
     yield code
     constants: Iterable[object] = code.co_consts
     for constant in constants:
         if isinstance(constant, CodeType):
-            yield from with_nested_code(constant)
+            yield from walk_code_objects(constant)
 
 
-def code_defined_in(*modules: ModuleType) -> Iterator[CodeType]:
+def list_code_in_modules(*modules: ModuleType) -> Iterator[CodeType]:
     """Yield the code of the functions and methods that these modules define."""
     for module in modules:
         members = list(vars(module).values())
@@ -68,10 +68,10 @@ def code_defined_in(*modules: ModuleType) -> Iterator[CodeType]:
             members += vars(cls).values()
         for member in members:
             if isinstance(member, FunctionType) and member.__module__ == module.__name__:
-                yield from with_nested_code(member.__code__)
+                yield from walk_code_objects(member.__code__)
 
 
-def comprehension_calls(code: CodeType) -> Iterator[dis.Instruction]:
+def list_comprehension_calls(code: CodeType) -> Iterator[dis.Instruction]:
     """Yield the instructions by which Python 3.11 calls a comprehension. Later versions have none.
 
     3.11 compiles `[job for job in jobs]` to a function. It loads that code, then the iterable, and calls it

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from enum import Enum
 from types import BuiltinFunctionType, FunctionType, MemberDescriptorType, ModuleType
 
-from exercises.grader.races.bytecode import Reassigned
+from exercises.grader.races.bytecode import ReassignedNames
 from exercises.grader.races.patched_locks import Lock
 
 ANSWER_MODULE = "answer"  # the name under which process/loaded_answer.py executes the file
@@ -25,13 +25,13 @@ STATELESS_TYPES = (
 STATELESS_MODULES = frozenset({"typing", "__future__", "logging", "re", "dataclasses"})
 
 
-def keeps_state(module_globals: Mapping[str, object], reassigned: Reassigned) -> bool:
+def has_mutable_global_state(module_globals: Mapping[str, object], reassigned: ReassignedNames) -> bool:
     """Return whether a global, a class attribute or a default argument of the answer may change."""
     if reassigned.global_names & set(module_globals):
         return True
     assigned_attributes = reassigned.attributes | reassigned.set_in_init
-    for cls in _answers_classes(module_globals):
-        if _class_attributes(cls) & assigned_attributes:
+    for cls in _list_answer_classes(module_globals):
+        if _list_class_attributes(cls) & assigned_attributes:
             return True
         if issubclass(cls, Enum):
             continue
@@ -40,7 +40,7 @@ def keeps_state(module_globals: Mapping[str, object], reassigned: Reassigned) ->
     return _holds_mutable_value(module_globals)
 
 
-def _answers_classes(module_globals: Mapping[str, object]) -> list[type]:
+def _list_answer_classes(module_globals: Mapping[str, object]) -> list[type]:
     """Return the classes that the answer defines, also those inside other classes."""
     classes: list[type] = []
     unvisited = list(module_globals.values())
@@ -52,7 +52,7 @@ def _answers_classes(module_globals: Mapping[str, object]) -> list[type]:
     return classes
 
 
-def _class_attributes(cls: type) -> set[str]:
+def _list_class_attributes(cls: type) -> set[str]:
     """Return the names of the attributes that all instances share, without slots and dataclass fields."""
     names = {name for name, value in vars(cls).items() if not isinstance(value, MemberDescriptorType)}
     return names - set(getattr(cls, "__dataclass_fields__", ()))
@@ -63,7 +63,7 @@ def _has_class_variable(cls: type) -> bool:
 
     Methods and properties don't count.
     """
-    values = [vars(cls)[name] for name in _class_attributes(cls) if not name.startswith("__")]
+    values = [vars(cls)[name] for name in _list_class_attributes(cls) if not name.startswith("__")]
     return any(not hasattr(value, "__get__") for value in values)
 
 
@@ -72,12 +72,12 @@ def _holds_mutable_value(namespace: Mapping[str, object]) -> bool:
         is_pythons_own = name.startswith("__")  # such as `__annotations__`
         if not is_pythons_own and not _is_stateless(value):
             return True
-        if not _is_stateless(_default_arguments(value)):
+        if not _is_stateless(_get_default_arguments(value)):
             return True
     return False
 
 
-def _default_arguments(value: object) -> tuple[object, ...]:
+def _get_default_arguments(value: object) -> tuple[object, ...]:
     """Return the default arguments of a function or method in the learner's code, or () for other values."""
     function = value.__func__ if isinstance(value, staticmethod | classmethod) else value
     if not isinstance(function, FunctionType) or function.__module__ != ANSWER_MODULE:

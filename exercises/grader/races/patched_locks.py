@@ -56,12 +56,12 @@ class ScheduledThread(Protocol):
     def on_released(self, lock: "Lock") -> None:
         """Called after this thread has released the lock."""
 
-    def give_way(self) -> None:
+    def yield_to_next_thread(self) -> None:
         """Let another thread run, if any is runnable."""
 
 
 @dataclass
-class Control:
+class SchedulerSharedState:
     """State that the patched locks and clocks share with the scheduler.
 
     There is one, `CONTROL`, since the answer creates its locks itself and they can't be given an argument.
@@ -94,7 +94,7 @@ class Control:
         return self.threads.get(get_ident())
 
 
-CONTROL = Control()
+CONTROL = SchedulerSharedState()
 LOCKS: "weakref.WeakSet[Lock]" = weakref.WeakSet()  # all patched locks; each run starts by releasing them
 
 
@@ -125,7 +125,9 @@ class Lock:
         if not self._real_lock.acquire(blocking=False):
             seconds = timeout if blocking else 0.0
             has_lock = (
-                self._wait_unscheduled(seconds) if thread is None else self._wait_scheduled(thread, seconds)
+                self._wait_on_real_lock(seconds)
+                if thread is None
+                else self._wait_under_scheduler(thread, seconds)
             )
             if not has_lock:
                 return False
@@ -133,7 +135,7 @@ class Lock:
         self._owner_id = get_ident()
         self._depth = 1
         if thread is None:
-            self._taking_frame = _calling_frame()
+            self._taking_frame = _find_calling_frame()
             self.holder = ""
             self.taken_in_line = self._taking_frame.f_lineno if self._taking_frame else 0
         else:
@@ -142,11 +144,11 @@ class Lock:
             thread.on_acquired(self)
         return True
 
-    def _wait_scheduled(self, thread: ScheduledThread, seconds: float) -> bool:
+    def _wait_under_scheduler(self, thread: ScheduledThread, seconds: float) -> bool:
         """Let other scheduled threads run until the lock is free. Return whether this thread has it now."""
         if seconds == 0:
             if thread.was_refused:
-                thread.give_way()  # a thread that keeps asking would never let the holder continue
+                thread.yield_to_next_thread()  # a thread that keeps asking would never let the holder continue
             thread.was_refused = True
             return False  # it was taken when this thread asked, even if it's free by now
         if seconds != NO_LIMIT:
@@ -160,7 +162,7 @@ class Lock:
                 return False
         return True
 
-    def _wait_unscheduled(self, seconds: float) -> bool:
+    def _wait_on_real_lock(self, seconds: float) -> bool:
         """Block on the real lock, unless nobody could ever release it. Return whether it was acquired."""
         # The count leaves out the main thread, but includes the one that listens to the grader. A thread that
         # has just been started may not be counted yet.
@@ -175,7 +177,7 @@ class Lock:
         If the call that holds the lock is still running, the error is `WaitsForItself`.
         """
         where_taken = f" in line {self.taken_in_line}" if self.taken_in_line else ""
-        frame = _calling_frame()
+        frame = _find_calling_frame()
         where_asked = f" in line {frame.f_lineno}" if frame else ""
         while frame is not None and frame is not self._taking_frame:
             frame = frame.f_back
@@ -202,7 +204,7 @@ class Lock:
         """Return whether any thread holds the lock."""
         return self._real_lock.locked()
 
-    def force_open(self) -> None:
+    def force_release(self) -> None:
         """Release the lock before a new run, whichever thread of the race finder holds it.
 
         A lock that another thread holds, such as one of Jupyter's, is left alone.
@@ -256,7 +258,7 @@ class Waiter(Lock):
     is_condition_waiter = True
 
 
-def _calling_frame() -> FrameType | None:
+def _find_calling_frame() -> FrameType | None:
     """Return the innermost stack frame outside `LOCK_WRAPPERS`."""
     frame: FrameType | None = sys._getframe(1)  # noqa: SLF001  there is no other way to ask
     while frame is not None and frame.f_globals.get("__name__") in LOCK_WRAPPERS:

@@ -24,7 +24,7 @@ _REAL_SLEEP = time.sleep
 _REAL_MONOTONIC = time.monotonic
 _REAL_TIME = time.time
 _REAL_START = threading.Thread.start
-_BYSTANDERS: set[int | None] = set()
+_UNRELATED_THREAD_IDS: set[int | None] = set()
 """The ids of other threads that ran before `patched`, such as a Jupyter kernel's. They aren't the answer's."""
 
 
@@ -41,12 +41,12 @@ def patched() -> Iterator[None]:
     A lock that is created inside the block remains a patched lock afterward.
     """
     originals = [getattr(patch.owner, patch.name, None) for patch in PATCHES]
-    _BYSTANDERS.update({thread.ident for thread in threading.enumerate()} - {threading.get_ident()})
+    _UNRELATED_THREAD_IDS.update({thread.ident for thread in threading.enumerate()} - {threading.get_ident()})
     install()
     try:
         yield
     finally:
-        _BYSTANDERS.clear()
+        _UNRELATED_THREAD_IDS.clear()
         for patch, original in zip(PATCHES, originals, strict=True):
             setattr(patch.owner, patch.name, original)
 
@@ -67,13 +67,13 @@ def sleep(seconds: float) -> None:
     if thread is None:
         _REAL_SLEEP(seconds)
     elif seconds <= 0:
-        thread.give_way()
+        thread.yield_to_next_thread()
     else:
         thread.wait(None, seconds)
 
 
 def _start_thread(thread: threading.Thread) -> None:
-    if CONTROL.current_thread() is not None or threading.get_ident() not in _BYSTANDERS:
+    if CONTROL.current_thread() is not None or threading.get_ident() not in _UNRELATED_THREAD_IDS:
         CONTROL.own_threads_started = True  # the scheduler doesn't control it, so the run gives no verdict
     _REAL_START(thread)
 
@@ -82,12 +82,12 @@ def _ignore_settrace(_: object) -> None:
     """Do nothing, so that an answer can't turn off the race finder's tracing."""
 
 
-def _timeout_clock() -> float:
+def _read_timeout_clock() -> float:
     """Return the monotonic time plus the seconds that simulated sleeps and timeouts have skipped."""
     return _REAL_MONOTONIC() + CONTROL.skipped_seconds
 
 
-def _coarse(real_clock: Callable[[], float]) -> Callable[[], float]:
+def _build_coarse_clock(real_clock: Callable[[], float]) -> Callable[[], float]:
     """Return a low-resolution version of a clock, which also includes simulated sleep time.
 
     Two readings can be equal, so code that uses the time as a unique token fails everywhere, as on Windows.
@@ -95,7 +95,7 @@ def _coarse(real_clock: Callable[[], float]) -> Callable[[], float]:
     return lambda: (real_clock() + CONTROL.skipped_seconds) // TICK_SECONDS * TICK_SECONDS
 
 
-def _in_nanos(clock: Callable[[], float]) -> Callable[[], int]:
+def _build_nanosecond_clock(clock: Callable[[], float]) -> Callable[[], int]:
     return lambda: int(clock() * NANOS_PER_SECOND)
 
 
@@ -113,15 +113,15 @@ PATCHES = (
     Patch(threading, "Lock", Lock),
     Patch(threading, "RLock", RLock),
     Patch(threading, "_allocate_lock", Waiter),  # `Condition` makes its waiters with this
-    Patch(threading, "_time", _timeout_clock),  # the module counts down timeouts with this
+    Patch(threading, "_time", _read_timeout_clock),  # the module counts down timeouts with this
     Patch(functools, "RLock", RLock),  # for `cached_property`, in Python 3.11
     Patch(queue, "SimpleQueue", SimpleQueue),
-    Patch(queue, "time", _timeout_clock),  # the module counts down timeouts with this
+    Patch(queue, "time", _read_timeout_clock),  # the module counts down timeouts with this
     Patch(time, "sleep", sleep),
-    Patch(time, "monotonic", _coarse(_REAL_MONOTONIC)),
-    Patch(time, "monotonic_ns", _in_nanos(_coarse(_REAL_MONOTONIC))),
-    Patch(time, "perf_counter", _coarse(_REAL_MONOTONIC)),
-    Patch(time, "perf_counter_ns", _in_nanos(_coarse(_REAL_MONOTONIC))),
-    Patch(time, "time", _coarse(_REAL_TIME)),
-    Patch(time, "time_ns", _in_nanos(_coarse(_REAL_TIME))),
+    Patch(time, "monotonic", _build_coarse_clock(_REAL_MONOTONIC)),
+    Patch(time, "monotonic_ns", _build_nanosecond_clock(_build_coarse_clock(_REAL_MONOTONIC))),
+    Patch(time, "perf_counter", _build_coarse_clock(_REAL_MONOTONIC)),
+    Patch(time, "perf_counter_ns", _build_nanosecond_clock(_build_coarse_clock(_REAL_MONOTONIC))),
+    Patch(time, "time", _build_coarse_clock(_REAL_TIME)),
+    Patch(time, "time_ns", _build_nanosecond_clock(_build_coarse_clock(_REAL_TIME))),
 )

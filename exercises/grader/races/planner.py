@@ -22,14 +22,14 @@ from itertools import pairwise
 from typing import NamedTuple, TypeVar
 
 from exercises.grader.races.play import Outcome
-from exercises.grader.races.schedules import NO_SECTION, Bounds, Schedule, Step, Tried
+from exercises.grader.races.schedules import NO_SECTION, Bounds, Schedule, ScheduleCounts, Step
 
-MOST_RANDOM_SWITCHES = 4
-SAMPLE_OF_A_LINE = 6  # switches, besides the line's last
+MAX_RANDOM_SWITCHES = 4
+SAMPLED_SWITCHES_PER_LINE = 6  # switches, besides the line's last
 Item = TypeVar("Item")
 
 
-class Section(NamedTuple):
+class CriticalSection(NamedTuple):
     """One critical section of a thread, identified by its number in the run of the schedule `seen_in`."""
 
     seen_in: Schedule
@@ -52,10 +52,10 @@ class Planner:
         self._threads = threads
         self._bounds = bounds
         self._run = run
-        self.tried = Tried()
+        self.tried = ScheduleCounts()
         self._earlier_runs: dict[Schedule, Outcome] = {}  # those with at most one switch
-        self._futile_sections: set[Section] = set()
-        self._open_sections: set[Section] = set()  # sections that don't block the other threads
+        self._futile_sections: set[CriticalSection] = set()
+        self._open_sections: set[CriticalSection] = set()  # sections that don't block the other threads
         # Each thread starts once: "ABC", "BCA", "CAB". Only random schedules have other orders.
         self._serial_schedules = [Schedule(threads[first:] + threads[:first]) for first in range(len(threads))]
 
@@ -75,13 +75,13 @@ class Planner:
 
     def _try_one_switch(self, *, within_line: bool) -> Iterator[Outcome]:
         for serial in self._serial_schedules:
-            candidates = self._single_switches(serial, within_line=within_line)
-            chosen = _evenly_spaced(candidates, self._bounds.one)
+            candidates = self._list_switch_candidates(serial, within_line=within_line)
+            chosen = _sample_evenly(candidates, self._bounds.one)
             self.tried.left += len(candidates) - len(chosen)
-            sample = self._sample_of_each_line(serial, chosen)
+            sample = self._sample_switches_per_line(serial, chosen)
 
             for switch in chosen:
-                section = self._section_of(serial, switch)
+                section = self._get_critical_section(serial, switch)
                 if section in self._futile_sections:
                     self.tried.alike += 1
                     continue
@@ -92,13 +92,13 @@ class Planner:
                 schedule = Schedule(serial.order, (switch,))
                 outcome = self._run(schedule)
                 self._earlier_runs[schedule] = outcome
-                self._remember_if_futile(section, outcome)
+                self._record_futile_section(section, outcome)
                 if outcome.others_got_through:
                     self._open_sections.add(section)
                 yield outcome
                 self.tried.one += 1
 
-    def _sample_of_each_line(self, serial: Schedule, switches: list[Step]) -> set[Step]:
+    def _sample_switches_per_line(self, serial: Schedule, switches: list[Step]) -> set[Step]:
         """Return a sample of the switches for each source line of each critical section.
 
         The sample includes each line's first and last switch.
@@ -107,52 +107,52 @@ class Planner:
         by_line = defaultdict(list)
         for switch in switches:
             line = step_lines[switch.thread][switch.number - 1]
-            by_line[self._section_of(serial, switch), line].append(switch)
+            by_line[self._get_critical_section(serial, switch), line].append(switch)
 
         sample: set[Step] = set()
         for *earlier, last in by_line.values():
-            sample.update(_evenly_spaced(earlier, SAMPLE_OF_A_LINE), [last])
+            sample.update(_sample_evenly(earlier, SAMPLED_SWITCHES_PER_LINE), [last])
         return sample
 
-    def _single_switches(self, serial: Schedule, *, within_line: bool) -> list[Step]:
+    def _list_switch_candidates(self, serial: Schedule, *, within_line: bool) -> list[Step]:
         """Return the steps at which a single thread switch is worth trying, based on a run without switches."""
         outcome = self._earlier_runs[serial]
         switches = []
         for thread in serial.order[:-1]:  # the last thread has nobody left to switch to
-            steps = _steps_of(outcome, thread, within_line=within_line)
+            steps = _list_thread_steps(outcome, thread, within_line=within_line)
             if self._bounds.nested:
-                outer = outer_sections(outcome.sections[thread])
-                steps = [step for step in steps if self._section_of(serial, step).number in outer]
+                outer = find_outer_lock_sections(outcome.sections[thread])
+                steps = [step for step in steps if self._get_critical_section(serial, step).number in outer]
             switches += steps
         return switches
 
     def _try_two_switches(self) -> Iterator[Outcome]:
-        candidates = list(self._two_switch_schedules())
+        candidates = list(self._list_two_switch_schedules())
         self.tried.two_in_all = len(candidates)
-        for schedule in _evenly_spaced(candidates, self._bounds.two):
+        for schedule in _sample_evenly(candidates, self._bounds.two):
             if self._is_second_switch_pointless(schedule):
                 self.tried.two_in_all -= 1
                 continue
             outcome = self._run(schedule)
             first_only = schedule.without(index=1)
             second = schedule.switches[1]
-            if first_only in self._earlier_runs and self._is_reached(first_only, second):
-                self._remember_if_futile(self._section_of(first_only, second), outcome)
+            if first_only in self._earlier_runs and self._is_step_reached(first_only, second):
+                self._record_futile_section(self._get_critical_section(first_only, second), outcome)
             yield outcome
             self.tried.two += 1
 
-    def _two_switch_schedules(self) -> Iterator[Schedule]:
+    def _list_two_switch_schedules(self) -> Iterator[Schedule]:
         """Yield schedules that interrupt the first thread and then another, each at the start of a line."""
         # A thread's steps are taken from the run in which it went first.
         line_starts = {}
         for serial in self._serial_schedules:
             starter = serial.order[0]
-            line_starts[starter] = _steps_of(self._earlier_runs[serial], starter, within_line=False)
+            line_starts[starter] = _list_thread_steps(self._earlier_runs[serial], starter, within_line=False)
 
         for serial in self._serial_schedules:
             starter, *others = list(serial.order)
             for first in line_starts[starter]:
-                if self._section_of(serial, first) in self._futile_sections:
+                if self._get_critical_section(serial, first) in self._futile_sections:
                     continue
                 for other in others:
                     for second in line_starts[other]:
@@ -167,9 +167,9 @@ class Planner:
         second = schedule.switches[1]
         if first_only not in self._earlier_runs:
             return False
-        if not self._is_reached(first_only, second):
+        if not self._is_step_reached(first_only, second):
             return True
-        return self._section_of(first_only, second) in self._futile_sections
+        return self._get_critical_section(first_only, second) in self._futile_sections
 
     def _try_random_switches(self) -> Iterator[Outcome]:
         step_lines = self._earlier_runs[Schedule(self._threads)].step_lines
@@ -182,7 +182,7 @@ class Planner:
         rng = random.Random(self._bounds.seed)  # noqa: S311  a search, no secret
         for _ in range(self._bounds.drawn):
             order = "".join(rng.sample(self._threads, len(self._threads)))
-            count = min(rng.randint(2, MOST_RANDOM_SWITCHES), len(steps))
+            count = min(rng.randint(2, MAX_RANDOM_SWITCHES), len(steps))
             schedule = Schedule(order, tuple(sorted(rng.sample(steps, count))))
             if not self._equals_serial_run(schedule):
                 yield self._run(schedule)
@@ -201,32 +201,32 @@ class Planner:
         if self._earlier_runs[serial].any_has_waited:
             return False
         switches = [
-            step for step in schedule.switches if step.thread == starter and self._is_reached(serial, step)
+            step for step in schedule.switches if step.thread == starter and self._is_step_reached(serial, step)
         ]
-        return all(self._section_of(serial, step) in self._futile_sections for step in switches)
+        return all(self._get_critical_section(serial, step) in self._futile_sections for step in switches)
 
-    def _is_reached(self, seen_in: Schedule, step: Step) -> bool:
+    def _is_step_reached(self, seen_in: Schedule, step: Step) -> bool:
         return step.number <= len(self._earlier_runs[seen_in].sections[step.thread])
 
-    def _section_of(self, seen_in: Schedule, step: Step) -> Section:
+    def _get_critical_section(self, seen_in: Schedule, step: Step) -> CriticalSection:
         """Return the critical section that a step was in during an earlier run."""
         sections = self._earlier_runs[seen_in].sections[step.thread]
-        return Section(seen_in, step.thread, sections[step.number - 1])
+        return CriticalSection(seen_in, step.thread, sections[step.number - 1])
 
-    def _remember_if_futile(self, section: Section, outcome: Outcome) -> None:
+    def _record_futile_section(self, section: CriticalSection, outcome: Outcome) -> None:
         """Remember a critical section in which a thread switch only made all other threads block."""
         if outcome.last_switch_was_futile and section.number != NO_SECTION:
             self._futile_sections.add(section)
 
 
-def outer_sections(sections: Sequence[int]) -> set[int]:
+def find_outer_lock_sections(sections: Sequence[int]) -> set[int]:
     """Return the critical sections that are directly followed by another one, as with nested locks.
 
     `sections` has the section number of each step.
 
     A deadlock of two locks needs a switch in one of them, between taking one lock and the other.
 
-    >>> outer_sections([0, 1, 1, 2, 2, 3, 0, 5, 0])
+    >>> find_outer_lock_sections([0, 1, 1, 2, 2, 3, 0, 5, 0])
     {1, 2}
     """
     return {
@@ -236,7 +236,7 @@ def outer_sections(sections: Sequence[int]) -> set[int]:
     }
 
 
-def _steps_of(outcome: Outcome, thread: str, *, within_line: bool) -> list[Step]:
+def _list_thread_steps(outcome: Outcome, thread: str, *, within_line: bool) -> list[Step]:
     """Return a thread's steps that start a source line, or with `within_line`, all its other steps."""
     steps = []
     previous_line = None
@@ -248,10 +248,10 @@ def _steps_of(outcome: Outcome, thread: str, *, within_line: bool) -> list[Step]
     return steps
 
 
-def _evenly_spaced(items: Sequence[Item], limit: int) -> list[Item]:
+def _sample_evenly(items: Sequence[Item], limit: int) -> list[Item]:
     """Return at most `limit` evenly spaced items.
 
-    >>> _evenly_spaced("abcdef", 3)
+    >>> _sample_evenly("abcdef", 3)
     ['a', 'c', 'e']
     """
     if len(items) <= limit:

@@ -22,7 +22,7 @@ from exercises.grader.races.events import Event, EventKind
 from exercises.grader.races.patched_locks import CONTROL, LOCKS
 from exercises.grader.races.points import Points
 from exercises.grader.races.scheduled_run import ScheduledRun
-from exercises.grader.races.scheduler import OWN_THREADS, Abort, Deadlock, Undecided, run_alone
+from exercises.grader.races.scheduler import OWN_THREADS, Abort, Deadlock, Undecided, run_single_threaded
 from exercises.grader.races.schedules import Schedule
 
 BEFORE = "before"
@@ -34,7 +34,7 @@ MADE_CODE = (
     "your code imports a module of your own, or compiles code from a string while it runs. The race finder "
     "sees only the code in your answer file, so put all of your code there"
 )
-MOST_EVENTS = 2_000
+MAX_EVENTS = 2_000
 FORCED_TIMEOUTS = 3  # for each thread; a thread that retries more often gets the lock
 
 Reply = dict[str, Any]  # JSON values for the grader; `race_test.Got.read` and `Seen.read` read them
@@ -120,7 +120,7 @@ class RaceRunner:
             impatient: Whether each thread's first waits with a timeout time out at once.
         """
         for lock in list(LOCKS):  # an aborted run can leave a global lock held
-            lock.force_open()
+            lock.force_release()
         CONTROL.begin_run(forced_timeouts=dict.fromkeys(self.threads, FORCED_TIMEOUTS) if impatient else {})
 
         caller = _Caller(self, records_events=watch)
@@ -129,16 +129,16 @@ class RaceRunner:
             schedule.switches,
             self.points,
             all_steps=all_steps or watch,
-            on_event=caller.record if watch else None,
+            on_event=caller.record_event if watch else None,
         )
-        with _printing(shown=watch):
+        with _show_or_discard_prints(shown=watch):
             end = self._run_phases(caller, concurrent)
         has_timed_wait = CONTROL.has_timed_wait
         return Outcome(
             schedule=Schedule(schedule.order, tuple(concurrent.switches_made)),
-            calls=caller.replies(),
+            calls=caller.build_replies(),
             step_lines=concurrent.step_lines,
-            sections=concurrent.sections,
+            sections=concurrent.critical_sections,
             end=end,
             last_switch_was_futile=concurrent.last_switch_was_futile,
             others_got_through=concurrent.others_got_through,
@@ -152,9 +152,9 @@ class RaceRunner:
         """Make the setup calls, the concurrent calls and the final calls. Return the outcome's `end`."""
         end: Reply | None = None
         try:
-            run_alone(BEFORE, caller.set_up, self.points.paths)
+            run_single_threaded(BEFORE, caller.set_up, self.points.paths)
             concurrent.run()
-            run_alone(AFTER, partial(caller.make_calls, AFTER), self.points.paths)
+            run_single_threaded(AFTER, partial(caller.make_calls, AFTER), self.points.paths)
         except Deadlock as deadlock:
             end = {"kind": "deadlock", "waits": deadlock.waits}
         except Undecided as undecided:
@@ -168,7 +168,7 @@ class RaceRunner:
         return end
 
 
-class _Unconverted(NamedTuple):
+class _UnconvertedValue(NamedTuple):
     """An immutable return value that is converted to a reply only after the run.
 
     Converting is slow while threads are traced.
@@ -185,7 +185,7 @@ class _Caller:
         self._records_events = records_events
         self._shared: Any = None  # created by `set_up`
         self._returned: dict[tuple[str, int], object] = {}  # by thread and index, for later calls' arguments
-        self._results: dict[str, list[Reply | _Unconverted]] = {thread: [] for thread in runner.calls}
+        self._results: dict[str, list[Reply | _UnconvertedValue]] = {thread: [] for thread in runner.calls}
         self.events: list[Event] = []
 
     def set_up(self) -> None:
@@ -196,30 +196,30 @@ class _Caller:
     def make_calls(self, thread: str) -> None:
         """Make all calls of one thread."""
         for index, call in enumerate(self._runner.calls.get(thread, ())):
-            self.record(Event(EventKind.CALLS, thread, call=index))
+            self.record_event(Event(EventKind.CALLS, thread, call=index))
             self._results[thread].append(self._make_call(call, thread, index))
-            self.record(Event(EventKind.RETURNS, thread, call=index))
+            self.record_event(Event(EventKind.RETURNS, thread, call=index))
 
-    def _make_call(self, call: PackedCall, thread: str, index: int) -> Reply | _Unconverted:
+    def _make_call(self, call: PackedCall, thread: str, index: int) -> Reply | _UnconvertedValue:
         try:
-            args = [self._resolve(arg) for arg in call["args"]]
+            args = [self._resolve_argument(arg) for arg in call["args"]]
         except LookupError:
             return PASSED_OVER
         try:
             if call["method"] == RESTART:
                 self._shared = self._runner.make_again()
-                return _Unconverted(None)
+                return _UnconvertedValue(None)
             value = getattr(self._shared, call["method"])(*args, **call.get("options", {}))
         except Abort:
             raise
         except BaseException as error:
-            return _convert_muted(self._runner.error_reply, error)
+            return _convert_without_tracing(self._runner.error_reply, error)
         self._returned[thread, index] = value
         if self._runner.is_immutable(value):
-            return _Unconverted(value)
-        return _convert_muted(self._runner.value_reply, value)
+            return _UnconvertedValue(value)
+        return _convert_without_tracing(self._runner.value_reply, value)
 
-    def _resolve(self, arg: object) -> object:
+    def _resolve_argument(self, arg: object) -> object:
         """Return a call's argument, replacing a reference to an earlier call's result with its value.
 
         Such a reference is a packed `race_test.Take`.
@@ -235,22 +235,22 @@ class _Caller:
             raise LookupError(field_name)
         return value
 
-    def record(self, event: Event) -> None:
+    def record_event(self, event: Event) -> None:
         """Record an event, if recording is on and `MAX_EVENTS` isn't reached.
 
         Each instruction reports its line, so consecutive duplicates are dropped.
         """
-        if not self._records_events or len(self.events) >= MOST_EVENTS:
+        if not self._records_events or len(self.events) >= MAX_EVENTS:
             return
         if not self.events or self.events[-1] != event:
             self.events.append(event)
 
-    def replies(self) -> dict[str, list[Reply]]:
+    def build_replies(self) -> dict[str, list[Reply]]:
         """Return a reply for each call of each thread, once the run is over."""
         replies = {}
         for thread, results in self._results.items():
             finished = [
-                self._runner.value_reply(result.value) if isinstance(result, _Unconverted) else result
+                self._runner.value_reply(result.value) if isinstance(result, _UnconvertedValue) else result
                 for result in results
             ]
             unfinished = [UNFINISHED] * (len(self._runner.calls[thread]) - len(results))
@@ -258,7 +258,7 @@ class _Caller:
         return replies
 
 
-def _convert_muted(convert: Callable[[Any], Reply], value: object) -> Reply:
+def _convert_without_tracing(convert: Callable[[Any], Reply], value: object) -> Reply:
     """Return `convert(value)`, without counting the conversion as steps of the calling thread.
 
     Converting can run the learner's properties or `__str__`.
@@ -280,7 +280,7 @@ class _NullStream(io.TextIOBase):
 
 
 @contextmanager
-def _printing(*, shown: bool) -> Iterator[None]:
+def _show_or_discard_prints(*, shown: bool) -> Iterator[None]:
     """Discard printed output during the `with` block, unless `shown` is true.
 
     `sys.stdout` is restored in either case, because the learner's code may replace it.

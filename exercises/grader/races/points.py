@@ -17,10 +17,10 @@ from collections.abc import Iterable
 from types import CodeType
 
 from exercises.grader.races.bytecode import (
-    code_defined_in,
-    comprehension_calls,
-    find_reassigned,
-    with_nested_code,
+    find_reassigned_names,
+    list_code_in_modules,
+    list_comprehension_calls,
+    walk_code_objects,
 )
 from exercises.grader.races.tracer import INSTRUCTION_BYTES, TRACING, Instructions
 
@@ -41,7 +41,7 @@ TRUTH_TEST_NAME_PARTS = ("_IF_", "UNARY_NOT", "TO_BOOL")
 
 # These modules read an object piece by piece, as `copy.deepcopy` does, and another thread can change it
 # meanwhile. So their code gets switch points too. The rest of the standard library counts as atomic.
-TRACED_LIBRARY_CODE = tuple(code_defined_in(copy, dataclasses, collections, _collections_abc))
+TRACED_LIBRARY_CODE = tuple(list_code_in_modules(copy, dataclasses, collections, _collections_abc))
 
 
 class Points:
@@ -56,9 +56,9 @@ class Points:
     def __init__(self, outermost: Iterable[CodeType]) -> None:
         answers_code: list[CodeType] = []
         for code in outermost:
-            answers_code += with_nested_code(code)
+            answers_code += walk_code_objects(code)
         self.paths = frozenset(code.co_filename for code in answers_code)
-        self.reassigned = find_reassigned(answers_code)
+        self.reassigned = find_reassigned_names(answers_code)
         self._calls_sort = any("sort" in code.co_names for code in answers_code)
 
         # Both are keyed by `id`, because code objects from different files can be equal.
@@ -73,24 +73,26 @@ class Points:
             return None
         if key not in self._analysed:
             self._analysed[key] = Instructions(
-                is_switch_point=self._find_switch_points(code), lines=self._find_lines(code)
+                is_switch_point=self._find_switch_points(code), lines=self._list_instruction_lines(code)
             )
         return self._analysed[key]
 
     def _find_switch_points(self, code: CodeType) -> list[bool]:
-        is_point = [False] * _length(code)
+        is_point = [False] * _count_instructions(code)
         follows_constant_attribute = False
         for instruction in dis.get_instructions(code):
             # In `if self.jobs:`, the attribute may never be reassigned, but the test still reads a shared list.
-            tests_attribute = follows_constant_attribute and _name_has(instruction, TRUTH_TEST_NAME_PARTS)
+            tests_attribute = follows_constant_attribute and _opname_contains_any(
+                instruction, TRUTH_TEST_NAME_PARTS
+            )
             is_shared = tests_attribute or self._is_switch_point(instruction)
-            is_point[_index(instruction)] = is_shared
+            is_point[_get_instruction_index(instruction)] = is_shared
             follows_constant_attribute = instruction.opname == "LOAD_ATTR" and not is_shared
 
         # Only Python 3.11 calls a comprehension as a function. The search tries a sample of the switch points,
         # so counting those calls would give 3.11 other verdicts than later versions.
-        for instruction in comprehension_calls(code):
-            is_point[_index(instruction)] = False
+        for instruction in list_comprehension_calls(code):
+            is_point[_get_instruction_index(instruction)] = False
 
         # A list looks empty to other threads while `sort` calls its key function. So allow a switch at the
         # start of any lambda. Index 0 is Python's own set-up instruction.
@@ -111,26 +113,26 @@ class Points:
             case "BINARY_OP":
                 # `+=` and the like may change a shared list. From Python 3.14 on, "[]" reads an item.
                 return instruction.argrepr.endswith("=") or instruction.argrepr == "[]"
-        return instruction.opname not in LOCAL_NAMES and not _name_has(instruction, LOCAL_NAME_PARTS)
+        return instruction.opname not in LOCAL_NAMES and not _opname_contains_any(instruction, LOCAL_NAME_PARTS)
 
-    def _find_lines(self, code: CodeType) -> list[int]:
+    def _list_instruction_lines(self, code: CodeType) -> list[int]:
         """Return the source line of each instruction, with 0 for one that has no line in the learner's file."""
         if code.co_filename not in self.paths:
-            return [0] * _length(code)
-        lines = [code.co_firstlineno] * _length(code)
+            return [0] * _count_instructions(code)
+        lines = [code.co_firstlineno] * _count_instructions(code)
         for instruction in dis.get_instructions(code):
             line = instruction.positions.lineno if instruction.positions else None
-            lines[_index(instruction)] = line or 0
+            lines[_get_instruction_index(instruction)] = line or 0
         return lines
 
 
-def _length(code: CodeType) -> int:
+def _count_instructions(code: CodeType) -> int:
     return len(code.co_code) // INSTRUCTION_BYTES
 
 
-def _index(instruction: dis.Instruction) -> int:
+def _get_instruction_index(instruction: dis.Instruction) -> int:
     return instruction.offset // INSTRUCTION_BYTES
 
 
-def _name_has(instruction: dis.Instruction, parts: Iterable[str]) -> bool:
+def _opname_contains_any(instruction: dis.Instruction, parts: Iterable[str]) -> bool:
     return any(part in instruction.opname for part in parts)

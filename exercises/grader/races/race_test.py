@@ -110,7 +110,7 @@ class Got:
         return self.value.fields.get(name) if isinstance(self.value, Record) else None
 
 
-def in_words(got: Got) -> str:
+def format_call_result(got: Got) -> str:
     """Format a call's result or exception briefly for the trace."""
     match got.kind:
         case "value":
@@ -134,7 +134,7 @@ class RaceTest:
     threads: Mapping[str, tuple[Call, ...]]
     before: tuple[Call, ...] = ()
     after: tuple[Call, ...] = ()
-    tell: Callable[[Got], str] = field(default=in_words)
+    tell: Callable[[Got], str] = field(default=format_call_result)
     make: tuple[Any, ...] = ()
     options: Mapping[str, Any] = field(default_factory=dict)  # the constructor's keyword arguments
 

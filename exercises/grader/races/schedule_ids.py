@@ -19,12 +19,12 @@ ID = re.compile(rf"(?P<order>[A-Z]+)(?P<switches>(?:-{LOCATION.pattern})*)")
 
 
 @dataclass(frozen=True, slots=True)
-class Location:
+class StepLocation:
     """The position of a thread's step in the source code.
 
     It consists of the line, which visit to that line it is, and how many steps into the visit.
 
-    >>> str(Location("A", 93)), str(Location("A", 93, visit=2, part=1))
+    >>> str(StepLocation("A", 93)), str(StepLocation("A", 93, visit=2, part=1))
     ('A93', 'A93x2.1')
     """
 
@@ -43,36 +43,36 @@ class ParsedId(NamedTuple):
     """A parsed schedule id, with the order of the threads and the location of each switch."""
 
     order: str
-    locations: list[Location]
+    locations: list[StepLocation]
 
 
-def id_of(outcome: Outcome) -> str:
+def format_schedule_id(outcome: Outcome) -> str:
     """Return the id of the schedule that an outcome came from."""
     parts = [outcome.schedule.order]
     for step in outcome.schedule.switches:
-        locations = _locations_of_steps(step.thread, outcome.step_lines[step.thread])
+        locations = _list_step_locations(step.thread, outcome.step_lines[step.thread])
         parts.append(str(locations[step.number - 1]))
     return "-".join(parts)
 
 
-def read_id(text: str) -> ParsedId | None:
+def parse_schedule_id(text: str) -> ParsedId | None:
     """Parse a schedule's id. Return None if it is malformed.
 
-    >>> read_id("AB-A93.2")
+    >>> parse_schedule_id("AB-A93.2")
     ParsedId(order='AB', locations=[Location(thread='A', line=93, visit=1, part=2)])
-    >>> read_id("AB/93")
+    >>> parse_schedule_id("AB/93")
     """
     match = ID.fullmatch(text)
     if match is None:
         return None
     locations = [
-        Location(found["thread"], int(found["line"]), int(found["visit"] or 1), int(found["part"] or 0))
+        StepLocation(found["thread"], int(found["line"]), int(found["visit"] or 1), int(found["part"] or 0))
         for found in LOCATION.finditer(match["switches"])
     ]
     return ParsedId(match["order"], locations)
 
 
-def find_schedule(runner: RaceRunner, order: str, switches: Sequence[Location]) -> Schedule | Location:
+def find_schedule(runner: RaceRunner, order: str, switches: Sequence[StepLocation]) -> Schedule | StepLocation:
     """Return the schedule with switches at these locations, or else the first location that isn't reached.
 
     A thread's steps depend on the switches before them, so the race test is run once for each switch.
@@ -81,7 +81,7 @@ def find_schedule(runner: RaceRunner, order: str, switches: Sequence[Location]) 
     schedule = Schedule(order)
     for switch in switches:
         outcome = runner.run(schedule, all_steps=True)
-        reached = _locations_of_steps(switch.thread, outcome.step_lines[switch.thread])
+        reached = _list_step_locations(switch.thread, outcome.step_lines[switch.thread])
         if switch not in reached:
             return switch
         step = Step(switch.thread, reached.index(switch) + 1)
@@ -89,15 +89,15 @@ def find_schedule(runner: RaceRunner, order: str, switches: Sequence[Location]) 
     return schedule
 
 
-def _locations_of_steps(thread: str, step_lines: Sequence[int]) -> list[Location]:
+def _list_step_locations(thread: str, step_lines: Sequence[int]) -> list[StepLocation]:
     """Return the source location of each of a thread's steps, given their line numbers.
 
-    >>> [str(location) for location in _locations_of_steps("A", [7, 7, 8, 7])]
+    >>> [str(location) for location in _list_step_locations("A", [7, 7, 8, 7])]
     ['A7', 'A7.1', 'A8', 'A7x2']
     """
     locations = []
     visits: Counter[int] = Counter()
     for line, steps in groupby(step_lines):
         visits[line] += 1
-        locations += [Location(thread, line, visits[line], part) for part, _ in enumerate(steps)]
+        locations += [StepLocation(thread, line, visits[line], part) for part, _ in enumerate(steps)]
     return locations

@@ -33,13 +33,13 @@ from exercises.grader.races.tracer import TRACING, Instructions
 PREEMPT_AFTER = 3_000  # a thread that runs this long may be spinning until another thread acts
 ENDLESS_AFTER = 60_000
 
-FEWEST_TRACED_STEPS = 2  # `_switch` has to see whether a thread got beyond its first step
+MIN_TRACED_STEPS = 2  # `_switch_threads` has to see whether a thread got beyond its first step
 STUCK_SECONDS = 0.6  # without any progress
 STUCK_CHECKS = 6  # how often the progress is checked within `STUCK_SECONDS`
 
 
 @dataclass(slots=True)
-class _Tracking:
+class _ThreadCounters:
     """The planned switches and the progress counters of one thread during a run.
 
     Tracing each instruction is slow. So it can stop one step past the last planned switch, which is enough to
@@ -80,11 +80,11 @@ class ScheduledRun:
         self.scheduler = Scheduler(traced_bodies, points.paths, on_event)
         self._points = points
         self._records_all_steps = all_steps
-        self._tracking: dict[Thread, _Tracking] = {}
+        self._tracking: dict[Thread, _ThreadCounters] = {}
         for thread in self.scheduler.threads:
             switch_steps = {step.number for step in switches if step.thread == thread.name}
-            last_traced_step = max(FEWEST_TRACED_STEPS, max(switch_steps, default=0) + 1)
-            self._tracking[thread] = _Tracking(switch_steps, last_traced_step)
+            last_traced_step = max(MIN_TRACED_STEPS, max(switch_steps, default=0) + 1)
+            self._tracking[thread] = _ThreadCounters(switch_steps, last_traced_step)
 
         self.switches_made: list[Step] = []  # the planned switches that really happened
         self.last_switch_was_futile = False  # whether all other threads blocked straight away
@@ -96,7 +96,7 @@ class ScheduledRun:
         return {thread.name: thread.step_lines for thread in self._tracking}
 
     @property
-    def sections(self) -> dict[str, list[int]]:
+    def critical_sections(self) -> dict[str, list[int]]:
         """For each thread, the number of the critical section that each recorded step is in."""
         return {thread.name: thread.step_sections for thread in self._tracking}
 
@@ -148,7 +148,7 @@ class ScheduledRun:
         """Whether the tracer should keep reporting each instruction of the running thread."""
         return self._tracking[self.scheduler.active].is_traced
 
-    def instructions_of(self, code: CodeType) -> Instructions | None:
+    def find_instructions(self, code: CodeType) -> Instructions | None:
         """Return a code object's switch points and line numbers.
 
         Return None if the code isn't traced, or the running thread's steps are being ignored.
@@ -164,10 +164,10 @@ class ScheduledRun:
         if tracking.instruction_count > ENDLESS_AFTER:
             self._abort_endless_loop(line or thread.line)
         if instructions.is_switch_point[index]:
-            self._take_step(thread, line or thread.line)
+            self._handle_switch_point(thread, line or thread.line)
         # Show neither the standard library's code (line 0) nor a function's `def` (index 0) in the trace.
         if self.scheduler.on_event is not None and line != 0 and index != 0:
-            self.scheduler.record(Event(EventKind.RUNS_LINE, thread.name, line=line))
+            self.scheduler.record_event(Event(EventKind.RUNS_LINE, thread.name, line=line))
 
     def on_progress(self, amount: int, line: int) -> None:
         """Add to the running thread's progress, and preempt or abort a thread that runs too long."""
@@ -183,17 +183,17 @@ class ScheduledRun:
         if self.scheduler.failure is not None:
             raise Abort
 
-    def _take_step(self, thread: Thread, line: int) -> None:
+    def _handle_switch_point(self, thread: Thread, line: int) -> None:
         """Record that a thread has reached a switch point, and switch threads if the schedule says so."""
         tracking = self._tracking[thread]
         number = thread.record_step(line)
         if number in tracking.switch_steps:
-            self._switch(thread)
+            self._switch_threads(thread)
         tracking.is_traced = self._records_all_steps or number < tracking.last_traced_step
 
-    def _switch(self, thread: Thread) -> None:
+    def _switch_threads(self, thread: Thread) -> None:
         """Make a planned thread switch, and record how far the other threads got."""
-        if self.scheduler.next_runnable(thread) is thread:  # no other thread can run
+        if self.scheduler.find_next_runnable(thread) is thread:  # no other thread can run
             return
         self.switches_made.append(Step(thread.name, len(thread.step_lines)))
         others = [other for other in self.scheduler.threads if other is not thread and not other.is_done]

@@ -93,7 +93,7 @@ class Thread:
         self._locks_held += 1
         self._lock_operations += 1
         if not lock.is_condition_waiter:
-            self._scheduler.record(Event(EventKind.ACQUIRES, self.name, line=lock.taken_in_line))
+            self._scheduler.record_event(Event(EventKind.ACQUIRES, self.name, line=lock.taken_in_line))
 
     def on_released(self, lock: Lock) -> None:
         """Record that this thread has released a lock, and let the threads that wait for it try again."""
@@ -103,9 +103,9 @@ class Thread:
             if other.waits_for is lock:
                 other.is_blocked = False
         if not lock.is_condition_waiter:
-            self._scheduler.record(Event(EventKind.RELEASES, self.name))
+            self._scheduler.record_event(Event(EventKind.RELEASES, self.name))
 
-    def give_way(self) -> None:
+    def yield_to_next_thread(self) -> None:
         """Let the next runnable thread run, if there is one."""
         self.line = self.current_line()
         self._scheduler.interrupt(self)
@@ -178,15 +178,15 @@ class Scheduler:
 
     def interrupt(self, thread: Thread) -> None:
         """Switch to the next runnable thread. If there is none, the current thread continues."""
-        other = self.next_runnable(thread)
+        other = self.find_next_runnable(thread)
         if other is None or other is thread:
             return
         # The last step is the one that the thread is about to take, so compare with the step before it.
         is_within_line = len(thread.step_lines) > 1 and thread.step_lines[-2] == thread.line
-        self.record(
+        self.record_event(
             Event(EventKind.IS_INTERRUPTED, thread.name, line=thread.line, is_within_line=is_within_line)
         )
-        self._pass_turn(thread, other)
+        self._switch_to_thread(thread, other)
 
     def wait(self, thread: Thread, lock: Lock | None, seconds: float) -> bool:
         """Block a thread, and run the others until the lock is released or `seconds` pass.
@@ -201,14 +201,14 @@ class Scheduler:
         thread.waits_for = lock
         thread.wakes_at = None if seconds == NO_LIMIT else CONTROL.skipped_seconds + seconds
         thread.has_timed_out = False
-        self.record(Event(EventKind.WAITS, thread.name, wait=thread.describe_wait()))
+        self.record_event(Event(EventKind.WAITS, thread.name, wait=thread.describe_wait()))
 
-        other = self.next_runnable(thread) or self._skip_to_next_timeout()
+        other = self.find_next_runnable(thread) or self._skip_to_next_timeout()
         if other is None:
-            self.fail(self._why_all_are_blocked())
+            self.fail(self._build_all_blocked_error())
             raise Abort
         if other is not thread:
-            self._pass_turn(thread, other)
+            self._switch_to_thread(thread, other)
         return not thread.has_timed_out
 
     def _finish(self, thread: Thread) -> None:
@@ -220,16 +220,16 @@ class Scheduler:
             self._all_done.release()
             return
 
-        other = self.next_runnable(thread) or self._skip_to_next_timeout()
+        other = self.find_next_runnable(thread) or self._skip_to_next_timeout()
         if other is None:
-            self.fail(self._why_all_are_blocked())
+            self.fail(self._build_all_blocked_error())
             other = unfinished[0]  # it wakes only to raise `Abort`
             other.is_blocked = False
-        self.record(Event(EventKind.RESUMES, other.name))
+        self.record_event(Event(EventKind.RESUMES, other.name))
         self.active = other
         other.wakeup.release()
 
-    def _pass_turn(self, thread: Thread, other: Thread) -> None:
+    def _switch_to_thread(self, thread: Thread, other: Thread) -> None:
         """Wake `other`, and block `thread` until it's scheduled again."""
         self.active = other
         other.wakeup.release()
@@ -237,7 +237,7 @@ class Scheduler:
         if self.failure is not None:
             raise Abort
 
-    def next_runnable(self, thread: Thread) -> Thread | None:
+    def find_next_runnable(self, thread: Thread) -> Thread | None:
         """Return the next runnable thread in round-robin order, or None.
 
         `thread` itself is considered last.
@@ -266,7 +266,7 @@ class Scheduler:
         first.has_timed_out = True
         return first
 
-    def _why_all_are_blocked(self) -> Deadlock | Undecided:
+    def _build_all_blocked_error(self) -> Deadlock | Undecided:
         if CONTROL.own_threads_started:  # one of those might still release a lock
             return Undecided(OWN_THREADS)
         return Deadlock([thread.describe_wait() for thread in self.threads if thread.is_blocked])
@@ -276,13 +276,13 @@ class Scheduler:
         if self.failure is None:
             self.failure = failure
 
-    def record(self, event: Event) -> None:
+    def record_event(self, event: Event) -> None:
         """Pass an event to `on_event`, unless the run has already failed."""
         if self.on_event is not None and self.failure is None:
             self.on_event(event)
 
 
-def run_alone(name: str, body: Callable[[], None], answer_paths: Container[str]) -> None:
+def run_single_threaded(name: str, body: Callable[[], None], answer_paths: Container[str]) -> None:
     """Call `body` in this thread, under a scheduler of its own, so that an endless wait raises `Deadlock`."""
     scheduler = Scheduler({name: body}, answer_paths)
     scheduler.active.wakeup.release()

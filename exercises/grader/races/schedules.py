@@ -59,7 +59,7 @@ class Bounds:
 
 
 @dataclass(slots=True)
-class Tried:
+class ScheduleCounts:
     """How many schedules were tried of each kind, and how many were skipped.
 
     Attributes:
@@ -84,6 +84,6 @@ class Tried:
     drawn: int = 0
 
     @property
-    def all(self) -> int:
+    def total(self) -> int:
         """The total number of schedules tried."""
         return self.none + self.one + self.two + self.drawn

@@ -15,12 +15,12 @@ from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 from time import perf_counter  # bound now: an answer may patch modules
 
-from exercises.grader.races.planner import Planner, outer_sections
+from exercises.grader.races.planner import Planner, find_outer_lock_sections
 from exercises.grader.races.play import Outcome, RaceRunner
 from exercises.grader.races.schedules import Bounds, Schedule
 
-MOST_NEW = 20  # outcomes in one batch
-MOST_ENDLESS_LOOPS = 3  # the search ends after this many runs in which a thread seemed to loop forever
+MAX_BATCH_OUTCOMES = 20  # outcomes in one batch
+MAX_ENDLESS_LOOPS = 3  # the search ends after this many runs in which a thread seemed to loop forever
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ class Exploration:
 
     def __init__(self, runner: RaceRunner, bounds: Bounds) -> None:
         self._runner = runner
-        self._planner = Planner(runner.threads, bounds, self._run)
+        self._planner = Planner(runner.threads, bounds, self._run_schedule)
         self._outcomes = self._planner.outcomes()
         self._seen_results: set[str] = set()
         self._endless_loops = 0
@@ -53,16 +53,16 @@ class Exploration:
         """
         deadline = perf_counter() + seconds
         new: list[Outcome] = []
-        while not self._is_done and len(new) < MOST_NEW and perf_counter() < deadline:
+        while not self._is_done and len(new) < MAX_BATCH_OUTCOMES and perf_counter() < deadline:
             outcome = next(self._outcomes, None)
             if outcome is None:
                 self._is_done = True
                 break
             # An outer section is a critical section that leads straight into another.
-            if any(outer_sections(sections) for sections in outcome.sections.values()):
+            if any(find_outer_lock_sections(sections) for sections in outcome.sections.values()):
                 self._has_nested_locks = True
-            for variant in self._with_timeout_variant(outcome):
-                variant.number = self._planner.tried.all + 1  # the planner counts a run only when it goes on
+            for variant in self._add_timeout_variant(outcome):
+                variant.number = self._planner.tried.total + 1  # the planner counts a run only when it goes on
                 results = repr((variant.calls, variant.end))
                 if results not in self._seen_results:
                     self._seen_results.add(results)
@@ -72,14 +72,14 @@ class Exploration:
             outcomes=new, tried=asdict(self._planner.tried), done=self._is_done, nested=self._has_nested_locks
         )
 
-    def _run(self, schedule: Schedule) -> Outcome:
+    def _run_schedule(self, schedule: Schedule) -> Outcome:
         """Run the race test under one schedule.
 
         With at most one switch, record every step, because the planner picks later switches from those steps.
         """
         return self._runner.run(schedule, all_steps=_has_at_most_one_switch(schedule))
 
-    def _with_timeout_variant(self, outcome: Outcome) -> Iterator[Outcome]:
+    def _add_timeout_variant(self, outcome: Outcome) -> Iterator[Outcome]:
         """Yield an outcome, and then possibly a rerun of its schedule in which lock waits time out.
 
         A wait with a timeout can end in two ways, so both are tried for a finished run with at most one switch.
@@ -99,7 +99,7 @@ class Exploration:
         if not is_endless_loop:  # some of the answer runs outside the scheduler's control
             return True
         self._endless_loops += 1  # another schedule may not loop
-        return self._endless_loops >= MOST_ENDLESS_LOOPS
+        return self._endless_loops >= MAX_ENDLESS_LOOPS
 
 
 def _has_at_most_one_switch(schedule: Schedule) -> bool:

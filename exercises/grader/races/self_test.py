@@ -42,7 +42,7 @@ class _Recorder:
         self._points = points
         self.lines: set[int] = set()
 
-    def instructions_of(self, code: CodeType) -> Instructions | None:
+    def find_instructions(self, code: CodeType) -> Instructions | None:
         return self._points.of(code)
 
     def on_instruction(self, instructions: Instructions, index: int) -> None:
@@ -54,7 +54,7 @@ class _Recorder:
 
 
 @cache
-def blind_spots() -> list[str]:
+def list_undetected_accesses() -> list[str]:
     """Return the kinds of shared access before which the race finder can't switch threads.
 
     The list is empty on a known Python version.

@@ -21,15 +21,20 @@ from types import CodeType
 from typing import Any
 
 import jobqueue
-from exercises.grader.races.module_state import keeps_state
+from exercises.grader.races.module_state import has_mutable_global_state
 from exercises.grader.races.play import Outcome, PackedCall, RaceRunner, Reply
 from exercises.grader.races.points import Points
-from exercises.grader.races.schedule_ids import Location, find_schedule, id_of, read_id
+from exercises.grader.races.schedule_ids import (
+    StepLocation,
+    find_schedule,
+    format_schedule_id,
+    parse_schedule_id,
+)
 from exercises.grader.races.schedules import Bounds, Schedule, Step
 from exercises.grader.races.search import Exploration
-from exercises.grader.races.self_test import blind_spots
+from exercises.grader.races.self_test import list_undetected_accesses
 
-MOST_SWITCHES_IN_ID = 10  # more than that are never planned
+MAX_SWITCHES_IN_ID = 10  # more than that are never planned
 PLAIN_TYPES = frozenset((str, int, bool, type(None)))
 
 # The points of the latest answer, by the id of its code. One answer is loaded again for each check.
@@ -60,12 +65,12 @@ class RaceService:
         value_reply: Callable[[Any], Reply],
         error_reply: Callable[[BaseException], Reply],
     ) -> None:
-        self._points = _points_of(code)
+        self._points = _get_switch_points(code)
         self._module_globals = module_globals
         self._execute_again = execute_again
         self._value_reply = value_reply
         self._error_reply = error_reply
-        self._needs_fresh_module = keeps_state(module_globals, self._points.reassigned)
+        self._needs_fresh_module = has_mutable_global_state(module_globals, self._points.reassigned)
         self._construct: Callable[[], object] = object  # the shared object's class, with this run's arguments
         # `begin` sets these two.
         self._runner: RaceRunner | None = None
@@ -80,7 +85,7 @@ class RaceService:
         options: dict[str, Any] | None = None,
     ) -> Reply:
         """Set up a race test. `bounds` has the fields of `Bounds`, or is empty if only a replay will follow."""
-        blind = blind_spots()
+        blind = list_undetected_accesses()
         self._runner = RaceRunner(
             make=partial(self._make_shared_object, class_name, args, options or {}),
             make_again=lambda: self._construct(),  # noqa: PLW0108  each run replaces it
@@ -100,7 +105,7 @@ class RaceService:
         progress = self._search.more(seconds)
         return {
             "kind": "explored",
-            "outcomes": [_outcome_reply(outcome) for outcome in progress.outcomes],
+            "outcomes": [_build_outcome_reply(outcome) for outcome in progress.outcomes],
             "tried": progress.tried,
             "finished": progress.done,
             "nested": progress.nested,
@@ -114,9 +119,9 @@ class RaceService:
         outcome = self._runner.run(schedule, watch=True)
         return {
             "kind": "retold",
-            "outcome": _outcome_reply(outcome),
+            "outcome": _build_outcome_reply(outcome),
             "events": outcome.events,
-            "id": id_of(outcome),
+            "id": format_schedule_id(outcome),
         }
 
     def find(self, schedule_id: str) -> Reply:
@@ -124,17 +129,17 @@ class RaceService:
 
         If the id doesn't match the learner's code, the reply has the part of the id that doesn't.
         """
-        parsed = read_id(schedule_id)
+        parsed = parse_schedule_id(schedule_id)
         if self._runner is None or parsed is None or sorted(parsed.order) != sorted(self._runner.threads):
             return {"kind": "lost", "place": schedule_id}
         for location in parsed.locations:
             if location.thread not in self._runner.threads:
                 return {"kind": "lost", "place": str(location)}
-        if len(parsed.locations) > MOST_SWITCHES_IN_ID:
+        if len(parsed.locations) > MAX_SWITCHES_IN_ID:
             return {"kind": "lost", "place": schedule_id}
 
         found = find_schedule(self._runner, parsed.order, parsed.locations)
-        if isinstance(found, Location):
+        if isinstance(found, StepLocation):
             return {"kind": "lost", "place": str(found)}
         return self.retell(found.order, list(found.switches))
 
@@ -142,20 +147,20 @@ class RaceService:
         module_globals = self._execute_again() if self._needs_fresh_module else self._module_globals
         self._construct = partial(
             module_globals[class_name],
-            *(_constructor_argument(arg, module_globals) for arg in args),
-            **{name: _constructor_argument(arg, module_globals) for name, arg in options.items()},
+            *(_build_constructor_argument(arg, module_globals) for arg in args),
+            **{name: _build_constructor_argument(arg, module_globals) for name, arg in options.items()},
         )
         return self._construct()
 
 
-def _points_of(code: CodeType) -> Points:
+def _get_switch_points(code: CodeType) -> Points:
     if id(code) not in _latest_points:
         _latest_points.clear()
         _latest_points[id(code)] = Points([code])  # this keeps the code alive, so its id isn't reused
     return _latest_points[id(code)]
 
 
-def _constructor_argument(arg: object, module_globals: Mapping[str, Any]) -> object:
+def _build_constructor_argument(arg: object, module_globals: Mapping[str, Any]) -> object:
     """Return a constructor argument, creating the object first if `arg` describes one.
 
     Such an `arg` is a dict with the fields of a `race_test.Library`.
@@ -169,7 +174,7 @@ def _constructor_argument(arg: object, module_globals: Mapping[str, Any]) -> obj
     return getattr(module, class_name)(*arg["args"])
 
 
-def _outcome_reply(outcome: Outcome) -> Reply:
+def _build_outcome_reply(outcome: Outcome) -> Reply:
     """Convert an outcome to the JSON form that `race_test.Seen.read` parses."""
     return {
         "order": outcome.schedule.order,

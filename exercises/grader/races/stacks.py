@@ -55,7 +55,7 @@ STAND_INS: list[Replacement] = [
 """The patches to `threading` that make each stack look like a separate thread."""
 
 
-def wait_for(promise: object) -> None:
+def wait_for_promise(promise: object) -> None:
     """Suspend the current call stack until a JavaScript promise is resolved."""
     gc.disable()  # a collection crashes Pyodide while a stack is suspended
     _awaited.append(promise)
@@ -78,7 +78,7 @@ class _Lock:
         """Let other emulated threads run until the lock is free, and then acquire it."""
         if self._is_taken:
             self._released = _Promise.withResolvers()
-            wait_for(self._released.promise)
+            wait_for_promise(self._released.promise)
             self._released = None
         self._is_taken = True
         return True

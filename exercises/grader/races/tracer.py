@@ -36,7 +36,7 @@ class Instructions(NamedTuple):
     lines: list[int]
 
 
-class Listener(Protocol):
+class TraceListener(Protocol):
     """The receiver of a tracer's events.
 
     Its methods are called in the traced thread.
@@ -49,7 +49,7 @@ class Listener(Protocol):
         The thread's progress is reported in either case.
         """
 
-    def instructions_of(self, code: CodeType) -> Instructions | None:
+    def find_instructions(self, code: CodeType) -> Instructions | None:
         """Return the switch points and line numbers of `code`, or None to leave it untraced."""
 
     def on_instruction(self, instructions: Instructions, index: int) -> None:
@@ -71,7 +71,7 @@ class SettraceTracer:
     def prepare(self, codes: Iterable[CodeType]) -> None:
         """Do nothing, because `sys.settrace` needs no setup for each code object."""
 
-    def begin(self, listener: Listener) -> None:
+    def begin(self, listener: TraceListener) -> None:
         """Start sending trace events to `listener`."""
         self._listener = listener
 
@@ -88,14 +88,14 @@ class SettraceTracer:
 
     def _on_call(self, frame: FrameType, _event: str, _arg: object) -> Callable[..., Any] | None:
         """Return the trace function for a new frame, or None to leave the frame untraced."""
-        instructions = self._listener.instructions_of(frame.f_code)
+        instructions = self._listener.find_instructions(frame.f_code)
         if instructions is None:
             return None
         frame.f_trace_opcodes = self._listener.wants_instructions
-        return _trace_function(self._listener, instructions)
+        return _build_trace_function(self._listener, instructions)
 
 
-def _trace_function(listener: Listener, instructions: Instructions) -> Callable[..., Any]:
+def _build_trace_function(listener: TraceListener, instructions: Instructions) -> Callable[..., Any]:
     """Return the function that Python calls for each line and each instruction of one frame."""
     is_answers_code = any(instructions.lines)
 
@@ -114,7 +114,7 @@ class MonitoringTracer:
     """The tracer for Python 3.12 and newer, which uses `sys.monitoring` for all threads."""
 
     def __init__(self) -> None:
-        self._listener: Listener | None = None  # None between runs
+        self._listener: TraceListener | None = None  # None between runs
         self._watched: dict[int, CodeType] = {}  # by id; kept alive, so that no other object gets that id
         self._monitoring: Any = sys.monitoring  # type: ignore[attr-defined,unused-ignore]
         if self._monitoring.get_tool(MONITORING_TOOL_ID) is None:
@@ -129,7 +129,7 @@ class MonitoringTracer:
                 self._watched[id(code)] = code
                 self._monitoring.set_local_events(MONITORING_TOOL_ID, code, self._event)
 
-    def begin(self, listener: Listener) -> None:
+    def begin(self, listener: TraceListener) -> None:
         """Send trace events to `listener` until `end` is called."""
         self._listener = listener
 
@@ -147,7 +147,7 @@ class MonitoringTracer:
         listener = self._listener
         if listener is None:
             return
-        instructions = listener.instructions_of(code)
+        instructions = listener.find_instructions(code)
         if instructions is None:
             return
         index = offset // INSTRUCTION_BYTES

@@ -23,29 +23,29 @@ COLUMN_GAP = 2
 # Of many source lines in a row, only the first and last few are shown, if that leaves out enough.
 FIRST_LINES = 2
 LAST_LINES = 3
-FEWEST_LEFT_OUT = 3
+MIN_OMITTED_LINES = 3
 
 
 def race_rows(
     test: RaceTest, seen: Seen, events: Sequence[Event], source: Sequence[str]
 ) -> tuple[RaceRow, ...]:
     """Build the rows of a run's trace, from the setup calls through the threads to the final calls."""
-    columns = {thread: _Column(test, seen, source) for thread in test.threads}
-    rows = [*_rows_without_column(test, seen, BEFORE), RaceRow(RowKind.HEADING)]
+    columns = {thread: _ThreadColumn(test, seen, source) for thread in test.threads}
+    rows = [*_build_phase_rows(test, seen, BEFORE), RaceRow(RowKind.HEADING)]
     concurrent_events = [event for event in events if event.thread in columns]
     for thread, turn in groupby(concurrent_events, key=lambda event: event.thread):
-        rows += columns[thread].rows_of_turn(list(turn))
+        rows += columns[thread].build_turn_rows(list(turn))
     if all(_has_finished(seen, thread) for thread in columns):
-        rows += _rows_without_column(test, seen, AFTER)
+        rows += _build_phase_rows(test, seen, AFTER)
     return tuple(rows)
 
 
 def printed(rows: Sequence[RaceRow], test: RaceTest) -> tuple[str, ...]:
     """Format each row of a trace as a line of text, with one column for each thread."""
-    return tuple(_printed_row(row, sorted(test.threads)) for row in rows)
+    return tuple(_format_row(row, sorted(test.threads)) for row in rows)
 
 
-def _printed_row(row: RaceRow, threads: Sequence[str]) -> str:
+def _format_row(row: RaceRow, threads: Sequence[str]) -> str:
     width = WIDTH // max(len(threads), 1)
     match row.kind:
         case RowKind.ALONE:
@@ -74,7 +74,7 @@ def _has_finished(seen: Seen, thread: str) -> bool:
     return all(got.kind != "unfinished" for got in seen.of(thread))
 
 
-def _rows_without_column(test: RaceTest, seen: Seen, phase: str) -> Iterator[RaceRow]:
+def _build_phase_rows(test: RaceTest, seen: Seen, phase: str) -> Iterator[RaceRow]:
     """Yield a row with the result of each setup call (`BEFORE`) or final call (`AFTER`).
 
     These calls show no source lines.
@@ -88,7 +88,7 @@ def _rows_without_column(test: RaceTest, seen: Seen, phase: str) -> Iterator[Rac
             return
 
 
-class _Column:
+class _ThreadColumn:
     """Converts the events of one thread into trace rows.
 
     It remembers the thread's current line while other threads run.
@@ -102,7 +102,7 @@ class _Column:
         self._line_text = ""
         self._open_with_lines: set[int] = set()  # of the `with` blocks that the thread is in
 
-    def rows_of_turn(self, events: Sequence[Event]) -> Iterator[RaceRow]:
+    def build_turn_rows(self, events: Sequence[Event]) -> Iterator[RaceRow]:
         """Yield the trace rows for consecutive events of this thread."""
         rows: list[RaceRow] = []  # since the last divider
         for event in events:
@@ -118,20 +118,20 @@ class _Column:
             elif event.kind == EventKind.RUNS_LINE:
                 # After a switch, a line that the thread continues with is shown again.
                 if event.line != self._line or not rows:
-                    self._move_to(event.line)
+                    self._set_current_line(event.line)
                     rows.append(RaceRow(RowKind.LINE, self._line_text, event.thread, event.line))
             elif event.kind in {EventKind.IS_INTERRUPTED, EventKind.WAITS}:
                 if rows and self._is_interrupted_before_shown_line(event):
                     rows.pop()  # the line has touched nothing shared yet, so it's shown later
-                yield from _shortened(rows)
-                yield _divider(event)
+                yield from _collapse_source_lines(rows)
+                yield _build_switch_row(event)
                 rows = []
-        yield from _shortened(rows)
+        yield from _collapse_source_lines(rows)
 
     def _is_interrupted_before_shown_line(self, event: Event) -> bool:
         return event.kind == EventKind.IS_INTERRUPTED and not event.is_within_line and event.line == self._line
 
-    def _move_to(self, line: int) -> None:
+    def _set_current_line(self, line: int) -> None:
         """Set the thread's current line and its text.
 
         Python reports a `with` line again at the end of its block, so the text then begins with "end of".
@@ -148,12 +148,12 @@ class _Column:
         self._line_text = text
 
 
-def _shortened(rows: Sequence[RaceRow]) -> Iterator[RaceRow]:
+def _collapse_source_lines(rows: Sequence[RaceRow]) -> Iterator[RaceRow]:
     """Yield the rows with each long run of source lines cut down to its first and last few lines."""
     for is_source, group in groupby(rows, key=lambda row: row.is_source):
         run = list(group)
         left_out = len(run) - FIRST_LINES - LAST_LINES
-        if not is_source or left_out < FEWEST_LEFT_OUT:
+        if not is_source or left_out < MIN_OMITTED_LINES:
             yield from run
             continue
         yield from run[:FIRST_LINES]
@@ -161,7 +161,7 @@ def _shortened(rows: Sequence[RaceRow]) -> Iterator[RaceRow]:
         yield from run[-LAST_LINES:]
 
 
-def _divider(event: Event) -> RaceRow:
+def _build_switch_row(event: Event) -> RaceRow:
     """Return the row for a thread that waits or is interrupted."""
     if event.wait is not None:
         return RaceRow(RowKind.SWITCH, f"{event.thread} waits {describe_wait(event.wait)}")

@@ -24,13 +24,13 @@ from exercises.grader.judging.records import (
     Undo,
     Verdict,
 )
-from exercises.grader.judging.shown_lines import LONGEST_TEXT, clipped
+from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS, truncate_text
 from exercises.grader.reports import own_queue_in_ex07
-from exercises.grader.reports.trace import calls_behind
+from exercises.grader.reports.trace import describe_failing_calls
 from jobqueue.installation import argument, is_for_powershell, jobkit, plain_commands, program
 
-LONGEST_VALUE = 160  # in a headline
-MOST_REPAIRED_LINES = 2
+MAX_VALUE_CHARS = 160  # in a headline
+MAX_REPAIRED_LINES = 2
 
 # By the kind of failure: advice for when no known mistake explains it.
 _ADVICE: dict[str, str] = {
@@ -62,7 +62,7 @@ _RETURNED_ERROR = (
     "Your code returns an error as an ordinary value. To reject a call, use `raise` instead of `return`."
 )
 _IDS_FROM_ZERO = "The job ids must start at J1, but yours start at J0. Add 1 to the number in each id."
-_ANYWHERE = "The bug can be in these lines, in a line that is missing, or in older code."
+_EDIT_CAVEAT = "The bug can be in these lines, in a line that is missing, or in older code."
 _CHECK_AGAIN = "This isn't a problem in your code, so run the checks again."
 _START_THERE = "Start with that line of your code. If the line is correct, check where its values come from."
 _SLOW_DATABASE = "A very busy machine can stall a database, so first run the checks again."
@@ -122,7 +122,7 @@ class Explanation:
     def task_hint(self) -> str:
         """The hint for the task that an edit has broken, or "" if there is no such task."""
         task = self.hinted_task
-        return f"Hint for task {task.number}, {task.title}: {setback_hint(task)}" if task else ""
+        return f"Hint for task {task.number}, {task.title}: {describe_broken_task_hint(task)}" if task else ""
 
 
 def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool = True) -> Explanation:
@@ -130,45 +130,49 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
 
     If `hints` is false, as in a timed challenge without hints, the explanation says only what went wrong.
     """
-    if result.closer_look and result.is_emptied:
-        return _way_back(result.closer_look, exercise)
-    explanation = replace(_what_went_wrong(check, result, exercise), calls=calls_behind(check))
-    if hints and own_queue_in_ex07.explains(check, exercise):
+    if result.closer_look and result.is_code_missing:
+        return _explain_how_to_restore(result.closer_look, exercise)
+    explanation = replace(
+        _build_headline_and_rule(check, result, exercise), calls=describe_failing_calls(check)
+    )
+    if hints and own_queue_in_ex07.is_pasted_ex18_queue(check, exercise):
         return replace(explanation, lead=own_queue_in_ex07.LEAD, details=own_queue_in_ex07.CHANGES)
     if hints and result.closer_look:
-        explanation = _with_closer_look(explanation, result.closer_look, check)
+        explanation = _add_rerun_findings(explanation, result.closer_look, check)
     if hints and result.setback_in:
-        explanation = _with_setback_hints(explanation, result.hinted_diagnosis, check, exercise)
+        explanation = _add_broken_task_hints(explanation, result.hinted_diagnosis, check, exercise)
     if not hints or explanation.has_proof or check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.GRADER_FAULT}:
         return explanation
 
-    explanation = replace(explanation, debugging=_debugging(check, result, exercise))
+    explanation = replace(explanation, debugging=_describe_how_to_debug(check, result, exercise))
     if result.setback_in and result.diagnosis and result.diagnosis.is_proved:  # it shows the line that matters
         explanation = replace(explanation, since="", caveat="")
     if result.diagnosis:
-        return _with_diagnosis(explanation, result.diagnosis)
-    advice = _advice_on(check, exercise)
+        return _add_diagnosis(explanation, result.diagnosis)
+    advice = _choose_general_advice(check, exercise)
     if advice or result.setback_in:
         return replace(explanation, lead=advice)
-    return _without_a_diagnosis(explanation, check, result)
+    return _add_fallback_advice(explanation, check, result)
 
 
-def _with_setback_hints(
+def _add_broken_task_hints(
     explanation: Explanation, diagnosis: Diagnosis | None, check: CheckResult, exercise: Exercise
 ) -> Explanation:
     if diagnosis is None:
         return replace(
             explanation, hinted_task=next(task for task in exercise.tasks if task.number == check.task)
         )
-    return replace(explanation, details=(named_cause(diagnosis.title, is_proved=False),), hints=diagnosis.hints)
+    return replace(
+        explanation, details=(describe_diagnosis(diagnosis.title, is_proved=False),), hints=diagnosis.hints
+    )
 
 
-def setback_hint(task: Task) -> str:
+def describe_broken_task_hint(task: Task) -> str:
     """Return the hint for a task that an edit has broken."""
     return f"Compare your code with that task's requirements. Its first step was: {task.first_step}"
 
 
-def _way_back(look: CloserLook, exercise: Exercise) -> Explanation:
+def _explain_how_to_restore(look: CloserLook, exercise: Exercise) -> Explanation:
     """Explain how to restore an answer that was emptied."""
     if look.latest_copy:
         otherwise = f"copy the code from {look.latest_copy}"
@@ -181,10 +185,10 @@ def _way_back(look: CloserLook, exercise: Exercise) -> Explanation:
     )
 
 
-def _without_a_diagnosis(explanation: Explanation, check: CheckResult, result: Result) -> Explanation:
+def _add_fallback_advice(explanation: Explanation, check: CheckResult, result: Result) -> Explanation:
     if check.cause:
         return replace(explanation, lead=_START_THERE if check.blamed_line else "")
-    if not _breaks_its_promise(check):
+    if not _has_failed_while_running(check):
         return explanation
     lead = "What the check is about:"
     if result.closer_look is None:
@@ -193,7 +197,7 @@ def _without_a_diagnosis(explanation: Explanation, check: CheckResult, result: R
 
 
 @plain_commands()  # progress.json stores these lines
-def way_on(result: Result, exercise: Exercise) -> list[str]:
+def list_advice_after_hints(result: Result, exercise: Exercise) -> list[str]:
     """Return the advice that `jobkit hint` prints after the last hint.
 
     The list is empty if a repair has proved the mistake, or if all checks pass.
@@ -201,48 +205,53 @@ def way_on(result: Result, exercise: Exercise) -> list[str]:
     check = result.reported_check
     if check is None or (result.diagnosis and result.diagnosis.is_proved):
         return []
-    if result.is_emptied:
+    if result.is_code_missing:
         way_back = explain(check, result, exercise)
         return [way_back.lead, way_back.without_the_page]
-    if own_queue_in_ex07.explains(check, exercise):
+    if own_queue_in_ex07.is_pasted_ex18_queue(check, exercise):
         return [own_queue_in_ex07.LEAD, *own_queue_in_ex07.CHANGES]
     if check.how == How.STUB_LEFT and not result.setback_in:
         return ["After you delete that line, the checks can test the rest of your code."]
     if check.verdict is Verdict.NOT_ATTEMPTED and check.trace and not result.setback_in:
         task = next(task for task in exercise.tasks if task.number == check.task)
-        return [f"Task {task.number}. {task.first_step}", if_already_written(check, result, exercise)]
+        return [
+            f"Task {task.number}. {task.first_step}",
+            describe_debugging_if_written(check, result, exercise),
+        ]
     explanation = explain(check, result, exercise)
-    advice = [_advice_on(check, exercise)]
+    advice = [_choose_general_advice(check, exercise)]
     if explanation.has_proof:
         advice = [
             explanation.lead,
-            *(f"earlier {clipped(text, LONGEST_TEXT)}" for text in explanation.undos[0].earlier),
+            *(f"earlier {truncate_text(text, MAX_QUOTED_CODE_CHARS)}" for text in explanation.undos[0].earlier),
         ]
     return list(filter(None, [*advice, explanation.task_hint, explanation.debugging]))
 
 
-def if_already_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
+def describe_debugging_if_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
     """Return debugging advice for a task that looks unstarted, in case the learner has written it.
 
     A small mistake can behave just like missing code.
     """
-    return f"Already implemented? {_debugging(replace(check, verdict=Verdict.FAIL), result, exercise)}"
+    return (
+        f"Already implemented? {_describe_how_to_debug(replace(check, verdict=Verdict.FAIL), result, exercise)}"
+    )
 
 
-def named_cause(title: str, *, is_proved: bool) -> str:
+def describe_diagnosis(title: str, *, is_proved: bool) -> str:
     """Return a sentence that presents a mistake's title as certain or as a common cause."""
     return f"The mistake in your code: {title}." if is_proved else f"A common cause of this failure: {title}."
 
 
-def plain_headline(check: CheckResult) -> str:
+def get_plain_headline(check: CheckResult) -> str:
     """Return a check's obvious cause, or else its promise or its reason.
 
     Teachers' verdicts.toml files have recorded this text.
     """
-    return check.cause or (check.promise if _breaks_its_promise(check) else check.reason)
+    return check.cause or (check.promise if _has_failed_while_running(check) else check.reason)
 
 
-def broken_promise(check: CheckResult, exercise: Exercise) -> str:
+def describe_failed_requirement(check: CheckResult, exercise: Exercise) -> str:
     """Return the requirement that a failed check tests, as a headline.
 
     In an exercise about tests it gets a prefix, because "One of your tests fails on ..." alone would read as a
@@ -258,27 +267,27 @@ def can_step_through(exercise: Exercise, check: CheckResult) -> bool:
     return check.verdict in {Verdict.FAIL, Verdict.STOPPED} and bool(check.trace or check.expected)
 
 
-def _what_went_wrong(check: CheckResult, result: Result, exercise: Exercise) -> Explanation:
+def _build_headline_and_rule(check: CheckResult, result: Result, exercise: Exercise) -> Explanation:
     """Return an `Explanation` with the headline for a failed check and the rule that the check tests.
 
     A script can fail on something simpler than its promise. So the promise leads only if this is the check
     that was chosen to show the diagnosed mistake.
     """
     diagnosis = result.diagnosis
-    mistake = exercise.mistake(diagnosis.misconception) if diagnosis and not diagnosis.rivals else None
+    mistake = exercise.find_mistake(diagnosis.misconception) if diagnosis and not diagnosis.rivals else None
     shows_the_mistake = mistake is not None and bool(mistake.forms) and mistake.killed_by == check.name
     is_plain_script = bool(check.expected) and not check.schedule and exercise.kind == "code"
     rule = f"In the check: {check.promise}"
     if is_plain_script and not shows_the_mistake and not check.cause:
-        expected = shorten(check.expected, LONGEST_VALUE, placeholder=" ...")
-        got = shorten(check.got, LONGEST_VALUE, placeholder=" ...").removesuffix(".")
+        expected = shorten(check.expected, MAX_VALUE_CHARS, placeholder=" ...")
+        got = shorten(check.got, MAX_VALUE_CHARS, placeholder=" ...").removesuffix(".")
         return Explanation(f"Expected: {expected}. Got: {got}.", states_values=True, rule=rule)
-    if _breaks_its_promise(check) and not check.cause:
-        return Explanation(broken_promise(check, exercise))
-    return Explanation(plain_headline(check), rule="" if _never_ran(check, result) else rule)
+    if _has_failed_while_running(check) and not check.cause:
+        return Explanation(describe_failed_requirement(check, exercise))
+    return Explanation(get_plain_headline(check), rule="" if _has_failed_to_load(check, result) else rule)
 
 
-def _with_closer_look(explanation: Explanation, look: CloserLook, check: CheckResult) -> Explanation:
+def _add_rerun_findings(explanation: Explanation, look: CloserLook, check: CheckResult) -> Explanation:
     explanation = replace(explanation, afterwards=look.afterwards)
     is_same_task = look.setback_in and check.task == look.since_task
     version = "the version that first passed " + ("it" if is_same_task else f"task {look.since_task}")
@@ -293,10 +302,10 @@ def _with_closer_look(explanation: Explanation, look: CloserLook, check: CheckRe
         where = f"there, and in your new `{helper.function}`" if helper else "there"
         suspicion = f"The check passes if you undo {changes}. Start looking {where}."
         explanation = replace(explanation, undos=look.undos, suspicion=suspicion)
-    if not look.edit.lists:
+    if not look.edit.labeled_line_lists:
         return explanation
     since = "Since that version:" if look.setback_in else f"Since {version}:"
-    return replace(explanation, since=since, edit=look.edit, caveat=_ANYWHERE)
+    return replace(explanation, since=since, edit=look.edit, caveat=_EDIT_CAVEAT)
 
 
 def _describe_cause(undo: Undo) -> str:
@@ -317,19 +326,19 @@ def _describe_cause(undo: Undo) -> str:
     return f"Some lines are missing from {owner}. The check passes if you put them back after line {number}."
 
 
-def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanation:
+def _add_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanation:
     # A mistake's sentence speaks of "your queue". Unless it's proved, it is only quoted, as a claim to test.
     if diagnosis.rivals:
         causes = (f"{diagnosis.title}. {diagnosis.sentence}", *diagnosis.rivals)
         lead = "Common causes of this failure. Check whether one of these describes your code:"
         return replace(explanation, lead=lead, details=tuple(f"- {cause}" for cause in causes))
 
-    lead = named_cause(diagnosis.title, is_proved=diagnosis.is_proved)
+    lead = describe_diagnosis(diagnosis.title, is_proved=diagnosis.is_proved)
     explanation = replace(explanation, lead=lead, hints=diagnosis.hints)
     if diagnosis.is_proved:
         details = [diagnosis.sentence]
-        shown = diagnosis.repaired[:MOST_REPAIRED_LINES]
-        if others := [str(other.line.number) for other in diagnosis.repaired[MOST_REPAIRED_LINES:]]:
+        shown = diagnosis.repaired[:MAX_REPAIRED_LINES]
+        if others := [str(other.line.number) for other in diagnosis.repaired[MAX_REPAIRED_LINES:]]:
             details.append(f"Other lines with the same mistake: {', '.join(others)}.")
         return replace(explanation, details=tuple(details), repaired=shown, debugging="")
 
@@ -342,14 +351,14 @@ def _with_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanati
     return replace(explanation, details=tuple(details))
 
 
-def _advice_on(check: CheckResult, exercise: Exercise) -> str:
+def _choose_general_advice(check: CheckResult, exercise: Exercise) -> str:
     if check.reason.startswith(TOO_BUSY):
         return _CHECK_AGAIN
     if EOFError.__name__ in check.got + check.reason:
         return _NO_INPUT
     if (check.expected, check.got) == ("job id 'J1'", "job id 'J0'"):
         return _IDS_FROM_ZERO
-    if check.has_returned and check.line and re.match(r"return \w+Error\b", check.line.text):
+    if check.is_line_only_a_return and check.line and re.match(r"return \w+Error\b", check.line.text):
         return _RETURNED_ERROR
     for pattern, advice in _ADVICE_BY_OUTCOME.items():
         if pattern.search(check.got):
@@ -366,7 +375,7 @@ def _uses_a_database(exercise: Exercise) -> bool:
     return exercise.server or "sqlite" in exercise.text("task.md").lower()
 
 
-def _debugging(check: CheckResult, result: Result, exercise: Exercise) -> str:
+def _describe_how_to_debug(check: CheckResult, result: Result, exercise: Exercise) -> str:
     """Return advice on how to debug this failure in the current environment.
 
     For example, Python in a browser has no terminal.
@@ -374,17 +383,17 @@ def _debugging(check: CheckResult, result: Result, exercise: Exercise) -> str:
     has_terminal = not grader.IN_BROWSER
     if check.verdict is Verdict.INCONCLUSIVE:
         return ""
-    if _never_ran(check, result):
+    if _has_failed_to_load(check, result):
         return "No check can run until that is fixed."
     if has_terminal and can_step_through(exercise, check):
         return f"Step through the check in a terminal: {jobkit()} check {exercise.as_argument} --debug"
     if has_terminal and exercise.kind == "tests":
         lead = "To debug" if is_for_powershell() else "To debug, activate jobkit's venv, then"
         return f"{lead}: {program('pytest')} {argument(result.path)} -k test_ --trace"
-    return _without_a_debugger(check)
+    return _describe_manual_debugging(check)
 
 
-def _without_a_debugger(check: CheckResult) -> str:
+def _describe_manual_debugging(check: CheckResult) -> str:
     if check.schedule:
         return (
             "A debugger can't stop these threads. Follow the trace instead. At each step, what has each "
@@ -395,10 +404,10 @@ def _without_a_debugger(check: CheckResult) -> str:
     return "Follow these calls through your code, one line at a time."
 
 
-def _never_ran(check: CheckResult, result: Result) -> bool:
+def _has_failed_to_load(check: CheckResult, result: Result) -> bool:
     return result.is_unloadable and not check.trace
 
 
-def _breaks_its_promise(check: CheckResult) -> bool:
+def _has_failed_while_running(check: CheckResult) -> bool:
     """Return whether a check ran and failed, as opposed to failing because the file can't be loaded."""
     return check.verdict is Verdict.FAIL and bool(check.trace or check.expected)

@@ -2,25 +2,25 @@
 
 from collections.abc import Iterator
 
-from exercises.grader.judging.answers import AnswerFile, workplace
+from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
-from exercises.grader.lines import Line, wrapped
+from exercises.grader.lines import Line, wrap_lines
 from exercises.grader.progress.progress_file import ExerciseProgress
-from exercises.grader.reports.explanation import named_cause
+from exercises.grader.reports.explanation import describe_diagnosis
 from jobqueue.installation import with_programs
 
 
-def hint_line(number: int, hints: tuple[str, ...]) -> str:
+def format_hint(number: int, hints: tuple[str, ...]) -> str:
     """Format one hint with its number, counted from 1.
 
-    >>> hint_line(2, ("Look.", "Think.", "Compare."))
+    >>> format_hint(2, ("Look.", "Think.", "Compare."))
     'Hint 2 of 3: Think.'
     """
     return f"Hint {number} of {len(hints)}: {with_programs(hints[number - 1])}"
 
 
-def shown_hints(exercise: Exercise, state: ExerciseProgress, *, changed: bool) -> list[Line]:
+def build_hint_output(exercise: Exercise, state: ExerciseProgress, *, changed: bool) -> list[Line]:
     """Return the hints revealed so far, or else the last check's findings, for `jobkit hint` to print.
 
     Args:
@@ -28,17 +28,19 @@ def shown_hints(exercise: Exercise, state: ExerciseProgress, *, changed: bool) -
         state: The learner's progress in it, with the result of the last check.
         changed: Whether the answer has changed since that check.
     """
-    known = exercise.mistake(state.misconception)
+    known = exercise.find_mistake(state.misconception)
     if state.passed:
         lines = [Line(f"{exercise.short} is done: all checks pass.", "good")]
     elif state.check is None:
-        return list(wrapped(f"How to begin: {exercise.tasks[0].first_step}"))
+        return list(wrap_lines(f"How to begin: {exercise.tasks[0].first_step}"))
     elif known is None:
-        lines = list(_without_hints(exercise, state))
+        lines = list(_format_undiagnosed_advice(exercise, state))
     else:
         lines = [
-            *wrapped(named_cause(known.title, is_proved=not state.way_on and not known.forms), "strong"),
-            *_hints_so_far(exercise, known.hints, state),
+            *wrap_lines(
+                describe_diagnosis(known.title, is_proved=not state.way_on and not known.forms), "strong"
+            ),
+            *_format_revealed_hints(exercise, known.hints, state),
         ]
     if changed:
         message = "This hint is about the last check, but your file has changed since then."
@@ -46,34 +48,39 @@ def shown_hints(exercise: Exercise, state: ExerciseProgress, *, changed: bool) -
     return lines
 
 
-def _hints_so_far(exercise: Exercise, hints: tuple[str, ...], state: ExerciseProgress) -> Iterator[Line]:
+def _format_revealed_hints(
+    exercise: Exercise, hints: tuple[str, ...], state: ExerciseProgress
+) -> Iterator[Line]:
     for number in range(1, min(state.shown, len(hints)) + 1):
-        yield from wrapped(hint_line(number, hints))
+        yield from wrap_lines(format_hint(number, hints))
     if state.shown == len(hints) and state.way_on:
         yield Line(
             "If these hints don't apply, a different bug has the same effect. What the last check found:",
             "strong",
         )
-        yield from _findings(state)
+        yield from _format_last_findings(state)
     elif state.shown > len(hints):
         yield Line("Those are all the hints. What the last check found:", "strong")
-        yield from _findings(state)
-        yield Line(f"The task has a worked example: {AnswerFile.of(exercise, workplace()).task}", "quiet")
+        yield from _format_last_findings(state)
+        yield Line(
+            f"The task has a worked example: {AnswerFile.of(exercise, find_relative_work_folder()).task}",
+            "quiet",
+        )
 
 
-def _findings(state: ExerciseProgress) -> Iterator[Line]:
+def _format_last_findings(state: ExerciseProgress) -> Iterator[Line]:
     for text in state.finding:
-        yield from wrapped(text)
+        yield from wrap_lines(text)
     for text in state.way_on:
-        yield from wrapped(with_programs(text, after=": "), "strong")
+        yield from wrap_lines(with_programs(text, after=": "), "strong")
 
 
-def _without_hints(exercise: Exercise, state: ExerciseProgress) -> Iterator[Line]:
+def _format_undiagnosed_advice(exercise: Exercise, state: ExerciseProgress) -> Iterator[Line]:
     """Yield the task's first step or the last check's findings, for an answer without a diagnosis."""
     number = next((check.task for check in exercise.checks if check.name == state.check), None)
     if state.verdict == Verdict.NOT_ATTEMPTED and not state.way_on and number is not None:
         first_step = next(task.first_step for task in exercise.tasks if task.number == number)
-        yield from wrapped(f"Task {number}. {first_step}")
+        yield from wrap_lines(f"Task {number}. {first_step}")
     else:
         yield Line("What the last check found:", "strong")
-        yield from _findings(state)
+        yield from _format_last_findings(state)

@@ -15,16 +15,18 @@ from exercises.grader.judging.case import Case, Hole
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.records import Verdict
-from exercises.grader.lines import Line, wrapped
+from exercises.grader.lines import Line, wrap_lines
 from jobqueue.installation import with_programs
 
 WORKLOAD = "exercises.harness.queues.workloads.Workload"
 SIZES = (100, 1_000, 10_000)
-SECONDS = 15.0  # the time limit; filling the largest queue takes seconds if each submit looks at every job
+TIME_LIMIT_SECONDS = (
+    15.0  # the time limit; filling the largest queue takes seconds if each submit looks at every job
+)
 # Thresholds for how many times more steps a poll takes in the largest queue than in the smallest.
 FLAT_BELOW = 3
 GROWING_FROM = 20
-METHOD = (
+METHOD_NOTE = (
     "A step is a line of Python, or a comparison of priorities or times. Each number is the mean of up to 20 "
     "polls. Half of the jobs are scheduled for later, including some with the highest priority. Copying "
     "inside a built-in, as in list.pop(0), isn't counted."
@@ -35,7 +37,7 @@ IN_SQLITE = (
 )
 
 
-def lines(
+def build_interview_lines(
     exercise: Exercise,
     answer: bytes,
     path: PurePath,
@@ -50,19 +52,19 @@ def lines(
         return
     yield from (Line(), Line("The interviewer's part (no points)", "strong"))
     yield from (Line(), Line("How much work does one poll take in your queue?", "strong"))
-    yield from _growth(*steps_per_poll(exercise, answer, path, helpers))
+    yield from _format_step_counts(*measure_steps_per_poll(exercise, answer, path, helpers))
     yield from (Line(), Line("Check your design", "strong"))
     for question in exercise.interview.checklist:
-        yield from _item("-", question)
+        yield from _format_list_item("-", question)
     yield from (Line(), Line("Follow-up questions. Answer each one aloud before you read on.", "strong"))
     for number, (question, model_answer) in enumerate(exercise.interview.follow_ups.items(), start=1):
-        yield from (Line(), *_item(f"{number}.", question, "strong"))
+        yield from (Line(), *_format_list_item(f"{number}.", question, "strong"))
         wait()
-        yield from wrapped(with_programs(model_answer), indent=" " * 5)
+        yield from wrap_lines(with_programs(model_answer), indent=" " * 5)
     yield Line()
 
 
-def steps_per_poll(
+def measure_steps_per_poll(
     exercise: Exercise, answer: bytes, path: PurePath, helpers: Mapping[str, str]
 ) -> tuple[dict[int, int], str]:
     """Measure how many steps a poll takes at each queue size.
@@ -71,7 +73,7 @@ def steps_per_poll(
     """
     steps: dict[int, int] = {}
 
-    def count(case: Case) -> None:
+    def count_steps(case: Case) -> None:
         workload = case.make(WORKLOAD, library=True)
         for jobs in SIZES:
             counted = case.call(f"poll among {jobs} jobs", workload, "steps_per_poll", jobs)
@@ -90,35 +92,40 @@ def steps_per_poll(
                 points=0,
                 needs=(),
                 about="",
-                run=count,
+                run=count_steps,
             ),
         ),
         misconceptions=(),
         threads=False,
-        limits=replace(exercise.limits, call_seconds=SECONDS, total_seconds=SECONDS),
+        limits=replace(exercise.limits, call_seconds=TIME_LIMIT_SECONDS, total_seconds=TIME_LIMIT_SECONDS),
     )
     # `copies=False` skips the test for a copied solution, which this answer has passed already.
     (ended,) = runner.run(counting, answer, path, copies=False, helpers=helpers).checks
     if ended.verdict is Verdict.INCONCLUSIVE:  # it ran out of time
         return (
             steps,
-            f"Filling the queue and polling took over {SECONDS:g} s. How much work does one submit take?",
+            (
+                f"Filling the queue and polling took over {TIME_LIMIT_SECONDS:g} s. "
+                "How much work does one submit take?"
+            ),
         )
     if ended.got and not ended.reason:  # a call raised, and `got` has the error
         return steps, f"Your code raised {ended.got}"
     return steps, ended.reason
 
 
-def _growth(steps: Mapping[int, int], problem: str) -> Iterator[Line]:
+def _format_step_counts(steps: Mapping[int, int], problem: str) -> Iterator[Line]:
     for jobs in SIZES:
         counted = f"{steps[jobs]:>9,} steps" if jobs in steps else "not counted"
         yield Line(f"  {jobs:>6,} jobs waiting  {counted:>15}")
-    yield from wrapped(problem or _verdict(steps[SIZES[-1]] / max(steps[SIZES[0]], 1)), indent="  ")
+    yield from wrap_lines(
+        problem or _describe_step_growth(steps[SIZES[-1]] / max(steps[SIZES[0]], 1)), indent="  "
+    )
     if steps:
-        yield from wrapped(METHOD, "quiet", indent="  ")
+        yield from wrap_lines(METHOD_NOTE, "quiet", indent="  ")
 
 
-def _verdict(times: float) -> str:
+def _describe_step_growth(times: float) -> str:
     measured = f"With 100 times as many jobs, a poll takes {times:.1f} times as many steps."
     if times < FLAT_BELOW:
         return f"{measured} The work hardly grows, which is typical of a heap or an index."
@@ -130,7 +137,7 @@ def _verdict(times: float) -> str:
     return measured
 
 
-def _item(mark: str, text: str, tone: str = "plain") -> Iterator[Line]:
+def _format_list_item(mark: str, text: str, tone: str = "plain") -> Iterator[Line]:
     """Yield the wrapped lines of a list item, starting with the bullet or number `mark`."""
-    first, *rest = wrapped(text, tone, indent=" " * (len(mark) + 3))
+    first, *rest = wrap_lines(text, tone, indent=" " * (len(mark) + 3))
     yield from (Line(f"  {mark} {first.text.lstrip()}", tone), *rest)

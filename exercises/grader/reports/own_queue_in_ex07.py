@@ -21,6 +21,6 @@ CHANGES = (
 _TWO_ARGUMENTS = re.compile(r"__init__\(\) takes (from \d to )?3 positional arguments but 5 were given")
 
 
-def explains(check: CheckResult, exercise: Exercise) -> bool:
+def is_pasted_ex18_queue(check: CheckResult, exercise: Exercise) -> bool:
     """Return whether a check of ex07 has failed on a constructor that takes two arguments, as ex18's does."""
     return exercise.id == "ex07_whole_queue" and _TWO_ARGUMENTS.search(check.got) is not None

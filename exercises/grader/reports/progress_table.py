@@ -5,12 +5,12 @@ from itertools import chain
 
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line
-from exercises.grader.progress.mission_wins import wins_line
+from exercises.grader.progress.mission_wins import build_wins_line
 from exercises.grader.progress.progress_file import ExerciseProgress, Progress
 from jobqueue.installation import jobkit
 
 
-def progress_table(
+def build_progress_table(
     groups: Mapping[str, list[Exercise]], progress: Progress, rehearsed: Collection[str] = ()
 ) -> list[Line]:
     """Return the table of exercises under their headings, with totals and the learner's past mistakes.
@@ -28,15 +28,17 @@ def progress_table(
             begun = progress.exercises.get(exercise.id)
             reached = begun or ExerciseProgress()
             points = f"{reached.points:>5}{reached.best:>6}{exercise.points:>5}"
-            rows.append(Line(f"{names[exercise.id]:<{width}}{points}  {_state_words(exercise, begun)}"))
+            rows.append(
+                Line(f"{names[exercise.id]:<{width}}{points}  {_format_exercise_state(exercise, begun)}")
+            )
             total += reached.best
     possible = sum(exercise.points for exercise in exercises)
-    sums = [Line(f"{total} of {possible} points.", "strong"), wins_line(progress.missions)]
+    sums = [Line(f"{total} of {possible} points.", "strong"), build_wins_line(progress.missions)]
     unrehearsed = [exercise for exercise in exercises if exercise.id not in rehearsed]
-    return [*rows, *sums, *_mistakes_so_far(unrehearsed, progress)]
+    return [*rows, *sums, *_format_past_mistakes(unrehearsed, progress)]
 
 
-def _state_words(exercise: Exercise, begun: ExerciseProgress | None) -> str:
+def _format_exercise_state(exercise: Exercise, begun: ExerciseProgress | None) -> str:
     if begun is None:
         return "-"
     if not begun.has_passed:
@@ -46,7 +48,7 @@ def _state_words(exercise: Exercise, begun: ExerciseProgress | None) -> str:
     return "done"
 
 
-def _mistakes_so_far(exercises: list[Exercise], progress: Progress) -> Iterator[Line]:
+def _format_past_mistakes(exercises: list[Exercise], progress: Progress) -> Iterator[Line]:
     """Yield lines with the number of checks that the learner has failed so far, and the diagnosed mistakes."""
     broken = 0
     mistakes = []
@@ -54,7 +56,7 @@ def _mistakes_so_far(exercises: list[Exercise], progress: Progress) -> Iterator[
         # It has the names of failed checks as well as the ids of diagnosed mistakes.
         met = progress.exercises.get(exercise.id, ExerciseProgress()).met
         mistakes += [
-            f"{exercise.short}  {mistake.title}" for name in met if (mistake := exercise.mistake(name))
+            f"{exercise.short}  {mistake.title}" for name in met if (mistake := exercise.find_mistake(name))
         ]
         broken += len([check for check in exercise.checks if check.name in met])
     if broken:

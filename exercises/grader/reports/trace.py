@@ -22,7 +22,7 @@ from itertools import groupby
 from typing import NamedTuple
 
 from exercises.grader.judging.acts import Act
-from exercises.grader.judging.catalogue import option_for
+from exercises.grader.judging.catalogue import format_exercises_option
 from exercises.grader.judging.records import (
     JOB_ID,
     NEW_OBJECT,
@@ -33,20 +33,20 @@ from exercises.grader.judging.records import (
     RowKind,
     SourceLine,
 )
-from exercises.grader.judging.shown_lines import LONGEST_TEXT, clipped
-from exercises.grader.lines import WIDTH, Line, wrapped
+from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS, truncate_text
+from exercises.grader.lines import WIDTH, Line, wrap_lines
 from jobqueue.installation import jobkit
 from jobqueue.wording import plural
 
-HERE = "   <-- here"
-AGAIN = "  again      "
+FAILURE_MARKER = "   <-- here"
+REPLAY_LABEL = "  again      "
 PRINTED_LINES = 10
 VALUE_LINES = 3  # an expected or actual value is wrapped if it fits into this many
-FEWEST_REPEATS = 3  # this many equal calls in a row become one line
+MIN_REPEATS = 3  # this many equal calls in a row become one line
 OPENING_STEPS = 2  # a shortened trace keeps them, since they show the starting state
-MOST_FAULTS = 2  # it also keeps the last steps that inject a fault, since later steps depend on them
+MAX_FAULT_STEPS = 2  # it also keeps the last steps that inject a fault, since later steps depend on them
 STEPS_OF_A_JOB = 3  # and the latest calls for each job that the failure names
-MOST_JOBS = 2
+MAX_JOBS = 2
 READING_METHODS = {"view", "dead_letters", "history", "notes", "counts", "waiting", "balance"}
 
 # From the crash test, the database drivers and the shop.
@@ -56,7 +56,7 @@ FAULT = re.compile(
 FAULT_OR_NEW_OBJECT = re.compile(f"{FAULT.pattern}|^{NEW_OBJECT}")
 
 
-class Step(NamedTuple):
+class TraceStep(NamedTuple):
     """One row of a trace."""
 
     text: str
@@ -64,10 +64,10 @@ class Step(NamedTuple):
     is_deciding: bool = False
 
 
-def story(
+def format_failed_check(
     check: CheckResult,
     result: Result,
-    where: str = HERE,
+    where: str = FAILURE_MARKER,
     max_steps: int | None = None,
     printed: int = PRINTED_LINES,
     *,
@@ -80,23 +80,23 @@ def story(
     """
     if check.trace:
         yield Line()
-        yield from _step_lines(check, where, max_steps, keeps)
+        yield from _format_steps(check, where, max_steps, keeps)
     if check.expected:
         yield Line()
-        yield from value_lines("  expected   ", check.expected)
-        yield from value_lines("  got        ", check.got)
+        yield from format_labeled_value("  expected   ", check.expected)
+        yield from format_labeled_value("  got        ", check.got)
     if check.expected and not check.schedule:
-        yield from wrapped(check.note, indent="  ")
-    yield from own_line(check.line, result.path, label=check.line_label)
+        yield from wrap_lines(check.note, indent="  ")
+    yield from format_source_line(check.line, result.path, label=check.line_label)
     if check.schedule:
-        argument = result.exercise.partition("_")[0] + option_for(result.exercise)
-        yield Line(f"{AGAIN}{jobkit()} check {argument} --replay {check.name}/{check.schedule}")
+        argument = result.exercise.partition("_")[0] + format_exercises_option(result.exercise)
+        yield Line(f"{REPLAY_LABEL}{jobkit()} check {argument} --replay {check.name}/{check.schedule}")
     if check.printed.strip():
         yield Line("  printed")
         yield from (Line(f"    {text}", "quiet") for text in check.printed.strip().splitlines()[:printed])
 
 
-def value_lines(label: str, value: str) -> list[Line]:
+def format_labeled_value(label: str, value: str) -> list[Line]:
     """Return a label and a value as report lines.
 
     A long value is wrapped, so that a report doesn't cut off an error's message.
@@ -106,7 +106,7 @@ def value_lines(label: str, value: str) -> list[Line]:
     return [Line(text) for text in texts] if 1 < len(texts) <= VALUE_LINES else [line]
 
 
-def _step_lines(
+def _format_steps(
     check: CheckResult, marker: str, max_steps: int | None, keeps: re.Pattern[str]
 ) -> Iterator[Line]:
     """Yield a report line for each step of a trace.
@@ -114,7 +114,9 @@ def _step_lines(
     If `max_steps` is given, show about that many steps, with a note wherever steps are left out.
     """
     # The step after "time passes" shows the new time anyway.
-    steps = [step for step in _steps_of(check) if step.is_failing or not step.text.endswith(TIME_PASSES)]
+    steps = [
+        step for step in _build_trace_steps(check) if step.is_failing or not step.text.endswith(TIME_PASSES)
+    ]
     is_race = bool(check.schedule)
     if not is_race:
         steps = list(_collapse_repeats(steps))
@@ -124,7 +126,7 @@ def _step_lines(
         failing = next(index for index, step in enumerate(steps) if step.is_failing)
         kept = [index for index in range(failing) if keeps.search(steps[index].text)]
         opening = 0 if is_race else OPENING_STEPS  # in a race test, the setup steps matter least
-        shown = _choose_steps(len(steps), failing, max_steps, opening, kept[-MOST_FAULTS:])
+        shown = _choose_steps(len(steps), failing, max_steps, opening, kept[-MAX_FAULT_STEPS:])
     if check.deciding:
         shown |= {index for index, step in enumerate(steps) if step.is_deciding}
         # The note on a gap of one step would take as much room as the step.
@@ -142,7 +144,7 @@ def _step_lines(
                 yield Line(f"  {step.text}")
 
 
-def deciding_steps(check: CheckResult) -> tuple[int, ...]:
+def find_deciding_steps(check: CheckResult) -> tuple[int, ...]:
     """Return the indexes of the trace steps that matter most for understanding a failure.
 
     A job's crash test names them. In a race, they're the thread switches. In a script, they're the latest
@@ -151,19 +153,19 @@ def deciding_steps(check: CheckResult) -> tuple[int, ...]:
     if check.deciding or not check.trace:
         return check.deciding
     if check.schedule:
-        return tuple(_switches_and_their_calls(check))
+        return tuple(_find_switch_and_call_rows(check))
 
-    steps = _steps_of(check)
+    steps = _build_trace_steps(check)
     failing = next(index for index, step in enumerate(steps) if step.is_failing)
     job_ids = JOB_ID.findall(f"{steps[failing].text} {check.expected}")
     deciding = []
-    for job_id in list(dict.fromkeys(job_ids))[:MOST_JOBS]:
-        calls = [index for index in range(failing) if _acts_on(job_id, steps[index])]
+    for job_id in list(dict.fromkeys(job_ids))[:MAX_JOBS]:
+        calls = [index for index in range(failing) if _acts_on_job(job_id, steps[index])]
         deciding += calls[-STEPS_OF_A_JOB:]
     return tuple(deciding)
 
 
-def calls_behind(check: CheckResult) -> str:
+def describe_failing_calls(check: CheckResult) -> str:
     """Return a sentence that names the failing call and the earlier calls that may have caused the failure.
 
     The earlier calls are the latest ones for the jobs that the failure names. Any call can change another job
@@ -179,41 +181,41 @@ def calls_behind(check: CheckResult) -> str:
 
     indexes = {len(changes) - 1} if changes and is_reading else set()
     job_ids = JOB_ID.findall(f"{failing.what} {check.expected} {check.got}")
-    for job_id in list(dict.fromkeys(job_ids))[:MOST_JOBS]:
+    for job_id in list(dict.fromkeys(job_ids))[:MAX_JOBS]:
         accepted = [
-            index for index, act in enumerate(changes) if _job_of(act) == job_id and not _is_refused(act)
+            index for index, act in enumerate(changes) if _find_job_id(act) == job_id and not _is_rejected(act)
         ]
         indexes.update(accepted[-1:])
     left_out = {failing.method}
     if not is_reading and JOB_ID.search(check.got):  # then it says nothing that the job was submitted
         left_out.add("submit")
     named = [changes[index] for index in sorted(indexes) if changes[index].method not in left_out]
-    calls = " and ".join({act.method: _call_words(act, job_ids) for act in named}.values())
-    if check.cause and not (check.has_rejected or (is_reading and "KeyError" in check.got)):
+    calls = " and ".join({act.method: _format_call(act, job_ids) for act in named}.values())
+    if check.cause and not (check.is_line_a_rejection or (is_reading and "KeyError" in check.got)):
         return ""  # the cause names its function, and doesn't point to an earlier call
     if not calls:
         return f"The check fails at `{failing.method}`."
-    if is_reading and check.has_returned:
+    if is_reading and check.is_line_only_a_return:
         return f"After {calls}, `{failing.method}` shows the wrong result."
     return f"The check fails at `{failing.method}`, after {calls}."
 
 
-def _job_of(act: Act) -> str:
+def _find_job_id(act: Act) -> str:
     found = JOB_ID.search(f"{act.what} {act.result}")
     return found[0] if found else ""
 
 
-def _is_refused(act: Act) -> bool:
+def _is_rejected(act: Act) -> bool:
     return act.result.startswith(REJECTED)
 
 
-def _call_words(act: Act, job_ids: list[str]) -> str:
-    if _is_refused(act):
+def _format_call(act: Act, job_ids: list[str]) -> str:
+    if _is_rejected(act):
         return f"a rejected `{act.method}`"
-    return f"`{act.method}` for {_job_of(act)}" if _job_of(act) in job_ids else f"`{act.method}`"
+    return f"`{act.method}` for {_find_job_id(act)}" if _find_job_id(act) in job_ids else f"`{act.method}`"
 
 
-def _switches_and_their_calls(check: CheckResult) -> Iterator[int]:
+def _find_switch_and_call_rows(check: CheckResult) -> Iterator[int]:
     latest_call = 0
     for index, row in enumerate(check.rows):
         if row.kind is RowKind.CALL:
@@ -223,39 +225,39 @@ def _switches_and_their_calls(check: CheckResult) -> Iterator[int]:
             yield index
 
 
-def _acts_on(job_id: str, step: Step) -> bool:
+def _acts_on_job(job_id: str, step: TraceStep) -> bool:
     return job_id in JOB_ID.findall(step.text) and f"view {job_id}" not in step.text
 
 
-def _steps_of(check: CheckResult) -> list[Step]:
+def _build_trace_steps(check: CheckResult) -> list[TraceStep]:
     last = len(check.trace) - 1
     failing = last if check.here is None else min(check.here, last)
     return [
-        Step(text, is_failing=index == failing, is_deciding=index in check.deciding)
+        TraceStep(text, is_failing=index == failing, is_deciding=index in check.deciding)
         for index, text in enumerate(check.trace)
     ]
 
 
-def _collapse_repeats(steps: Sequence[Step]) -> Iterator[Step]:
+def _collapse_repeats(steps: Sequence[TraceStep]) -> Iterator[TraceStep]:
     """Merge consecutive steps that differ only in their result, except for the failing step.
 
-    >>> list(_collapse_repeats([Step("poll -> J1"), Step("poll -> J2"), Step("poll -> J3")]))
+    >>> list(_collapse_repeats([TraceStep("poll -> J1"), TraceStep("poll -> J2"), TraceStep("poll -> J3")]))
     [Step(text='poll, 3 times -> J1 ... J3', is_failing=False, is_deciding=False)]
     """
 
-    def without_result(step: Step) -> Step:
-        return Step(step.text.partition(" -> ")[0], step.is_failing)
+    def strip_result(step: TraceStep) -> TraceStep:
+        return TraceStep(step.text.partition(" -> ")[0], step.is_failing)
 
-    for call, group in groupby(steps, key=without_result):
+    for call, group in groupby(steps, key=strip_result):
         repeats = list(group)
-        if len(repeats) < FEWEST_REPEATS:
+        if len(repeats) < MIN_REPEATS:
             yield from repeats
             continue
         first = repeats[0].text.removeprefix(f"{call.text} -> ")
         last = repeats[-1].text.removeprefix(f"{call.text} -> ")
         results = first if first == last else f"{first} ... {last}"
         is_deciding = any(step.is_deciding for step in repeats)
-        yield Step(f"{call.text}, {len(repeats)} times -> {results}", is_deciding=is_deciding)
+        yield TraceStep(f"{call.text}, {len(repeats)} times -> {results}", is_deciding=is_deciding)
 
 
 def _choose_steps(
@@ -286,7 +288,7 @@ def _choose_steps(
     return {*range(opening), *required, *range(start, failing + 1)}
 
 
-def own_line(line: SourceLine | None, path: str, *, label: str = "your line") -> Iterator[Line]:
+def format_source_line(line: SourceLine | None, path: str, *, label: str = "your line") -> Iterator[Line]:
     """Yield two report lines with the location and the text of a line in the learner's file.
 
     Yield nothing if `line` is None.
@@ -295,10 +297,10 @@ def own_line(line: SourceLine | None, path: str, *, label: str = "your line") ->
         inside = f", in {line.function}" if line.function not in {"", "<module>"} else ""
         aligned = label.removesuffix(" at").ljust(len("expected  ")) + (" at" if label.endswith(" at") else "")
         yield Line(f"  {aligned} {path}:{line.number}{inside}")
-        yield Line(f"               {clipped(line.text, LONGEST_TEXT)}", "quiet")
+        yield Line(f"               {truncate_text(line.text, MAX_QUOTED_CODE_CHARS)}", "quiet")
 
 
-def folded(check: CheckResult) -> CheckResult:
+def shorten_race_trace(check: CheckResult) -> CheckResult:
     """Return a copy of a failed race check with a shorter trace that ends at the failing row.
 
     Of consecutive source lines, it keeps the last if a thread switch follows them, or else the first if they

@@ -1,7 +1,8 @@
 """Grades the kit's own answers in parallel, and reuses cached results.
 
-`jobkit verify` and the tests call `graded` for each check's result, or `refuted` to learn only whether any
-check fails. A host is a working folder with a process that runs answers; see process/workspace.py.
+`jobkit verify` and the tests call `grade_answers` for each check's result, or `detect_failing_answers` to learn
+only whether any check fails. A host is a working folder with a process that runs answers; see
+process/workspace.py.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -14,28 +15,30 @@ from queue import SimpleQueue
 from typing import Any, TypeVar
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.catalogue import Exercise, patient
+from exercises.grader.judging.catalogue import Exercise, scale_time_limits
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.records import CheckResult, RaceRow, Result, RowKind, SourceLine, Verdict
-from exercises.grader.process.interpreter import usable_processors
-from exercises.grader.process.workspace import Host, host
+from exercises.grader.process.interpreter import count_usable_processors
+from exercises.grader.process.workspace import Host, open_host
 from exercises.grader.verify.cache import GradingCache
 
-MOST_HOSTS = 3
-PATIENCE = 8  # multiplies a learner's time limit, because the machine may be busy
-MORE_PATIENCE = 4  # multiplies that limit, and each call's, when a stopped or undecided answer is run again
+MAX_HOSTS = 3
+TIME_LIMIT_FACTOR = 8  # multiplies a learner's time limit, because the machine may be busy
+RERUN_TIME_FACTOR = 4  # multiplies that limit, and each call's, when a stopped or undecided answer is run again
 # A reused process is replaced after this long, before it reaches the system's limit on its processor time.
-SECONDS_OF_A_PROCESS = 15.0
+MAX_PROCESS_SECONDS = 15.0
 SEED = 1  # fixed, so that a mutant's results are reproducible
 UNSETTLED = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}  # a rerun may end differently, so these aren't cached
 
 Input = TypeVar("Input")
 Output = TypeVar("Output")
-Run = Callable[[Exercise], tuple[CheckResult, ...]]  # grades one answer, with the limits of this exercise
+GradeFunction = Callable[
+    [Exercise], tuple[CheckResult, ...]
+]  # grades one answer, with the limits of this exercise
 
 
 @dataclass(frozen=True, slots=True)
-class Text:
+class AnswerSource:
     """The source of one of the kit's own answers, and the checks to run on it.
 
     If `only` names checks, the others are assumed to pass.
@@ -50,7 +53,9 @@ class Text:
         return " ".join(["checks", *sorted(self.only)])
 
 
-def graded(exercise: Exercise, texts: Sequence[str | Text], hosts: int | None = None) -> list[Result]:
+def grade_answers(
+    exercise: Exercise, texts: Sequence[str | AnswerSource], hosts: int | None = None
+) -> list[Result]:
     """Grade the kit's own answers as if a learner had written them, reusing cached check results.
 
     The diagnosis isn't cached: it is quick, and depends on the recorded verdicts of the known mistakes.
@@ -61,12 +66,12 @@ def graded(exercise: Exercise, texts: Sequence[str | Text], hosts: int | None = 
         hosts: How many answers are graded in parallel; see `grading_pool`.
     """
     cache = GradingCache(exercise)
-    answers = [Text(text) if isinstance(text, str) else text for text in texts]
-    known: dict[Text, tuple[CheckResult, ...]] = {}
+    answers = [AnswerSource(text) if isinstance(text, str) else text for text in texts]
+    known: dict[AnswerSource, tuple[CheckResult, ...]] = {}
     for text in answers:
         # The results of all checks also serve a text that asks for only some.
         cached = cache.get("checks", text.source) or cache.get(text.cache_key, text.source)
-        if (checks := _checks_from_cache(cached)) is not None:
+        if (checks := _parse_cached_checks(cached)) is not None:
             known[text] = checks
 
     missing = [text for text in dict.fromkeys(answers) if text not in known]  # each only once
@@ -77,14 +82,14 @@ def graded(exercise: Exercise, texts: Sequence[str | Text], hosts: int | None = 
                 if not _has_verdict(checks, UNSETTLED):
                     cache.put(text.cache_key, text.source, [asdict(check) for check in checks])
 
-    path = str(shown_path(exercise))
+    path = str(get_displayed_path(exercise))
     return [
         Result(exercise.id, path, known[text], diagnose(known[text], exercise.misconceptions))
         for text in answers
     ]
 
 
-def refuted(exercise: Exercise, texts: Sequence[str]) -> list[bool]:
+def detect_failing_answers(exercise: Exercise, texts: Sequence[str]) -> list[bool]:
     """Return, for each answer's source, whether any check fails or is stopped.
 
     Cached results are reused.
@@ -94,17 +99,17 @@ def refuted(exercise: Exercise, texts: Sequence[str]) -> list[bool]:
     missing = [text for text, found in known.items() if not isinstance(found, bool)]
     if missing:
         with grading_pool(exercise) as pool:
-            for text, found in zip(missing, pool.refuted(missing), strict=True):
+            for text, found in zip(missing, pool.detect_failing_answers(missing), strict=True):
                 known[text] = found is True
                 if found is not None:
                     cache.put("refuted", text, found)
     return [known[text] for text in texts]
 
 
-def _checks_from_cache(cached: Any) -> tuple[CheckResult, ...] | None:
+def _parse_cached_checks(cached: Any) -> tuple[CheckResult, ...] | None:
     """Rebuild check results from a cache entry. Return None if the entry is missing or malformed."""
     try:
-        return tuple(_check_from_cache(**fields) for fields in cached)
+        return tuple(_parse_cached_check(**fields) for fields in cached)
     except (TypeError, ValueError):
         return None
 
@@ -113,7 +118,7 @@ def _has_verdict(checks: Iterable[CheckResult], verdicts: set[Verdict]) -> bool:
     return any(check.verdict in verdicts for check in checks)
 
 
-def _check_from_cache(
+def _parse_cached_check(
     *,
     verdict: str,
     trace: Sequence[str],
@@ -123,7 +128,7 @@ def _check_from_cache(
     **others: Any,
 ) -> CheckResult:
     source_line = SourceLine(**line) if line is not None else None
-    race_rows = tuple(_row_from_cache(**fields) for fields in rows)
+    race_rows = tuple(_parse_cached_race_row(**fields) for fields in rows)
     return CheckResult(
         verdict=Verdict(verdict),
         trace=tuple(trace),
@@ -134,11 +139,13 @@ def _check_from_cache(
     )
 
 
-def _row_from_cache(*, kind: str, call: list[Any] | None, **others: Any) -> RaceRow:
+def _parse_cached_race_row(*, kind: str, call: list[Any] | None, **others: Any) -> RaceRow:
     return RaceRow(RowKind(kind), call=(call[0], call[1]) if call else None, **others)
 
 
-def _run_only(names: frozenset[str], run: Run, exercise: Exercise) -> tuple[CheckResult, ...]:
+def _run_selected_checks(
+    names: frozenset[str], run: GradeFunction, exercise: Exercise
+) -> tuple[CheckResult, ...]:
     """Run only the named checks and assume the others pass. A check with a failed prerequisite is skipped."""
     selected = tuple(replace(check, needs=()) for check in exercise.checks if check.name in names)
     found = {result.name: result for result in run(replace(exercise, checks=selected))}
@@ -155,40 +162,40 @@ class GradingPool:
     """Grades answers in parallel on a few reused processes. Only for the kit's own, trusted answers."""
 
     def __init__(self, exercise: Exercise, hosts: list[Host]) -> None:
-        self._exercise = patient(replace(exercise, misconceptions=()), PATIENCE)
-        self._with_more_time = patient(self._exercise, MORE_PATIENCE, each_call=MORE_PATIENCE)
-        self._path = shown_path(exercise)
+        self._exercise = scale_time_limits(replace(exercise, misconceptions=()), TIME_LIMIT_FACTOR)
+        self._with_more_time = scale_time_limits(self._exercise, RERUN_TIME_FACTOR, each_call=RERUN_TIME_FACTOR)
+        self._path = get_displayed_path(exercise)
         self._hosts: SimpleQueue[Host] = SimpleQueue()
         for free_host in hosts:
             self._hosts.put(free_host)
         self._threads = ThreadPoolExecutor(len(hosts))
 
-    def grade(self, texts: Iterable[Text]) -> Iterator[tuple[CheckResult, ...]]:
+    def grade(self, texts: Iterable[AnswerSource]) -> Iterator[tuple[CheckResult, ...]]:
         """Grade the answers in parallel, and yield each answer's check results in input order."""
 
-        def grade_on(text: Text, answer_host: Host) -> tuple[CheckResult, ...]:
+        def grade_on_host(text: AnswerSource, answer_host: Host) -> tuple[CheckResult, ...]:
             def run(exercise: Exercise) -> tuple[CheckResult, ...]:
                 source = text.source.encode()
                 return runner.run(exercise, source, self._path, copies=False, at=answer_host, seed=SEED).checks
 
-            return self._run_with_retries(partial(_run_only, text.only, run) if text.only else run)
+            return self._run_with_retries(partial(_run_selected_checks, text.only, run) if text.only else run)
 
-        return self._on_free_hosts(grade_on, texts)
+        return self._map_on_free_hosts(grade_on_host, texts)
 
-    def refuted(self, texts: Iterable[str]) -> Iterator[bool | None]:
+    def detect_failing_answers(self, texts: Iterable[str]) -> Iterator[bool | None]:
         """Yield, for each answer, whether any check fails or is stopped, or None if that is inconclusive."""
 
-        def refute_on(text: str, answer_host: Host) -> bool | None:
+        def fails_on_host(text: str, answer_host: Host) -> bool | None:
             checks = self._run_with_retries(
-                lambda exercise: runner.up_to_a_failure(exercise, text, self._path, answer_host)
+                lambda exercise: runner.run_until_failure(exercise, text, self._path, answer_host)
             )
-            if _has_verdict(checks, runner.REFUTING):
+            if _has_verdict(checks, runner.FAILING_VERDICTS):
                 return True
             return None if _has_verdict(checks, UNSETTLED) else False
 
-        return self._on_free_hosts(refute_on, texts)
+        return self._map_on_free_hosts(fails_on_host, texts)
 
-    def _run_with_retries(self, run: Run) -> tuple[CheckResult, ...]:
+    def _run_with_retries(self, run: GradeFunction) -> tuple[CheckResult, ...]:
         """Run the checks, and rerun them with higher time limits if any was stopped or inconclusive."""
         checks = run(self._exercise)
         if _has_verdict(checks, UNSETTLED | {Verdict.STOPPED}):
@@ -197,19 +204,21 @@ class GradingPool:
             checks = run(self._with_more_time)
         return checks
 
-    def _on_free_hosts(self, work: Callable[[Input, Host], Output], texts: Iterable[Input]) -> Iterator[Output]:
+    def _map_on_free_hosts(
+        self, work: Callable[[Input, Host], Output], texts: Iterable[Input]
+    ) -> Iterator[Output]:
         """Call `work` on each text in parallel, each time with a `Host` that no other thread is using."""
 
-        def on_a_host(text: Input) -> Output:
+        def run_on_free_host(text: Input) -> Output:
             answer_host = self._hosts.get()
             try:
                 return work(text, answer_host)
             finally:
-                if answer_host.process is not None and answer_host.process.used_seconds > SECONDS_OF_A_PROCESS:
+                if answer_host.process is not None and answer_host.process.used_seconds > MAX_PROCESS_SECONDS:
                     answer_host.end()
                 self._hosts.put(answer_host)
 
-        return self._threads.map(on_a_host, texts)
+        return self._threads.map(run_on_free_host, texts)
 
     def close(self) -> None:
         """Wait for the grading in progress to finish, and shut the threads down."""
@@ -220,15 +229,15 @@ class GradingPool:
 def grading_pool(exercise: Exercise, hosts: int | None = None) -> Iterator[GradingPool]:
     """Yield a `GradingPool` with `hosts` processes, and clean them up afterwards.
 
-    The default is the number of processors, at most `MOST_HOSTS`, plus one, because processes sometimes wait.
+    The default is the number of processors, at most `MAX_HOSTS`, plus one, because processes sometimes wait.
     """
-    number = hosts or min(usable_processors(), MOST_HOSTS) + 1
+    number = hosts or min(count_usable_processors(), MAX_HOSTS) + 1
     with ExitStack() as stack:
-        pool = GradingPool(exercise, [stack.enter_context(host()) for _ in range(number)])
+        pool = GradingPool(exercise, [stack.enter_context(open_host()) for _ in range(number)])
         stack.callback(pool.close)
         yield pool
 
 
-def shown_path(exercise: Exercise) -> Path:
+def get_displayed_path(exercise: Exercise) -> Path:
     """Return answers/<exercise id>.py, the path that reports show for an answer to this exercise."""
     return Path("answers") / f"{exercise.id}.py"

@@ -3,7 +3,7 @@
 The misconceptions in mutants.toml are the mistakes that an author thought of. These mutants cover the rest: a
 change that no check notices points to a missing check.
 
-To add a kind of change, add a case to `_changes`. The description of a change is also its key among the
+To add a kind of change, add a case to `_list_mutations`. The description of a change is also its key among the
 `[[equivalent]]` entries of mutants.toml, so its wording has to stay.
 """
 
@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from exercises.grader.judging.syntax import parse
 
 # The comparison that differs from each only at the boundary.
-NEIGHBOURS: dict[type[ast.cmpop], type[ast.cmpop]] = {
+OFF_BY_ONE_COMPARISONS: dict[type[ast.cmpop], type[ast.cmpop]] = {
     ast.Lt: ast.LtE,
     ast.LtE: ast.Lt,
     ast.Gt: ast.GtE,
@@ -25,61 +25,61 @@ NEIGHBOURS: dict[type[ast.cmpop], type[ast.cmpop]] = {
 Change = Callable[[], None]  # makes one change to a syntax tree, in place
 Parents = dict[ast.AST, ast.AST]
 Rules = Callable[[ast.AST, Parents], Iterator[Change]]  # yields the possible changes to one node
-INSERTING = {"heappush", "insort", "insort_left", "insort_right"}
+ORDERED_INSERT_FUNCTIONS = {"heappush", "insort", "insort_left", "insort_right"}
 
 
 @dataclass(frozen=True, slots=True)
-class Mechanical:
+class MechanicalMutant:
     """One generated mutant. `text` is its source, and `change` reads "function: old line -> new line"."""
 
     change: str
     text: str
 
 
-def mechanical_mutants(source: str) -> list[Mechanical]:
+def build_mechanical_mutants(source: str) -> list[MechanicalMutant]:
     r"""Return one mutant of the source for each possible small change, in source order.
 
-    >>> [mutant.change for mutant in mechanical_mutants("def late(now, end):\n    return now >= end")]
+    >>> [mutant.change for mutant in build_mechanical_mutants("def late(now, end):\n    return now >= end")]
     ['late: return now >= end -> return now > end', 'late: return now >= end -> return end >= now']
     """
-    return _mutants(source, _changes)
+    return _build_mutants(source, _list_mutations)
 
 
-def order_slips(source: str) -> list[Mechanical]:
+def build_ordering_mutants(source: str) -> list[MechanicalMutant]:
     r"""Return mutants that break the ordering of a heap or a sorted list, in source order.
 
-    A missing `heapify` is a dropped call, which `mechanical_mutants` makes.
+    A missing `heapify` is a dropped call, which `build_mechanical_mutants` makes.
 
-    >>> [slip.change for slip in order_slips("heappush(ready, job)\nbest = heappop(ready)")]
+    >>> [slip.change for slip in build_ordering_mutants("heappush(ready, job)\nbest = heappop(ready)")]
     ['module: heappush(ready, job) -> ready.append(job)',
      'module: best = heappop(ready) -> best = ready.pop(0)']
     """
-    return _mutants(source, _slips)
+    return _build_mutants(source, _list_ordering_mutations)
 
 
-def _mutants(source: str, rules: Rules) -> list[Mechanical]:
+def _build_mutants(source: str, rules: Rules) -> list[MechanicalMutant]:
     """Return one mutant for each change that the rules allow at any node of the source."""
     tree = parse(source)
-    parents = _parents(tree)
-    by_line: dict[int, list[Mechanical]] = {}
+    parents = _build_parent_map(tree)
+    by_line: dict[int, list[MechanicalMutant]] = {}
     for node_index, node in enumerate(ast.walk(tree)):
         for change_index, _ in enumerate(rules(node, parents)):
-            line = _enclosing_statement(node, parents).lineno
-            by_line.setdefault(line, []).append(_mutant(source, rules, node_index, change_index))
+            line = _find_enclosing_statement(node, parents).lineno
+            by_line.setdefault(line, []).append(_build_mutant(source, rules, node_index, change_index))
 
-    mutants: list[Mechanical] = []
+    mutants: list[MechanicalMutant] = []
     for line in sorted(by_line):
         mutants += by_line[line]
     return mutants
 
 
-def _mutant(source: str, rules: Rules, node_index: int, change_index: int) -> Mechanical:
+def _build_mutant(source: str, rules: Rules, node_index: int, change_index: int) -> MechanicalMutant:
     """Return the mutant that results from applying one change to one node of a fresh syntax tree."""
     tree = parse(source)
-    parents = _parents(tree)
-    node = _node_at(tree, node_index)
-    statement = _enclosing_statement(node, parents)
-    before = _first_line(statement)
+    parents = _build_parent_map(tree)
+    node = _get_node_by_index(tree, node_index)
+    statement = _find_enclosing_statement(node, parents)
+    before = _format_first_line(statement)
     breaks_before = _count_breaks(statement)
 
     make_change = list(rules(node, parents))[change_index]
@@ -88,17 +88,19 @@ def _mutant(source: str, rules: Rules, node_index: int, change_index: int) -> Me
     # Adding a `break` to the statement, or removing the statement, leaves its first line as it was.
     if _count_breaks(statement) > breaks_before:
         after = "break"
-    elif _first_line(statement) == before:
+    elif _format_first_line(statement) == before:
         after = "dropped"
     else:
-        after = _first_line(statement)
-    return Mechanical(f"{_scope_name(node, parents)}: {before} -> {after}", ast.unparse(tree) + "\n")
+        after = _format_first_line(statement)
+    return MechanicalMutant(
+        f"{_format_scope_name(node, parents)}: {before} -> {after}", ast.unparse(tree) + "\n"
+    )
 
 
-def split_blocks(source: str) -> list[Mechanical]:
+def build_split_lock_mutants(source: str) -> list[MechanicalMutant]:
     r"""Return mutants that split a `with` block in two, so that its lock is released between two statements.
 
-    >>> [mutant.text for mutant in split_blocks("with lock:\n    a()\n    b()")]
+    >>> [mutant.text for mutant in build_split_lock_mutants("with lock:\n    a()\n    b()")]
     ['with lock:\n    a()\nwith lock:\n    b()\n']
     """
     tree = parse(source)
@@ -108,18 +110,18 @@ def split_blocks(source: str) -> list[Mechanical]:
             continue
         for number in range(1, len(node.body)):
             changed = copy.deepcopy(tree)
-            block = _node_at(changed, index)
+            block = _get_node_by_index(changed, index)
             assert isinstance(block, ast.With)  # noqa: S101  it is the copy of one
-            parents = _parents(changed)
-            where = f"{_scope_name(block, parents)}: {_first_line(block.body[number])}"
+            parents = _build_parent_map(changed)
+            where = f"{_format_scope_name(block, parents)}: {_format_first_line(block.body[number])}"
             second = ast.With(copy.deepcopy(block.items), block.body[number:], lineno=block.lineno)
             del block.body[number:]
-            _replace(block, parents, [block, second])
-            found.append(Mechanical(f"{where} -> in a block of its own", ast.unparse(changed) + "\n"))
+            _replace_statement(block, parents, [block, second])
+            found.append(MechanicalMutant(f"{where} -> in a block of its own", ast.unparse(changed) + "\n"))
     return found
 
 
-def _changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
+def _list_mutations(node: ast.AST, parents: Parents) -> Iterator[Change]:
     """Yield a function for each possible mutation of this node. Calling one changes the tree in place."""
     match node:
         case (
@@ -127,54 +129,56 @@ def _changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
             | ast.Assign(targets=[ast.Attribute()])
             | ast.AugAssign(target=ast.Attribute())
         ):
-            yield lambda: _replace(node, parents, [ast.Pass()])  # drop a call, or the update of an attribute
+            yield lambda: _replace_statement(
+                node, parents, [ast.Pass()]
+            )  # drop a call, or the update of an attribute
         case ast.With():
-            yield lambda: _replace(node, parents, node.body)  # usually, this removes a lock
-        case ast.Compare(ops=[op]) if type(op) in NEIGHBOURS:
-            yield lambda: setattr(node, "ops", [NEIGHBOURS[type(op)]()])  # off by one
-            yield lambda: _swap(node)
+            yield lambda: _replace_statement(node, parents, node.body)  # usually, this removes a lock
+        case ast.Compare(ops=[op]) if type(op) in OFF_BY_ONE_COMPARISONS:
+            yield lambda: setattr(node, "ops", [OFF_BY_ONE_COMPARISONS[type(op)]()])  # off by one
+            yield lambda: _swap_operands(node)
         case ast.For() | ast.While():
             yield lambda: node.body.append(ast.Break())  # only the first round
         case ast.Constant(value=int(number)) if not isinstance(number, bool):
             yield lambda: setattr(node, "value", number + 1)
         case _:
-            yield from _condition_changes(node, parents)
+            yield from _list_condition_mutations(node, parents)
 
 
-def _condition_changes(node: ast.AST, parents: Parents) -> Iterator[Change]:
+def _list_condition_mutations(node: ast.AST, parents: Parents) -> Iterator[Change]:
     """Yield the mutations that negate one of a node's conditions, or add `break` to an `if` in a loop."""
     match node:
         case ast.BoolOp():
-            yield from (_negation(node.values, index) for index in range(len(node.values)))
+            yield from (_build_negating_change(node.values, index) for index in range(len(node.values)))
         case ast.comprehension():
-            yield from (_negation(node.ifs, index) for index in range(len(node.ifs)))
+            yield from (_build_negating_change(node.ifs, index) for index in range(len(node.ifs)))
         case ast.IfExp():
-            yield lambda: setattr(node, "test", _not(node.test))
+            yield lambda: setattr(node, "test", _negate(node.test))
         case ast.If():
-            yield lambda: setattr(node, "test", _not(node.test))
-            if any(isinstance(outer, ast.For | ast.While) for outer in _enclosing_nodes(node, parents)):
+            yield lambda: setattr(node, "test", _negate(node.test))
+            if any(isinstance(outer, ast.For | ast.While) for outer in _list_enclosing_nodes(node, parents)):
                 yield lambda: node.body.append(ast.Break())
 
 
-def _slips(node: ast.AST, _: Parents) -> Iterator[Change]:
+def _list_ordering_mutations(node: ast.AST, _: Parents) -> Iterator[Change]:
     """Yield a function for each mutation of this node that breaks the ordering of a heap or a sorted list."""
     match node:
         case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name), args=[items, item]) if (
-            name in INSERTING
+            name in ORDERED_INSERT_FUNCTIONS
         ):
-            yield lambda: _call_method(node, items, "append", item)
+            yield lambda: _rewrite_as_method_call(node, items, "append", item)
         case ast.Call(func=ast.Name(id="heappop") | ast.Attribute(attr="heappop"), args=[items]):
-            yield lambda: _call_method(node, items, "pop", ast.Constant(0))
+            yield lambda: _rewrite_as_method_call(node, items, "pop", ast.Constant(0))
 
 
-def _call_method(call: ast.Call, owner: ast.expr, method: str, argument: ast.expr) -> None:
+def _rewrite_as_method_call(call: ast.Call, owner: ast.expr, method: str, argument: ast.expr) -> None:
     """Turn a call into `owner.method(argument)`."""
     call.func = ast.Attribute(owner, method)
     call.args = [argument]
     call.keywords = []
 
 
-def _replace(statement: ast.stmt, parents: Parents, replacement: list[ast.stmt]) -> None:
+def _replace_statement(statement: ast.stmt, parents: Parents, replacement: list[ast.stmt]) -> None:
     """Replace a statement in its parent's block with a list of other statements."""
     for _, block in ast.iter_fields(parents[statement]):
         if isinstance(block, list) and statement in block:
@@ -182,29 +186,29 @@ def _replace(statement: ast.stmt, parents: Parents, replacement: list[ast.stmt])
             block[index : index + 1] = replacement
 
 
-def _swap(node: ast.Compare) -> None:
+def _swap_operands(node: ast.Compare) -> None:
     node.left, node.comparators = node.comparators[0], [node.left]
 
 
-def _negation(conditions: list[ast.expr], index: int) -> Change:
+def _build_negating_change(conditions: list[ast.expr], index: int) -> Change:
     def negate() -> None:
-        conditions[index] = _not(conditions[index])
+        conditions[index] = _negate(conditions[index])
 
     return negate
 
 
-def _not(condition: ast.expr) -> ast.expr:
+def _negate(condition: ast.expr) -> ast.expr:
     return ast.UnaryOp(ast.Not(), condition)
 
 
-def _parents(tree: ast.AST) -> Parents:
+def _build_parent_map(tree: ast.AST) -> Parents:
     parents: Parents = {}
     for node in ast.walk(tree):
         parents.update(dict.fromkeys(ast.iter_child_nodes(node), node))
     return parents
 
 
-def _enclosing_nodes(node: ast.AST, parents: Parents) -> Iterator[ast.AST]:
+def _list_enclosing_nodes(node: ast.AST, parents: Parents) -> Iterator[ast.AST]:
     """Yield the nodes that enclose this node, innermost first, up to but excluding its function."""
     outer = parents[node]
     while not isinstance(outer, ast.FunctionDef | ast.Module):
@@ -212,18 +216,18 @@ def _enclosing_nodes(node: ast.AST, parents: Parents) -> Iterator[ast.AST]:
         outer = parents[outer]
 
 
-def _node_at(tree: ast.AST, index: int) -> ast.AST:
+def _get_node_by_index(tree: ast.AST, index: int) -> ast.AST:
     """Return the node at this index of `ast.walk`. Equal trees have the same node there."""
     return list(ast.walk(tree))[index]
 
 
-def _enclosing_statement(node: ast.AST, parents: Parents) -> ast.stmt:
+def _find_enclosing_statement(node: ast.AST, parents: Parents) -> ast.stmt:
     while not isinstance(node, ast.stmt):
         node = parents[node]
     return node
 
 
-def _scope_name(node: ast.AST, parents: Parents) -> str:
+def _format_scope_name(node: ast.AST, parents: Parents) -> str:
     """Return the dotted name of the scope around a node, such as "Queue.poll", or else "module"."""
     names = []
     while node in parents:
@@ -233,7 +237,7 @@ def _scope_name(node: ast.AST, parents: Parents) -> str:
     return ".".join(reversed(names)) or "module"
 
 
-def _first_line(statement: ast.AST) -> str:
+def _format_first_line(statement: ast.AST) -> str:
     return ast.unparse(statement).partition("\n")[0]
 
 

@@ -21,10 +21,18 @@ from exercises.grader.judging.misconceptions import FILE
 from exercises.grader.judging.queues_under_test import subjects
 from exercises.grader.judging.records import Verdict
 from exercises.grader.verify import verify_flaws
-from exercises.grader.verify.grading_pool import graded, refuted
-from exercises.grader.verify.mechanical import Mechanical, mechanical_mutants, order_slips
-from exercises.grader.verify.verify_files import file_problems, hint_problems, text_problems
-from exercises.grader.verify.verify_mistakes import found_verdicts, mistake_problems, verdicts_problems
+from exercises.grader.verify.grading_pool import detect_failing_answers, grade_answers
+from exercises.grader.verify.mechanical import (
+    MechanicalMutant,
+    build_mechanical_mutants,
+    build_ordering_mutants,
+)
+from exercises.grader.verify.verify_files import list_file_problems, list_hint_problems, list_text_mismatches
+from exercises.grader.verify.verify_mistakes import (
+    generate_verdicts_text,
+    list_mistake_problems,
+    list_verdicts_problems,
+)
 
 STARTER_VERDICTS = {
     Verdict.NOT_ATTEMPTED,
@@ -46,53 +54,53 @@ def verify(
             with that file. Nothing is written if there is any other problem.
         quick: Whether most wrong answers skip the checks that they're known to pass. Ignored when writing.
     """
-    if exercise.server and (problem := postgres_server.missing()):
+    if exercise.server and (problem := postgres_server.describe_server_problem()):
         return [f"{exercise.id}: {problem}"]
     found: list[str] = []
     parts = QUICK_PARTS if quick and not write else PARTS
     for name, part in parts.items():
-        if write and part is verdicts_problems:
+        if write and part is list_verdicts_problems:
             continue
         tell(name)
         found += [f"{exercise.id}, {name}: {problem}" for problem in part(exercise)]
     if write and found:
         found.append(f"{exercise.id}: {FILE} wasn't written, because the other problems must be fixed first")
     elif write:
-        (exercise.folder / FILE).write_text(found_verdicts(exercise), encoding="utf-8")
+        (exercise.folder / FILE).write_text(generate_verdicts_text(exercise), encoding="utf-8")
     return found
 
 
-def skipped(exercise: Exercise) -> str:
+def describe_skip_reason(exercise: Exercise) -> str:
     """Return why an exercise can't be verified on this machine.
 
     Return "" if it can, or if `CI` is set.
     """
-    return "" if os.environ.get("CI") or not exercise.server else postgres_server.missing()
+    return "" if os.environ.get("CI") or not exercise.server else postgres_server.describe_server_problem()
 
 
-def _starter_problems(exercise: Exercise) -> Iterator[str]:
-    (result,) = graded(exercise, [exercise.text("starter.py")])
+def _list_starter_problems(exercise: Exercise) -> Iterator[str]:
+    (result,) = grade_answers(exercise, [exercise.text("starter.py")])
     wrong = [check.name for check in result.checks if check.verdict not in STARTER_VERDICTS]
     yield from (f"{name} is neither 'not attempted' nor 'skipped'" for name in wrong)
 
 
-def _right_answer_problems(exercise: Exercise) -> Iterator[str]:
-    paths = [exercise.folder / "solution.py", *exercise.alternatives()]
-    results = graded(exercise, [path.read_text(encoding="utf-8") for path in paths])
+def _list_right_answer_problems(exercise: Exercise) -> Iterator[str]:
+    paths = [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]
+    results = grade_answers(exercise, [path.read_text(encoding="utf-8") for path in paths])
     for path, result in zip(paths, results, strict=True):
         for check in result.checks:
             if check.verdict is not Verdict.PASS:
                 yield f"{path.name}: {check.name}: {check.verdict.value}: {check.reason or check.got}"
 
 
-def _equivalent_problems(exercise: Exercise) -> Iterator[str]:
+def _list_unmatched_equivalents(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each entry in the list of equivalent mutants that matches no generated mutant."""
     if not exercise.equivalents:
         return
     if exercise.kind == "tests":  # there the queue is changed, and the solution has to notice
-        mutants = mechanical_mutants(subjects(exercise.folder).text)
+        mutants = build_mechanical_mutants(subjects(exercise.folder).text)
     else:
-        mutants = _mutants_of(exercise)
+        mutants = _build_exercise_mutants(exercise)
     names = {mutant.change for mutant in mutants}
     yield from (
         f"equivalent {name!r} doesn't match any generated mutant"
@@ -101,29 +109,29 @@ def _equivalent_problems(exercise: Exercise) -> Iterator[str]:
     )
 
 
-def _mutants_of(exercise: Exercise) -> list[Mechanical]:
+def _build_exercise_mutants(exercise: Exercise) -> list[MechanicalMutant]:
     """Return the mutants of the solution, and those of each alternative with a heap or a sorted list."""
-    mutants = mechanical_mutants(exercise.text("solution.py"))
+    mutants = build_mechanical_mutants(exercise.text("solution.py"))
     if exercise.ends_as:  # the alternatives are tried there
         return mutants
-    for path in exercise.alternatives():
+    for path in exercise.list_alternative_solutions():
         source = path.read_text(encoding="utf-8")
-        if slips := order_slips(source):
-            for mutant in [*mechanical_mutants(source), *slips]:
-                mutants.append(Mechanical(f"{path.name}: {mutant.change}", mutant.text))
+        if slips := build_ordering_mutants(source):
+            for mutant in [*build_mechanical_mutants(source), *slips]:
+                mutants.append(MechanicalMutant(f"{path.name}: {mutant.change}", mutant.text))
     return mutants
 
 
-def unnoticed(exercise: Exercise) -> Iterator[str]:
+def list_mutant_problems(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each mechanical mutant that no check fails, unless it's listed as equivalent.
 
     A listed mutant is reported if a check does fail it. `make check-long` runs this, and `verify` doesn't.
     """
     if exercise.kind == "tests":
-        yield from verify_flaws.unnoticed(exercise)
+        yield from verify_flaws.list_mutant_problems(exercise)
         return
-    mutants = _mutants_of(exercise)
-    killed = refuted(exercise, [mutant.text for mutant in mutants])
+    mutants = _build_exercise_mutants(exercise)
+    killed = detect_failing_answers(exercise, [mutant.text for mutant in mutants])
     for mutant, is_killed in zip(mutants, killed, strict=True):
         is_listed = mutant.change in exercise.equivalents
         if is_killed and is_listed:
@@ -136,17 +144,17 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
 
 
 PARTS: dict[str, Callable[[Exercise], Iterator[str]]] = {
-    "files": file_problems,
-    "texts": text_problems,
-    "starter": _starter_problems,
-    "right answers": _right_answer_problems,
-    "misconceptions": mistake_problems,
-    "flaws": verify_flaws.flaws,
-    "equivalents": _equivalent_problems,
-    "hints": hint_problems,
-    "written verdicts": verdicts_problems,
+    "files": list_file_problems,
+    "texts": list_text_mismatches,
+    "starter": _list_starter_problems,
+    "right answers": _list_right_answer_problems,
+    "misconceptions": list_mistake_problems,
+    "flaws": verify_flaws.list_flaw_problems,
+    "equivalents": _list_unmatched_equivalents,
+    "hints": list_hint_problems,
+    "written verdicts": list_verdicts_problems,
 }
 QUICK_PARTS = PARTS | {
-    "misconceptions": partial(mistake_problems, quick=True),
-    "written verdicts": partial(verdicts_problems, quick=True),
+    "misconceptions": partial(list_mistake_problems, quick=True),
+    "written verdicts": partial(list_verdicts_problems, quick=True),
 }

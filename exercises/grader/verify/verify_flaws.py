@@ -4,7 +4,7 @@ Its flaws must be valid, and its solution must catch them.
 
 A flaw is a deliberate bug in the queue under test. A hidden flaw can have variants, which share one
 point. `Subjects` holds the correct and the flawed queues, and `Trials` runs tests on them. verify.py calls
-`flaws` and `unnoticed`.
+`flaws` and `list_mutant_problems`.
 
     family          a group of hidden flaws, such as "leases". A report names the family, and never the flaw.
     worked example  a test that is given to the learner, and that even the flawed queues must pass
@@ -30,18 +30,18 @@ from exercises.grader.judging.queues_under_test import (
     RIGHT,
     Flaw,
     Subjects,
-    maker,
+    load_queue_factory,
     subjects,
 )
 from exercises.grader.judging.records import Verdict
 from exercises.grader.verify.cache import GradingCache
-from exercises.grader.verify.grading_pool import shown_path
-from exercises.grader.verify.mechanical import Mechanical, mechanical_mutants
+from exercises.grader.verify.grading_pool import get_displayed_path
+from exercises.grader.verify.mechanical import MechanicalMutant, build_mechanical_mutants
 
 FILES = {RIGHT, OTHERS, FLAWS}
-FEWEST_HIDDEN = 12
-FEWEST_OTHER_QUEUES = 2
-PATIENCE_SECONDS = 60.0
+MIN_HIDDEN_FLAWS = 12
+MIN_OTHER_QUEUES = 2
+TIME_LIMIT_SECONDS = 60.0
 
 
 class _Findings(NamedTuple):
@@ -51,7 +51,7 @@ class _Findings(NamedTuple):
     problems: list[str]  # why the tests couldn't be run
 
 
-def flaws(exercise: Exercise) -> Iterator[str]:
+def list_flaw_problems(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each problem with the flaws (deliberate queue bugs) of a test-writing exercise.
 
     Each flaw must apply cleanly, pass the worked example and be caught by the solution. A hidden flaw's name
@@ -61,32 +61,34 @@ def flaws(exercise: Exercise) -> Iterator[str]:
         return
     queues = subjects(exercise.folder)
     hidden = queues.hidden()  # a tuple for each hidden flaw, with its variants
-    if len(hidden) < FEWEST_HIDDEN:
-        yield f"there are {len(hidden)} hidden flaws, but there must be at least {FEWEST_HIDDEN}"
-    if len(queues.rights) <= FEWEST_OTHER_QUEUES:  # `rights` has all correct queues, the main one too
-        yield f"there are fewer than {FEWEST_OTHER_QUEUES} correct queues with a different design"
-    yield from _text_problems(exercise, queues)
-    broken = dict(_edit_problems(queues))
+    if len(hidden) < MIN_HIDDEN_FLAWS:
+        yield f"there are {len(hidden)} hidden flaws, but there must be at least {MIN_HIDDEN_FLAWS}"
+    if len(queues.rights) <= MIN_OTHER_QUEUES:  # `rights` has all correct queues, the main one too
+        yield f"there are fewer than {MIN_OTHER_QUEUES} correct queues with a different design"
+    yield from _list_text_mismatches(exercise, queues)
+    broken = dict(_list_invalid_flaw_edits(queues))
     yield from broken.values()
     usable = [flaw for flaw in queues.flaws if flaw.id not in broken]
 
-    def experiment(trials: Trials) -> list[str]:
+    def list_flaws_failing_example(trials: Trials) -> list[str]:
         ends = {flaw.id: trials.end(exercise.worked_example, queues.flawed(flaw)) for flaw in usable}
         return [name for name, end in ends.items() if end is not End.PASSED]
 
-    failing, problems = _run_with_tests(exercise, "worked example", exercise.text("solution.py"), experiment)
+    failing, problems = _run_experiment_on_tests(
+        exercise, "worked example", exercise.text("solution.py"), list_flaws_failing_example
+    )
     yield from problems
     yield from (f"{name} does not even pass the worked example" for name in failing)
-    yield from _catching_problems(exercise, queues, usable)
+    yield from _list_detection_problems(exercise, queues, usable)
 
 
-def _catching_problems(exercise: Exercise, queues: Subjects, usable: list[Flaw]) -> Iterator[str]:
+def _list_detection_problems(exercise: Exercise, queues: Subjects, usable: list[Flaw]) -> Iterator[str]:
     """Yield a message for each deliberate bug that a correct answer's tests miss.
 
     Also report a bug if tests with a known mistake catch only some of its variants.
     """
-    for path in [exercise.folder / "solution.py", *exercise.alternatives()]:
-        caught, problems = _caught(exercise, path.read_text(encoding="utf-8"), usable)
+    for path in [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]:
+        caught, problems = _list_caught_flaws(exercise, path.read_text(encoding="utf-8"), usable)
         yield from problems
         yield from (f"{path.name} does not catch {flaw.id}" for flaw in usable if flaw.id not in caught)
 
@@ -99,7 +101,7 @@ def _catching_problems(exercise: Exercise, queues: Subjects, usable: list[Flaw])
     solution = exercise.text("solution.py")
     for misconception in exercise.misconceptions:
         for form in misconception.forms:
-            caught, problems = _caught(exercise, form.applied_to(solution), with_variants)
+            caught, problems = _list_caught_flaws(exercise, form.applied_to(solution), with_variants)
             yield from problems
             for flaw in with_variants:
                 first = flaw.variant_of or flaw.id
@@ -107,26 +109,28 @@ def _catching_problems(exercise: Exercise, queues: Subjects, usable: list[Flaw])
                     yield f"{misconception.id} shows at only one of {first} and {flaw.id}"
 
 
-def _caught(exercise: Exercise, tests: str, flaws: Sequence[Flaw]) -> _Findings:
+def _list_caught_flaws(exercise: Exercise, tests: str, flaws: Sequence[Flaw]) -> _Findings:
     """Return the ids of the flaws that these tests catch, and any problems in running the tests."""
     cache_key = f"caught of {' '.join(flaw.id for flaw in flaws)}"
-    return _run_with_tests(
+    return _run_experiment_on_tests(
         exercise, cache_key, tests, lambda trials: [flaw.id for flaw in flaws if trials.catches(flaw)]
     )
 
 
-def unnoticed(exercise: Exercise) -> Iterator[str]:
+def list_mutant_problems(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each mutant of the correct queue that the solution's tests miss.
 
     Mutants that are listed as equivalent are exempt, and are reported if a test does fail on them.
     """
-    mutants = mechanical_mutants(subjects(exercise.folder).text)
+    mutants = build_mechanical_mutants(subjects(exercise.folder).text)
 
-    def experiment(trials: Trials) -> list[str]:
-        return [mutant.change for mutant in mutants if _is_noticed(trials, mutant)]
+    def list_caught_mutants(trials: Trials) -> list[str]:
+        return [mutant.change for mutant in mutants if _is_mutant_caught(trials, mutant)]
 
     cache_key = "\n".join(["noticed of", *(mutant.change for mutant in mutants)])
-    noticed, problems = _run_with_tests(exercise, cache_key, exercise.text("solution.py"), experiment)
+    noticed, problems = _run_experiment_on_tests(
+        exercise, cache_key, exercise.text("solution.py"), list_caught_mutants
+    )
     yield from problems
     if problems:
         return
@@ -138,17 +142,17 @@ def unnoticed(exercise: Exercise) -> Iterator[str]:
             yield f"no test of the solution fails on {change!r}: add one, or list it as equivalent"
 
 
-def _is_noticed(trials: Trials, mutant: Mechanical) -> bool:
+def _is_mutant_caught(trials: Trials, mutant: MechanicalMutant) -> bool:
     """Return whether any of the tests fails on a mutant of the correct queue."""
     try:
-        make_queue = maker(mutant.text, "mechanical")
+        make_queue = load_queue_factory(mutant.text, "mechanical")
         make_queue()
     except Exception:  # the queue can't even be created
         return True
     return next(trials.catching(make_queue), None) is not None
 
 
-def _text_problems(exercise: Exercise, queues: Subjects) -> Iterator[str]:
+def _list_text_mismatches(exercise: Exercise, queues: Subjects) -> Iterator[str]:
     """Yield a message for each mismatch between the deliberate bugs, their groups and task.md."""
     task = exercise.text("task.md")
     methods = set(chain.from_iterable(queues.methods.values()))  # all that a learner's test can call
@@ -164,7 +168,7 @@ def _text_problems(exercise: Exercise, queues: Subjects) -> Iterator[str]:
             yield f"{flaw.id} is hidden, but its name is shown"
 
 
-def _edit_problems(queues: Subjects) -> Iterator[tuple[str, str]]:
+def _list_invalid_flaw_edits(queues: Subjects) -> Iterator[tuple[str, str]]:
     """Yield (flaw id, message) for each flaw whose edit doesn't apply, or duplicates another flaw's."""
     flaw_by_source: dict[str, Flaw] = {}
     for flaw in queues.flaws:
@@ -178,7 +182,7 @@ def _edit_problems(queues: Subjects) -> Iterator[tuple[str, str]]:
         flaw_by_source[source] = flaw
 
 
-def _run_with_tests(
+def _run_experiment_on_tests(
     exercise: Exercise, cache_key: str, tests: str, experiment: Callable[[Trials], list[str]]
 ) -> _Findings:
     """Load the `tests` and call `experiment` on them. Return its result, and any problems in running them.
@@ -198,9 +202,9 @@ def _run_with_tests(
 
     # The experiment is the only check of a copy of the exercise, so the tests load as a learner's do.
     check = Check("tests", "The tests can be run.", task=1, points=1, needs=(), about="", run=run_experiment)
-    patient = replace(exercise.limits, total_seconds=PATIENCE_SECONDS)
+    patient = replace(exercise.limits, total_seconds=TIME_LIMIT_SECONDS)
     alone = replace(exercise, checks=(check,), misconceptions=(), limits=patient)
-    result = runner.run(alone, tests.encode(), shown_path(exercise), copies=False)
+    result = runner.run(alone, tests.encode(), get_displayed_path(exercise), copies=False)
     problems = [outcome.reason for outcome in result.checks if outcome.verdict is not Verdict.PASS]
     if not problems:
         cache.put(cache_key, tests, found)

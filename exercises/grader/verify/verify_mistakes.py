@@ -1,7 +1,7 @@
 """Verifies that each known mistake of an exercise fails its check, and is diagnosed and recorded correctly.
 
 Each variant (`Form`) of each mistake is built into the solution, and graded like a learner's answer. Both
-`mistake_problems` and `verdicts_problems` do that; the second gets its results from `cache.py`.
+`list_mistake_problems` and `list_verdicts_problems` do that; the second gets its results from `cache.py`.
 
     killed_by   the check that a variant must fail; if it passes, the variant *survives*
     happy_path  the exercise's basic check, which a mistake's first variant must still pass
@@ -21,17 +21,17 @@ from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import FILE as VERDICTS_FILE
-from exercises.grader.judging.misconceptions import Form, Misconception, Written, parse_verdicts
+from exercises.grader.judging.misconceptions import Form, Misconception, RecordedVerdicts, parse_verdicts
 from exercises.grader.judging.records import BY_A_GAP, CheckResult, Result, Verdict
 from exercises.grader.reports import report
-from exercises.grader.verify.grading_pool import Text, graded
-from exercises.grader.verify.verdicts_file import as_text
+from exercises.grader.verify.grading_pool import AnswerSource, grade_answers
+from exercises.grader.verify.verdicts_file import format_verdicts_file
 
-MOST_DIFF_LINES = 40
-WHOLE_ONE_IN = 8  # even in a quick run, every eighth wrong answer takes all checks
+MAX_DIFF_LINES = 40
+FULL_GRADING_INTERVAL = 8  # even in a quick run, every eighth wrong answer takes all checks
 
 
-class _Graded(NamedTuple):
+class _GradedVariant(NamedTuple):
     """One variant of a known mistake, with its grading result."""
 
     mistake: Misconception
@@ -39,7 +39,7 @@ class _Graded(NamedTuple):
     result: Result
 
     @property
-    def is_first_form(self) -> bool:
+    def is_first_variant(self) -> bool:
         return self.form is self.mistake.forms[0]
 
     @property
@@ -48,14 +48,14 @@ class _Graded(NamedTuple):
         return {check.name: check.how for check in self.result.checks if check.verdict is Verdict.FAIL}
 
 
-def mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
+def list_mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """Yield a message for each known mistake that the checks don't catch or don't identify.
 
     That covers a mistake that passes its check, is misdiagnosed, or fails in the same way as another mistake.
     """
     solution = exercise.text("solution.py")
     unusable = set()  # their edits don't apply, so the rest goes on without them
-    for mistake, form in _all_forms(exercise):
+    for mistake, form in _list_mistake_variants(exercise):
         try:
             form.applied_to(solution)
         except BadExerciseError as problem:
@@ -64,11 +64,13 @@ def mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str
     usable = tuple(mistake for mistake in exercise.misconceptions if mistake.id not in unusable)
 
     variants = _grade_variants(replace(exercise, misconceptions=usable), quick=quick)
-    known = _as_observed(usable, variants)
+    known = _apply_observed_failures(usable, variants)
     mistake_by_failures: dict[frozenset[tuple[str, str]], str] = {}
     for variant in variants:
         name = variant.mistake.id
-        if variant.is_first_form and exercise.happy_path not in variant.result.named(Verdict.PASS):
+        if variant.is_first_variant and exercise.happy_path not in variant.result.list_checks_with_verdict(
+            Verdict.PASS
+        ):
             yield f"{name} does not even pass the happy path"
         if variant.form.killed_by not in variant.failures:
             yield f"{name} survives {variant.form.killed_by}"
@@ -81,21 +83,21 @@ def mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str
         mistake_by_failures[failures] = name
 
 
-def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
+def list_verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """Yield a diff if verdicts.toml differs from the checks that the known mistakes really fail.
 
     In the kit's exercises, the reports must match too. A teacher's reports can be from an earlier release.
     """
     try:
-        found = found_verdicts(exercise, quick=quick, ignore_chance=True)
+        found = generate_verdicts_text(exercise, quick=quick, ignore_chance=True)
     except BadExerciseError:
-        return  # an edit doesn't apply, which `mistake_problems` reports
+        return  # an edit doesn't apply, which `list_mistake_problems` reports
     path = exercise.folder / VERDICTS_FILE
     written = path.read_text(encoding="utf-8-sig") if path.is_file() else ""
-    if exercise.is_own:
-        found = _without_reports(found, exercise.short)
-        written = _without_reports(written, exercise.short)
-    if without_builtin_messages(found) == without_builtin_messages(written):
+    if exercise.is_teacher_made:
+        found = _strip_reports(found, exercise.short)
+        written = _strip_reports(written, exercise.short)
+    if strip_builtin_messages(found) == strip_builtin_messages(written):
         return
     changes = difflib.unified_diff(
         written.splitlines(),
@@ -105,25 +107,25 @@ def verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[st
         n=2,
         lineterm="",
     )
-    shown = list(islice(changes, MOST_DIFF_LINES))
+    shown = list(islice(changes, MAX_DIFF_LINES))
     command = f"jobkit verify {exercise.as_argument} --write"
     yield "\n".join(
         [f"{VERDICTS_FILE} differs from the actual results. To record them, run: {command}", *shown]
     )
 
 
-def wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
+def list_wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """Yield a note if the report texts in a teacher's verdicts.toml differ from the current ones.
 
     Call this only for an exercise in which `verify` has found no problem.
     """
-    if not exercise.is_own:
+    if not exercise.is_teacher_made:
         return
-    found = parse_verdicts(found_verdicts(exercise, quick=quick, ignore_chance=True))
+    found = parse_verdicts(generate_verdicts_text(exercise, quick=quick, ignore_chance=True))
     reworded = 0
     for mistake in exercise.misconceptions:
-        recorded = without_builtin_messages(mistake.forms[0].written.report)
-        if recorded != without_builtin_messages(found[mistake.id][0].report):
+        recorded = strip_builtin_messages(mistake.forms[0].written.report)
+        if recorded != strip_builtin_messages(found[mistake.id][0].report):
             reworded += 1
     if not reworded:
         return
@@ -139,46 +141,48 @@ def wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
         yield f"{finding} The same checks still catch each mistake.\nTo record the new text: {command} --write"
 
 
-def _without_reports(text: str, short: str) -> str:
+def _strip_reports(text: str, short: str) -> str:
     """Return the text of a verdicts.toml with only the failures, in alphabetical order."""
     verdicts = {}
     for mistake, variants in sorted(parse_verdicts(text).items()):
-        verdicts[mistake] = [Written(dict(sorted(variant.fails.items()))) for variant in variants]
-    return as_text(short, verdicts)
+        verdicts[mistake] = [RecordedVerdicts(dict(sorted(variant.fails.items()))) for variant in variants]
+    return format_verdicts_file(short, verdicts)
 
 
-def without_builtin_messages(text: str) -> str:
+def strip_builtin_messages(text: str) -> str:
     """Cut each line after the name of a built-in error: its message differs between Pythons and systems.
 
-    >>> without_builtin_messages("got ValueError: min() arg is an empty sequence")
+    >>> strip_builtin_messages("got ValueError: min() arg is an empty sequence")
     'got ValueError'
-    >>> without_builtin_messages("got StaleTokenError: J1:1 is stale")
+    >>> strip_builtin_messages("got StaleTokenError: J1:1 is stale")
     'got StaleTokenError: J1:1 is stale'
     """
     names = "|".join(name for name in vars(builtins) if name.endswith("Error"))
     return re.sub(rf"\b({names}): .*", r"\1", text)
 
 
-def found_verdicts(exercise: Exercise, *, quick: bool = False, ignore_chance: bool = False) -> str:
+def generate_verdicts_text(exercise: Exercise, *, quick: bool = False, ignore_chance: bool = False) -> str:
     """Grade every known mistake, and return the text that verdicts.toml should have.
 
     With `ignore_chance`, a variant keeps its recorded failures if it differs from them only by chance.
     """
     variants = _grade_variants(exercise, quick=quick)
-    known = _as_observed(exercise.misconceptions, variants)
-    verdicts: dict[str, list[Written]] = {}
+    known = _apply_observed_failures(exercise.misconceptions, variants)
+    verdicts: dict[str, list[RecordedVerdicts]] = {}
     for variant in variants:
         head = ""
-        if variant.is_first_form:
-            head = report.head(replace(variant.result, diagnosis=diagnose(variant.result.checks, known)))
+        if variant.is_first_variant:
+            head = report.format_recorded_report(
+                replace(variant.result, diagnosis=diagnose(variant.result.checks, known))
+            )
         failures: Mapping[str, str] = variant.failures
         if ignore_chance and _differs_only_by_chance(variant):
             failures = variant.form.fails
-        verdicts.setdefault(variant.mistake.id, []).append(Written(failures, head))
-    return as_text(exercise.short, verdicts)
+        verdicts.setdefault(variant.mistake.id, []).append(RecordedVerdicts(failures, head))
+    return format_verdicts_file(exercise.short, verdicts)
 
 
-def _differs_only_by_chance(variant: _Graded) -> bool:
+def _differs_only_by_chance(variant: _GradedVariant) -> bool:
     """Return whether a variant's failures differ from the recorded ones only because schedules are sampled.
 
     That is the case if it fails its `killed_by` check by a gap, as recorded, and differs only in other races.
@@ -207,27 +211,31 @@ def _depends_on_schedules(check: CheckResult) -> bool:
     return check.verdict is Verdict.SKIPPED
 
 
-def _all_forms(exercise: Exercise) -> Iterator[tuple[Misconception, Form]]:
+def _list_mistake_variants(exercise: Exercise) -> Iterator[tuple[Misconception, Form]]:
     for mistake in exercise.misconceptions:
         for form in mistake.forms:
             yield mistake, form
 
 
-def _grade_variants(exercise: Exercise, *, quick: bool) -> list[_Graded]:
+def _grade_variants(exercise: Exercise, *, quick: bool) -> list[_GradedVariant]:
     """Grade each variant of each known mistake. With `quick`, most skip the checks they are known to pass."""
     solution = exercise.text("solution.py")
-    forms = list(_all_forms(exercise))
+    forms = list(_list_mistake_variants(exercise))
     texts = []
     for number, (_, form) in enumerate(forms):
         recorded_failures = form.fails  # from verdicts.toml
-        takes_all_checks = not quick or not recorded_failures or number % WHOLE_ONE_IN == 0
+        takes_all_checks = not quick or not recorded_failures or number % FULL_GRADING_INTERVAL == 0
         only = () if takes_all_checks else (exercise.happy_path, form.killed_by, *recorded_failures)
-        texts.append(Text(form.applied_to(solution), frozenset(only)))
-    results = graded(exercise, texts)
-    return [_Graded(mistake, form, result) for (mistake, form), result in zip(forms, results, strict=True)]
+        texts.append(AnswerSource(form.applied_to(solution), frozenset(only)))
+    results = grade_answers(exercise, texts)
+    return [
+        _GradedVariant(mistake, form, result) for (mistake, form), result in zip(forms, results, strict=True)
+    ]
 
 
-def _as_observed(mistakes: Sequence[Misconception], variants: Sequence[_Graded]) -> list[Misconception]:
+def _apply_observed_failures(
+    mistakes: Sequence[Misconception], variants: Sequence[_GradedVariant]
+) -> list[Misconception]:
     """Return copies of the known mistakes with the failures that grading has just found.
 
     The failures in verdicts.toml may be out of date, or missing.
@@ -235,6 +243,8 @@ def _as_observed(mistakes: Sequence[Misconception], variants: Sequence[_Graded])
     observed = []
     for mistake in mistakes:
         own_variants = [variant for variant in variants if variant.mistake is mistake]
-        forms = tuple(replace(variant.form, written=Written(variant.failures)) for variant in own_variants)
+        forms = tuple(
+            replace(variant.form, written=RecordedVerdicts(variant.failures)) for variant in own_variants
+        )
         observed.append(replace(mistake, forms=forms))
     return observed

@@ -11,14 +11,14 @@ from dataclasses import dataclass
 from itertools import count, takewhile
 from typing import Any, Protocol
 
-from exercises.grader.judging.acts import Act, ActKind, act_of, with_act
+from exercises.grader.judging.acts import Act, ActKind, attach_act, get_act
 from exercises.grader.judging.case import Case
 from exercises.grader.wire import Handle
 from exercises.harness.driver import HeldLease, seconds
 from exercises.harness.interleaving import WAITS
 from exercises.harness.queues.queue_driver import TOKEN_AGAIN
 
-MOST_PLACES = 12  # a call's statements after this many aren't interrupted
+MAX_PLACES = 12  # a call's statements after this many aren't interrupted
 AFTER_THE_LEASE = 60_000  # an instant at which a lease of the driver's default 10 s has long expired
 
 
@@ -78,7 +78,7 @@ def each_place(case: Case, tell: Callable[[int], bool]) -> None:
     """
     for place in count(1):
         case.retell(())  # each run starts with an empty trace
-        if place > MOST_PLACES or not tell(place):
+        if place > MAX_PLACES or not tell(place):
             break
     if place == 1:
         # The call sent no SQL that we could see, so the script has tested nothing.
@@ -91,16 +91,16 @@ def expires_in_its_claim(case: Case, make: Callable[[Case], ClaimDriver]) -> Non
     `make` sets up the answer's queue on an empty database, and returns its driver.
     """
 
-    def script(place: int) -> bool:
+    def run_script(place: int) -> bool:
         queue = make(case)
         queue.submit(gives="J1")
         claims: list[Any] = []  # A's result, then B's; `meets` returns only the actions' results
 
-        def a_claims() -> None:
+        def claim_as_worker_a() -> None:
             claims.append(queue.claimed("A"))
 
         is_reached, results = queue.meets(
-            "A", place, a_claims, queue.passing(AFTER_THE_LEASE), queue.claiming("B")
+            "A", place, claim_as_worker_a, queue.passing(AFTER_THE_LEASE), queue.claiming("B")
         )
         if is_reached:
             _, claim_of_b = results
@@ -115,7 +115,7 @@ def expires_in_its_claim(case: Case, make: Callable[[Case], ClaimDriver]) -> Non
                 case.broken(expected="a new generation for each delivery", got=got, how=TOKEN_AGAIN)
         return is_reached
 
-    each_place(case, script)
+    each_place(case, run_script)
 
 
 def with_actions(
@@ -131,7 +131,7 @@ def with_actions(
         statements = []
         while (entry := next(entries)).kind != ActKind.END:
             statements.append(entry)
-        act = act_of(action.words)._replace(result=entry.result or action.tell(outcome))
+        act = get_act(action.words)._replace(result=entry.result or action.tell(outcome))
 
         if act.who:
             yield Act(act.what, act.who, kind=ActKind.BEGIN)
@@ -156,7 +156,7 @@ def with_actions(
 def time_words(instant: int) -> str:
     """Return the trace text for advancing the time to `instant`, such as "it is 60.0 s"."""
     words = f"it is {seconds(instant)} s"
-    return with_act(words, Act(words, kind=ActKind.TIME))
+    return attach_act(words, Act(words, kind=ActKind.TIME))
 
 
 def complete_words(held: HeldLease) -> str:

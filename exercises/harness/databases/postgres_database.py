@@ -28,7 +28,7 @@ from exercises.harness.statement_log import Logged
 WRITES = re.compile(r"\bupdate\s+\S*jobs\b", re.IGNORECASE)
 LOCK_MILLIS = 30  # how long a client waits for a lock
 ADMIN_LOCK_MILLIS = 3_000  # longer: a connection that was cut may keep its locks for a moment
-HOLDER = "somebody else"  # the client that `lock_row` uses
+LOCK_HOLDER = "somebody else"  # the client that `lock_row` uses
 LINGER_SECONDS = 0.02
 TABLE = """
 CREATE TABLE jobs (
@@ -44,18 +44,18 @@ CREATE TABLE jobs (
     last_error text
 )
 """
-EMPTY = "TRUNCATE jobs RESTART IDENTITY"
+EMPTY_TABLE = "TRUNCATE jobs RESTART IDENTITY"
 SUBMIT = """
 INSERT INTO jobs (type, payload, run_at)
 VALUES (%s, %s, clock_timestamp() + %s * interval '1 millisecond')
 """
-SHIFT = """
+SHIFT_TIMESTAMPS = """
 UPDATE jobs
 SET run_at = run_at - %(by)s * interval '1 millisecond',
     lease_until = lease_until - %(by)s * interval '1 millisecond'
 """
 # `server_driver.FIELDS` names these columns, in this order. The times are in milliseconds.
-LOOK = """
+SELECT_JOB = """
 SELECT status, attempts, last_error, worker_id,
     round(extract(epoch FROM run_at - clock_timestamp()) * 1000)::bigint,
     round(extract(epoch FROM lease_until) * 1000)::bigint,
@@ -93,7 +93,7 @@ DO $$ BEGIN
 END $$;
 COMMIT
 """
-TAKE = """
+CLAIM_AS_Z = """
 UPDATE jobs SET status = 'RUNNING', attempts = attempts + 1, generation = generation + 1, worker_id = 'Z',
     lease_until = clock_timestamp() + interval '1 hour'
 WHERE number = %s
@@ -110,9 +110,9 @@ UPDATE jobs SET attempts = attempts + 1, generation = generation + 1,
     run_at = clock_timestamp() + interval '1 second'
 WHERE number = %s
 """
-IN_A_CIRCLE = "SELECT %(a)s = ANY(pg_blocking_pids(%(b)s)) AND %(b)s = ANY(pg_blocking_pids(%(a)s))"
+ARE_DEADLOCKED = "SELECT %(a)s = ANY(pg_blocking_pids(%(b)s)) AND %(b)s = ANY(pg_blocking_pids(%(a)s))"
 # A session's statement, the sessions that it waits for, and the rows that it has locked outside savepoints.
-STANDING = """
+SELECT_SESSION_LOCKS = """
 SELECT query, pg_blocking_pids(pid), ARRAY(SELECT number FROM jobs WHERE xmax = backend_xid ORDER BY number)
 FROM pg_stat_activity WHERE pid = %s
 """
@@ -146,7 +146,7 @@ class Database(FailingStatement):
         self._has_updated_since = False  # whether the watched client has sent an UPDATE after the actions
         self._coming_wait: Logged | None = None  # see `begin_wait`
         self._overlap: list[Act] = []
-        self._run(EMPTY)
+        self._run_admin_sql(EMPTY_TABLE)
 
     def connection(self, name: str) -> Watched:
         """Return the named client's connection, in autocommit mode, and open it if needed."""
@@ -165,52 +165,54 @@ class Database(FailingStatement):
 
         `due_millis` can be negative.
         """
-        self._run(SUBMIT, (type, payload, due_millis))
-        ((number,),) = self._run("SELECT max(number) FROM jobs")
+        self._run_admin_sql(SUBMIT, (type, payload, due_millis))
+        ((number,),) = self._run_admin_sql("SELECT max(number) FROM jobs")
         return f"J{number}"
 
     def let_pass(self, millis: int) -> None:
         """Simulate `millis` milliseconds passing, by moving every timestamp in the table back."""
-        self._run(SHIFT, {"by": millis})
+        self._run_admin_sql(SHIFT_TIMESTAMPS, {"by": millis})
 
     def let_pass_meanwhile(self, millis: int) -> None:
         """Simulate `millis` milliseconds passing between two statements of a call.
 
         Unlike `let_pass`, this raises immediately if a row is locked.
         """
-        self._run("SELECT number FROM jobs FOR UPDATE NOWAIT")
+        self._run_admin_sql("SELECT number FROM jobs FOR UPDATE NOWAIT")
         self.let_pass(millis)
 
     def linger(self) -> int:
         """Sleep for a moment of real time, and return the server's time in milliseconds."""
-        self._run("SELECT pg_sleep(%s)", (LINGER_SECONDS,))
+        self._run_admin_sql("SELECT pg_sleep(%s)", (LINGER_SECONDS,))
         return self.now()
 
     def now(self) -> int:
         """Return the server's time, in milliseconds."""
-        return int(self._run(NOW)[0][0])
+        return int(self._run_admin_sql(NOW)[0][0])
 
     def tie(self) -> None:
         """Give all jobs the same run_at, which is the earliest of them.
 
         The last job is updated first, so that the rows aren't stored in the order of their numbers.
         """
-        for (number,) in self._run("SELECT number FROM jobs ORDER BY number DESC"):
-            self._run("UPDATE jobs SET run_at = (SELECT min(run_at) FROM jobs) WHERE number = %s", (number,))
+        for (number,) in self._run_admin_sql("SELECT number FROM jobs ORDER BY number DESC"):
+            self._run_admin_sql(
+                "UPDATE jobs SET run_at = (SELECT min(run_at) FROM jobs) WHERE number = %s", (number,)
+            )
 
     def begin_wait(self, name: str, job_id: str, millis: int, *, takes: bool = False) -> None:
         """Lock a row until the named client waits for it, and let that wait seem to last `millis`.
 
         With `takes`, the holder claims the job. Otherwise it leaves the row unchanged.
         """
-        self._run("SELECT setval('jumped_at', 0), setval('jump_millis', %s)", (millis,))
+        self._run_admin_sql("SELECT setval('jumped_at', 0), setval('jump_millis', %s)", (millis,))
         client = _opened[name]
         client.execute(f"SET search_path TO {self._schema}, pg_catalog; SET lock_timeout = 0")
         self.lock_row(job_id)
         if takes:
-            _opened[HOLDER].execute(TAKE, (_number_of(job_id),))
+            _opened[LOCK_HOLDER].execute(CLAIM_AS_Z, (_parse_job_number(job_id),))
         # Sent without waiting for the result, so the server runs it during the client's call.
-        _opened[HOLDER].pgconn.send_query(HOLD_UNTIL_AWAITED.format(pid=client.info.backend_pid).encode())
+        _opened[LOCK_HOLDER].pgconn.send_query(HOLD_UNTIL_AWAITED.format(pid=client.info.backend_pid).encode())
         self._coming_wait = Logged(
             f"that statement has waited {millis / 1_000} s for Z's lock", name, kind=ActKind.WAIT
         )
@@ -218,15 +220,15 @@ class Database(FailingStatement):
     def note(self, entry: Logged) -> None:
         """Log a statement, followed by its wait for a lock if the simulated wait happened during it."""
         super().note(entry)
-        if self.log and self._coming_wait and self._run("SELECT last_value FROM jumped_at") != [(0,)]:
+        if self.log and self._coming_wait and self._run_admin_sql("SELECT last_value FROM jumped_at") != [(0,)]:
             super().note(self._coming_wait)
             self._coming_wait = None
 
     def end_wait(self, name: str) -> None:
         """Undo `begin_wait`, even if the client never waited."""
         self._coming_wait = None
-        self._run("SELECT jump()")
-        while _opened[HOLDER].pgconn.get_result() is not None:
+        self._run_admin_sql("SELECT jump()")
+        while _opened[LOCK_HOLDER].pgconn.get_result() is not None:
             continue
         _opened[name].rollback()
         _opened[name].execute(f"SET search_path TO {self._schema}; SET lock_timeout = {LOCK_MILLIS}")
@@ -247,7 +249,7 @@ class Database(FailingStatement):
             self.lock_row(only_a)
             with second_holder.transaction():
                 for job_id in retried:
-                    second_holder.execute(RETRY, (_number_of(job_id),))
+                    second_holder.execute(RETRY, (_parse_job_number(job_id),))
                 changed = ", ".join(retried)
                 busy = f"two other workers hold locks: Z on {only_a}, and Y on {changed}"
                 self._overlap = [Act(busy, kind=ActKind.FAULT), Act(f"cancels {', '.join(ids_a)}", "A")]
@@ -257,7 +259,7 @@ class Database(FailingStatement):
             self._wait_until_blocked("A", call_a, deadline)
 
             second_holder.execute("BEGIN")
-            has_locked = second_holder.execute(LOCK_IF_FREE, (_number_of(only_b),)).rowcount
+            has_locked = second_holder.execute(LOCK_IF_FREE, (_parse_job_number(only_b),)).rowcount
             if has_locked:
                 self._overlap.append(Act(f"Y locks {only_b}", kind=ActKind.FAULT))
             self._overlap.append(Act(f"cancels {', '.join(ids_b)}", "B"))
@@ -270,19 +272,21 @@ class Database(FailingStatement):
             second_holder.rollback()
             if has_locked:
                 self._overlap.append(Act(f"Y unlocks {only_b}"))
-            return self._end_in_a_deadlock([call_a, call_b])
+            return self._wait_and_detect_deadlock([call_a, call_b])
 
     def overlap(self) -> list[Act]:
         """Return the steps that the last `cancels_deadlock` recorded, for a picture."""
         return self._overlap
 
-    def _note_wait(self, name: str) -> None:
+    def _record_blocked_client(self, name: str) -> None:
         """Record a blocked client's statement, its row locks and the workers that it waits for.
 
         Steps that are already recorded aren't repeated.
         """
-        ((query, blockers, numbers),) = self._run(STANDING, (_opened[name].info.backend_pid,))
-        workers = {"A": "A", "B": "B", "Y": "Y", "Z": HOLDER}
+        ((query, blockers, numbers),) = self._run_admin_sql(
+            SELECT_SESSION_LOCKS, (_opened[name].info.backend_pid,)
+        )
+        workers = {"A": "A", "B": "B", "Y": "Y", "Z": LOCK_HOLDER}
         awaited = [worker for worker, client in workers.items() if _opened[client].info.backend_pid in blockers]
         if not awaited:
             return
@@ -298,39 +302,39 @@ class Database(FailingStatement):
         """Wait until a client's call waits for a lock, or has ended."""
         pid = _opened[name].info.backend_pid
         while wait([call], timeout=0.001).not_done and time.monotonic() < deadline:
-            if self._run("SELECT unnest(pg_blocking_pids(%s))", (pid,)):
-                self._note_wait(name)
+            if self._run_admin_sql("SELECT unnest(pg_blocking_pids(%s))", (pid,)):
+                self._record_blocked_client(name)
                 return
 
-    def _end_in_a_deadlock(self, calls: list[Future[None]]) -> bool:
+    def _wait_and_detect_deadlock(self, calls: list[Future[None]]) -> bool:
         """Wait for the calls of A and B to end, and return whether they deadlocked."""
         pids = {"a": _opened["A"].info.backend_pid, "b": _opened["B"].info.backend_pid}
         while wait(calls, timeout=0.001).not_done:
-            if self._run(IN_A_CIRCLE, pids) == [(True,)]:
-                self._note_wait("A")
-                self._note_wait("B")
-                self._run("SELECT pg_cancel_backend(%(b)s)", pids)  # the server would take a second
+            if self._run_admin_sql(ARE_DEADLOCKED, pids) == [(True,)]:
+                self._record_blocked_client("A")
+                self._record_blocked_client("B")
+                self._run_admin_sql("SELECT pg_cancel_backend(%(b)s)", pids)  # the server would take a second
                 return True
         return any(isinstance(call.exception(), DeadlockDetected) for call in calls)
 
     def look(self, job_id: str) -> list[Any]:
-        """Return a job's committed row, with the columns of `LOOK`."""
-        rows = self._run(LOOK, (_number_of(job_id),))
+        """Return a job's committed row, with the columns of `SELECT_JOB`."""
+        rows = self._run_admin_sql(SELECT_JOB, (_parse_job_number(job_id),))
         return list(rows[0]) if rows else []
 
     def lock_row(self, job_id: str) -> None:
         """Lock a row, as a worker does in the middle of its claim."""
-        holder = self.connection(HOLDER)
+        holder = self.connection(LOCK_HOLDER)
         holder.execute("BEGIN")
-        holder.execute("SELECT 1 FROM jobs WHERE number = %s FOR UPDATE", (_number_of(job_id),))
+        holder.execute("SELECT 1 FROM jobs WHERE number = %s FOR UPDATE", (_parse_job_number(job_id),))
 
     def statuses(self) -> list[str]:
         """Return the committed status of every job, in submission order."""
-        return [status for (status,) in self._run("SELECT status FROM jobs ORDER BY number")]
+        return [status for (status,) in self._run_admin_sql("SELECT status FROM jobs ORDER BY number")]
 
     def let_go(self) -> None:
         """Release the row lock that `lock_row` took, without changing the row."""
-        _opened[HOLDER].rollback()
+        _opened[LOCK_HOLDER].rollback()
 
     def is_open(self, name: str) -> bool:
         """Return whether the named client has left a transaction open."""
@@ -342,7 +346,7 @@ class Database(FailingStatement):
         _opened.pop(name).close()
         count_sessions = "SELECT count(*) FROM pg_stat_activity WHERE pid = %s"
         # Wait until the server has noticed, and so has released the locks. The call's time limit bounds this.
-        while self._run(count_sessions, (pid,)) != [(0,)]:
+        while self._run_admin_sql(count_sessions, (pid,)) != [(0,)]:
             continue
 
     def writes_after(self) -> bool:
@@ -362,14 +366,16 @@ class Database(FailingStatement):
         self.raise_if_due(text, caller)
         # While the actions run, any statement may be the one that times out, so note the locks before each.
         if self.are_actions_running and not self._has_waited:
-            self._locked_by_others = [f"J{number}" for number in sorted(self._locked() - self._locked_before)]
+            self._locked_by_others = [
+                f"J{number}" for number in sorted(self._find_locked_job_numbers() - self._locked_before)
+            ]
         super().statement(caller, text)
         if self.has_been_interrupted(caller) and WRITES.search(text):
             self._has_updated_since = True
 
     def run_actions(self) -> None:
         """Note which rows the interrupted client has locked, and then run the other clients' calls."""
-        self._locked_before = self._locked()
+        self._locked_before = self._find_locked_job_numbers()
         self._locked_by_others = []
         self._has_waited = False
         self._has_updated_since = False
@@ -379,13 +385,15 @@ class Database(FailingStatement):
         """Return whether an error means that another connection holds the lock."""
         return isinstance(error, LockNotAvailable)
 
-    def _locked(self) -> set[int]:
+    def _find_locked_job_numbers(self) -> set[int]:
         """Return the numbers of the jobs whose rows are locked."""
-        all_jobs = {number for (number,) in self._run("SELECT number FROM jobs")}
-        unlocked = {number for (number,) in self._run("SELECT number FROM jobs FOR UPDATE SKIP LOCKED")}
+        all_jobs = {number for (number,) in self._run_admin_sql("SELECT number FROM jobs")}
+        unlocked = {
+            number for (number,) in self._run_admin_sql("SELECT number FROM jobs FOR UPDATE SKIP LOCKED")
+        }
         return all_jobs - unlocked
 
-    def _run(self, statement: str, values: Any = None) -> list[Any]:
+    def _run_admin_sql(self, statement: str, values: Any = None) -> list[Any]:
         """Run a statement on the admin connection, and return its rows, if it has any."""
         cursor = self._admin.execute(statement, values)
         return cursor.fetchall() if cursor.description else []
@@ -398,13 +406,13 @@ class Database(FailingStatement):
         others = (
             "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = %s AND pid <> %s"
         )
-        while self._run(others, (self._schema, self._admin.info.backend_pid)):
+        while self._run_admin_sql(others, (self._schema, self._admin.info.backend_pid)):
             continue
         name = sql.Identifier(self._schema)
         self._admin.execute(sql.SQL("DROP SCHEMA IF EXISTS {} CASCADE").format(name))
         self._admin.execute(sql.SQL("CREATE SCHEMA {}").format(name))
-        self._run(TABLE)
-        self._run(JUMPING_CLOCKS)
+        self._run_admin_sql(TABLE)
+        self._run_admin_sql(JUMPING_CLOCKS)
         return self._admin
 
     def _connect(self, connection_class: type[Any], lock_millis: int = LOCK_MILLIS) -> Any:
@@ -431,7 +439,7 @@ def _cancel_without_indexes(name: str, queue: Any, job_ids: list[str]) -> None:
         connection.execute("; ".join(f"RESET {setting}" for setting in NO_INDEXES))
 
 
-def _number_of(job_id: str) -> int:
+def _parse_job_number(job_id: str) -> int:
     return int(job_id[1:])
 
 

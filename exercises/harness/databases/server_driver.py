@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from exercises import postgres_server
-from exercises.grader.judging.acts import Act, with_act
+from exercises.grader.judging.acts import Act, attach_act
 from exercises.grader.judging.case import Broken, Case, Hole
 from exercises.grader.judging.records import TIME_PASSES, SourceLine
 from exercises.harness.databases import database_driver
@@ -44,7 +44,7 @@ class ServerDriver(DatabaseDriver):
     def at(self, instant: int) -> None:
         """Advance the simulated time to `instant`, in milliseconds."""
         self._call_database(TIME_PASSES, "let_pass", instant - self.now)
-        self._set_time(instant)
+        self._record_new_time(instant)
 
     def submit(
         self, type: str = "mail", payload: str = "", *, due: int = 0, gives: Any, by: str = "somebody"
@@ -68,11 +68,11 @@ class ServerDriver(DatabaseDriver):
     def row(self, job_id: str, names: tuple[str, ...] = ("status", "attempts")) -> dict[str, Any]:
         """Return a job's committed row as a dict, and show the fields in `names` in the trace."""
 
-        def in_words(row: Any) -> str:
+        def format_row(row: Any) -> str:
             values = dict(zip(FIELDS, row, strict=True))
             return ", ".join(f"{name} {values[name]!r}" for name in names)
 
-        row = self._call_database(f"look at {job_id} in the table", "look", job_id, tell=in_words)
+        row = self._call_database(f"look at {job_id} in the table", "look", job_id, tell=format_row)
         return dict(zip(FIELDS, row, strict=True))
 
     def lose(self, worker_id: str, job_id: str, status: str) -> None:
@@ -173,7 +173,7 @@ class ServerDriver(DatabaseDriver):
     def cancelled(self, by: str, job_ids: list[str]) -> Any:
         """Cancel these jobs as the client `by`, and return the result unchecked."""
         wanted = "the cancelled ids"
-        return self._call(by, f"{by} cancels {', '.join(job_ids)}", "cancel", job_ids, expected=wanted)
+        return self._call_queue(by, f"{by} cancels {', '.join(job_ids)}", "cancel", job_ids, expected=wanted)
 
     def submit_up_to(self, last: int) -> None:
         """Insert the jobs from J1 to this number, as one step of the trace."""
@@ -205,7 +205,7 @@ class ServerDriver(DatabaseDriver):
         )
         if found and self.case.watch:
             acts = [Act(**entry.fields) for entry in self.case.glance(self.object, "overlap")]
-            self.case.retell((*earlier, *(with_act(act.what, act) for act in acts)))
+            self.case.retell((*earlier, *(attach_act(act.what, act) for act in acts)))
             self.draw_finding("deadlock: A and B wait for each other")
         # The calls ran in other threads, so the latest line is the constructor's.
         self.case.line = None
@@ -225,15 +225,15 @@ class ServerDriver(DatabaseDriver):
         self.case.line = line
         return got
 
-    def _glance(self, job_id: str, by: str) -> dict[str, Any]:  # noqa: ARG002  all share the table
+    def _read_job_fields(self, job_id: str, by: str) -> dict[str, Any]:  # noqa: ARG002  all share the table
         row = self.case.glance(self.object, "look", job_id)
         return dict(zip(FIELDS, row, strict=True)) if row else {}
 
     @contextmanager
-    def _without_lock(self, expected: str) -> Iterator[None]:
+    def _relabel_lock_errors(self, expected: str) -> Iterator[None]:
         """Relabel a failure in the `with` block as `WAITS_FOR_A_ROW` if it is a timeout on a row lock."""
         try:
-            with super()._without_lock(expected):
+            with super()._relabel_lock_errors(expected):
                 yield
         except Broken as broken:
             if broken.how != LOCKED:

@@ -18,9 +18,9 @@ from exercises.harness.statement_log import Logged
 
 FILE = "queue.db"
 COPY = "left_by_the_power_cut.db"
-NO_PATIENCE = 0  # waiting is useless: a lock's holder runs in this thread, so it can't release it
+LOCK_TIMEOUT_SECONDS = 0  # waiting is useless: a lock's holder runs in this thread, so it can't release it
 LOCKED = "locked"
-CARELESS = re.compile(
+UNSAFE_PRAGMA = re.compile(
     r"""
     pragma \s+ (\w+\.)?                                  # perhaps with a schema, as in "main."
     (   synchronous  \s*[=(]\s*\W? (off|0|normal|1)      # in WAL mode, NORMAL can lose the last commits too
@@ -105,7 +105,7 @@ class Database(FailingStatement):
         self._careless: list[str] = []
         self.waiting: set[sqlite3.Connection] = set()  # those whose call has just ended with `_WouldWait`
         self.close()
-        _empty(FILE)
+        _reset_database_file(FILE)
 
     def connection(self, name: str) -> sqlite3.Connection:
         """Open a connection in autocommit mode, whose statements are recorded under `name`."""
@@ -113,13 +113,13 @@ class Database(FailingStatement):
         opened.database = self
         opened.client = name
         opened.set_authorizer(_ignore_busy_timeout)
-        opened.set_trace_callback(partial(self._traced, opened))
+        opened.set_trace_callback(partial(self._record_statement, opened))
         _opened.append(opened)
         return opened
 
-    def _traced(self, connection: _Connection, text: str) -> None:
+    def _record_statement(self, connection: _Connection, text: str) -> None:
         """Count and log a statement that SQLite's trace callback reports, and note an unsafe PRAGMA."""
-        if CARELESS.search(text):
+        if UNSAFE_PRAGMA.search(text):
             self._careless.append(text)
         self.statement(connection.client, text)
         connection.latest = Logged(text, connection.client)
@@ -178,25 +178,25 @@ def open_connection(database: Database, name: str) -> sqlite3.Connection:
 
 
 def _connect(path: str, factory: type[sqlite3.Connection] = sqlite3.Connection) -> Any:
-    opened = sqlite3.connect(path, isolation_level=None, timeout=NO_PATIENCE, factory=factory)
+    opened = sqlite3.connect(path, isolation_level=None, timeout=LOCK_TIMEOUT_SECONDS, factory=factory)
     opened.executescript("PRAGMA synchronous = OFF")  # for speed: power cuts here are only simulated
     return opened
 
 
-def _empty(path: str) -> None:
+def _reset_database_file(path: str) -> None:
     """Drop all tables and views that an earlier answer created.
 
     That is faster than making a new file, which is done only if the old file is locked or damaged.
     """
     try:
-        _drop_all(path)
+        _drop_tables_and_views(path)
     except sqlite3.Error:  # the answer has left the file locked or damaged
         for name in (path, f"{path}-wal", f"{path}-shm"):
             Path(name).unlink(missing_ok=True)
-        _drop_all(path)
+        _drop_tables_and_views(path)
 
 
-def _drop_all(path: str) -> None:
+def _drop_tables_and_views(path: str) -> None:
     query = "SELECT type, name FROM sqlite_master WHERE name NOT LIKE 'sqlite_%' AND type IN ('table', 'view')"
     with closing(_connect(path)) as opened:
         opened.execute("PRAGMA journal_mode = WAL")

@@ -42,7 +42,7 @@ class WatchedCursor(psycopg.Cursor[Any]):
         text = query if isinstance(query, str) else str(query)
         connection.report_statement(text)
         try:
-            with self._logged(query, args[0] if args else options.get("params")):
+            with self._log_statement(query, args[0] if args else options.get("params")):
                 return super().execute(query, *args, **options)
         except LockNotAvailable:
             connection.report_lock_timeout()
@@ -53,11 +53,11 @@ class WatchedCursor(psycopg.Cursor[Any]):
 
         Other clients' actions never run before this statement.
         """
-        with self._logged(query, None):
+        with self._log_statement(query, None):
             super().executemany(query, *args, **options)
 
     @contextmanager
-    def _logged(self, query: Any, values: Any) -> Iterator[None]:
+    def _log_statement(self, query: Any, values: Any) -> Iterator[None]:
         """Log the statement that the `with` block runs, with its values and result, if logging is on."""
         connection: Any = self.connection
         if connection.watcher is None or connection.watcher.log is None:
@@ -68,7 +68,7 @@ class WatchedCursor(psycopg.Cursor[Any]):
             statement.what = psycopg.ClientCursor(connection).mogrify(query, values)
         try:
             yield
-            self._add_result(statement)
+            self._record_result(statement)
         except Exception as error:
             statement.raised(error)
             raise
@@ -80,7 +80,7 @@ class WatchedCursor(psycopg.Cursor[Any]):
             words = "no transaction is open, so the lock ends here"
             connection.watcher.note(Logged(words, connection.name, kind=ActKind.NOTE))
 
-    def _add_result(self, statement: Logged) -> None:
+    def _record_result(self, statement: Logged) -> None:
         """Copy the result's rows or row count into the log entry, without consuming the cursor."""
         result = self.pgresult
         if result is None or not result.nfields:
@@ -113,7 +113,7 @@ class Watched(psycopg.Connection[Any]):
     def commit(self) -> None:
         """Report a COMMIT statement, then commit."""
         self.report_statement("COMMIT")
-        self._note("COMMIT")
+        self._log_statement("COMMIT")
         super().commit()
 
     def rollback(self) -> None:
@@ -121,10 +121,10 @@ class Watched(psycopg.Connection[Any]):
 
         Other clients' actions never run before a rollback.
         """
-        self._note("ROLLBACK")
+        self._log_statement("ROLLBACK")
         super().rollback()
 
-    def _note(self, statement: str) -> None:
+    def _log_statement(self, statement: str) -> None:
         if self.watcher is not None:
             self.watcher.note(Logged(statement, self.name))
 
@@ -134,11 +134,11 @@ class Watched(psycopg.Connection[Any]):
         self.report_statement("BEGIN")
         with super().transaction(*args, **options) as begun:
             is_nested = bool(begun.savepoint_name)
-            self._note("SAVEPOINT" if is_nested else "BEGIN")
+            self._log_statement("SAVEPOINT" if is_nested else "BEGIN")
             try:
                 yield begun
             except BaseException:
-                self._note("ROLLBACK TO SAVEPOINT" if is_nested else "ROLLBACK")
+                self._log_statement("ROLLBACK TO SAVEPOINT" if is_nested else "ROLLBACK")
                 raise
             self.report_statement("COMMIT")
-            self._note("RELEASE SAVEPOINT" if is_nested else "COMMIT")
+            self._log_statement("RELEASE SAVEPOINT" if is_nested else "COMMIT")

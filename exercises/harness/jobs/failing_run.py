@@ -7,19 +7,19 @@ in this order: choose the line to mark, cut the run, and format the rows.
 import re
 from collections.abc import Iterator
 
-from exercises.grader.judging.acts import with_act
+from exercises.grader.judging.acts import attach_act
 from exercises.harness.jobs.run_log import act_of_line
 from exercises.harness.jobs.world import Harm
 from jobqueue.testing.story import CHECKPOINT, COMPLETES, FAILS, TAKES, Line
 
 # Widths in the report, in characters. The marked step is shorter, to leave room for its mark.
-WIDEST_STEP = 98
-WIDEST_MARKED_STEP = 87
-WIDEST_OUTCOME = 44
-MOST_LINES = 40
-BEFORE_A_FAULT = 3  # how many steps are shown before the first fault
-STEPS_OF_AN_ATTEMPT = 2  # shown at an attempt's start or before its fault: enough for a read and a write
-MOST_CLUES = 3
+MAX_STEP_CHARS = 98
+MAX_MARKED_STEP_CHARS = 87
+MAX_OUTCOME_CHARS = 44
+MAX_LINES_AFTER_FAULT = 40
+STEPS_BEFORE_FAULT = 3  # how many steps are shown before the first fault
+CONTEXT_STEPS = 2  # shown at an attempt's start or before its fault: enough for a read and a write
+MAX_CLUES = 3
 
 
 def until_it_repeats(lines: list[Line], marked: Line | None = None) -> list[Line]:
@@ -29,13 +29,13 @@ def until_it_repeats(lines: list[Line], marked: Line | None = None) -> list[Line
     stays.
     """
     last_fault = max((index for index, line in enumerate(lines) if line.fault), default=0)
-    end = last_fault + MOST_LINES
+    end = last_fault + MAX_LINES_AFTER_FAULT
     texts = [line.words for line in lines]
     if texts[-1].startswith(FAILS):
         first_such_failure = texts.index(texts[-1], last_fault)
         end = min(end, first_such_failure + 1)
     if marked is not None:
-        end = max(end, _index_of(marked, lines) + 1)
+        end = max(end, _find_line_index(marked, lines) + 1)
     lines = lines[:end]
     # That the first worker takes the first job goes without saying, and a report has little room.
     if len(lines) > 1 and lines[0].words.startswith(TAKES):
@@ -50,14 +50,14 @@ def line_to_mark(lines: list[Line], harm: Harm) -> Line:
     step is missing, so return the line at which the job ended without it.
     """
     suspects = harm.among or until_it_repeats(lines)
-    matching = [line for line in suspects if _matches(harm.step, line)]
+    matching = [line for line in suspects if _line_matches_pattern(harm.step, line)]
     changing = [line for line in matching if line.changed]
     completing = [line for line in harm.among if line.words == COMPLETES]
     candidates = changing or matching or completing or suspects
     return candidates[-1]
 
 
-def _index_of(marked: Line, lines: list[Line]) -> int:
+def _find_line_index(marked: Line, lines: list[Line]) -> int:
     """Return the index of `marked`, comparing by identity because a loop can produce equal lines."""
     return next(index for index, line in enumerate(lines) if line is marked)
 
@@ -67,12 +67,14 @@ def report_rows(lines: list[Line], marked: Line, harm: Harm) -> tuple[list[str],
 
     A long start without faults becomes one row. Teachers have recorded that row in verdicts.toml.
     """
-    rows = [_row_text(line, WIDEST_MARKED_STEP if line is marked else WIDEST_STEP) for line in lines]
-    here = _index_of(marked, lines)
-    deciding = sorted({_index_of(line, lines) for line in deciding_lines(lines, marked, harm)})
+    rows = [
+        _format_report_row(line, MAX_MARKED_STEP_CHARS if line is marked else MAX_STEP_CHARS) for line in lines
+    ]
+    here = _find_line_index(marked, lines)
+    deciding = sorted({_find_line_index(line, lines) for line in deciding_lines(lines, marked, harm)})
     first_fault = next((index for index, line in enumerate(lines) if line.fault), 0)
-    skipped = min(first_fault, here) - BEFORE_A_FAULT
-    if skipped < BEFORE_A_FAULT:  # too few to be worth the row that replaces them
+    skipped = min(first_fault, here) - STEPS_BEFORE_FAULT
+    if skipped < STEPS_BEFORE_FAULT:  # too few to be worth the row that replaces them
         return rows, here, deciding
     shift = skipped - 1
     rows = [f"... {skipped} steps without a fault", *rows[skipped:]]
@@ -86,27 +88,27 @@ def deciding_lines(lines: list[Line], marked: Line, harm: Harm) -> Iterator[Line
             yield line
             # What the attempt had just done, and what it leaves to the retry.
             earlier = [step for step in lines[:index] if step.name and _is_same_attempt(step, line)]
-            yield from earlier[-STEPS_OF_AN_ATTEMPT:]
+            yield from earlier[-CONTEXT_STEPS:]
             yield from [step for step in earlier if step.name == CHECKPOINT][-1:]
 
-    steps = [line for line in lines[: _index_of(marked, lines)] if line.name]
+    steps = [line for line in lines[: _find_line_index(marked, lines)] if line.name]
     # Which job the harmful attempt has taken, where it has started, and what it has found there.
     yield next(line for line in lines if _is_same_attempt(line, marked))
-    yield from [step for step in steps if _is_same_attempt(step, marked)][:STEPS_OF_AN_ATTEMPT]
-    clues = [step for step in steps if _matches(harm.clue, step)]
+    yield from [step for step in steps if _is_same_attempt(step, marked)][:CONTEXT_STEPS]
+    clues = [step for step in steps if _line_matches_pattern(harm.clue, step)]
     changes_by_others = [step for step in steps if step.changed and not _is_same_attempt(step, marked)]
-    yield from clues[-MOST_CLUES:] or changes_by_others[-1:]
+    yield from clues[-MAX_CLUES:] or changes_by_others[-1:]
 
 
 def _is_same_attempt(line: Line, other: Line) -> bool:
     return (line.job, line.attempt) == (other.job, other.attempt)
 
 
-def _matches(pattern: str, line: Line) -> bool:
+def _line_matches_pattern(pattern: str, line: Line) -> bool:
     return bool(pattern and re.search(pattern, f"{line.words} {line.outcome}"))
 
 
-def _row_text(line: Line, width: int) -> str:
+def _format_report_row(line: Line, width: int) -> str:
     """Format a line for the report, indented by worker.
 
     A long call is shortened in the middle, so that its values stay visible.
@@ -115,8 +117,8 @@ def _row_text(line: Line, width: int) -> str:
     worker = f"{indent}{line.worker}  "
 
     outcome = line.outcome
-    if len(outcome) > WIDEST_OUTCOME:
-        outcome = f"{outcome[: WIDEST_OUTCOME - 3]}..."
+    if len(outcome) > MAX_OUTCOME_CHARS:
+        outcome = f"{outcome[: MAX_OUTCOME_CHARS - 3]}..."
 
     words = line.shown_words
     room = width - len(worker) - len(outcome) - 1
@@ -124,4 +126,4 @@ def _row_text(line: Line, width: int) -> str:
         tail = room // 3
         head = room - tail - len("...")
         words = f"{words[:head]}...{words[-tail:]}"
-    return with_act(f"{worker}{words} {outcome}".rstrip(), act_of_line(line, words, outcome))
+    return attach_act(f"{worker}{words} {outcome}".rstrip(), act_of_line(line, words, outcome))

@@ -11,7 +11,7 @@ from contextvars import ContextVar
 from typing import Any
 
 from exercises.grader.judging.acts import Act, ActKind
-from exercises.harness.statement_log import LONGEST_TEXT, Logged
+from exercises.harness.statement_log import MAX_TEXT_CHARS, Logged
 from jobqueue.testing.story import ZOMBIE, Line, Story
 from jobqueue.testing.workers.attempt import running_attempt
 
@@ -48,7 +48,7 @@ class RunLog:
             if line.fault == ZOMBIE:
                 frozen.add(line.worker)
             acts += [(act, None) for act in self.notes[index]]
-            act = self._act(line)
+            act = self._build_act(line)
             takes_the_job = act.kind == ActKind.PLAIN and (line.job, line.attempt) not in begun
             begun.add((line.job, line.attempt))
             if takes_the_job:
@@ -60,8 +60,8 @@ class RunLog:
             acts += [(act, None) for act in self.notes[len(self.story.lines)]]
         return acts
 
-    def _act(self, line: Line) -> Act:
-        act = act_of_line(line, line.words[:LONGEST_TEXT], line.outcome[:LONGEST_TEXT])
+    def _build_act(self, line: Line) -> Act:
+        act = act_of_line(line, line.words[:MAX_TEXT_CHARS], line.outcome[:MAX_TEXT_CHARS])
         if line.words in self.sql:
             kind = ActKind.FAULT if line.fault else ActKind.SQL
             act = act._replace(what=self.sql[line.words], kind=kind, in_full=act.what)

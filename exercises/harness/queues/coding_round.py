@@ -53,12 +53,12 @@ class CodingRound(WholeQueue):
     def view(self, *numbers: int) -> None:
         """View jobs and compare them with the oracle, allowing for a lease that isn't expired yet."""
         for number in numbers:
-            self._allow_late_view(number)
+            self._expire_before_view(number)
             super().view(number)
 
     def view_run_at(self, number: int) -> None:
         """Require a job's `next_run_at` to match the oracle's, allowing for a lease that isn't expired yet."""
-        self._allow_late_view(number)
+        self._expire_before_view(number)
         super().view_run_at(number)
 
     def view_type(self, number: int, type: str) -> None:
@@ -72,22 +72,24 @@ class CodingRound(WholeQueue):
         if isinstance(views, list):
             listed = [getattr(view, "fields", {}).get("id") for view in views]
             if missing := [number for number in died if f"J{number}" not in listed]:
-                self._expire(missing[0], "dead letters")
+                self._force_lease_expiry(missing[0], "dead letters")
         super().dead()
 
     def cancel(self, number: int) -> None:
         """Cancel a job in both the answer and the oracle, allowing for a lease that isn't expired yet."""
-        self._allow_late_refusal("cancel", self._existing(number), PENDING, super().cancel)
+        self._call_allowing_late_expiry("cancel", self._map_to_existing_job(number), PENDING, super().cancel)
 
     def retry_dead(self, number: int) -> None:
         """Redrive a job in both the answer and the oracle, allowing for a lease that isn't expired yet."""
-        self._allow_late_refusal("retry_dead", self._existing(number), DEAD, super().retry_dead)
+        self._call_allowing_late_expiry(
+            "retry_dead", self._map_to_existing_job(number), DEAD, super().retry_dead
+        )
 
     def fail_without_error(self, held: str) -> None:
         """Let a worker fail its job with None as the error."""
         lease = self.queue.find(held)
         number = int(lease.job_id[1:])
-        accepted = self.oracle.fail(self.now, number, self._hand_out_of(lease), "failed")
+        accepted = self.oracle.fail(self.now, number, self._find_lease_id(lease), "failed")
         if not accepted:  # only in a script that was shrunk
             raise KeyError(held)
         words = f"{lease.worker_id} fails {lease.job_id}, error None"
@@ -97,21 +99,25 @@ class CodingRound(WholeQueue):
     def bad_submit(self, type: str) -> None:
         """Submit a job with an invalid type, and require a `ValueError`."""
         with broken_as("blank type"):
-            self._refused(f"submit with type {type!r}", "submit", type, "", 0, None, error="ValueError")
+            self._require_rejection(
+                f"submit with type {type!r}", "submit", type, "", 0, None, error="ValueError"
+            )
 
     def bad_poll(self, worker_id: str, lease_millis: int) -> None:
         """Poll with an invalid worker id or lease length, and require a `ValueError`."""
         words = f"worker {worker_id!r} polls, lease {lease_millis:_} ms"
         with broken_as("blank worker" if lease_millis > 0 else "no lease"):
-            self._refused(words, "poll", worker_id, lease_millis, error="ValueError")
+            self._require_rejection(words, "poll", worker_id, lease_millis, error="ValueError")
 
-    def _allow_late_view(self, number: int) -> None:
+    def _expire_before_view(self, number: int) -> None:
         """Make the answer expire a job's overdue lease if its view still shows RUNNING."""
-        number = self._existing(number)
+        number = self._map_to_existing_job(number)
         if number in self._overdue and self.queue.glance("view", f"J{number}").get("status") == RUNNING:
-            self._expire(number, f"view J{number}")
+            self._force_lease_expiry(number, f"view J{number}")
 
-    def _allow_late_refusal(self, method: str, number: int, needs: str, act: Callable[[int], None]) -> None:
+    def _call_allowing_late_expiry(
+        self, method: str, number: int, needs: str, act: Callable[[int], None]
+    ) -> None:
         """Call `act` on a job, and retry once if the answer rejects it only because of an overdue lease.
 
         `needs` is the status that the job must have for `method`.
@@ -126,15 +132,17 @@ class CodingRound(WholeQueue):
         try:
             act(number)
         except Broken as broken:
-            if broken.how != f"{How.RAISED}, {method}":  # the label that `_change_state` gives a rejection
+            if (
+                broken.how != f"{How.RAISED}, {method}"
+            ):  # the label that `_check_state_change` gives a rejection
                 raise
             self.oracle.jobs[number] = before
             self._overdue[number] = lease
             self.queue.case.retell(trace)
-            self._expire(number, f"{method} J{number}")
+            self._force_lease_expiry(number, f"{method} J{number}")
             act(number)
 
-    def _expire(self, number: int, step: str) -> None:
+    def _force_lease_expiry(self, number: int, step: str) -> None:
         """Make the answer expire an overdue lease by sending its worker's late report.
 
         A trace step explains why the report is sent.

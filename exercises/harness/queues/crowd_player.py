@@ -15,7 +15,7 @@ from exercises.harness.queues.whole_queue import WholeQueue
 from exercises.harness.random_scripts import SPARE_SECONDS
 
 HOUR = 3_600_000  # as a lease, it outlasts every script
-SHRINKING_STEPS = 2_500  # how many steps are replayed at most: about a second's worth
+MAX_SHRINKING_STEPS = 2_500  # how many steps are replayed at most: about a second's worth
 READS = {"view", "sweep", "dead"}
 
 Queue = Followed | WholeQueue
@@ -85,11 +85,11 @@ class Player:
             self.queue.at(step.at)
 
         if step.act == "submit":
-            self._submit(step)
+            self._play_submit(step)
         elif step.act == "poll":
-            self._poll(step)
+            self._play_poll(step)
         elif step.act in {"complete", "fail", "renew"}:
-            self._report(step)
+            self._play_report(step)
         elif step.act == "redrive_many" and isinstance(self.queue, Followed):
             job_ids = [f"J{self._numbers[job]}" for job in step.jobs if job in self._numbers]
             self.queue.redrive_many(job_ids, step.millis)
@@ -98,14 +98,14 @@ class Player:
         elif self._numbers:  # the others read a queue, and an empty one has nothing to show
             getattr(self.queue, step.act)()
 
-    def _submit(self, step: Step) -> None:
+    def _play_submit(self, step: Step) -> None:
         if isinstance(self.queue, WholeQueue):
             self.queue.submit(priority=step.priority, run_at=step.run_at)
         else:
             self.queue.submit()
         self._numbers[step.job] = len(self.queue.oracle.jobs)
 
-    def _poll(self, step: Step) -> None:
+    def _play_poll(self, step: Step) -> None:
         self.steps[-1] = replace(step, job=None)
         lease = self.queue.poll("A", step.millis)
         if lease is not None and lease.job_id:
@@ -113,7 +113,7 @@ class Player:
             self._leases[number] = lease
             self.steps[-1] = replace(step, job=list(self._numbers)[number - 1])
 
-    def _report(self, step: Step) -> None:
+    def _play_report(self, step: Step) -> None:
         lease = self._leases.get(self._numbers[step.job])
         if lease is None:
             return
@@ -156,24 +156,28 @@ class _Shrinker:
         length = None
         while length != len(self.failure.steps):
             length = len(self.failure.steps)
-            self._try_without({index for index, step in enumerate(self.failure.steps) if step.act in READS})
+            self._replay_without_steps(
+                {index for index, step in enumerate(self.failure.steps) if step.act in READS}
+            )
 
             # Without a job's submit alone, its polls would get other jobs and change the whole script.
             submitted = [step.job for step in self.failure.steps if step.act == "submit"]
-            for jobs in _ever_smaller_parts(submitted):
-                self._try_without({index for index, step in enumerate(self.failure.steps) if step.job in jobs})
+            for jobs in _split_into_smaller_chunks(submitted):
+                self._replay_without_steps(
+                    {index for index, step in enumerate(self.failure.steps) if step.job in jobs}
+                )
 
             for index in reversed(range(len(self.failure.steps))):
-                self._try_without({index})
+                self._replay_without_steps({index})
 
-    def _try_without(self, indexes: set[int]) -> None:
+    def _replay_without_steps(self, indexes: set[int]) -> None:
         """Replay the script without the steps at these indexes.
 
         The last step always stays, because it shows the failure.
         """
         *earlier, last = self.failure.steps
         remaining = [step for index, step in enumerate(earlier) if index not in indexes]
-        if len(remaining) < len(earlier) and self.steps_played < SHRINKING_STEPS:
+        if len(remaining) < len(earlier) and self.steps_played < MAX_SHRINKING_STEPS:
             self.replay([*remaining, last])
 
     def replay(self, steps: Sequence[Step]) -> None:
@@ -188,10 +192,10 @@ class _Shrinker:
         self.steps_played += len(player.steps)
 
 
-def _ever_smaller_parts(jobs: Sequence[int | None]) -> Iterator[Sequence[int | None]]:
+def _split_into_smaller_chunks(jobs: Sequence[int | None]) -> Iterator[Sequence[int | None]]:
     """Yield a list's halves, then its quarters, and so on down to single items, each from the end.
 
-    >>> list(_ever_smaller_parts([1, 2, 3, 4]))
+    >>> list(_split_into_smaller_chunks([1, 2, 3, 4]))
     [[3, 4], [1, 2], [4], [3], [2], [1]]
     """
     size = len(jobs) // 2

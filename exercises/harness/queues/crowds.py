@@ -45,7 +45,9 @@ from exercises.harness.oracle import DEAD, PENDING, RUNNING, Job
 from exercises.harness.queues.crowd_player import HOUR, Failure, NewQueue, Player, Queue, Step, shrunk
 from exercises.harness.random_scripts import SPARE_SECONDS
 
-NEW_DIGIT = 100_000  # a script starts shortly before this instant, where times sort differently as text
+FIRST_SIX_DIGIT_INSTANT = (
+    100_000  # a script starts shortly before this instant, where times sort differently as text
+)
 LEAP_SHARE = 0.15  # of the waits: the clock passes several instants, so that several things are due
 FRONT_SHARE = 0.15  # of the calls on a job: they pick the first job in order, which an answer may cache
 EXTRA_POLL_SHARE = 0.25  # of the waits for a job: one more poll shows a job that is ready too early
@@ -100,34 +102,36 @@ def crowded_walks(case: Case, new_queue: NewQueue, crowds: Sequence[Crowd], *, s
     """
     for crowd in crowds:
         new_empty_queue = partial(new_queue, case, *crowd.policy)
-        run = partial(_run, case, new_empty_queue, sweeps=sweeps)
+        run = partial(_play_crowd_script, case, new_empty_queue, sweeps=sweeps)
         for seed in crowd.seeds:
             if failure := run(crowd, seed).failure:
-                raise shrunk(case, new_empty_queue, _shortest_among_small_copies(case, run, crowd, failure))
+                raise shrunk(case, new_empty_queue, _find_shorter_failure(case, run, crowd, failure))
 
 
-class _Run(NamedTuple):
+class _ScriptResult(NamedTuple):
     """How many steps a script has played, and its failure if it had one."""
 
     steps: int
     failure: Failure | None
 
 
-def _run(case: Case, new_empty_queue: Callable[[], Queue], crowd: Crowd, seed: int, *, sweeps: bool) -> _Run:
+def _play_crowd_script(
+    case: Case, new_empty_queue: Callable[[], Queue], crowd: Crowd, seed: int, *, sweeps: bool
+) -> _ScriptResult:
     player = Player(case, new_empty_queue)
-    failure = player.play(_Director(crowd, seed, player.queue, sweeps=sweeps).steps())
-    return _Run(len(player.steps), failure)
+    failure = player.play(_StepGenerator(crowd, seed, player.queue, sweeps=sweeps).steps())
+    return _ScriptResult(len(player.steps), failure)
 
 
-def _shortest_among_small_copies(
-    case: Case, run: Callable[[Crowd, int], _Run], crowd: Crowd, failure: Failure
+def _find_shorter_failure(
+    case: Case, run: Callable[[Crowd, int], _ScriptResult], crowd: Crowd, failure: Failure
 ) -> Failure:
     """Search scaled-down copies of a crowd for a shorter failure, and return it or else `failure`.
 
     Leaving a job out of a large heap moves the others, and often hides the bug. So shrinking alone gets stuck.
     """
     for share in SMALL_SHARES:
-        small = _scaled(crowd, share)
+        small = _scale_crowd(crowd, share)
         seed = 0
         steps_played = 0
         while steps_played < SEARCH_STEPS and case.seconds_left() > SPARE_SECONDS:
@@ -139,13 +143,13 @@ def _shortest_among_small_copies(
     return failure
 
 
-def _scaled(crowd: Crowd, share: float) -> Crowd:
+def _scale_crowd(crowd: Crowd, share: float) -> Crowd:
     """Return a copy of the crowd with each action's count multiplied by `share`, rounded up."""
     rounds = [{act: math.ceil(count * share) for act, count in actions.items()} for actions in crowd.rounds]
     return replace(crowd, rounds=rounds)
 
 
-class _Director:
+class _StepGenerator:
     """Generates the steps of one script, choosing each by the current state of the oracle.
 
     Each step must be played before the next is asked for, since playing it is what changes the oracle.
@@ -157,7 +161,7 @@ class _Director:
         self._oracle = queue.oracle
         self._has_clock = queue.queue.declared.clock
         self._chance = random.Random(seed)  # noqa: S311  no secret
-        self._now = NEW_DIGIT - crowd.times.span // 2 * self._grain
+        self._now = FIRST_SIX_DIGIT_INSTANT - crowd.times.span // 2 * self._grain
         self._old_ends: dict[int, int] = {}  # by job: when a lease would have ended that was renewed or failed
         self._can_sweep = sweeps
 
@@ -167,49 +171,49 @@ class _Director:
             acts = [act for act, count in actions.items() for _ in range(count)]
             self._chance.shuffle(acts)
             for act in acts:
-                yield from self._act(act)
-        yield from self._drain()
+                yield from self._generate_action_steps(act)
+        yield from self._generate_drain_steps()
 
-    def _act(self, act: str) -> Iterator[Step]:
+    def _generate_action_steps(self, act: str) -> Iterator[Step]:
         """Yield the steps of one action, or nothing if no job is in the state that the action needs."""
         match act:
             case "submit" | "submit earlier" | "submit later":
-                yield self._submit(act)
+                yield self._build_submit_step(act)
             case "poll":
                 yield from self._poll_with_short_lease()
             case "take":
-                yield self._poll(HOUR)
+                yield self._build_poll_step(HOUR)
             case "tick":
                 self._now += self._chance.randint(1, 3) * self._grain
             case "wait":
-                yield from self._wait()
+                yield from self._advance_to_next_due_time()
             case "complete" | "fail" | "renew" | "brief renew" | "idle renew":
-                yield from self._report(act)
+                yield from self._generate_report_step(act)
             case "cancel":
-                yield from self._cancel()
+                yield from self._generate_cancel_step()
             case "retry_dead" | "redrive_many":
-                yield from self._redrive(act)
+                yield from self._generate_redrive_step(act)
             case _:  # a method without arguments, such as "sweep"
                 yield Step(self._now, act)
 
-    def _submit(self, act: str) -> Step:
+    def _build_submit_step(self, act: str) -> Step:
         run_at = None
         if act == "submit earlier":
-            run_at = self._now - self._duration()
+            run_at = self._now - self._pick_duration_millis()
         elif act == "submit later":
-            run_at = self._instant_after(self._now)
+            run_at = self._pick_later_time(self._now)
         priority = self._chance.choice(self._crowd.priorities)
         return Step(self._now, "submit", len(self._oracle.jobs) + 1, priority, run_at)
 
     def _poll_with_short_lease(self) -> Iterator[Step]:
         if self._oracle.best(self._now) is None:
-            yield self._submit("submit")
-        yield self._poll(self._next_lease_end() - self._now)
+            yield self._build_submit_step("submit")
+        yield self._build_poll_step(self._pick_lease_expiry() - self._now)
 
-    def _poll(self, lease_millis: int) -> Step:
+    def _build_poll_step(self, lease_millis: int) -> Step:
         return Step(self._now, "poll", millis=lease_millis if self._has_clock else 0)
 
-    def _next_lease_end(self) -> int:
+    def _pick_lease_expiry(self) -> int:
         """Pick the expiry time of the next poll's lease.
 
         Sometimes this is the job's previous expiry time, so that it equals an outdated entry in the answer's
@@ -219,18 +223,22 @@ class _Director:
         old_end = self._old_ends.get(job.number, 0) if job else 0
         if self._now < old_end < HOUR and self._chance.random() < SAME_END_SHARE:
             return old_end
-        return self._instant_after(self._now)
+        return self._pick_later_time(self._now)
 
-    def _report(self, act: str) -> Iterator[Step]:
-        held = [job for job in self._with_status(RUNNING) if job.lease_until > self._now or not self._has_clock]
+    def _generate_report_step(self, act: str) -> Iterator[Step]:
+        held = [
+            job
+            for job in self._list_jobs_with_status(RUNNING)
+            if job.lease_until > self._now or not self._has_clock
+        ]
         if not held:
             return
         held.sort(key=lambda job: job.lease_until)
-        job = self._pick(held[:3] if act == "brief renew" else held)
+        job = self._pick_job(held[:3] if act == "brief renew" else held)
         old_end = job.lease_until
         match act:
             case "renew":
-                new_end = self._instant_after(old_end)
+                new_end = self._pick_later_time(old_end)
             case "brief renew":
                 new_end = old_end + self._grain
             case "idle renew":
@@ -243,60 +251,60 @@ class _Director:
             self._old_ends[job.number] = old_end
         yield Step(self._now, "renew", job.number, millis=new_end - self._now)
 
-    def _cancel(self) -> Iterator[Step]:
-        if pending := sorted(self._with_status(PENDING), key=self._place_in_line):
-            yield Step(self._now, "cancel", self._pick(pending).number)
+    def _generate_cancel_step(self) -> Iterator[Step]:
+        if pending := sorted(self._list_jobs_with_status(PENDING), key=self._poll_order_key):
+            yield Step(self._now, "cancel", self._pick_job(pending).number)
 
-    def _redrive(self, act: str) -> Iterator[Step]:
-        dead = [job.number for job in self._with_status(DEAD)]
+    def _generate_redrive_step(self, act: str) -> Iterator[Step]:
+        dead = [job.number for job in self._list_jobs_with_status(DEAD)]
         self._chance.shuffle(dead)
         if dead and act == "retry_dead":
             yield Step(self._now, act, dead[0])
         elif dead:
             chosen_jobs = tuple(dead[: self._chance.randint(2, 6)])
-            spread = self._chance.choice((0, self._grain, self._duration()))
+            spread = self._chance.choice((0, self._grain, self._pick_duration_millis()))
             yield Step(self._now, act, jobs=chosen_jobs, millis=spread)
 
-    def _drain(self) -> Iterator[Step]:
+    def _generate_drain_steps(self) -> Iterator[Step]:
         """Yield steps that poll every job as soon as it's ready, and let every short lease expire."""
         while True:
-            yield from self._look_at_leases()
+            yield from self._generate_expiry_checks()
             while self._oracle.best(self._now) is not None:
-                yield self._poll(HOUR)
-            if not self._instants_ahead():
+                yield self._build_poll_step(HOUR)
+            if not self._list_upcoming_due_times():
                 break
-            yield from self._wait()
+            yield from self._advance_to_next_due_time()
 
         # By now every outdated entry is due as well, and none may make a job pending again.
         self._now += HOUR // 2
-        yield self._poll(HOUR)
-        if self._with_status(DEAD) and not self._can_sweep:
+        yield self._build_poll_step(HOUR)
+        if self._list_jobs_with_status(DEAD) and not self._can_sweep:
             yield Step(self._now, "dead")
 
-    def _wait(self) -> Iterator[Step]:
+    def _advance_to_next_due_time(self) -> Iterator[Step]:
         """Advance to the next time at which something is due, and yield steps that check that it happens.
 
         Sometimes a few due times are skipped, so that several things are due together.
         """
-        ahead = self._instants_ahead()
+        ahead = self._list_upcoming_due_times()
         if not ahead:
             return
         leap = self._chance.randint(1, 4) if self._chance.random() < LEAP_SHARE else 0
         before = self._now
         self._now = ahead[min(leap, len(ahead) - 1)]
-        newly_ready = [job for job in self._with_status(PENDING) if before < job.run_at <= self._now]
-        yield from self._look_at_leases()
+        newly_ready = [job for job in self._list_jobs_with_status(PENDING) if before < job.run_at <= self._now]
+        yield from self._generate_expiry_checks()
         for _ in newly_ready:
-            yield self._poll(HOUR)
+            yield self._build_poll_step(HOUR)
         if newly_ready and self._chance.random() < EXTRA_POLL_SHARE:
-            yield self._poll(HOUR)
+            yield self._build_poll_step(HOUR)
 
-    def _look_at_leases(self) -> Iterator[Step]:
+    def _generate_expiry_checks(self) -> Iterator[Step]:
         """Yield steps that check that due leases have expired, and that no lease has expired early.
 
         A lease could expire early at its old expiry time, from before a renewal or a failure.
         """
-        running = self._with_status(RUNNING) if self._oracle.leases_expire else []
+        running = self._list_jobs_with_status(RUNNING) if self._oracle.leases_expire else []
         due = [job for job in running if job.lease_until <= self._now]
         if not due:
             return
@@ -311,17 +319,17 @@ class _Director:
                 yield Step(self._now, "view", job.number)
                 return
 
-    def _instants_ahead(self) -> list[int]:
+    def _list_upcoming_due_times(self) -> list[int]:
         """Return the times at which a short lease will expire or a job will become ready, sorted."""
         return sorted({instant for instant in self._oracle.timers(self._now) if self._now < instant < HOUR})
 
-    def _instant_after(self, earliest: int) -> int:
+    def _pick_later_time(self, earliest: int) -> int:
         """Return a random time after `earliest`.
 
         Half of the results are at or just before a time at which something else is due.
         """
-        anywhere = earliest + self._duration()
-        in_use = [instant for instant in self._instants_ahead() if instant > earliest + self._grain]
+        anywhere = earliest + self._pick_duration_millis()
+        in_use = [instant for instant in self._list_upcoming_due_times() if instant > earliest + self._grain]
         if not in_use:
             return anywhere
         tie = self._chance.choice(in_use)
@@ -329,17 +337,17 @@ class _Director:
         new_first = in_use[0] - self._grain
         return self._chance.choice((tie, same_bucket, new_first, anywhere, anywhere, anywhere))
 
-    def _duration(self) -> int:
+    def _pick_duration_millis(self) -> int:
         return self._chance.randint(1, self._crowd.times.span) * self._grain
 
-    def _pick(self, jobs: Sequence[Job]) -> Job:
+    def _pick_job(self, jobs: Sequence[Job]) -> Job:
         return jobs[0] if self._chance.random() < FRONT_SHARE else self._chance.choice(jobs)
 
-    def _place_in_line(self, job: Job) -> tuple[int, int, int]:
+    def _poll_order_key(self, job: Job) -> tuple[int, int, int]:
         """Return a sort key that puts ready jobs in poll order, followed by delayed jobs by run_at."""
         if job.run_at <= self._now:
             return 0, -job.priority, job.run_at
         return 1, job.run_at, 0
 
-    def _with_status(self, status: str) -> list[Job]:
+    def _list_jobs_with_status(self, status: str) -> list[Job]:
         return [job for job in self._oracle.jobs.values() if job.status == status]

@@ -9,7 +9,7 @@ from dataclasses import replace
 from itertools import product
 
 from exercises.grader.judging.case import Case
-from exercises.grader.judging.check import Check, followed_by
+from exercises.grader.judging.check import Check, extend_check
 from exercises.grader.judging.race_checks import all_hold
 from exercises.grader.races.play import AFTER, BEFORE
 from exercises.grader.races.race_test import Call, RaceTest, Seen, Take, Wrong
@@ -38,7 +38,7 @@ from exercises.harness.queues.whole_queue import WholeQueue, made_up
 
 LEASE_MILLIS = 1_000
 HOUR = 3_600_000  # as a lease, it outlasts a race on the running clock
-DUE = "due:"  # how the names of the races around an expired lease begin
+DUE_RACE_PREFIX = "due:"  # how the names of the races around an expired lease begin
 EXPIRED_UNLOCKED = "expired without the lock"
 
 Act = Callable[[WholeQueue, HeldLease], object]
@@ -61,37 +61,37 @@ def in_every_method(families: tuple[Check, ...], kind: type[WholeQueue]) -> tupl
     `kind` is the driver's class.
     """
 
-    def run(case: Case) -> None:
+    def run_scripts(case: Case) -> None:
         case.hidden_how = "in one method"
-        _sees_expiry(case, kind)
-        _refuses_without_a_change(case, kind)
-        _refuses_unknown_ids(case, kind)
+        _check_lease_expiry(case, kind)
+        _check_calls_in_each_state(case, kind)
+        _check_unknown_ids(case, kind)
         if "renew" not in kind.declared.lacks:
-            _renewal_returns_the_same_lease(case, kind)
+            _check_renewed_lease_fields(case, kind)
 
-    return followed_by(families, "anything", run)
+    return extend_check(families, "anything", run_scripts)
 
 
-def _sees_expiry(case: Case, kind: type[WholeQueue]) -> None:
+def _check_lease_expiry(case: Case, kind: type[WholeQueue]) -> None:
     """Test each method as the first call just before, at and after the expiry of two leases."""
     calls = (*WITH_A_TOKEN, *WITH_AN_ID, *WITHOUT_A_JOB)
     for call, max_attempts, offset_millis in product(calls, (2, 1), (-1, 0, 500)):
-        queue, _ = _leased(case, kind, max_attempts)
+        queue, _ = _create_queue_with_lease(case, kind, max_attempts)
         queue.submit()
         held = queue.poll("B", LEASE_MILLIS)
         queue.at(LEASE_MILLIS + offset_millis)
         call(queue, held)
-        _look(queue, 2)
-        _look(queue, 1)
+        _check_job_view(queue, 2)
+        _check_job_view(queue, 1)
 
 
-def _refuses_without_a_change(case: Case, kind: type[WholeQueue]) -> None:
+def _check_calls_in_each_state(case: Case, kind: type[WholeQueue]) -> None:
     """Call each method on a job in each state, and compare the job with the oracle afterwards.
 
     The token has been used already, or is made up if the job is RUNNING.
     """
     for call, status in product((*WITH_A_TOKEN, *WITH_AN_ID), (RUNNING, SUCCEEDED, PENDING, DEAD, CANCELLED)):
-        queue, held = _leased(case, kind, max_attempts=1 if status == DEAD else 2)
+        queue, held = _create_queue_with_lease(case, kind, max_attempts=1 if status == DEAD else 2)
         if status == RUNNING:
             held = made_up(1)
         elif status == SUCCEEDED:
@@ -106,13 +106,13 @@ def _refuses_without_a_change(case: Case, kind: type[WholeQueue]) -> None:
         if status == RUNNING:  # the lease must still expire on time
             queue.at(LEASE_MILLIS)
             queue.poll("B")
-        _look(queue, 1)
+        _check_job_view(queue, 1)
 
 
-def _refuses_unknown_ids(case: Case, kind: type[WholeQueue]) -> None:
+def _check_unknown_ids(case: Case, kind: type[WholeQueue]) -> None:
     """Require each method to reject unknown job ids, even with another job's valid token."""
     for job_id in ("J2", "J0", "nope", ""):
-        queue, held = _leased(case, kind, max_attempts=2)
+        queue, held = _create_queue_with_lease(case, kind, max_attempts=2)
         for method in ("view", "cancel", "retry_dead"):
             queue.unknown(method, job=job_id)
         queue.unknown("complete", held.token, job=job_id)
@@ -120,12 +120,12 @@ def _refuses_unknown_ids(case: Case, kind: type[WholeQueue]) -> None:
         queue.unknown("renew", held.token, LEASE_MILLIS, job=job_id)
 
 
-def _renewal_returns_the_same_lease(case: Case, kind: type[WholeQueue]) -> None:
+def _check_renewed_lease_fields(case: Case, kind: type[WholeQueue]) -> None:
     """Require `renew` to return the same lease, apart from its expiry time.
 
     The renewal is for a second attempt, and follows another worker's poll.
     """
-    queue, first = _leased(case, kind, max_attempts=2)
+    queue, first = _create_queue_with_lease(case, kind, max_attempts=2)
     queue.fail(first, "disk full")
     queue.at(60_000)
     held = queue.poll("B", LEASE_MILLIS)
@@ -135,7 +135,9 @@ def _renewal_returns_the_same_lease(case: Case, kind: type[WholeQueue]) -> None:
     queue.queue.has(renewed, {"job_id": "J1", "type": "mail", "payload": "", "attempt": 2, "worker_id": "B"})
 
 
-def _leased(case: Case, kind: type[WholeQueue], max_attempts: int) -> tuple[WholeQueue, HeldLease]:
+def _create_queue_with_lease(
+    case: Case, kind: type[WholeQueue], max_attempts: int
+) -> tuple[WholeQueue, HeldLease]:
     """Start a new trace, and return a new queue in which worker A holds J1, together with that lease."""
     case.retell(())
     queue = kind(case, most=max_attempts)
@@ -144,7 +146,7 @@ def _leased(case: Case, kind: type[WholeQueue], max_attempts: int) -> tuple[Whol
     return queue, queue.poll("A", LEASE_MILLIS)
 
 
-def _look(queue: WholeQueue, number: int) -> None:
+def _check_job_view(queue: WholeQueue, number: int) -> None:
     queue.view(number)
     if queue.oracle.jobs[number].status in {PENDING, DEAD}:
         queue.view_run_at(number)
@@ -156,11 +158,11 @@ def with_waiting_reports(races: tuple[Check, ...], queue: AnswerClass) -> tuple[
     The added races test that a call which has waited for another thread doesn't use an outdated time.
     """
 
-    def run(case: Case) -> None:
+    def run_races(case: Case) -> None:
         reports_after_waiting(case, queue)
-        _renewal_after_waiting(case, queue)
+        _check_renewal_after_waiting(case, queue)
 
-    return followed_by(races, "time_while_waiting", run)
+    return extend_check(races, "time_while_waiting", run_races)
 
 
 def reports_after_waiting(case: Case, queue: AnswerClass) -> None:
@@ -169,7 +171,7 @@ def reports_after_waiting(case: Case, queue: AnswerClass) -> None:
     The report must use a time no earlier than that submit's.
     """
 
-    def judge(seen: Seen) -> Wrong | None:
+    def find_outdated_report(seen: Seen) -> Wrong | None:
         reported, viewed = seen.of("A")[0], seen.of("B")[1]
         run_at, submitted = (view.field("next_run_at") for view in seen.of(AFTER))
         if reported.kind != "value" or viewed.field("status") != "RUNNING" or None in (run_at, submitted):
@@ -191,10 +193,10 @@ def reports_after_waiting(case: Case, queue: AnswerClass) -> None:
         before = (SUBMIT, Call(f"W polls, lease {seconds(lease_millis)} s", "poll", ("W", lease_millis)))
         after = (VIEW, Call("view J2", "view", ("J2",)))
         race = Race(before=before, a=(report,), b=(SUBMIT, VIEW), after=after, clock=RUNNING_CLOCK)
-        require(case, queue, race, judge)
+        require(case, queue, race, find_outdated_report)
 
 
-def _renewal_after_waiting(case: Case, queue: AnswerClass) -> None:
+def _check_renewal_after_waiting(case: Case, queue: AnswerClass) -> None:
     """Require that a renewal which waits for another thread's submit doesn't use an outdated time.
 
     The renewal must count from no earlier than that submit. B's renewal of 1 ms changes nothing. It shows the
@@ -202,7 +204,7 @@ def _renewal_after_waiting(case: Case, queue: AnswerClass) -> None:
     """
     renewal_millis = 120_000
 
-    def judge(seen: Seen) -> Wrong | None:
+    def find_outdated_renewal(seen: Seen) -> Wrong | None:
         first_end = seen.of(BEFORE)[1].field("lease_until")
         end_seen_by_b = seen.of("B")[1].field("lease_until")
         new_end = seen.of("A")[0].field("lease_until")
@@ -226,23 +228,23 @@ def _renewal_after_waiting(case: Case, queue: AnswerClass) -> None:
         after=(Call("view J2", "view", ("J2",)),),
         clock=RUNNING_CLOCK,
     )
-    require(case, queue, race, judge)
+    require(case, queue, race, find_outdated_renewal)
 
 
 def with_due_leases(races: tuple[Check, ...], queue: AnswerClass) -> tuple[Check, ...]:
     """Return the race checks, with a race of each method against a poll that takes over an expired lease."""
     own_hand_out = next(race for race in races if race.name == "own_hand_out")
 
-    def run(case: Case) -> None:
-        replays_due = case.replay is not None and case.replay.startswith(DUE)
+    def run_races(case: Case) -> None:
+        replays_due = case.replay is not None and case.replay.startswith(DUE_RACE_PREFIX)
         if not replays_due:
             own_hand_out.run(case)
         if replays_due or case.replay is None:
-            all_hold(case, _races_for_a_due_lease(queue), _keeps_its_new_lease, Bounds(two=0, drawn=0))
+            all_hold(case, _build_expired_lease_races(queue), _judge_lease_takeover, Bounds(two=0, drawn=0))
 
     stricter = replace(
         own_hand_out,
-        run=run,
+        run=run_races,
         promise=(
             "If a lease expires while another thread is in the middle of a call, the job's next worker must "
             "get a lease of its own and keep that lease."
@@ -252,27 +254,39 @@ def with_due_leases(races: tuple[Check, ...], queue: AnswerClass) -> tuple[Check
     return tuple(stricter if race is own_hand_out else race for race in races)
 
 
-def _races_for_a_due_lease(queue: AnswerClass) -> dict[str, RaceTest]:
+def _build_expired_lease_races(queue: AnswerClass) -> dict[str, RaceTest]:
     """Return one race per method, in which A calls the method while B polls for an expired job.
 
     In each race, worker W holds J1, and the lease on J2 is due to expire.
     """
 
-    def long_poll(worker_id: str) -> Call:
+    def build_long_lease_poll(worker_id: str) -> Call:
         return Call(f"{worker_id} polls, lease 1 h", "poll", (worker_id, HOUR))
 
-    before = (SUBMIT, long_poll("W"), SUBMIT, Call("V polls, lease 1 ms", "poll", ("V", 1)))
+    before = (SUBMIT, build_long_lease_poll("W"), SUBMIT, Call("V polls, lease 1 ms", "poll", ("V", 1)))
     after = (on_job("view", "J2"),)
     arguments = constructor_arguments(queue, RUNNING_CLOCK, max_attempts=3)
     races = {}
-    for call in (FAIL, COMPLETE, RENEW, long_poll("A"), CANCEL, RETRY_DEAD, SUBMIT, VIEW, DEAD_LETTERS):
+    for call in (
+        FAIL,
+        COMPLETE,
+        RENEW,
+        build_long_lease_poll("A"),
+        CANCEL,
+        RETRY_DEAD,
+        SUBMIT,
+        VIEW,
+        DEAD_LETTERS,
+    ):
         if call.method not in queue.lacks:
-            threads = {"A": (call,), "B": (long_poll("B"),)}
-            races[DUE + call.method] = RaceTest(queue.name, threads, before, after, describer(queue), arguments)
+            threads = {"A": (call,), "B": (build_long_lease_poll("B"),)}
+            races[DUE_RACE_PREFIX + call.method] = RaceTest(
+                queue.name, threads, before, after, describer(queue), arguments
+            )
     return races
 
 
-def _keeps_its_new_lease(_: RaceTest, seen: Seen) -> Wrong | None:
+def _judge_lease_takeover(_: RaceTest, seen: Seen) -> Wrong | None:
     """Return a failure unless exactly one worker gets J2, and J2 is still RUNNING afterwards."""
     if crashed := crash(seen, EXPIRED_UNLOCKED):
         return crashed

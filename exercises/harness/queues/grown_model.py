@@ -122,7 +122,7 @@ class Model:
 
         There is usually one, but there can be several after a restart.
         """
-        return sorted({self.cycle[slot] for slot in self._due_slots()})
+        return sorted({self.cycle[slot] for slot in self._find_next_cycle_slots()})
 
     def overtaken_twice(self, job: Job) -> str | None:
         """Return a tenant that delivering this job would unfairly skip a second time, or None.
@@ -136,7 +136,7 @@ class Model:
 
     def use_turn(self, job: Job) -> None:
         """Advance the band cycle and the tenants' turns for a job that is about to be delivered."""
-        self._slots = {slot + 1 for slot in self._due_slots() if self.cycle[slot] == job.band}
+        self._slots = {slot + 1 for slot in self._find_next_cycle_slots() if self.cycle[slot] == job.band}
         for other in self.ready():
             if other.band == job.band:
                 self._overtakers.setdefault((job.band, other.tenant), set()).add(job.tenant)
@@ -151,7 +151,7 @@ class Model:
         self._slots = set(range(len(self.cycle)))
         self._overtakers.clear()
 
-    def _due_slots(self) -> set[int]:
+    def _find_next_cycle_slots(self) -> set[int]:
         bands = {job.band for job in self.ready()}
         usable = [slot for slot, band in enumerate(self.cycle) if band in bands]
         return {next((slot for slot in usable if slot >= start), usable[0]) for start in self._slots}

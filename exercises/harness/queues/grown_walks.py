@@ -18,7 +18,7 @@ T = TypeVar("T")
 
 STEPS = 90
 BACKLOG = 16
-MOST_STEPS_TO_CUT = 2_500  # in all tries together
+MAX_SHRINKING_STEPS = 2_500  # in all tries together
 POLICIES = (Policy(2, 1_000, 1_000), Policy(3, 0, 0), Policy(4, 500, 1_500), Policy(1, 0, 0))
 CYCLES = ("HHHNNL", "LNH", "NHLHN")
 WEIGHTS = {
@@ -35,13 +35,13 @@ WEIGHTS = {
 }
 
 
-class _Step(NamedTuple):
+class _WalkStep(NamedTuple):
     kind: str
     seed: float
 
 
-class _Failure(NamedTuple):
-    steps: list[_Step]  # up to the one that failed
+class _WalkFailure(NamedTuple):
+    steps: list[_WalkStep]  # up to the one that failed
     broken: Broken
     trace: tuple[str, ...]
 
@@ -62,21 +62,23 @@ def walks(case: Case, family: str, arguments: Collection[str], count: int) -> No
         if "store" in arguments:
             options["store"] = True
 
-        run = partial(_run, case, POLICIES[number % len(POLICIES)], options, arguments)
+        run = partial(_run_walk, case, POLICIES[number % len(POLICIES)], options, arguments)
         kinds = chance.choices(list(weights), list(weights.values()), k=STEPS)
         if number % 2 == 0:  # turns matter only while several jobs wait
             kinds = ["submit"] * BACKLOG + kinds
-        if failure := run([_Step(kind, chance.random()) for kind in kinds]):
-            failure = _cut_down(failure, run)
+        if failure := run([_WalkStep(kind, chance.random()) for kind in kinds]):
+            failure = _shrink_failing_walk(failure, run)
             case.begin_output()  # what was printed belongs to another try
             case.retell(failure.trace)
             case.shows_hidden = True
             raise failure.broken
 
 
-def _cut_down(failure: _Failure, run: Callable[[list[_Step]], _Failure | None]) -> _Failure:
+def _shrink_failing_walk(
+    failure: _WalkFailure, run: Callable[[list[_WalkStep]], _WalkFailure | None]
+) -> _WalkFailure:
     """Drop smaller and smaller chunks of steps, as long as the walk fails in the same way."""
-    steps_left = MOST_STEPS_TO_CUT
+    steps_left = MAX_SHRINKING_STEPS
     for size in (16, 8, 4, 2, 1, 1):
         start = 0
         while start + size < len(failure.steps) and steps_left > 0:
@@ -89,40 +91,44 @@ def _cut_down(failure: _Failure, run: Callable[[list[_Step]], _Failure | None]) 
     return failure
 
 
-def _run(
-    case: Case, policy: Policy, options: dict[str, Any], arguments: Collection[str], steps: list[_Step]
-) -> _Failure | None:
+def _run_walk(
+    case: Case, policy: Policy, options: dict[str, Any], arguments: Collection[str], steps: list[_WalkStep]
+) -> _WalkFailure | None:
     start_over(case)
     queue = GrownQueue(case, policy, **options)
     for count, step in enumerate(steps, start=1):
         try:
-            _take(queue, step.kind, Random(step.seed), arguments)  # noqa: S311  a script, no secret
+            _run_step(queue, step.kind, Random(step.seed), arguments)  # noqa: S311  a script, no secret
         except Broken as broken:
-            return _Failure(steps[:count], broken, case.trace)
+            return _WalkFailure(steps[:count], broken, case.trace)
     return None
 
 
-def _take(queue: GrownQueue, kind: str, chance: Random, arguments: Collection[str]) -> None:
+def _run_step(queue: GrownQueue, kind: str, chance: Random, arguments: Collection[str]) -> None:
     jobs = queue.model.jobs
     match kind:
         case "submit":
-            _submit(queue, chance, arguments)
+            _submit_random_job(queue, chance, arguments)
         case "poll":
             queue.poll(chance.choice("ABC"), chance.choice((1_000, 2_000, 5_000)))
         case "wait":
             queue.at(queue.model.now + chance.choice((500, 1_000, 1_000, 3_000)))
         case "renew" if queue.leases:
-            queue.renew(_pick(queue.leases, queue.is_current, chance), chance.choice((500, 2_000, 6_000)))
+            queue.renew(
+                _pick_preferred_item(queue.leases, queue.is_current, chance), chance.choice((500, 2_000, 6_000))
+            )
         case "complete" | "fail" if queue.leases:
-            getattr(queue, kind)(_pick(queue.leases, queue.is_current, chance))
+            getattr(queue, kind)(_pick_preferred_item(queue.leases, queue.is_current, chance))
         case "cancel" | "retry_dead" | "view" if jobs:
             status = DEAD if kind == "retry_dead" else PENDING
-            getattr(queue, kind)(_pick(list(jobs), lambda job_id: jobs[job_id].status == status, chance))
+            getattr(queue, kind)(
+                _pick_preferred_item(list(jobs), lambda job_id: jobs[job_id].status == status, chance)
+            )
         case "dead_letters" | "power_cut":
             getattr(queue, kind)()
 
 
-def _pick(items: Sequence[T], suits: Callable[[T], bool], chance: Random) -> T:
+def _pick_preferred_item(items: Sequence[T], suits: Callable[[T], bool], chance: Random) -> T:
     """Return a random item, usually one for which `suits` is true.
 
     The first and the last such items are preferred, because they tend to stay the same when a walk is shrunk.
@@ -131,7 +137,7 @@ def _pick(items: Sequence[T], suits: Callable[[T], bool], chance: Random) -> T:
     return chance.choice((suitable[0], suitable[-1], suitable[-1], items[int(chance.random() * len(items))]))
 
 
-def _submit(queue: GrownQueue, chance: Random, arguments: Collection[str]) -> None:
+def _submit_random_job(queue: GrownQueue, chance: Random, arguments: Collection[str]) -> None:
     options = {}
     if "tenant" in arguments and (tenant := chance.choice(("Ann", "Ann", "Bo", "Cy", DEFAULT_TENANT, None))):
         options["tenant"] = tenant

@@ -41,14 +41,14 @@ class Played(NamedTuple):
 
 def is_linearizable(calls: Sequence[Played]) -> bool:
     """Return whether the oracle gives all these results in some serial order of the calls."""
-    for order in _serial_orders(calls):
+    for order in _generate_serial_orders(calls):
         replay = _Replay()
-        if all(replay.agrees_with(played) for played in order):
+        if all(replay.replay_and_compare(played) for played in order):
             return True
     return False
 
 
-def _serial_orders(calls: Sequence[Played]) -> Iterator[list[Played]]:
+def _generate_serial_orders(calls: Sequence[Played]) -> Iterator[list[Played]]:
     """Yield each order of the calls that keeps every thread's own calls in sequence.
 
     The setup always comes first, and the final calls last.
@@ -72,32 +72,36 @@ class _Replay:
         self._oracle = new_oracle()
         self._leased_jobs: dict[Place, int] = {}  # the number of the job that each poll got
 
-    def agrees_with(self, played: Played) -> bool:
+    def replay_and_compare(self, played: Played) -> bool:
         """Make the call on the oracle, and return whether the answer had the same result."""
         call, got = played.call, played.got
         match call.method:
             case "submit":
                 return bool(got.value == self._oracle.submit(NOW).id)
             case "poll":
-                return self._poll(played)
+                return self._replay_poll(played)
             case "complete" | "fail":
-                return self._report(call, got)
+                return self._replay_report(call, got)
             case "view":
                 (job_id,) = call.args
                 job = self._oracle.jobs[int(job_id.removeprefix("J"))]
-                return _has(got, {"status": job.status, "attempts": job.attempts, "last_error": job.last_error})
+                return _has_field_values(
+                    got, {"status": job.status, "attempts": job.attempts, "last_error": job.last_error}
+                )
         pending, running, succeeded = counted(self._oracle)  # the only other method is `counts`
-        return _has(got, {"pending": pending, "running": running, "succeeded": succeeded})
+        return _has_field_values(got, {"pending": pending, "running": running, "succeeded": succeeded})
 
-    def _poll(self, played: Played) -> bool:
+    def _replay_poll(self, played: Played) -> bool:
         job = self._oracle.poll(NOW, hand_out=played.place)
         if job is None:
             return played.got.kind == "value" and played.got.value is None
         self._leased_jobs[played.place] = job.number
         (worker_id,) = played.call.args
-        return _has(played.got, {"job_id": job.id, "attempt": job.attempts, "worker_id": worker_id})
+        return _has_field_values(
+            played.got, {"job_id": job.id, "attempt": job.attempts, "worker_id": worker_id}
+        )
 
-    def _report(self, call: Call, got: Got) -> bool:
+    def _replay_report(self, call: Call, got: Got) -> bool:
         """Complete or fail a job on the oracle, and return whether the answer had the same result."""
         job_id = call.args[0]
         if not isinstance(job_id, Take):  # it's not from a poll, so its token is made up
@@ -113,5 +117,5 @@ class _Replay:
         return got.kind == ("value" if is_accepted else "raised")
 
 
-def _has(got: Got, wanted: Mapping[str, object]) -> bool:
+def _has_field_values(got: Got, wanted: Mapping[str, object]) -> bool:
     return isinstance(got.value, Record) and all(got.field(name) == value for name, value in wanted.items())

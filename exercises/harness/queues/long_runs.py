@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from exercises.grader.judging.case import Case
-from exercises.grader.judging.check import Check, followed_by
+from exercises.grader.judging.check import Check, extend_check
 from exercises.grader.wire import Handle
 from exercises.harness.queues.queue_driver import TOKEN_AGAIN, QueueDriver
 
@@ -34,7 +34,7 @@ def with_many_leases(
     `new_queue` creates a queue that has no backoff, and on which no job dies.
     """
 
-    def no_token_repeats(case: Case) -> None:
+    def require_unique_tokens(case: Case) -> None:
         script = case.trace
         queue = new_queue(case)
         submit_args = ["mail", "", 0, None] if queue.declared.settings else ["mail"]
@@ -52,4 +52,4 @@ def with_many_leases(
         case.is_cut = False
         case.retell(script)
 
-    return followed_by(checks, name, no_token_repeats)
+    return extend_check(checks, name, require_unique_tokens)

@@ -134,13 +134,13 @@ class QueueDriver(Driver):
         Each lease must have the given `fields`, and is 10 s long unless `lease` is set. Return the last lease.
         """
         for job_id in several(gives):
-            held = self._poll(worker_id, lease or self.lease_millis, job_id)
+            held = self._poll_once(worker_id, lease or self.lease_millis, job_id)
             if job_id is not None:
                 self.leases[called or worker_id] = held
                 self.has(held.record, {**fields, **self.jobs.get(job_id, {}), "worker_id": worker_id})
         return held
 
-    def _poll(self, worker_id: str, lease_millis: int | None, wanted_id: str | None) -> HeldLease:
+    def _poll_once(self, worker_id: str, lease_millis: int | None, wanted_id: str | None) -> HeldLease:
         """Poll once, require the job `wanted_id`, and return its lease.
 
         If `wanted_id` is None, require an empty poll, and return a lease with an empty job id.
@@ -187,7 +187,7 @@ class QueueDriver(Driver):
         """
         held, job_id, words = self._prepare_report("completes", held, job, by)
         if refusal := expected_refusal(gives):
-            effect = partial(self._effect_on, job_id, stays=refusal.status, becomes="SUCCEEDED")
+            effect = partial(self._classify_status_change, job_id, stays=refusal.status, becomes="SUCCEEDED")
             self.refuses(words, "complete", job_id, held.token, error=self.declared.error, effect=effect)
         else:
             self.call(words, "complete", job_id, held.token, **ACCEPTED)
@@ -232,7 +232,7 @@ class QueueDriver(Driver):
         """
         held, job_id, words = self._prepare_report("fails", held, job)
         if refusal := expected_refusal(gives):
-            effect = partial(self._effect_of_late_fail, job_id, stays=refusal.status)
+            effect = partial(self._classify_late_fail, job_id, stays=refusal.status)
             self.refuses(words, "fail", job_id, held.token, TOO_LATE, error=self.declared.error, effect=effect)
             return
         words += f", error {error!r}"
@@ -254,19 +254,21 @@ class QueueDriver(Driver):
             got = renew(expected=f"leased until {seconds(gives)} s")
             old_end = self._ends.get(held.token, self.case.field(held.record, "lease_until"))
             self._ends[held.token] = gives
-            with broken_as(_wrong_end(got, wanted=gives, old=old_end)):
+            with broken_as(_classify_wrong_expiry(got, wanted=gives, old=old_end)):
                 self.case.same("new end", gives, got, lambda _, end: value_words("new expiry time", end))
         elif refusal := expected_refusal(gives):
-            self._refuse_renewal(words, job_id, held.token, lease_millis, stays=refusal.status)
+            self._require_rejected_renewal(words, job_id, held.token, lease_millis, stays=refusal.status)
         else:
             renew(expected="accepted")
 
-    def _refuse_renewal(self, words: str, job_id: str, token: str, lease_millis: int, *, stays: str) -> None:
+    def _require_rejected_renewal(
+        self, words: str, job_id: str, token: str, lease_millis: int, *, stays: str
+    ) -> None:
         """Require the queue to reject a renewal.
 
         If the call returns a value instead, the failure gets the label `A_NEW_END`.
         """
-        effect = partial(self._effect_of_late_renewal, job_id, stays=stays)
+        effect = partial(self._classify_late_renewal, job_id, stays=stays)
         try:
             self.refuses(words, "renew", job_id, token, lease_millis, error=self.declared.error, effect=effect)
         except Broken as broken:
@@ -310,13 +312,13 @@ class QueueDriver(Driver):
         wanted = list(several(gives))
         expected = f"dead letters {in_words(wanted)}"
         got = self.call("dead letters", "dead_letters", expected=expected, tell=in_words)
-        self._same_in_order("dead letters", wanted, got)
+        self._require_same_order("dead letters", wanted, got)
 
     # -- what operators do -----------------------------------------------------------------------------------
 
     def retry_dead(self, job_id: str, *, gives: Outcome = "accepted") -> None:
         """Redrive a job, and require the queue to accept or reject that as `gives` says."""
-        self._redrive(f"retry_dead {job_id}", "retry_dead", job_id, gives=gives)
+        self._check_redrive(f"retry_dead {job_id}", "retry_dead", job_id, gives=gives)
 
     def retry_each(self) -> None:
         """Call `retry_dead` for each dead letter, as one trace step."""
@@ -325,11 +327,11 @@ class QueueDriver(Driver):
     def redrive(self, job_id: str, note: str, *, gives: Outcome = "accepted") -> None:
         """Redrive a job with a note, and require the queue to accept or reject that as `gives` says."""
         noted = f", note {note!r}" if gives == "accepted" else ""
-        self._redrive(f"redrive {job_id}{noted}", "redrive", job_id, note, gives=gives)
+        self._check_redrive(f"redrive {job_id}{noted}", "redrive", job_id, note, gives=gives)
 
-    def _redrive(self, words: str, method: str, job_id: str, *args: str, gives: Outcome) -> None:
+    def _check_redrive(self, words: str, method: str, job_id: str, *args: str, gives: Outcome) -> None:
         if refusal := expected_refusal(gives):
-            effect = partial(self._effect_of_redrive, job_id, refusal)
+            effect = partial(self._classify_redrive_effect, job_id, refusal)
             self.refuses(words, method, job_id, *args, error="NotDeadError", effect=effect)
         else:
             self.call(words, method, job_id, *args, **ACCEPTED)
@@ -342,7 +344,7 @@ class QueueDriver(Driver):
         if spread:  # otherwise the answer's default has to do
             args.append(spread)
         got = self.call(words, "redrive_many", *args, expected=f"rows {in_words(wanted)}", tell=in_words)
-        self._same_in_order("rows", wanted, got)
+        self._require_same_order("rows", wanted, got)
 
     def notes(self, job_id: str, *, gives: str | Sequence[str]) -> None:
         """Require a job's redrive notes to be those in `gives`."""
@@ -364,7 +366,7 @@ class QueueDriver(Driver):
         job_id = job or held.job_id
         return held, job_id, f"{by or held.worker_id} {verb} {job_id} with token {token_words(held.token)}"
 
-    def _same_in_order(self, what: str, wanted: list[Any], got: Any) -> None:
+    def _require_same_order(self, what: str, wanted: list[Any], got: Any) -> None:
         """Require two lists to be equal, with a failure label for a wrong order or for extra items."""
         if isinstance(got, list) and got != wanted:
             expected_items = [item for item in got if item in wanted]
@@ -393,7 +395,7 @@ class QueueDriver(Driver):
     #   CHANGED   it did something else
     #   NO_ERROR  what it did can't be seen
 
-    def _effect_on(self, job_id: str, *, stays: str, becomes: str) -> How:
+    def _classify_status_change(self, job_id: str, *, stays: str, becomes: str) -> How:
         """Classify, by the job's status, what a call did that should have been rejected.
 
         The job must keep the status `stays`. An accepted call gives it the status `becomes`.
@@ -408,25 +410,25 @@ class QueueDriver(Driver):
         # A lease that is over may still look RUNNING in a queue that notices late: that is no change.
         return How.SILENT if (stays, status) == ("PENDING", "RUNNING") else How.CHANGED
 
-    def _effect_of_late_fail(self, job_id: str, *, stays: str) -> How:
+    def _classify_late_fail(self, job_id: str, *, stays: str) -> How:
         # The status can be PENDING either way, but an accepted fail leaves its error.
         if self.glance("view", job_id).get("last_error") == TOO_LATE:
             return How.ACCEPTED
-        return self._effect_on(job_id, stays=stays, becomes="PENDING")
+        return self._classify_status_change(job_id, stays=stays, becomes="PENDING")
 
-    def _effect_of_late_renewal(self, job_id: str, *, stays: str) -> How:
+    def _classify_late_renewal(self, job_id: str, *, stays: str) -> How:
         status = self.glance("view", job_id).get("status")
         if status == stays:
             return How.NO_ERROR  # a lease that was made longer does not show in the view
         return How.ACCEPTED if status == "RUNNING" else How.CHANGED
 
-    def _effect_of_redrive(self, job_id: str, refusal: Refusal) -> How:
+    def _classify_redrive_effect(self, job_id: str, refusal: Refusal) -> How:
         view = self.glance("view", job_id)
         is_unchanged = view.get("status") == refusal.status and view.get("attempts") == refusal.attempts
         return How.SILENT if is_unchanged else How.ACCEPTED
 
 
-def _wrong_end(got: Any, wanted: int, old: Any) -> str:
+def _classify_wrong_expiry(got: Any, wanted: int, old: Any) -> str:
     """Return the failure label for a renewal that returns `got` instead of the expiry time `wanted`."""
     if got == old:
         return "the old one"

@@ -27,7 +27,7 @@ HARD_TEXT = 'it\'s "50%" {x} ü; -- \\ ?'  # special characters in SQL, a format
 REAL_INSTANT = 1_798_761_600_123  # as a real clock shows it: too large for 32 bits, and no whole second
 HARD_LEASE = 250
 MANY = 12  # jobs, and attempts of one job: "J1" with attempt 11 looks like "J11" with attempt 1
-OPEN = {"PENDING", "RUNNING"}
+UNFINISHED_STATUSES = {"PENDING", "RUNNING"}
 REPORTS = {"complete", "fail", "renew"}
 
 
@@ -107,7 +107,7 @@ def walk(
         calls: How many calls each script makes, not counting the views between them.
     """
     for seed, width in widths.items():
-        tell_drawn(case, [seed], partial(draw, kind, width, calls), partial(_play, follow), TIMED)
+        tell_drawn(case, [seed], partial(draw, kind, width, calls), partial(_play_script, follow), TIMED)
 
 
 def hard_walk(case: Case, kind: Kind, follow: Callable[[Case], Follows]) -> None:
@@ -116,51 +116,53 @@ def hard_walk(case: Case, kind: Kind, follow: Callable[[Case], Follows]) -> None
     It uses real epoch times, leases under a second, text with quotes and special characters, and two-digit job
     ids and attempts. The queue must allow 12 attempts.
     """
-    tell_drawn(case, [0], partial(_hard_script, kind), partial(_play, follow), TIMED)
+    tell_drawn(case, [0], partial(_generate_edge_value_script, kind), partial(_play_script, follow), TIMED)
 
 
-def _play(follow: Callable[[Case], Follows], case: Case, script: Sequence[Step]) -> None:
+def _play_script(follow: Callable[[Case], Follows], case: Case, script: Sequence[Step]) -> None:
     player = _ScriptPlayer(follow(case))
     for step in script:
         player.play(step)
 
 
-def _hard_script(kind: Kind, chance: random.Random) -> list[Step]:
+def _generate_edge_value_script(kind: Kind, chance: random.Random) -> list[Step]:
     """Generate the script for `hard_walk`, with real epoch times, special characters and 12 jobs."""
     writer = _ScriptWriter(kind, MANY, chance, kind.new_oracle(), now=REAL_INSTANT)
-    poll = partial(writer.add, "poll", worker="O'Neil", lease_millis=HARD_LEASE if kind.leases else 0)
-    writer.add("submit", text=HARD_TEXT)
+    poll = partial(writer.add_step, "poll", worker="O'Neil", lease_millis=HARD_LEASE if kind.leases else 0)
+    writer.add_step("submit", text=HARD_TEXT)
     first = writer.submits[0]
     # J1 is delivered `MANY` times. Each attempt but the last fails or expires, and its backoff passes.
     for attempt in range(1, MANY):
         poll()
         if "fail" in kind.acts and (attempt % 2 or not kind.leases):
-            writer.add("fail", job=first, token_from=writer.polls[1][-1], text=HARD_TEXT)
+            writer.add_step("fail", job=first, token_from=writer.polls[1][-1], text=HARD_TEXT)
         while timers := [at for at in writer.oracle.timers(writer.now) if at > writer.now]:
             writer.now = min(timers)
             writer.oracle.expire_due(writer.now)
-        writer.add("view", job=first)
+        writer.add_step("view", job=first)
     poll()
     # Then the other jobs are submitted and delivered, so that all `MANY` are running.
     for _ in range(1, MANY):
-        writer.add("submit", text=HARD_TEXT)
+        writer.add_step("submit", text=HARD_TEXT)
         poll()
     # J1, J11 and J12 are each completed with J1's first token, with its eleventh, and then with the right one.
     for number in (1, MANY - 1, MANY):
         job = writer.submits[number - 1]
         for token_from in (writer.polls[1][0], writer.polls[1][-2], writer.polls[number][-1]):
-            writer.add("complete", job=job, token_from=token_from)
-        writer.add("view", job=job)
+            writer.add_step("complete", job=job, token_from=token_from)
+        writer.add_step("view", job=job)
     return writer.script
 
 
 def draw(kind: Kind, width: int, calls: int, chance: random.Random) -> list[Step]:
     """Generate a random script of `calls` calls, which ends by viewing every job."""
     writer = _ScriptWriter(kind, width, chance, kind.new_oracle())
-    for act, _, job, details in drawn(chance, kind.acts, calls, writer.details, writer.advance):
+    for act, _, job, details in drawn(
+        chance, kind.acts, calls, writer.pick_step_details, writer.refill_and_advance_time
+    ):
         writer.add_call(act, job, details)
     for number in writer.oracle.jobs:
-        writer.add("view", job=writer.submits[number - 1])
+        writer.add_step("view", job=writer.submits[number - 1])
     return writer.script
 
 
@@ -180,15 +182,15 @@ class _ScriptWriter:
     submits: list[int] = field(default_factory=list)  # the step that submitted each job; job 1 is at index 0
     polls: dict[int, list[int]] = field(default_factory=dict)  # the steps that leased each job, by its number
 
-    def advance(self, now: int) -> int:
+    def refill_and_advance_time(self, now: int) -> int:
         """Submit jobs until `width` are unfinished, then pick and return the time of the next call."""
-        while sum(job.status in OPEN for job in self.oracle.jobs.values()) < self.width:
-            self.add("submit")
+        while sum(job.status in UNFINISHED_STATUSES for job in self.oracle.jobs.values()) < self.width:
+            self.add_step("submit")
         if self.kind.leases:
             self.now = around(self.chance, now, self.oracle.timers(now))
         return self.now
 
-    def details(self, act: str) -> tuple[int, dict[str, Any]]:
+    def pick_step_details(self, act: str) -> tuple[int, dict[str, Any]]:
         """Pick a random job for an action, and return its number with the step's other fields."""
         job = self._pick_job()
         details = dict[str, Any]()
@@ -204,15 +206,15 @@ class _ScriptWriter:
         """Append a call to the script, sometimes followed by the holder's `complete` or by a view of a job."""
         held = self.oracle.jobs[job].hand_out
         if act != "view":  # views come only from the last branch below
-            self.add(act, **details)
+            self.add_step(act, **details)
         still_held = held is not None and self.oracle.jobs[job].hand_out == held
         if act in REPORTS and still_held and self.chance.random() < THEN_COMPLETED_SHARE:
-            self.add("complete", job=self.submits[job - 1], token_from=held)
+            self.add_step("complete", job=self.submits[job - 1], token_from=held)
         if self.chance.random() < self.kind.looks:
             looked_at = self.chance.choice([job, job, *self.oracle.jobs])
-            self.add("view", job=self.submits[looked_at - 1])
+            self.add_step("view", job=self.submits[looked_at - 1])
 
-    def add(self, act: str, **details: int | str | None) -> None:
+    def add_step(self, act: str, **details: int | str | None) -> None:
         """Append one step to the script, and apply it to the oracle."""
         step = Step(len(self.script), self.now, act, **details)  # type: ignore[arg-type]
         self.script.append(step)
@@ -225,13 +227,13 @@ class _ScriptWriter:
                 if job is not None:
                     self.polls.setdefault(job.number, []).append(step.number)
             case "complete":
-                self.oracle.complete(step.at, self._job_number(step), step.token_from)
+                self.oracle.complete(step.at, self._find_job_number(step), step.token_from)
             case "fail":
-                self.oracle.fail(step.at, self._job_number(step), step.token_from, "")
+                self.oracle.fail(step.at, self._find_job_number(step), step.token_from, "")
             case "renew":
-                self.oracle.renew(step.at, self._job_number(step), step.token_from, step.lease_millis)
+                self.oracle.renew(step.at, self._find_job_number(step), step.token_from, step.lease_millis)
 
-    def _job_number(self, step: Step) -> int:
+    def _find_job_number(self, step: Step) -> int:
         """Return the number of the job that a step is about."""
         return self.submits.index(step.job or 0) + 1
 

@@ -70,10 +70,10 @@ def attempts_in_words(history: Any) -> str:
     """Format a job's attempt history as one line for the trace."""
     if not isinstance(history, list):
         return repr(history)
-    return "; ".join(map(_attempt, history)) or "no attempts"
+    return "; ".join(map(_format_attempt, history)) or "no attempts"
 
 
-def _attempt(attempt: Any) -> str:
+def _format_attempt(attempt: Any) -> str:
     fields = getattr(attempt, "fields", {})
     if not {"attempt", "generation", "outcome", "error"} <= {*fields}:
         return str(attempt)

@@ -25,7 +25,7 @@ from exercises.grader.judging.case import SLIPS_WHERE_ALL_IS_WELL, Case
 from exercises.grader.judging.race_checks import holds
 from exercises.grader.judging.records import REJECTED, How
 from exercises.grader.races.play import BEFORE
-from exercises.grader.races.race_test import Call, Got, RaceTest, Seen, Take, Wrong, in_words
+from exercises.grader.races.race_test import Call, Got, RaceTest, Seen, Take, Wrong, format_call_result
 from exercises.grader.races.schedules import Bounds
 from exercises.grader.wire import Record
 from exercises.harness.driver import GETS_NOTHING
@@ -115,7 +115,7 @@ def tell(got: Got) -> str:
     """Format a call's result or exception for the trace."""
     if got.kind == "value":
         return tell_value(got.value)
-    return f"{REJECTED} with {ERROR}" if ERROR in got.ancestors else in_words(got)
+    return f"{REJECTED} with {ERROR}" if ERROR in got.ancestors else format_call_result(got)
 
 
 # -- judging a run -----------------------------------------------------------------------------------------
@@ -131,16 +131,23 @@ def judge(story: RaceTest, seen: Seen, *, tokens: bool = True) -> Wrong | None:
         for number, (call, got) in enumerate(zip(planned, seen.of(thread), strict=True)):
             calls.append(Played(Place(thread, number), call, got))
 
-    for detect in (_raised, _two_workers, _one_id, _both_accepted, _no_sum, _half_a_change):
+    for detect in (
+        _find_unexpected_error,
+        _find_double_delivery,
+        _find_duplicate_job_id,
+        _find_token_accepted_twice,
+        _find_wrong_count_total,
+        _find_half_updated_view,
+    ):
         wrong = detect(calls)
         if wrong is not None and (tokens or wrong.how != TOKEN_AGAIN):
             return wrong
     if is_linearizable(calls):
         return None
-    return _missed_job(calls) or _no_order(seen)
+    return _find_wrongly_empty_poll(calls) or _build_no_serial_order_failure(seen)
 
 
-def _raised(calls: Sequence[Played]) -> Wrong | None:
+def _find_unexpected_error(calls: Sequence[Played]) -> Wrong | None:
     """Return a failure if a call raised an unexpected exception.
 
     Only a `complete` or a `fail` may raise, and only the error for a stale token.
@@ -155,43 +162,43 @@ def _raised(calls: Sequence[Played]) -> Wrong | None:
     return None
 
 
-def _two_workers(calls: Sequence[Played]) -> Wrong | None:
+def _find_double_delivery(calls: Sequence[Played]) -> Wrong | None:
     """Return a failure if a job was leased twice although no job failed, or a token was issued twice."""
     polls_by_job: dict[object, Played] = {}
     polls_by_token: dict[object, Played] = {}
-    has_failed_job = bool(_successful(calls, "fail"))
-    for played in _successful(calls, "poll"):
+    has_failed_job = bool(_list_successful_calls(calls, "fail"))
+    for played in _list_successful_calls(calls, "poll"):
         job_id = played.got.field("job_id")
         token = played.got.field("token")
         if job_id is None:
             continue
         if job_id in polls_by_job and not has_failed_job:
             first = polls_by_job[job_id]
-            found = f"{job_id} goes to {_worker_of(first)} and to {_worker_of(played)}"
+            found = f"{job_id} goes to {_get_worker_id(first)} and to {_get_worker_id(played)}"
             return Wrong("each job goes to one worker", found, TWO_WORKERS, calls=(first.place, played.place))
         if token in polls_by_token:
             first = polls_by_token[token]
-            found = f"token {token!r} for {_worker_of(first)} and {_worker_of(played)}"
+            found = f"token {token!r} for {_get_worker_id(first)} and {_get_worker_id(played)}"
             return Wrong("a new token for each delivery", found, TOKEN_AGAIN, calls=(first.place, played.place))
         polls_by_job[job_id] = played
         polls_by_token[token] = played
     return None
 
 
-def _one_id(calls: Sequence[Played]) -> Wrong | None:
+def _find_duplicate_job_id(calls: Sequence[Played]) -> Wrong | None:
     """Return a failure if two submits returned the same id."""
     submits_by_id: dict[object, Place] = {}
-    for place, _, got in _successful(calls, "submit"):
+    for place, _, got in _list_successful_calls(calls, "submit"):
         first = submits_by_id.setdefault(got.value, place)
         if first != place:
             return Wrong("an id for each job", f"two jobs are called {got.value}", ONE_ID, calls=(first, place))
     return None
 
 
-def _both_accepted(calls: Sequence[Played]) -> Wrong | None:
+def _find_token_accepted_twice(calls: Sequence[Played]) -> Wrong | None:
     """Return a failure if two reports with the same token were both accepted."""
     reports_by_lease: dict[object, Place] = {}
-    for place, call, _ in _successful(calls, *REPORTS):
+    for place, call, _ in _list_successful_calls(calls, *REPORTS):
         job_id, token, *_ = call.args
         first = reports_by_lease.setdefault((job_id, token), place)
         if first != place:
@@ -201,7 +208,7 @@ def _both_accepted(calls: Sequence[Played]) -> Wrong | None:
     return None
 
 
-def _no_sum(calls: Sequence[Played]) -> Wrong | None:
+def _find_wrong_count_total(calls: Sequence[Played]) -> Wrong | None:
     """Return a failure if a `counts` result doesn't add up to the number of jobs.
 
     This is skipped if jobs are submitted after the setup.
@@ -209,7 +216,7 @@ def _no_sum(calls: Sequence[Played]) -> Wrong | None:
     submits = [played for played in calls if played.call.method == "submit"]
     if any(played.place.thread != BEFORE for played in submits):
         return None
-    for place, _, got in _successful(calls, "counts"):
+    for place, _, got in _list_successful_calls(calls, "counts"):
         if isinstance(got.value, Record):
             numbers = [number for number in got.value.fields.values() if isinstance(number, int)]
             if sum(numbers) != len(submits):
@@ -217,11 +224,11 @@ def _no_sum(calls: Sequence[Played]) -> Wrong | None:
     return None
 
 
-def _half_a_change(calls: Sequence[Played]) -> Wrong | None:
+def _find_half_updated_view(calls: Sequence[Played]) -> Wrong | None:
     """Return a failure if a view's status and attempt count contradict each other."""
     if any(played.call.method == "fail" for played in calls):  # a failed job is rightly PENDING with 1 attempt
         return None
-    for place, _, got in _successful(calls, "view"):
+    for place, _, got in _list_successful_calls(calls, "view"):
         has_attempt = got.field("attempts") == 1
         was_delivered = got.field("status") in {"RUNNING", "SUCCEEDED"}
         if has_attempt != was_delivered:
@@ -229,7 +236,7 @@ def _half_a_change(calls: Sequence[Played]) -> Wrong | None:
     return None
 
 
-def _missed_job(calls: Sequence[Played]) -> Wrong | None:
+def _find_wrongly_empty_poll(calls: Sequence[Played]) -> Wrong | None:
     """Return a failure if a racing poll got nothing, and the results are right without such polls."""
     empty_polls = [
         played
@@ -243,18 +250,18 @@ def _missed_job(calls: Sequence[Played]) -> Wrong | None:
     return Wrong(wanted, f"{place.thread} gets nothing", GETS_NOTHING, by=place.thread, calls=(place,))
 
 
-def _no_order(seen: Seen) -> Wrong:
+def _build_no_serial_order_failure(seen: Seen) -> Wrong:
     """Return the failure that lists every result, for a run in which no single call is to blame."""
     threads = [thread for thread in seen.calls if thread != BEFORE and seen.of(thread)]
     found = "; ".join(f"{thread}: {', '.join(map(tell, seen.of(thread)))}" for thread in threads)
     return Wrong("results that the calls could give if they ran one at a time", found, NO_ORDER)
 
 
-def _successful(calls: Sequence[Played], *methods: str) -> list[Played]:
+def _list_successful_calls(calls: Sequence[Played], *methods: str) -> list[Played]:
     """Return the calls of these methods that returned, rather than raised or were skipped."""
     return [played for played in calls if played.call.method in methods and played.got.kind == "value"]
 
 
-def _worker_of(poll: Played) -> str:
+def _get_worker_id(poll: Played) -> str:
     (worker_id,) = poll.call.args
     return str(worker_id)

@@ -37,8 +37,8 @@ SINGLE_REMOVALS = (
     # The last entry must rise. With fewer jobs, the pops before its turn would move it, and hide the bug.
     Layout((1, 6, 2, 7, 8, 3, 5, 9, 10, 11, 12, 4), removed=(4,)),
 )
-MOST_REMOVED = 68  # enough for a limit of 64 outdated entries, whichever of three calls checks it
-FEWER_REMOVED = (6, 12, 20, 36)  # a failure is reported with the first of these that shows it too
+MAX_REMOVED_JOBS = 68  # enough for a limit of 64 outdated entries, whichever of three calls checks it
+SMALLER_REMOVAL_COUNTS = (6, 12, 20, 36)  # a failure is reported with the first of these that shows it too
 
 Build = Callable[[Layout], list[Step]]
 
@@ -54,26 +54,29 @@ def removal_walks(case: Case, new_queue: NewQueue, acts: Sequence[str], policy: 
     """
     new_empty_queue = partial(new_queue, case, *policy)
 
-    def failure_of(script: list[Step]) -> Failure | None:
+    def find_script_failure(script: list[Step]) -> Failure | None:
         return Player(case, new_empty_queue).play(script)
 
     reports = [act for act in acts if act != "cancel"]
-    by_one_report: list[Build] = [partial(_among_leases, acts=[act]) for act in reports]
-    by_cancel: list[Build] = [_among_delayed_jobs, _among_ready_jobs] if "cancel" in acts else []
+    by_one_report: list[Build] = [partial(_build_leased_jobs_script, acts=[act]) for act in reports]
+    by_cancel: list[Build] = [_build_delayed_jobs_script, _build_ready_jobs_script] if "cancel" in acts else []
     for layout in SINGLE_REMOVALS:
         for build in (*by_one_report, *by_cancel):
-            if failure := failure_of(build(layout)):
+            if failure := find_script_failure(build(layout)):
                 raise shrunk(case, new_empty_queue, failure)
 
     # The reports take turns, so that one script reaches whichever of them filters the heap.
-    by_all_reports: Build = partial(_among_leases, acts=reports)
+    by_all_reports: Build = partial(_build_leased_jobs_script, acts=reports)
     for build in (by_all_reports, *by_cancel):
-        if failure := failure_of(build(_mass_removal(MOST_REMOVED))):
-            smaller = (failure_of(build(_mass_removal(count))) for count in FEWER_REMOVED)
+        if failure := find_script_failure(build(_build_mass_removal_layout(MAX_REMOVED_JOBS))):
+            smaller = (
+                find_script_failure(build(_build_mass_removal_layout(count)))
+                for count in SMALLER_REMOVAL_COUNTS
+            )
             raise shrunk(case, new_empty_queue, next(filter(None, smaller), failure))
 
 
-def _mass_removal(count: int) -> Layout:
+def _build_mass_removal_layout(count: int) -> Layout:
     """Return a layout that removes `count` jobs, to test an answer that purges its heap in bulk.
 
     Such an answer leaves outdated entries in its heap, and filters them out when there are too many.
@@ -86,7 +89,7 @@ def _mass_removal(count: int) -> Layout:
     return Layout((1, 2, 3, 10, 8, 6, 4, *later_ranks), removed=(2, 3, *later_jobs[:-1]))
 
 
-def _among_leases(layout: Layout, acts: Sequence[str]) -> list[Step]:
+def _build_leased_jobs_script(layout: Layout, acts: Sequence[str]) -> list[Step]:
     """Return a script that leases the layout's jobs, with expiry times in the order of their ranks.
 
     The calls in `acts` remove jobs. Each remaining job is viewed at its expiry time.
@@ -101,7 +104,7 @@ def _among_leases(layout: Layout, acts: Sequence[str]) -> list[Step]:
     ]
 
 
-def _among_delayed_jobs(layout: Layout) -> list[Step]:
+def _build_delayed_jobs_script(layout: Layout) -> list[Step]:
     """Return a script that submits the layout's jobs, with run_at times in the order of their ranks.
 
     It cancels the removed jobs, and then polls at each remaining job's run_at.
@@ -115,7 +118,7 @@ def _among_delayed_jobs(layout: Layout) -> list[Step]:
     ]
 
 
-def _among_ready_jobs(layout: Layout) -> list[Step]:
+def _build_ready_jobs_script(layout: Layout) -> list[Step]:
     """Return a script that submits the layout's jobs as ready, with priorities set by their ranks.
 
     Many answers move jobs to their heap of ready jobs only in a poll, by run_at. So the run_ats ascend, and

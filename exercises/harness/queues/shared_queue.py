@@ -55,15 +55,17 @@ class SharedQueue(QueueDriver):
 
     def complete(self, held: str | HeldLease, job: str = "", by: str = "", *, gives: Any = "accepted") -> None:
         """Complete a job with a lease's token, and require the queue to accept or reject it, per `gives`."""
-        with self._labelled("complete", held, gives):
+        with self._label_report_failure("complete", held, gives):
             super().complete(held, job, by, gives=gives)
 
     def fail(self, held: str | HeldLease, *args: str, gives: Any = "accepted", **more: Any) -> None:
         """Fail a job with a lease's token, and require the queue to accept or reject it, per `gives`."""
-        with self._labelled("fail", held, gives):
+        with self._label_report_failure("fail", held, gives):
             super().fail(held, *args, gives=gives, **more)
 
-    def _labelled(self, method: str, held: str | HeldLease, gives: Any) -> AbstractContextManager[None]:
+    def _label_report_failure(
+        self, method: str, held: str | HeldLease, gives: Any
+    ) -> AbstractContextManager[None]:
         """Return a context manager that labels the failure of a report that should be rejected.
 
         An example of a label is "complete with a made-up token while RUNNING".

@@ -73,16 +73,16 @@ class Shop:
         if gives == "refused":
             before = self.case.glance(self._queue.object, "waiting")
 
-            def effect() -> How:
+            def classify_missing_error() -> How:
                 """Return ACCEPTED if the submit was taken for a repeat, and CHANGED if it made a new job."""
                 same = self.case.glance(self._queue.object, "waiting") == before
                 return How.ACCEPTED if same else How.CHANGED
 
-            self._queue.refuses(words, *request, error=CONFLICT, effect=effect)
+            self._queue.refuses(words, *request, error=CONFLICT, effect=classify_missing_error)
         elif not gives:
             self._queue.call(words, *request, expected="J1", tell=repr)
         else:
-            found = self._queue.call(words, *request, expected="a Submission", tell=_submission)
+            found = self._queue.call(words, *request, expected="a Submission", tell=_format_submission)
             self._queue.has(found, {"job_id": gives.rstrip("+"), "replayed": gives.endswith("+")})
 
     def finish(self, job_id: str) -> None:
@@ -115,12 +115,12 @@ class Shop:
             receiver = self._receiver.object
             before = self.case.glance(receiver, "balance", account)
 
-            def effect() -> How:
+            def classify_missing_error() -> How:
                 """Return SILENT if the delivery has left the balance alone, and ACCEPTED if it was booked."""
                 same = self.case.glance(receiver, "balance", account) == before
                 return How.SILENT if same else How.ACCEPTED
 
-            self._receiver.step(*delivery, gives=gives, effect=effect)
+            self._receiver.step(*delivery, gives=gives, effect=classify_missing_error)
 
     def others_are_paid(self, number: int) -> None:
         """Deliver `number` unrelated payment jobs to the receiver, each once."""
@@ -169,7 +169,7 @@ class Shop:
         self.case.same("balance", amount, got)
 
 
-def _submission(found: Any) -> str:
+def _format_submission(found: Any) -> str:
     """Format a submit's result for the trace, such as "J1, new" or "J1, there before"."""
     fields = getattr(found, "fields", {})
     old = {"True": "there before", "False": "new"}.get(repr(fields.get("replayed")), "")

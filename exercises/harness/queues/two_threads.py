@@ -24,8 +24,8 @@ from exercises.harness.driver import GETS_NOTHING, AnswerClass
 STILL_CLOCK = Library("ManualClock")
 RUNNING_CLOCK = Library("exercises.harness.interleaving.RunningClock")  # each reading adds a second
 LEASE_MILLIS = 10_000
-COMMON_REFUSALS = ("IllegalStateError", "UnknownJobError")  # the errors that both exercises have
-REFUSALS = ("StaleTokenError", *COMMON_REFUSALS)
+COMMON_REJECTIONS = ("IllegalStateError", "UnknownJobError")  # the errors that both exercises have
+REJECTIONS = ("StaleTokenError", *COMMON_REJECTIONS)
 NOTHING = "None"  # how `describe` writes the result of an empty poll, or of a call without a result
 
 
@@ -136,16 +136,16 @@ def _judge_results(
     last_of_b = ("B", len(race.b) - 1)
 
     # A poll that misses its job has a label of its own, whatever the race is about.
-    if _misses_its_job(race.a[-1], results.a, [pair.a for pair in allowed]):
+    if _is_wrongly_empty_poll(race.a[-1], results.a, [pair.a for pair in allowed]):
         return Wrong(wanted, str(results), GETS_NOTHING, by="A", calls=(last_of_a,))
-    if _misses_its_job(race.b[-1], results.b, [pair.b for pair in allowed]):
+    if _is_wrongly_empty_poll(race.b[-1], results.b, [pair.b for pair in allowed]):
         return Wrong(wanted, str(results), GETS_NOTHING, by="B", calls=(last_of_b,))
     if crashed := crash(seen, label):
         return crashed
-    return Wrong(wanted, str(results), label + _circumstance(seen), calls=(last_of_a, last_of_b))
+    return Wrong(wanted, str(results), label + _format_label_suffix(seen), calls=(last_of_a, last_of_b))
 
 
-def _misses_its_job(call: Call, result: str, allowed: Sequence[str]) -> bool:
+def _is_wrongly_empty_poll(call: Call, result: str, allowed: Sequence[str]) -> bool:
     return call.method == "poll" and result == NOTHING and NOTHING not in allowed
 
 
@@ -157,14 +157,14 @@ def crash(seen: Seen, label: str) -> Wrong | None:
     """
     for thread in ("A", "B"):
         for index, got in enumerate(seen.of(thread)):
-            if got.kind == "raised" and set(REFUSALS).isdisjoint(got.ancestors):
+            if got.kind == "raised" and set(REJECTIONS).isdisjoint(got.ancestors):
                 found = f"{thread}: {got.error}: {got.message}"
                 how = label if seen.switches else How.RAISED
                 return Wrong(f"{thread}: {How.NO_ERROR}", found, how, calls=((thread, index),))
     return None
 
 
-def _circumstance(seen: Seen) -> str:
+def _format_label_suffix(seen: Seen) -> str:
     """Return a suffix for the failure label that tells apart mistakes with the same result.
 
     "after a sweep": a lease expired although the clock stood still, so a sweep ran in the middle of a poll. "by
@@ -182,10 +182,10 @@ def rejected_with(error: str) -> str:
 
 def describer(queue: AnswerClass) -> Callable[[Got], str]:
     """Return a `describe` function that treats only one exercise's errors as rejections."""
-    return partial(describe, refusals=(queue.error, *COMMON_REFUSALS))
+    return partial(describe, refusals=(queue.error, *COMMON_REJECTIONS))
 
 
-def describe(got: Got, refusals: Sequence[str] = REFUSALS) -> str:
+def describe(got: Got, refusals: Sequence[str] = REJECTIONS) -> str:
     """Format a call's result or exception as the text that traces show and checks compare.
 
     >>> describe(Got("value", Record("Lease", {"job_id": "J1", "token": "x", "attempt": 2})))

@@ -62,7 +62,7 @@ class WholeQueue:
         self.oracle = Oracle(most, base, cap)
         self.queue = QueueDriver(self.declared, case, most, base, cap)
         self.queue.leases["somebody"] = made_up(1)
-        self.queue.wrong_choice = self._label_choice
+        self.queue.wrong_choice = self._label_wrong_poll_result
         # These two steps need no oracle, so they go straight to the driver.
         self.lease = self.queue.lease
         self.view_stays = self.queue.view_stays
@@ -111,14 +111,14 @@ class WholeQueue:
         """
         job = self.oracle.poll(self.now, lease_millis, len(self.handed_out))
         gives = None if job is None else job.id
-        with self._labelling_missed_job(gives):
+        with self._label_missed_job(gives):
             held = self.queue.poll(worker_id, lease_millis, gives=gives, called=called)
         if job is not None:
             if self._about_tokens:
                 self._require_new_token(held)
             self.handed_out.append(held)
             self._polled_at.append(self.now)
-            if any(priority < job.priority for priority in _ready_priorities(self.oracle, self.now)):
+            if any(priority < job.priority for priority in _list_ready_priorities(self.oracle, self.now)):
                 self._has_preferred = True
             fields = {"attempt": job.attempts, "lease_until": job.lease_until, "worker_id": worker_id}
             self.queue.has(held.record, fields)
@@ -144,12 +144,12 @@ class WholeQueue:
         reason = () if error is None else (error,)
         in_oracle = getattr(self.oracle, method)
         in_answer = getattr(self.queue, method)
-        if in_oracle(self.now, job.number, self._hand_out_of(held), *reason):
+        if in_oracle(self.now, job.number, self._find_lease_id(held), *reason):
             in_answer(held, *reason, job=job.id, gives="accepted")
         else:
-            with self._labelling_acceptance(method, job):
+            with self._label_wrong_acceptance(method, job):
                 in_answer(held, job=job.id, gives=("refused", job.status))
-        self._view_change(job.number)
+        self._view_job_if_enabled(job.number)
 
     def renew(self, held: str | HeldLease, lease_millis: int) -> None:
         """Renew a lease, and require the same outcome as in the oracle.
@@ -163,9 +163,9 @@ class WholeQueue:
         words = f"{held.worker_id} renews {job.id} for {lease_millis / 1_000:g} s"
         args = ("renew", job.id, held.token, lease_millis)
         before = job.lease_until
-        if not self.oracle.renew(self.now, job.number, self._hand_out_of(held), lease_millis):
-            with self._labelling_acceptance("renew", job):
-                self._refused(words, *args, error=STALE)
+        if not self.oracle.renew(self.now, job.number, self._find_lease_id(held), lease_millis):
+            with self._label_wrong_acceptance("renew", job):
+                self._require_rejection(words, *args, error=STALE)
             return
         got = self.queue.call(words, *args, **ACCEPTED)
         until = self.queue.case.field(got, "lease_until")
@@ -177,13 +177,13 @@ class WholeQueue:
         with broken_as(label):
             self.queue.case.same("lease_until", job.lease_until, until, value_words)
         self.queue.case.same("token", held.token, self.queue.case.field(got, "token"))
-        self._view_change(job.number)
+        self._view_job_if_enabled(job.number)
 
-    def _view_change(self, number: int) -> None:
+    def _view_job_if_enabled(self, number: int) -> None:
         if self.views_changes:
             self.view(number)
 
-    def _existing(self, number: int) -> int:
+    def _map_to_existing_job(self, number: int) -> int:
         """Map a job number to a job that exists, since shrinking a script can drop its last submits."""
         if not self.oracle.jobs:
             raise KeyError(number)
@@ -191,21 +191,21 @@ class WholeQueue:
 
     def cancel(self, number: int) -> None:
         """Cancel a job, and require the queue to accept or reject that as the oracle does."""
-        number = self._existing(number)
-        self._change_state("cancel", number, accepted=self.oracle.cancel(self.now, number))
+        number = self._map_to_existing_job(number)
+        self._check_state_change("cancel", number, accepted=self.oracle.cancel(self.now, number))
 
     def retry_dead(self, number: int) -> None:
         """Redrive a job, and require the queue to accept or reject that as the oracle does."""
-        number = self._existing(number)
+        number = self._map_to_existing_job(number)
         accepted = self.oracle.retry_dead(self.now, number)
         self._has_redriven = self._has_redriven or accepted
-        self._change_state("retry_dead", number, accepted=accepted)
+        self._check_state_change("retry_dead", number, accepted=accepted)
 
     def view(self, *numbers: int) -> None:
         """View jobs, and require their status, attempts and last error to match the oracle's."""
         self.oracle.expire_due(self.now)
         for number in numbers:
-            job = self.oracle.jobs[self._existing(number)]
+            job = self.oracle.jobs[self._map_to_existing_job(number)]
             wanted: dict[str, object] = {"status": job.status, "attempts": job.attempts}
             if job.priority:
                 wanted["priority"] = job.priority
@@ -215,12 +215,12 @@ class WholeQueue:
     def view_run_at(self, number: int) -> None:
         """View a job, and require its `next_run_at` to match the oracle's."""
         self.oracle.expire_due(self.now)
-        job = self.oracle.jobs[self._existing(number)]
+        job = self.oracle.jobs[self._map_to_existing_job(number)]
         wanted = value_words("next_run_at", job.run_at)
         tell = field_words("next_run_at")
         view = self.queue.call(f"view {job.id}", "view", job.id, expected=wanted, tell=tell)
         got = self.queue.case.field(view, "next_run_at")
-        with broken_as(_wrong_date(self.oracle, job, got, self.now)):
+        with broken_as(_classify_wrong_run_at(self.oracle, job, got, self.now)):
             self.queue.case.same("next_run_at", job.run_at, got, value_words)
 
     def dead(self) -> None:
@@ -228,9 +228,9 @@ class WholeQueue:
         dead = self.oracle.dead(self.now)
         wanted = [job.id for job in dead]
         listed = f"dead letters {in_words(wanted)}"
-        got = self.queue.call("dead letters", "dead_letters", expected=listed, tell=_listed)
+        got = self.queue.call("dead letters", "dead_letters", expected=listed, tell=_format_job_ids)
         ids = [self.queue.case.field(view, "id") for view in got] if isinstance(got, list) else got
-        label = _wrong_letters(wanted, ids)
+        label = _classify_wrong_dead_letters(wanted, ids)
         if self._has_redriven:
             label += " after a return"
         with broken_as(label):
@@ -242,26 +242,26 @@ class WholeQueue:
         """Complete a job with a made-up token, and require an error that is an `IllegalStateError`."""
         words = f"complete J{number} with {MADE_UP}, except {ILLEGAL}"
         with broken_as("as IllegalStateError"):
-            self._refused(words, "complete", f"J{number}", MADE_UP, error=ILLEGAL)
+            self._require_rejection(words, "complete", f"J{number}", MADE_UP, error=ILLEGAL)
 
     def unknown(self, method: str, *args: Any, job: str = "J404") -> None:
         """Call a method with an id that no job has, and require `UnknownJobError`."""
         if method in self.declared.lacks:
             return
         with broken_as("unknown id"):
-            self._refused(f"{method} {job or 'with an empty id'}", method, job, *args, error=UNKNOWN)
+            self._require_rejection(f"{method} {job or 'with an empty id'}", method, job, *args, error=UNKNOWN)
 
-    def _change_state(self, method: str, number: int, *, accepted: bool) -> None:
+    def _check_state_change(self, method: str, number: int, *, accepted: bool) -> None:
         words = f"{method} J{number}"
         before = self.oracle.jobs[number].status
         with broken_as(method if accepted else f"{method} of {before}"):
             if accepted:
                 self.queue.call(words, method, f"J{number}", **ACCEPTED)
             else:
-                self._refused(words, method, f"J{number}", error=ILLEGAL)
-        self._view_change(number)
+                self._require_rejection(words, method, f"J{number}", error=ILLEGAL)
+        self._view_job_if_enabled(number)
 
-    def _refused(self, words: str, method: str, *args: Any, error: str) -> None:
+    def _require_rejection(self, words: str, method: str, *args: Any, error: str) -> None:
         self.queue.refuses(words, method, *args, error=error, effect=lambda: How.ACCEPTED)
 
     def _require_new_token(self, held: HeldLease) -> None:
@@ -280,19 +280,19 @@ class WholeQueue:
             with broken_as(circumstance):
                 self.queue.differ(earlier, held)
 
-    def _label_choice(self, wanted: str, got: Any) -> str:
+    def _label_wrong_poll_result(self, wanted: str, got: Any) -> str:
         """Return the failure label for a poll that delivered the job `got` instead of `wanted`.
 
         If an earlier poll has rightly preferred a higher priority, the answer's comparison can't be reversed.
         So the label "lowest priority" isn't used then.
         """
-        label = _wrong_choice(self.oracle, wanted, got, self.now)
+        label = _classify_wrong_job(self.oracle, wanted, got, self.now)
         if label == "lowest priority" and self._has_preferred:
             return "a lower priority this time"
         return label
 
     @contextmanager
-    def _labelling_missed_job(self, gives: str | None) -> Iterator[None]:
+    def _label_missed_job(self, gives: str | None) -> Iterator[None]:
         """If a poll in the `with` block misses a ready job, add that job's status to the failure label."""
         try:
             yield
@@ -302,7 +302,7 @@ class WholeQueue:
             raise
 
     @contextmanager
-    def _labelling_acceptance(self, method: str, job: Job) -> Iterator[None]:
+    def _label_wrong_acceptance(self, method: str, job: Job) -> Iterator[None]:
         """If the `with` block wrongly accepts a report, add details to the failure label.
 
         The details are the method, the job's status, and whether the answer had expired the lease.
@@ -315,7 +315,7 @@ class WholeQueue:
                 broken.how = f"{broken.how} after its end"
             raise
 
-    def _hand_out_of(self, held: HeldLease) -> int | None:
+    def _find_lease_id(self, held: HeldLease) -> int | None:
         """Return the oracle's identifier for a lease, or None for a made-up lease.
 
         The identifier is the lease's index in `handed_out`.
@@ -326,7 +326,7 @@ class WholeQueue:
 # -- failure labels, which are used only if the caller finds that the value is wrong -------------------
 
 
-def _wrong_choice(oracle: Oracle, wanted: str, got: Any, now: int) -> str:
+def _classify_wrong_job(oracle: Oracle, wanted: str, got: Any, now: int) -> str:
     """Return the failure label for delivering the job `got` instead of `wanted`.
 
     The oracle has polled already.
@@ -341,15 +341,19 @@ def _wrong_choice(oracle: Oracle, wanted: str, got: Any, now: int) -> str:
     if other.run_at > now:
         return "not yet ready"
     if other.priority != best.priority:
-        return "lowest priority" if other.priority == min(_ready_priorities(oracle, now)) else "lower priority"
+        return (
+            "lowest priority"
+            if other.priority == min(_list_ready_priorities(oracle, now))
+            else "lower priority"
+        )
     return "later run_at" if other.run_at != best.run_at else "later in order"
 
 
-def _ready_priorities(oracle: Oracle, now: int) -> list[int]:
+def _list_ready_priorities(oracle: Oracle, now: int) -> list[int]:
     return [job.priority for job in oracle.jobs.values() if job.status == PENDING and job.run_at <= now]
 
 
-def _wrong_date(oracle: Oracle, job: Job, got: Any, now: int) -> str:
+def _classify_wrong_run_at(oracle: Oracle, job: Job, got: Any, now: int) -> str:
     """Return a label for the backoff mistake that would give `got` as a job's `next_run_at`."""
     if type(got) is not int:
         return "no whole number"
@@ -373,7 +377,7 @@ def _wrong_date(oracle: Oracle, job: Job, got: Any, now: int) -> str:
     return labels_by_time.get(got) or labels_by_delay.get(got - job.ended_at) or "other"
 
 
-def _wrong_letters(wanted: list[str], got: Any) -> str:
+def _classify_wrong_dead_letters(wanted: list[str], got: Any) -> str:
     """Return the failure label for a list of dead letters that differs from `wanted`."""
     if not isinstance(got, list):
         return "no list"
@@ -391,7 +395,7 @@ def made_up(number: int) -> HeldLease:
     return HeldLease(f"J{number}", MADE_UP, "somebody")
 
 
-def _listed(views: Any) -> str:
+def _format_job_ids(views: Any) -> str:
     if not isinstance(views, list):
         return repr(views)
     return ", ".join(str(getattr(view, "fields", {}).get("id", repr(view))) for view in views) or "none"
@@ -407,11 +411,11 @@ class Noted:
     def __getattr__(self, method: str) -> Callable[..., Any]:
         """Return the queue's method, wrapped to record its calls."""
 
-        def noted(*args: Any, **named: Any) -> Any:
+        def record_and_call(*args: Any, **named: Any) -> Any:
             self.steps.append(Step(method, args, named))
             return getattr(self.queue, method)(*args, **named)
 
-        return noted
+        return record_and_call
 
 
 def walk(noted: Noted, chance: random.Random, calls: int) -> None:
@@ -419,7 +423,7 @@ def walk(noted: Noted, chance: random.Random, calls: int) -> None:
     queue = noted.queue
     leases = list[str]()  # the names of the leases so far; each poll's last argument names its lease
 
-    def details(act: str) -> tuple[Any, ...]:
+    def pick_arguments(act: str) -> tuple[Any, ...]:
         """Return random arguments for the `WholeQueue` method of this name, in the order of its parameters."""
         match act:
             case "submit":
@@ -433,8 +437,8 @@ def walk(noted: Noted, chance: random.Random, calls: int) -> None:
                 return chance.choice(leases[-2:]), chance.choice((1, 700, 4_000))
         return () if act == "dead" else (chance.choice([*queue.oracle.jobs]),)
 
-    start = [("submit", 0), ("poll", 0, *details("poll"))]  # the other acts need a job and a lease
-    rest = drawn(chance, ACTS, calls, details, lambda now: around(chance, now, queue.oracle.timers(now)))
+    start = [("submit", 0), ("poll", 0, *pick_arguments("poll"))]  # the other acts need a job and a lease
+    rest = drawn(chance, ACTS, calls, pick_arguments, lambda now: around(chance, now, queue.oracle.timers(now)))
     for act, now, *args in chain(start, rest):
         if now > queue.now:
             noted.at(now)

@@ -33,22 +33,24 @@ def list_stays(case: Case, kind: type[WholeQueue]) -> None:
         queue.submit()
         queue.fail(queue.poll("A"), "disk full")
 
-    def meanwhile() -> None:
+    def redrive_first_job() -> None:
         queue.retry_dead(1)
         queue.dead()
 
-    kept = _letters(queue.queue.kept("dead_letters", meanwhile=meanwhile, tell=_letters))
+    kept = _format_dead_letters(
+        queue.queue.kept("dead_letters", meanwhile=redrive_first_job, tell=_format_dead_letters)
+    )
     if kept != "J1 DEAD, J2 DEAD":
         case.broken("J1 DEAD, J2 DEAD", kept, "changed later")
 
 
-def _letters(views: Any) -> str:
+def _format_dead_letters(views: Any) -> str:
     fields = [getattr(view, "fields", {}) for view in views] if isinstance(views, list) else []
     return ", ".join(f"{letter.get('id')} {letter.get('status')}" for letter in fields) or "none"
 
 
 RUNS_PER_FAMILY = 3
-ABOUT_TOKENS = {"tokens", "anything"}  # only these families treat a repeated token as a failure
+TOKEN_FAMILIES = {"tokens", "anything"}  # only these families treat a repeated token as a failure
 
 
 def run_hidden(
@@ -62,7 +64,7 @@ def run_hidden(
     chance = case.hide(family)
     for _ in range(RUNS_PER_FAMILY):
         try:
-            script(kind(case, **limits, tokens=family in ABOUT_TOKENS), chance)
+            script(kind(case, **limits, tokens=family in TOKEN_FAMILIES), chance)
         except Broken as broken:
             for label in (ALPHABETICAL, SHORTENED):  # a mistake is named only if its label shows it
                 if label in broken.how:
@@ -83,7 +85,7 @@ def run_hidden(
 def order(case: Case, kind: type[WholeQueue]) -> None:
     """Sixteen jobs have random priorities and run_at times. Each poll must pick the right ready job."""
 
-    def script(queue: WholeQueue, chance: random.Random) -> None:
+    def run_script(queue: WholeQueue, chance: random.Random) -> None:
         early = chance.choice((0, chance.randint(10, 900)))
         late = chance.randint(1_100, 5_000)
         queue.at(1_000)
@@ -97,7 +99,7 @@ def order(case: Case, kind: type[WholeQueue]) -> None:
         for _ in range(3):
             queue.poll("B", 60_000)
 
-    run_hidden(case, kind, "order", script)
+    run_hidden(case, kind, "order", run_script)
 
 
 @FAMILIES.check(
@@ -113,7 +115,7 @@ def order(case: Case, kind: type[WholeQueue]) -> None:
 def ends(case: Case, kind: type[WholeQueue]) -> None:
     """The check calls each method exactly when a lease expires. Each result must follow the task's rules."""
 
-    def script(queue: WholeQueue, chance: random.Random) -> None:
+    def run_script(queue: WholeQueue, chance: random.Random) -> None:
         lease = chance.randint(100, 900)
         first_calls: tuple[Callable[..., None], ...] = (
             queue.report,
@@ -136,7 +138,7 @@ def ends(case: Case, kind: type[WholeQueue]) -> None:
             if (rest := queue.poll("B", 60_000)).job_id:
                 queue.report(rest)
 
-    run_hidden(case, kind, "ends", script)
+    run_hidden(case, kind, "ends", run_script)
 
 
 @FAMILIES.check(
@@ -152,7 +154,7 @@ def ends(case: Case, kind: type[WholeQueue]) -> None:
 def backoff(case: Case, kind: type[WholeQueue]) -> None:
     """A job fails or its lease expires nine times. Each retry must be ready on time, not 1 ms sooner."""
 
-    def script(queue: WholeQueue, chance: random.Random) -> None:
+    def run_script(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
         for _ in range(9):
             held = queue.poll("A", 200)
@@ -167,7 +169,7 @@ def backoff(case: Case, kind: type[WholeQueue]) -> None:
             queue.passes(1)
         queue.view(1)
 
-    run_hidden(case, kind, "backoff", script, most=50, base=300, cap=20_000)
+    run_hidden(case, kind, "backoff", run_script, most=50, base=300, cap=20_000)
 
 
 @FAMILIES.check(
@@ -182,7 +184,7 @@ def backoff(case: Case, kind: type[WholeQueue]) -> None:
 def tokens(case: Case, kind: type[WholeQueue]) -> None:
     """Workers report with old tokens, made-up tokens and other jobs' tokens. The queue must reject them all."""
 
-    def script(queue: WholeQueue, chance: random.Random) -> None:
+    def run_script(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
         queue.submit()
         first = queue.poll("A", 1_000)
@@ -201,7 +203,7 @@ def tokens(case: Case, kind: type[WholeQueue]) -> None:
         queue.report(third)
         queue.report(third)
 
-    run_hidden(case, kind, "tokens", script, most=2, base=0)
+    run_hidden(case, kind, "tokens", run_script, most=2, base=0)
 
 
 @FAMILIES.check(
@@ -215,7 +217,7 @@ def tokens(case: Case, kind: type[WholeQueue]) -> None:
 def renewals(case: Case, kind: type[WholeQueue]) -> None:
     """A worker renews its lease several times, by short and long periods. The last renewal comes too late."""
 
-    def script(queue: WholeQueue, chance: random.Random) -> None:
+    def run_script(queue: WholeQueue, chance: random.Random) -> None:
         queue.submit()
         held = queue.poll("A", 5_000)
         for _ in range(4):
@@ -227,7 +229,7 @@ def renewals(case: Case, kind: type[WholeQueue]) -> None:
         queue.renew(held, 1_000)
         queue.view(1)
 
-    run_hidden(case, kind, "renewals", script)
+    run_hidden(case, kind, "renewals", run_script)
 
 
 @FAMILIES.check(
@@ -243,7 +245,7 @@ def renewals(case: Case, kind: type[WholeQueue]) -> None:
 def dead_letters(case: Case, kind: type[WholeQueue]) -> None:
     """Eleven jobs become DEAD, and four are redriven and fail again. The dead letters must stay in order."""
 
-    def script(queue: WholeQueue, chance: random.Random) -> None:
+    def run_script(queue: WholeQueue, chance: random.Random) -> None:
         for _ in range(11):
             queue.submit(priority=chance.randint(-1, 1))
         for _ in range(11):
@@ -264,7 +266,7 @@ def dead_letters(case: Case, kind: type[WholeQueue]) -> None:
         queue.retry_dead(back[0])
         queue.retry_dead(back[0])
 
-    run_hidden(case, kind, "dead letters", script, most=1)
+    run_hidden(case, kind, "dead letters", run_script, most=1)
 
 
 @FAMILIES.check(
@@ -280,7 +282,7 @@ def dead_letters(case: Case, kind: type[WholeQueue]) -> None:
 def cancelling(case: Case, kind: type[WholeQueue]) -> None:
     """cancel() must accept a job that is waiting for a retry, and reject a RUNNING, SUCCEEDED or DEAD job."""
 
-    def script(queue: WholeQueue, chance: random.Random) -> None:
+    def run_script(queue: WholeQueue, chance: random.Random) -> None:
         for _ in range(3):
             queue.submit()
         held = queue.poll("A")
@@ -300,7 +302,7 @@ def cancelling(case: Case, kind: type[WholeQueue]) -> None:
             queue.passes(chance.randint(1_000, 5_000))
         queue.cancel(dead)
 
-    run_hidden(case, kind, "cancelling", script, most=2)
+    run_hidden(case, kind, "cancelling", run_script, most=2)
 
 
 YEAR_MILLIS = 365 * 24 * 3_600_000
@@ -348,10 +350,10 @@ def anything(case: Case, kind: type[WholeQueue]) -> None:
 
     case.shows_hidden = True  # the remaining scripts are the same for everybody
     check_order_in_crowds(case, kind)
-    _double_up_to_a_year(case, kind)
+    _check_backoff_up_to_a_year(case, kind)
 
 
-def _double_up_to_a_year(case: Case, kind: type[WholeQueue]) -> None:
+def _check_backoff_up_to_a_year(case: Case, kind: type[WholeQueue]) -> None:
     """Require the right backoff after each failure, from 1 ms up to a cap of one year.
 
     Reaching that cap takes 35 doublings.

@@ -64,13 +64,13 @@ def no_deadlock(case: Case, queue: AnswerClass) -> None:
     """
     pairs = partial(pairs_of, queue.name, tell=describer(queue))
     while_busy = pairs(
-        _call_of_each_method(queue, "J1", poll_index=3),
-        _call_of_each_method(queue, "J2", poll_index=4),
+        _build_call_per_method(queue, "J1", poll_index=3),
+        _build_call_per_method(queue, "J2", poll_index=4),
         "busy",
         before=(SUBMIT, SUBMIT, SUBMIT, poll("W"), poll("V")),
         make=constructor_arguments(queue, STILL_CLOCK, max_attempts=3),
     )
-    calls_on_j1 = _call_of_each_method(queue, "J1", poll_index=1)
+    calls_on_j1 = _build_call_per_method(queue, "J1", poll_index=1)
     while_dead = pairs(
         calls_on_j1,
         calls_on_j1,
@@ -81,7 +81,7 @@ def no_deadlock(case: Case, queue: AnswerClass) -> None:
     none_waits(case, while_busy | while_dead)
 
 
-def _call_of_each_method(queue: AnswerClass, job_id: str, poll_index: int) -> dict[str, Call]:
+def _build_call_per_method(queue: AnswerClass, job_id: str, poll_index: int) -> dict[str, Call]:
     """Return one race-test call for each of the queue's methods, by the method's name.
 
     The calls are about `job_id`, which the setup's poll at `poll_index` has leased.
@@ -183,10 +183,10 @@ def seen_and_had(case: Case, queue: AnswerClass) -> None:
     require_results(case, queue, race, [Results(a=GETS_J2, b=NOTHING)], label="nothing while one is ready")
 
     race = Race(before=J1_RUNNING, a=(FAIL,), b=(VIEW, poll("B")))
-    require(case, queue, race, _b_gets_the_job_that_it_saw_pending)
+    require(case, queue, race, _judge_poll_after_view)
 
 
-def _b_gets_the_job_that_it_saw_pending(seen: Seen) -> Wrong | None:
+def _judge_poll_after_view(seen: Seen) -> Wrong | None:
     """Return a failure if B saw J1 as PENDING but its poll missed J1, or if a thread crashed."""
     view, lease = seen.of("B")
     if view.field("status") == "PENDING" and lease.field("job_id") != "J1":
@@ -263,10 +263,10 @@ def own_hand_out(case: Case, queue: AnswerClass) -> None:
         clock=RUNNING_CLOCK,
         max_attempts=9,
     )
-    require(case, queue, race, _tokens_differ)
+    require(case, queue, race, _judge_token_uniqueness)
 
 
-def _tokens_differ(seen: Seen) -> Wrong | None:
+def _judge_token_uniqueness(seen: Seen) -> Wrong | None:
     token = seen.of("A")[0].field("token")
     if token is not None and token == seen.of("B")[0].field("token"):
         return Wrong("two tokens", f"A and B: {token}", "another's lease", calls=(("A", 0), ("B", 0)))
@@ -290,23 +290,23 @@ def time_while_waiting(case: Case, queue: AnswerClass) -> None:
 
     one_attempt = partial(Race, clock=RUNNING_CLOCK, max_attempts=1)
     race = one_attempt(a=(SUBMIT,), b=(SUBMIT,), after=(poll("C"),))
-    require(case, queue, race, _first_submit_goes_first)
+    require(case, queue, race, _judge_submit_order)
 
     race = one_attempt(before=J1_RUNNING, a=(RETRY_DEAD,), b=(SUBMIT, FAIL), after=(poll("C"),))
-    require(case, queue, race, _redriven_job_goes_last)
+    require(case, queue, race, _judge_redrive_order)
 
     race = one_attempt(before=J1_DEAD, a=(RETRY_DEAD,), b=(poll("B"),), after=(VIEW,))
-    require(case, queue, race, _ready_before_it_is_handed_out)
+    require(case, queue, race, _judge_delivery_time)
 
 
-def _first_submit_goes_first(seen: Seen) -> Wrong | None:
+def _judge_submit_order(seen: Seen) -> Wrong | None:
     (lease,) = seen.of(AFTER)
     if lease.field("job_id") != "J1":
         return Wrong("C gets J1", f"C gets {describe(lease)}", "a submit with an old time")
     return None
 
 
-def _redriven_job_goes_last(seen: Seen) -> Wrong | None:
+def _judge_redrive_order(seen: Seen) -> Wrong | None:
     """Return a failure if J1 was redriven, and the next poll doesn't get J2.
 
     J1 dies only after J2's submit. So if its redrive is accepted, J1 is ready later than J2.
@@ -318,7 +318,7 @@ def _redriven_job_goes_last(seen: Seen) -> Wrong | None:
     return None
 
 
-def _ready_before_it_is_handed_out(seen: Seen) -> Wrong | None:
+def _judge_delivery_time(seen: Seen) -> Wrong | None:
     """Return a failure if J1 was delivered before its `next_run_at`."""
     lease_until = seen.of("B")[0].field("lease_until")
     run_at = seen.of(AFTER)[0].field("next_run_at")

@@ -4,7 +4,7 @@ A round trip from the grader for each call would be too slow. A `LongRun` makes 
 because a time limit applies to a command as a whole. long_runs.py is the grader's side of that.
 
 reports/interview.py uses `steps_per_poll` to show how a poll's cost grows. It counts steps instead of timing
-them: lines through `sys.settrace`, and comparisons through `_Number`.
+them: lines through `sys.settrace`, and comparisons through `_CountedInt`.
 """
 
 import sys
@@ -15,13 +15,15 @@ from time import perf_counter
 from types import FrameType
 from typing import Any
 
-from exercises.grader.process.seeding import seeded
+from exercises.grader.process.seeding import seed_temporarily
 from jobqueue import RetryPolicy
 
 LEASE_MILLIS = 10_000
-LATER = 10**9  # a run_at that the clock never reaches
+NEVER_REACHED_RUN_AT = 10**9  # a run_at that the clock never reaches
 POLLS = 20
-ENOUGH_STEPS = 100_000  # counting is slow, and a poll that looks at every job costs about the same each time
+MAX_COUNTED_STEPS = (
+    100_000  # counting is slow, and a poll that looks at every job costs about the same each time
+)
 COMPARISONS = ("__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__")
 BATCH_CALLS = 40
 BATCH_SECONDS = 0.05  # after that, a batch begins no further call
@@ -50,7 +52,11 @@ class LongRun:
         self._batches += 1
         deadline = perf_counter() + BATCH_SECONDS
         # A print in each of thousands of calls would break the limit on output.
-        with seeded(f"{SEED} {self._batches}"), redirect_stdout(StringIO()), redirect_stderr(StringIO()):
+        with (
+            seed_temporarily(f"{SEED} {self._batches}"),
+            redirect_stdout(StringIO()),
+            redirect_stderr(StringIO()),
+        ):
             try:
                 for _ in range(BATCH_CALLS):
                     next(self._calls)
@@ -68,15 +74,15 @@ class ManyLeases(LongRun):
     """
 
     def __init__(self, queue: Any, submit_args: list[Any], poll_args: list[Any]) -> None:
-        super().__init__(self._until_a_token_repeats())
+        super().__init__(self._find_repeated_token())
         self._queue = queue
         self._submit_args = submit_args
         self._poll_args = poll_args
 
-    def _until_a_token_repeats(self) -> Calls:
+    def _find_repeated_token(self) -> Calls:
         earlier: dict[Any, list[Any]] = {}  # by token
         with suppress(Exception):  # other checks report any other error
-            for lease in self._leases():
+            for lease in self._generate_leases():
                 if lease is not None:
                     place = [len(earlier) + 1, lease.job_id]
                     if lease.token in earlier:
@@ -85,7 +91,7 @@ class ManyLeases(LongRun):
                 yield
         return None
 
-    def _leases(self) -> Generator[Any, None, None]:
+    def _generate_leases(self) -> Generator[Any, None, None]:
         """Submit, poll and fail jobs many times, yielding after each call.
 
         The value is the lease after a poll, and None after any other call.
@@ -111,16 +117,16 @@ class ManyFailures(LongRun):
         super().__init__(workload.failures(attempts, base, cap, **options))
 
 
-class _Number(int):
+class _CountedInt(int):
     """An int subclass that survives addition, so that comparisons inside `min` or `heapq` can be counted."""
 
     __slots__ = ()
 
-    def __neg__(self) -> "_Number":
-        return _Number(int.__neg__(self))
+    def __neg__(self) -> "_CountedInt":
+        return _CountedInt(int.__neg__(self))
 
     def __add__(self, other: Any) -> Any:
-        return _Number(int.__add__(self, other)) if isinstance(other, int) else NotImplemented
+        return _CountedInt(int.__add__(self, other)) if isinstance(other, int) else NotImplemented
 
     __radd__ = __add__
 
@@ -146,7 +152,7 @@ class Workload:
         The generator returns the last backoff in milliseconds, or None if a poll finds nothing.
         """
         # Allow twice the attempts, because another check reports a limit that is off by one.
-        queue = self._create(2 * attempts, base, cap, **options)
+        queue = self._create_queue(2 * attempts, base, cap, **options)
         max_delay = 2 * cap if options.get("jitter") else cap
         job_id = queue.submit("mail", "", 0, None)
         for _ in range(attempts):
@@ -177,41 +183,43 @@ class Workload:
         """
         sys.setprofile(None)  # the grader's search for the last line would make the filling much slower
         if self._queue is None:
-            self._number = _Number
-            self._queue = self._create(3, 1_000, 60_000)
+            self._number = _CountedInt
+            self._queue = self._create_queue(3, 1_000, 60_000)
         while self._submitted < jobs:
             self._submitted += 1
-            self._submit(self._submitted, later=self._submitted % 2 == 0)
+            self._submit_job(self._submitted, later=self._submitted % 2 == 0)
         self._poll_uncounted()
         counts: list[int] = []
-        while len(counts) < POLLS and sum(counts) < ENOUGH_STEPS:
-            counts.append(self._count_poll(len(counts) + 1))
+        while len(counts) < POLLS and sum(counts) < MAX_COUNTED_STEPS:
+            counts.append(self._count_poll_steps(len(counts) + 1))
         return round(sum(counts) / len(counts))
 
     def calls_sqlite(self) -> bool:
         """Return whether a poll has called SQLite, whose work has no steps that could be counted."""
         return self._calls_sqlite
 
-    def _create(self, *policy: int, **options: bool) -> Any:
+    def _create_queue(self, *policy: int, **options: bool) -> Any:
         names = vars(sys.modules["answer"])
         return names["JobQueue"](self, names.get("RetryPolicy", RetryPolicy)(*policy), **options)
 
-    def _submit(self, number: int, *, later: bool) -> None:
+    def _submit_job(self, number: int, *, later: bool) -> None:
         self._instant += 1
         # Some jobs for later outrank all ready ones, so a single heap has to get past them in every poll.
         priority = number * 7 % 11 + (1 if later else 0)
-        self._queue.submit("mail", "", _Number(priority), _Number(LATER + number) if later else None)
+        self._queue.submit(
+            "mail", "", _CountedInt(priority), _CountedInt(NEVER_REACHED_RUN_AT + number) if later else None
+        )
 
     def _poll_uncounted(self) -> None:
         """Poll once, and note whether that calls SQLite."""
-        sys.setprofile(self._note_sqlite)
+        sys.setprofile(self._detect_sqlite_call)
         try:
             lease = self._queue.poll("A", LEASE_MILLIS)
         finally:
             sys.setprofile(None)
         self._replace_job(lease, 0)
 
-    def _note_sqlite(self, _: FrameType, event: str, function: Any) -> None:
+    def _detect_sqlite_call(self, _: FrameType, event: str, function: Any) -> None:
         if event != "c_call":
             return
         owner = getattr(function, "__self__", None)
@@ -221,39 +229,39 @@ class Workload:
     def _replace_job(self, lease: Any, number: int) -> None:
         """Complete a job and submit another, so that the queue keeps its size."""
         self._queue.complete(lease.job_id, lease.token)
-        self._submit(number, later=False)
+        self._submit_job(number, later=False)
 
-    def _count_poll(self, number: int) -> int:
+    def _count_poll_steps(self, number: int) -> int:
         """Poll once, and return the number of lines and comparisons that the poll executes.
 
         `_CountedInt` counts its comparisons only during that poll.
         """
         self._steps = 0
         for name in COMPARISONS:
-            setattr(_Number, name, self._counting(getattr(int, name)))
-        sys.settrace(self._trace)
+            setattr(_CountedInt, name, self._wrap_with_step_counter(getattr(int, name)))
+        sys.settrace(self._count_traced_line)
         try:
             lease = self._queue.poll("A", LEASE_MILLIS)
         finally:
             sys.settrace(None)
             for name in COMPARISONS:
-                delattr(_Number, name)
+                delattr(_CountedInt, name)
         self._replace_job(lease, number)
         return self._steps
 
-    def _counting(self, compare: Any) -> Any:
+    def _wrap_with_step_counter(self, compare: Any) -> Any:
         """Wrap a comparison of ints so that it counts as one step."""
 
-        def counted(left: int, right: Any) -> Any:
+        def count_and_compare(left: int, right: Any) -> Any:
             self._steps += 1
             return compare(left, right)
 
-        return counted
+        return count_and_compare
 
-    def _trace(self, frame: FrameType, event: str, _: Any) -> Any:
+    def _count_traced_line(self, frame: FrameType, event: str, _: Any) -> Any:
         """Count each line that runs outside this module, as the callback for `sys.settrace`."""
         if frame.f_globals is globals():
             return None
         if event == "line":
             self._steps += 1
-        return self._trace
+        return self._count_traced_line

@@ -20,7 +20,7 @@ from jobqueue.simulation.animation.questions import Question, questions_about
 from jobqueue.simulation.animation.scene import Scene
 from jobqueue.simulation.animation.source import WorldSource
 from jobqueue.simulation.saved_runs.playback import Playback
-from jobqueue.simulation.saved_runs.recipe import LONGEST_STORY_MILLIS, MOST_ENTRIES, Recipe, has_room
+from jobqueue.simulation.saved_runs.recipe import MAX_ENTRIES, MAX_STORY_MILLIS, Recipe, has_room
 from jobqueue.simulation.scenario import Scenario
 from jobqueue.simulation.units import in_seconds, seconds
 from jobqueue.simulation.worker import WorkerState
@@ -154,29 +154,35 @@ def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
     if beside is not None:
         other = Playback(beside.at_the_start())
         names = ("This fork", "The other fork")
-        beats_by_queue = _played(playback, [world]) + _played(other, [other.world])
+        beats_by_queue = _play_and_collect_beats(playback, [world]) + _play_and_collect_beats(
+            other, [other.world]
+        )
     elif world.twin is not None:
         names = (own_name, "The correct queue")
-        beats_by_queue = _played(playback, [world, world.twin])
+        beats_by_queue = _play_and_collect_beats(playback, [world, world.twin])
     else:
         names = (own_name,)
-        beats_by_queue = _played(playback, [world])
+        beats_by_queue = _play_and_collect_beats(playback, [world])
 
-    steps = _paired(*beats_by_queue) if len(beats_by_queue) > 1 else [(beat,) for beat in beats_by_queue[0]]
+    steps = (
+        _align_beats_into_steps(*beats_by_queue)
+        if len(beats_by_queue) > 1
+        else [(beat,) for beat in beats_by_queue[0]]
+    )
     return Animation(
         scenario=scenario,
         names=names,
         steps=tuple(steps),
-        diverging_step=_first_difference(steps) if len(beats_by_queue) > 1 else None,
-        questions=_questions(scenario, steps),
-        ending=_ending(world),
+        diverging_step=_find_first_differing_step(steps) if len(beats_by_queue) > 1 else None,
+        questions=_build_questions_by_step(scenario, steps),
+        ending=_describe_why_story_ended(world),
         log=world.log,
         is_of_recipe=True,
         compares_forks=beside is not None,
     )
 
 
-def _played(playback: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
+def _play_and_collect_beats(playback: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
     """Play a story to its end, and return a list of animation beats for each world."""
     writers = [
         BeatWriter(WorldSource(world), [SlotTracker(world).with_slots, CreditTracker(world).with_credit])
@@ -189,7 +195,7 @@ def _played(playback: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
             return [writer.finish() for writer in writers]
 
 
-def _questions(scenario: Scenario, steps: Sequence[Step]) -> dict[int, Question]:
+def _build_questions_by_step(scenario: Scenario, steps: Sequence[Step]) -> dict[int, Question]:
     """Return the prediction questions about the first queue, keyed by the answering step's index."""
     # The other queue can have steps of its own, so a beat's index isn't its step's.
     beat_by_step = {index: step[0] for index, step in enumerate(steps) if step[0] is not None}
@@ -198,20 +204,20 @@ def _questions(scenario: Scenario, steps: Sequence[Step]) -> dict[int, Question]
     return {step_indexes[beat_index]: question for beat_index, question in questions.items()}
 
 
-def _paired(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
+def _align_beats_into_steps(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
     """Merge two queues' beats into steps that play side by side.
 
     Beats with the same instant and similar moves share a step.
     """
-    own_at = _by_instant(own)
-    other_at = _by_instant(other)
+    own_at = _group_beats_by_instant(own)
+    other_at = _group_beats_by_instant(other)
     steps: list[Step] = []
     for at in sorted(own_at.keys() | other_at.keys()):
         here = own_at.get(at, [])
         there = other_at.get(at, [])
         matcher = SequenceMatcher(
-            a=[_alignment_key(beat) for beat in here],
-            b=[_alignment_key(beat) for beat in there],
+            a=[_build_alignment_key(beat) for beat in here],
+            b=[_build_alignment_key(beat) for beat in there],
             autojunk=False,
         )
         # Each opcode is a stretch of both lists, equal or not. Pair its beats, and fill up with None.
@@ -220,33 +226,33 @@ def _paired(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
     return steps
 
 
-def _by_instant(beats: Sequence[Beat]) -> dict[int, list[Beat]]:
+def _group_beats_by_instant(beats: Sequence[Beat]) -> dict[int, list[Beat]]:
     return {at: list(together) for at, together in groupby(beats, key=lambda beat: beat.at)}
 
 
-def _first_difference(steps: Sequence[Step]) -> int | None:
+def _find_first_differing_step(steps: Sequence[Step]) -> int | None:
     """Return the index of the first step in which the two queues differ, or None."""
     for index, (here, there) in enumerate(steps):
-        if here is None or there is None or _comparable_moves(here) != _comparable_moves(there):
+        if here is None or there is None or _list_comparable_moves(here) != _list_comparable_moves(there):
             return index
     return None
 
 
-def _comparable_moves(beat: Beat) -> list[Move]:
+def _list_comparable_moves(beat: Beat) -> list[Move]:
     return [comparable(move) for move in beat.moves]
 
 
-def _alignment_key(beat: Beat) -> tuple[object, ...]:
+def _build_alignment_key(beat: Beat) -> tuple[object, ...]:
     """Return the key by which two queues' beats are matched, a (kind, job, worker) for each move."""
     return tuple((move["kind"], move.get("job"), move.get("worker")) for move in beat.moves)
 
 
-def _ending(world: World) -> str:
+def _describe_why_story_ended(world: World) -> str:
     """Return a message for the user that explains why the story has stopped."""
     if not has_room(world):
-        return f"This simulation has reached its limit of {MOST_ENTRIES} events. Start again to continue."
+        return f"This simulation has reached its limit of {MAX_ENTRIES} events. Start again to continue."
     if world.next_at() is not None:
-        return f"A simulation can last at most {seconds(LONGEST_STORY_MILLIS)}. Start again to continue."
+        return f"A simulation can last at most {seconds(MAX_STORY_MILLIS)}. Start again to continue."
     ready = [job.id for job in world.jobs() if job.status == "PENDING"]
     if not ready:
         return "The story is over. Submit a job or start again."

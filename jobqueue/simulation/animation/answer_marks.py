@@ -54,23 +54,23 @@ class AnswerMarker:
         measure = answer.number
         if self.is_twin and isinstance(measure, measures.Between) and measure.first.twin:
             # The answer is the time from an event here to one in the other row, which has the bracket.
-            self._add_line(self._instant(measure.first))
+            self._add_vertical_line(self._get_event_time(measure.first))
             return MarkedAnswer("", [])
 
-        measure = self._for_this_queue(measure)
+        measure = self._adapt_measure_to_queue(measure)
         try:
             value = as_read(measure.of(self.run))
         except LookupError:  # the measured event doesn't happen in this queue
             return MarkedAnswer("", [])
         label = filled(answer.mark, value)
-        counted = self._draw(measure, (label, value))
+        counted = self._draw_measure(measure, (label, value))
 
         self._mark_compared_values()
         return MarkedAnswer(label, counted)
 
     def _add_reference_line(self) -> None:
         if reference := self.story.guide.reference:
-            at = self._instant(reference.after) + reference.millis
+            at = self._get_event_time(reference.after) + reference.millis
             short, _, _ = reference.words.partition(":")
             self.story.row.lines.append(Line(at, (reference.words, short)))
 
@@ -79,30 +79,30 @@ class AnswerMarker:
         answer = self.story.guide.answer
         for measure in answer.decided_by:
             if isinstance(measure, measures.Compared) and answer.compared_mark:
-                other = self._for_this_queue(measure.other)
+                other = self._adapt_measure_to_queue(measure.other)
                 value = as_read(other.of(self.run))
-                self._draw(other, (filled(answer.compared_mark, value), value))
+                self._draw_measure(other, (filled(answer.compared_mark, value), value))
 
-    def _draw(self, measure: Measure, label: Words) -> list[Happening]:
+    def _draw_measure(self, measure: Measure, label: Words) -> list[Happening]:
         """Draw one measure in the picture, and return the counted events that still need numbers."""
         match measure:
             case measures.When(on):
-                self._add_flag(self._instant(on), label)
+                self._add_instant_flag(self._get_event_time(on), label)
             case measures.Between():
-                self._add_bracket(measure, label)
+                self._add_duration_bracket(measure, label)
             case measures.Polls():
                 add_disc_lane(self.story.row, measure.instants(self.run), "empty polls")
             case measures.Which(on=on):
                 return replace(on, attempt=0).all(self.run)  # 0 matches every attempt
             case measures.Count() | measures.InLine() | measures.AtOnce() | measures.Overlap():
-                for at in self._counting_instants(measure):
-                    self._add_line(at)
+                for at in self._list_counting_instants(measure):
+                    self._add_vertical_line(at)
                 return measure.events(self.run)
             case _:
                 raise TypeError(f"an answer's number can't be drawn as {type(measure).__name__}")
         return []
 
-    def _add_flag(self, at: int, label: Words) -> None:
+    def _add_instant_flag(self, at: int, label: Words) -> None:
         """Mark an instant with a labeled flag.
 
         In the row of the story's own queue, also add a vertical line at each instant that a wrong option names.
@@ -110,7 +110,7 @@ class AnswerMarker:
         row = self.story.row
         row.flags.append(Flag(at, at, label))
         for lane in row.lanes:  # no bar repeats the flag's text
-            lane.spans = [_without_wording(span, label[0]) for span in lane.spans]
+            lane.spans = [_remove_span_label(span, label[0]) for span in lane.spans]
 
         if self.is_twin:
             return
@@ -119,34 +119,34 @@ class AnswerMarker:
                 wordings = (f"your guess: {brief(option.value)}", "your guess")
                 row.lines.append(Line(option.value, wordings, look="quiet", guess=index))
 
-    def _add_bracket(self, between: measures.Between, label: Words) -> None:
+    def _add_duration_bracket(self, between: measures.Between, label: Words) -> None:
         """Mark the time between two events with a labeled bracket.
 
         If both events belong to the same job, also highlight that time on the job's lane.
         """
-        start = self._instant(between.first)
-        end = self._instant(between.second)
+        start = self._get_event_time(between.first)
+        end = self._get_event_time(between.second)
         self.story.row.flags.append(Flag(start, end, label))
 
         lane = self.story.lane_by_job.get(str(between.first.job))
         if lane and between.first.job == between.second.job:
             lane.spans.append(Span("marked", start, end))
 
-    def _add_line(self, at: int) -> None:
+    def _add_vertical_line(self, at: int) -> None:
         """Add a vertical line at an instant, unless there already is a line there."""
         lines = self.story.row.lines
         if not any(line.at == at for line in lines):
             text = self.story.guide.answer.line
             lines.append(Line(at, (text,) if text else (), look="mark"))
 
-    def _counting_instants(
+    def _list_counting_instants(
         self, measure: measures.Count | measures.InLine | measures.AtOnce | measures.Overlap
     ) -> list[int]:
         """Return the instant at which a measure takes its count, or the bounds of its counting period."""
         if isinstance(measure, measures.Count):
-            return [self._instant(bound) for bound in (measure.after, measure.by) if bound]
+            return [self._get_event_time(bound) for bound in (measure.after, measure.by) if bound]
         if isinstance(measure, measures.InLine):
-            return [self._instant(measure.on)]
+            return [self._get_event_time(measure.on)]
 
         events = measure.events(self.run)
         last_start = max(event.beat.at for event in events)
@@ -156,14 +156,14 @@ class AnswerMarker:
         first_end = min(event.beat.at + event.move["work"] for event in events)
         return [(last_start + first_end) // 2]
 
-    def _instant(self, on: On) -> int:
+    def _get_event_time(self, on: On) -> int:
         return on.one(self.run).beat.at
 
-    def _for_this_queue(self, measure: Measure) -> Measure:
-        return _for_twin(measure) if self.is_twin else measure
+    def _adapt_measure_to_queue(self, measure: Measure) -> Measure:
+        return _copy_measure_for_twin(measure) if self.is_twin else measure
 
 
-def _for_twin(measure: Any) -> Any:
+def _copy_measure_for_twin(measure: Any) -> Any:
     """Return a copy of a measure that selects events from the comparison queue (the twin).
 
     The measure must be a dataclass. Each of its `On` fields is changed.
@@ -173,5 +173,5 @@ def _for_twin(measure: Any) -> Any:
     return replace(measure, **filters)
 
 
-def _without_wording(span: Span, unwanted: str) -> Span:
+def _remove_span_label(span: Span, unwanted: str) -> Span:
     return replace(span, words=tuple(wording for wording in span.words if wording != unwanted))

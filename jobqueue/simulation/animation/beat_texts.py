@@ -12,14 +12,14 @@ from jobqueue.simulation.chronicle import EmptyPolls
 from jobqueue.simulation.narration import OPERATOR, PRODUCER, QUEUE, Sentence, listed
 from jobqueue.simulation.units import seconds
 
-_STATES = {
+_STATUS_TEXTS = {
     "PENDING": "in line",
     "RUNNING": "running",
     "SUCCEEDED": "done",
     "DEAD": "a dead letter",
     "CANCELLED": "cancelled",
 }
-_STATE = re.compile(rf"(?<=\b[ia]s )({'|'.join(_STATES)})\b")
+_STATUS_PATTERN = re.compile(rf"(?<=\b[ia]s )({'|'.join(_STATUS_TEXTS)})\b")
 """Matches a status after "is" or "as", as in "it is PENDING" or "shows as RUNNING"."""
 
 
@@ -29,7 +29,9 @@ def in_stage_words(text: str) -> str:
     >>> in_stage_words("no worker holds it: it is PENDING")
     'no worker held it: it was in line'
     """
-    text = _STATE.sub(lambda match: _STATES[match[0]], text).replace("is done: done at", "is done, since")
+    text = _STATUS_PATTERN.sub(lambda match: _STATUS_TEXTS[match[0]], text).replace(
+        "is done: done at", "is done, since"
+    )
     # The stage already shows what came after that report.
     return text.replace("no worker holds it: it is", "no worker held it: it was")
 
@@ -72,7 +74,7 @@ def aging_text(job_id: str, band: str, ready_millis: int) -> str:
     return f"{job_id} has been ready for {seconds(ready_millis)}, so it moves up to band {band}."
 
 
-_MARKS = {
+_MOVE_LABELS = {
     "freeze": "{worker} freezes",
     "wake": "{worker} wakes up",
     "crash": "{worker} crashes",
@@ -92,7 +94,7 @@ def mark_of(move: Move) -> str:
         return "done again"
     if move["kind"] == "expire" and "at" in move:
         return "lease has expired"
-    return _MARKS.get(move["kind"], "").format(worker=move.get("worker", ""))
+    return _MOVE_LABELS.get(move["kind"], "").format(worker=move.get("worker", ""))
 
 
 def capitalised(text: str) -> str:

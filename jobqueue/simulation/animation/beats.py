@@ -17,7 +17,7 @@ from typing import NamedTuple
 from jobqueue.events import Event
 from jobqueue.simulation.animation import beat_texts
 from jobqueue.simulation.animation.moves import Move, begins_delay, empty_move, move_of
-from jobqueue.simulation.animation.source import MOST_IN_LINE, Source
+from jobqueue.simulation.animation.source import MAX_JOBS_IN_LINE, Source
 from jobqueue.simulation.chronicle import EmptyPolls, Entry
 from jobqueue.simulation.citations import Rule
 from jobqueue.simulation.guarantees.checker import Violation
@@ -105,9 +105,9 @@ class BeatWriter:
         `user_actions` is the number of actions that the user has taken so far.
         """
         first_new = len(self._beats)
-        self._add_due_jobs()  # first, since a job must be ready before it can be delivered
+        self._add_due_job_beats()  # first, since a job must be ready before it can be delivered
         self._add_entries_and_polls(user_actions)
-        self._add_aged_jobs(user_actions)
+        self._add_aging_beats(user_actions)
         # Last, since they are attached to the beats above.
         for violation in self._source.violations()[self._violations_read :]:
             self._add_violation(violation, first_new, user_actions)
@@ -115,7 +115,7 @@ class BeatWriter:
 
         new_beats = self._beats[first_new:]
         if new_beats:
-            new_beats = _with_lines(new_beats, self._source.next_up())
+            new_beats = _fill_in_ready_jobs(new_beats, self._source.next_up())
         for annotate in self._annotators:
             new_beats = annotate(new_beats)
         self._beats[first_new:] = new_beats
@@ -140,10 +140,10 @@ class BeatWriter:
             move["until"] = series.until
         return self._beats
 
-    def _append(self, beat: Beat) -> None:
+    def _append_beat(self, beat: Beat) -> None:
         self._beats.append(replace(beat, last_seq=self._last_seq))
 
-    def _add_due_jobs(self) -> None:
+    def _add_due_job_beats(self) -> None:
         """Add a beat for each instant at which waiting jobs became ready."""
         now = self._source.now()
         for at in sorted({at for at in self._due_at.values() if at <= now}):
@@ -153,22 +153,22 @@ class BeatWriter:
             moves = tuple({"kind": "due", "job": job_id} for job_id in ready)
             shown_at = max(at, self._beats[-1].at)  # a recording may report a delay only after it's over
             # It has the old count of actions: at one instant, jobs become due before the user acts.
-            self._append(Beat(shown_at, self._previous_actions, moves, due(ready)))
+            self._append_beat(Beat(shown_at, self._previous_actions, moves, due(ready)))
 
     def _add_entries_and_polls(self, user_actions: int) -> None:
         """Add the new events, notes and empty polls, in the order in which they happened."""
         polls = self._source.empty_polls()[len(self._polls_read) :]
         for entry in self._source.entries_after(self._entries_read):
-            self._add_polls(
+            self._add_empty_poll_beats(
                 [series for series in polls if series.entries_before == self._entries_read], user_actions
             )
             self._add_entry(entry, user_actions)
             self._entries_read += 1
-        self._add_polls(
+        self._add_empty_poll_beats(
             [series for series in polls if series.entries_before >= self._entries_read], user_actions
         )
 
-    def _add_polls(self, polls: Sequence[EmptyPolls], user_actions: int) -> None:
+    def _add_empty_poll_beats(self, polls: Sequence[EmptyPolls], user_actions: int) -> None:
         """Add one beat for all series of empty polls that begin at the same instant for the same reason."""
         for at, why in sorted({(series.at, series.why) for series in polls}):
             together = [series for series in polls if series.at == at and series.why == why]
@@ -176,13 +176,13 @@ class BeatWriter:
             self._polls_read += zip(together, moves, strict=True)
             # Polls that began at an earlier instant came before the user's latest action.
             actions_then = user_actions if at == self._source.now() else self._previous_actions
-            self._append(Beat(at, actions_then, moves, beat_texts.empty_polls_text(together, why)))
+            self._append_beat(Beat(at, actions_then, moves, beat_texts.empty_polls_text(together, why)))
 
     def _add_entry(self, entry: Entry, user_actions: int) -> None:
         """Add an event or a note to the last beat if it belongs there, or else as a new beat."""
         now = self._source.now()
         previous = self._beats[-1] if self._beats and self._beats[-1].at == now else None
-        move = self._move_for(entry, previous)
+        move = self._build_move(entry, previous)
         sentence = self._source.sentence(entry)
         text = beat_texts.move_text(move, sentence)
 
@@ -193,12 +193,12 @@ class BeatWriter:
         elif move["kind"] in {"lease", "cancel", "dead", "done", "drop"}:
             self._due_at.pop(move["job"], None)
 
-        if previous and previous.user_actions == user_actions and _belongs_to(move, previous):
-            self._beats[-1] = replace(_joined(previous, move, text), last_seq=self._last_seq)
+        if previous and previous.user_actions == user_actions and _can_join_beat(move, previous):
+            self._beats[-1] = replace(_add_move_to_beat(previous, move, text), last_seq=self._last_seq)
         else:
-            self._append(Beat(now, user_actions, (move,), text, sentence.rule, beat_texts.mark_of(move)))
+            self._append_beat(Beat(now, user_actions, (move,), text, sentence.rule, beat_texts.mark_of(move)))
 
-    def _move_for(self, entry: Entry, previous: Beat | None) -> Move:
+    def _build_move(self, entry: Entry, previous: Beat | None) -> Move:
         """Convert an event or a note to a move, adding details that the entry itself lacks.
 
         `previous` is the latest beat if it has the same instant, or else None.
@@ -216,11 +216,15 @@ class BeatWriter:
             move["at"] = entry.at
 
         # The queue knows a worker only by its token, so one that reuses tokens names the wrong worker.
-        if previous and move["kind"] in {"done", "refuse"} and (worker := _who_worked_on(move, previous)):
+        if (
+            previous
+            and move["kind"] in {"done", "refuse"}
+            and (worker := _find_reporting_worker(move, previous))
+        ):
             move["worker"] = worker
         return move
 
-    def _add_aged_jobs(self, user_actions: int) -> None:
+    def _add_aging_beats(self, user_actions: int) -> None:
         """Add a beat for each ready job that aging has moved to a higher priority band."""
         for job_id, band, ready_millis in self._source.aging_jobs():
             band_before = self._band.get(job_id, band)
@@ -228,7 +232,7 @@ class BeatWriter:
             if band != band_before:
                 move = {"kind": "age", "job": job_id, "band": band}
                 text = beat_texts.aging_text(job_id, band, ready_millis)
-                self._append(Beat(self._source.now(), user_actions, (move,), text, mark="ages"))
+                self._append_beat(Beat(self._source.now(), user_actions, (move,), text, mark="ages"))
 
     def _add_violation(self, violation: Violation, first_new: int, user_actions: int) -> None:
         """Attach a violation to the new beat whose event caused it, or add a beat if no event did."""
@@ -241,10 +245,10 @@ class BeatWriter:
                     self._beats[index] = replace(beat, rule=None, mark="broken", broken=(*beat.broken, broken))
                     return
         text = f"{beat_texts.capitalised(sentence)}."
-        self._append(Beat(self._source.now(), user_actions, (), text, mark="broken", broken=(broken,)))
+        self._append_beat(Beat(self._source.now(), user_actions, (), text, mark="broken", broken=(broken,)))
 
 
-def _who_worked_on(report: Move, beat: Beat) -> str | None:
+def _find_reporting_worker(report: Move, beat: Beat) -> str | None:
     """Return the worker that performed the reported job's side effect in this beat, or None."""
     for move in beat.moves:
         if move["kind"] == "effect" and move["job"] == report.get("job"):
@@ -252,7 +256,7 @@ def _who_worked_on(report: Move, beat: Beat) -> str | None:
     return None
 
 
-def _belongs_to(move: Move, beat: Beat) -> bool:
+def _can_join_beat(move: Move, beat: Beat) -> bool:
     """Return whether a move should be shown as part of an existing beat.
 
     A submit joins other submits. A retry or a dead letter joins the end of the same job's attempt.
@@ -266,14 +270,14 @@ def _belongs_to(move: Move, beat: Beat) -> bool:
     return follows_an_ending and last.get("job") == move.get("job")
 
 
-def _joined(beat: Beat, move: Move, text: str) -> Beat:
+def _add_move_to_beat(beat: Beat, move: Move, text: str) -> Beat:
     """Return a copy of a beat with one more move, and with its text updated to cover that move."""
     moves = (*beat.moves, move)
     joined_text = beat_texts.submits_text(moves) if move["kind"] == "submit" else f"{beat.text} {text}"
     return replace(beat, moves=moves, text=joined_text, mark=beat_texts.mark_of(move) or beat.mark)
 
 
-def _with_lines(beats: Sequence[Beat], line: list[str]) -> list[Beat]:
+def _fill_in_ready_jobs(beats: Sequence[Beat], line: list[str]) -> list[Beat]:
     """Return the beats with `Beat.line` set to the jobs that are ready after each beat.
 
     `line` lists the ready jobs after the last beat. The queue knows only that current list, so this undoes one
@@ -281,7 +285,7 @@ def _with_lines(beats: Sequence[Beat], line: list[str]) -> list[Beat]:
     """
     result: list[Beat] = []
     for beat in reversed(beats):
-        result.insert(0, replace(beat, line=tuple(line[:MOST_IN_LINE])))
+        result.insert(0, replace(beat, line=tuple(line[:MAX_JOBS_IN_LINE])))
         for move in reversed(beat.moves):
             if move["kind"] == "lease":
                 line = [move["job"], *line]

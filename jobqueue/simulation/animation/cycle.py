@@ -19,7 +19,7 @@ from jobqueue.simulation.animation.beats import Beat, Credit
 from jobqueue.simulation.scenario import Scenario
 from jobqueue.simulation.world import World
 
-LONGEST_DRAWN = 8
+MAX_DRAWN_SLOTS = 8
 """The most slots that a cycle can have to be drawn."""
 
 
@@ -32,7 +32,7 @@ def cycle_of(scenario: Scenario) -> str:
     if not isinstance(scheduler, WeightedBands) or scheduler.aging_millis is not None:
         return ""
     has_several_bands = len(set(scheduler.cycle)) > 1
-    return scheduler.cycle if has_several_bands and len(scheduler.cycle) <= LONGEST_DRAWN else ""
+    return scheduler.cycle if has_several_bands and len(scheduler.cycle) <= MAX_DRAWN_SLOTS else ""
 
 
 def has_credit(scenario: Scenario) -> bool:
@@ -56,8 +56,8 @@ class SlotTracker:
             return beats
 
         slot = self._next_slot
-        self._next_slot = _read_scheduler(self._world).next_slot
-        bands = self._bands_handed_out(beats)
+        self._next_slot = _read_scheduler_state(self._world).next_slot
+        bands = self._get_delivered_job_bands(beats)
         for index, band in bands.items():
             ahead = [(slot + step) % len(self._cycle) for step in range(len(self._cycle))]
             # The scheduler shows only the slot of the step's last delivery. Each earlier one is assumed to have
@@ -72,7 +72,7 @@ class SlotTracker:
             slot = taken + 1
         return beats
 
-    def _bands_handed_out(self, beats: Sequence[Beat]) -> dict[int, str]:
+    def _get_delivered_job_bands(self, beats: Sequence[Beat]) -> dict[int, str]:
         """Return the priority band of each delivered job, keyed by the index of its beat.
 
         Jobs whose band isn't in the cycle are left out.
@@ -103,7 +103,7 @@ class CreditTracker:
         if not beats or not has_credit(self._world.scenario):
             return beats
 
-        credit = _read_scheduler(self._world).credit
+        credit = _read_scheduler_state(self._world).credit
         if credit != self._shown:
             deliveries = [index for index, beat in enumerate(beats) if "lease" in beat.kinds]
             last = max(deliveries, default=len(beats) - 1)
@@ -117,7 +117,7 @@ class _SchedulerState(NamedTuple):
     credit: Credit  # summed over the bands
 
 
-def _read_scheduler(world: World) -> _SchedulerState:
+def _read_scheduler_state(world: World) -> _SchedulerState:
     """Return the state of a world's `WeightedBands` scheduler.
 
     The queue has no public way to ask for it, so this reads the private snapshot that is meant for rollbacks.

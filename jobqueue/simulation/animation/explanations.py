@@ -20,16 +20,16 @@ from jobqueue.simulation.world import World
 
 def add_explanations(story: StoryRow, world: World) -> None:
     """Add labels for outages, deadlines, duplicates and the like to a story's final picture."""
-    _add_late_polls(story, world)
+    _mark_late_first_polls(story, world)
     _add_deadlines_and_redrives(story)
-    _add_outages(story, world)
-    _explain_early_deaths(story, world)
-    _explain_unaccepted_effects(story)
-    _show_duplicates_as_harm(story)
-    _show_spare_leases(story)
+    _shade_outages(story, world)
+    _label_early_dead_letters(story, world)
+    _label_unaccepted_effects(story)
+    _highlight_duplicate_effects(story)
+    _outline_unused_lease_time(story)
 
 
-def _add_late_polls(story: StoryRow, world: World) -> None:
+def _mark_late_first_polls(story: StoryRow, world: World) -> None:
     """Mark the first poll of each worker that starts after time 0.
 
     This applies only if the picture shows one job and the story's answer is an instant.
@@ -62,7 +62,7 @@ def _add_deadlines_and_redrives(story: StoryRow) -> None:
                 story.row.lines.append(Line(gap.end, ("an operator redrives it", "redrive")))
 
 
-def _add_outages(story: StoryRow, world: World) -> None:
+def _shade_outages(story: StoryRow, world: World) -> None:
     """Shade and label each outage in the picture.
 
     If an attempt starts during an outage and still succeeds, the label explains why.
@@ -78,7 +78,7 @@ def _add_outages(story: StoryRow, world: World) -> None:
         story.row.outages.append(Span("down", outage.begins_at, outage.ends_at, tuple(wordings)))
 
 
-def _explain_early_deaths(story: StoryRow, world: World) -> None:
+def _label_early_dead_letters(story: StoryRow, world: World) -> None:
     """Label each job that died before its deadline because its retry would have started too late."""
     deaths = [event for event in world.log if event.kind is EventKind.DEAD_LETTERED]
     killed_by_deadline = {event.job_id for event in deaths if event.detail["reason"] == DEADLINE}
@@ -89,7 +89,7 @@ def _explain_early_deaths(story: StoryRow, world: World) -> None:
             pins[-1] = replace(pins[-1], words=("its retry would start after the deadline", "retry too late"))
 
 
-def _explain_unaccepted_effects(story: StoryRow) -> None:
+def _label_unaccepted_effects(story: StoryRow) -> None:
     """Label each side effect whose report was lost or rejected with what the worker did.
 
     An example is "A sends the mail".
@@ -115,7 +115,7 @@ def _explain_unaccepted_effects(story: StoryRow) -> None:
             pins[index] = replace(pin, words=(two_lines, *pin.words))
 
 
-def _show_duplicates_as_harm(story: StoryRow) -> None:
+def _highlight_duplicate_effects(story: StoryRow) -> None:
     """Draw each side effect after a job's first in red, even if the queue accepted the report."""
     job_types = {job.job_id: job.type for job in story.timeline.jobs}
     has_late_report = any(mark.kind in {"refused", "believed"} for mark in story.timeline.marks)
@@ -138,7 +138,7 @@ def _show_duplicates_as_harm(story: StoryRow) -> None:
         seen.add(effect.job_id)
 
 
-def _show_spare_leases(story: StoryRow) -> None:
+def _outline_unused_lease_time(story: StoryRow) -> None:
     """Outline the unused lease time of each attempt that succeeded although its worker froze.
 
     That margin explains why the job succeeded.

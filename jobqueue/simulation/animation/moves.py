@@ -63,7 +63,12 @@ def move_of(entry: Entry) -> Move:
         repeats = entry.times if entry.times > 1 else None
         move = {"kind": kind, subject: entry.worker, "job": entry.job_id, "times": repeats}
     else:
-        move = {"kind": kind, "job": entry.job_id, "worker": entry.worker_id, **_details(kind, entry)}
+        move = {
+            "kind": kind,
+            "job": entry.job_id,
+            "worker": entry.worker_id,
+            **_build_move_details(kind, entry),
+        }
     return {key: value for key, value in move.items() if value is not None}
 
 
@@ -114,7 +119,7 @@ def comparable(move: Move) -> Move:
     return move | {"until": None} if move["kind"] == "empty" else move
 
 
-def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for each kind of move
+def _build_move_details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for each kind of move
     """Return the fields that are specific to this kind of move, such as a lease's token.
 
     `move_of` drops the fields that are None. In "lease" and "renew", "until" is the lease's expiry time.
@@ -125,7 +130,7 @@ def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for
         case "submit":
             return {
                 "type": detail["type"],
-                "until": _if_later(detail["run_at_millis"], event),
+                "until": _keep_if_after_event(detail["run_at_millis"], event),
                 "band": band_of(detail["priority"]),
                 "tenant": detail["tenant"] if detail["tenant"] != "default" else None,
                 "cost": detail["cost"] if detail.get("cost", 1) != 1 else None,
@@ -141,9 +146,9 @@ def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for
         case "renew":
             return {"token": token_of(str(event.job_id), event.generation), "until": detail["lease_until"]}
         case "rest":
-            return {"until": _if_later(detail["run_at"], event)}
+            return {"until": _keep_if_after_event(detail["run_at"], event)}
         case "redrive":
-            until = _if_later(detail["run_at"], event)
+            until = _keep_if_after_event(detail["run_at"], event)
             return {"until": until, "attempt": event.attempt or None}  # a flawed queue keeps the old attempts
         case "dead":
             return {"reason": detail.get("reason")}
@@ -156,6 +161,6 @@ def _details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one return for
     return {}
 
 
-def _if_later(at: int | None, event: Event) -> int | None:
+def _keep_if_after_event(at: int | None, event: Event) -> int | None:
     """Return the instant `at` if it's later than the event, or else None."""
     return at if at is not None and at > event.at else None

@@ -18,7 +18,7 @@ from jobqueue.simulation.scenarios import find_scenario
 from jobqueue.simulation.timeline import Bar
 
 _TOP_LANE_HEIGHT = 24
-_MOST_DISCS = 12
+_MAX_NUMBERED_DISCS = 12
 """If an answer counts more attempts than this on shared lanes, their bars are colored instead of numbered."""
 
 
@@ -31,7 +31,7 @@ def add_lane_for(story: StoryRow, run: Run, counted: Sequence[Happening]) -> boo
     Return whether a lane was added.
     """
     kinds = {event.move["kind"] for event in counted}
-    if kinds == {"lease"} and _asks_for_a_token(story.guide):
+    if kinds == {"lease"} and _is_question_about_token(story.guide):
         _add_token_lane(story, run, counted)
         return True
     if kinds == {"fail"} and len(story.lane_by_job) == 1:
@@ -47,7 +47,7 @@ def add_disc_lane(row: Row, instants: Sequence[int], name: str) -> None:
     row.lanes.insert(0, Lane((name, ""), pins=discs, height=_TOP_LANE_HEIGHT))
 
 
-def _asks_for_a_token(guide: Guide) -> bool:
+def _is_question_about_token(guide: Guide) -> bool:
     # A variant of a story has no options of its own: it answers the question of the story that it's under.
     asking = guide if guide.options else find_scenario(guide.under).guide
     if asking is None:
@@ -67,7 +67,7 @@ def _add_token_lane(story: StoryRow, run: Run, deliveries: Sequence[Happening]) 
     tokens = []
     for delivery in deliveries:
         look = "mark" if delivery in highlighted else "wait"
-        tokens.append(Pin(delivery.beat.at, look, sign=_attempt_of(story, delivery).token, side=AFTER))
+        tokens.append(Pin(delivery.beat.at, look, sign=_get_attempt_bar(story, delivery).token, side=AFTER))
     story.row.lanes.insert(0, Lane(("token", ""), pins=tokens, height=_TOP_LANE_HEIGHT))
 
 
@@ -83,59 +83,59 @@ def number_events(story: StoryRow, counted: Sequence[Happening]) -> set[Bar]:
     for number, event in enumerate(counted, 1):
         if story.lane_by_job and event.move["job"] not in story.lane_by_job:
             continue  # the picture doesn't show this job
-        if not _is_shown_by_its_bar(story, event):
-            _number_pin(story, event, number)
+        if not _is_numbered_on_bar(story, event):
+            _add_number_to_pin(story, event, number)
             continue
 
-        bar = _attempt_of(story, event)
+        bar = _get_attempt_bar(story, event)
         lane = story.lane_by_bar[bar]
         end = story.end_of(bar)
         # The number or the color replaces the bar's text.
         lane.spans = [replace(span, words=()) if span.start == bar.start else span for span in lane.spans]
-        if _has_room_for_a_disc(story, bar, discs=len(counted)):
+        if _has_room_for_number(story, bar, discs=len(counted)):
             lane.pins.append(Pin((bar.start + end) // 2, "mark", number=number))
         else:
             lane.spans.append(Span("mark", bar.start, end))
             colored.add(bar)
 
     if counted:
-        _always_show(story.row, number=len(counted))  # the last number is the answer
+        _keep_numbered_pin_visible(story.row, number=len(counted))  # the last number is the answer
     return colored
 
 
-def _is_shown_by_its_bar(story: StoryRow, event: Happening) -> bool:
+def _is_numbered_on_bar(story: StoryRow, event: Happening) -> bool:
     """Return whether an event's number is drawn on its attempt's bar rather than on a marker."""
     if event.move["kind"] == "done" and not story.lane_by_job:
-        return story.is_sliver(_attempt_of(story, event))
+        return story.is_sliver(_get_attempt_bar(story, event))
     return bool(event.move["kind"] == "lease")
 
 
-def _has_room_for_a_disc(story: StoryRow, bar: Bar, discs: int) -> bool:
+def _has_room_for_number(story: StoryRow, bar: Bar, discs: int) -> bool:
     if story.row.lane_height < THIN:
         return False
     if story.lane_by_job:
         return True
-    return discs <= _MOST_DISCS and not story.is_sliver(bar)
+    return discs <= _MAX_NUMBERED_DISCS and not story.is_sliver(bar)
 
 
-def _number_pin(story: StoryRow, event: Happening, number: int) -> None:
+def _add_number_to_pin(story: StoryRow, event: Happening, number: int) -> None:
     """Put a number on an event's marker (pin), or on a new marker if the event has none."""
     at = event.beat.at
     kind = event.move["kind"]
     if kind in {"effect", "crash"}:  # the queue can't see these, so they're on the outside lane, the last
         lane = story.row.lanes[-1]
     else:
-        lane = story.lane_by_job.get(event.move["job"]) or story.lane_by_bar[_attempt_of(story, event)]
+        lane = story.lane_by_job.get(event.move["job"]) or story.lane_by_bar[_get_attempt_bar(story, event)]
 
     for index, pin in enumerate(lane.pins):
-        if pin.at == at and not pin.number and _stands_for(pin.sign, kind):
+        if pin.at == at and not pin.number and _is_sign_for_event_kind(pin.sign, kind):
             lane.pins[index] = replace(pin, number=number)
             return
     side = AFTER if kind == "fail" else CENTRED  # a failure's cross comes before its instant
     lane.pins.append(Pin(at, "mark", number=number, side=side, is_minor=True))
 
 
-def _stands_for(sign: str, kind: str) -> bool:
+def _is_sign_for_event_kind(sign: str, kind: str) -> bool:
     """Return whether `sign` is the symbol that is drawn for this kind of event.
 
     `drawing/lanes.py` and `drawing/outside_lane.py` choose the symbols.
@@ -145,13 +145,13 @@ def _stands_for(sign: str, kind: str) -> bool:
     return sign == {"crash": "face-crashed", "done": "✓", "dead": "dead", "fail": "dead"}.get(kind)
 
 
-def _always_show(row: Row, number: int) -> None:
+def _keep_numbered_pin_visible(row: Row, number: int) -> None:
     """Make the marker (pin) with this number stay visible even if it overlaps other markers."""
     for lane in row.lanes:
         lane.pins = [replace(pin, is_minor=False) if pin.number == number else pin for pin in lane.pins]
 
 
-def _attempt_of(story: StoryRow, event: Happening) -> Bar:
+def _get_attempt_bar(story: StoryRow, event: Happening) -> Bar:
     """Return the bar of the latest attempt that the event's job had started by the time of the event."""
     bars = [
         bar for bar in story.timeline.bars if bar.job_id == event.move["job"] and bar.start <= event.beat.at

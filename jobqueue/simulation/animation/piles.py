@@ -17,11 +17,11 @@ from jobqueue.simulation.animation.story_row import StoryRow
 from jobqueue.simulation.drawing.rows import AFTER, Pin
 from jobqueue.simulation.timeline import Bar
 
-_MOST_BARS_IN_A_RUN = 1000
+_MAX_BARS_PER_RUN = 1000
 """Attempts become a pile if more than this many of their average length would fit into the whole run."""
 
 
-class _Series(NamedTuple):
+class _SeriesKey(NamedTuple):
     """The properties that consecutive attempts must share to be counted as one series."""
 
     job_type: str
@@ -36,14 +36,14 @@ def add_piles(story: StoryRow, coloured: Collection[Bar]) -> None:
     """
     job_types = {job.job_id: job.type for job in story.timeline.jobs}
 
-    def series_of(bar: Bar) -> _Series:
-        return _Series(job_types[bar.job_id], is_coloured=bar in coloured, is_sliver=story.is_sliver(bar))
+    def build_series_key(bar: Bar) -> _SeriesKey:
+        return _SeriesKey(job_types[bar.job_id], is_coloured=bar in coloured, is_sliver=story.is_sliver(bar))
 
-    for series, bars in groupby(story.timeline.bars, series_of):
-        _show_count(story, series, list(bars))
+    for series, bars in groupby(story.timeline.bars, build_series_key):
+        _show_attempt_count(story, series, list(bars))
 
 
-def _show_count(story: StoryRow, series: _Series, bars: list[Bar]) -> None:
+def _show_attempt_count(story: StoryRow, series: _SeriesKey, bars: list[Bar]) -> None:
     """Show how many attempts a series has, as a pile of squares or as a badge on its bars.
 
     A pile replaces bars that are far too short to draw. A series that needs no count is left unchanged.
@@ -55,7 +55,7 @@ def _show_count(story: StoryRow, series: _Series, bars: list[Bar]) -> None:
     count = f"\N{MULTIPLICATION SIGN}{len(bars)}"
 
     average_millis = (end - start) / len(bars)
-    if average_millis < story.timeline.now / _MOST_BARS_IN_A_RUN:
+    if average_millis < story.timeline.now / _MAX_BARS_PER_RUN:
         lane.pins.append(Pin(start, look, words=(count,), side=AFTER, pile=len(bars)))
         replaced = {bar.start for bar in bars}
         lane.spans = [span for span in lane.spans if span.is_line or span.start not in replaced]

@@ -23,7 +23,7 @@ from jobqueue.simulation.captions.model import Caption, Guide
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.scenarios import find_scenario
 
-_ABOUT_THE_WORKER = frozenset({"freeze", "wake", "crash", "restart", "expire", "refuse", "empty"})
+_WORKER_MOVE_KINDS = frozenset({"freeze", "wake", "crash", "restart", "expire", "refuse", "empty"})
 """The kinds of move whose caption is mainly about the worker, not the job."""
 
 
@@ -86,7 +86,9 @@ def place_guide(story: animation.Animation) -> PlacedGuide | None:
         return None
     name = story.scenario.name
     original = animation.animation_of(Recipe(name))
-    return placed_guide_of(name) if _comparable_events(story) == _comparable_events(original) else None
+    return (
+        placed_guide_of(name) if _list_comparable_events(story) == _list_comparable_events(original) else None
+    )
 
 
 @cache
@@ -98,7 +100,7 @@ def placed_guide_of(name: str) -> PlacedGuide:
     guide = guide_of(name)
     run = original_run(name)
     story = animation.animation_of(Recipe(name))
-    pins = tuple(_pin(name, caption) for caption in guide.captions)
+    pins = tuple(_locate_caption(name, caption) for caption in guide.captions)
     run_end = Moment(len(story.steps), story.end)
     # One millisecond later, so that the answer has a moment of its own.
     after_last_caption = Moment(pins[-1].position, pins[-1].at + 1)
@@ -107,11 +109,11 @@ def placed_guide_of(name: str) -> PlacedGuide:
         pins=pins,
         end=max(run_end, after_last_caption),
         number=as_read(guide.answer.number.of(run)),
-        right_option=_right_option(guide, run),
+        right_option=_get_correct_option_index(guide, run),
     )
 
 
-def _right_option(guide: Guide, run: Run) -> int:
+def _get_correct_option_index(guide: Guide, run: Run) -> int:
     """Return the index of the option that matches the run's result, or -1 if there are no options."""
     if not guide.options:
         return -1
@@ -126,12 +128,12 @@ def as_read(value: int | str) -> str:
     return f"{round(value / 1000, 1):g} s" if isinstance(value, Millis) else str(value)
 
 
-def _pin(name: str, caption: Caption) -> Pin:
+def _locate_caption(name: str, caption: Caption) -> Pin:
     """Return a caption together with the step and instant at which it appears in the named story."""
     found = caption.on.one(original_run(name))
     at = found.beat.at - caption.before_millis
 
-    steps = _animation_with_twin(name).steps[: found.position]
+    steps = _build_animation_with_twin(name).steps[: found.position]
     if guide_of(name).beside:  # the twin is another story, whose steps don't count in this one's positions
         beats = [own_beat for own_beat, _ in steps]
     else:  # every step counts, also one in which only the correct queue acts
@@ -139,18 +141,18 @@ def _pin(name: str, caption: Caption) -> Pin:
     # A caption that appears before its event leaves out the steps in between.
     position = len([beat for beat in beats if beat is not None and beat.at <= at])
 
-    about = tuple(caption.about.split()) or _subjects(found, original_run(name))
+    about = tuple(caption.about.split()) or _list_caption_subjects(found, original_run(name))
     return Pin(caption, position, at, about)
 
 
-def _subjects(event: Happening, run: Run) -> tuple[str, ...]:
+def _list_caption_subjects(event: Happening, run: Run) -> tuple[str, ...]:
     """Return the job and the worker that an event's caption highlights by default.
 
     "outside", the receiver, is added if the job's work takes effect or fails at the same instant.
     """
     job = event.move.get("job", "")
     worker = event.move.get("worker", "")
-    names = (worker, job) if event.move["kind"] in _ABOUT_THE_WORKER else (job, worker)
+    names = (worker, job) if event.move["kind"] in _WORKER_MOVE_KINDS else (job, worker)
     subjects = [name for name in names if name]
 
     simultaneous_moves = (happening.move for happening in run.own if happening.beat.at == event.beat.at)
@@ -162,10 +164,10 @@ def _subjects(event: Happening, run: Run) -> tuple[str, ...]:
 @cache
 def original_run(name: str) -> Run:
     """Return the events of a story without any user's changes, and those of its comparison queue."""
-    return Run(_animation_with_twin(name).steps)
+    return Run(_build_animation_with_twin(name).steps)
 
 
-def _animation_with_twin(name: str) -> animation.Animation:
+def _build_animation_with_twin(name: str) -> animation.Animation:
     """Return the named story's animation, including the queue that it's compared with, if any."""
     beside = guide_of(name).beside
     return animation.animation_of(Recipe(name), Recipe(beside) if beside else None)
@@ -178,7 +180,7 @@ def guide_of(name: str) -> Guide:
     return guide
 
 
-def _comparable_events(story: animation.Animation) -> list[tuple[int, Move]]:
+def _list_comparable_events(story: animation.Animation) -> list[tuple[int, Move]]:
     """Return the instant and the move of each event, for comparing two runs."""
     run = Run(story.steps)
     return [(event.beat.at, comparable(event.move)) for event in run.own + run.twin]

@@ -15,8 +15,8 @@ from jobqueue.simulation.animation.scene import READY, Scene, StagedJob
 from jobqueue.simulation.scenario import Scenario
 from jobqueue.simulation.units import seconds
 
-_MOST_BY_TOPIC = {"next job": 4, "late report": 2, "retry": 2, "last attempt": 1, "repeated work": 1}
-_MOST_OPTIONS = 4
+_MAX_QUESTIONS_BY_TOPIC = {"next job": 4, "late report": 2, "retry": 2, "last attempt": 1, "repeated work": 1}
+_MAX_OPTIONS = 4
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +31,7 @@ class Question:
     right: int
 
 
-class _Candidate(NamedTuple):
+class _CandidateQuestion(NamedTuple):
     beat_index: int
     topic: str
     question: Question
@@ -41,35 +41,39 @@ def questions_about(scenario: Scenario, beats: Sequence[Beat]) -> dict[int, Ques
     """Return prediction questions about one queue's beats, keyed by the answering beat's index."""
     questions: dict[int, Question] = {}
     asked = Counter[str]()
-    for beat_index, topic, question in _candidates(scenario, beats):
-        if question not in questions.values() and asked[topic] < _MOST_BY_TOPIC[topic]:
+    for beat_index, topic, question in _iter_candidate_questions(scenario, beats):
+        if question not in questions.values() and asked[topic] < _MAX_QUESTIONS_BY_TOPIC[topic]:
             asked[topic] += 1
             questions[beat_index] = question
     return questions
 
 
-def _candidates(scenario: Scenario, beats: Sequence[Beat]) -> Iterator[_Candidate]:
+def _iter_candidate_questions(scenario: Scenario, beats: Sequence[Beat]) -> Iterator[_CandidateQuestion]:
     """Yield every prediction question that could be asked about the beats, in order."""
     workers = [worker.name for worker in scenario.workers]
-    deliveries_with_choice = _notable_hand_outs(workers, beats)
+    deliveries_with_choice = _find_deliveries_with_choice(workers, beats)
     has_jitter = scenario.options.jitter is not None  # then nobody can predict when a retry is due
 
-    for index, (scene, beat) in enumerate(_with_scene_before(workers, beats)):
+    for index, (scene, beat) in enumerate(_pair_beats_with_prior_scene(workers, beats)):
         if beat.moves:
             # After a failure, the beat's last move says what becomes of the job.
             move, last = beat.moves[0], beat.moves[-1]
             match move["kind"]:
                 case "lease" if index in deliveries_with_choice:
-                    yield _Candidate(index, "next job", _ask_which_job(scene, move))
+                    yield _CandidateQuestion(index, "next job", _build_next_job_question(scene, move))
                 case "done" | "refuse" if _is_late_report(scene, move, beat.at):
-                    yield _Candidate(index, "late report", _ask_if_accepted(move))
+                    yield _CandidateQuestion(index, "late report", _build_late_report_question(move))
                 case "expire" | "fail" if begins_delay(last) and not has_jitter:
-                    yield _Candidate(index, "retry", _ask_when_retried(beat, later=beats[index + 1 :]))
+                    yield _CandidateQuestion(
+                        index, "retry", _build_retry_time_question(beat, later=beats[index + 1 :])
+                    )
                 case "expire" | "fail" if last["kind"] == "dead":
                     job = scene.jobs[move["job"]]
-                    yield _Candidate(index, "last attempt", _ask_if_retried(job, scenario.policy.max_attempts))
+                    yield _CandidateQuestion(
+                        index, "last attempt", _build_last_attempt_question(job, scenario.policy.max_attempts)
+                    )
                 case "effect" if "times" in move:
-                    yield _Candidate(index, "repeated work", _ask_how_often(move))
+                    yield _CandidateQuestion(index, "repeated work", _build_repeated_work_question(move))
 
 
 class _JobClass(NamedTuple):
@@ -80,7 +84,7 @@ class _JobClass(NamedTuple):
     is_retry: bool
 
 
-def _notable_hand_outs(workers: Sequence[str], beats: Sequence[Beat]) -> set[int]:
+def _find_deliveries_with_choice(workers: Sequence[str], beats: Sequence[Beat]) -> set[int]:
     """Return the indexes of the beats in which the scheduler chose between different kinds of job.
 
     A delivery is left out if it repeats the previous choice, from a set of kinds that was seen before.
@@ -88,10 +92,13 @@ def _notable_hand_outs(workers: Sequence[str], beats: Sequence[Beat]) -> set[int
     notable = set()
     last_chosen: _JobClass | None = None
     choices_seen: set[frozenset[_JobClass]] = set()
-    for index, (scene, beat) in enumerate(_with_scene_before(workers, beats)):
+    for index, (scene, beat) in enumerate(_pair_beats_with_prior_scene(workers, beats)):
         if "lease" not in beat.kinds:
             continue
-        classes = {job.id: _JobClass(job.band, job.tenant, is_retry=job.attempts > 0) for job in _ready(scene)}
+        classes = {
+            job.id: _JobClass(job.band, job.tenant, is_retry=job.attempts > 0)
+            for job in _list_ready_jobs(scene)
+        }
         chosen = classes.get(beat.moves[0]["job"])
         if chosen is None:  # a flawed queue delivers a job that isn't ready
             continue
@@ -105,7 +112,7 @@ def _notable_hand_outs(workers: Sequence[str], beats: Sequence[Beat]) -> set[int
     return notable
 
 
-def _with_scene_before(workers: Sequence[str], beats: Sequence[Beat]) -> Iterator[tuple[Scene, Beat]]:
+def _pair_beats_with_prior_scene(workers: Sequence[str], beats: Sequence[Beat]) -> Iterator[tuple[Scene, Beat]]:
     """Yield each beat together with the state of the jobs and workers right before it.
 
     Every pair has the same `Scene` object, which changes in place.
@@ -116,25 +123,25 @@ def _with_scene_before(workers: Sequence[str], beats: Sequence[Beat]) -> Iterato
         scene.play(beat)
 
 
-def _ready(scene: Scene) -> list[StagedJob]:
+def _list_ready_jobs(scene: Scene) -> list[StagedJob]:
     """Return the ready jobs, oldest first."""
     return [job for job in scene.jobs.values() if job.state == READY]
 
 
-def _ask_which_job(scene: Scene, delivery: Move) -> Question:
-    ready = [job.id for job in _ready(scene)]
+def _build_next_job_question(scene: Scene, delivery: Move) -> Question:
+    ready = [job.id for job in _list_ready_jobs(scene)]
     # After the correct option come the most tempting: the oldest job, the next two in line, and the newest.
     by_appeal = dict.fromkeys([delivery["job"], ready[0], *scene.line[1:3], ready[-1], *ready])
-    offered = [job_id for job_id in by_appeal if job_id in ready][:_MOST_OPTIONS]
+    offered = [job_id for job_id in by_appeal if job_id in ready][:_MAX_OPTIONS]
     offered.sort(key=ready.index)
 
-    options = tuple(_option_text(scene.jobs[job_id]) for job_id in offered)
+    options = tuple(_format_job_option(scene.jobs[job_id]) for job_id in offered)
     return Question(
         f"{delivery['worker']} polls. Which job does it get?", options, offered.index(delivery["job"])
     )
 
 
-def _option_text(job: StagedJob) -> str:
+def _format_job_option(job: StagedJob) -> str:
     """Return a job's id with the attributes that affect scheduling, such as "J3 (high, acme, retry)"."""
     traits = [{"H": "high", "L": "low"}.get(job.band, ""), job.tenant, "retry" if job.attempts else ""]
     listed = ", ".join(trait for trait in traits if trait)
@@ -150,13 +157,13 @@ def _is_late_report(scene: Scene, report: Move, at: int) -> bool:
     return worker.task.lost or at >= job.lease_until
 
 
-def _ask_if_accepted(report: Move) -> Question:
+def _build_late_report_question(report: Move) -> Question:
     tries = f"{report['worker']} tries to {report.get('asked', 'complete')} {report['job']}"
     text = f"{tries} with token {report.get('token', '')}. What does the queue do?"
     return Question(text, ("It accepts", "It rejects"), right=1 if report["kind"] == "refuse" else 0)
 
 
-def _ask_when_retried(beat: Beat, later: Sequence[Beat]) -> Question:
+def _build_retry_time_question(beat: Beat, later: Sequence[Beat]) -> Question:
     """Return a question about when a job can be retried.
 
     The beat's first move ends an attempt, and its last move starts the backoff.
@@ -168,9 +175,9 @@ def _ask_when_retried(beat: Beat, later: Sequence[Beat]) -> Question:
 
     # The wrong options leave the backoff out, start it at the next delivery, or double it.
     doubled = beat.at + 2 * backoff
-    next_delivery = next((other.at for other in later if _hands_out(other, job_id)), doubled)
+    next_delivery = next((other.at for other in later if _is_job_delivered_in_beat(other, job_id)), doubled)
     distinct = list(dict.fromkeys([due_at, beat.at, next_delivery, next_delivery + backoff, doubled]))
-    instants = sorted(distinct[:_MOST_OPTIONS])
+    instants = sorted(distinct[:_MAX_OPTIONS])
 
     failure = (
         f"{ending['worker']}'s lease on {job_id} expires" if ending["kind"] == "expire" else f"{job_id} fails"
@@ -181,16 +188,16 @@ def _ask_when_retried(beat: Beat, later: Sequence[Beat]) -> Question:
     return Question(text, tuple(seconds(at) for at in instants), instants.index(due_at))
 
 
-def _hands_out(beat: Beat, job_id: str) -> bool:
+def _is_job_delivered_in_beat(beat: Beat, job_id: str) -> bool:
     return any(move["kind"] == "lease" and move["job"] == job_id for move in beat.moves)
 
 
-def _ask_if_retried(job: StagedJob, max_attempts: int) -> Question:
+def _build_last_attempt_question(job: StagedJob, max_attempts: int) -> Question:
     text = f"{job.id} has failed on attempt {job.attempts} of {max_attempts}. What happens to the job?"
     return Question(text, ("It is retried", "It becomes a dead letter"), right=1)
 
 
-def _ask_how_often(effect: Move) -> Question:
+def _build_repeated_work_question(effect: Move) -> Question:
     """Return a question about how many times a job's work was done.
 
     The move must have the key "times", which it has from the job's second side effect on.

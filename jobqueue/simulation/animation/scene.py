@@ -140,12 +140,12 @@ class Scene:
         """
         running = ", ".join(f"{job.id} on {job.worker}" for job in self.in_state(RUNNING)) or "none"
         sentences = [
-            f"Waiting: {_ids(self.in_state(WAITING))}.",
-            f"Ready: {_ids(self.in_state(READY))}.",
+            f"Waiting: {_format_job_ids(self.in_state(WAITING))}.",
+            f"Ready: {_format_job_ids(self.in_state(READY))}.",
             f"Running: {running}.",
-            *(_worker_sentence(worker) for worker in self.workers.values()),
-            f"Done: {_ids(self.in_state(SUCCEEDED))}.",
-            f"Dead letters: {_ids(self.in_state(DEAD))}.",
+            *(_describe_worker(worker) for worker in self.workers.values()),
+            f"Done: {_format_job_ids(self.in_state(SUCCEEDED))}.",
+            f"Dead letters: {_format_job_ids(self.in_state(DEAD))}.",
             f"Work done in the outside world: {sum(self.effects.values())}.",
         ]
         return " ".join(sentences)
@@ -155,21 +155,21 @@ class Scene:
         job_id = move.get("job", "")
         if move["kind"] == "submit":
             job = StagedJob(job_id, move["type"], move["band"], move.get("tenant", ""))
-            self.jobs[job_id] = _pending(job, move, at)
+            self.jobs[job_id] = _copy_job_as_pending(job, move, at)
         elif move["kind"] == "drop":
             self.jobs.pop(job_id, None)
         elif job_id in self.jobs:
-            self.jobs[job_id] = _job_after(self.jobs[job_id], move, at)
+            self.jobs[job_id] = _apply_move_to_job(self.jobs[job_id], move, at)
 
     def _update_workers(self, move: Move) -> None:
         """Update the worker that a move is about, and every worker that loses its job through the move."""
         if self._ends_other_leases(move):
             for name, worker in self.workers.items():
-                self.workers[name] = _with_lost(worker, move["job"], lost=True)
+                self.workers[name] = _set_lease_lost(worker, move["job"], lost=True)
 
         name = move.get("worker", "")
         if name in self.workers:
-            self.workers[name] = _worker_after(self.workers[name], move)
+            self.workers[name] = _apply_move_to_worker(self.workers[name], move)
 
     def _ends_other_leases(self, move: Move) -> bool:
         """Return whether a move turns every worker that still works on its job into a zombie."""
@@ -184,20 +184,20 @@ class Scene:
 _STATE_AFTER: dict[str, StagedJobState] = {"due": READY, "done": SUCCEEDED, "dead": DEAD, "cancel": CANCELLED}
 
 
-def _job_after(job: StagedJob, move: Move, at: int) -> StagedJob:
+def _apply_move_to_job(job: StagedJob, move: Move, at: int) -> StagedJob:
     """Return a job's new state after a move at the instant `at`."""
     unheld = replace(job, worker="", token="")
     match move["kind"]:
         case "lease":
-            job = replace(_running(job, move), attempts=move["attempt"])
+            job = replace(_copy_job_as_running(job, move), attempts=move["attempt"])
         case "renew":
-            job = _running(job, move)
+            job = _copy_job_as_running(job, move)
         case "age":
             job = replace(job, band=move["band"])
         case "rest":
-            job = _pending(unheld, move, at)
+            job = _copy_job_as_pending(unheld, move, at)
         case "redrive":
-            job = replace(_pending(unheld, move, at), attempts=move.get("attempt", 0))
+            job = replace(_copy_job_as_pending(unheld, move, at), attempts=move.get("attempt", 0))
         case "release":
             job = replace(unheld, state=READY, attempts=job.attempts - 1)
         case kind if kind in _STATE_AFTER:
@@ -205,11 +205,11 @@ def _job_after(job: StagedJob, move: Move, at: int) -> StagedJob:
     return job
 
 
-def _running(job: StagedJob, lease: Move) -> StagedJob:
+def _copy_job_as_running(job: StagedJob, lease: Move) -> StagedJob:
     return replace(job, state=RUNNING, worker=lease["worker"], token=lease["token"], lease_until=lease["until"])
 
 
-def _pending(job: StagedJob, move: Move, at: int) -> StagedJob:
+def _copy_job_as_pending(job: StagedJob, move: Move, at: int) -> StagedJob:
     due = move.get("until", at)
     return replace(job, state=WAITING if due > at else READY, due=due)
 
@@ -217,7 +217,7 @@ def _pending(job: StagedJob, move: Move, at: int) -> StagedJob:
 # -- what the workers believe ----------------------------------------------------------------------------
 
 
-def _worker_after(worker: StagedWorker, move: Move) -> StagedWorker:
+def _apply_move_to_worker(worker: StagedWorker, move: Move) -> StagedWorker:
     """Return a worker's new state after a move that is about this worker."""
     job_id = move.get("job", "")
     other_tasks = tuple(task for task in worker.tasks if task.job != job_id)
@@ -225,7 +225,7 @@ def _worker_after(worker: StagedWorker, move: Move) -> StagedWorker:
         case "lease":
             worker = replace(worker, tasks=(*worker.tasks, StagedTask(job_id, move["token"])), refused="")
         case "renew":
-            worker = _with_lost(worker, job_id, lost=False)
+            worker = _set_lease_lost(worker, job_id, lost=False)
         case "done" | "release" | "fail" | "lost":
             worker = replace(worker, tasks=other_tasks)
         case "refuse" if any(task.job == job_id for task in worker.tasks):
@@ -237,7 +237,7 @@ def _worker_after(worker: StagedWorker, move: Move) -> StagedWorker:
     return worker
 
 
-def _with_lost(worker: StagedWorker, job_id: str, *, lost: bool) -> StagedWorker:
+def _set_lease_lost(worker: StagedWorker, job_id: str, *, lost: bool) -> StagedWorker:
     tasks = tuple(replace(task, lost=lost) if task.job == job_id else task for task in worker.tasks)
     return replace(worker, tasks=tasks)
 
@@ -245,13 +245,13 @@ def _with_lost(worker: StagedWorker, job_id: str, *, lost: bool) -> StagedWorker
 # -- texts -----------------------------------------------------------------------------------------------
 
 
-def _worker_sentence(worker: StagedWorker) -> str:
+def _describe_worker(worker: StagedWorker) -> str:
     state = "a zombie" if worker.state == ZOMBIE else worker.state
     jobs = " and ".join(task.job for task in worker.tasks)
     return f"{worker.name} is {state} with {jobs}." if jobs else f"{worker.name} is {state}."
 
 
-def _ids(jobs: Iterable[StagedJob]) -> str:
+def _format_job_ids(jobs: Iterable[StagedJob]) -> str:
     return ", ".join(job.id for job in jobs) or "none"
 
 

@@ -16,7 +16,7 @@ from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.narration import Sentence, narrate
 from jobqueue.simulation.world import World
 
-MOST_IN_LINE = 120
+MAX_JOBS_IN_LINE = 120
 """The most ready jobs that a beat lists in delivery order. A simulation has fewer jobs than this."""
 
 
@@ -108,7 +108,7 @@ class WorldSource(Source):
 
     def next_up(self) -> list[str]:
         """Return the ids of the queue's next ready jobs, in delivery order."""
-        return self.world.queue.next_up(MOST_IN_LINE)
+        return self.world.queue.next_up(MAX_JOBS_IN_LINE)
 
     def aging_jobs(self) -> Iterable[AgingJob]:
         """Yield each ready job with its current priority band, or nothing if aging is off."""

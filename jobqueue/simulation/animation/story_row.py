@@ -26,11 +26,11 @@ from jobqueue.simulation.drawing.rows import FAILED, Lane, Pin, Row, Span
 from jobqueue.simulation.timeline import Bar, Cap, Life, Timeline, caps_of
 from jobqueue.simulation.world import World
 
-_SHARED_BY = {Subject.TENANTS: "tenant", Subject.BANDS: "band"}
+_LANE_GROUPING_BY_SUBJECT = {Subject.TENANTS: "tenant", Subject.BANDS: "band"}
 """The subjects whose stories have shared lanes by default, each with what labels their bars."""
 _CROWD_LANE_HEIGHT = 14
 _CROWD_GAP = 4
-_SLIVERS_IN_A_RUN = 150
+_SLIVER_THRESHOLD = 150
 """An attempt is a sliver if more than this many of its length would fit into the whole run."""
 
 
@@ -62,7 +62,7 @@ class StoryRow:
 
     def is_sliver(self, bar: Bar) -> bool:
         """Return whether an attempt is so short, relative to the whole run, that its bar is hard to see."""
-        return (self.end_of(bar) - bar.start) * _SLIVERS_IN_A_RUN < self.timeline.now
+        return (self.end_of(bar) - bar.start) * _SLIVER_THRESHOLD < self.timeline.now
 
     def share_one_job_name(self) -> None:
         """Replace the labels of the jobs' lanes with one shared label, such as "8 new payments".
@@ -74,7 +74,7 @@ class StoryRow:
             return
         for lane in lanes:
             lane.name = ()
-        lanes[len(lanes) // 2].name = (_group_name(self.shown_jobs(), self.guide.follow_as),)
+        lanes[len(lanes) // 2].name = (_format_job_group_name(self.shown_jobs(), self.guide.follow_as),)
 
 
 class _Lanes(NamedTuple):
@@ -91,13 +91,13 @@ def story_row(world: World, guide: Guide, *, is_cramped: bool) -> StoryRow:
     If `is_cramped` is true, the jobs that the story isn't about get less room.
     """
     timeline = world.timeline()
-    is_shared_by_default = not guide.lanes and guide.subject in _SHARED_BY
+    is_shared_by_default = not guide.lanes and guide.subject in _LANE_GROUPING_BY_SUBJECT
     if guide.lanes == WORKERS or is_shared_by_default:
-        lanes, by_job, by_bar = _shared_lanes(timeline, _caps(world, guide))
+        lanes, by_job, by_bar = _build_shared_lanes(timeline, _build_band_or_tenant_labels(world, guide))
     else:
-        lanes, by_job, by_bar = _job_lanes(timeline, guide)
+        lanes, by_job, by_bar = _build_job_lanes(timeline, guide)
         if guide.crowd_as:
-            lanes = _crowd_lanes(timeline, guide, is_cramped=is_cramped) + lanes
+            lanes = _build_background_job_lanes(timeline, guide, is_cramped=is_cramped) + lanes
 
     outside = outside_lanes(timeline, by_job.keys(), has_effects=guide.subject is Subject.EFFECTS)
     # A lone job needs no name, so its lane is named in contrast to the outside lane, "really happens".
@@ -107,7 +107,7 @@ def story_row(world: World, guide: Guide, *, is_cramped: bool) -> StoryRow:
     return StoryRow(guide, timeline, Row([*lanes, *outside], stretches=True), by_job, by_bar)
 
 
-def _job_lanes(timeline: Timeline, guide: Guide) -> _Lanes:
+def _build_job_lanes(timeline: Timeline, guide: Guide) -> _Lanes:
     """Return a lane for each job that the story's guide selects for the picture."""
     shown = guide.lanes or guide.follow
     jobs = [job for job in timeline.jobs if job.job_id in shown]
@@ -122,7 +122,7 @@ def _job_lanes(timeline: Timeline, guide: Guide) -> _Lanes:
     return _Lanes(list(by_job.values()), by_job, by_bar)
 
 
-def _crowd_lanes(timeline: Timeline, guide: Guide, *, is_cramped: bool) -> list[Lane]:
+def _build_background_job_lanes(timeline: Timeline, guide: Guide, *, is_cramped: bool) -> list[Lane]:
     """Return a thin lane for each worker, with its attempts at the jobs that the story isn't about.
 
     An empty lane at the end separates these lanes from the others.
@@ -141,11 +141,11 @@ def _crowd_lanes(timeline: Timeline, guide: Guide, *, is_cramped: bool) -> list[
             lane.pins.append(Pin(at=(bar.start + end) // 2, look="dead", sign=FAILED))
 
     crowd = [job for job in timeline.jobs if job.job_id not in guide.follow]
-    lanes[timeline.workers[-1]].name = (_group_name(crowd, guide.crowd_as),)
+    lanes[timeline.workers[-1]].name = (_format_job_group_name(crowd, guide.crowd_as),)
     return [*lanes.values(), Lane(height=_CROWD_GAP // shrink)]
 
 
-def _shared_lanes(timeline: Timeline, caps: dict[str, Cap]) -> _Lanes:
+def _build_shared_lanes(timeline: Timeline, caps: dict[str, Cap]) -> _Lanes:
     """Return one lane for each tenant or band, which its jobs share.
 
     If the jobs have no such labels, or if attempts overlap, the lanes are the workers' instead.
@@ -161,21 +161,21 @@ def _shared_lanes(timeline: Timeline, caps: dict[str, Cap]) -> _Lanes:
     return _Lanes(list(by_worker.values()), by_job={}, by_bar=by_bar)
 
 
-def _caps(world: World, guide: Guide) -> dict[str, Cap]:
+def _build_band_or_tenant_labels(world: World, guide: Guide) -> dict[str, Cap]:
     """Return the band or tenant label for each job's bars, by job id.
 
     A tenant's label also names the band if the jobs' bands differ.
     """
-    if guide.subject not in _SHARED_BY:
+    if guide.subject not in _LANE_GROUPING_BY_SUBJECT:
         return {}
     bands = caps_of(world.log, "band")
-    caps = caps_of(world.log, _SHARED_BY[guide.subject], guide.follow)
+    caps = caps_of(world.log, _LANE_GROUPING_BY_SUBJECT[guide.subject], guide.follow)
     if caps == bands or len(set(bands.values())) == 1:
         return caps
     return {job_id: replace(cap, word=f"{cap.word}, {bands[job_id].word}") for job_id, cap in caps.items()}
 
 
-def _group_name(jobs: list[Life], adjective: str) -> str:
+def _format_job_group_name(jobs: list[Life], adjective: str) -> str:
     """Return a label for several jobs, such as "8 new payments".
 
     The adjective can be empty.

@@ -29,7 +29,7 @@ from jobqueue.simulation.world import run as play
 # The minimum heights in pixels of a picture that is alone, and of several together. The page stretches both.
 _HEIGHT_ALONE = 210
 _HEIGHT_TOGETHER = 300
-_MOST_NAMED_LANES = 5
+_MAX_NAMED_LANES = 5
 """Up to this many lanes stay thick enough for words, even if the picture then gets higher."""
 
 
@@ -77,20 +77,22 @@ def runs_of(name: str, stops: int = 1) -> list[MarkedRun]:
         if is_twin or is_cramped:  # another row or picture names the outages
             story.row.outages = [replace(outage, words=()) for outage in story.row.outages]
 
-        mark_label = _mark_and_fit(story, original_run(name), row_height, is_twin=is_twin, is_alone=is_alone)
+        mark_label = _mark_answer_and_fit_row(
+            story, original_run(name), row_height, is_twin=is_twin, is_alone=is_alone
+        )
         sentences = [label, mark_label, TimelinePicture(story.timeline).summary()]
         description = ". ".join(sentence for sentence in sentences if sentence)
         runs.append(MarkedRun(label, story.row, mark_label, description))
     return runs
 
 
-def _mark_and_fit(story: StoryRow, run: Run, height: int, *, is_twin: bool, is_alone: bool) -> str:
+def _mark_answer_and_fit_row(story: StoryRow, run: Run, height: int, *, is_twin: bool, is_alone: bool) -> str:
     """Mark the answer in a row, fit the row to about `height` pixels, and return the mark's label."""
     mark_label, counted = AnswerMarker(story, run, is_twin=is_twin).mark()
     has_own_lane = add_lane_for(story, run, counted)
 
     # Fit after the last lane is added, and before numbering: a thin lane has no room for numbers.
-    _fit(story.row, height, is_alone=is_alone)
+    _fit_lane_heights(story.row, height, is_alone=is_alone)
     colored = set() if has_own_lane else number_events(story, counted)
 
     if story.row.lane_height < THIN:
@@ -100,13 +102,13 @@ def _mark_and_fit(story: StoryRow, run: Run, height: int, *, is_twin: bool, is_a
     return mark_label
 
 
-def _fit(row: Row, height: int, *, is_alone: bool) -> None:
+def _fit_lane_heights(row: Row, height: int, *, is_alone: bool) -> None:
     """Set the heights of a row's lanes."""
     last_lane = row.lanes[-1]
     if is_alone and last_lane.is_outside:
         last_lane.height = TALL_OUTSIDE
 
-    if len(row.lanes) <= _MOST_NAMED_LANES:
+    if len(row.lanes) <= _MAX_NAMED_LANES:
         row.fit(height, thinnest=24 if is_alone else THIN)
     else:
         row.fit(height, thinnest=8 if is_alone else 5)

@@ -65,11 +65,11 @@ class Run:
     """
 
     def __init__(self, steps: Steps) -> None:
-        self.own = list(_happenings([step[0] for step in steps]))
-        self.twin = list(_happenings([step[1] if len(step) > 1 else None for step in steps]))
+        self.own = list(_iter_run_events([step[0] for step in steps]))
+        self.twin = list(_iter_run_events([step[1] if len(step) > 1 else None for step in steps]))
 
 
-def _happenings(beats: Sequence[Beat | None]) -> Iterator[Happening]:
+def _iter_run_events(beats: Sequence[Beat | None]) -> Iterator[Happening]:
     """Yield each event in one queue's beats, adding its job's band, tenant and attempt number."""
     labels: dict[str, Move] = {}  # by job: its band and its tenant
     deliveries = Counter[str]()  # by job
@@ -189,7 +189,7 @@ class Until:
         return Millis(self.on.one(run).move["until"])
 
 
-class _Counting:
+class _CountingMeasure:
     """The base class for measures that count events.
 
     The story's final picture numbers the same events.
@@ -207,7 +207,7 @@ class _Counting:
 
 
 @dataclass(frozen=True, slots=True)
-class Count(_Counting):
+class Count(_CountingMeasure):
     """A measure whose value is the number of matching events.
 
     It counts in the whole run, or only in the steps after the event `after` and up to and including the event
@@ -229,7 +229,7 @@ class Count(_Counting):
 
 
 @dataclass(frozen=True, slots=True)
-class AtOnce(_Counting):
+class AtOnce(_CountingMeasure):
     """The largest number of matching events that happen at one instant."""
 
     on: On
@@ -246,7 +246,7 @@ class AtOnce(_Counting):
 
 
 @dataclass(frozen=True, slots=True)
-class Overlap(_Counting):
+class Overlap(_CountingMeasure):
     """The largest number of matching deliveries whose work is in progress at the same time."""
 
     on: On
@@ -258,11 +258,11 @@ class Overlap(_Counting):
         """
         found = self.on.all(run)
 
-        def at_work(at: int) -> list[Happening]:
+        def list_running_attempts(at: int) -> list[Happening]:
             return [event for event in found if event.beat.at <= at < event.beat.at + event.move["work"]]
 
         # The number of running attempts only rises at a delivery.
-        return max((at_work(event.beat.at) for event in found), key=len)
+        return max((list_running_attempts(event.beat.at) for event in found), key=len)
 
 
 @dataclass(frozen=True, slots=True)
@@ -294,7 +294,7 @@ class Ahead:
 
 
 @dataclass(frozen=True, slots=True)
-class InLine(_Counting):
+class InLine(_CountingMeasure):
     """A measure of how many of the given jobs are ready and waiting right after an event."""
 
     jobs: tuple[str, ...]

@@ -12,7 +12,7 @@ _WIDTH = _LABEL_WIDTH + _RAIL_WIDTH + _VALUE_WIDTH
 _ROW_HEIGHT = 30
 _BAR_HEIGHT = 14
 
-_LONGEST_LABEL = 9  # the letters that fit into `_LABEL_WIDTH`
+_MAX_LABEL_CHARS = 9  # the letters that fit into `_LABEL_WIDTH`
 
 STYLE = style_sheet("""
 .ch-rail{fill:var(--sunk)}.ch-bar{fill:var(--ready)}.ch-promise{stroke:var(--ink);stroke-width:2}
@@ -52,12 +52,12 @@ class BarChart:
         self._standalone = standalone
         self._rows = rows
         largest = max((max(row.value, row.promised or 0) for row in rows), default=0)
-        self._most = most or largest or 1  # never 0, because it's a divisor
+        self._full_bar_value = most or largest or 1  # never 0, because it's a divisor
 
     def svg(self) -> str:
         """Render the chart as SVG."""
         height = _ROW_HEIGHT * max(1, len(self._rows))
-        parts = [self._row(row, index) for index, row in enumerate(self._rows)]
+        parts = [self._render_row(row, index) for index, row in enumerate(self._rows)]
         return frame(parts, _WIDTH, height, self.summary(), STYLE if self._standalone else "")
 
     def summary(self) -> str:
@@ -65,33 +65,33 @@ class BarChart:
         values = "; ".join(f"{row.label} {row.words}" for row in self._rows)
         return f"{self._title}: {values or 'nothing yet'}"
 
-    def _row(self, row: Row, index: int) -> str:
+    def _render_row(self, row: Row, index: int) -> str:
         top = _ROW_HEIGHT * index + (_ROW_HEIGHT - _BAR_HEIGHT) // 2
         bottom = top + _BAR_HEIGHT
         baseline = bottom - 3
 
         parts = [
             tag("title", f"{row.label} {row.words}"),
-            tag("text", _shortened(row.label), cls="tl-text tl-name", x=0, y=baseline),
-            _rect("ch-rail", top, _RAIL_WIDTH),
+            tag("text", _truncate_label(row.label), cls="tl-text tl-name", x=0, y=baseline),
+            _render_rect("ch-rail", top, _RAIL_WIDTH),
         ]
-        bar_width = self._x(row.value) - _LABEL_WIDTH
+        bar_width = self._compute_bar_end_x(row.value) - _LABEL_WIDTH
         if bar_width > 0:
-            parts.append(_rect("ch-bar", top, bar_width))
+            parts.append(_render_rect("ch-bar", top, bar_width))
         if row.promised is not None:
-            x = self._x(row.promised)
+            x = self._compute_bar_end_x(row.promised)
             parts.append(tag("line", cls="ch-promise", x1=x, x2=x, y1=top - 4, y2=bottom + 4))
         parts.append(tag("text", row.words, cls="tl-text", x=_LABEL_WIDTH + _RAIL_WIDTH + 8, y=baseline))
         return tag("g", raw="".join(parts))
 
-    def _x(self, value: float) -> float:
+    def _compute_bar_end_x(self, value: float) -> float:
         """Return the x coordinate at which a bar of this value ends, limited to the end of a full bar."""
-        return round(_LABEL_WIDTH + _RAIL_WIDTH * min(1.0, value / self._most), 1)
+        return round(_LABEL_WIDTH + _RAIL_WIDTH * min(1.0, value / self._full_bar_value), 1)
 
 
-def _rect(cls: str, top: int, width: float) -> str:
+def _render_rect(cls: str, top: int, width: float) -> str:
     return tag("rect", cls=cls, x=_LABEL_WIDTH, y=top, width=width, height=_BAR_HEIGHT, rx=4)
 
 
-def _shortened(label: str) -> str:
-    return label if len(label) <= _LONGEST_LABEL else label[: _LONGEST_LABEL - 1] + "…"
+def _truncate_label(label: str) -> str:
+    return label if len(label) <= _MAX_LABEL_CHARS else label[: _MAX_LABEL_CHARS - 1] + "…"

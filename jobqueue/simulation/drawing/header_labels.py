@@ -28,22 +28,22 @@ _BAND_RIGHT_GAP = 8  # from the band's end to the picture's edge
 _BADGE_PADDING = 16  # a badge's width minus its text's width
 _BRACKET_ENDS = 16  # how much of a bracket must stay visible around a badge that lies on it
 _BADGE_GAP = 3  # from a bracket to a badge beside it
-_FARTHEST_BADGE_GAP = 4  # any further away, and a badge no longer seems to belong to its flag
+_MAX_BADGE_GAP = 4  # any further away, and a badge no longer seems to belong to its flag
 
 
 def header_labels(canvas: Canvas) -> Iterator[str]:
     """Yield the SVG of each label above a timeline's lanes."""
-    yield from _band_labels(canvas)
-    yield from _guess_labels(canvas)
-    yield from _outage_labels(canvas)
+    yield from _render_band_labels(canvas)
+    yield from _render_guess_labels(canvas)
+    yield from _render_outage_labels(canvas)
 
 
-def _band_labels(canvas: Canvas) -> Iterator[str]:
+def _render_band_labels(canvas: Canvas) -> Iterator[str]:
     """Yield the SVG of the flags' badges, and then of the vertical lines' names where they still fit."""
     row = canvas.row
     room = Room(canvas.left + EDGE_GAP, canvas.right - _BAND_RIGHT_GAP)
     for flag in row.flags:
-        if badge := _flag_badge(canvas, flag, room):
+        if badge := _render_flag_badge(canvas, flag, room):
             yield badge
         room.take(canvas.x(flag.start), canvas.x(flag.end))
 
@@ -51,11 +51,11 @@ def _band_labels(canvas: Canvas) -> Iterator[str]:
     for line in lines:  # no name may cross a line
         room.take(canvas.x(line.at) - 1, canvas.x(line.at) + 1)
     for line in lines:
-        if name := _line_name(canvas, line, room):
+        if name := _render_line_name(canvas, line, room):
             yield canvas.anchored(line.at, row.band_middle, name)
 
 
-def _flag_badge(canvas: Canvas, flag: Flag, room: Room) -> str:
+def _render_flag_badge(canvas: Canvas, flag: Flag, room: Room) -> str:
     """Render the text badge of a flag, or return "" if none of its wordings fits.
 
     The badge's pixels are reserved in `room`.
@@ -82,8 +82,8 @@ def _flag_badge(canvas: Canvas, flag: Flag, room: Room) -> str:
         middle = room.take_nearest(
             width,
             near=near,
-            left=max([left - width - _FARTHEST_BADGE_GAP, *left_limits]),
-            right=right + width + _FARTHEST_BADGE_GAP,
+            left=max([left - width - _MAX_BADGE_GAP, *left_limits]),
+            right=right + width + _MAX_BADGE_GAP,
         )
         if middle is not None:
             badge = signs.badge(wording, "mark", middle - canvas.x(anchor), width)
@@ -91,7 +91,7 @@ def _flag_badge(canvas: Canvas, flag: Flag, room: Room) -> str:
     return ""
 
 
-def _line_name(canvas: Canvas, line: Line, room: Room) -> str:
+def _render_line_name(canvas: Canvas, line: Line, room: Room) -> str:
     """Render the text beside a vertical line, or return "" if none of its wordings fits.
 
     The text's pixels are reserved in `room`.
@@ -100,7 +100,7 @@ def _line_name(canvas: Canvas, line: Line, room: Room) -> str:
     return text_beside(line.words, f"tl-{line.look}", room, left=x - 1, right=x + 1, origin=x)
 
 
-def _guess_labels(canvas: Canvas) -> Iterator[str]:
+def _render_guess_labels(canvas: Canvas) -> Iterator[str]:
     """Yield the SVG label of each answer that the reader can guess.
 
     A page shows only one guess, so each label can use the whole strip.
@@ -108,11 +108,11 @@ def _guess_labels(canvas: Canvas) -> Iterator[str]:
     y = canvas.row.guess_top + _STRIP_TEXT_Y
     for line in canvas.row.lines:
         if line.guess is not None:
-            name = _line_name(canvas, line, canvas.lane_room())
+            name = _render_line_name(canvas, line, canvas.lane_room())
             yield signs.for_guess(line, canvas.anchored(line.at, y, name))
 
 
-def _outage_labels(canvas: Canvas) -> Iterator[str]:
+def _render_outage_labels(canvas: Canvas) -> Iterator[str]:
     """Yield the SVG label above each outage.
 
     A label can be wider than its outage.

@@ -22,7 +22,7 @@ NAME_GAP = 14
 WIDEST_GUTTER = 128
 """The maximum width in pixels for the lanes' names, left of the axis."""
 
-_LETTERS_OF_A_CUT_NAME = 10
+_TRUNCATED_NAME_CHARS = 10
 # In pixels.
 _TWO_LINES_HEIGHT = 26
 _ICON_WIDTH = 20
@@ -34,12 +34,12 @@ def labels_of(canvas: Canvas) -> Iterator[str]:
     """Yield the SVG of every label in the timeline row that `canvas` holds."""
     yield from header_labels(canvas)
     for lane, y in canvas.row.middles():
-        if name := _lane_name(canvas, lane, y):
+        if name := _render_lane_name(canvas, lane, y):
             yield name
-        yield from _lane_labels(canvas, lane, y)
+        yield from _render_lane_labels(canvas, lane, y)
 
 
-def _lane_name(canvas: Canvas, lane: Lane, y: float) -> str:
+def _render_lane_name(canvas: Canvas, lane: Lane, y: float) -> str:
     """Render the first of a lane's names that fits left of the axis, or return "" if none fits.
 
     The name can take one line or two.
@@ -47,7 +47,7 @@ def _lane_name(canvas: Canvas, lane: Lane, y: float) -> str:
     row = canvas.row
     names = [name for name in lane.name if name]
     if names and canvas.gutter == WIDEST_GUTTER:  # as a last resort, the shortest name cut off
-        names.append(f"{names[-1][:_LETTERS_OF_A_CUT_NAME]}…")
+        names.append(f"{names[-1][:_TRUNCATED_NAME_CHARS]}…")
 
     # A thin lane's name is that of its whole group, so it can use its neighbors' height too.
     height = row.height_of(lane)
@@ -64,7 +64,7 @@ def _lane_name(canvas: Canvas, lane: Lane, y: float) -> str:
     return ""
 
 
-def _lane_labels(canvas: Canvas, lane: Lane, y: float) -> Iterator[str]:
+def _render_lane_labels(canvas: Canvas, lane: Lane, y: float) -> Iterator[str]:
     """Yield the SVG of a lane's event markers, and then of the labels on its bars and lines."""
     if canvas.row.height_of(lane) < THIN:
         yield from small_pins(canvas, lane, y)
@@ -82,11 +82,11 @@ def _lane_labels(canvas: Canvas, lane: Lane, y: float) -> Iterator[str]:
             room.take(canvas.x(line.at) - 1, canvas.x(line.at) + 1)
 
     for span in lane.spans:
-        if label := _span_label(canvas, span, room, y):
+        if label := _render_span_label(canvas, span, room, y):
             yield label
 
 
-def _span_label(canvas: Canvas, span: Span, room: Room, y: float) -> str:
+def _render_span_label(canvas: Canvas, span: Span, room: Room, y: float) -> str:
     """Render the first wording that fits on a span's bar or line, or return "" if none fits.
 
     The label's pixels are reserved in `room`. A wording can also be the name of an icon, such as "icon-mail".
@@ -105,12 +105,12 @@ def _span_label(canvas: Canvas, span: Span, room: Room, y: float) -> str:
         if is_icon:
             return tag("svg", raw=signs.icon(wording, cls, 0), x=percent(x / canvas.width), y=canvas.row.y(y))
         if span.is_line:
-            cls = f"{_halo(canvas, x)} {cls}"
+            cls = f"{_choose_text_outline_classes(canvas, x)} {cls}"
         return canvas.centred_text(wording, cls, x, y)
     return ""
 
 
-def _halo(canvas: Canvas, x: float) -> str:
+def _choose_text_outline_classes(canvas: Canvas, x: float) -> str:
     """Return the CSS classes that outline a text in the background color, to hide the line behind it."""
     is_in_outage = any(canvas.x(outage.start) <= x <= canvas.x(outage.end) for outage in canvas.row.outages)
     return "tl-halo tl-tinted" if is_in_outage else "tl-halo"

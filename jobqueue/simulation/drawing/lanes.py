@@ -15,7 +15,7 @@ from jobqueue.simulation.drawing.rows import AFTER, BEFORE, FAILED, Lane, Pin, S
 from jobqueue.simulation.timeline import Bar, Cap, Gap, Life, Timeline, outcome_word
 from jobqueue.simulation.units import brief_rounded, seconds
 
-_ENDINGS = {"done": ("ok", "✓"), "dead": ("dead", "dead"), "cancelled": ("wait", "cancelled")}
+_ENDING_STYLES = {"done": ("ok", "✓"), "dead": ("dead", "dead"), "cancelled": ("wait", "cancelled")}
 """For each way that a job can end, the color class and the badge text of its pin."""
 
 _BAND_NAMES = {"H": "high", "N": "normal", "L": "low"}
@@ -33,23 +33,23 @@ class WorkerLane(NamedTuple):
 
 def job_lanes(timeline: Timeline, jobs: Sequence[Life], *, has_tokens: bool = False) -> dict[str, Lane]:
     """Build a timeline lane for each of these jobs, and return the lanes by job id."""
-    return {job.job_id: _job_lane(timeline, job, has_tokens=has_tokens) for job in jobs}
+    return {job.job_id: _build_job_lane(timeline, job, has_tokens=has_tokens) for job in jobs}
 
 
-def _job_lane(timeline: Timeline, job: Life, *, has_tokens: bool) -> Lane:
+def _build_job_lane(timeline: Timeline, job: Life, *, has_tokens: bool) -> Lane:
     lane = Lane(
         name=(f"{kind_of(job.type).noun} {job.job_id}", job.job_id),
-        spans=[_gap_span(gap) for gap in job.gaps],
+        spans=[_build_gap_span(gap) for gap in job.gaps],
     )
 
     attempts = [bar for bar in timeline.bars if bar.job_id == job.job_id]
     for attempt in attempts:
-        for bar in _split_at_expiry(attempt, job):
-            label = _lease_label(bar, has_tokens=has_tokens)
-            _add_attempt(lane, bar, timeline.now, "run", label)
+        for bar in _split_bar_at_expiry(attempt, job):
+            label = _build_lease_label(bar, has_tokens=has_tokens)
+            _add_attempt_bar(lane, bar, timeline.now, "run", label)
 
     if job.ending:
-        look, badge = _ENDINGS[job.ending]
+        look, badge = _ENDING_STYLES[job.ending]
         lane.pins.append(Pin(job.ended_at, look, badge, side=AFTER))
     return lane
 
@@ -58,19 +58,19 @@ def worker_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[WorkerLane
     """Build a timeline lane for each worker, plus extra lanes where a worker's jobs overlap."""
     lanes = {WorkerLane(worker, 0): Lane(name=(worker,)) for worker in timeline.workers}
     job_types = {job.job_id: job.type for job in timeline.jobs}
-    show_type = _types_tell_tenants_apart(caps, job_types)
+    show_type = _has_unique_type_per_tenant(caps, job_types)
 
     for bar, place in places_of(timeline):
         cap = caps.get(bar.job_id)
         if cap is None:
             look = "run"
-            label = _job_label(bar)
+            label = _build_job_label(bar)
         else:
             job_type = job_types.get(bar.job_id, "job")
-            look, label = _cap_style(cap, job_type, show_type=show_type)
+            look, label = _choose_bar_look_and_label(cap, job_type, show_type=show_type)
 
         lane = lanes.setdefault(place, Lane(name=(bar.worker,)))
-        _add_attempt(lane, bar, timeline.now, look, label)
+        _add_attempt_bar(lane, bar, timeline.now, look, label)
 
     # A worker's further lanes were added last, but belong right below its first.
     positions = {worker: index for index, worker in enumerate(timeline.workers)}
@@ -78,7 +78,7 @@ def worker_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[WorkerLane
     return {place: lanes[place] for place in top_to_bottom}
 
 
-def _types_tell_tenants_apart(caps: Mapping[str, Cap], job_types: Mapping[str, str]) -> bool:
+def _has_unique_type_per_tenant(caps: Mapping[str, Cap], job_types: Mapping[str, str]) -> bool:
     """Return whether there are several tenants, each with a single job type that no other tenant has."""
     pairs = set()
     for job_id, cap in caps.items():
@@ -92,7 +92,7 @@ def _types_tell_tenants_apart(caps: Mapping[str, Cap], job_types: Mapping[str, s
     return is_one_to_one and len(tenants) > 1
 
 
-def _cap_style(cap: Cap, job_type: str, *, show_type: bool) -> tuple[str, Words]:
+def _choose_bar_look_and_label(cap: Cap, job_type: str, *, show_type: bool) -> tuple[str, Words]:
     """Return the color class and the label for a bar that shows its job's priority band or tenant."""
     kind = kind_of(job_type)
     label: Words = (cap.word,)
@@ -115,21 +115,21 @@ def cap_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[str, Lane]:
     """
     job_types = {job.job_id: job.type for job in timeline.jobs}
     lanes = {}
-    for cap in sorted(dict.fromkeys(caps.values()), key=_high_band_first):
+    for cap in sorted(dict.fromkeys(caps.values()), key=_get_band_sort_key):
         jobs = [job for job in timeline.jobs if caps[job.job_id] == cap]
-        name = _cap_lane_name(cap, jobs, all_types=set(job_types.values()))
-        lanes[cap.word] = Lane(name, spans=_waits(timeline, jobs))
+        name = _name_band_or_tenant_lane(cap, jobs, all_types=set(job_types.values()))
+        lanes[cap.word] = Lane(name, spans=_build_waiting_spans(timeline, jobs))
 
     for bar in timeline.bars:
         cap = caps[bar.job_id]
         kind = kind_of(job_types[bar.job_id])
         label = (cap.word,) if cap.look in BANDS else (kind.noun, f"icon-{kind.icon}")
         look = "run" if cap.look == "other" else cap.look
-        _add_attempt(lanes[cap.word], bar, timeline.now, look, label)
+        _add_attempt_bar(lanes[cap.word], bar, timeline.now, look, label)
     return lanes
 
 
-def _cap_lane_name(cap: Cap, jobs: Sequence[Life], all_types: set[str]) -> Words:
+def _name_band_or_tenant_lane(cap: Cap, jobs: Sequence[Life], all_types: set[str]) -> Words:
     """Return the alternative names for the lane of a priority band or a tenant.
 
     An example is "high", or "high: emails" if all of the lane's jobs are emails and other lanes have other
@@ -143,12 +143,12 @@ def _cap_lane_name(cap: Cap, jobs: Sequence[Life], all_types: set[str]) -> Words
     return (f"{name}: {noun}s" if len(jobs) > 1 else f"{name}: {noun}", name)
 
 
-def _high_band_first(cap: Cap) -> int:
+def _get_band_sort_key(cap: Cap) -> int:
     """Return a sort key that orders bands from high to low, and leaves tenants in their order."""
     return BANDS.index(cap.look) if cap.look in BANDS else 0
 
 
-def _waits(timeline: Timeline, jobs: Sequence[Life]) -> list[Span]:
+def _build_waiting_spans(timeline: Timeline, jobs: Sequence[Life]) -> list[Span]:
     """Return a span for each period in which some of these jobs are ready and none of them is running."""
     ids = {job.job_id for job in jobs}
     bars = [bar for bar in timeline.bars if bar.job_id in ids]
@@ -184,7 +184,7 @@ def places_of(timeline: Timeline) -> Iterator[tuple[Bar, WorkerLane]]:
         yield bar, place
 
 
-def _gap_span(gap: Gap) -> Span:
+def _build_gap_span(gap: Gap) -> Span:
     """Return the labeled `Span` for a period in which no worker holds a job."""
     duration = brief_rounded(gap.end - gap.start)
     styles = {
@@ -197,7 +197,7 @@ def _gap_span(gap: Gap) -> Span:
     return Span(look, gap.start, gap.end, label)
 
 
-def _split_at_expiry(bar: Bar, job: Life) -> list[Bar]:
+def _split_bar_at_expiry(bar: Bar, job: Life) -> list[Bar]:
     """Split an attempt's bar in two if a flawed queue renewed the lease after it had expired.
 
     Otherwise the returned list has only the original bar.
@@ -214,7 +214,7 @@ def _split_at_expiry(bar: Bar, job: Life) -> list[Bar]:
     return [before, after]
 
 
-def _add_attempt(lane: Lane, bar: Bar, now: int, look: str, label: Words) -> None:
+def _add_attempt_bar(lane: Lane, bar: Bar, now: int, look: str, label: Words) -> None:
     """Add an attempt's bar to a lane, with markers for its renewals and its failure.
 
     If a flawed queue lets the attempt run past its lease's expiry time, that part is red.
@@ -238,7 +238,7 @@ def _add_attempt(lane: Lane, bar: Bar, now: int, look: str, label: Words) -> Non
         lane.pins.append(Pin(end, "dead", FAILED, side=BEFORE, is_minor=True))
 
 
-def _lease_label(bar: Bar, *, has_tokens: bool) -> Words:
+def _build_lease_label(bar: Bar, *, has_tokens: bool) -> Words:
     """Return the alternative labels that name the worker on a bar in a job's lane."""
     lease = f"{bar.worker}'s lease"
     if bar.outcome == "failed":
@@ -255,7 +255,7 @@ def _lease_label(bar: Bar, *, has_tokens: bool) -> Words:
     return (*with_token, *wordings, f"{bar.worker}, {bar.token}", bar.worker)
 
 
-def _job_label(bar: Bar) -> Words:
+def _build_job_label(bar: Bar) -> Words:
     """Return the alternative labels that name the job on a bar in a worker's lane."""
     if bar.attempt <= 1:
         return (bar.job_id,)

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from jobqueue.simulation.drawing.rows import Row
 
-_LEAST_SHARE = 2 / 3  # of the axis
+_MIN_AXIS_FRACTION = 2 / 3  # of the axis
 
 
 class Lull(NamedTuple):
@@ -28,15 +28,15 @@ def find_lull(rows: Sequence[Row], begin: int, end: int) -> Lull | None:
     The period is shortened so that it's drawn on one third of the axis.
     """
     busy_until = begin
-    for start, stop in sorted(_busy_times(rows)):
+    for start, stop in sorted(_list_busy_periods(rows)):
         length = start - busy_until
-        if length > _LEAST_SHARE * (end - begin):
+        if length > _MIN_AXIS_FRACTION * (end - begin):
             return Lull(busy_until, start, drawn_millis=max(1, (end - begin - length) // 2))
         busy_until = max(busy_until, stop)
     return None
 
 
-def _busy_times(rows: Sequence[Row]) -> Iterator[tuple[int, int]]:
+def _list_busy_periods(rows: Sequence[Row]) -> Iterator[tuple[int, int]]:
     """Yield the start and end of each period or event that must be drawn to scale.
 
     That is everything except the periods in which a job is waiting for a poll.

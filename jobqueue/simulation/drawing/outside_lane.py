@@ -32,31 +32,31 @@ def outside_lanes(timeline: Timeline, jobs: Collection[str] = (), *, has_effects
         jobs: the ids of the jobs that the picture shows; by default all.
         has_effects: show every effect. Otherwise only those of a job with a report that didn't get through.
     """
-    effects = [effect for effect in timeline.effects if _is_shown(effect.job_id, jobs)]
+    effects = [effect for effect in timeline.effects if _is_job_shown(effect.job_id, jobs)]
     if not has_effects:
-        troubled = _jobs_with_troubled_reports(timeline)
+        troubled = _list_jobs_with_bad_reports(timeline)
         effects = [effect for effect in effects if effect.job_id in troubled]
 
     lane = Lane(name=("really happens",), is_outside=True)
-    _add_freezes(lane, timeline)
-    _add_zombies(lane, timeline, jobs)
-    _add_effects(lane, timeline, effects)
-    _add_marks(lane, timeline, jobs, effects)
+    _add_frozen_periods(lane, timeline)
+    _add_zombie_periods(lane, timeline, jobs)
+    _add_effect_pins(lane, timeline, effects)
+    _add_incident_pins(lane, timeline, jobs, effects)
     return [lane] if lane.pins else []
 
 
-def _is_shown(job_id: str | None, jobs: Collection[str]) -> bool:
+def _is_job_shown(job_id: str | None, jobs: Collection[str]) -> bool:
     return not jobs or job_id in jobs
 
 
-def _jobs_with_troubled_reports(timeline: Timeline) -> set[str]:
+def _list_jobs_with_bad_reports(timeline: Timeline) -> set[str]:
     """Return the ids of the jobs for which a worker's report wasn't accepted, or was accepted from a zombie."""
     not_accepted = {effect.job_id for effect in timeline.effects if effect.fate != "accepted"}
     from_zombies = {mark.job_id for mark in timeline.marks if mark.kind == "believed" and mark.job_id}
     return not_accepted | from_zombies
 
 
-def _add_freezes(lane: Lane, timeline: Timeline) -> None:
+def _add_frozen_periods(lane: Lane, timeline: Timeline) -> None:
     for rest in timeline.rests:
         if rest.kind != "frozen":
             continue
@@ -71,10 +71,10 @@ def _add_freezes(lane: Lane, timeline: Timeline) -> None:
         lane.pins.append(Pin(rest.start, "ghost", "face-frozen", label))
 
 
-def _add_zombies(lane: Lane, timeline: Timeline, jobs: Collection[str]) -> None:
+def _add_zombie_periods(lane: Lane, timeline: Timeline, jobs: Collection[str]) -> None:
     """Add each period in which a worker kept working on a job after losing its lease."""
     for bar in timeline.bars:
-        if bar.end is None or not _is_shown(bar.job_id, jobs):
+        if bar.end is None or not _is_job_shown(bar.job_id, jobs):
             continue
 
         zombie_until = bar.ghost_until or 0
@@ -84,15 +84,17 @@ def _add_zombies(lane: Lane, timeline: Timeline, jobs: Collection[str]) -> None:
             lane.pins.append(Pin(bar.end, "ghost", "face-zombie", label))
 
 
-def _add_effects(lane: Lane, timeline: Timeline, effects: Sequence[Effect]) -> None:
+def _add_effect_pins(lane: Lane, timeline: Timeline, effects: Sequence[Effect]) -> None:
     job_types = {job.job_id: job.type for job in timeline.jobs}
     has_several_jobs = len({effect.job_id for effect in effects}) > 1
     for effect in effects:
         icon = kind_of(job_types[effect.job_id]).icon
-        lane.pins += _effect_pins(effect, icon, show_job=has_several_jobs)
+        lane.pins += _build_effect_pins(effect, icon, show_job=has_several_jobs)
 
 
-def _add_marks(lane: Lane, timeline: Timeline, jobs: Collection[str], effects: Sequence[Effect]) -> None:
+def _add_incident_pins(
+    lane: Lane, timeline: Timeline, jobs: Collection[str], effects: Sequence[Effect]
+) -> None:
     """Add a marker to the lane for each crash, and for each other incident that `effects` doesn't cover."""
     already_pinned = {(effect.at, effect.job_id) for effect in effects}
     for mark in timeline.marks:
@@ -100,11 +102,11 @@ def _add_marks(lane: Lane, timeline: Timeline, jobs: Collection[str], effects: S
             continue
 
         is_new = (mark.at, mark.job_id) not in already_pinned
-        if mark.kind == "crashed" or (is_new and _is_shown(mark.job_id, jobs)):
-            lane.pins.append(_mark_pin(mark))
+        if mark.kind == "crashed" or (is_new and _is_job_shown(mark.job_id, jobs)):
+            lane.pins.append(_build_incident_pin(mark))
 
 
-def _effect_pins(effect: Effect, icon: str, *, show_job: bool) -> list[Pin]:
+def _build_effect_pins(effect: Effect, icon: str, *, show_job: bool) -> list[Pin]:
     """Return the timeline markers for a side effect, labeled with what happened to the worker's report.
 
     The label names the report, because rejecting a report doesn't undo the effect.
@@ -130,7 +132,7 @@ def _effect_pins(effect: Effect, icon: str, *, show_job: bool) -> list[Pin]:
     return [replace(pin, look="ghost", words=(*wordings, short, effect.worker))]
 
 
-def _mark_pin(mark: Mark) -> Pin:
+def _build_incident_pin(mark: Mark) -> Pin:
     look, symbol, verb = _MARK_STYLES[mark.kind]
     label = (f"{mark.worker} {verb}", verb.removeprefix("is "), mark.worker)
     return Pin(mark.at, look, symbol, label)

@@ -17,10 +17,10 @@ from jobqueue.simulation.drawing.rows import AFTER, BEFORE, CENTRED, FAILED, ICO
 
 # On an axis of at least this many pixels, a tall lane's pins are enlarged by this factor.
 _WIDE_AXIS = 500
-_ENLARGED = 1.5
+_WIDE_AXIS_PIN_SCALE = 1.5
 # In pixels, for the texts below pins.
-_BETWEEN_TEXTS = 14  # any closer, and two texts read as one sentence
-_TO_THE_EDGE = 4
+_GAP_BETWEEN_TEXTS = 14  # any closer, and two texts read as one sentence
+_GAP_TO_EDGE = 4
 _BELOW_ICON = 10  # from an icon's lower edge to the middle of the first line
 
 
@@ -40,7 +40,7 @@ def pins_with_text_beside(canvas: Canvas, lane: Lane, room: Room, y: float) -> I
     The pixels of the markers and the labels are reserved in `room`.
     """
     halo = "tl-halo tl-light" if lane.is_outside else "tl-halo"
-    pins = [_centred_on_a_short_bar(canvas, pin, lane) for pin in lane.pins]
+    pins = [_center_pin_on_short_bar(canvas, pin, lane) for pin in lane.pins]
     for place in place_pins(canvas, pins, room):
         pin = place.pin
         x = canvas.x(pin.at)
@@ -50,7 +50,7 @@ def pins_with_text_beside(canvas: Canvas, lane: Lane, room: Room, y: float) -> I
         yield canvas.anchored(pin.at, y, signs.sign_of(pin, place.left - x) + text)
 
 
-def _centred_on_a_short_bar(canvas: Canvas, pin: Pin, lane: Lane) -> Pin:
+def _center_pin_on_short_bar(canvas: Canvas, pin: Pin, lane: Lane) -> Pin:
     """Return the pin centered on its bar if it doesn't fit inside the bar's end, and otherwise unchanged."""
     if pin.side != BEFORE:
         return pin
@@ -66,40 +66,42 @@ def pins_with_text_below(canvas: Canvas, lane: Lane, room: Room, y: float) -> It
 
     The markers' pixels are reserved in `room`. The labels have a separate line.
     """
-    scale = _ENLARGED if canvas.width >= _WIDE_AXIS else 1
+    scale = _WIDE_AXIS_PIN_SCALE if canvas.width >= _WIDE_AXIS else 1
     placed = place_pins(canvas, [replace(pin, scale=scale) for pin in lane.pins], room)
 
-    # Each text takes half of `_BETWEEN_TEXTS` on either side, which is more than the picture's edge needs.
-    overhang = _BETWEEN_TEXTS / 2 - _TO_THE_EDGE
+    # Each text takes half of `_GAP_BETWEEN_TEXTS` on either side, which is more than the picture's edge needs.
+    overhang = _GAP_BETWEEN_TEXTS / 2 - _GAP_TO_EDGE
     text_room = Room(canvas.left - overhang, canvas.right + overhang)
     for index, place in enumerate(placed):
         pin = place.pin
         x = canvas.x(pin.at)
-        text = _text_below(place, text_room, origin=x, unlabelled=placed[index + 1 :])
+        text = _render_text_below_pin(place, text_room, origin=x, unlabelled=placed[index + 1 :])
         yield canvas.anchored(pin.at, y, signs.sign_of(pin, place.left - x) + text)
 
 
-def _text_below(place: PlacedPin, room: Room, *, origin: float, unlabelled: Sequence[PlacedPin]) -> str:
+def _render_text_below_pin(
+    place: PlacedPin, room: Room, *, origin: float, unlabelled: Sequence[PlacedPin]
+) -> str:
     """Render the first of a pin's wordings that fits below the pin, or return "" if none fits.
 
     The position is relative to the pixel `origin`. Space is left for the texts of the `unlabelled` pins, which
     are labeled later.
     """
     pin = place.pin
-    sign_x = _sign_middle(place)
-    neighbor_xs = [_sign_middle(other) for other in unlabelled if other.pin.words]
+    sign_x = _compute_sign_center_x(place)
+    neighbor_xs = [_compute_sign_center_x(other) for other in unlabelled if other.pin.words]
     # The icons of side effects matter most, so the room right below them stays free.
-    effect_xs = [_sign_middle(other) for other in unlabelled if other.pin.sign.startswith("icon")]
-    left_limits = [x + _BETWEEN_TEXTS / 2 for x in effect_xs if x < sign_x]
-    right_limits = [x - _BETWEEN_TEXTS / 2 for x in effect_xs if x > sign_x]
+    effect_xs = [_compute_sign_center_x(other) for other in unlabelled if other.pin.sign.startswith("icon")]
+    left_limits = [x + _GAP_BETWEEN_TEXTS / 2 for x in effect_xs if x < sign_x]
+    right_limits = [x - _GAP_BETWEEN_TEXTS / 2 for x in effect_xs if x > sign_x]
 
     for wording in pin.words:
-        width = signs.label_width(wording) + _BETWEEN_TEXTS
+        width = signs.label_width(wording) + _GAP_BETWEEN_TEXTS
         # The text can slide aside, as long as some of it stays below the sign.
         reach = width + ICON_SIZE * (pin.scale - 1) / 2
         middle = room.take_nearest(
             width,
-            near=_away_from(neighbor_xs, sign_x, width),
+            near=_choose_text_center_x(neighbor_xs, sign_x, width),
             left=max([sign_x - reach, *left_limits]),
             right=min([sign_x + reach, *right_limits]),
         )
@@ -109,12 +111,12 @@ def _text_below(place: PlacedPin, room: Room, *, origin: float, unlabelled: Sequ
     return ""
 
 
-def _sign_middle(place: PlacedPin) -> float:
+def _compute_sign_center_x(place: PlacedPin) -> float:
     """Return the x coordinate of the center of a pin's icon or badge, which is right of the pin's number."""
     return place.right - place.pin.sign_width * place.pin.scale / 2
 
 
-def _away_from(neighbor_xs: Sequence[float], sign_x: float, width: float) -> float:
+def _choose_text_center_x(neighbor_xs: Sequence[float], sign_x: float, width: float) -> float:
     """Return where to center a text below an icon, so that it reaches at most halfway to a neighboring icon."""
     middle = sign_x
     for neighbor_x in neighbor_xs:

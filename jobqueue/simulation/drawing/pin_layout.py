@@ -37,7 +37,7 @@ def place_pins(canvas: Canvas, pins: Sequence[Pin], room: Room) -> list[PlacedPi
 
     The most important come first: numbered pins before the others, and within each group from right to left.
     """
-    placed = _spread(canvas, [pin for pin in pins if not pin.is_minor])
+    placed = _push_pins_apart(canvas, [pin for pin in pins if not pin.is_minor])
     for ordinary in placed:
         room.take(ordinary.left, ordinary.right)
 
@@ -62,7 +62,7 @@ def at_its_instant(canvas: Canvas, pin: Pin) -> PlacedPin:
     return PlacedPin(pin, x - pin.width / 2)
 
 
-def _spread(canvas: Canvas, pins: Sequence[Pin]) -> list[PlacedPin]:
+def _push_pins_apart(canvas: Canvas, pins: Sequence[Pin]) -> list[PlacedPin]:
     """Position the pins so that they don't overlap.
 
     If the lane is too short for all of them, the earliest pins are left out.
@@ -71,17 +71,17 @@ def _spread(canvas: Canvas, pins: Sequence[Pin]) -> list[PlacedPin]:
 
     # Bare numbers move to both sides, so that each stays near what it counts.
     if all(not pin.sign and pin.side == CENTRED for pin in pins):
-        extremes = zip(_pushed_right(placed, edge=-inf), _pushed_left(placed, edge=inf), strict=True)
+        extremes = zip(_push_pins_right(placed, edge=-inf), _push_pins_left(placed, edge=inf), strict=True)
         placed = [
             PlacedPin(rightmost.pin, (rightmost.left + leftmost.left) / 2) for rightmost, leftmost in extremes
         ]
 
-    placed = _pushed_right(placed, edge=LANE_LEFT)
-    placed = _pushed_left(placed, edge=canvas.right - EDGE_GAP)
+    placed = _push_pins_right(placed, edge=LANE_LEFT)
+    placed = _push_pins_left(placed, edge=canvas.right - EDGE_GAP)
     return [place for place in placed if place.left >= LANE_LEFT]
 
 
-def _pushed_right(placed: Sequence[PlacedPin], edge: float) -> list[PlacedPin]:
+def _push_pins_right(placed: Sequence[PlacedPin], edge: float) -> list[PlacedPin]:
     """Move each pin right until it's clear of the pixel `edge` and of the pin before it."""
     pushed = []
     for pin, left in placed:
@@ -91,7 +91,7 @@ def _pushed_right(placed: Sequence[PlacedPin], edge: float) -> list[PlacedPin]:
     return pushed
 
 
-def _pushed_left(placed: Sequence[PlacedPin], edge: float) -> list[PlacedPin]:
+def _push_pins_left(placed: Sequence[PlacedPin], edge: float) -> list[PlacedPin]:
     """Move each pin left until it's clear of the pixel `edge` and of the pin after it."""
     pushed: list[PlacedPin] = []
     for pin, left in reversed(placed):

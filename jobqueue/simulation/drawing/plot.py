@@ -22,7 +22,7 @@ _GAP_PIXELS = 6
 _ROUND_TOPS = (2, 4, 10, 16, 20, 30, 40, 60, 80, 100)
 _ROUND_STEPS = (1, 2, 5, 10, 20, 30, 50, 100, 200, 500)
 _BAR_SHARE = 0.8  # of the width that each bar has; the rest is the gap to its neighbors
-_WIDEST_BAR_PERCENT = 16
+_MAX_BAR_WIDTH_PERCENT = 16
 
 
 def round_top(highest: float) -> int:
@@ -50,7 +50,7 @@ def plot(marks: Iterable[str], top: int, words: Callable[[int], str], summary: s
     """
     scale = []
     for number in (0, top // 2, top):
-        y = _y(number, top)
+        y = _format_y_coordinate(number, top)
         scale.append(tag("line", cls="ch-grid", x2="100%", y1=y, y2=y))
         scale.append(tag("text", words(number), cls="ch-scale", x=-8, y=y, dy=4))
     svg = tag("svg", raw="".join([*scale, *marks]))
@@ -62,15 +62,15 @@ def bars(numbers: Sequence[int], top: int, looks: Sequence[str], tooltips: Seque
     shapes = []
     for index, number in enumerate(numbers):
         if number:
-            width = min(_BAR_SHARE * 100 / len(numbers), _WIDEST_BAR_PERCENT)
+            width = min(_BAR_SHARE * 100 / len(numbers), _MAX_BAR_WIDTH_PERCENT)
             shape = tag(
                 "rect",
                 raw=tag("title", tooltips[index]),
                 cls=f"ch-column ch-{looks[index]}",
-                x=_percent(_bar_middle(index, len(numbers)) - width / 2),
-                y=_y(number, top),
-                width=_percent(width),
-                height=_percent(100 * number / top),
+                x=_format_percent(_compute_bar_center(index, len(numbers)) - width / 2),
+                y=_format_y_coordinate(number, top),
+                width=_format_percent(width),
+                height=_format_percent(100 * number / top),
             )
             shapes.append(shape)
     return "".join(shapes)
@@ -84,13 +84,20 @@ def numbers_on_bars(numbers: Sequence[int], top: int, words: Callable[[int], str
     if not any(numbers):
         return tag("text", "none", cls="ch-label", x="50%", y="100%", dy=-6)
     texts = [
-        tag("text", words(number), cls="ch-number", x=_x(index, len(numbers)), y=_y(number, top), dy=-5)
+        tag(
+            "text",
+            words(number),
+            cls="ch-number",
+            x=_format_bar_x(index, len(numbers)),
+            y=_format_y_coordinate(number, top),
+            dy=-5,
+        )
         for index, number in enumerate(numbers)
     ]
     highest = texts[numbers.index(max(numbers))]
     choices = []
     for width_class, pixels in _WIDTHS.items():
-        all_fit = _label_step([words(number) for number in numbers], pixels) == 1
+        all_fit = _choose_label_stride([words(number) for number in numbers], pixels) == 1
         choices.append(tag("g", raw="".join(texts) if all_fit else highest, cls=width_class))
     return "".join(choices)
 
@@ -111,7 +118,7 @@ def threshold(name: str, number: int, top: int) -> str:
 
     Its name is placed above the plot, where it hides no bar.
     """
-    y = _y(number, top)
+    y = _format_y_coordinate(number, top)
     line = tag("line", cls="ch-threshold", x2="100%", y1=y, y2=y)
     return line + tag("text", f"- - {name}", cls="ch-alarm", x="100%", y=0, dy=-20)
 
@@ -122,7 +129,11 @@ def shade(start: float, stop: float) -> str:
     `start` and `stop` are fractions of the plot's width.
     """
     return tag(
-        "rect", cls="ch-shade", x=_percent(100 * start), width=_percent(100 * (stop - start)), height="100%"
+        "rect",
+        cls="ch-shade",
+        x=_format_percent(100 * start),
+        width=_format_percent(100 * (stop - start)),
+        height="100%",
     )
 
 
@@ -131,7 +142,7 @@ def interval(start: float, stop: float) -> str:
 
     `start` and `stop` are fractions of the plot's width. Pass the result to `axis`.
     """
-    left, right = _percent(100 * start), _percent(100 * stop)
+    left, right = _format_percent(100 * start), _format_percent(100 * stop)
     line = tag("line", cls="ch-curve ch-plain", x1=left, x2=right, y1=12, y2=12)
     filled = tag("circle", cls="ch-start", cx=left, cy=12, r=6)
     return line + filled + tag("circle", cls="ch-column ch-plain", cx=right, cy=12, r=6)
@@ -149,7 +160,7 @@ def axis(labels: Iterable[str]) -> str:
 
 def label(words: str, share: float) -> str:
     """Render a text label for the horizontal axis, centered at the fraction `share` of its width."""
-    return tag("text", words, cls="ch-label", x=_percent(100 * share), y=14)
+    return tag("text", words, cls="ch-label", x=_format_percent(100 * share), y=14)
 
 
 def axis_of_bars(labels: Sequence[str]) -> str:
@@ -157,10 +168,10 @@ def axis_of_bars(labels: Sequence[str]) -> str:
 
     At widths where the labels would touch, only every second label is shown, or fewer.
     """
-    texts = [label(words, _bar_middle(index, len(labels)) / 100) for index, words in enumerate(labels)]
+    texts = [label(words, _compute_bar_center(index, len(labels)) / 100) for index, words in enumerate(labels)]
     choices = []
     for width_class, pixels in _WIDTHS.items():
-        shown = texts[:: _label_step(labels, pixels)]
+        shown = texts[:: _choose_label_stride(labels, pixels)]
         choices.append(tag("g", raw="".join(shown), cls=width_class))
     return axis(choices)
 
@@ -173,24 +184,24 @@ def names_of_bars(names: Sequence[str]) -> str:
     return tag("div", raw="".join(tag("span", name) for name in names), cls="ch-names")
 
 
-def _label_step(labels: Sequence[str], pixels: int) -> int:
+def _choose_label_stride(labels: Sequence[str], pixels: int) -> int:
     """Return the smallest round number n such that showing every n-th label fits into `pixels`."""
     needed = len(labels) * (_LETTER_PIXELS * max(map(len, labels), default=0) + _GAP_PIXELS)
     return next((step for step in _ROUND_STEPS if needed <= step * pixels), len(labels))
 
 
-def _bar_middle(index: int, count: int) -> float:
+def _compute_bar_center(index: int, count: int) -> float:
     """Return the center of bar number `index` out of `count`, in percent of the plot's width."""
     return 100 * (index + 0.5) / count
 
 
-def _x(index: int, count: int) -> str:
-    return _percent(_bar_middle(index, count))
+def _format_bar_x(index: int, count: int) -> str:
+    return _format_percent(_compute_bar_center(index, count))
 
 
-def _y(number: float, top: int) -> str:
-    return _percent(100 - 100 * number / top)
+def _format_y_coordinate(number: float, top: int) -> str:
+    return _format_percent(100 - 100 * number / top)
 
 
-def _percent(percent: float) -> str:
+def _format_percent(percent: float) -> str:
     return f"{round(percent, 2):g}%"

@@ -12,7 +12,7 @@ from math import inf
 from typing import NamedTuple
 
 
-class _Range(NamedTuple):
+class _PixelRange(NamedTuple):
     left: float
     right: float
 
@@ -24,7 +24,7 @@ class Room:
     """
 
     def __init__(self, left: float, right: float) -> None:
-        self._free = [_Range(left, right)]
+        self._free = [_PixelRange(left, right)]
 
     def is_free(self, left: float, right: float) -> bool:
         """Return whether all pixels from `left` to `right` are free."""
@@ -34,8 +34,8 @@ class Room:
         """Mark the pixels from `left` to `right` as used, whether or not they were free."""
         remains = []
         for free in self._free:
-            before = _Range(free.left, min(free.right, left))
-            after = _Range(max(free.left, right), free.right)
+            before = _PixelRange(free.left, min(free.right, left))
+            after = _PixelRange(max(free.left, right), free.right)
             remains += [part for part in (before, after) if part.left < part.right]
         self._free = remains
 

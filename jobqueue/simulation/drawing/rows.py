@@ -47,8 +47,8 @@ BEFORE = -1
 CENTRED = 0
 AFTER = 1
 
-_THINNEST_LANE = 6
-_THICKEST_LANE = 56
+_MIN_LANE_HEIGHT = 6
+_MAX_LANE_HEIGHT = 56
 _LANES_PADDING = 2  # above and below the queue's lanes
 _TALL_LANE_PINS_Y = 23  # a tall lane's pins are in its upper part, above their labels
 _DISC_SIZE = 19  # a number or a single letter is drawn on a disc
@@ -62,10 +62,10 @@ Words = tuple[str, ...]
 
 def width_of(text: str) -> float:
     """Estimate the width of bold 12 px text in DejaVu Sans, the widest font that a reader may have."""
-    return sum(_letter_width(letter) for letter in text)
+    return sum(_estimate_letter_width(letter) for letter in text)
 
 
-def _letter_width(letter: str) -> float:
+def _estimate_letter_width(letter: str) -> float:
     if letter in _NARROW_LETTERS:
         return 5
     return 12.5 if letter in _WIDE_LETTERS else 8.6
@@ -277,8 +277,8 @@ class Row:
             y += self.height_of(lane)
         return middles
 
-    def fit(self, height: int, thinnest: int = _THINNEST_LANE) -> None:
+    def fit(self, height: int, thinnest: int = _MIN_LANE_HEIGHT) -> None:
         """Adjust the default lane height so that the whole row is about `height` pixels high."""
         lanes = [lane for lane in self.lanes if not lane.is_outside and not lane.height]
         change = (height - self.height) // max(1, len(lanes))
-        self.lane_height = max(thinnest, min(_THICKEST_LANE, self.lane_height + change))
+        self.lane_height = max(thinnest, min(_MAX_LANE_HEIGHT, self.lane_height + change))

@@ -102,7 +102,7 @@ def sign_of(pin: Pin, left: float) -> str:
         return tag("g", raw=unscaled, transform=f"translate({round(left)}) scale({pin.scale})")
 
     if pin.pile:
-        return _pile(pin, left)
+        return _render_attempt_squares(pin, left)
 
     disc = badge(str(pin.number), "mark", left + pin.disc_width / 2, pin.disc_width) if pin.number else ""
     if not pin.sign:
@@ -111,13 +111,13 @@ def sign_of(pin: Pin, left: float) -> str:
     middle = round(left + (pin.disc_width + pin.width) / 2)  # of the sign, which follows the disc
     cls = f"tl-{pin.look}"
     if pin.sign in SYMBOLS:
-        return disc + _framed_icon(pin.sign, cls, middle)
+        return disc + _render_framed_icon(pin.sign, cls, middle)
     if pin.is_minor:
         return disc + text(pin.sign, cls, middle, 0)
     return disc + badge(pin.sign, pin.look, middle, pin.sign_width)
 
 
-def _framed_icon(name: str, cls: str, middle: int) -> str:
+def _render_framed_icon(name: str, cls: str, middle: int) -> str:
     """Render a worker's face in a circle, or a job's icon in a rounded square."""
     size = ICON_SIZE - 1
     radius = ICON_SIZE // 2 if name.startswith("face") else 6
@@ -127,7 +127,7 @@ def _framed_icon(name: str, cls: str, middle: int) -> str:
     return frame + icon(name, cls, middle)
 
 
-def _pile(pin: Pin, left: float) -> str:
+def _render_attempt_squares(pin: Pin, left: float) -> str:
     """Render a grid of small squares, one for each of the pin's attempts that is too short to draw as a bar."""
     top = -min(pin.pile, PILE_ROWS) * PILE_PITCH // 2
     side = PILE_PITCH - 1

@@ -26,11 +26,11 @@ from jobqueue.transitions import TRANSITIONS
 
 WIDTH, HEIGHT = 920, 406
 
-_MOST_TIMES = 2
+_MAX_LISTED_TIMES = 2
 """The maximum number of times that an arrow's label lists."""
-_LONGEST_TIMES = 18
+_MAX_TIME_LIST_CHARS = 18
 """The maximum length of that list."""
-_STEEP = 0.35
+_MIN_STEEP_NORMAL_X = 0.35
 """If an arrow's normal has at least this horizontal part, its label goes beside it, not above or below."""
 _LABEL_GAP = 10
 _LINE_HEIGHT = 16
@@ -108,7 +108,7 @@ class LifeDiagram:
         standalone: bool = False,
         words: Mapping[str, str] | None = None,
     ) -> None:
-        self._words = words or {}
+        self._display_names = words or {}
         self._path = tuple(path)
         self._job_id = job_id
         self._standalone = standalone
@@ -121,11 +121,11 @@ class LifeDiagram:
         taken = {step.verb for step in self._path}
         # The arrows that the job took come last, so that no gray arrow covers them.
         verbs = sorted(shapes, key=lambda verb: verb in taken)
-        parts = [self._arrow(verb, shapes[verb]) for verb in verbs]
+        parts = [self._render_arrow(verb, shapes[verb]) for verb in verbs]
 
         x, y = PLACES[None]
         parts.append(tag("circle", cls="sm-dot", cx=x, cy=y, r=DOT_RADIUS))
-        parts += [self._state(status) for status in JobStatus]
+        parts += [self._render_state_box(status) for status in JobStatus]
         return frame(parts, WIDTH, HEIGHT, self.summary(), _STYLE if self._standalone else "")
 
     def _repr_html_(self) -> str:
@@ -135,24 +135,28 @@ class LifeDiagram:
     def summary(self) -> str:
         """Describe the job's path through the states, or all transitions if there is no path."""
         if not self._path:
-            return "State machine of a job: " + "; ".join(self._arrow_words(verb) for verb in TRANSITIONS)
+            return "State machine of a job: " + "; ".join(
+                self._describe_transition(verb) for verb in TRANSITIONS
+            )
         steps = []
         for step in self._path:
             target = TRANSITIONS[step.verb].target
-            steps.append(f"{seconds(step.at)} {self._word(step.verb)}, {self._word(target)}")
+            steps.append(
+                f"{seconds(step.at)} {self._get_display_name(step.verb)}, {self._get_display_name(target)}"
+            )
         return f"{self._job_id}'s path: {'; '.join(steps)}"
 
     # -- parts -------------------------------------------------------------------------------------------
 
-    def _word(self, name: str) -> str:
-        return self._words.get(name, name)
+    def _get_display_name(self, name: str) -> str:
+        return self._display_names.get(name, name)
 
-    def _arrow_words(self, verb: str) -> str:
+    def _describe_transition(self, verb: str) -> str:
         arrow = TRANSITIONS[verb]
-        origin = "" if arrow.source is None else f" from {self._word(arrow.source)}"
-        return f"{self._word(verb)} leads{origin} to {self._word(arrow.target)}"
+        origin = "" if arrow.source is None else f" from {self._get_display_name(arrow.source)}"
+        return f"{self._get_display_name(verb)} leads{origin} to {self._get_display_name(arrow.target)}"
 
-    def _state(self, status: JobStatus) -> str:
+    def _render_state_box(self, status: JobStatus) -> str:
         x, y = PLACES[status]
         is_current = status is self._current
         looks = ["sm-state", f"sm-{status.lower()}"]
@@ -170,31 +174,37 @@ class LifeDiagram:
             height=2 * BOX_HALF_HEIGHT,
             rx=9,
         )
-        texts = [_text(self._word(status), x, y - 2 if is_current else y + 5, "middle", "sm-name")]
+        texts = [
+            _render_text(self._get_display_name(status), x, y - 2 if is_current else y + 5, "middle", "sm-name")
+        ]
         if is_current:
-            texts.append(_text(f"{self._job_id} is here", x, y + 16, "middle", "sm-small"))
+            texts.append(_render_text(f"{self._job_id} is here", x, y + 16, "middle", "sm-small"))
         return tag("g", raw=box + "".join(texts), cls=" ".join(looks))
 
-    def _arrow(self, verb: str, shape: ArrowShape) -> str:
+    def _render_arrow(self, verb: str, shape: ArrowShape) -> str:
         times = [seconds(step.at) for step in self._path if step.verb == verb]
-        lines = [self._word(verb)]
+        lines = [self._get_display_name(verb)]
         if times:
-            lines.append(_in_short(times))
+            lines.append(_format_time_list(times))
 
-        title = tag("title", f"{self._arrow_words(verb)}. {TRANSITIONS[verb].rule}")
+        title = tag("title", f"{self._describe_transition(verb)}. {TRANSITIONS[verb].rule}")
         shaft = tag("path", cls="sm-arrow", d=shape.shaft)
         head = tag("path", cls="sm-head", d=shape.head)
-        return tag("g", raw=title + shaft + head + _label(lines, shape), cls="sm-gone" if times else "sm-open")
+        return tag(
+            "g",
+            raw=title + shaft + head + _render_arrow_label(lines, shape),
+            cls="sm-gone" if times else "sm-open",
+        )
 
 
-def _label(lines: list[str], shape: ArrowShape) -> str:
+def _render_arrow_label(lines: list[str], shape: ArrowShape) -> str:
     """Render an arrow's label of one or two lines on the arrow's outer side, where no arrow crosses it."""
     side = shape.label_side
     x, y = shape.label_at.moved(side, _LABEL_GAP)
     extra_height = _LINE_HEIGHT * (len(lines) - 1)
 
     # `y` becomes the baseline of the first line. The small numbers are pixels that make room for the letters.
-    if abs(side.x) >= _STEEP:  # beside the arrow
+    if abs(side.x) >= _MIN_STEEP_NORMAL_X:  # beside the arrow
         anchor = "start" if side.x > 0 else "end"
         y += 5 - extra_height / 2 + side.y * 6
     elif side.y > 0:  # below it
@@ -205,22 +215,24 @@ def _label(lines: list[str], shape: ArrowShape) -> str:
         y -= extra_height
 
     looks = ("sm-verb", "sm-small")
-    return "".join(_text(line, x, y + _LINE_HEIGHT * row, anchor, looks[row]) for row, line in enumerate(lines))
+    return "".join(
+        _render_text(line, x, y + _LINE_HEIGHT * row, anchor, looks[row]) for row, line in enumerate(lines)
+    )
 
 
-def _text(text: str, x: float, y: float, anchor: str, look: str) -> str:
+def _render_text(text: str, x: float, y: float, anchor: str, look: str) -> str:
     return tag("text", text, cls=f"sm-text {look}", x=f"{x:.1f}", y=f"{y:.1f}", **{"text-anchor": anchor})
 
 
-def _in_short(times: list[str]) -> str:
+def _format_time_list(times: list[str]) -> str:
     """Join the first instants that fit in a label, and append "+n" for the rest.
 
-    >>> _in_short(["0.0 s", "31.0 s", "33.0 s"]), _in_short(["1234.567 s", "1241.567 s"])
+    >>> _format_time_list(["0.0 s", "31.0 s", "33.0 s"]), _format_time_list(["1234.567 s", "1241.567 s"])
     ('0.0 s, 31.0 s +1', '1234.567 s +1')
     """
-    for count in range(_MOST_TIMES, 0, -1):
+    for count in range(_MAX_LISTED_TIMES, 0, -1):
         more = len(times) - count
         short = ", ".join(times[:count]) + (f" +{more}" if more > 0 else "")
-        if len(short) <= _LONGEST_TIMES:
+        if len(short) <= _MAX_TIME_LIST_CHARS:
             break
     return short

@@ -53,7 +53,7 @@ _HEAD_LENGTH = 11
 _HEAD_HALF_WIDTH = 5
 _TWO_WAY_SHIFT = 13  # two opposite arrows are each shifted this far to their left
 _PARALLEL_GAP = 24  # between two arrows with the same source and target
-_LABEL_AT = 0.42  # along a straight arrow, from 0 to 1: before the middle, so opposite arrows' labels fit
+_LABEL_POSITION = 0.42  # along a straight arrow, from 0 to 1: before the middle, so opposite arrows' labels fit
 
 
 class ArrowShape(NamedTuple):
@@ -73,12 +73,12 @@ def arrow_shapes() -> dict[str, ArrowShape]:
     shapes = {}
     drawn = Counter[tuple[JobStatus | None, JobStatus]]()  # by source and target
     for verb, arrow in TRANSITIONS.items():
-        shapes[verb] = _shape(arrow, parallels=drawn[arrow.source, arrow.target])
+        shapes[verb] = _build_arrow_shape(arrow, parallels=drawn[arrow.source, arrow.target])
         drawn[arrow.source, arrow.target] += 1
     return shapes
 
 
-def _shape(arrow: Arrow, parallels: int) -> ArrowShape:
+def _build_arrow_shape(arrow: Arrow, parallels: int) -> ArrowShape:
     """Build a loop, an arc or a straight arrow for a state transition.
 
     `parallels` is the number of earlier arrows with the same source and target.
@@ -86,14 +86,14 @@ def _shape(arrow: Arrow, parallels: int) -> ArrowShape:
     source = PLACES[arrow.source]
     target = PLACES[arrow.target]
     if arrow.source is arrow.target:
-        return _loop(source, parallels)
+        return _build_loop_arrow(source, parallels)
     # Between two boxes side by side there is room for one arrow each way, with its label.
     if source.y == target.y and parallels:
-        return _arc(source, target, parallels)
-    return _straight(arrow, parallels)
+        return _build_arc_arrow(source, target, parallels)
+    return _build_straight_arrow(arrow, parallels)
 
 
-def _straight(arrow: Arrow, parallels: int) -> ArrowShape:
+def _build_straight_arrow(arrow: Arrow, parallels: int) -> ArrowShape:
     """Return a straight arrow from one box's edge to another's, shifted to its left to make room for others."""
     source = PLACES[arrow.source]
     target = PLACES[arrow.target]
@@ -108,17 +108,17 @@ def _straight(arrow: Arrow, parallels: int) -> ArrowShape:
     offset = Point(0, 0).moved(left, shift)
 
     # It keeps 4 pixels from the dot, and its tip 3 from the box.
-    leaves_after = DOT_RADIUS + 4 if arrow.source is None else _distance_to_edge(offset, forward)
-    stops_before = _distance_to_edge(offset, backward) + 3
+    leaves_after = DOT_RADIUS + 4 if arrow.source is None else _measure_distance_to_edge(offset, forward)
+    stops_before = _measure_distance_to_edge(offset, backward) + 3
     start = source.moved(left, shift).moved(forward, leaves_after)
     tip = target.moved(left, shift).moved(backward, stops_before)
 
     end = tip.moved(backward, 6)  # the shaft ends inside the head: a thick one would blunt the tip
-    label_at = start.moved(forward, dist(start, tip) * _LABEL_AT)
-    return ArrowShape(f"M{start}L{end}", _head(tip, forward), label_at, left)
+    label_at = start.moved(forward, dist(start, tip) * _LABEL_POSITION)
+    return ArrowShape(f"M{start}L{end}", _build_arrowhead_path(tip, forward), label_at, left)
 
 
-def _distance_to_edge(offset: Point, direction: Point) -> float:
+def _measure_distance_to_edge(offset: Point, direction: Point) -> float:
     """Return the distance to a box's edge in a direction, starting at `offset` from the box's center."""
     distances = []
     if direction.x:
@@ -133,16 +133,16 @@ def _distance_to_edge(offset: Point, direction: Point) -> float:
 # The two curves are "M start C control control end". Their numbers only shape them, and nothing else uses them.
 
 
-def _loop(box: Point, parallels: int) -> ArrowShape:
+def _build_loop_arrow(box: Point, parallels: int) -> ArrowShape:
     """Return an arrow that leaves the top of a state's box and returns to it."""
     x = box.x + parallels * 3 * _PARALLEL_GAP
     top = box.y - BOX_HALF_HEIGHT - 2
     shaft = f"M{x - 24} {top}C{x - 34} {top - 52} {x + 34} {top - 52} {x + 24.5} {top - 7}"
-    head = _head(Point(x + 23, top), direction=Point(-0.2, 0.98))
+    head = _build_arrowhead_path(Point(x + 23, top), direction=Point(-0.2, 0.98))
     return ArrowShape(shaft, head, label_at=Point(x, top - 40), label_side=_UP)
 
 
-def _arc(source: Point, target: Point, parallels: int) -> ArrowShape:
+def _build_arc_arrow(source: Point, target: Point, parallels: int) -> ArrowShape:
     """Return an arrow that arcs over the straight arrows between two boxes at the same height."""
     sign = 1 if target.x > source.x else -1
     start_x = source.x + sign * 56
@@ -152,13 +152,13 @@ def _arc(source: Point, target: Point, parallels: int) -> ArrowShape:
 
     controls = f"{start_x + sign * 20} {top - rise} {tip_x - sign * 20} {top - rise}"
     shaft = f"M{start_x} {top}C{controls} {tip_x} {top - 6}"
-    head = _head(Point(tip_x, top), direction=Point(sign * 0.43, 0.9))
+    head = _build_arrowhead_path(Point(tip_x, top), direction=Point(sign * 0.43, 0.9))
     # Such a curve reaches three quarters of the height of its control points.
     label_at = Point((start_x + tip_x) / 2, top - 0.75 * rise + 4)
     return ArrowShape(shaft, head, label_at, label_side=_UP)
 
 
-def _head(tip: Point, direction: Point) -> str:
+def _build_arrowhead_path(tip: Point, direction: Point) -> str:
     """Return the path of the triangle at an arrow's tip."""
     base = tip.moved(direction, -_HEAD_LENGTH)
     left = direction.turned_left()

@@ -32,7 +32,7 @@ PALETTE = {
 }
 """The light colors of the board's `tokens.css`, by their names there. Only pictures have "edge"."""
 
-_CAPS = """
+_BAND_AND_TENANT_CSS = """
 .cap-followed{fill:var(--cap-follow)}.cap-other{fill:var(--cap-other)}.cap-H{fill:var(--cap-h)}
 .cap-N{fill:var(--cap-n)}.cap-L{fill:var(--surface);stroke:var(--cap-h)}text.on-cap{font-weight:700}
 text.on-other,text.on-N{fill:var(--ink)}text.on-followed,text.on-H{fill:var(--surface)}
@@ -40,7 +40,7 @@ text.on-L{fill:var(--cap-h)}
 """
 """CSS for the colors of bands and tenants: `cap-H` for a shape, `on-cap on-H` for the text on it."""
 
-_AT_NIGHT = """
+_DARK_THEME_CSS = """
 [data-jp-theme-light="false"] svg[role=img],.vscode-dark svg[role=img]{filter:invert(.9) hue-rotate(180deg)}
 """
 """CSS that inverts a picture's colors when Jupyter or VS Code uses a dark theme."""
@@ -51,7 +51,10 @@ def style_sheet(rules: str) -> str:
 
     A notebook doesn't have the board's `tokens.css`, which defines those variables.
     """
-    return re.sub(r"var\(--([\w-]+)\)", lambda found: PALETTE[found[1]], rules + _CAPS) + _AT_NIGHT
+    return (
+        re.sub(r"var\(--([\w-]+)\)", lambda found: PALETTE[found[1]], rules + _BAND_AND_TENANT_CSS)
+        + _DARK_THEME_CSS
+    )
 
 
 def themed(rules: str) -> str:
@@ -60,10 +63,10 @@ def themed(rules: str) -> str:
     The board's own colors then apply on the board, and the light colors in a notebook or a file.
     """
 
-    def with_fallback(found: re.Match[str]) -> str:
+    def add_fallback_color(found: re.Match[str]) -> str:
         return f"var(--{found[1]},{PALETTE[found[1]]})" if found[1] in PALETTE else found[0]
 
-    return re.sub(r"var\(--([\w-]+)\)", with_fallback, " ".join(rules.split()))
+    return re.sub(r"var\(--([\w-]+)\)", add_fallback_color, " ".join(rules.split()))
 
 
 def frame(shapes: Iterable[str], width: float, height: float, title: str, style: str = "") -> str:

@@ -11,7 +11,7 @@ WIDTH = 150
 HEIGHT = 40
 _LANE_GAP = 3
 _BAR_GAP = 1
-_THINNEST_BAR = 1.5
+_MIN_BAR_WIDTH = 1.5
 
 # Mid-tone colors, which are visible on both light and dark backgrounds.
 _GREY = "#98938a"
@@ -28,7 +28,7 @@ def strip_of(timeline: Timeline) -> str:
     """
     # Each lane's faint background comes first, so that the bars lie on top of it.
     rects = [
-        _rect(timeline, worker, timeline.begin, timeline.end, _GREY, opacity=0.18)
+        _render_rect(timeline, worker, timeline.begin, timeline.end, _GREY, opacity=0.18)
         for worker in timeline.workers
     ]
     for bar in timeline.bars:
@@ -36,17 +36,19 @@ def strip_of(timeline: Timeline) -> str:
             continue
         end = timeline.now if bar.end is None else bar.end
         color = _COLOUR_BY_OUTCOME.get(bar.outcome, _RUNNING)
-        rects.append(_rect(timeline, bar.worker, bar.start, end, color))
+        rects.append(_render_rect(timeline, bar.worker, bar.start, end, color))
         if bar.ghost_until is not None:
-            rects.append(_rect(timeline, bar.worker, end, bar.ghost_until, _ZOMBIE))
+            rects.append(_render_rect(timeline, bar.worker, end, bar.ghost_until, _ZOMBIE))
     return tag("svg", raw="".join(rects), xmlns="http://www.w3.org/2000/svg", viewBox=f"0 0 {WIDTH} {HEIGHT}")
 
 
-def _rect(timeline: Timeline, worker: str, start: int, end: int, color: str, *, opacity: float = 1) -> str:
+def _render_rect(
+    timeline: Timeline, worker: str, start: int, end: int, color: str, *, opacity: float = 1
+) -> str:
     """Return a rectangle on a worker's lane, from one instant to another."""
     duration = max(1, timeline.end - timeline.begin)
     x = (start - timeline.begin) / duration * WIDTH
-    width = max(_THINNEST_BAR, (end - start) / duration * WIDTH - _BAR_GAP)
+    width = max(_MIN_BAR_WIDTH, (end - start) / duration * WIDTH - _BAR_GAP)
 
     height = HEIGHT / len(timeline.workers) - _LANE_GAP
     y = timeline.workers.index(worker) * (height + _LANE_GAP) + _LANE_GAP / 2

@@ -34,8 +34,8 @@ _SHORT_GUTTER = 48
 _WORD_GUTTER = 96
 
 _AXIS_HEIGHT = 22
-_TICK_DISTANCE = 58  # in pixels
-_THINNEST_RECT = 0.001  # as a fraction of the axis, so that even an instant can be seen
+_MIN_TICK_DISTANCE = 58  # in pixels
+_MIN_RECT_WIDTH = 0.001  # as a fraction of the axis, so that even an instant can be seen
 
 
 class TimeAxis:
@@ -66,20 +66,24 @@ class TimeAxis:
         self._lull = find_lull(rows, self._begin, self._end) if shortens_lull else None
 
         lanes = [lane for row in rows for lane in row.lanes if lane.name]
-        self._wide_gutter = _wide_gutter(lanes)
-        self._narrow_gutter = _narrow_gutter(lanes, keeps_words=any(row.stretches for row in rows))
+        self._wide_gutter = _choose_wide_gutter(lanes)
+        self._narrow_gutter = _choose_narrow_gutter(lanes, keeps_words=any(row.stretches for row in rows))
 
     def axis_html(self) -> str:
         """Render the axis with its ticks as HTML, for a page that includes the CSS in `STYLE`."""
-        return tag("div", raw=self._plot_html(_for_all_widths(self._tick_labels), _AXIS_HEIGHT), cls="tl")
+        return tag(
+            "div",
+            raw=self._render_plot_html(_render_for_all_widths(self._render_ticks), _AXIS_HEIGHT),
+            cls="tl",
+        )
 
     def row_html(self, row: Row, description: str = "") -> str:
         """Render a row of lanes as HTML, for a page that includes the CSS in `STYLE`.
 
         `description` is for screen readers.
         """
-        labels = _for_all_widths(lambda width: self._labels(row, width))
-        plot = self._plot_html(self._shapes(row) + labels, row.height)
+        labels = _render_for_all_widths(lambda width: self._render_labels(row, width))
+        plot = self._render_plot_html(self._render_shapes(row) + labels, row.height)
         if not description:
             return tag("div", raw=plot, cls="tl")
         return tag("div", raw=plot, cls="tl", role="img", **{"aria-label": description})
@@ -89,60 +93,62 @@ class TimeAxis:
 
         If `standalone` is true, the SVG includes its style sheet.
         """
-        gutter, plot = self._layout(width)
-        ticks = "".join(self._tick_labels(width))
-        lanes = self._shapes(row) + "".join(self._labels(row, width))
+        gutter, plot = self._get_gutter_and_plot_widths(width)
+        ticks = "".join(self._render_ticks(width))
+        lanes = self._render_shapes(row) + "".join(self._render_labels(row, width))
         upper = tag("svg", raw=ticks, cls="tl-plot", x=gutter, y=0, width=plot, height=_AXIS_HEIGHT)
         lower = tag("svg", raw=lanes, cls="tl-plot", x=gutter, y=_AXIS_HEIGHT, width=plot, height=row.height)
         whole = tag("g", raw=upper + lower, cls="tl")
         return frame([whole], width, _AXIS_HEIGHT + row.height, description, STYLE if standalone else "")
 
-    def _plot_html(self, shapes: str, height: int) -> str:
+    def _render_plot_html(self, shapes: str, height: int) -> str:
         """Wrap shapes in an `<svg>` that fills the width to the right of the lanes' names."""
         namespace = "http://www.w3.org/2000/svg"
         plot = tag("svg", raw=shapes, cls="tl-plot", xmlns=namespace, width="100%", height=height)
         gutters = f"tl-wide-{self._wide_gutter} tl-narrow-{self._narrow_gutter}"
         return tag("div", raw=plot, cls=gutters, **{"aria-hidden": "true"})
 
-    def _layout(self, width: int) -> tuple[int, int]:
+    def _get_gutter_and_plot_widths(self, width: int) -> tuple[int, int]:
         """Return the widths in pixels of the margin for the lanes' names and of the plot area."""
         gutter = self._narrow_gutter if width < _NARROW_BELOW else self._wide_gutter
         return gutter, width - gutter - RIGHT_MARGIN
 
-    def _fraction_of(self, at: int) -> float:
+    def _compute_axis_fraction(self, at: int) -> float:
         """Return the position of the time `at` on the axis, clamped to the range from 0 to 1."""
-        return min(max(self._length_until(at) / self._length_until(self._end), 0), 1)
+        return min(max(self._count_drawn_millis(at) / self._count_drawn_millis(self._end), 0), 1)
 
-    def _length_until(self, at: int) -> int:
+    def _count_drawn_millis(self, at: int) -> int:
         """Return the milliseconds from the start of the axis to `at`, minus any idle time that is left out."""
         return at - self._begin - (self._lull.left_out_before(at) if self._lull else 0)
 
-    def _x(self, at: int) -> str:
-        return percent(self._fraction_of(at))
+    def _format_x_coordinate(self, at: int) -> str:
+        return percent(self._compute_axis_fraction(at))
 
     # -- labels, laid out for one width ------------------------------------------------------------------
 
-    def _labels(self, row: Row, width: int) -> Iterator[str]:
-        gutter, plot = self._layout(width)
-        return labels_of(Canvas(row, self._fraction_of, gutter, plot))
+    def _render_labels(self, row: Row, width: int) -> Iterator[str]:
+        gutter, plot = self._get_gutter_and_plot_widths(width)
+        return labels_of(Canvas(row, self._compute_axis_fraction, gutter, plot))
 
-    def _tick_labels(self, width: int) -> Iterator[str]:
+    def _render_ticks(self, width: int) -> Iterator[str]:
         """Yield the SVG label and line of each tick whose label fits."""
-        gutter, plot = self._layout(width)
+        gutter, plot = self._get_gutter_and_plot_widths(width)
         room = Room(-gutter, plot + RIGHT_MARGIN)
-        for tick in self._ticks or self._round_ticks(plot):
+        for tick in self._ticks or self._build_default_ticks(plot):
             text = tick.words[0]
-            x = self._fraction_of(tick.at) * plot
+            x = self._compute_axis_fraction(tick.at) * plot
             needed = width_of(text) + 2
             reach = needed * 0.8  # a label can be off center, but stays over its tick
             middle = room.take_nearest(needed, near=x, left=x - reach, right=x + reach)
             if middle is not None:
                 yield signs.text(text, f"tl-{tick.look}", percent(middle / plot), 10)
-                yield signs.upright(self._x(tick.at), _AXIS_HEIGHT - 4, _AXIS_HEIGHT, "tl-tick")
+                yield signs.upright(
+                    self._format_x_coordinate(tick.at), _AXIS_HEIGHT - 4, _AXIS_HEIGHT, "tl-tick"
+                )
 
-    def _round_ticks(self, plot: int) -> list[Line]:
+    def _build_default_ticks(self, plot: int) -> list[Line]:
         """Return evenly spaced ticks at round instants, as many as an axis of `plot` pixels has room for."""
-        step = _round_step(self._length_until(self._end), plot)
+        step = _choose_tick_step_millis(self._count_drawn_millis(self._end), plot)
         first = (self._begin + step - 1) // step * step  # rounded up to a multiple of `step`
         ticks = [Line(at, (brief(at),), "quiet") for at in range(first, self._end + 1, step)]
         if not (lull := self._lull):
@@ -153,36 +159,40 @@ class TimeAxis:
 
     # -- shapes, which are the same at every width -------------------------------------------------------
 
-    def _shapes(self, row: Row) -> str:
+    def _render_shapes(self, row: Row) -> str:
         # The backgrounds reach far past both margins; the picture's box cuts them off.
         parts = [tag("rect", cls="tl-queue", x=-200, width=4000, height=row.y(row.bottom))]
-        parts += [self._rect(outage, "tl-outage", 0, row.y(row.bottom)) for outage in row.outages]
-        parts += [self._bracket(row, flag) for flag in row.flags]  # behind the bars, so it crosses no word
+        parts += [self._render_rect(outage, "tl-outage", 0, row.y(row.bottom)) for outage in row.outages]
+        parts += [
+            self._render_bracket(row, flag) for flag in row.flags
+        ]  # behind the bars, so it crosses no word
         if row.height > row.bottom:
             top, height = row.y(row.bottom), row.y(row.height - row.bottom)
             parts.append(tag("rect", cls="tl-outside", x=-200, y=top, width=4000, height=height))
 
         for lane, y in row.middles():
-            parts += [self._span(row, lane, span, y) for span in lane.spans]
-        parts += [self._vertical_line(row, line) for line in row.lines]
+            parts += [self._render_span(row, lane, span, y) for span in lane.spans]
+        parts += [self._render_vertical_line(row, line) for line in row.lines]
         return "".join(parts)
 
-    def _vertical_line(self, row: Row, line: Line) -> str:
+    def _render_vertical_line(self, row: Row, line: Line) -> str:
         """Render a vertical line from the height of its label down through the queue's lanes."""
         top = row.top
         if line.guess is not None:
             top = row.guess_top + 4
         elif line.words:
             top = row.band_top + 4
-        rule = signs.upright(self._x(line.at), row.y(top), row.y(row.bottom), f"tl-rule tl-{line.look}")
+        rule = signs.upright(
+            self._format_x_coordinate(line.at), row.y(top), row.y(row.bottom), f"tl-rule tl-{line.look}"
+        )
         return signs.for_guess(line, rule)
 
-    def _bracket(self, row: Row, flag: Flag) -> str:
+    def _render_bracket(self, row: Row, flag: Flag) -> str:
         """Render the bracket that marks a flag's period, as two vertical lines joined by a horizontal one.
 
         If the flag marks a single instant, the vertical lines coincide.
         """
-        left, right = self._x(flag.start), self._x(flag.end)
+        left, right = self._format_x_coordinate(flag.start), self._format_x_coordinate(flag.end)
         middle = row.band_middle
         # Its sides end at the wait that it measures, if a lane has that marked.
         measured = Span("marked", flag.start, flag.end)
@@ -193,21 +203,38 @@ class TimeAxis:
         sides = [signs.upright(x, top, bottom, "tl-rule tl-mark") for x in (left, right)]
         return "".join(sides) + tag("line", cls="tl-line tl-mark", x1=left, x2=right, y1=y, y2=y)
 
-    def _span(self, row: Row, lane: Lane, span: Span, middle: float) -> str:
+    def _render_span(self, row: Row, lane: Lane, span: Span, middle: float) -> str:
         if span.is_line:
-            left, right, y = self._x(span.start), self._x(span.end), row.y(middle)
+            left, right, y = (
+                self._format_x_coordinate(span.start),
+                self._format_x_coordinate(span.end),
+                row.y(middle),
+            )
             return tag("line", cls=f"tl-line tl-{span.look}", y1=y, y2=y, x1=left, x2=right)
         gap = max(2, row.height_of(lane) // 5)  # between the bars of two lanes
         height = row.height_of(lane) - gap
-        return self._rect(span, f"tl-bar tl-{span.look}", row.y(middle - height / 2), row.y(height))
+        return self._render_rect(span, f"tl-bar tl-{span.look}", row.y(middle - height / 2), row.y(height))
 
-    def _rect(self, span: Span, cls: str, y: float | str, height: float | str) -> str:
-        width = percent(max(_THINNEST_RECT, self._fraction_of(span.end) - self._fraction_of(span.start)))
+    def _render_rect(self, span: Span, cls: str, y: float | str, height: float | str) -> str:
+        width = percent(
+            max(
+                _MIN_RECT_WIDTH, self._compute_axis_fraction(span.end) - self._compute_axis_fraction(span.start)
+            )
+        )
         title = tag("title", span.title) if span.title else ""
-        return tag("rect", raw=title, cls=cls, x=self._x(span.start), y=y, width=width, height=height, rx=4)
+        return tag(
+            "rect",
+            raw=title,
+            cls=cls,
+            x=self._format_x_coordinate(span.start),
+            y=y,
+            width=width,
+            height=height,
+            rx=4,
+        )
 
 
-def _for_all_widths(labels_at: Callable[[int], Iterable[str]]) -> str:
+def _render_for_all_widths(labels_at: Callable[[int], Iterable[str]]) -> str:
     """Render the labels for each of `WIDTHS`, in SVG groups whose CSS classes select the widths.
 
     A label that is the same at the first two widths is written once, in `<g class="tl-some tl-0 tl-1">`.
@@ -223,33 +250,33 @@ def _for_all_widths(labels_at: Callable[[int], Iterable[str]]) -> str:
     return "".join(tag("g", raw=labels, cls=f"tl-some {cls}") for cls, labels in groups.items())
 
 
-def _round_step(duration: int, pixels: int) -> int:
-    """Return the smallest of 1, 2, 5, 10, 20, ... ms that is at least `_TICK_DISTANCE` long on this axis."""
+def _choose_tick_step_millis(duration: int, pixels: int) -> int:
+    """Return the first of 1, 2, 5, 10, 20, ... ms that is at least `_MIN_TICK_DISTANCE` wide on this axis."""
     magnitude = 1
     while True:
         for step in (magnitude, 2 * magnitude, 5 * magnitude):
-            if step * pixels >= _TICK_DISTANCE * duration:
+            if step * pixels >= _MIN_TICK_DISTANCE * duration:
                 return step
         magnitude *= 10
 
 
-def _is_short(name: str) -> bool:
+def _fits_short_gutter(name: str) -> bool:
     return width_of(name) <= _SHORT_GUTTER - NAME_GAP
 
 
-def _wide_gutter(named_lanes: Sequence[Lane]) -> int:
+def _choose_wide_gutter(named_lanes: Sequence[Lane]) -> int:
     """Return the width in pixels for the lanes' names in a wide picture, which shows their longest forms."""
     if not named_lanes:
         return _NO_GUTTER
-    return _SHORT_GUTTER if all(_is_short(lane.name[0]) for lane in named_lanes) else WIDEST_GUTTER
+    return _SHORT_GUTTER if all(_fits_short_gutter(lane.name[0]) for lane in named_lanes) else WIDEST_GUTTER
 
 
-def _narrow_gutter(named_lanes: Sequence[Lane], *, keeps_words: bool) -> int:
+def _choose_narrow_gutter(named_lanes: Sequence[Lane], *, keeps_words: bool) -> int:
     """Return the width in pixels for the lanes' names in a narrow picture, which shows their shortest forms.
 
     There is room only for a name as short as "J1", unless the picture `keeps_words`, as a story's does.
     """
     shortest = [lane.name[-1] for lane in named_lanes if not lane.is_outside and lane.name[-1]]
-    if keeps_words and not all(_is_short(name) for name in shortest):
+    if keeps_words and not all(_fits_short_gutter(name) for name in shortest):
         return _WORD_GUTTER
-    return _SHORT_GUTTER if any(_is_short(name) for name in shortest) else _NO_GUTTER
+    return _SHORT_GUTTER if any(_fits_short_gutter(name) for name in shortest) else _NO_GUTTER

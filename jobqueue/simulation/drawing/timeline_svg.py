@@ -23,7 +23,7 @@ from jobqueue.simulation.units import seconds
 
 _REPORT_VERBS = {"refused": "is rejected", "believed": "is accepted"}
 """The kinds of `Mark` that the description mentions, with their verbs. "believed" is a zombie's report."""
-_MOST_JOB_LANES = 6
+_MAX_JOB_LANES = 6
 
 
 class TimelinePicture:
@@ -59,12 +59,12 @@ class TimelinePicture:
 
     def svg(self) -> str:
         """Render the timeline as a single SVG of a fixed width."""
-        axis, row = self._axis_and_row()
+        axis, row = self._build_axis_and_row()
         return axis.svg(row, self.summary(), self._width, standalone=self._standalone)
 
     def html(self) -> str:
         """Render the timeline as HTML with its own style sheet, for a notebook."""
-        axis, row = self._axis_and_row()
+        axis, row = self._build_axis_and_row()
         inside = tag("style", raw=STYLE) + axis.axis_html() + axis.row_html(row, self.summary())
         return tag("div", raw=inside, cls="tl-alone")
 
@@ -90,16 +90,16 @@ class TimelinePicture:
         if cap := self._caps.get(wait.job_id):
             who += f" ({cap.word})"
         verb = "is still waiting after" if wait.end is None else "waits"
-        return f"{who} {verb} {seconds(self._length(wait))}"
+        return f"{who} {verb} {seconds(self._measure_wait_millis(wait))}"
 
-    def _length(self, wait: Wait) -> int:
+    def _measure_wait_millis(self, wait: Wait) -> int:
         end = self._timeline.now if wait.end is None else wait.end
         return end - wait.start
 
-    def _axis_and_row(self) -> tuple[TimeAxis, Row]:
+    def _build_axis_and_row(self) -> tuple[TimeAxis, Row]:
         timeline = self._timeline
         outside = outside_lanes(timeline)
-        if not self._caps and 0 < len(timeline.jobs) <= _MOST_JOB_LANES:
+        if not self._caps and 0 < len(timeline.jobs) <= _MAX_JOB_LANES:
             lanes = list(job_lanes(timeline, timeline.jobs, has_tokens=True).values())
             if len(lanes) == 1 and outside:
                 lanes[0].name = ("queue knows",)  # in contrast to the outside lane, "really happens"
@@ -108,8 +108,10 @@ class TimelinePicture:
         row = Row([*lanes, *outside], flags=list(self._flags))
 
         if self._waits:
-            longest = max(reversed(self._waits), key=self._length)  # the last, if several are as long
-            length = self._length(longest)
+            longest = max(
+                reversed(self._waits), key=self._measure_wait_millis
+            )  # the last, if several are as long
+            length = self._measure_wait_millis(longest)
             # The long wording comes first, and the short one is used if that doesn't fit.
             words = (self.wait_words(longest), f"waits {seconds(length)}")
             row.flags.append(Flag(longest.start, longest.start + length, words))

@@ -8,8 +8,8 @@ makes the choices, such as `BandTurns` (see `scheduling/`). So most flaws here a
     LendsToTheHighest   a queue that swaps the settings that it's given for those
 
 A *band* is a priority class: H, N or L. The bands share a *cycle* of *slots*: with "HHHNNL", H gets three of
-six deliveries. `_slot` is the index of the next one, and `_take_slot` returns the band to serve, or None. A
-slot whose band has no work should pass to the next slot.
+six deliveries. `_slot` is the index of the next one, and `_pick_next_band` returns the band to serve, or None.
+A slot whose band has no work should pass to the next slot.
 
 Within each band, the *tenants* (customers) take turns. Under `DeficitRoundRobin`, each turn adds a `quantum` to
 a tenant's *credit*, which pays for its jobs. A tenant that runs out of jobs should lose it.
@@ -47,7 +47,7 @@ class _QueueWithFlawedBands(JobQueue):
 class LendingTurns(BandTurns):
     """Flawed band turns: a slot whose band has no work goes to the highest band that has work."""
 
-    def _take_slot(self, open_groups: Open) -> str | None:
+    def _pick_next_band(self, open_groups: Open) -> str | None:
         owner = self._cycle[self._slot]
         band = owner if open_groups.get(owner) else next((b for b in BANDS if open_groups.get(b)), None)
         if band is not None:
@@ -70,8 +70,8 @@ class LendsToTheHighest(_QueueWithFlawedBands):
 class RestlessTurns(BandTurns):
     """Flawed band turns: the cycle advances even when a poll gets no job."""
 
-    def _take_slot(self, open_groups: Open) -> str | None:
-        band = super()._take_slot(open_groups)
+    def _pick_next_band(self, open_groups: Open) -> str | None:
+        band = super()._pick_next_band(open_groups)
         if band is None:
             self._slot = (self._slot + 1) % len(self._cycle)
         return band

@@ -12,7 +12,7 @@ from jobqueue.simulation.guarantees.invariants import INVARIANTS, Invariant
 from jobqueue.simulation.guarantees.ledger import Ledger
 from jobqueue.simulation.scenario import Promises
 
-MOST_VIOLATIONS = 200
+MAX_VIOLATIONS = 200
 """The most violations that a checker records, so that a very broken queue can't fill memory."""
 
 
@@ -66,7 +66,7 @@ class GuaranteeChecker:
         """Check an event against the events before it, then add it to the ledger."""
         for invariant in self._invariants:
             if invariant.check_event and (sentence := invariant.check_event(self.ledger, event, self.promises)):
-                self._record(Violation(invariant, event.seq, event.at, sentence))
+                self._record_violation(Violation(invariant, event.seq, event.at, sentence))
         self.ledger.apply(event)
 
     def look(self, now: int, statuses: Mapping[str, str]) -> None:
@@ -90,14 +90,14 @@ class GuaranteeChecker:
             sentence = invariant.check_statuses(ledger, now, statuses) if invariant.check_statuses else None
             if sentence is not None and (invariant.name, sentence) not in self._reported:
                 self._reported.add((invariant.name, sentence))
-                self._record(Violation(invariant, self.ledger.last_seq, now, sentence))
+                self._record_violation(Violation(invariant, self.ledger.last_seq, now, sentence))
 
     def lamps(self) -> list[Guarantee]:
         """Return the current status of every guarantee, for the board's indicator lamps."""
         return guarantees_after(self.promises, self._violations)
 
-    def _record(self, violation: Violation) -> None:
-        if len(self._violations) < MOST_VIOLATIONS:
+    def _record_violation(self, violation: Violation) -> None:
+        if len(self._violations) < MAX_VIOLATIONS:
             self._violations.append(violation)
 
 

@@ -13,7 +13,7 @@ from jobqueue.simulation.scenario import Promises
 
 def bands_get_slots(ledger: Ledger, event: Event, promises: Promises) -> str | None:
     """Return a message if this delivery makes a band with ready jobs wait longer than one cycle."""
-    job = _job_handed_out(ledger, event)
+    job = _find_delivered_job(ledger, event)
     if job is None or promises.bands is None:
         return None
     cycle = promises.bands.cycle
@@ -30,7 +30,7 @@ def tenants_take_turns(ledger: Ledger, event: Event, promises: Promises) -> str 
 
     Only tenants that wait in the same priority band count.
     """
-    job = _job_handed_out(ledger, event)
+    job = _find_delivered_job(ledger, event)
     if job is None or promises.bands is None:
         return None
     order = promises.bands.tenants
@@ -45,7 +45,7 @@ def tenants_take_turns(ledger: Ledger, event: Event, promises: Promises) -> str 
         if isinstance(order, RoundRobin) and jobs >= 1:
             return f"{prefix} {jobs + 1} jobs"
         if isinstance(order, DeficitRoundRobin):
-            max_cost = _most_cost_meanwhile(ledger, order.quantum, highest_cost)
+            max_cost = _compute_max_cost_during_wait(ledger, order.quantum, highest_cost)
             if cost + job.cost > max_cost:
                 return (
                     f"{prefix} jobs that cost {cost + job.cost} in total, "
@@ -54,14 +54,14 @@ def tenants_take_turns(ledger: Ledger, event: Event, promises: Promises) -> str 
     return None
 
 
-def _job_handed_out(ledger: Ledger, event: Event) -> JobRecord | None:
+def _find_delivered_job(ledger: Ledger, event: Event) -> JobRecord | None:
     """Return the delivered job if the event is a delivery that counts for fairness, or else None."""
     if event.kind is EventKind.LEASED and ledger.counts_for_fairness(event):
         return ledger.job_of(event)
     return None
 
 
-def _most_cost_meanwhile(ledger: Ledger, quantum: int, waiting_cost: int) -> int:
+def _compute_max_cost_during_wait(ledger: Ledger, quantum: int, waiting_cost: int) -> int:
     """Return the highest total job cost that one tenant may get while another tenant waits.
 
     The other tenant is saving up credit for a job that costs `waiting_cost`.

@@ -11,7 +11,7 @@ indicator on the board.
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
-from jobqueue.arguments import LARGEST_INTEGER
+from jobqueue.arguments import MAX_INTEGER
 from jobqueue.events import Event, EventKind
 from jobqueue.model import JobStatus
 from jobqueue.retry import RetryRule
@@ -186,10 +186,14 @@ def attempts_count(ledger: Ledger, event: Event, promises: Promises) -> str | No
         return None
     if event.kind is EventKind.LEASED and event.attempt != job.attempts + 1:
         return f"{job.id} is delivered as attempt {event.attempt}, but it should be attempt {job.attempts + 1}"
-    return None if promises.policy is None else _number_of_attempts(job, event, promises.policy.max_attempts)
+    return (
+        None
+        if promises.policy is None
+        else _describe_attempt_limit_error(job, event, promises.policy.max_attempts)
+    )
 
 
-def _number_of_attempts(job: JobRecord, event: Event, max_attempts: int) -> str | None:
+def _describe_attempt_limit_error(job: JobRecord, event: Event, max_attempts: int) -> str | None:
     if event.kind is EventKind.LEASED and event.attempt > max_attempts:
         return f"{job.id} is delivered as attempt {event.attempt} of {max_attempts}"
     if event.kind is EventKind.RETRY_SCHEDULED and job.attempts >= max_attempts:
@@ -211,7 +215,7 @@ def backoff_follows_policy(ledger: Ledger, event: Event, promises: Promises) -> 
     # At least attempt 1: a flawed queue can schedule a retry for a job with no attempt counted.
     expected = rule.delay_millis(job.id, max(1, job.attempts), job.generation, job.last_backoff_millis)
     # The queue caps `run_at` at the largest integer that it can store.
-    if event.detail["run_at"] == min(event.at + expected, LARGEST_INTEGER):
+    if event.detail["run_at"] == min(event.at + expected, MAX_INTEGER):
         return None
     actual = seconds(event.detail["run_at"] - event.at)
     return f"{job.id} backs off for {actual} after attempt {job.attempts}; the policy says {seconds(expected)}"

@@ -146,7 +146,7 @@ class Ledger:
             job.has_open_attempt = False
         match event.kind:
             case EventKind.LEASED:
-                self._note_hand_out(job, event)
+                self._record_delivery(job, event)
             case EventKind.RENEWED:
                 # A worker that renews an expired lease holds the job again, rightly or not.
                 job.status = JobStatus.RUNNING
@@ -157,24 +157,24 @@ class Ledger:
                 job.status = JobStatus.PENDING
                 job.attempts -= 1  # a released attempt doesn't count
             case EventKind.RETRY_SCHEDULED:
-                _wait_again(job, event)
+                _make_job_pending(job, event)
                 job.last_backoff_millis = job.run_at - event.at
             case EventKind.DEAD_LETTERED:
                 job.status = JobStatus.DEAD
             case EventKind.CANCELLED:
                 job.status = JobStatus.CANCELLED
             case EventKind.REDRIVEN:
-                _wait_again(job, event)
+                _make_job_pending(job, event)
                 job.attempts = 0
                 job.last_backoff_millis = None
 
-    def _note_hand_out(self, job: JobRecord, event: Event) -> None:
+    def _record_delivery(self, job: JobRecord, event: Event) -> None:
         # A delivery that doesn't count for fairness passes over nobody, which resets every counter.
         waiting = []
         if self.counts_for_fairness(event):
             waiting = [other for other in self.ready(event.at) if other is not job]
-        self._count_for_bands(job, waiting)
-        self._count_for_tenants(job, waiting)
+        self._count_skipped_bands(job, waiting)
+        self._update_tenant_shares(job, waiting)
 
         job.status = JobStatus.RUNNING
         job.has_open_attempt = True
@@ -185,13 +185,13 @@ class Ledger:
         job.lease_until = event.detail["lease_until"]
         self.tokens.add(job.token)
 
-    def _count_for_bands(self, served: JobRecord, waiting: list[JobRecord]) -> None:
+    def _count_skipped_bands(self, served: JobRecord, waiting: list[JobRecord]) -> None:
         """Increase the skip count of each waiting band that a delivery passed over, and reset the others."""
         passed_over = {job.band for job in waiting} - {served.band}
         for band in BANDS:
             self.times_passed_over[band] = self.times_passed_over[band] + 1 if band in passed_over else 0
 
-    def _count_for_tenants(self, served: JobRecord, waiting: list[JobRecord]) -> None:
+    def _update_tenant_shares(self, served: JobRecord, waiting: list[JobRecord]) -> None:
         """Record a delivery against each other tenant that is waiting in the same band.
 
         Tenants that have stopped waiting are removed from the record.
@@ -204,7 +204,7 @@ class Ledger:
                 self._shares[waiter][served.tenant] = Share(before.jobs + 1, before.cost + served.cost)
 
 
-def _wait_again(job: JobRecord, event: Event) -> None:
+def _make_job_pending(job: JobRecord, event: Event) -> None:
     job.status = JobStatus.PENDING
     job.run_at = event.detail["run_at"]
     job.ready_since = max(job.run_at, event.at)

@@ -19,7 +19,7 @@ from jobqueue.simulation.load.settings import BANK_CAPACITY, TIMEOUT_MILLIS, Loa
 
 TICK_MILLIS = 10
 """The maximum length of a tick."""
-_LEAST_TICKS_A_CALL = 40
+_MIN_TICKS_PER_CALL = 40
 """A call ends at the next tick, which costs half a tick on average: with 40 ticks, about 1% of its time."""
 
 
@@ -30,7 +30,7 @@ class EndedCall(NamedTuple):
     is_answered: bool
 
 
-class _Answer(NamedTuple):
+class _PendingResponse(NamedTuple):
     needed_progress: float
     token: str
 
@@ -49,20 +49,20 @@ class Bank:
 
     def __init__(self, settings: LoadSettings, chance: random.Random) -> None:
         self.calls: dict[str, Lease] = {}  # the calls in progress, by token
-        self.tick_millis = _tick_for(settings.work_millis)
+        self.tick_millis = _choose_tick_millis(settings.work_millis)
         self._work_millis = settings.work_millis
         self._outage = settings.outage
         self._chance = chance
         self._progress = 0.0  # the milliseconds of work that a call running since 0 s would have got
         # Each call is in both collections. The entry that is due first ends the call, and the other is skipped.
-        self._answers: list[_Answer] = []  # a heap
+        self._answers: list[_PendingResponse] = []  # a heap
         self._timeouts: deque[_Timeout] = deque()  # earliest first
 
     def call(self, lease: Lease, now: int) -> None:
         """Start a call to the bank for the leased job."""
         self.calls[lease.token] = lease
         work = self._work_millis * self._chance.uniform(0.75, 1.25)
-        heapq.heappush(self._answers, _Answer(self._progress + work, lease.token))
+        heapq.heappush(self._answers, _PendingResponse(self._progress + work, lease.token))
         self._timeouts.append(_Timeout(now + TIMEOUT_MILLIS, lease.token))
 
     def ended_calls(self, now: int) -> Iterator[EndedCall]:
@@ -80,12 +80,12 @@ class Bank:
                 yield EndedCall(lease, is_answered=False)
 
 
-def _tick_for(work_millis: int) -> int:
+def _choose_tick_millis(work_millis: int) -> int:
     """Return the longest time step that is precise enough for calls that take `work_millis`.
 
     The step divides a second evenly, because samples are taken at whole seconds.
     """
-    return max(tick for tick in (2, 5, TICK_MILLIS) if tick * _LEAST_TICKS_A_CALL <= work_millis)
+    return max(tick for tick in (2, 5, TICK_MILLIS) if tick * _MIN_TICKS_PER_CALL <= work_millis)
 
 
 def slowdown(calls: int) -> float:

@@ -55,7 +55,7 @@ def draw(run: LoadRun, curves: Curves, summary: str, *, unit: str = "", full: in
     top = plot.round_top(max(full, highest))
     marks = [plot.curve(numbers, top, look) for look, numbers in curves.items()]
     if outage := run.settings.outage:
-        shade = plot.shade(_share_of_run(outage.start), _share_of_run(outage.stop))
+        shade = plot.shade(_to_fraction_of_run(outage.start), _to_fraction_of_run(outage.stop))
         marks.insert(0, shade)  # behind the curves
     return plot.plot([*marks, front], top, lambda number: f"{number:,}{unit}", summary)
 
@@ -65,10 +65,10 @@ def time_axis(run: LoadRun) -> str:
     html = plot.axis(plot.label(f"{second} s", second / SECONDS) for second in range(0, SECONDS + 1, 30))
     if outage := run.settings.outage:
         middle = (outage.start + outage.stop) / 2
-        html += plot.axis([plot.label("bank down", _share_of_run(middle))])
+        html += plot.axis([plot.label("bank down", _to_fraction_of_run(middle))])
     return html
 
 
-def _share_of_run(millis: float) -> float:
+def _to_fraction_of_run(millis: float) -> float:
     """Convert an instant to a fraction of the run's length, from 0 to 1."""
     return millis / 1000 / SECONDS

@@ -50,7 +50,7 @@ class Sample(NamedTuple):
         return self.new + self.retries + self.backing_off
 
 
-class _HandOut(NamedTuple):
+class _Delivery(NamedTuple):
     at: int
     waited_millis: int
 
@@ -63,7 +63,7 @@ class Meter:
         self._new: set[str] = set()  # the waiting jobs that have had no attempt
         self._retry_at: dict[str, int] = {}  # for each job that waits for a retry, when it's due
         self._submitted_at: dict[str, int] = {}  # of bo's jobs only
-        self._hand_outs: deque[_HandOut] = deque()  # of bo's jobs, oldest first
+        self._hand_outs: deque[_Delivery] = deque()  # of bo's jobs, oldest first
 
     def count(self, event: Event) -> None:
         """Update the counts from one queue event."""
@@ -79,7 +79,7 @@ class Meter:
         elif event.kind == EventKind.RETRY_SCHEDULED:
             self._retry_at[job] = event.detail["run_at"]
         elif event.kind == EventKind.LEASED and job in self._submitted_at:
-            self._hand_outs.append(_HandOut(event.at, waited_millis=event.at - self._submitted_at[job]))
+            self._hand_outs.append(_Delivery(event.at, waited_millis=event.at - self._submitted_at[job]))
 
     def sample(self, now: int, running: int) -> Sample:
         """Return the queue's job counts and waiting times at the instant `now`."""

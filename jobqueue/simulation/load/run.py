@@ -64,7 +64,7 @@ def simulate(settings: LoadSettings, seed: int = 1) -> LoadRun:
     bank = Bank(settings, random.Random(seed + 1))  # noqa: S311 - a simulation
     meter = Meter()
     queue.subscribe(meter.count)
-    arrivals = _arrivals(settings, seed)
+    arrivals = _generate_job_arrivals(settings, seed)
     samples = []
 
     for now in range(0, SECONDS * 1000 + 1, bank.tick_millis):
@@ -94,7 +94,7 @@ class _Arrival(NamedTuple):
     tenant: str
 
 
-def _arrivals(settings: LoadSettings, seed: int) -> deque[_Arrival]:
+def _generate_job_arrivals(settings: LoadSettings, seed: int) -> deque[_Arrival]:
     """Return the submit time and the tenant of every job, in time order.
 
     The steady jobs arrive as a Poisson process, and the burst's jobs all arrive together.

@@ -16,13 +16,13 @@ KEEPS_UP, RECOVERS, UNFAIR, STUCK = "Keeps up", "Recovers", "Unfair", "Stuck"
 
 _LAST_SECONDS = 20
 """How many seconds at the end of a run decide whether it counts as stuck."""
-_NOTICEABLE = 0.02
+_MIN_TREND_FRACTION = 0.02
 """The fraction of the arrival rate above which a change counts as a trend and not as chance."""
-_FAIR_WAIT_MILLIS = 2000
+_MAX_FAIR_WAIT_MILLIS = 2000
 """The longest that bo can wait beside acme's burst in a run that counts as fair."""
-_BUSY = 0.95
+_BUSY_FRACTION = 0.95
 """The fraction of the workers, or of the bank's capacity, from which on it counts as fully used."""
-_MANY_RETRIES = 1 / 3
+_HIGH_RETRY_FRACTION = 1 / 3
 """The fraction of the attempts from which on retries count as the cause of an overload."""
 
 
@@ -43,24 +43,24 @@ def verdict_of(run: LoadRun) -> Verdict:
     The verdict also counts the dead letters, since a fix can cause some.
     """
     if _is_stuck(run):
-        return _stuck(run)
+        return _build_stuck_verdict(run)
     last = run.samples[-1]
     # A backlog that cleared because most jobs died counts as stuck, unless a deadline dropped them on purpose.
-    if last.dead > last.done and not _deadline_kills_most(run):
+    if last.dead > last.done and not _is_deadline_main_death_cause(run):
         claim = f"The backlog clears, but {last.dead:,} jobs die and only {last.done:,} succeed"
-        return Verdict(STUCK, claim, _why_jobs_die(run))
-    return _not_stuck(run)
+        return Verdict(STUCK, claim, _describe_dead_letter_cause(run))
+    return _build_unstuck_verdict(run)
 
 
-def _not_stuck(run: LoadRun) -> Verdict:
+def _build_unstuck_verdict(run: LoadRun) -> Verdict:
     """Return the verdict on a run that isn't stuck: "Keeps up", "Recovers" or "Unfair"."""
     settings = run.settings
     last = run.samples[-1]
-    deaths = _deaths(last.dead)
+    deaths = _describe_dead_letter_count(last.dead)
     slowest_millis = max(sample.slowest_wait_millis for sample in run.samples)
     longest = f"{slowest_millis / 1000:.1f} s"
 
-    if not _seconds_with_backlog(run):
+    if not _list_seconds_with_backlog(run):
         if last.dead:
             return Verdict(
                 RECOVERS,
@@ -70,36 +70,36 @@ def _not_stuck(run: LoadRun) -> Verdict:
         return Verdict(KEEPS_UP, f"The backlog stays small, and {deaths}", f"the slowest jobs wait {longest}")
 
     # acme's burst isn't the cause of a long wait if tenants take turns, or if an outage explains most of it.
-    waits_long = slowest_millis > _FAIR_WAIT_MILLIS
+    waits_long = slowest_millis > _MAX_FAIR_WAIT_MILLIS
     has_another_cause = settings.turns or 2 * settings.outage_millis > slowest_millis
-    if _backlog_is_acmes(run) and not (waits_long and has_another_cause):
+    if _is_backlog_from_other_tenant(run) and not (waits_long and has_another_cause):
         order = "tenants take turns" if settings.turns else "jobs run in order of arrival"
         if last.dead:
-            order += f"; {_why_jobs_die(run)}"
+            order += f"; {_describe_dead_letter_cause(run)}"
         word = UNFAIR if waits_long else RECOVERS
         return Verdict(word, f"bo waits up to {longest} during acme's burst, and {deaths}", order)
 
-    cleared_second = _backlog_gone_at(run)
+    cleared_second = _find_backlog_cleared_second(run)
     if cleared_second is None:
         shrinking = -run.rate("backlog", SECONDS, _LAST_SECONDS)
         left = f"{last.backlog:,} jobs are still waiting at {SECONDS} s"
         pace = f"{shrinking:.0f}" if shrinking >= 1 else "less than 1"
         return Verdict(RECOVERS, f"The backlog shrinks by {pace} a second, and {deaths}", left)
 
-    claim = f"The backlog is gone {_recovery_time(settings, cleared_second)}, and {deaths}"
-    return Verdict(RECOVERS, claim, _why_it_recovers(run, longest))
+    claim = f"The backlog is gone {_describe_recovery_time(settings, cleared_second)}, and {deaths}"
+    return Verdict(RECOVERS, claim, _describe_recovery_cause(run, longest))
 
 
 def _is_stuck(run: LoadRun) -> bool:
     """Return whether, at the run's end, jobs keep dying or there is a backlog that doesn't shrink."""
-    noticeable = _NOTICEABLE * run.settings.arrivals
+    noticeable = _MIN_TREND_FRACTION * run.settings.arrivals
     keeps_dying = run.rate("dead", SECONDS, _LAST_SECONDS) > noticeable
-    has_backlog = bool(_seconds_with_backlog(run)) and _backlog_gone_at(run) is None
+    has_backlog = bool(_list_seconds_with_backlog(run)) and _find_backlog_cleared_second(run) is None
     is_shrinking = run.rate("backlog", SECONDS, _LAST_SECONDS) <= -noticeable
     return keeps_dying or (has_backlog and not is_shrinking)
 
 
-def _seconds_with_backlog(run: LoadRun) -> list[int]:
+def _list_seconds_with_backlog(run: LoadRun) -> list[int]:
     """Return the seconds at which the backlog is larger than one second's worth of new jobs.
 
     A smaller backlog can occur by chance.
@@ -107,26 +107,26 @@ def _seconds_with_backlog(run: LoadRun) -> list[int]:
     return [second for second, sample in enumerate(run.samples) if sample.backlog > run.settings.arrivals]
 
 
-def _backlog_gone_at(run: LoadRun) -> int | None:
+def _find_backlog_cleared_second(run: LoadRun) -> int | None:
     """Return the first second after the last large backlog at which no job is waiting, or None."""
-    last_backlog = max(_seconds_with_backlog(run), default=0)
+    last_backlog = max(_list_seconds_with_backlog(run), default=0)
     later = range(last_backlog, len(run.samples))
     return next((second for second in later if run.samples[second].backlog == 0), None)
 
 
-def _backlog_is_acmes(run: LoadRun) -> bool:
+def _is_backlog_from_other_tenant(run: LoadRun) -> bool:
     """Return whether the second tenant's burst is larger than the steady tenant's peak backlog."""
     bo_peak_backlog = max(sample.bo_early + sample.bo_late for sample in run.samples)
     return run.settings.neighbour and run.settings.burst > bo_peak_backlog
 
 
-def _deaths(dead: int) -> str:
+def _describe_dead_letter_count(dead: int) -> str:
     if dead == 0:
         return "no job dies"
     return "1 job dies" if dead == 1 else f"{dead:,} jobs die"
 
 
-def _recovery_time(settings: LoadSettings, cleared_second: int) -> str:
+def _describe_recovery_time(settings: LoadSettings, cleared_second: int) -> str:
     """Return a phrase for when the backlog cleared, such as "12 s after the outage".
 
     The time is counted from the end of the outage or from the burst, if that came earlier.
@@ -139,19 +139,19 @@ def _recovery_time(settings: LoadSettings, cleared_second: int) -> str:
     return f"at {cleared_second} s"
 
 
-def _why_it_recovers(run: LoadRun, longest_wait: str) -> str:
+def _describe_recovery_cause(run: LoadRun, longest_wait: str) -> str:
     if run.samples[-1].dead:
-        return _why_jobs_die(run)
-    if _budget_holds_retries_back(run):
+        return _describe_dead_letter_cause(run)
+    if _is_budget_delaying_retries(run):
         return f"retries wait their turn, for up to {longest_wait}"
     peak = max(sample.backlog for sample in run.samples)
     reason = f"spare capacity clears a peak of {peak:,} jobs"
     if max(sample.running for sample in run.samples) > BANK_CAPACITY:
-        reason += f"; {_limit_of_the_bank(run.settings)}"
+        reason += f"; {_describe_bank_limit(run.settings)}"
     return reason
 
 
-def _deadline_kills_most(run: LoadRun) -> bool:
+def _is_deadline_main_death_cause(run: LoadRun) -> bool:
     """Return whether most dead letters must have been caused by the deadline.
 
     That is the case if failed attempts can explain fewer than half of the dead letters.
@@ -160,9 +160,9 @@ def _deadline_kills_most(run: LoadRun) -> bool:
     return last.dead > 2 * (last.wasted // run.settings.attempts)
 
 
-def _why_jobs_die(run: LoadRun) -> str:
+def _describe_dead_letter_cause(run: LoadRun) -> str:
     settings = run.settings
-    if _deadline_kills_most(run):
+    if _is_deadline_main_death_cause(run):
         return "the deadline drops the jobs that are too late"
     out_of = (
         "jobs run out of attempts or miss their deadline" if settings.deadline else "jobs run out of attempts"
@@ -172,7 +172,7 @@ def _why_jobs_die(run: LoadRun) -> str:
     return out_of
 
 
-def _budget_holds_retries_back(run: LoadRun) -> bool:
+def _is_budget_delaying_retries(run: LoadRun) -> bool:
     """Return whether the retry budget kept ready retries waiting while workers were idle.
 
     This counts only if there are enough workers to overload the bank.
@@ -183,12 +183,12 @@ def _budget_holds_retries_back(run: LoadRun) -> bool:
     return any(sample.retries and sample.running <= BANK_CAPACITY for sample in run.samples)
 
 
-def _stuck(run: LoadRun) -> Verdict:
+def _build_stuck_verdict(run: LoadRun) -> Verdict:
     """Return the verdict on a run that is stuck."""
     settings = run.settings
     last = run.samples[-1]
     was_healthy = not run.samples[TROUBLE_SECOND].wasted
-    reason = _why_it_is_stuck(run, was_healthy=was_healthy)
+    reason = _describe_why_stuck(run, was_healthy=was_healthy)
 
     bank_back = settings.outage.stop // 1000
     if was_healthy and settings.outage and last.done == run.samples[bank_back].done:
@@ -208,7 +208,7 @@ def _stuck(run: LoadRun) -> Verdict:
     return Verdict(STUCK, claim, reason)
 
 
-def _why_it_is_stuck(run: LoadRun, *, was_healthy: bool) -> str:
+def _describe_why_stuck(run: LoadRun, *, was_healthy: bool) -> str:
     """Return a phrase that explains why the run is stuck.
 
     `was_healthy` is true if no attempt failed before the outage or the burst began.
@@ -217,11 +217,11 @@ def _why_it_is_stuck(run: LoadRun, *, was_healthy: bool) -> str:
     calls = [sample.running for sample in run.samples[-_LAST_SECONDS:]]
     has_timeouts = run.rate("wasted", SECONDS, _LAST_SECONDS) > 0
     if has_timeouts and max(calls) > BANK_CAPACITY:
-        if was_healthy and settings.outage and _share_of_retries(run) > _MANY_RETRIES:
+        if was_healthy and settings.outage and _compute_retry_fraction(run) > _HIGH_RETRY_FRACTION:
             return "the retries keep the bank too slow to respond"
         return "too many simultaneous calls make the bank too slow to respond"
 
-    causes = _limits_reached(settings, mean(calls))
+    causes = _list_bottlenecks(settings, mean(calls))
     if has_timeouts:
         causes.append("some calls take longer than the timeout")
     if causes:
@@ -232,35 +232,36 @@ def _why_it_is_stuck(run: LoadRun, *, was_healthy: bool) -> str:
     return "failed jobs are still backing off"
 
 
-def _most_per_second(settings: LoadSettings) -> float:
+def _compute_max_jobs_per_second(settings: LoadSettings) -> float:
     return BANK_CAPACITY * 1000 / settings.work_millis
 
 
-def _limit_of_the_bank(settings: LoadSettings) -> str:
+def _describe_bank_limit(settings: LoadSettings) -> str:
     return (
-        f"the bank can do at most {_most_per_second(settings):.0f} jobs a second, however many workers call it"
+        f"the bank can do at most {_compute_max_jobs_per_second(settings):.0f} jobs a second, "
+        "however many workers call it"
     )
 
 
-def _limits_reached(settings: LoadSettings, calls: float) -> list[str]:
+def _list_bottlenecks(settings: LoadSettings, calls: float) -> list[str]:
     """Return a phrase for each limit on throughput, given the number of simultaneous calls.
 
     The limit can be the workers, the bank, both or neither.
     """
-    bank = _limit_of_the_bank(settings)
-    if calls >= _BUSY * BANK_CAPACITY and settings.workers >= BANK_CAPACITY:
+    bank = _describe_bank_limit(settings)
+    if calls >= _BUSY_FRACTION * BANK_CAPACITY and settings.workers >= BANK_CAPACITY:
         return [bank]
-    if calls < _BUSY * settings.workers:
+    if calls < _BUSY_FRACTION * settings.workers:
         return []
 
     workers = "1 worker is" if settings.workers == 1 else f"{settings.workers} workers are"
     limits = [f"{workers} not enough for this load"]
-    if settings.arrivals >= _most_per_second(settings):
+    if settings.arrivals >= _compute_max_jobs_per_second(settings):
         limits.append(bank)
     return limits
 
 
-def _share_of_retries(run: LoadRun) -> float:
+def _compute_retry_fraction(run: LoadRun) -> float:
     """Return the fraction of the attempts at the run's end that are retries."""
     attempts = run.rate("done", SECONDS, _LAST_SECONDS) + run.rate("wasted", SECONDS, _LAST_SECONDS)
     first_attempts = run.settings.arrivals - run.rate("new", SECONDS, _LAST_SECONDS)

@@ -16,7 +16,7 @@ _FAIRNESS = "07_priorities_and_fairness"
 _DURABILITY = "08_durability_and_idempotency"
 
 
-def _submits(tenant: str, type: str, priority: int = 0, cost: int = 1) -> Move:
+def _build_submit_move(tenant: str, type: str, priority: int = 0, cost: int = 1) -> Move:
     return Move("submits", tenant, task=Task(0, type, tenant=tenant, priority=priority, cost=cost))
 
 
@@ -35,7 +35,7 @@ NOISY_NEIGHBOUR = Mission(
         ),
         lamp="tenants_take_turns",
     ),
-    moves=(_submits("acme", "film"), _submits("bo", "film"), Move("works", "A")),
+    moves=(_build_submit_move("acme", "film"), _build_submit_move("bo", "film"), Move("works", "A")),
     jobs=(),
     missing="Tenants must take turns, however many jobs each of them has.",
     elsewhere=(
@@ -66,7 +66,7 @@ WRONG_TURN = Mission(
         ),
         lamp="tenants_take_turns",
     ),
-    moves=(_submits("acme", "mail"), _submits("bo", "mail"), Move("works", "A")),
+    moves=(_build_submit_move("acme", "mail"), _build_submit_move("bo", "mail"), Move("works", "A")),
     jobs=(
         Task(0, "payment", priority=1, tenant="acme", times=2),
         Task(0, "payment", priority=1, tenant="bo", times=2),
@@ -133,7 +133,7 @@ LOST_ORDER = Mission(
         ),
         lamp="nothing_lost",
     ),
-    moves=(_submits("acme", "order"), Move("works", "A"), Move("restarts")),
+    moves=(_build_submit_move("acme", "order"), Move("works", "A"), Move("restarts")),
     jobs=(),
     missing="The queue must write a job to its log before it confirms the submit.",
     elsewhere=(

@@ -17,7 +17,7 @@ from jobqueue.simulation.missions import find_mission
 from jobqueue.simulation.missions.mission import moves_of
 from jobqueue.simulation.missions.search import search
 
-MOST_BYTES = 1_000_000_000
+MAX_MEMORY_BYTES = 1_000_000_000
 
 
 def main(name: str, move_codes: str, bound: str, seconds: str) -> None:
@@ -46,7 +46,7 @@ def _limit_memory() -> None:
     with suppress(ImportError, ValueError, OSError):
         import resource  # noqa: PLC0415
 
-        resource.setrlimit(resource.RLIMIT_AS, (MOST_BYTES, MOST_BYTES))
+        resource.setrlimit(resource.RLIMIT_AS, (MAX_MEMORY_BYTES, MAX_MEMORY_BYTES))
 
 
 if __name__ == "__main__":

@@ -217,7 +217,7 @@ def codes_of(moves: Iterable[Move]) -> str:
     return ".".join(move.code for move in moves)
 
 
-_TEST = '''\
+_TEST_TEMPLATE = '''\
 """{title}: {goal}
 
 Saved from a mission. Run it with pytest: it fails on the flawed queue and passes on the correct one.
@@ -255,7 +255,7 @@ def short_name(mission: Mission) -> str:
 
 def as_test(mission: Mission, moves: Iterable[Move]) -> str:
     """Return the source of a test that makes these moves and expects the mission's guarantee to hold."""
-    return _TEST.format(
+    return _TEST_TEMPLATE.format(
         name=mission.name,
         function=short_name(mission),
         title=mission.title,

@@ -20,8 +20,8 @@ from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from jobqueue.simulation.scenario import Promises, Scenario, Task
 
 OWN = "own"
-MOST_JOBS = 12
-_MOST_WORKERS = 3
+MAX_JOBS = 12
+_MAX_WORKERS = 3
 _FAIRNESS_PROMISES = frozenset({"bands_get_slots", "tenants_take_turns"})
 
 FLAWS = {
@@ -98,10 +98,8 @@ def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
     scenario = recipe.scenario()
     needed = FLAWS[flaw].options  # what the flaw's own story needs, for the flaw to matter
     jobs = sum(task.times for task in scenario.tasks)
-    if jobs > MOST_JOBS:
-        raise ValueError(
-            f"bound: {jobs} jobs are too many for the search, which can handle at most {MOST_JOBS}"
-        )
+    if jobs > MAX_JOBS:
+        raise ValueError(f"bound: {jobs} jobs are too many for the search, which can handle at most {MAX_JOBS}")
     if needed.scheduler != StrictPriority() and scenario.options.scheduler == StrictPriority():
         raise ValueError("flaw: this rule is about turns, so set a cycle of bands below, such as HN")
     if needed.limits is not None and scenario.options.limits is None:
@@ -144,7 +142,7 @@ def own_mission(name: str) -> Mission:
     flaw = flawed_story.flaw
     assert flaw is not None, "FLAWS has no others"  # noqa: S101 - for the type checker
     # A link names a move by its text, so two moves with the same text count as one.
-    moves_by_text = {move.text: move for move in _moves(scenario, promise, parts["flaw"])}
+    moves_by_text = {move.text: move for move in _list_relevant_moves(scenario, promise, parts["flaw"])}
     return Mission(
         name=name,
         title=f"Your own: {flawed_story.title}",
@@ -156,7 +154,7 @@ def own_mission(name: str) -> Mission:
         nudge="",
         flaw=replace(flaw, lamp=promise, breaks=f"{flaw.breaks}."),
         moves=tuple(moves_by_text.values()),
-        jobs=tuple(sorted(_single_tasks(scenario.tasks), key=lambda task: task.at)),
+        jobs=tuple(sorted(_expand_repeated_tasks(scenario.tasks), key=lambda task: task.at)),
         missing="",
         elsewhere="",
         lesson=flawed_story.lesson,
@@ -167,20 +165,20 @@ def own_mission(name: str) -> Mission:
     )
 
 
-def _single_tasks(tasks: Iterable[Task]) -> Iterable[Task]:
+def _expand_repeated_tasks(tasks: Iterable[Task]) -> Iterable[Task]:
     """Expand each repeated task into single tasks, one per job, each with its own submit instant."""
     for task in tasks:
         for number in range(task.times):
             yield replace(task, at=task.at + number * task.every_millis, times=1)
 
 
-def _moves(scenario: Scenario, promise: str, flaw: str) -> list[Move]:
+def _list_relevant_moves(scenario: Scenario, promise: str, flaw: str) -> list[Move]:
     """Return only the moves that can matter for a guarantee, since each extra move slows the search."""
-    workers = [habits.name for habits in scenario.workers[:_MOST_WORKERS]] or ["A"]
+    workers = [habits.name for habits in scenario.workers[:_MAX_WORKERS]] or ["A"]
     first = workers[0]
 
     if promise in _FAIRNESS_PROMISES:
-        return [Move("works", first), *(_submit_move(task) for task in scenario.tasks)]
+        return [Move("works", first), *(_build_submit_move(task) for task in scenario.tasks)]
 
     polls = [Move("polls", name) for name in workers]
     if promise == "limits_hold":
@@ -195,7 +193,7 @@ def _moves(scenario: Scenario, promise: str, flaw: str) -> list[Move]:
     return moves
 
 
-def _submit_move(task: Task) -> Move:
+def _build_submit_move(task: Task) -> Move:
     """Return a move that submits one more job with the same settings as `task`."""
     who = "The producer" if task.tenant == "default" else task.tenant
     return Move("submits", who, task=replace(task, at=0, times=1, every_millis=0))

@@ -3,7 +3,7 @@
 A play is determined entirely by its list of moves. The same moves lead to the same state, so undoing, sharing
 and searching all work by replaying a list.
 
-`make` carries out one move. A new verb needs a method here with a row in `_carry_out`, a case in
+`make` carries out one move. A new verb needs a method here with a row in `_dispatch_move`, a case in
 `_is_possible`, and a text in `mission.py`.
 """
 
@@ -69,11 +69,11 @@ class Play:
         self.watch = GuaranteeChecker(Promises.of(mission.scenario()))
         self.hands: dict[str, tuple[Lease, ...]] = dict.fromkeys(mission.workers, ())
         self.steps: list[Step] = []
-        self.receiver = self._flawed_or_right(Receiver)()
-        self._survived: tuple[Event, ...] = ()  # the events logged before the last crash
-        self._last_hand_out: dict[str, Lease] = {}  # by job id
+        self.receiver = self._choose_implementation(Receiver)()
+        self._surviving_events: tuple[Event, ...] = ()  # the events logged before the last crash
+        self._latest_leases: dict[str, Lease] = {}  # by job id
         self._own_violation: Violation | None = None  # not visible in events, so `watch` misses it
-        self._listen_to(self._new_queue(self.clock))
+        self._attach_queue(self._build_queue(self.clock))
         for task in mission.jobs:
             self.clock.advance_to(task.at)
             for _ in range(task.times):
@@ -130,7 +130,7 @@ class Play:
         entries_before = len(self.chronicle)
         waiting = {job.id: job.run_at for job in self.watch.ledger.jobs.values() if job.run_at > self.now()}
 
-        remark = self._carry_out(move)
+        remark = self._dispatch_move(move)
         self._check_guarantees()
 
         due = tuple(job_id for job_id, run_at in waiting.items() if run_at <= self.now())
@@ -148,7 +148,7 @@ class Play:
                 return self.queue.view(move.who).status is DEAD
         return True
 
-    def _carry_out(self, move: Move) -> str | None:
+    def _dispatch_move(self, move: Move) -> str | None:
         """Call the method that implements a move's verb, and return its explanatory remark, if any."""
         methods: dict[str, Callable[[Move], str | None]] = {
             "passes": self._pass_time,
@@ -158,11 +158,11 @@ class Play:
             "polls": self._poll,
             "polls_for_two": self._poll_for_two,
             "works": self._poll_and_succeed,
-            "succeeds": self._succeed,
-            "fails": self._fail,
-            "renews": self._renew,
+            "succeeds": self._report_success,
+            "fails": self._report_failure,
+            "renews": self._renew_lease,
             "loses": self._lose_report,
-            "crashes": self._crash,
+            "crashes": self._crash_worker,
         }
         return methods[move.verb](move)
 
@@ -183,10 +183,10 @@ class Play:
 
     def _restart_queue(self, _: Move) -> str:
         """Simulate a crash by rebuilding the queue from its log, and describe what changed."""
-        self._survived = (*self._survived, *self.log.since(0))
-        before = self._statuses()
-        self._listen_to(rebuilt(self._new_queue, 0, self._survived, self.now()))
-        after = self._statuses()
+        self._surviving_events = (*self._surviving_events, *self.log.since(0))
+        before = self._get_job_statuses()
+        self._attach_queue(rebuilt(self._build_queue, 0, self._surviving_events, self.now()))
+        after = self._get_job_statuses()
 
         changes = [f"{job_id} is gone." for job_id in before if job_id not in after]
         for job_id, status in after.items():
@@ -200,74 +200,76 @@ class Play:
 
     def _poll(self, move: Move) -> str | None:
         lease = self.queue.poll(move.who, LEASE_MILLIS)
-        return self._take(move.who, [lease] if lease else [], asked_for=1)
+        return self._give_leases_to_worker(move.who, [lease] if lease else [], asked_for=1)
 
     def _poll_for_two(self, move: Move) -> str | None:
-        return self._take(move.who, self.queue.poll_many(move.who, LEASE_MILLIS, 2), asked_for=2)
+        return self._give_leases_to_worker(
+            move.who, self.queue.poll_many(move.who, LEASE_MILLIS, 2), asked_for=2
+        )
 
     def _poll_and_succeed(self, move: Move) -> str | None:
         remark = self._poll(move)
         if not self.hands[move.who]:
             return remark
         self.clock.advance(WORK_MILLIS)
-        return self._succeed(move)
+        return self._report_success(move)
 
-    def _succeed(self, move: Move) -> str | None:
-        lease = self._drop_oldest(move.who)
-        remark = self._deliver(move.who, lease.job_id)
+    def _report_success(self, move: Move) -> str | None:
+        lease = self._pop_oldest_lease(move.who)
+        remark = self._send_to_receiver(move.who, lease.job_id)
         try:
             self.queue.complete(lease.job_id, lease.token)
         except JobQueueError:  # here and below: the rejection is in the chronicle, as an event
             return remark
-        return self._check_accepted(lease) or remark
+        return self._record_if_stale_lease(lease) or remark
 
-    def _fail(self, move: Move) -> str | None:
-        lease = self._drop_oldest(move.who)
+    def _report_failure(self, move: Move) -> str | None:
+        lease = self._pop_oldest_lease(move.who)
         try:
             self.queue.fail(lease.job_id, lease.token, "it did not work")
         except JobQueueError:
             return None
-        return self._check_accepted(lease)
+        return self._record_if_stale_lease(lease)
 
-    def _renew(self, move: Move) -> str | None:
+    def _renew_lease(self, move: Move) -> str | None:
         lease = self.hands[move.who][0]
         try:
             self.queue.renew(lease.job_id, lease.token, LEASE_MILLIS)
         except JobQueueError:
-            self._drop_oldest(move.who)
+            self._pop_oldest_lease(move.who)
             return None
-        return self._check_accepted(lease)
+        return self._record_if_stale_lease(lease)
 
     def _lose_report(self, move: Move) -> str | None:
-        lease = self._drop_oldest(move.who)
-        remark = self._deliver(move.who, lease.job_id)
-        self._note("report_lost", move.who, lease.job_id)
+        lease = self._pop_oldest_lease(move.who)
+        remark = self._send_to_receiver(move.who, lease.job_id)
+        self._add_chronicle_note("report_lost", move.who, lease.job_id)
         return remark
 
-    def _crash(self, move: Move) -> None:
-        self._note("crashed", move.who, self.hands[move.who][0].job_id)
-        self._note("restarted", move.who)
+    def _crash_worker(self, move: Move) -> None:
+        self._add_chronicle_note("crashed", move.who, self.hands[move.who][0].job_id)
+        self._add_chronicle_note("restarted", move.who)
         self.hands[move.who] = ()
 
-    def _take(self, worker: str, leases: Sequence[Lease], asked_for: int) -> str | None:
+    def _give_leases_to_worker(self, worker: str, leases: Sequence[Lease], asked_for: int) -> str | None:
         """Give a worker the leases from its poll.
 
         If the worker got fewer leases than it asked for, return a remark that explains why.
         """
         self.hands[worker] = tuple(leases)
-        self._last_hand_out |= {lease.job_id: lease for lease in leases}
+        self._latest_leases |= {lease.job_id: lease for lease in leases}
         if len(leases) == asked_for:
             return None
         got = "only one job" if leases else "nothing"
         return f"{worker} gets {got}: {why_nothing(self.queue, self.jobs(), self.now())}."
 
-    def _drop_oldest(self, worker: str) -> Lease:
+    def _pop_oldest_lease(self, worker: str) -> Lease:
         """Remove and return the oldest lease that a worker holds."""
         oldest, *rest = self.hands[worker]
         self.hands[worker] = tuple(rest)
         return oldest
 
-    def _deliver(self, worker: str, job_id: str) -> str | None:
+    def _send_to_receiver(self, worker: str, job_id: str) -> str | None:
         """Send a job's side effect to the simulated outside system.
 
         If that system ignores the effect as a duplicate, return a remark that says so.
@@ -275,17 +277,17 @@ class Play:
         if not self.receiver.accept(job_id):
             return f"The receiver has already handled {job_id}, so it ignores the second delivery."
         times = self.receiver.accepted.count(job_id)
-        self._note("effect", worker, job_id, times)
+        self._add_chronicle_note("effect", worker, job_id, times)
         if times > 1:
             self._record_violation(ONE_EFFECT.name, f"{job_id} has taken effect {times} times")
         return None
 
-    def _check_accepted(self, lease: Lease) -> str | None:
+    def _record_if_stale_lease(self, lease: Lease) -> str | None:
         """Record a violation if the queue has accepted a call with a lease that isn't its job's latest.
 
         Events alone can't show that when tokens repeat. In that case, return a remark that says so.
         """
-        latest = self._last_hand_out[lease.job_id]
+        latest = self._latest_leases[lease.job_id]
         if latest is lease:
             return None
         self._record_violation(
@@ -304,16 +306,16 @@ class Play:
             seq = max((event.seq for event in self.chronicle.events), default=0)
             self._own_violation = Violation(LAMPS[guarantee], seq, self.now(), sentence)
 
-    def _note(self, kind: str, worker: str, job_id: str | None = None, times: int = 1) -> None:
+    def _add_chronicle_note(self, kind: str, worker: str, job_id: str | None = None, times: int = 1) -> None:
         self.chronicle.add(Note(self.now(), kind, worker, job_id, times))
 
-    def _statuses(self) -> dict[str, JobStatus]:
+    def _get_job_statuses(self) -> dict[str, JobStatus]:
         return {job.id: job.status for job in self.jobs()}
 
     def _check_guarantees(self) -> None:
-        self.watch.look(self.now(), self._statuses())
+        self.watch.look(self.now(), self._get_job_statuses())
 
-    def _flawed_or_right(self, base: type[T]) -> type[T]:
+    def _choose_implementation(self, base: type[T]) -> type[T]:
         """Return the mission's flawed subclass of `base`, which is the receiver's or the log's class.
 
         Return `base` itself if the flaw is elsewhere, or if the play is against the correct queue.
@@ -321,7 +323,7 @@ class Play:
         changed = self.mission.flaw.changed
         return changed if issubclass(changed, base) and not self.right else base
 
-    def _new_queue(self, clock: ManualClock) -> JobQueue:
+    def _build_queue(self, clock: ManualClock) -> JobQueue:
         """Return an empty queue that uses `clock`, and make that clock the play's clock.
 
         A rebuilt queue comes with a new clock.
@@ -330,10 +332,10 @@ class Play:
         queue_class = JobQueue if self.right else self.mission.flaw.queue
         return queue_class(clock, self.mission.policy, **self.mission.options.as_keywords())
 
-    def _listen_to(self, queue: JobQueue) -> None:
+    def _attach_queue(self, queue: JobQueue) -> None:
         """Make a new or rebuilt queue the play's current queue, and record its events in a new log."""
         self.queue = queue
-        self.log = self._flawed_or_right(EventLog)()
+        self.log = self._choose_implementation(EventLog)()
         for listen in (self.log.append, self.chronicle.add, self.watch.see):
             self.queue.subscribe(listen)
 

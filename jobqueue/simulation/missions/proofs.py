@@ -16,7 +16,7 @@ from jobqueue.simulation.missions.search import search
 from jobqueue.wording import plural
 
 FILE = Path(__file__).with_name("proofs.toml")
-_HEAD = """\
+_FILE_HEADER = """\
 # What the search has proven of each mission. `jobkit verify missions --write` writes it, and `jobkit verify`
 # proves it again. way: a shortest list of moves that wins. bound: no list of so many moves breaks the right
 # queue. states: to how many different states such lists lead. seconds: how long both searches took that time.
@@ -99,4 +99,4 @@ def as_toml(proven: Mapping[str, tuple[Proof, float]]) -> str:
         f"bound = {proof.bound}\nstates = {proof.states}\nseconds = {seconds:.1f}\n"
         for name, (proof, seconds) in proven.items()
     ]
-    return "\n".join([_HEAD, *parts])
+    return "\n".join([_FILE_HEADER, *parts])

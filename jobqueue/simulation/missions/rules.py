@@ -57,15 +57,15 @@ class _ListedLine(NamedTuple):
     causes: list[set[str]]
 
 
-def _listing(mission: Mission) -> list[_ListedLine]:
+def _load_rule_listing(mission: Mission) -> list[_ListedLine]:
     """Return the code listing of the built-in mission that has the same flaw, or [] if there is none."""
     for name, built_in in MISSIONS.items():
         if built_in.flaw.changed is mission.flaw.changed:
-            return [_parse(line) for line in rules()[name].splitlines()]
+            return [_parse_listing_line(line) for line in rules()[name].splitlines()]
     return []
 
 
-def _parse(line: str) -> _ListedLine:
+def _parse_listing_line(line: str) -> _ListedLine:
     mark, rest = line[0], line[2:]  # a space is between them
     text, _, causes = rest.partition(" | ")
     return _ListedLine(
@@ -79,7 +79,7 @@ def is_about_tokens(mission: Mission) -> bool:
     It does if a wrong or missing line of its listing mentions a token. If the mission has no listing, the
     flawed method's whole source is searched.
     """
-    changed = [line.text for line in _listing(mission) if line.change]
+    changed = [line.text for line in _load_rule_listing(mission) if line.change]
     if not changed:
         return "token" in code_of(mission.flaw.wrong).text
     return any("token" in text for text in changed)
@@ -92,12 +92,12 @@ def rule_of(staged_play: StagedPlay) -> list[Line]:
     """
     play = staged_play.play
     flaw = play.mission.flaw
-    listing = _listing(play.mission)
+    listing = _load_rule_listing(play.mission)
     if not listing:
         method = flaw.right if play.right else flaw.wrong
         return [Line(text) for text in code_of(method).text.splitlines()]
 
-    triggers = _triggers_of_last_move(staged_play)
+    triggers = _list_last_move_triggers(staged_play)
     other_queue_change = "wrong" if play.right else "missing"
     lines = []
     for text, change, causes in listing:
@@ -110,7 +110,7 @@ def rule_of(staged_play: StagedPlay) -> list[Line]:
     return lines
 
 
-def _triggers_of_last_move(staged_play: StagedPlay) -> set[str]:
+def _list_last_move_triggers(staged_play: StagedPlay) -> set[str]:
     """Return the names that select which lines of the listing to highlight after the learner's last move.
 
     They are the move's verb, and the kinds of the animation's motions that the move caused.

@@ -13,7 +13,7 @@ from jobqueue.simulation.missions.fingerprint import fingerprint
 from jobqueue.simulation.missions.mission import Mission, Move
 from jobqueue.simulation.missions.play import Play, played
 
-MOST_STATES = 20_000
+MAX_STATES = 20_000
 Moves = tuple[Move, ...]
 
 
@@ -47,7 +47,7 @@ def search(
     *,
     made: Sequence[Move] = (),
     right: bool = False,
-    most_states: int = MOST_STATES,
+    most_states: int = MAX_STATES,
     is_over: Callable[[], bool] = lambda: False,
     tell_apart: Callable[[Play], Hashable] = fingerprint,
 ) -> Found:

@@ -134,24 +134,24 @@ def refusal(mission: Mission, moves: Sequence[Move]) -> Refusal | None:
             return None
         flawed_sentences = happened(flawed, flawed.make(move))
         if move not in right.moves():
-            return Refusal(number, move, tuple(flawed_sentences), (_why_impossible(move),))
+            return Refusal(number, move, tuple(flawed_sentences), (_describe_impossible_move(move),))
         correct_sentences = happened(right, right.make(move))
         if flawed_sentences != correct_sentences:
             return Refusal(
                 number,
                 move,
-                _sentences_not_in(flawed_sentences, correct_sentences),
-                _sentences_not_in(correct_sentences, flawed_sentences),
+                _list_differing_sentences(flawed_sentences, correct_sentences),
+                _list_differing_sentences(correct_sentences, flawed_sentences),
             )
     return None
 
 
-def _sentences_not_in(sentences: Sequence[str], others: Sequence[str]) -> tuple[str, ...]:
+def _list_differing_sentences(sentences: Sequence[str], others: Sequence[str]) -> tuple[str, ...]:
     """Return the `sentences` that aren't in `others`, or all `sentences` if none would remain."""
     return tuple(sentence for sentence in sentences if sentence not in others) or tuple(sentences)
 
 
-def _why_impossible(move: Move) -> str:
+def _describe_impossible_move(move: Move) -> str:
     if move.verb == "redrives":
         return f"{move.who} isn't a dead letter."
     return f"{move.who} has no job to report on."

@@ -20,22 +20,22 @@ from jobqueue.simulation.scenario import Habits, Mishap, MishapKind, Outage, Sce
 FREE = "free_lab"
 """The free lab's name, in place of a scenario's name."""
 
-MOST_JOBS = 60
-MOST_ROWS = 6
-_LONGEST_NAME = 40
+MAX_JOBS = 60
+MAX_ROWS = 6
+_MAX_NAME_CHARS = 40
 # With 0 for either, a story would never get past one instant.
-_LEAST_WORK = 10
-_LEAST_POLL = 250
+_MIN_WORK_MILLIS = 10
+_MIN_POLL_MILLIS = 250
 
 # Each row is: name, label, help, unit, default, and then the range of a number or of a text's length.
 # The names are the keys in saved links and files, so they can't change.
 TASKS = (
-    Parameter("type", "Type", "The kind of work. Pauses, outages, durations and the retry budget apply per type.", Unit.TEXT, "mail", 1, _LONGEST_NAME),
-    Parameter("times", "Number", "How many of these jobs to submit.", Unit.NUMBER, 1, 1, MOST_JOBS),
+    Parameter("type", "Type", "The kind of work. Pauses, outages, durations and the retry budget apply per type.", Unit.TEXT, "mail", 1, _MAX_NAME_CHARS),
+    Parameter("times", "Number", "How many of these jobs to submit.", Unit.NUMBER, 1, 1, MAX_JOBS),
     Parameter("at", "From", "When the first job is submitted.", Unit.SECONDS, 0),
     Parameter("every_millis", "One every", "The time between two submits. With 0, all jobs are submitted together.", Unit.SECONDS, 0),
     Parameter("priority", "Priority", "Higher priorities go first. Above 0 is band H, 0 is band N, and below 0 is band L.", Unit.NUMBER, 0, -1000, 1000),
-    Parameter("tenant", "Tenant", "The customer that the job belongs to.", Unit.TEXT, "default", 1, _LONGEST_NAME),
+    Parameter("tenant", "Tenant", "The customer that the job belongs to.", Unit.TEXT, "default", 1, _MAX_NAME_CHARS),
     Parameter("cost", "Cost", "How many credits the job costs its tenant, if you set a quantum.", Unit.NUMBER, 1, 1, 1_000_000),
     Parameter("delay_millis", "Delay", "How long the job waits after it's submitted before it's ready.", Unit.SECONDS, 0),
     Parameter("deadline_millis", "Deadline", "The job must start within this time after it's submitted. Leave empty for no deadline.", Unit.SECONDS, None, 1),
@@ -44,11 +44,11 @@ TASKS = (
 
 WORKERS = (
     Parameter("name", "Name", "The worker's name.", Unit.TEXT, "A", 1, 20),
-    Parameter("work_millis", "Time per job", "How long this worker needs for a job, unless you set a duration for the job's type.", Unit.SECONDS, 3000, _LEAST_WORK),
+    Parameter("work_millis", "Time per job", "How long this worker needs for a job, unless you set a duration for the job's type.", Unit.SECONDS, 3000, _MIN_WORK_MILLIS),
     Parameter("spread_millis", "Random extra", "Each job takes a random extra time, up to this much. The seed determines how much.", Unit.SECONDS, 0),
     Parameter("lease_millis", "Lease", "The lease length that the worker asks for.", Unit.SECONDS, 10_000, 100),
     Parameter("renew_millis", "Renews every", "How often the worker renews its lease. Leave empty for no renewals.", Unit.SECONDS, None, 50),
-    Parameter("poll_millis", "Polls every", "How long the worker waits after an empty poll.", Unit.SECONDS, 1000, _LEAST_POLL),
+    Parameter("poll_millis", "Polls every", "How long the worker waits after an empty poll.", Unit.SECONDS, 1000, _MIN_POLL_MILLIS),
     Parameter("first_poll_at", "Starts at", "When the worker polls for the first time.", Unit.SECONDS, 0),
 )  # fmt: skip
 
@@ -62,15 +62,15 @@ MISHAPS = (
 )  # fmt: skip
 
 OUTAGES = (
-    Parameter("type", "Type", "Every job of this type fails during the outage.", Unit.TEXT, "mail", 1, _LONGEST_NAME),
+    Parameter("type", "Type", "Every job of this type fails during the outage.", Unit.TEXT, "mail", 1, _MAX_NAME_CHARS),
     Parameter("begins_at", "Down from", "When the outage starts.", Unit.SECONDS, 0),
     Parameter("ends_at", "until", "When the outage ends.", Unit.SECONDS, 10_000),
     Parameter("error", "Error", "The error that workers report.", Unit.TEXT, "it does not answer", 1, 80),
 )  # fmt: skip
 
 DURATIONS = (
-    Parameter("type", "Type", "Every job of this type takes the same time, whichever worker does it.", Unit.TEXT, "film", 1, _LONGEST_NAME),
-    Parameter("millis", "takes", "How long each of these jobs takes.", Unit.SECONDS, 3000, _LEAST_WORK),
+    Parameter("type", "Type", "Every job of this type takes the same time, whichever worker does it.", Unit.TEXT, "film", 1, _MAX_NAME_CHARS),
+    Parameter("millis", "takes", "How long each of these jobs takes.", Unit.SECONDS, 3000, _MIN_WORK_MILLIS),
 )  # fmt: skip
 
 
@@ -95,11 +95,11 @@ class FreeLab:
 
         Each message starts with a setting's name, by which `webui/board/free_parser.py` finds the form's field.
         """
-        if any(len(rows) > MOST_ROWS for rows in (self.tasks, self.workers, self.outages, self.durations)):
-            raise ValueError(f"rows: at most {MOST_ROWS} of each kind")
+        if any(len(rows) > MAX_ROWS for rows in (self.tasks, self.workers, self.outages, self.durations)):
+            raise ValueError(f"rows: at most {MAX_ROWS} of each kind")
         jobs = sum(task.times for task in self.tasks)
-        if jobs > MOST_JOBS:
-            raise ValueError(f"times: {jobs} jobs in total, but a simulation holds at most {MOST_JOBS}")
+        if jobs > MAX_JOBS:
+            raise ValueError(f"times: {jobs} jobs in total, but a simulation holds at most {MAX_JOBS}")
         if any(is_hopeless(task.delay_millis, task.deadline_millis) for task in self.tasks):
             raise ValueError("deadline_millis: a job's deadline must be later than its delay")
         names = [habits.name for habits in self.workers]
@@ -129,7 +129,7 @@ class FreeLab:
         """Return the lab's settings as JSON-compatible values, for a link or a file."""
         tables = {
             "tasks": [packed(task, TASKS) for task in self.tasks],
-            "workers": [_packed_worker(habits) for habits in self.workers],
+            "workers": [_serialize_worker(habits) for habits in self.workers],
             "outages": [packed(outage, OUTAGES) for outage in self.outages],
             "durations": [list(pair) for pair in self.durations],
         }
@@ -145,12 +145,12 @@ class FreeLab:
         tables = ("tasks", "workers", "outages", "durations")
         if not isinstance(values, dict) or not values.keys() <= set(tables):
             raise ValueError("a free lab has tasks, workers, outages and durations")
-        rows = {name: _rows(values.get(name, [])) for name in tables}
+        rows = {name: _require_row_list(values.get(name, [])) for name in tables}
         return cls(
             tasks=tuple(Task(**unpacked(row, TASKS)) for row in rows["tasks"]),
             workers=tuple(unpacked_worker(row) for row in rows["workers"]),
             outages=tuple(Outage(**unpacked(row, OUTAGES)) for row in rows["outages"]),
-            durations=tuple(_duration(row) for row in rows["durations"]),
+            durations=tuple(_parse_duration_row(row) for row in rows["durations"]),
         )
 
 
@@ -162,20 +162,20 @@ def is_hopeless(delay_millis: int, deadline_millis: int | None) -> bool:
     return deadline_millis is not None and deadline_millis <= delay_millis
 
 
-def _rows(value: object) -> list[Any]:
-    if not isinstance(value, list) or len(value) > MOST_ROWS:
-        raise ValueError(f"expected a list of at most {MOST_ROWS}")
+def _require_row_list(value: object) -> list[Any]:
+    if not isinstance(value, list) or len(value) > MAX_ROWS:
+        raise ValueError(f"expected a list of at most {MAX_ROWS}")
     return value
 
 
-def _duration(row: object) -> tuple[str, int]:
+def _parse_duration_row(row: object) -> tuple[str, int]:
     if not isinstance(row, list) or len(row) != len(DURATIONS):
         raise ValueError("a duration must be a job type and a number of milliseconds")
     type_, millis = (parameter.check(value) for parameter, value in zip(DURATIONS, row, strict=True))
     return type_, millis
 
 
-def _packed_worker(habits: Habits) -> dict[str, Any]:
+def _serialize_worker(habits: Habits) -> dict[str, Any]:
     """Return a worker's settings and planned failure as one flat dict, without default values."""
     row = packed(habits, WORKERS)
     mishap = habits.mishap

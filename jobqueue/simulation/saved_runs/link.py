@@ -18,8 +18,8 @@ from typing import Any
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
 from jobqueue.simulation.saved_runs.parameters import packed, unpacked
 from jobqueue.simulation.saved_runs.recipe import (
-    LONGEST_STORY_MILLIS,
-    MOST_INTERVENTIONS,
+    MAX_INTERVENTIONS,
+    MAX_STORY_MILLIS,
     VERBS,
     Intervention,
     Recipe,
@@ -28,12 +28,12 @@ from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSett
 from jobqueue.simulation.scenarios import SCENARIOS, VARIANTS
 
 VERSION = 1
-LONGEST_CODE = 4000
+MAX_CODE_CHARS = 4000
 """The most characters of a simulation's state when it's encoded for a URL; a few hundred are usual."""
-LONGEST_SHARED = 1900
+MAX_SHARED_CODE_CHARS = 1900
 """Above this length of its code, a simulation is better shared as a file: some programs cut long URLs."""
-MOST_RECIPES = 6
-LARGEST_FILE = 1_000_000
+MAX_RECIPES = 6
+MAX_FILE_BYTES = 1_000_000
 _CHECKSUM_LENGTH = 6
 _RAW_DEFLATE = -15  # zlib's `wbits` for a stream without zlib's own header and checksum
 _CODE = re.compile(
@@ -69,9 +69,9 @@ def encode(recipes: Sequence[Recipe]) -> str:
 
     The caller must check the string's length against `MAX_CODE_CHARS`.
     """
-    compressed = zlib.compress(_as_json(recipes).encode(), level=9, wbits=_RAW_DEFLATE)
+    compressed = zlib.compress(_dump_recipes_as_json(recipes).encode(), level=9, wbits=_RAW_DEFLATE)
     body = urlsafe_b64encode(compressed).decode().rstrip("=")
-    return f"{VERSION}-{_checksum(body)}{body}"
+    return f"{VERSION}-{_compute_checksum(body)}{body}"
 
 
 def decode(code: str) -> tuple[Recipe, ...]:
@@ -80,28 +80,28 @@ def decode(code: str) -> tuple[Recipe, ...]:
     Raises:
         BadLinkError: the code is damaged, of another version, or describes an impossible state.
     """
-    if len(code) > LONGEST_CODE:
-        raise BadLinkError(f"It has {len(code)} characters, but a jobkit link has at most {LONGEST_CODE}.")
+    if len(code) > MAX_CODE_CHARS:
+        raise BadLinkError(f"It has {len(code)} characters, but a jobkit link has at most {MAX_CODE_CHARS}.")
     match = _CODE.fullmatch(code)
     if match is None:
         raise BadLinkError("It's incomplete. Part of it may have been lost when it was copied.")
     version, checksum, body = match.groups()
     _check_version(int(version))
-    if _checksum(body) != checksum:
+    if _compute_checksum(body) != checksum:
         raise BadLinkError(
             "Its checksum is wrong. A character may have been lost or changed when it was copied."
         )
-    return _unpacked_recipes(_parse_json(_decompressed(body)))
+    return _parse_recipes(_parse_json(_decompress_body(body)))
 
 
-def _decompressed(body: str) -> bytes:
+def _decompress_body(body: str) -> bytes:
     unpacker = zlib.decompressobj(_RAW_DEFLATE)
     padding = "=" * (-len(body) % 4)  # `encode` has stripped it
     try:
-        text = unpacker.decompress(urlsafe_b64decode(body + padding), LARGEST_FILE)
+        text = unpacker.decompress(urlsafe_b64decode(body + padding), MAX_FILE_BYTES)
     except (ValueError, zlib.error) as error:
         raise BadLinkError("It cannot be unpacked.") from error
-    if not unpacker.eof:  # it stopped at `LARGEST_FILE` bytes, which guards against a zip bomb
+    if not unpacker.eof:  # it stopped at `MAX_FILE_BYTES` bytes, which guards against a zip bomb
         raise BadLinkError("It is too large to be a simulation.")
     return text
 
@@ -109,7 +109,7 @@ def _decompressed(body: str) -> bytes:
 def to_file(recipes: Sequence[Recipe]) -> str:
     """Return recipes as readable JSON for a file, which can be longer than a URL's code."""
     return json.dumps(
-        {"what": "jobkit board", "version": VERSION, "recipes": json.loads(_as_json(recipes))},
+        {"what": "jobkit board", "version": VERSION, "recipes": json.loads(_dump_recipes_as_json(recipes))},
         ensure_ascii=False,
         indent=1,
     )
@@ -121,8 +121,10 @@ def from_file(content: bytes) -> tuple[Recipe, ...]:
     Raises:
         BadLinkError: the file isn't a valid saved simulation.
     """
-    if len(content) > LARGEST_FILE:
-        raise BadLinkError(f"It has more than {LARGEST_FILE} bytes, which is too large for a saved simulation.")
+    if len(content) > MAX_FILE_BYTES:
+        raise BadLinkError(
+            f"It has more than {MAX_FILE_BYTES} bytes, which is too large for a saved simulation."
+        )
     values = _parse_json(content)
     if not isinstance(values, dict) or values.get("what") != "jobkit board":
         raise BadLinkError("It is not a saved simulation.")
@@ -130,7 +132,7 @@ def from_file(content: bytes) -> tuple[Recipe, ...]:
     if isinstance(version, bool) or not isinstance(version, int):
         raise BadLinkError("It doesn't include a version number.")
     _check_version(version)
-    return _unpacked_recipes(values.get("recipes"))
+    return _parse_recipes(values.get("recipes"))
 
 
 def _check_version(version: int) -> None:
@@ -141,7 +143,7 @@ def _check_version(version: int) -> None:
         )
 
 
-def _checksum(body: str) -> str:
+def _compute_checksum(body: str) -> str:
     return urlsafe_b64encode(sha256(f"{VERSION}-{body}".encode()).digest()).decode()[:_CHECKSUM_LENGTH]
 
 
@@ -157,26 +159,26 @@ def _parse_json(content: bytes) -> object:
 # -- recipes as plain values -------------------------------------------------------------------------------
 
 
-def _as_json(recipes: Sequence[Recipe]) -> str:
-    rows = [_packed_recipe(recipe) for recipe in recipes]
+def _dump_recipes_as_json(recipes: Sequence[Recipe]) -> str:
+    rows = [_serialize_recipe(recipe) for recipe in recipes]
     return json.dumps(rows, ensure_ascii=False, separators=(",", ":"))
 
 
-def _packed_recipe(recipe: Recipe) -> dict[str, Any]:
+def _serialize_recipe(recipe: Recipe) -> dict[str, Any]:
     values = {
         "name": recipe.name,
         "seed": recipe.seed,
         "rules": None if recipe.rules is None else packed(recipe.rules, OPTION_FIELDS),
         "free": None if recipe.free is None else recipe.free.packed(),
-        "did": [_packed_intervention(intervention) for intervention in recipe.interventions] or None,
+        "did": [_serialize_intervention(intervention) for intervention in recipe.interventions] or None,
         "at": recipe.at or None,
-        # Left out if all interventions up to `at` are applied, which `_unpacked_recipe` assumes.
+        # Left out if all interventions up to `at` are applied, which `_parse_recipe` assumes.
         "applied": None if recipe.applied == recipe.made_by(recipe.at) else recipe.applied,
     }
     return {name: value for name, value in values.items() if value is not None}
 
 
-def _packed_intervention(intervention: Intervention) -> list[Any]:
+def _serialize_intervention(intervention: Intervention) -> list[Any]:
     """Return a user's action as the list [instant, verb, arguments].
 
     If the verb has a single parameter, `arguments` is that parameter's value instead of a dict.
@@ -188,11 +190,11 @@ def _packed_intervention(intervention: Intervention) -> list[Any]:
     return [intervention.at, intervention.verb, arguments]
 
 
-def _unpacked_recipes(rows: object) -> tuple[Recipe, ...]:
-    if not isinstance(rows, list) or not 1 <= len(rows) <= MOST_RECIPES:
-        raise BadLinkError(f"It doesn't contain a simulation with 1 to {MOST_RECIPES} forks.")
+def _parse_recipes(rows: object) -> tuple[Recipe, ...]:
+    if not isinstance(rows, list) or not 1 <= len(rows) <= MAX_RECIPES:
+        raise BadLinkError(f"It doesn't contain a simulation with 1 to {MAX_RECIPES} forks.")
     try:
-        recipes = tuple(_unpacked_recipe(row) for row in rows)
+        recipes = tuple(_parse_recipe(row) for row in rows)
     except (ValueError, TypeError, LookupError) as error:
         raise BadLinkError(f"It describes an impossible simulation: {error}.") from error
     if len({recipe.at for recipe in recipes}) > 1:
@@ -200,26 +202,26 @@ def _unpacked_recipes(rows: object) -> tuple[Recipe, ...]:
     return recipes
 
 
-def _unpacked_recipe(row: object) -> Recipe:
+def _parse_recipe(row: object) -> Recipe:
     if not isinstance(row, dict) or not row.keys() <= _FIELDS:
         raise ValueError("a simulation can only have these fields: " + ", ".join(sorted(_FIELDS)))
     name = row.get("name")
     if not isinstance(name, str) or name not in {FREE, *SCENARIOS, *VARIANTS}:
         raise LookupError(f"no scenario is called {str(name)[:40]!a}")
 
-    intervention_rows = _list_of_at_most(MOST_INTERVENTIONS, row.get("did", []))
-    interventions = tuple(_unpacked_intervention(item) for item in intervention_rows)
-    at = _whole_number(row.get("at", 0))
+    intervention_rows = _require_bounded_list(MAX_INTERVENTIONS, row.get("did", []))
+    interventions = tuple(_parse_intervention(item) for item in intervention_rows)
+    at = _require_non_negative_int(row.get("at", 0))
     free = None if row.get("free") is None else FreeLab.unpacked(row["free"])
     rules = None if row.get("rules") is None else RuleSettings(**unpacked(row["rules"], OPTION_FIELDS))
-    seed = None if row.get("seed") is None else _whole_number(row["seed"])
-    applied = None if row.get("applied") is None else _whole_number(row["applied"])
+    seed = None if row.get("seed") is None else _require_non_negative_int(row["seed"])
+    applied = None if row.get("applied") is None else _require_non_negative_int(row["applied"])
 
     recipe = Recipe(name, seed, rules, free, interventions).at_instant(at)
     return recipe if applied is None else replace(recipe, applied=applied)
 
 
-def _unpacked_intervention(row: object) -> Intervention:
+def _parse_intervention(row: object) -> Intervention:
     if not isinstance(row, list) or len(row) != len(("at", "verb", "arguments")):
         raise ValueError("an intervention must have a time, a verb and a target")
     at, verb, arguments = row
@@ -228,18 +230,18 @@ def _unpacked_intervention(row: object) -> Intervention:
     parameters = VERBS[verb]
     if len(parameters) == 1:
         arguments = {parameters[0].name: arguments}
-    return Intervention.of(_whole_number(at), verb, unpacked(arguments, parameters))
+    return Intervention.of(_require_non_negative_int(at), verb, unpacked(arguments, parameters))
 
 
-def _list_of_at_most(max_length: int, rows: object) -> list[Any]:
+def _require_bounded_list(max_length: int, rows: object) -> list[Any]:
     if not isinstance(rows, list) or len(rows) > max_length:
         raise ValueError(f"expected a list of at most {max_length}")
     return rows
 
 
-def _whole_number(value: object) -> int:
+def _require_non_negative_int(value: object) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
         raise ValueError(f"expected a number that is 0 or more, found {str(value)[:20]!a}")
-    if value > max(LONGEST_STORY_MILLIS, 2**31):  # an instant or a seed; `Recipe` checks the exact range
+    if value > max(MAX_STORY_MILLIS, 2**31):  # an instant or a seed; `Recipe` checks the exact range
         raise ValueError("expected a smaller number")
     return value

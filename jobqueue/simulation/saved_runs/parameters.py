@@ -12,7 +12,7 @@ from typing import Any
 from jobqueue.arguments import check_integer, check_text
 
 HOUR = 3_600_000
-LARGEST_SEED = 2**31 - 1
+MAX_SEED = 2**31 - 1
 
 
 class Unit(StrEnum):

@@ -17,10 +17,10 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 from jobqueue.errors import JobQueueError
-from jobqueue.simulation.saved_runs.recipe import LONGEST_STORY_MILLIS, Intervention, Recipe, advance, has_room
+from jobqueue.simulation.saved_runs.recipe import MAX_STORY_MILLIS, Intervention, Recipe, advance, has_room
 from jobqueue.simulation.world import World
 
-REFUSALS = (JobQueueError, LookupError, ValueError)
+REJECTION_ERRORS = (JobQueueError, LookupError, ValueError)
 """The exceptions that `Playback.do` raises when the world rejects an action."""
 
 
@@ -43,7 +43,7 @@ class Playback:
 
     def __init__(self, recipe: Recipe) -> None:
         self._start = recipe.at_the_start()  # the story with all interventions, applied or not
-        self.world, self._applied = _replayed(recipe)
+        self.world, self._applied = _replay_recipe(recipe)
 
     @property
     def recipe(self) -> Recipe:
@@ -68,7 +68,7 @@ class Playback:
         instants = [self.world.next_at()]
         if self.ahead:
             instants.append(self.ahead[0].at)
-        reachable = [at for at in instants if at is not None and at <= LONGEST_STORY_MILLIS]
+        reachable = [at for at in instants if at is not None and at <= MAX_STORY_MILLIS]
         return min(reachable, default=None)
 
     def step(self) -> bool:
@@ -88,7 +88,7 @@ class Playback:
 
     def advance_to(self, instant: int) -> None:
         """Go forward to an instant, with all events and interventions at that instant applied."""
-        instant = min(instant, LONGEST_STORY_MILLIS)
+        instant = min(instant, MAX_STORY_MILLIS)
         for intervention in self.ahead:
             if intervention.at > instant:
                 break
@@ -100,11 +100,11 @@ class Playback:
 
     def seek(self, instant: int) -> None:
         """Move to an earlier or later instant, with all events and user actions up to it applied."""
-        instant = min(max(0, instant), LONGEST_STORY_MILLIS)
+        instant = min(max(0, instant), MAX_STORY_MILLIS)
         if instant >= self.world.now():
             self.advance_to(instant)
         else:
-            self.world, self._applied = _replayed(self._start.at_instant(instant))
+            self.world, self._applied = _replay_recipe(self._start.at_instant(instant))
 
     def _apply_next_intervention(self) -> None:
         self.ahead[0].apply(self.world)
@@ -125,9 +125,9 @@ class Playback:
         finally:
             # Also after an exception: the queue logs rejected calls, so a replay has to repeat them.
             if _count_entries(self.world) > entries_before:
-                self._record(Intervention.of(self.world.now(), verb, arguments))
+                self._record_intervention(Intervention.of(self.world.now(), verb, arguments))
 
-    def _record(self, intervention: Intervention) -> None:
+    def _record_intervention(self, intervention: Intervention) -> None:
         """Record a user action that was just carried out, and discard any later recorded actions."""
         earlier = self._start.interventions[: self._applied]
         self._start = replace(self._start, interventions=(*earlier, intervention))
@@ -135,7 +135,7 @@ class Playback:
         self.world.catch_up()  # as `Intervention.apply` does in a replay
 
 
-def _replayed(recipe: Recipe) -> tuple[World, int]:
+def _replay_recipe(recipe: Recipe) -> tuple[World, int]:
     """Return a new world at the recipe's position, and how many interventions were applied to it."""
     world = recipe.replay()
     # A world that reaches its event limit stops early, before the later interventions.

@@ -12,19 +12,19 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 
 from jobqueue.errors import JobQueueError
-from jobqueue.simulation.saved_runs.free_lab import FREE, MOST_JOBS, FreeLab
-from jobqueue.simulation.saved_runs.parameters import HOUR, LARGEST_SEED, Parameter, Unit
+from jobqueue.simulation.saved_runs.free_lab import FREE, MAX_JOBS, FreeLab
+from jobqueue.simulation.saved_runs.parameters import HOUR, MAX_SEED, Parameter, Unit
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from jobqueue.simulation.scenario import Scenario
 from jobqueue.simulation.scenarios import find_scenario
 from jobqueue.simulation.world import World
 
-MOST_INTERVENTIONS = 300
-MOST_ENTRIES = 2000
+MAX_INTERVENTIONS = 300
+MAX_ENTRIES = 2000
 """A simulation stops once it has recorded this many events and notes."""
-LONGEST_STORY_MILLIS = 2 * HOUR
-MOST_PAYLOAD = 1000
-_MOST_PRIORITY = 2**53 - 1
+MAX_STORY_MILLIS = 2 * HOUR
+MAX_PAYLOAD_CHARS = 1000
+_MAX_PRIORITY = 2**53 - 1
 
 # Each row is: name, label, help, unit, default, and then the range of a number or of a text's length.
 _JOB = (Parameter("job_id", "Job", "", Unit.TEXT, "", 1, 20),)
@@ -45,8 +45,8 @@ VERBS: Mapping[str, tuple[Parameter, ...]] = {
     "bring_up": _TYPE,
     "submit": (
         *_TYPE,
-        Parameter("payload", "Payload", "", Unit.TEXT, "", 0, MOST_PAYLOAD),
-        Parameter("priority", "Priority", "", Unit.NUMBER, 0, -_MOST_PRIORITY, _MOST_PRIORITY),
+        Parameter("payload", "Payload", "", Unit.TEXT, "", 0, MAX_PAYLOAD_CHARS),
+        Parameter("priority", "Priority", "", Unit.NUMBER, 0, -_MAX_PRIORITY, _MAX_PRIORITY),
         Parameter("delay_millis", "Delay", "", Unit.SECONDS, 0),
         Parameter("tenant", "Tenant", "", Unit.TEXT, "default", 1, 200),
         Parameter("cost", "Cost", "", Unit.NUMBER, 1, 1, 1_000_000),
@@ -114,19 +114,19 @@ class Recipe:
 
     def __post_init__(self) -> None:
         """Validate the recipe's ranges and limits, and the order and number of its interventions."""
-        if not 0 <= self.at <= LONGEST_STORY_MILLIS:
-            raise ValueError(f"at: {self.at} is not between 0 and {LONGEST_STORY_MILLIS}")
-        if self.seed is not None and not 0 <= self.seed <= LARGEST_SEED:
-            raise ValueError(f"seed: {self.seed} is not between 0 and {LARGEST_SEED}")
+        if not 0 <= self.at <= MAX_STORY_MILLIS:
+            raise ValueError(f"at: {self.at} is not between 0 and {MAX_STORY_MILLIS}")
+        if self.seed is not None and not 0 <= self.seed <= MAX_SEED:
+            raise ValueError(f"seed: {self.seed} is not between 0 and {MAX_SEED}")
         is_free_lab = self.name == FREE
         has_lab_settings = self.free is not None
         if is_free_lab != has_lab_settings:
             raise ValueError("free: the free lab needs these settings, and no other scenario can have them")
-        if len(self.interventions) > MOST_INTERVENTIONS:
-            raise ValueError(f"interventions: more than {MOST_INTERVENTIONS}")
+        if len(self.interventions) > MAX_INTERVENTIONS:
+            raise ValueError(f"interventions: more than {MAX_INTERVENTIONS}")
         verbs = [intervention.verb for intervention in self.interventions]
-        if verbs.count("submit") > MOST_JOBS:
-            raise ValueError(f"interventions: more than {MOST_JOBS} jobs submitted")
+        if verbs.count("submit") > MAX_JOBS:
+            raise ValueError(f"interventions: more than {MAX_JOBS} jobs submitted")
         instants = [intervention.at for intervention in self.interventions]
         if instants != sorted(instants):
             raise ValueError("interventions: must be in chronological order")
@@ -147,7 +147,7 @@ class Recipe:
         Raises:
             LookupError: there is no scenario of that name.
         """
-        return _scenario_of(self.name, self.rules, self.free)
+        return _build_scenario(self.name, self.rules, self.free)
 
     def at_instant(self, instant: int) -> "Recipe":
         """Return a copy positioned at an instant, with the user's actions up to then applied."""
@@ -171,7 +171,7 @@ class Recipe:
         for intervention in self.interventions[: self.applied]:
             advance(world, intervention.at)
             if world.now() < intervention.at:
-                return world  # it reached `MOST_ENTRIES` on the way
+                return world  # it reached `MAX_ENTRIES` on the way
             intervention.apply(world)
         advance(world, self.at)
         return world
@@ -197,11 +197,11 @@ def has_room(world: World) -> bool:
     """
     if world.twin is not None and not has_room(world.twin):
         return False
-    return len(world.chronicle) < MOST_ENTRIES
+    return len(world.chronicle) < MAX_ENTRIES
 
 
 @lru_cache(maxsize=256)
-def _scenario_of(name: str, rules: RuleSettings | None, free: FreeLab | None) -> Scenario:
+def _build_scenario(name: str, rules: RuleSettings | None, free: FreeLab | None) -> Scenario:
     if free is not None:
         return free.scenario(rules or RuleSettings())
     scenario = find_scenario(name)

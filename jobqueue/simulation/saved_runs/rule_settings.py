@@ -17,11 +17,11 @@ from jobqueue.scheduling import (
     StrictPriority,
     WeightedBands,
 )
-from jobqueue.simulation.saved_runs.parameters import LARGEST_SEED, Parameter, Unit
+from jobqueue.simulation.saved_runs.parameters import MAX_SEED, Parameter, Unit
 from jobqueue.simulation.scenario import Scenario, ScenarioOptions
 
-MOST_SLOTS = 60
-_MOST_PLACES = 1000
+MAX_SLOTS = 60
+_MAX_JOB_LIMIT = 1000
 
 _JITTERS = (
     ("", "none: the whole backoff"),
@@ -37,24 +37,24 @@ RETRIES = (
     Parameter("base_backoff_millis", "Backoff", "The delay after a job's first failure. Each further failure doubles the delay.", Unit.SECONDS, 1000),
     Parameter("max_backoff_millis", "Longest backoff", "The backoff never exceeds this.", Unit.SECONDS, 60_000),
     Parameter("jitter", "Jitter", "How much of each backoff is random, so that failed jobs don't all retry together.", Unit.CHOICE, "", choices=_JITTERS),
-    Parameter("jitter_seed", "Jitter seed", "A different seed gives different random delays.", Unit.NUMBER, 0, 0, LARGEST_SEED),
+    Parameter("jitter_seed", "Jitter seed", "A different seed gives different random delays.", Unit.NUMBER, 0, 0, MAX_SEED),
     Parameter("retry_budget_percent", "Retry budget, %", "How many retries can run at the same time, as a percentage of the running first attempts. Leave empty for no budget.", Unit.NUMBER, None, 0, 1000),
-    Parameter("retry_budget_floor", "Retry budget, minimum", "This many retries can always run.", Unit.NUMBER, 1, 1, _MOST_PLACES),
-    Parameter("dispatch_ceiling", "Dispatch limit", "How many jobs of one type can run at the same time. Failures halve this limit, and successes raise it again. Leave empty for no limit.", Unit.NUMBER, None, 1, _MOST_PLACES),
-    Parameter("dispatch_floor", "Dispatch limit, minimum", "Failures never push the limit below this.", Unit.NUMBER, 1, 1, _MOST_PLACES),
+    Parameter("retry_budget_floor", "Retry budget, minimum", "This many retries can always run.", Unit.NUMBER, 1, 1, _MAX_JOB_LIMIT),
+    Parameter("dispatch_ceiling", "Dispatch limit", "How many jobs of one type can run at the same time. Failures halve this limit, and successes raise it again. Leave empty for no limit.", Unit.NUMBER, None, 1, _MAX_JOB_LIMIT),
+    Parameter("dispatch_floor", "Dispatch limit, minimum", "Failures never push the limit below this.", Unit.NUMBER, 1, 1, _MAX_JOB_LIMIT),
     Parameter("max_run_millis", "Longest run", "An attempt expires after this time, however often its lease is renewed. Leave empty for no limit.", Unit.SECONDS, None, 100),
 )  # fmt: skip
 
 TURNS = (
-    Parameter("cycle", "Cycle of bands", "The order of the slots for the high, normal and low bands, such as HHHNNL. Leave empty for strict priority, which ignores bands and tenants.", Unit.TEXT, "", 0, MOST_SLOTS),
+    Parameter("cycle", "Cycle of bands", "The order of the slots for the high, normal and low bands, such as HHHNNL. Leave empty for strict priority, which ignores bands and tenants.", Unit.TEXT, "", 0, MAX_SLOTS),
     Parameter("quantum", "Quantum", "How many credits a tenant gets per turn, to pay for its jobs. If you leave this empty, a tenant gets one job per turn.", Unit.NUMBER, None, 1, 1_000_000),
     Parameter("aging_millis", "Aging", "A ready job moves up one band each time this much time passes. Leave empty for no aging.", Unit.SECONDS, None, 100),
-    Parameter("max_running_per_tenant", "Running per tenant", "How many jobs of one tenant can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
-    Parameter("max_running_high", "Running, band H", "How many high-priority jobs can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
-    Parameter("max_running_normal", "Running, band N", "How many jobs of priority 0 can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
-    Parameter("max_running_low", "Running, band L", "How many low-priority jobs can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
-    Parameter("max_queued", "Waiting, total", "The queue rejects new jobs while this many jobs are pending. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
-    Parameter("max_queued_per_tenant", "Waiting per tenant", "The queue rejects a tenant's new jobs while this many of its jobs are pending. Leave empty for no limit.", Unit.NUMBER, None, 0, _MOST_PLACES),
+    Parameter("max_running_per_tenant", "Running per tenant", "How many jobs of one tenant can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
+    Parameter("max_running_high", "Running, band H", "How many high-priority jobs can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
+    Parameter("max_running_normal", "Running, band N", "How many jobs of priority 0 can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
+    Parameter("max_running_low", "Running, band L", "How many low-priority jobs can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
+    Parameter("max_queued", "Waiting, total", "The queue rejects new jobs while this many jobs are pending. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
+    Parameter("max_queued_per_tenant", "Waiting per tenant", "The queue rejects a tenant's new jobs while this many of its jobs are pending. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
 )  # fmt: skip
 
 OPTION_FIELDS = (*RETRIES, *TURNS)
@@ -137,21 +137,21 @@ class RuleSettings:
         budget = self.retry_budget_percent
         ceiling = self.dispatch_ceiling
         return ScenarioOptions(
-            scheduler=self._scheduler(),
-            limits=self._limits(),
+            scheduler=self._build_scheduler(),
+            limits=self._build_limits(),
             jitter=Jitter(JitterKind(self.jitter), self.jitter_seed) if self.jitter else None,
             retry_budget=None if budget is None else RetryBudget(budget, self.retry_budget_floor),
             dispatch_limit=None if ceiling is None else DispatchLimit(ceiling, self.dispatch_floor),
             max_run_millis=self.max_run_millis,
         )
 
-    def _scheduler(self) -> StrictPriority | WeightedBands:
+    def _build_scheduler(self) -> StrictPriority | WeightedBands:
         if not self.cycle:
             return StrictPriority()
         tenants = RoundRobin() if self.quantum is None else DeficitRoundRobin(self.quantum)
         return WeightedBands(self.cycle, tenants, self.aging_millis)
 
-    def _limits(self) -> Limits | None:
+    def _build_limits(self) -> Limits | None:
         by_band = {"H": self.max_running_high, "N": self.max_running_normal, "L": self.max_running_low}
         limited_bands = {band: limit for band, limit in by_band.items() if limit is not None}
         limits = Limits(

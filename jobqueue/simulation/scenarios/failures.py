@@ -299,7 +299,7 @@ REDRIVE = story(
 )
 
 
-def _with_deadline(scenario: Scenario, at: int) -> Scenario:
+def _copy_with_deadline(scenario: Scenario, at: int) -> Scenario:
     tasks = (replace(task, deadline_millis=task.deadline_millis and at - task.at) for task in scenario.tasks)
     return replace(scenario, tasks=tuple(tasks))
 
@@ -387,7 +387,7 @@ DEADLINE = story(
             "Move the deadline to {}",
             20_000,
             "Does any job still become a dead letter?",
-            _with_deadline,
+            _copy_with_deadline,
             (
                 Stop(6000),
                 Stop(
@@ -563,7 +563,7 @@ NO_JITTER = replace(
 """The jitter story without jitter, which the board plays below it for comparison."""
 
 
-def _with_outage(scenario: Scenario, ends_at: int) -> Scenario:
+def _copy_with_outage_end(scenario: Scenario, ends_at: int) -> Scenario:
     return replace(scenario, outages=(replace(scenario.outages[0], ends_at=ends_at),))
 
 
@@ -673,7 +673,7 @@ RETRY_STORM = story(
             "Make the outage {}",
             3000,
             "Is there still a storm?",
-            _with_outage,
+            _copy_with_outage_end,
             (
                 Stop(
                     3000,

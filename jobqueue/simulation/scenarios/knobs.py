@@ -21,34 +21,34 @@ def of_workers(field: str, only: str = "") -> Turn:
     If `only` is given, only the worker with that name is changed.
     """
 
-    def turn(scenario: Scenario, value: Any) -> Scenario:
+    def set_worker_field(scenario: Scenario, value: Any) -> Scenario:
         workers = list(scenario.workers)
         for index, habits in enumerate(workers):
             if not only or habits.name == only:
                 workers[index] = replace(habits, **{field: value})
         return replace(scenario, workers=tuple(workers))
 
-    return turn
+    return set_worker_field
 
 
 def of_task(index: int, field: str) -> Turn:
     """Return a function that takes a scenario and a value, and sets this field of the task at `index`."""
 
-    def turn(scenario: Scenario, value: Any) -> Scenario:
+    def set_task_field(scenario: Scenario, value: Any) -> Scenario:
         tasks = list(scenario.tasks)
         tasks[index] = replace(tasks[index], **{field: value})
         return replace(scenario, tasks=tuple(tasks))
 
-    return turn
+    return set_task_field
 
 
 def of_policy(*fields: str) -> Turn:
     """Return a function that takes a scenario and a value, and sets these fields of its retry policy."""
 
-    def turn(scenario: Scenario, value: int) -> Scenario:
+    def set_policy_fields(scenario: Scenario, value: int) -> Scenario:
         return replace(scenario, policy=replace(scenario.policy, **dict.fromkeys(fields, value)))
 
-    return turn
+    return set_policy_fields
 
 
 def of_options(field: str, make: Callable[[Any], Any]) -> Turn:
@@ -69,7 +69,7 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
         if stop.answer is None:  # the story's own value
             continue
         variant = knob.turn(story, stop.value)
-        stop_guide = _guide_at(stop, stop.answer, knob, guide, variant)
+        stop_guide = _build_variant_guide(stop, stop.answer, knob, guide, variant)
         yield replace(
             variant,
             name=knob.name_at(story.name, stop),
@@ -82,7 +82,7 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
             yield replace(knob.turn(known[guide.beside], stop.value), name=stop_guide.beside, guide=None)
 
 
-def _guide_at(stop: Stop, answer: Answer, knob: Knob, guide: Guide, variant: Scenario) -> Guide:
+def _build_variant_guide(stop: Stop, answer: Answer, knob: Knob, guide: Guide, variant: Scenario) -> Guide:
     """Return a copy of a story's guide with the captions and the answer for another value of its knob.
 
     The copy doesn't ask the reader to guess, and has no card in the catalog.
@@ -90,7 +90,7 @@ def _guide_at(stop: Stop, answer: Answer, knob: Knob, guide: Guide, variant: Sce
     return replace(
         guide,
         # The stop follows the same tenant, whose jobs can have other ids now.
-        follow=_jobs_of(variant, guide.follow_as) or guide.follow,
+        follow=_list_tenant_job_ids(variant, guide.follow_as) or guide.follow,
         setup=f"{knob.setting.format(knob.label(stop.value))}.",
         question=knob.question,
         numbers=(),
@@ -103,7 +103,7 @@ def _guide_at(stop: Stop, answer: Answer, knob: Knob, guide: Guide, variant: Sce
     )
 
 
-def _jobs_of(scenario: Scenario, tenant: str) -> tuple[str, ...]:
+def _list_tenant_job_ids(scenario: Scenario, tenant: str) -> tuple[str, ...]:
     """Return the ids that a tenant's jobs get in a scenario."""
     owners = []
     for task in sorted(scenario.tasks, key=lambda task: task.at):

@@ -12,7 +12,9 @@ THREE_TRIES = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_
 _DEFAULTS = Scenario(
     name="", title="", question="", story="", watch=(), policy=THREE_TRIES, workers=(), tasks=()
 )
-_WATCH_THE_TWIN = "the correct queue plays the same story next to it, with the same jobs, workers and timing"
+_CORRECT_QUEUE_NOTE = (
+    "the correct queue plays the same story next to it, with the same jobs, workers and timing"
+)
 
 
 def story(
@@ -37,7 +39,7 @@ def story(
         fields: the other fields of `Scenario`, such as `workers`. The default policy is `THREE_TRIES`.
     """
     if flaw:
-        watch = (flaw.breaks, *watch, _WATCH_THE_TWIN)
+        watch = (flaw.breaks, *watch, _CORRECT_QUEUE_NOTE)
     return replace(
         like,
         name=name,

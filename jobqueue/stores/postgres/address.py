@@ -19,7 +19,7 @@ from jobqueue.wording import masked, scheme_of
 
 # Keep the example last. Commands pass their errors through `masked`, which hides everything from a URL's
 # password up to the last `@` in the text: it would swallow the "%40 for @" if that came after the example.
-_HOW_TO_WRITE_IT = (
+_URL_ADVICE = (
     "In a password, write %40 for @, %2F for / and %25 for %. "
     "Expected postgresql://user:***@host:port/name?option=value"
 )
@@ -37,17 +37,17 @@ class UrlError(psycopg.ProgrammingError):
 
 def address_of(url: str) -> str:
     """Return a URL with only its server and database, leaving out the user, password and options."""
-    url_parts = _parse(url)
+    url_parts = _parse_url(url)
     if url_parts is None or _might_leak_password(url_parts):
         return scheme_of(url)
     hosts, ports = (url_parts.get(part, "").split(",") for part in ("host", "port"))
     if len(ports) == 1:  # one port serves all hosts
         ports *= len(hosts)
-    servers = [_server_of(host, port) for host, port in zip_longest(hosts, ports, fillvalue="")]
+    servers = [_format_host_and_port(host, port) for host, port in zip_longest(hosts, ports, fillvalue="")]
     return f"postgresql://{','.join(servers)}/{quote(url_parts.get('dbname', ''), '')}"
 
 
-def _server_of(host: str, port: str) -> str:
+def _format_host_and_port(host: str, port: str) -> str:
     """Return a host and its port, formatted for a URL.
 
     The host can be an IPv6 address, or the folder of a Unix socket.
@@ -60,21 +60,19 @@ def _server_of(host: str, port: str) -> str:
 @contextmanager
 def hiding_password(url: str) -> Iterator[None]:
     """Replace the block's connection errors with `UrlError` if they could reveal the URL's password."""
-    url_parts = _parse(url)
+    url_parts = _parse_url(url)
     if url_parts is None:
-        raise UrlError(
-            f"the URL is invalid, and isn't shown because it may contain a password. {_HOW_TO_WRITE_IT}"
-        )
+        raise UrlError(f"the URL is invalid, and isn't shown because it may contain a password. {_URL_ADVICE}")
     try:
         yield
     except (psycopg.Error, ValueError):
         if _might_leak_password(url_parts):
             reason = "the connection failed, and the reason isn't shown because it may contain a password"
-            raise UrlError(f"{reason}. {_HOW_TO_WRITE_IT}") from None
+            raise UrlError(f"{reason}. {_URL_ADVICE}") from None
         raise
 
 
-def _parse(url: str) -> dict[str, str] | None:
+def _parse_url(url: str) -> dict[str, str] | None:
     """Return a URL's parts as the driver reads them, such as `host` and `dbname`, or None if it's malformed.
 
     An impossible host or port probably contains a piece of the password. It's rejected here, because connecting

@@ -47,7 +47,7 @@ def borrowed(
     def read(sql: str, values: Mapping[str, Any] | None = None) -> list[Row]:
         with psycopg.Cursor(connection, row_factory=tuple_row) as cursor:  # not the caller's factories
             rows = cursor.execute(with_named(sql) if values else sql, values or None, prepare=False).fetchall()
-        return [tuple(map(_decoded, row)) for row in rows]
+        return [tuple(map(_decode_if_bytes, row)) for row in rows]
 
     locks = list(locks)
     was_closed = connection.closed
@@ -76,19 +76,19 @@ def borrowed(
             read(envelope.sure_notice)
             read(_SET, dict(zip(_OVERRIDDEN, settings, strict=True)))
     except psycopg.Error as error:
-        advice = NEEDS_OPEN if was_closed else _advice(error, connection)
+        advice = NEEDS_OPEN if was_closed else _describe_error_remedy(error, connection)
         reason = " ".join(str(error).split())
         if isinstance(error, errors.UniqueViolation) and "request_key" in (error.diag.message_detail or ""):
             reason = "another transaction committed this request key after yours took its snapshot"
         raise StoreError(f"cannot submit in PostgreSQL over your connection: {reason}; {advice}") from error
 
 
-def _decoded(value: object) -> object:
+def _decode_if_bytes(value: object) -> object:
     """Decode `value` if it's bytes, which is how text arrives with the encoding SQL_ASCII."""
     return value.decode() if isinstance(value, bytes) else value
 
 
-def _advice(error: psycopg.Error, connection: psycopg.Connection[Any]) -> str:
+def _describe_error_remedy(error: psycopg.Error, connection: psycopg.Connection[Any]) -> str:
     """Return advice for the error message, since simply repeating the call would often fail again."""
     if connection.closed:
         return PERHAPS_DONE if connection.autocommit else f"{NEEDS_OPEN}, and repeat your whole transaction"

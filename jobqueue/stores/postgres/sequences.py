@@ -11,7 +11,7 @@ submit collides, and the connection calls `after_collision`.
 from jobqueue.stores.database import Database
 
 
-def _highest_if_behind(column: str, sequence: str) -> str:
+def _build_sequence_lag_sql(column: str, sequence: str) -> str:
     """Return a FROM clause that has a row only if `sequence` is behind the highest value in `column`.
 
     The row has that value as `highest`.
@@ -21,8 +21,8 @@ def _highest_if_behind(column: str, sequence: str) -> str:
     WHERE highest > coalesce(pg_sequence_last_value('{sequence}'), 0)"""
 
 
-_NUMBERS_BEHIND = _highest_if_behind("number", "jobs_number_seq")
-_ENDINGS_BEHIND = _highest_if_behind("finish_order", "endings")
+_NUMBERS_BEHIND = _build_sequence_lag_sql("number", "jobs_number_seq")
+_ENDINGS_BEHIND = _build_sequence_lag_sql("finish_order", "endings")
 
 # PERFORM runs a query and drops its rows; FOUND then says whether there was one.
 # If the numbers were behind, the rows were copied. Such a copy includes the table `floors` (see `floors.py`),

@@ -26,12 +26,12 @@ class LimitedConnection(psycopg.Connection[Row]):
         psycopg does all its waiting here. Since 3.3 it resumes `gen` every 0.1 s, so the limit can be checked.
         """
         try:
-            return super().wait(self._limited(gen), *args, **options)
+            return super().wait(self._enforce_time_limit(gen), *args, **options)
         except TimeoutError:
             self.close()  # a late response would be taken for the next statement's
             raise psycopg.OperationalError(f"the server didn't respond for {self.limit_millis} ms") from None
 
-    def _limited(self, steps: Generator[Any, Any, Any]) -> Generator[Any, Any, Any]:
+    def _enforce_time_limit(self, steps: Generator[Any, Any, Any]) -> Generator[Any, Any, Any]:
         """Pass on each step of psycopg's generator, and raise `TimeoutError` once the limit has passed.
 
         `steps` yields what it waits for on the socket, and is sent what is ready: 0 if nothing happened.

@@ -20,7 +20,7 @@ from jobqueue.stores.statements import INSERT_ATTEMPT, WAS, insert_job, update_j
 
 def insert(columns: Columns) -> Write:
     """Return the INSERT statements for one job and for a batch, given the columns that aren't NULL."""
-    many = f"{_given(columns)} INSERT INTO jobs ({', '.join(columns)}) SELECT * FROM given"
+    many = f"{_build_json_rows_cte(columns)} INSERT INTO jobs ({', '.join(columns)}) SELECT * FROM given"
     return Write(one=insert_job(columns), many=many)
 
 
@@ -33,12 +33,12 @@ def update(changed: Columns, ending: str, *, keeps_past: bool) -> Write:
         keeps_past: also add the job's previous attempt to `past_attempts`.
     """
     return Write(
-        one=_update_one(changed, ending, keeps_past=keeps_past),
-        many=_update_many(changed, ending, keeps_past=keeps_past),
+        one=_build_single_update(changed, ending, keeps_past=keeps_past),
+        many=_build_batch_update(changed, ending, keeps_past=keeps_past),
     )
 
 
-def _update_one(changed: Columns, ending: str, *, keeps_past: bool) -> str:
+def _build_single_update(changed: Columns, ending: str, *, keeps_past: bool) -> str:
     """Return the statement that updates one job, and fails if the job has changed since it was read.
 
     For example, for the column `status`:
@@ -51,7 +51,7 @@ def _update_one(changed: Columns, ending: str, *, keeps_past: bool) -> str:
     return f"WITH {past} changed AS ({change} RETURNING 1) SELECT 1 / count(*) FROM changed"
 
 
-def _update_many(changed: Columns, ending: str, *, keeps_past: bool) -> str:
+def _build_batch_update(changed: Columns, ending: str, *, keeps_past: bool) -> str:
     """Return the statement that updates each job in the JSON array `:rows`.
 
     The statement fails if any of the jobs has changed since it was read.
@@ -63,7 +63,7 @@ def _update_many(changed: Columns, ending: str, *, keeps_past: bool) -> str:
         names += past_names
         into = f"INSERT INTO past_attempts ({', '.join(ATTEMPT_COLUMNS)})"
         past = f"past AS ({into} SELECT {', '.join(past_names)} FROM given),"
-    given = _given(names, f"{ending} AS ending") if ending else _given(names)
+    given = _build_json_rows_cte(names, f"{ending} AS ending") if ending else _build_json_rows_cte(names)
     change = update_job(changed, value="given.", ending="given.ending" if ending else "", source="FROM given")
     # This repeats the join's condition. Without it, a planner that believes `jobs` is small reads all of it.
     change += " AND jobs.number = ANY (ARRAY(SELECT was_number FROM given))"
@@ -72,7 +72,7 @@ def _update_many(changed: Columns, ending: str, *, keeps_past: bool) -> str:
             SELECT 1 / CAST(count(*) = (SELECT count(*) FROM given) AS integer) FROM changed"""
 
 
-def _given(names: Iterable[str], *more: str) -> str:
+def _build_json_rows_cte(names: Iterable[str], *more: str) -> str:
     """Return a WITH clause that turns the JSON array `:rows` into the table `given`.
 
     A name is a column's, perhaps with the prefix `was_` (its old value) or `past_` (of the previous attempt).

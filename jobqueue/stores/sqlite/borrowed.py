@@ -47,13 +47,14 @@ def borrowed(connection: object, path: str) -> Iterator[Read]:
                     read("ROLLBACK")
     except (sqlite3.Error, OSError) as error:
         raise StoreError(
-            f"cannot submit to {path} over your connection: {error}; {_advice(error, connection)}"
+            f"cannot submit to {path} over your connection: {error}; "
+            f"{_describe_error_remedy(error, connection)}"
         ) from error
     finally:
         connection.text_factory = text_factory
 
 
-def _advice(error: Exception, connection: sqlite3.Connection) -> str:
+def _describe_error_remedy(error: Exception, connection: sqlite3.Connection) -> str:
     """Return advice for the error message, since simply repeating the call would often fail again."""
     if isinstance(error, sqlite3.ProgrammingError):
         return NEEDS_OPEN

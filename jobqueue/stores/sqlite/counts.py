@@ -8,7 +8,7 @@ from typing import Literal
 from jobqueue.stores.job_counts import COUNT_COLUMNS, COUNT_INDEXES, COUNTED, HAS_MOVED, band_sql, counted_as
 
 
-def _count(row: Literal["NEW", "OLD"], step: Literal["+", "-"]) -> str:
+def _build_count_update_sql(row: Literal["NEW", "OLD"], step: Literal["+", "-"]) -> str:
     """Return trigger statements that add 1 to, or subtract 1 from, the counts that a job belongs to.
 
     `row` is "NEW" or "OLD", and `step` is "+" or "-". Live jobs are also counted by tenant, type and band.
@@ -29,11 +29,11 @@ def _count(row: Literal["NEW", "OLD"], step: Literal["+", "-"]) -> str:
 START_COUNTING = (
     f"CREATE TABLE counts ({COUNT_COLUMNS}) WITHOUT ROWID",
     f"INSERT INTO counts {COUNTED}",
-    f"CREATE TRIGGER jobs_added AFTER INSERT ON jobs BEGIN {_count('NEW', '+')} END",
+    f"CREATE TRIGGER jobs_added AFTER INSERT ON jobs BEGIN {_build_count_update_sql('NEW', '+')} END",
     f"""
     CREATE TRIGGER jobs_changed AFTER UPDATE OF status ON jobs WHEN {HAS_MOVED}
-    BEGIN {_count("OLD", "-")} {_count("NEW", "+")} END
+    BEGIN {_build_count_update_sql("OLD", "-")} {_build_count_update_sql("NEW", "+")} END
     """,
-    f"CREATE TRIGGER jobs_dropped AFTER DELETE ON jobs BEGIN {_count('OLD', '-')} END",
+    f"CREATE TRIGGER jobs_dropped AFTER DELETE ON jobs BEGIN {_build_count_update_sql('OLD', '-')} END",
     *COUNT_INDEXES,
 )

@@ -47,8 +47,8 @@ class SqliteFiles:
 
     def fault_of_first_file(self) -> str | None:
         """Return a message if the database file that was first opened is gone or replaced, or else None."""
-        if self._first_opened is not None and _identity(self._path) != self._first_opened:
-            return _gone(self._path)
+        if self._first_opened is not None and _read_file_identity(self._path) != self._first_opened:
+            return _describe_missing_file(self._path)
         return None
 
     def fault_before_connecting(self) -> str | None:
@@ -69,18 +69,18 @@ class SqliteFiles:
             folder = os.lstat(self._folder)
             size = os.lstat(self._path).st_size
         except OSError:
-            return _gone(self._path)
+            return _describe_missing_file(self._path)
         # Deleting or renaming a file changes its folder's time. Asking the folder is much cheaper: after a
         # look at the log itself, Linux gives the next write a new timestamp, and the commit takes longer.
         stamp = FolderStamp(folder.st_dev, folder.st_ino, folder.st_ctime_ns)
-        if (stamp != self._stamp or not self._can_trust_stamp) and (path := self._changed_path(stamp)):
-            return _gone(path)
+        if (stamp != self._stamp or not self._can_trust_stamp) and (path := self._find_changed_path(stamp)):
+            return _describe_missing_file(path)
         if size < self._size:  # A file in use only grows. A copy that isn't smaller looks like a checkpoint.
             return f"{self._path} was overwritten ({self._size} bytes became {size})"
         self._size = size
         return None
 
-    def _changed_path(self, stamp: FolderStamp) -> str | None:
+    def _find_changed_path(self, stamp: FolderStamp) -> str | None:
         """Return the path of the first database file that was deleted or replaced, or None.
 
         The first call on a connection records the files to compare with.
@@ -90,7 +90,7 @@ class SqliteFiles:
         if stamp != self._stamp:
             self._stamp_seen_at = now
             self._stamp = stamp
-        found = [_identity(path) for path in self._paths]
+        found = [_read_file_identity(path) for path in self._paths]
         if self.known is None:
             self.known = found
             self._first_opened = found[0]
@@ -104,7 +104,7 @@ class SqliteFiles:
         return None
 
 
-def _identity(path: str) -> Identity | None:
+def _read_file_identity(path: str) -> Identity | None:
     try:
         status = os.lstat(path)  # a link that took a file's place is another file
     except OSError:
@@ -112,6 +112,6 @@ def _identity(path: str) -> Identity | None:
     return status.st_dev, status.st_ino
 
 
-def _gone(path: str) -> str:
+def _describe_missing_file(path: str) -> str:
     fate = "replaced by another file" if os.path.lexists(path) else "deleted or moved"
     return f"{path} was {fate}"

@@ -20,7 +20,7 @@ NEEDS_LOCAL_DISK = "WAL mode doesn't work in a network folder: move the file to 
 
 _TRIES_TO_OPEN = 100
 _SECONDS_BETWEEN_TRIES = 0.05
-_LARGEST_LOG_BYTES = 2**24
+_MAX_LOG_BYTES = 2**24
 
 
 def library_problem() -> str | None:
@@ -60,20 +60,20 @@ def configure(connection: sqlite3.Connection, path: str, *, synchronous: str) ->
     """
     # A commit writes whole pages, so a new file gets pages of half the usual size.
     connection.execute("PRAGMA page_size = 2048")
-    _use_wal(connection, path)
+    _enable_wal(connection, path)
     connection.execute(f"PRAGMA synchronous = {synchronous}")
     # On macOS a plain fsync leaves the data in the drive's cache. Other systems ignore these two.
     connection.execute(f"PRAGMA fullfsync = {synchronous == 'full'}")
     connection.execute(f"PRAGMA checkpoint_fullfsync = {synchronous != 'off'}")
     # Copying the log into the file more rarely saves a tenth of the time.
     (page_size,) = connection.execute("PRAGMA page_size").fetchone()
-    connection.execute(f"PRAGMA wal_autocheckpoint = {_LARGEST_LOG_BYTES // page_size}")
+    connection.execute(f"PRAGMA wal_autocheckpoint = {_MAX_LOG_BYTES // page_size}")
     connection.execute("PRAGMA foreign_keys = ON")
     # A walk along the lanes needs small tables of its own: to make them in files takes far longer.
     connection.execute("PRAGMA temp_store = MEMORY")
 
 
-def _use_wal(connection: sqlite3.Connection, path: str) -> None:
+def _enable_wal(connection: sqlite3.Connection, path: str) -> None:
     """Switch to the write-ahead log, so that readers don't wait for writers.
 
     Log a warning if SQLite keeps another mode.

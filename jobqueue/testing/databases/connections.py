@@ -44,7 +44,7 @@ def open_connection(
     with hooks_off():
         engine = engine_of(connect())
     if world.auto:
-        tables = watch_tables(world, _database_of(engine, connect))
+        tables = watch_tables(world, _build_database_record(engine, connect))
         tables.changes_unseen = True  # these connections don't report a CREATE TABLE
         if world.options.uses_unusual_ids and attempt:
             engine.rewrite_sql = tables.with_unusual_id
@@ -58,7 +58,7 @@ def open_connection(
     return Connection(engine.connection, Session(engine, name, watcher, tries_variants=tries_variants))
 
 
-def _database_of(engine: Engine, connect: Callable[[], Any]) -> Database:
+def _build_database_record(engine: Engine, connect: Callable[[], Any]) -> Database:
     """Describe the database behind a connection, so that `auto` can compare and restore it."""
     with hooks_off():
         vendor, name = engine.database_name()
@@ -80,7 +80,7 @@ class Session:
         self._tries_variants = tries_variants
         self._opened_by = stepping_attempt.get()
 
-    def _watcher_for(self, *, is_commit: bool) -> Watcher:
+    def _get_step_watcher(self, *, is_commit: bool) -> Watcher:
         """Return the `Watcher` for the next statement or commit, with the errors that it can inject."""
         if not self._tries_variants:
             return self.watcher
@@ -96,15 +96,17 @@ class Session:
         if self.engine.rewrite_sql and args and isinstance(args[0], str):
             args = (self.engine.rewrite_sql(args[0]), *args[1:])
         run = partial(getattr(target, method), *args, **kwargs)
-        if (attempt := self._checked_attempt()) is None:
+        if (attempt := self._require_owning_attempt()) is None:
             return self.watched_cursor(run())
 
         name = f"{self.name}.{method}"
         sql = str(args[0]) if args else ""
         call_text = call_words(name, (" ".join(sql.split()), *args[1:]), kwargs)
         try:
-            with self._watcher_for(is_commit=False).step(attempt, name, call_text) as line:
-                cursor = self._run(attempt, line, sql, partial(self.engine.without_waiting, sql, run))
+            with self._get_step_watcher(is_commit=False).step(attempt, name, call_text) as line:
+                cursor = self._run_step_statement(
+                    attempt, line, sql, partial(self.engine.without_waiting, sql, run)
+                )
                 watched = self.watched_cursor(cursor)
                 self._record_writes(line, first_word(sql), cursor or target)  # some drivers return no cursor
         except Exception as error:
@@ -112,7 +114,7 @@ class Session:
             raise
         return watched
 
-    def _run(self, attempt: Attempt, line: Line, sql: str, run: Callable[[], Any]) -> Any:
+    def _run_step_statement(self, attempt: Attempt, line: Line, sql: str, run: Callable[[], Any]) -> Any:
         """Run a statement, and retry it while the other worker holds a lock that it needs.
 
         If the step's fault is an error, try to make the database itself raise that error instead.
@@ -141,39 +143,39 @@ class Session:
             if rows > 0:
                 self.engine.uncommitted_steps.append(line)
         if not self.engine.in_transaction():
-            self._mark_committed()
+            self._mark_writes_committed()
 
     def commit(self) -> None:
         """Commit the transaction.
 
         Inside a job, the crash test can inject a fault here.
         """
-        if (attempt := self._checked_attempt()) is None:
+        if (attempt := self._require_owning_attempt()) is None:
             self.engine.connection.commit()
             return
-        watcher = self._watcher_for(is_commit=True)
+        watcher = self._get_step_watcher(is_commit=True)
         with watcher.step(attempt, f"{self.name}.commit", f"{self.name}.commit()") as line:
             if isinstance(self.engine, Sqlite):  # elsewhere a failed commit has rolled back
-                self._run(attempt, line, "COMMIT", self.engine.connection.commit)
+                self._run_step_statement(attempt, line, "COMMIT", self.engine.connection.commit)
             else:
                 self.engine.connection.commit()
-            self._mark_committed()
+            self._mark_writes_committed()
 
     @contextmanager
     def transaction(self, *args: object, **kwargs: object) -> Iterator[object]:
         """Run psycopg's `transaction()` block, and let the crash test inject a fault when the block ends."""
-        attempt = self._checked_attempt()
+        attempt = self._require_owning_attempt()
         earlier_writes = len(self.engine.uncommitted_steps)
         with ExitStack() as block:
             transaction = block.enter_context(self.engine.connection.transaction(*args, **kwargs))
             try:
                 yield transaction
                 if attempt is not None:
-                    watcher = self._watcher_for(is_commit=True)
+                    watcher = self._get_step_watcher(is_commit=True)
                     with watcher.step(attempt, f"{self.name}.commit", f"end of {self.name}.transaction()"):
                         block.close()
                         if not self.engine.in_transaction():
-                            self._mark_committed()
+                            self._mark_writes_committed()
             except BaseException:
                 del self.engine.uncommitted_steps[earlier_writes:]  # the block's own writes are rolled back
                 raise
@@ -186,7 +188,7 @@ class Session:
             self.engine.cursors.add(cursor)
         return Cursor(cursor, self)
 
-    def _checked_attempt(self) -> Attempt | None:
+    def _require_owning_attempt(self) -> Attempt | None:
         """Return the running job attempt, or None outside a job.
 
         If that attempt didn't open this connection, stop it with a `CrashTestError`.
@@ -200,7 +202,7 @@ class Session:
             self.watcher.delivery.stop(attempt, CrashTestError(message))
         return attempt
 
-    def _mark_committed(self) -> None:
+    def _mark_writes_committed(self) -> None:
         """Mark the steps that wrote in the committed transaction as having changed the database."""
         while self.engine.uncommitted_steps:
             self.engine.uncommitted_steps.pop().changed = True

@@ -59,10 +59,10 @@ def scratch_problem(vendor: str, name: str) -> str:
 
 def watch_tables(world: World, database: Database) -> Tables:
     """Register a database so that this run compares and restores its rows, and return its `Tables`."""
-    return world.per_run(("tables", database.address), partial(_watch, world, database))
+    return world.per_run(("tables", database.address), partial(_start_watching_tables, world, database))
 
 
-def _watch(world: World, database: Database) -> Tables:
+def _start_watching_tables(world: World, database: Database) -> Tables:
     if database.vendor not in {SQLITE, POSTGRES}:
         world.report_unsupported(
             f"the test uses {database.vendor}",
@@ -71,7 +71,7 @@ def _watch(world: World, database: Database) -> Tables:
     if database.problem:
         world.abort_search(CrashTestError(database.problem))
 
-    tables = _open(world, database)
+    tables = _open_tables(world, database)
     try:
         effects = RowEffects(tables)
     except CrashTestError as error:
@@ -84,7 +84,7 @@ def _watch(world: World, database: Database) -> Tables:
     return tables
 
 
-def _open(world: World, database: Database) -> Tables:
+def _open_tables(world: World, database: Database) -> Tables:
     """Return the `Tables` object that reads and restores a database, connecting if necessary.
 
     PostgreSQL is connected once for all runs. SQLite is connected once per run, because each run can have a new

@@ -97,12 +97,12 @@ class Engine:
 
         Its locks are free when this returns.
         """
-        for end in (*(cursor.close for cursor in self.cursors), self.rollback, self._unlock):
+        for end in (*(cursor.close for cursor in self.cursors), self.rollback, self._release_session_locks):
             with suppress(Exception):  # the job may have closed it already
                 end()
         self.connection.close()
 
-    def _unlock(self) -> None:
+    def _release_session_locks(self) -> None:
         """Release the locks that outlast a transaction."""
 
 
@@ -129,13 +129,13 @@ class Sqlite(Engine):
         with ExitStack() as rivals:
             with hooks_off():
                 self.turn_lock_waits_off()
-                for file in self._files():
+                for file in self._list_database_files():
                     rival = sys.modules["sqlite3"].connect(file, timeout=0)
                     rivals.callback(rival.close)
                     _take_strongest_lock(rival)
             yield
 
-    def _files(self) -> list[str]:
+    def _list_database_files(self) -> list[str]:
         """Return the files of the main and the attached databases."""
         with closing(self.connection.cursor()) as cursor:
             cursor.row_factory = None  # the job can have its own
@@ -223,7 +223,7 @@ class Postgres(Engine):
             return super().without_waiting(sql, run)
         return in_savepoint(self.connection.execute, run)
 
-    def _unlock(self) -> None:
+    def _release_session_locks(self) -> None:
         # The server would release them a moment after the close, and the next worker would race with that.
         self.connection.execute("SELECT pg_advisory_unlock_all()")
 

@@ -66,13 +66,13 @@ def is_lock_error(error: BaseException | None) -> bool:
             return True
         if _LOCK_NOT_AVAILABLE in {getattr(error, "sqlstate", None), getattr(error, "pgcode", None)}:
             has_code = True
-        if function := _server_function(error):
+        if function := _find_raising_pg_function(error):
             return has_code and function == "ProcessInterrupts"  # the one that handles timeouts
         error = error.__cause__
     return has_code
 
 
-def _server_function(error: BaseException) -> str | None:
+def _find_raising_pg_function(error: BaseException) -> str | None:
     """Return the name of the PostgreSQL server function that raised an error, if the driver reports it.
 
     psycopg and asyncpg do.

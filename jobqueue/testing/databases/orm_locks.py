@@ -11,7 +11,7 @@ from jobqueue.testing.databases.locks import NO_WAIT, SQLITE, in_savepoint, is_l
 from jobqueue.testing.databases.orm_connection import OrmConnection, connections_of, early_sub_tasks
 from jobqueue.testing.workers.attempt import Attempt
 
-_ON_SQLITE = (
+_SQLITE_LOCK_WAIT_NOTE = (
     "This ran on SQLite, where all writers share one lock, and a worker had to wait for that lock. The "
     "waiting can hide a race that would happen on PostgreSQL."
 )
@@ -32,7 +32,7 @@ def run_when_unlocked(connection: OrmConnection, run: Callable[[], Any], table: 
             connection.world.delivery,
             attempt,
             run=partial(_run_without_waiting, connection, run),
-            on_lock=partial(_on_lock, connection, attempt, table),
+            on_lock=partial(_handle_lock_wait, connection, attempt, table),
         )
     except Exception as error:
         # Treat it like an injected error: with PostgreSQL's row locks, there might be no deadlock.
@@ -61,7 +61,7 @@ def _run_without_waiting(connection: OrmConnection, run: Callable[[], Any]) -> A
         connection.execute(reset)
 
 
-def _on_lock(connection: OrmConnection, attempt: Attempt, table: str) -> None:
+def _handle_lock_wait(connection: OrmConnection, attempt: Attempt, table: str) -> None:
     """Note a wait for SQLite's write lock in the report, and check for a sub-task that started too early.
 
     The run fails if a sub-task waits for a table in which its parent job has uncommitted rows. PostgreSQL
@@ -69,7 +69,7 @@ def _on_lock(connection: OrmConnection, attempt: Attempt, table: str) -> None:
     """
     world = connection.world
     if connection.emulates_postgres:
-        world.findings.note(_ON_SQLITE)
+        world.findings.note(_SQLITE_LOCK_WAIT_NOTE)
     parent = early_sub_tasks(world).get(attempt.job)
     if parent is None or connection.database.vendor != SQLITE:
         return

@@ -35,7 +35,7 @@ class OwnConnection:
         self._call = call
         self._after_close = after_close
         try:
-            self._connection = self._in_own_thread(connect)
+            self._connection = self._run_in_own_thread(connect)
         except BaseException:
             self._thread.shutdown()
             raise
@@ -46,7 +46,7 @@ class OwnConnection:
         Any error becomes a `CrashTestError`.
         """
 
-        def run() -> T:
+        def run_and_commit() -> T:
             try:
                 result = work()
                 self._connection.commit()
@@ -59,7 +59,7 @@ class OwnConnection:
                 ) from error
             return result
 
-        return self._in_own_thread(run)
+        return self._run_in_own_thread(run_and_commit)
 
     def execute(self, sql: str, *parameters: Any) -> list[Any]:
         """Run a statement, and return its rows if it has any.
@@ -80,19 +80,19 @@ class OwnConnection:
     def close(self) -> None:
         """Close the connection, and end its thread."""
         with hooks_off(), self._thread:
-            self._in_own_thread(self._connection.close)
+            self._run_in_own_thread(self._connection.close)
             self._thread.submit(self._after_close).result()
 
-    def _in_own_thread(self, work: Callable[[], T]) -> T:
+    def _run_in_own_thread(self, work: Callable[[], T]) -> T:
         """Call `work` in the connection's thread, and return its result.
 
         The crash test's hooks are disabled during the call.
         """
 
-        def quietly() -> T:
+        def run_with_hooks_off() -> T:
             with hooks_off():
                 result: T = self._call(work)
             return result
 
         with hooks_off():
-            return self._thread.submit(quietly).result()
+            return self._thread.submit(run_with_hooks_off).result()

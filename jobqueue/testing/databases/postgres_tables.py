@@ -19,7 +19,7 @@ from jobqueue.testing.outside.effects import Fields
 from jobqueue.testing.outside.flattening import flat
 
 
-class _Value(NamedTuple):
+class _RowValue(NamedTuple):
     """A row's contents, both as text that PostgreSQL reads back exactly and as JSON for Python to parse."""
 
     text: str
@@ -49,12 +49,12 @@ class PostgresTables(Tables):
         ORDER BY 1
     """
 
-    def _tables(self) -> Iterator[Table]:
+    def _list_tables(self) -> Iterator[Table]:
         self.connection.execute("SET lock_timeout = '5s'")  # the test itself can hold a lock
         for name, sql, columns, key, has_triggers in self.connection.execute(self._CATALOG):
             yield Table(name, sql, tuple(columns), tuple(key), has_triggers)
 
-    def _rows(self) -> Iterator[KeyedRow]:
+    def _select_rows(self) -> Iterator[KeyedRow]:
         tables = list(self.tables.values())
         if not tables:
             return
@@ -65,7 +65,7 @@ class PostgresTables(Tables):
         ]
         for index, address, text, as_json in self.connection.execute(" UNION ALL ".join(selects)):
             table = tables[index]
-            row = Row(_Value(text, as_json), address)
+            row = Row(_RowValue(text, as_json), address)
             fields = self.fields_of(table, row)
             key = flat([fields[column] for column in table.key])  # a list or an object couldn't be hashed
             yield KeyedRow(table, tuple(key.values()), row)
@@ -75,7 +75,7 @@ class PostgresTables(Tables):
         fields: Fields = json.loads(row.value.as_json)
         return fields
 
-    def _restore(self, changes: list[Change]) -> None:
+    def _restore_rows(self, changes: list[Change]) -> None:
         try:
             self._restore_in_place(changes)
         except Exception:
@@ -83,7 +83,7 @@ class PostgresTables(Tables):
             # needs foreign keys off, which the role `replica` does. Setting it takes a superuser.
             self.connection.rollback()
             self.connection.execute("SET LOCAL session_replication_role = replica")
-            self._restore_in_place([_as_deletes_and_inserts(change) for change in changes])
+            self._restore_in_place([_turn_updates_into_reinserts(change) for change in changes])
 
     def _restore_in_place(self, changes: list[Change]) -> None:
         """Restore the changed rows in a single statement.
@@ -91,7 +91,7 @@ class PostgresTables(Tables):
         Foreign keys are checked only at the statement's end, so a cascade can't delete a row that should stay.
         """
         parts = []
-        for statement_for in (_delete_new_rows, _update_changed_rows, _insert_deleted_rows):
+        for statement_for in (_build_delete_sql, _build_update_sql, _build_insert_sql):
             parts += [sql for change in changes if (sql := statement_for(change))]
         if not parts:
             return
@@ -112,16 +112,16 @@ class PostgresTables(Tables):
             self.connection.execute(f"ALTER TABLE ONLY {table.sql} ENABLE TRIGGER USER")
 
 
-def _delete_new_rows(change: Change) -> str | None:
+def _build_delete_sql(change: Change) -> str | None:
     """Return a DELETE statement for the rows that were inserted, or None if there are none."""
     table, old, now = change
-    addresses = [_literal(row.address) for key, row in now.items() if key not in old]
+    addresses = [_quote_string_literal(row.address) for key, row in now.items() if key not in old]
     if not addresses:
         return None
     return f"DELETE FROM ONLY {table.sql} WHERE ctid IN ({', '.join(addresses)})"
 
 
-def _update_changed_rows(change: Change) -> str | None:
+def _build_update_sql(change: Change) -> str | None:
     """Return an UPDATE statement that gives the changed rows their old values, or None if there are none.
 
     `was` is a list of values with one entry for each row: `at` is its present ctid, and `r` is the whole old
@@ -129,7 +129,8 @@ def _update_changed_rows(change: Change) -> str | None:
     """
     table, old, now = change
     values = [
-        f"({_literal(now[key].address)}::tid, {_literal(row.value.text)}::{table.sql})"
+        f"({_quote_string_literal(now[key].address)}::tid, "
+        f"{_quote_string_literal(row.value.text)}::{table.sql})"
         for key, row in old.items()
         if key in now and now[key].value != row.value
     ]
@@ -143,10 +144,12 @@ def _update_changed_rows(change: Change) -> str | None:
     )
 
 
-def _insert_deleted_rows(change: Change) -> str | None:
+def _build_insert_sql(change: Change) -> str | None:
     """Return an INSERT that restores the deleted rows with their old ids, or None if there are none."""
     table, old, now = change
-    values = [f"({_literal(row.value.text)}::{table.sql})" for key, row in old.items() if key not in now]
+    values = [
+        f"({_quote_string_literal(row.value.text)}::{table.sql})" for key, row in old.items() if key not in now
+    ]
     if not values:
         return None
     columns = [quoted(column) for column in table.columns]
@@ -157,7 +160,7 @@ def _insert_deleted_rows(change: Change) -> str | None:
     )
 
 
-def _as_deletes_and_inserts(change: Change) -> Change:
+def _turn_updates_into_reinserts(change: Change) -> Change:
     """Return a change in which each updated row looks like a deleted one and a new one."""
     table, old, now = change
     unchanged = {key for key, row in now.items() if key in old and old[key].value == row.value}
@@ -166,6 +169,6 @@ def _as_deletes_and_inserts(change: Change) -> Change:
     return Change(table, old, rekeyed)
 
 
-def _literal(value: str) -> str:
+def _quote_string_literal(value: str) -> str:
     """Return text as an SQL string literal, since the drivers differ in how they write parameters."""
     return "'" + value.replace("'", "''") + "'"

@@ -52,23 +52,25 @@ class RowEffects:
             new_keys = rows.keys() - self.original.get(name, {}).keys()
             outcome.ids.update({key[0] for key in new_keys if isinstance(key, tuple)})
             change = Change(self._tables.tables[name], old=self._before_jobs.get(name, {}), now=rows)
-            outcome.effects += self._effects_of(change, inserted)
+            outcome.effects += self._build_table_effects(change, inserted)
 
-    def _effects_of(self, change: Change, inserted: _KeysByTable) -> Iterator[Effect]:
+    def _build_table_effects(self, change: Change, inserted: _KeysByTable) -> Iterator[Effect]:
         """Yield an effect for each row of one table that is new, changed or gone."""
         table, old, now = change
         for key, row in now.items():
             if key not in old:
                 row_id = str(key[0]) if isinstance(key, tuple) and len(key) == 1 else ""
-                yield Effect(table.name, "", self._inserted_fields(table, row, inserted), row_id=row_id)
+                yield Effect(table.name, "", self._get_inserted_fields(table, row, inserted), row_id=row_id)
             elif row.value != old[key].value:
-                yield Effect(table.name, _label(table, key), self._updated_fields(table, old[key], row))
+                yield Effect(
+                    table.name, _format_primary_key(table, key), self._get_updated_fields(table, old[key], row)
+                )
         for key in old.keys() - now.keys():
             # Without a primary key, only its values say which row is gone.
             fields = {} if table.key else flat(self._tables.fields_of(table, old[key]))
-            yield Effect(table.name, _label(table, key), {"deleted": True, **fields})
+            yield Effect(table.name, _format_primary_key(table, key), {"deleted": True, **fields})
 
-    def _inserted_fields(self, table: Table, row: Row, inserted: _KeysByTable) -> Fields:
+    def _get_inserted_fields(self, table: Table, row: Row, inserted: _KeysByTable) -> Fields:
         """Return a new row's fields, with placeholders for the ids that the database generated.
 
         Those ids depend on the order of inserts.
@@ -83,7 +85,7 @@ class RowEffects:
                 fields[column] = "new"
         return flat(fields)
 
-    def _updated_fields(self, table: Table, old: Row, new: Row) -> Fields:
+    def _get_updated_fields(self, table: Table, old: Row, new: Row) -> Fields:
         """Return a row's changed columns, plus all its timestamp columns.
 
         Otherwise `updated_at` would be left out whenever two writes fall within the same second.
@@ -97,7 +99,7 @@ class RowEffects:
         return flat(changed)
 
 
-def _label(table: Table, key: object) -> str:
+def _format_primary_key(table: Table, key: object) -> str:
     """Format a row's primary key as in "id=17", or return "" if the row has none."""
     if not isinstance(key, tuple):
         return ""

@@ -39,7 +39,7 @@ _CLUTTER = re.compile(
         ]
     )
 )
-_LONGEST_WORDS = 120
+_MAX_STATEMENT_CHARS = 120
 
 
 class Statement(NamedTuple):
@@ -95,17 +95,17 @@ def words(sql: str, parameters: Any) -> str:
     """
     by_position = list(parameters) if isinstance(parameters, list | tuple) else []
 
-    def fill_in(placeholder: re.Match[str]) -> str:
+    def fill_in_parameter(placeholder: re.Match[str]) -> str:
         name = placeholder["percent_name"] or placeholder["colon_name"]
         if isinstance(parameters, Mapping) and name in parameters:
-            return _shown(parameters[name])
-        return _shown(by_position.pop(0)) if by_position else placeholder[0]
+            return _format_parameter(parameters[name])
+        return _format_parameter(by_position.pop(0)) if by_position else placeholder[0]
 
-    text = _PARAMETER.sub(fill_in, _shortened(sql))
-    return text if len(text) <= _LONGEST_WORDS else f"{text[:_LONGEST_WORDS]}..."
+    text = _PARAMETER.sub(fill_in_parameter, _simplify_statement(sql))
+    return text if len(text) <= _MAX_STATEMENT_CHARS else f"{text[:_MAX_STATEMENT_CHARS]}..."
 
 
-def _shown(value: Any) -> str:
+def _format_parameter(value: Any) -> str:
     """Format a parameter's value for a report.
 
     A timestamp is replaced by "<time>", because it differs in each run.
@@ -119,7 +119,7 @@ def _shown(value: Any) -> str:
 
 
 @lru_cache(maxsize=1000)
-def _shortened(sql: str) -> str:
+def _simplify_statement(sql: str) -> str:
     sql = " ".join(sql.replace('"', "").split())
     sql = _SELECTED_COLUMNS.sub("SELECT FROM ", sql, count=1)
     return _CLUTTER.sub("", sql)

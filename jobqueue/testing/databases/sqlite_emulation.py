@@ -23,7 +23,7 @@ from jobqueue.testing.databases.orm_locks import run_when_unlocked
 from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import running_attempt
 
-_ASSUMES_LOCKS = (
+_FOR_UPDATE_NOTE = (
     "The test assumes that SELECT FOR UPDATE locks rows, as on PostgreSQL. SQLite itself ignores FOR UPDATE."
 )
 # Digits with no letter or digit next to them, as in "order-17" or "order_17".
@@ -55,7 +55,7 @@ def start_writing(connection: OrmConnection, table: str, *, locks: bool) -> None
     `locks` is True for a locking read, such as SELECT FOR UPDATE.
     """
     if locks:
-        connection.world.findings.note(_ASSUMES_LOCKS)
+        connection.world.findings.note(_FOR_UPDATE_NOTE)
     if connection.driver.in_transaction:
         return
     run_when_unlocked(connection, partial(connection.execute, "BEGIN IMMEDIATE"), table)

@@ -62,7 +62,7 @@ class SqliteTables(Tables):
         before_columns = sql[: insert.start("columns")]
         return f"{before_columns}rowid, {insert['columns']}) VALUES ({new_id}, {insert['rest']}"
 
-    def _tables(self) -> Iterator[Table]:
+    def _list_tables(self) -> Iterator[Table]:
         definitions = dict(
             self.connection.execute(
                 "SELECT name, sql FROM sqlite_master WHERE type = 'table' AND name NOT GLOB 'sqlite_*'"
@@ -88,7 +88,7 @@ class SqliteTables(Tables):
                 has_rowid=not _WITHOUT_ROWID.search(definition),
             )
 
-    def _rows(self) -> Iterator[KeyedRow]:
+    def _select_rows(self) -> Iterator[KeyedRow]:
         for table in self.tables.values():
             # `+column` has no declared type, so the driver converts nothing and a value is restored exactly.
             columns = ", ".join(f"+{quoted(column)}" for column in table.columns)
@@ -102,7 +102,7 @@ class SqliteTables(Tables):
         """Return a row's values by column name."""
         return dict(zip(table.columns, row.value, strict=False))
 
-    def _restore(self, changes: list[Change]) -> None:
+    def _restore_rows(self, changes: list[Change]) -> None:
         """Restore the old rows of the changed tables, in a transaction that `Tables` commits or rolls back."""
         # The pragmas come first, because they can't be changed inside a transaction.
         self.connection.execute("PRAGMA foreign_keys = OFF")  # or deleting a row could cascade to others
@@ -124,19 +124,19 @@ class SqliteTables(Tables):
         """Delete the new and the changed rows, which frees their keys, and then insert the old versions."""
         for key, row in change.now.items():
             if change.old.get(key) != row:
-                self._delete(change.table, key, row)
+                self._delete_row(change.table, key, row)
         for key, row in change.old.items():
             if change.now.get(key) != row:
-                self._insert(change.table, row)
+                self._insert_row(change.table, row)
 
-    def _delete(self, table: Table, key: object, row: Row) -> None:
+    def _delete_row(self, table: Table, key: object, row: Row) -> None:
         if not table.has_rowid:
             where = " AND ".join(f"{quoted(column)} = ?" for column in table.key)
             self.connection.execute(f"DELETE FROM {table.sql} WHERE {where}", key)
         else:
             self.connection.execute(f"DELETE FROM {table.sql} WHERE rowid = ?", (row.address,))
 
-    def _insert(self, table: Table, row: Row) -> None:
+    def _insert_row(self, table: Table, row: Row) -> None:
         """Insert a row with its old rowid, so that it keeps its place in the table's order."""
         columns = [quoted(column) for column in table.columns]
         values = row.value

@@ -78,13 +78,15 @@ def run_statement(
         if verb not in _ROW_STATEMENTS and verb not in CONTROL:  # such as CREATE TABLE
             tables.is_stale = True  # the next read lists the tables again
     if verb in CONTROL:
-        return _run_control(connection, verb, sql, run)
-    _refuse_beyond_rows(connection, verb, sql)
+        return _run_control_statement(connection, verb, sql, run)
+    _report_unsupported_sql(connection, verb, sql)
 
     locks = locks or " FOR UPDATE" in sql
     in_transaction = bool(connection.transaction.postponed) or connection.in_transaction()
     try:
-        with _step(connection, sql, parameters, locks=locks, in_transaction=in_transaction) as line:
+        with _build_statement_step(
+            connection, sql, parameters, locks=locks, in_transaction=in_transaction
+        ) as line:
             if connection.emulates_postgres and in_transaction and (writes or locks):
                 sqlite_emulation.start_writing(connection, table, locks=locks)
             result = run_when_unlocked(connection, run, table)
@@ -134,7 +136,7 @@ def after_rollback(connection: OrmConnection) -> None:
             connection.dbapi.rollback()
 
 
-def _run_control(connection: OrmConnection, verb: str, sql: str, run: Callable[[], Any]) -> Any:
+def _run_control_statement(connection: OrmConnection, verb: str, sql: str, run: Callable[[], Any]) -> Any:
     """Run a control statement such as BEGIN or SAVEPOINT.
 
     Such a statement touches no rows, so it isn't a step.
@@ -155,7 +157,7 @@ def _run_control(connection: OrmConnection, verb: str, sql: str, run: Callable[[
         return run_when_unlocked(connection, run) if verb == "BEGIN" else run()
 
 
-def _refuse_beyond_rows(connection: OrmConnection, verb: str, sql: str) -> None:
+def _report_unsupported_sql(connection: OrmConnection, verb: str, sql: str) -> None:
     """Report a job's statement as unsupported if it changes more than rows, as CREATE TABLE does.
 
     With `auto`, that raises an error and ends the test.
@@ -166,7 +168,7 @@ def _refuse_beyond_rows(connection: OrmConnection, verb: str, sql: str) -> None:
         connection.world.report_unsupported(f"the job runs {operation}, which the test can't compare or undo,")
 
 
-def _step(
+def _build_statement_step(
     connection: OrmConnection, sql: str, parameters: object, *, locks: bool, in_transaction: bool
 ) -> AbstractContextManager[Line]:
     """Return a context manager that runs a statement as a crash-test step with a name like "UPDATE orders"."""

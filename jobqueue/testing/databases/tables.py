@@ -86,16 +86,18 @@ class Tables(ABC):
 
     def read(self) -> Rows:
         """Return all rows of the database, by table name and key."""
-        return self.connection.transaction(self._all_rows)
+        return self.connection.transaction(self._read_rows_by_table)
 
     def restore(self, old: Rows) -> None:
         """Delete the rows that are new, and put back those that were changed or deleted."""
         now = self.read()
-        if _values_by_table(now) == _values_by_table(old):
+        if _get_values_by_table(now) == _get_values_by_table(old):
             return
         changes = [Change(table, old.get(name, {}), now[name]) for name, table in self.tables.items()]
-        changes = [change for change in changes if _values(change.old) != _values(change.now)]
-        self.connection.transaction(partial(self._restore, changes))
+        changes = [
+            change for change in changes if _get_values_by_key(change.old) != _get_values_by_key(change.now)
+        ]
+        self.connection.transaction(partial(self._restore_rows, changes))
 
     def with_unusual_id(self, sql: str) -> str:
         """Rewrite an INSERT so that its new row gets a different id than in other runs.
@@ -105,15 +107,15 @@ class Tables(ABC):
         """
         return sql
 
-    def _all_rows(self) -> Rows:
+    def _read_rows_by_table(self) -> Rows:
         """Return all rows by table and key, after reading the list of tables again if it can have changed."""
         if self.is_stale or self.changes_unseen:
-            self.tables = {table.name: table for table in self._tables()}
+            self.tables = {table.name: table for table in self._list_tables()}
             self.is_stale = False
 
         rows: Rows = {name: {} for name in self.tables}
         seen: Counter[object] = Counter()
-        for table, key, row in self._rows():
+        for table, key, row in self._select_rows():
             if table.key and None not in key and key not in rows[table.name]:
                 rows[table.name][key] = row
             else:  # it has no usable key, so its value and a count stand in, as in "(17, 'paid') 2"
@@ -122,11 +124,11 @@ class Tables(ABC):
         return rows
 
     @abstractmethod
-    def _tables(self) -> Iterator[Table]:
+    def _list_tables(self) -> Iterator[Table]:
         """Yield the tables in the database's catalog."""
 
     @abstractmethod
-    def _rows(self) -> Iterator[KeyedRow]:
+    def _select_rows(self) -> Iterator[KeyedRow]:
         """Yield each row of each table."""
 
     @abstractmethod
@@ -134,18 +136,18 @@ class Tables(ABC):
         """Return a row's values by column name."""
 
     @abstractmethod
-    def _restore(self, changes: list[Change]) -> None:
+    def _restore_rows(self, changes: list[Change]) -> None:
         """Restore the old rows of each changed table."""
 
 
-def _values(rows: dict[object, Row]) -> dict[object, object]:
+def _get_values_by_key(rows: dict[object, Row]) -> dict[object, object]:
     """Return one table's values by key, without the rows' addresses, which can change by themselves."""
     return {key: row.value for key, row in rows.items()}
 
 
-def _values_by_table(rows: Rows) -> dict[str, dict[object, object]]:
+def _get_values_by_table(rows: Rows) -> dict[str, dict[object, object]]:
     """Return the values of each table that has any rows."""
-    return {name: _values(table_rows) for name, table_rows in rows.items() if table_rows}
+    return {name: _get_values_by_key(table_rows) for name, table_rows in rows.items() if table_rows}
 
 
 def quoted(name: str) -> str:

@@ -26,50 +26,50 @@ def entries_of(client: Any, operation: str, given: dict[str, Any]) -> Iterator[E
     `given` is the dict of the call's parameters.
     """
     if operation in _OBJECT_WRITES and "Bucket" in given:
-        yield _s3_entry(client, given["Bucket"], given["Key"])
+        yield _build_s3_entry(client, given["Bucket"], given["Key"])
     elif operation == "DeleteObjects":
         for deleted in given["Delete"]["Objects"]:
-            yield _s3_entry(client, given["Bucket"], deleted["Key"])
+            yield _build_s3_entry(client, given["Bucket"], deleted["Key"])
     elif operation in {"PutItem", "UpdateItem", "DeleteItem"}:
-        yield _dynamodb_entry(client, given["TableName"], given)
+        yield _build_dynamodb_entry(client, given["TableName"], given)
     elif operation == "TransactWriteItems":
-        for request in _requests(given["TransactItems"]):
-            yield _dynamodb_entry(client, request["TableName"], request)
+        for request in _unwrap_batch_requests(given["TransactItems"]):
+            yield _build_dynamodb_entry(client, request["TableName"], request)
     elif operation == "BatchWriteItem":
         for table, wrapped in given["RequestItems"].items():
-            for request in _requests(wrapped):
-                yield _dynamodb_entry(client, table, request)
+            for request in _unwrap_batch_requests(wrapped):
+                yield _build_dynamodb_entry(client, table, request)
 
 
-def _requests(wrapped: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
+def _unwrap_batch_requests(wrapped: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
     """Yield the requests of a DynamoDB batch, where each is wrapped as in {"Put": request}."""
     for wrapper in wrapped:
         yield from wrapper.values()
 
 
-def _s3_entry(client: Any, bucket: str, key: str) -> Entry:
+def _build_s3_entry(client: Any, bucket: str, key: str) -> Entry:
     address = {"Bucket": bucket, "Key": key}
 
-    def get() -> dict[str, Any] | None:
+    def fetch_object() -> dict[str, Any] | None:
         with suppress(client.exceptions.ClientError):
             response = client.get_object(**address)
             details = {name: response[name] for name in _OBJECT_DETAILS if name in response}
             return {"Body": response["Body"].read(), **details}
         return None
 
-    def read() -> list[Fields]:
-        stored = get()
+    def read_fields() -> list[Fields]:
+        stored = fetch_object()
         return content(stored["Body"]) if stored else []
 
-    def save() -> Callable[[], None]:
-        if stored := get():
-            return _undo(client, partial(client.put_object, **address, **stored))
-        return _undo(client, partial(client.delete_object, **address))
+    def save_for_undo() -> Callable[[], None]:
+        if stored := fetch_object():
+            return _build_safe_undo(client, partial(client.put_object, **address, **stored))
+        return _build_safe_undo(client, partial(client.delete_object, **address))
 
-    return Entry(subject="s3", label=f"{bucket}/{key}", store="s3", read=read, save=save)
+    return Entry(subject="s3", label=f"{bucket}/{key}", store="s3", read=read_fields, save=save_for_undo)
 
 
-def _dynamodb_entry(client: Any, table: str, request: dict[str, Any]) -> Entry:
+def _build_dynamodb_entry(client: Any, table: str, request: dict[str, Any]) -> Entry:
     """Return the `Entry` that reads and restores the DynamoDB item that a request names.
 
     The request has either the item's "Key" or the whole "Item".
@@ -78,36 +78,36 @@ def _dynamodb_entry(client: Any, table: str, request: dict[str, Any]) -> Entry:
     attributes = request.get("Key") or request["Item"]
     key = {part["AttributeName"]: attributes[part["AttributeName"]] for part in schema}
 
-    def get() -> Any:
+    def fetch_item() -> Any:
         return client.get_item(TableName=table, Key=key, ConsistentRead=True).get("Item")
 
-    def read() -> list[Fields]:
-        if not (item := get()):
+    def read_fields() -> list[Fields]:
+        if not (item := fetch_item()):
             return []
         # DynamoDB gives a number as text, as in {"N": "17"}.
         return [
             {name: parsed(str(value)) if name.endswith(".N") else value for name, value in flat(item).items()}
         ]
 
-    def save() -> Callable[[], None]:
-        if item := get():
-            return _undo(client, partial(client.put_item, TableName=table, Item=item))
-        return _undo(client, partial(client.delete_item, TableName=table, Key=key))
+    def save_for_undo() -> Callable[[], None]:
+        if item := fetch_item():
+            return _build_safe_undo(client, partial(client.put_item, TableName=table, Item=item))
+        return _build_safe_undo(client, partial(client.delete_item, TableName=table, Key=key))
 
     label = "/".join([table, *map(str, flat(key).values())])
-    return Entry(subject="dynamodb", label=label, store="dynamodb", read=read, save=save)
+    return Entry(subject="dynamodb", label=label, store="dynamodb", read=read_fields, save=save_for_undo)
 
 
-def _undo(client: Any, restore: Callable[[], object]) -> Callable[[], None]:
+def _build_safe_undo(client: Any, restore: Callable[[], object]) -> Callable[[], None]:
     """Return an undo function that calls `restore` only if the client is still mocked or local."""
 
-    def undo() -> None:
+    def restore_unless_real_aws() -> None:
         # A mock that the test's body started has ended by now, and its data with it.
         if is_mocked_or_local(client):
             with suppress(client.exceptions.ClientError):  # the bucket or the table can be gone too
                 restore()
 
-    return undo
+    return restore_unless_real_aws
 
 
 def is_mocked_or_local(client: Any) -> bool:

@@ -36,14 +36,25 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.wording import call_words
 
 # An operation whose name starts with one of these changes nothing.
-_READS = ("Get", "Head", "List", "Describe", "Query", "Scan", "Select", "BatchGet", "TransactGet", "AssumeRole")
+_READ_PREFIXES = (
+    "Get",
+    "Head",
+    "List",
+    "Describe",
+    "Query",
+    "Scan",
+    "Select",
+    "BatchGet",
+    "TransactGet",
+    "AssumeRole",
+)
 # Nobody sees the parts of an upload until it's completed.
 _MULTIPART_STEPS = {"CreateMultipartUpload", "UploadPart", "UploadPartCopy", "AbortMultipartUpload"}
 # Repeating one of these leaves the same result, so only the last call on a resource counts.
 _REPEATABLE = {"CreateBucket", "PutObjectTagging", "PutObjectAcl", "CreateQueue", "CreateTopic"}
 # The parameters that are idempotency keys.
-_TOKENS = ("MessageDeduplicationId", "ClientToken", "ClientRequestToken", "IdempotencyToken")
-_LONGEST_WORDS = 150
+_TOKEN_PARAMETERS = ("MessageDeduplicationId", "ClientToken", "ClientRequestToken", "IdempotencyToken")
+_MAX_CALL_CHARS = 150
 
 
 def install(hooks: Hooks) -> None:
@@ -51,12 +62,14 @@ def install(hooks: Hooks) -> None:
 
     botocore has no public method for this.
     """
-    server_error = ClientError(_reply_500("InternalError"), operation_name="unknown")
-    hooks.errors["botocore"] = hooks.errors["boto3"] = _errors(UNKNOWN_URL, server_error)
-    hooks.wrap(BaseClient, "_make_api_call", _call)
+    server_error = ClientError(_build_500_response("InternalError"), operation_name="unknown")
+    hooks.errors["botocore"] = hooks.errors["boto3"] = _build_fault_errors(UNKNOWN_URL, server_error)
+    hooks.wrap(BaseClient, "_make_api_call", _intercept_api_call)
 
 
-def _call(world: World, real: Callable[..., Any], client: Any, operation: str, params: dict[str, Any]) -> Any:
+def _intercept_api_call(
+    world: World, real: Callable[..., Any], client: Any, operation: str, params: dict[str, Any]
+) -> Any:
     """Replace botocore's `_make_api_call`, to run an AWS call as a step and record its effect."""
     service = client.meta.service_model.service_name
     name = f"{service}.{operation}"
@@ -69,19 +82,19 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, p
         advice = "Test the function that handles the message instead."
         world.report_unsupported(f"the job calls {name}, which can't be undone,", advice)
 
-    subject = _subject(service, operation)
-    token = next((params[key] for key in _TOKENS if key in params), None)
-    is_read = operation.startswith(_READS)
+    subject = _choose_effect_subject(service, operation)
+    token = next((params[key] for key in _TOKEN_PARAMETERS if key in params), None)
+    is_read = operation.startswith(_READ_PREFIXES)
     tags = {Tag.READ} if is_read else {Tag.AWS}
     if token and not is_read:
         tags.add(Tag.KEYED)
 
-    call_text = f"{name} {_target(params)}".strip()
-    errors = _errors(client.meta.endpoint_url, _server_error(client, operation))
+    call_text = f"{name} {_format_resource_path(params)}".strip()
+    errors = _build_fault_errors(client.meta.endpoint_url, _build_server_error(client, operation))
     with world.step(name, call_text, errors, subject=subject, tags=tags, host=host_of(client)) as line:
         # Before the call: botocore adds to the parameters.
         entries = list(entries_of(client, operation, params)) if world.auto else []
-        fields = _mail_fields(params) if subject == MAIL else _fields(params)
+        fields = _build_email_fields(params) if subject == MAIL else _build_effect_fields(params)
         with world.tracking_changes(line, entries):
             reply = real(client, operation, params)
         if not (entries or is_read or operation in _MULTIPART_STEPS):
@@ -89,7 +102,7 @@ def _call(world: World, real: Callable[..., Any], client: Any, operation: str, p
     return reply
 
 
-def _errors(url: str, server_error: Exception) -> FaultErrors:
+def _build_fault_errors(url: str, server_error: Exception) -> FaultErrors:
     """Return the exceptions that injected faults raise for a call to the endpoint at `url`.
 
     A truncated response raises `ConnectionClosedError`.
@@ -106,14 +119,14 @@ def _errors(url: str, server_error: Exception) -> FaultErrors:
     )
 
 
-def _server_error(client: Any, operation: str) -> Exception:
+def _build_server_error(client: Any, operation: str) -> Exception:
     """Return the exception that a boto3 client raises when an operation gets the status 500."""
-    code = _code_of_500(client.meta.service_model.operation_model(operation))
-    error: Exception = client.exceptions.from_code(code)(_reply_500(code), operation)
+    code = _get_server_error_code(client.meta.service_model.operation_model(operation))
+    error: Exception = client.exceptions.from_code(code)(_build_500_response(code), operation)
     return error
 
 
-def _code_of_500(operation_model: Any) -> str:
+def _get_server_error_code(operation_model: Any) -> str:
     """Return the AWS error code that an operation uses for the status 500.
 
     The code comes from the service's description, and defaults to S3's "InternalError".
@@ -128,12 +141,12 @@ def _code_of_500(operation_model: Any) -> str:
     return "InternalError"
 
 
-def _reply_500(code: str) -> dict[str, Any]:
+def _build_500_response(code: str) -> dict[str, Any]:
     metadata = {"HTTPStatusCode": 500, "HTTPHeaders": {}, "RequestId": "", "HostId": "", "RetryAttempts": 0}
     return {"Error": {"Code": code, "Message": ""}, "ResponseMetadata": metadata}
 
 
-def _subject(service: str, operation: str) -> str:
+def _choose_effect_subject(service: str, operation: str) -> str:
     """Return the name under which a call's effects are compared, such as "s3" or "sqs.SendMessage".
 
     The test's `ignore` option uses the same name.
@@ -143,7 +156,7 @@ def _subject(service: str, operation: str) -> str:
     return service if service in {"s3", "dynamodb"} else f"{service}.{operation}"
 
 
-def _target(params: dict[str, Any]) -> str:
+def _format_resource_path(params: dict[str, Any]) -> str:
     """Format the bucket or table in a call's parameters, and its key, as a path such as "bucket/key"."""
     return "/".join(str(params[key]) for key in ("Bucket", "TableName", "Key") if key in params)
 
@@ -155,7 +168,7 @@ def _record_write(world: World, line: Line, params: dict[str, Any], fields: Fiel
     queue = params.get("QueueUrl")
     topic = params.get("TopicArn")
     if operation in _REPEATABLE:
-        target = _target(params)
+        target = _format_resource_path(params)
         resource = (name, target, params.get("QueueName"), params.get("Name"))
         world.record_effect(line, Effect(name, target, fields), key=resource, replaces=True)
     elif operation == "SendMessageBatch":
@@ -178,7 +191,7 @@ def _record_write(world: World, line: Line, params: dict[str, Any], fields: Fiel
 
 def _record_batch_message(world: World, line: Line, queue: str | None, message: dict[str, Any]) -> None:
     """Record the effect of one message in an SQS batch, using that message's own deduplication id."""
-    fields = _fields({**message, "Id": ""})  # that id only numbers the batch's messages
+    fields = _build_effect_fields({**message, "Id": ""})  # that id only numbers the batch's messages
     effect = Effect(line.name, label="", fields=fields)
     if token := message.get("MessageDeduplicationId"):
         _check_token_reuse(world, line, queue, token, fields)
@@ -190,29 +203,29 @@ def _record_batch_message(world: World, line: Line, queue: str | None, message: 
 def _check_token_reuse(world: World, line: Line, receiver: object, token: str, fields: Fields) -> None:
     """Mark the run as unsafe if one attempt sends two different messages with the same token."""
     if world.auto and (attempt := running_attempt.get()) is not None:
-        description = f"{call_words(line.name, (), fields)[:_LONGEST_WORDS]} at {line.where}"
+        description = f"{call_words(line.name, (), fields)[:_MAX_CALL_CHARS]} at {line.where}"
         first_uses = world.per_run("keys", FirstUses)
         if conflict := first_uses.conflict((receiver, attempt), token, fields, description):
             world.mark_unsafe(conflict)
 
 
-def _fields(params: dict[str, Any]) -> Fields:
+def _build_effect_fields(params: dict[str, Any]) -> Fields:
     """Flatten a call's parameters, except its idempotency token, into the fields of an effect.
 
     Strings that contain JSON are parsed.
     """
-    without_token = {name: value for name, value in params.items() if name not in _TOKENS}
+    without_token = {name: value for name, value in params.items() if name not in _TOKEN_PARAMETERS}
     return flat(
         {name: parsed(value) if isinstance(value, str) else value for name, value in without_token.items()}
     )
 
 
-def _mail_fields(params: dict[str, Any]) -> Fields:
+def _build_email_fields(params: dict[str, Any]) -> Fields:
     """Flatten the parameters of an SES call into the fields of an effect, and add "to" and "subject".
 
     The comparison uses those two fields to recognize a duplicate email.
     """
-    fields = _fields(params)
+    fields = _build_effect_fields(params)
     recipients = [str(value) for name, value in fields.items() if name.startswith("Destination")]
     subjects = [value for name, value in fields.items() if "Subject" in name or "Template" in name]
     return {"to": ", ".join(recipients), "subject": subjects[0] if subjects else "", **fields}

@@ -67,7 +67,7 @@ class _RunningTask:
     retry_message: Message | None = None
 
 
-class _Result(NamedTuple):
+class _TaskResult(NamedTuple):
     """A task's final Celery state, such as "SUCCESS", and its return value or exception."""
 
     state: str
@@ -83,16 +83,16 @@ _first_jobs: ContextVar[list[Job] | None] = ContextVar("first_jobs", default=Non
 
 def install(hooks: Hooks) -> None:
     """Hook the Celery functions that send, retry and run tasks."""
-    hooks.wrap(Task, "retry", _retry)
-    hooks.wrap(Task, "apply_async", _apply_async)
-    hooks.wrap(Celery, "send_task", _send_task)
-    hooks.wrap(autoretry, "get_exponential_backoff_interval", _without_jitter)
+    hooks.wrap(Task, "retry", _intercept_retry)
+    hooks.wrap(Task, "apply_async", _intercept_apply_async)
+    hooks.wrap(Celery, "send_task", _intercept_send_task)
+    hooks.wrap(autoretry, "get_exponential_backoff_interval", _get_backoff_without_jitter)
     # Otherwise Celery would log a traceback in each run in which a task fails.
     hooks.replace(logging.getLogger("celery.app.trace"), "disabled", value=True)
-    hooks.wrap(tracing, "build_tracer", partial(_build_tracer, hooks))
-    hooks.adapters.append(_jobs_of)
+    hooks.wrap(tracing, "build_tracer", partial(_intercept_build_tracer, hooks))
+    hooks.adapters.append(_convert_signature_to_jobs)
     if hooks.auto:
-        hooks.wrap(chord, "run", _refuse_chord)
+        hooks.wrap(chord, "run", _reject_chord)
         hooks.wrap(Task, "update_state", lambda *_, **__: None)
         hooks.replace(Settings, "task_always_eager", property(_is_eager))
 
@@ -111,20 +111,20 @@ class _QueuedTask:
         self._message = message
         self._attempts: list[Attempt | None] = []  # one for each delivery so far, oldest first
 
-    def job(self) -> Job:
+    def build_job(self) -> Job:
         """Build the crash test's `Job` that runs this Celery task."""
         message = self._message
         return Job(
             type="job",
             payload="",
-            work=lambda *_: self.deliver(),
+            work=lambda *_: self.run_attempt(),
             name=message.task.name.rpartition(".")[2],
             delay_millis=round(message.delay_seconds(self._world) * 1000),
             max_attempts=POLICY.max_attempts,
             call=(message.task.name, list(message.args), message.kwargs),
         )
 
-    def deliver(self) -> object:
+    def run_attempt(self) -> object:
         """Run the task once, as a Celery worker would.
 
         The task is delivered again only after a retry or a requeue.
@@ -169,27 +169,27 @@ def _note_unsafe_settings(world: World, task: Any) -> None:
         )
 
 
-def _run_in_tracer(world: World, message: Message, deliveries: int) -> _Result:
+def _run_in_tracer(world: World, message: Message, deliveries: int) -> _TaskResult:
     """Run a message's task with Celery's `build_tracer`, as a worker does, and return its result."""
     if world.auto:
-        message = _as_from_a_broker(message)
+        message = _copy_through_serializer(message)
     task = message.task
     # "Eager" only keeps the tracer from storing results. The task's own request says that it isn't.
     trace = tracing.build_tracer(task.name, task, app=task.app, eager=True)
     try:
         result, failure, *_ = trace(message.task_id, message.args, message.kwargs, message.request(deliveries))
     except Reject as reject:
-        return _Result(states.REJECTED, reject)
+        return _TaskResult(states.REJECTED, reject)
     except Exception as error:
         # The tracer returns the task's own errors. This one is from a handler, or from sending a message.
         next_task_not_sent = message.has_next_task and isinstance(error, OperationalError)
         if world.has_faults and not next_task_not_sent:
-            return _Result(_HANDLER_FAILED, error)
-        return _Result(states.FAILURE, error)
-    return _Result(failure.state, failure.retval) if failure else _Result(states.SUCCESS, result)
+            return _TaskResult(_HANDLER_FAILED, error)
+        return _TaskResult(states.FAILURE, error)
+    return _TaskResult(failure.state, failure.retval) if failure else _TaskResult(states.SUCCESS, result)
 
 
-def _as_from_a_broker(message: Message) -> Message:
+def _copy_through_serializer(message: Message) -> Message:
     """Return a copy of a message whose arguments were serialized and deserialized, as with a real broker."""
     serializer = message.options.get("serializer") or message.task.serializer
     content_type, encoding, data = serialization.dumps((message.args, message.kwargs), serializer)
@@ -197,7 +197,7 @@ def _as_from_a_broker(message: Message) -> Message:
     return replace(message, args=args, kwargs=kwargs)
 
 
-def _build_tracer(
+def _intercept_build_tracer(
     hooks: Hooks, _world: World, real: Callable[..., Any], name: str, task: Any, *args: Any, **options: Any
 ) -> Any:
     """Replace Celery's `build_tracer`, to wrap the task's handlers before the task runs."""
@@ -208,7 +208,7 @@ def _build_tracer(
 # -- sending messages ----------------------------------------------------------------------------------------
 
 
-def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
+def _convert_signature_to_jobs(world: World, signature: Any, number: int) -> list[Job] | None:
     """Convert a Celery signature to the `Job`s that it submits first.
 
     Return None if the argument isn't a signature.
@@ -222,7 +222,7 @@ def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
     if not world.auto and is_chain_or_group:
         raise CrashTestError("chains and groups run only with @crash_test(auto=True).")
     if is_chain_or_group:
-        return _first_jobs_of(signature)
+        return _start_chain_or_group(signature)
 
     if not world.auto and (options.get("link") or options.get("link_error")):
         options = {**options, "link": None, "link_error": None}
@@ -232,10 +232,10 @@ def _jobs_of(world: World, signature: Any, number: int) -> list[Job] | None:
         )
     options = {"task_id": f"task-{number}", **options}
     message = Message(signature.type, signature.args, signature.kwargs, options)
-    return [_QueuedTask(world, message).job()]
+    return [_QueuedTask(world, message).build_job()]
 
 
-def _first_jobs_of(chain_or_group: Any) -> list[Job]:
+def _start_chain_or_group(chain_or_group: Any) -> list[Job]:
     """Start a Celery chain or group, and return a `Job` for each task that Celery sends immediately."""
     jobs: list[Job] = []
     token = _first_jobs.set(jobs)
@@ -246,14 +246,14 @@ def _first_jobs_of(chain_or_group: Any) -> list[Job]:
     return jobs
 
 
-def _retry(_world: World, real: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
+def _intercept_retry(_world: World, real: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
     """Replace `Task.retry`, to record that the running task asked for a retry."""
     if running := _running_task.get():
         running.has_called_retry = True
     return real(*args, **kwargs)
 
 
-def _apply_async(
+def _intercept_apply_async(
     world: World,
     real: Callable[..., Any],
     task: Any,
@@ -277,7 +277,9 @@ def _apply_async(
     return real(task, args, kwargs, *rest, **options)
 
 
-def _send_task(world: World, real: Callable[..., Any], app: Any, name: str, *given: Any, **named: Any) -> Any:
+def _intercept_send_task(
+    world: World, real: Callable[..., Any], app: Any, name: str, *given: Any, **named: Any
+) -> Any:
     """Replace `Celery.send_task`, which every message goes through, to make sending a step.
 
     With `auto`, a job's message goes to the run's queue instead of a broker.
@@ -294,15 +296,15 @@ def _send_task(world: World, real: Callable[..., Any], app: Any, name: str, *giv
             return real(app, name, *given, **named)
 
     if options.get("chord"):
-        _refuse_chord(world)
+        _reject_chord(world)
     options["task_id"] = options.get("task_id") or uuid()
     if (task := app.tasks.get(name)) is None:  # another program runs it, so the message is the effect
         with world.step(f"submit {name}", call_text, _ERRORS, subject=name) as line:
             world.record_effect(line, Effect(name, label="", fields=flat({"args": args, "kwargs": kwargs})))
     else:
         # Copied now, because the sender can change its own arguments later.
-        message = _as_from_a_broker(Message(task, args or (), kwargs or {}, options))
-        job = _QueuedTask(world, message).job()
+        message = _copy_through_serializer(Message(task, args or (), kwargs or {}, options))
+        job = _QueuedTask(world, message).build_job()
         if first_jobs is None:
             sub_tasks.submit(world, job, call_text, _ERRORS)
         else:
@@ -310,7 +312,7 @@ def _send_task(world: World, real: Callable[..., Any], app: Any, name: str, *giv
     return app.AsyncResult(options["task_id"])
 
 
-def _refuse_chord(world: World, *_: Any, **__: Any) -> None:
+def _reject_chord(world: World, *_: Any, **__: Any) -> None:
     world.report_unsupported(
         "a Celery chord starts",
         "The test can't run a chord, because chords need a result backend. Test its tasks one by one.",
@@ -325,6 +327,6 @@ def _is_eager(settings: Any) -> bool:
     return not in_job() and _first_jobs.get() is None and bool(settings["task_always_eager"])
 
 
-def _without_jitter(_world: World, real: Callable[..., Any], **options: Any) -> Any:
+def _get_backoff_without_jitter(_world: World, real: Callable[..., Any], **options: Any) -> Any:
     """Return Celery's backoff delay without jitter, so that a repeated run behaves the same."""
     return real(**{**options, "full_jitter": False})

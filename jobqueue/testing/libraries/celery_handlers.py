@@ -54,7 +54,7 @@ def _run_handler(
         was_injected = any(line.fault in {ERROR, LOST_REPLY} for line in world.story.lines[lines_before:])
         if attempt is None or was_injected or isinstance(error, deliberate):
             raise
-        _report(world, attempt, task.name, name, error)
+        _report_broken_handler(world, attempt, task.name, name, error)
 
         always_raising = world.per_search("hooks that always raise", set[tuple[str, str]])
         if not world.has_faults:
@@ -65,7 +65,7 @@ def _run_handler(
         return None
 
 
-def _report(world: World, attempt: Attempt, task_name: str, name: str, error: Exception) -> None:
+def _report_broken_handler(world: World, attempt: Attempt, task_name: str, name: str, error: Exception) -> None:
     """Warn that a Celery task's handler raised an error.
 
     With `auto`, an error in `on_retry` or `on_failure` also marks the run as unsafe.

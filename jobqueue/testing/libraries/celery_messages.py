@@ -47,8 +47,8 @@ class Message:
         return {
             **{key: options.get(key) for key in ("root_id", "parent_id", "headers", "group_index")},
             "chain": list(options.get("chain") or ()),  # a copy: some versions take the next task out of it
-            "callbacks": _as_list(options.get("link")),
-            "errbacks": _as_list(options.get("link_error")),
+            "callbacks": _wrap_signature_in_list(options.get("link")),
+            "errbacks": _wrap_signature_in_list(options.get("link_error")),
             "id": self.task_id,
             "task": self.task.name,
             "group": options.get("group_id"),
@@ -70,6 +70,6 @@ class Message:
         return float(max(0, round(seconds)))
 
 
-def _as_list(links: Any) -> Any:
+def _wrap_signature_in_list(links: Any) -> Any:
     """Wrap a single Celery signature (a dict) in a list, and return a list or None unchanged."""
     return [links] if isinstance(links, dict) else links

@@ -33,10 +33,10 @@ _READS = ("get", "has_key")
 def install(hooks: Hooks) -> None:
     """Hook the basic methods of `LocMemCache`, which all its other methods call."""
     for method in (*_READS, "add", "set", "touch", "incr", "delete", "clear"):
-        hooks.wrap(LocMemCache, method, partial(_call, method))
+        hooks.wrap(LocMemCache, method, partial(_intercept_cache_call, method))
 
 
-def _errors() -> FaultErrors:
+def _build_fault_errors() -> FaultErrors:
     """Return the exceptions that injected faults raise for a cache call.
 
     They are those of a Memcached client, and those of Redis if the project has imported it.
@@ -48,7 +48,9 @@ def _errors() -> FaultErrors:
     return FaultErrors(on_error=reset, on_lost_reply=TimeoutError, either_way=errors)
 
 
-def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args: Any, **kwargs: Any) -> Any:
+def _intercept_cache_call(
+    method: str, world: World, real: Callable[..., Any], cache: Any, *args: Any, **kwargs: Any
+) -> Any:
     """Run the cache's `method` as a step, and record the keys that it changes.
 
     `real` is the original method, and the arguments after it are the call's own.
@@ -56,7 +58,7 @@ def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args
     values = cache._cache  # noqa: SLF001 - a cache can't list its keys
     timeouts = cache._expire_info  # noqa: SLF001
     if world.auto:  # even a read drops a key that has expired
-        world.save_for_undo(id(values), partial(_save, values, timeouts))
+        world.save_for_undo(id(values), partial(_save_dicts_for_undo, values, timeouts))
 
     name = f"{CACHE}.{method}"
     call_text = call_words(name, args[:1], {"key": kwargs["key"]} if "key" in kwargs else {})
@@ -65,10 +67,10 @@ def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args
     faults = (CRASH, ERROR, ZOMBIE) if is_read else FAULTS
     tags = [Tag.READ] if is_read else []
     with world.step(
-        name, call_text, world.per_search(CACHE, _errors), subject=CACHE, tags=tags, faults=faults
+        name, call_text, world.per_search(CACHE, _build_fault_errors), subject=CACHE, tags=tags, faults=faults
     ) as line:
-        keys = list(values) if method == "clear" else _keys_written(cache, method, args, kwargs)
-        with world.tracking_changes(line, [_entry(values, timeouts, key) for key in keys]):
+        keys = list(values) if method == "clear" else _list_written_keys(cache, method, args, kwargs)
+        with world.tracking_changes(line, [_build_cache_entry(values, timeouts, key) for key in keys]):
             result = real(cache, *args, **kwargs)
         line.outcome = returned(result)
         if method == "add":  # it sets a key only if that is missing, so jobs use it as a lock
@@ -76,7 +78,7 @@ def _call(method: str, world: World, real: Callable[..., Any], cache: Any, *args
     return result
 
 
-def _keys_written(cache: Any, method: str, args: tuple[Any, ...], kwargs: dict[str, Any]) -> list[str]:
+def _list_written_keys(cache: Any, method: str, args: tuple[Any, ...], kwargs: dict[str, Any]) -> list[str]:
     """Return the stored keys that a cache call can change, such as [":1:hits"] for `incr("hits")`.
 
     The list is empty for a read.
@@ -87,28 +89,33 @@ def _keys_written(cache: Any, method: str, args: tuple[Any, ...], kwargs: dict[s
     return [cache.make_key(key, kwargs.get("version"))]
 
 
-def _entry(values: dict[str, bytes], timeouts: dict[str, float | None], key: str) -> Entry:
+def _build_cache_entry(values: dict[str, bytes], timeouts: dict[str, float | None], key: str) -> Entry:
     """Return the `Entry` that reads one cache key, so that it can be compared before and after a call."""
 
-    def read() -> list[Fields]:
+    def read_fields() -> list[Fields]:
         return [flat(pickle.loads(values[key]), "value")] if key in values else []  # noqa: S301 - test data
 
-    def save() -> Callable[[], None]:
+    def skip_saving() -> Callable[[], None]:
         return lambda: None  # `_save_dicts_for_undo` restores the whole cache
 
     label = key.split(":", 2)[-1]  # "hits" for "prefix:1:hits", where 1 is the version
     return Entry(
-        CACHE, label, store=id(values), read=read, save=save, expires=lambda: timeouts.get(key) is not None
+        CACHE,
+        label,
+        store=id(values),
+        read=read_fields,
+        save=skip_saving,
+        expires=lambda: timeouts.get(key) is not None,
     )
 
 
-def _save(*tables: dict[str, Any]) -> Callable[[], None]:
+def _save_dicts_for_undo(*tables: dict[str, Any]) -> Callable[[], None]:
     """Copy these dicts, and return a function that restores their current items."""
     copies = [dict(table) for table in tables]
 
-    def restore() -> None:
+    def restore_dicts() -> None:
         for table, copy in zip(tables, copies, strict=True):
             table.clear()
             table.update(copy)
 
-    return restore
+    return restore_dicts

@@ -26,39 +26,41 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 def install(hooks: Hooks) -> None:
     """Hook every existing email backend class, and each later class when it's first instantiated."""
 
-    def create(_world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> None:
-        _hook(hooks, type(backend))
+    def intercept_backend_init(
+        _world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any
+    ) -> None:
+        _hook_backend_class(hooks, type(backend))
         real(backend, *args, **kwargs)
 
-    hooks.wrap(BaseEmailBackend, "__init__", create)
+    hooks.wrap(BaseEmailBackend, "__init__", intercept_backend_init)
     to_hook = deque([BaseEmailBackend])
     while to_hook:
         backend_class = to_hook.popleft()
-        _hook(hooks, backend_class)
+        _hook_backend_class(hooks, backend_class)
         to_hook.extend(backend_class.__subclasses__())
 
 
-def _hook(hooks: Hooks, backend_class: type) -> None:
-    hooks.wrap(backend_class, "send_messages", _send)
-    hooks.wrap(backend_class, "open", _open, any_thread=True)
-    hooks.wrap(backend_class, "close", _close, any_thread=True)
+def _hook_backend_class(hooks: Hooks, backend_class: type) -> None:
+    hooks.wrap(backend_class, "send_messages", _intercept_send_messages)
+    hooks.wrap(backend_class, "open", _intercept_open, any_thread=True)
+    hooks.wrap(backend_class, "close", _intercept_close, any_thread=True)
 
 
-def _open(world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> Any:
-    _open_backends(world).add(backend)
+def _intercept_open(world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> Any:
+    _get_open_backends(world).add(backend)
     return real(backend, *args, **kwargs)
 
 
-def _close(world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> Any:
-    _open_backends(world).discard(backend)
+def _intercept_close(world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> Any:
+    _get_open_backends(world).discard(backend)
     return real(backend, *args, **kwargs)
 
 
-def _open_backends(world: World) -> set[object]:
+def _get_open_backends(world: World) -> set[object]:
     return world.per_run("open mail backends", set[object])
 
 
-def _errors(*, is_first: bool, is_open: bool) -> FaultErrors:
+def _build_fault_errors(*, is_first: bool, is_open: bool) -> FaultErrors:
     """Return the exceptions that injected faults raise for one message in a `send_messages` call.
 
     A backend connects before the first message, unless it's already open.
@@ -78,25 +80,25 @@ def _errors(*, is_first: bool, is_open: bool) -> FaultErrors:
     return errors._replace(before=while_connecting)
 
 
-def _send(world: World, real: Callable[..., Any], backend: Any, email_messages: Any) -> int:
+def _intercept_send_messages(world: World, real: Callable[..., Any], backend: Any, email_messages: Any) -> int:
     """Replace a backend's `send_messages`, to send each message as a separate step.
 
     Return the number of messages that were sent.
     """
     if world.auto and (outbox := getattr(mail, "outbox", None)) is not None:
-        world.save_for_undo(MAIL, partial(_save, outbox))
+        world.save_for_undo(MAIL, partial(_save_outbox_for_undo, outbox))
 
     sent = 0
     for index, message in enumerate(email_messages):
         recipients = ", ".join(map(str, message.recipients()))
         subject = str(message.subject)
         call_text = f"mail {subject!r} to {recipients}"
-        errors = _errors(is_first=index == 0, is_open=backend in _open_backends(world))
+        errors = _build_fault_errors(is_first=index == 0, is_open=backend in _get_open_backends(world))
         try:
             with world.step(MAIL, call_text, errors, subject=MAIL, host=getattr(backend, "host", "")) as line:
                 if real(backend, [message]) != 0:
                     sent += 1
-                    fields = flat({"to": recipients, "subject": subject, **_contents(message)})
+                    fields = flat({"to": recipients, "subject": subject, **_read_email_contents(message)})
                     world.record_effect(line, Effect(MAIL, "", fields))
         except OSError:  # also any SMTPException
             # An injected error bypasses the backend, so honor its option here. Django 6.1 renamed it.
@@ -105,26 +107,26 @@ def _send(world: World, real: Callable[..., Any], backend: Any, email_messages: 
     return sent
 
 
-def _save(outbox: list[Any]) -> Callable[[], None]:
+def _save_outbox_for_undo(outbox: list[Any]) -> Callable[[], None]:
     """Copy the outbox, and return a function that restores its current messages."""
     messages = list(outbox)
 
-    def restore() -> None:
+    def restore_outbox() -> None:
         outbox[:] = messages
 
-    return restore
+    return restore_outbox
 
 
-def _contents(message: Any) -> dict[str, str]:
+def _read_email_contents(message: Any) -> dict[str, str]:
     """Return an email's body, including its HTML, and the names of its attachments."""
     texts = [message.body, *(content for content, _ in getattr(message, "alternatives", ()))]
     contents = {"body": "\n".join(map(str, texts))}
     if message.attachments:
-        contents["attachments"] = ", ".join(map(_file_name, message.attachments))
+        contents["attachments"] = ", ".join(map(_get_attachment_name, message.attachments))
     return contents
 
 
-def _file_name(attachment: Any) -> str:
+def _get_attachment_name(attachment: Any) -> str:
     """Return the file name of an email attachment.
 
     An attachment is either a MIME part, or a tuple that starts with the name.

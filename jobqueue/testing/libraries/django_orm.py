@@ -54,20 +54,22 @@ def install(hooks: Hooks) -> None:
     """Hook Django's connections and cursors."""
     # Before Django 4.1 this raises, and the crash test then counts that version as unsupported.
     inspect.signature(connections.all).bind(initialized_only=True)
-    hooks.wrap(BaseDatabaseWrapper, "connect", _connect)
-    hooks.wrap(BaseDatabaseWrapper, "commit", _commit)
-    hooks.wrap(BaseDatabaseWrapper, "rollback", _rollback)
-    hooks.wrap(CursorWrapper, "execute", _execute)
-    hooks.wrap(CursorWrapper, "executemany", _execute)
-    hooks.wrap(CursorWrapper, "callproc", _call_procedure)
-    hooks.wrap(SQLCompiler, "execute_sql", _run_query)
-    hooks.before_run.append(_record_tests_transactions)
+    hooks.wrap(BaseDatabaseWrapper, "connect", _intercept_connect)
+    hooks.wrap(BaseDatabaseWrapper, "commit", _intercept_commit)
+    hooks.wrap(BaseDatabaseWrapper, "rollback", _intercept_rollback)
+    hooks.wrap(CursorWrapper, "execute", _intercept_execute)
+    hooks.wrap(CursorWrapper, "executemany", _intercept_execute)
+    hooks.wrap(CursorWrapper, "callproc", _intercept_callproc)
+    hooks.wrap(SQLCompiler, "execute_sql", _intercept_execute_sql)
+    hooks.before_run.append(_record_open_transactions)
 
 
 # -- statements, commits and rollbacks -----------------------------------------------------------------------
 
 
-def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *args: Any, **kwargs: Any) -> Any:
+def _intercept_execute(
+    world: World, real: Callable[..., Any], cursor: Any, sql: Any, *args: Any, **kwargs: Any
+) -> Any:
     """Replace a cursor's `execute` and `executemany`, to run the SQL statement as a step."""
     wrapper = cursor.db
     # Django marks the atomic block that its `TestCase` puts around a test.
@@ -77,14 +79,14 @@ def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *arg
     parameters = next(iter([*args, *kwargs.values()]), None)  # `params` or `param_list`, however it's passed
     is_locking_read = vars(wrapper).pop(_LOCKING_READ, False)
 
-    if not world.auto and _is_job_in_tests_transaction(world, wrapper):
-        _allow_only_plain_read(world, text, is_locking_read=is_locking_read)
+    if not world.auto and _job_uses_test_transaction(world, wrapper):
+        _require_nonlocking_read(world, text, is_locking_read=is_locking_read)
 
     run = partial(real, cursor, sql, *args, **kwargs)
     try:
         with wrapper.wrap_database_errors:
             return statements.run_statement(
-                _orm_connection(world, wrapper), text, parameters, run, cursor, locks=is_locking_read
+                _get_orm_connection(world, wrapper), text, parameters, run, cursor, locks=is_locking_read
             )
     except Killed:
         with suppress(Exception):  # Django closes the cursor after an `Exception`, which `Killed` isn't
@@ -92,19 +94,26 @@ def _execute(world: World, real: Callable[..., Any], cursor: Any, sql: Any, *arg
         raise
 
 
-def _call_procedure(
+def _intercept_callproc(
     world: World, real: Callable[..., Any], cursor: Any, name: str, *args: Any, **kwargs: Any
 ) -> Any:
     """Replace a cursor's `callproc`, to run the stored procedure as a step."""
-    if _is_job_in_tests_transaction(world, cursor.db):
+    if _job_uses_test_transaction(world, cursor.db):
         world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
     run = partial(real, cursor, name, *args, **kwargs)
     return statements.run_statement(
-        _orm_connection(world, cursor.db), f"CALL {name}", parameters=(), run=run, cursor=cursor, locks=False
+        _get_orm_connection(world, cursor.db),
+        f"CALL {name}",
+        parameters=(),
+        run=run,
+        cursor=cursor,
+        locks=False,
     )
 
 
-def _run_query(_world: World, real: Callable[..., Any], compiler: Any, *args: Any, **kwargs: Any) -> Any:
+def _intercept_execute_sql(
+    _world: World, real: Callable[..., Any], compiler: Any, *args: Any, **kwargs: Any
+) -> Any:
     """Replace `SQLCompiler.execute_sql`, to mark the next statement if it uses `select_for_update`.
 
     The SQL itself doesn't always show that, because Django omits FOR UPDATE for SQLite.
@@ -116,29 +125,29 @@ def _run_query(_world: World, real: Callable[..., Any], compiler: Any, *args: An
         vars(compiler.connection).pop(_LOCKING_READ, None)
 
 
-def _commit(world: World, real: Callable[..., Any], wrapper: Any) -> None:
+def _intercept_commit(world: World, real: Callable[..., Any], wrapper: Any) -> None:
     with wrapper.wrap_database_errors:
-        statements.commit(_orm_connection(world, wrapper), partial(real, wrapper))
+        statements.commit(_get_orm_connection(world, wrapper), partial(real, wrapper))
 
 
-def _rollback(world: World, real: Callable[..., Any], wrapper: Any) -> None:
+def _intercept_rollback(world: World, real: Callable[..., Any], wrapper: Any) -> None:
     with hooks_off():
         real(wrapper)
-    statements.after_rollback(_orm_connection(world, wrapper))
+    statements.after_rollback(_get_orm_connection(world, wrapper))
 
 
 # -- a test that runs inside a transaction -------------------------------------------------------------------
 
 
-def _record_tests_transactions(world: World) -> None:
+def _record_open_transactions(world: World) -> None:
     """Record the databases on which the test has a transaction open, since jobs must not use those."""
     wrappers = connections.all(initialized_only=True) if settings.configured else []
-    aliases = _aliases_in_transaction(world)
+    aliases = _get_aliases_in_transaction(world)
     aliases.clear()
     aliases.update(wrapper.alias for wrapper in wrappers if wrapper.in_atomic_block)
 
 
-def _allow_only_plain_read(world: World, text: str, *, is_locking_read: bool) -> None:
+def _require_nonlocking_read(world: World, text: str, *, is_locking_read: bool) -> None:
     """Check a job's statement on a database where the test has an open transaction.
 
     A plain read causes a warning. A locking read aborts the crash test, and so does a write, which would really
@@ -153,26 +162,26 @@ def _allow_only_plain_read(world: World, text: str, *, is_locking_read: bool) ->
     )
 
 
-def _is_job_in_tests_transaction(world: World, wrapper: Any) -> bool:
+def _job_uses_test_transaction(world: World, wrapper: Any) -> bool:
     """Return whether a job uses a database on which the test has a transaction open."""
-    return in_job() and wrapper.alias in _aliases_in_transaction(world)
+    return in_job() and wrapper.alias in _get_aliases_in_transaction(world)
 
 
-def _aliases_in_transaction(world: World) -> set[str]:
+def _get_aliases_in_transaction(world: World) -> set[str]:
     return world.per_run("in a transaction", set[str])
 
 
 # -- connections ---------------------------------------------------------------------------------------------
 
 
-def _connect(world: World, real: Callable[..., Any], wrapper: Any) -> None:
+def _intercept_connect(world: World, real: Callable[..., Any], wrapper: Any) -> None:
     """Replace Django's `connect`, to reuse an idle connection and release it when the attempt ends."""
     attempt = running_attempt.get()
-    if world.auto and _is_job_in_tests_transaction(world, wrapper):
+    if world.auto and _job_uses_test_transaction(world, wrapper):
         world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
     if attempt is not None and attempt.is_own_thread():
-        attempt.cleanup.callback(_release, world, wrapper)
-        if idle := _idle_connections(world, wrapper):
+        attempt.cleanup.callback(_release_connection, world, wrapper)
+        if idle := _get_idle_connections(world, wrapper):
             # This hides Django's method for one call. The `finally` below takes it away again.
             wrapper.get_new_connection = lambda _: idle.pop()
     try:
@@ -182,37 +191,37 @@ def _connect(world: World, real: Callable[..., Any], wrapper: Any) -> None:
         vars(wrapper).pop("get_new_connection", None)
 
 
-def _idle_connections(world: World, wrapper: Any) -> list[Any]:
+def _get_idle_connections(world: World, wrapper: Any) -> list[Any]:
     """Return the list of idle connections that earlier workers left.
 
     Reusing them saves much time.
     """
 
-    def new() -> list[Any]:
+    def create_idle_list() -> list[Any]:
         idle: list[Any] = []
-        world.findings.cleanup.callback(_close_all, idle)
+        world.findings.cleanup.callback(_close_idle_connections, idle)
         return idle
 
-    return world.per_search(("idle", wrapper.alias), new)
+    return world.per_search(("idle", wrapper.alias), create_idle_list)
 
 
-def _close_all(idle: list[Any]) -> None:
+def _close_idle_connections(idle: list[Any]) -> None:
     for connection in idle:
         connection.close()
 
 
-def _release(world: World, wrapper: Any) -> None:
+def _release_connection(world: World, wrapper: Any) -> None:
     """Close or recycle a worker's connection without a commit, which frees its locks immediately."""
     if wrapper.connection is None:
         return
     with hooks_off():
         if wrapper.vendor == POSTGRES:
             with suppress(Exception):  # the job can have closed it
-                _keep_for_next_worker(world, wrapper)
+                _recycle_connection(world, wrapper)
         BaseDatabaseWrapper.close(wrapper)  # SQLite's own `close` leaves a database in memory open
 
 
-def _keep_for_next_worker(world: World, wrapper: Any) -> None:
+def _recycle_connection(world: World, wrapper: Any) -> None:
     """Reset a PostgreSQL session, and move its connection to the idle list if it can be reused."""
     connection = wrapper.connection
     connection.rollback()
@@ -222,38 +231,38 @@ def _keep_for_next_worker(world: World, wrapper: Any) -> None:
     # A server-side cursor can be closed much later, when the next worker would have the connection.
     has_had_server_cursor = getattr(wrapper, "_named_cursor_idx", 0)
     if not getattr(wrapper, "pool", None) and not has_had_server_cursor:
-        _idle_connections(world, wrapper).append(connection)
+        _get_idle_connections(world, wrapper).append(connection)
         wrapper.connection = None
 
 
-def _orm_connection(world: World, wrapper: Any) -> OrmConnection:
+def _get_orm_connection(world: World, wrapper: Any) -> OrmConnection:
     """Return the `OrmConnection` that tracks the current connection of Django's `DatabaseWrapper`.
 
     It's created on first use, once for each connection.
     """
 
-    def new() -> OrmConnection:
+    def build_orm_connection() -> OrmConnection:
         return OrmConnection(
             world,
             library=Tag.DJANGO,
-            database=_database(wrapper),
+            database=_build_database_info(wrapper),
             dbapi=wrapper.connection,  # it differs from `driver` only for an async driver
             driver=wrapper.connection,
             in_transaction=lambda: not wrapper.autocommit,
-            errors=_errors(wrapper),
+            errors=_build_fault_errors(wrapper),
         )
 
-    return world.per_run((wrapper, wrapper.connection), new)
+    return world.per_run((wrapper, wrapper.connection), build_orm_connection)
 
 
-def _errors(wrapper: Any) -> FaultErrors:
+def _build_fault_errors(wrapper: Any) -> FaultErrors:
     """Return the exceptions that injected faults raise for this connection's statements."""
-    failed = _caused_by(driver_error(wrapper.Database, wrapper.vendor), OperationalError)
-    closed = _caused_by(wrapper.Database.InterfaceError("connection already closed"), InterfaceError)
+    failed = _wrap_driver_error(driver_error(wrapper.Database, wrapper.vendor), OperationalError)
+    closed = _wrap_driver_error(wrapper.Database.InterfaceError("connection already closed"), InterfaceError)
     return FaultErrors.both(failed)._replace(before=(closed,))
 
 
-def _caused_by(cause: Exception, error_class: type[Exception]) -> Exception:
+def _wrap_driver_error(cause: Exception, error_class: type[Exception]) -> Exception:
     """Wrap a database driver's error in a Django exception, as Django does.
 
     A job finds the error's code in `__cause__`.
@@ -263,7 +272,7 @@ def _caused_by(cause: Exception, error_class: type[Exception]) -> Exception:
     return error
 
 
-def _database(wrapper: Any) -> Database:
+def _build_database_info(wrapper: Any) -> Database:
     """Build the `Database` record for a Django connection.
 
     The record includes a function that opens the crash test's own connection to that database.
@@ -272,19 +281,19 @@ def _database(wrapper: Any) -> Database:
     return Database(
         wrapper.vendor,
         address=(wrapper.vendor, options["HOST"], options["PORT"], str(options["NAME"])),
-        problem=_scratch_problem(options),
-        connect=partial(_own_connection, wrapper),
+        problem=_describe_unsafe_database(options),
+        connect=partial(_build_own_connection, wrapper),
     )
 
 
-def _own_connection(wrapper: Any) -> OwnConnection:
+def _build_own_connection(wrapper: Any) -> OwnConnection:
     parameters = wrapper.get_connection_params()
     if wrapper.vendor == SQLITE:  # the connection needs the SQL functions that Django registers
         return OwnConnection(partial(wrapper.get_new_connection, parameters))
     return OwnConnection(partial(wrapper.Database.connect, **parameters))  # bypasses Django's pool
 
 
-def _scratch_problem(options: dict[str, Any]) -> str:
+def _describe_unsafe_database(options: dict[str, Any]) -> str:
     """Return why the crash test must not write to the database with these settings.
 
     Return "" for a test database.

@@ -34,7 +34,7 @@ UNKNOWN_URL = "http://unknown.invalid/"
 """The URL in the errors of a client under `trial.watch`, which fails before it has built a request."""
 
 _FIRST_ERROR_STATUS = 400
-_LONGEST_WORDS = 150
+_MAX_CALL_CHARS = 150
 
 
 class Exchange(NamedTuple):
@@ -74,10 +74,10 @@ def request(
         faults=FAULTS if retries_503 else (*FAULTS, UNAVAILABLE),
         host=sent.host,
     ) as line:
-        yield Exchange(UNAVAILABLE in line.tags, partial(_replied, world, line, sent))
+        yield Exchange(UNAVAILABLE in line.tags, partial(_record_response, world, line, sent))
 
 
-def _replied(world: World, line: Line, sent: Request, response: Any) -> None:
+def _record_response(world: World, line: Line, sent: Request, response: Any) -> None:
     """Record a response's status and the request's effect, and warn if a repeat may do hidden harm."""
     # The first reply counts, because a redirect's target can fail after the effect.
     status = (response.history[0] if response.history else response).status_code
@@ -88,14 +88,14 @@ def _replied(world: World, line: Line, sent: Request, response: Any) -> None:
         return
 
     is_ignored = matches_ignore(world.findings.ignore, sent.subject, sent.endpoint)
-    if _is_judged(world, line) and not is_ignored:
+    if _is_job_step_in_auto_mode(world, line) and not is_ignored:
         # Both libraries keep a body here once it has been read. Reading it ourselves would use up a stream.
         http_warnings.check(world, line, sent, getattr(response, "_content", None))
     if not sent.reads:
         _record_effect(world, line, sent)
 
 
-def _is_judged(world: World, line: Line) -> bool:
+def _is_job_step_in_auto_mode(world: World, line: Line) -> bool:
     """Return whether `auto` is on and a job, rather than the test, made this request as a step.
 
     The test's own requests have no `where`.
@@ -113,7 +113,7 @@ def _record_effect(world: World, line: Line, sent: Request) -> None:
     query = flat(sent.query, "query") if sent.query else {}
     effect = Effect(sent.subject, sent.parts.path, query | sent.fields)
     own_content = None  # set if the key seems to be a credential, so that only content tells requests apart
-    if key and _is_judged(world, line):
+    if key and _is_job_step_in_auto_mode(world, line):
         warn_of_uncommitted_id(world, key.value, line.where)
         own_content = _check_key_reuse(world, line, sent.parts.netloc, key, effect)
 
@@ -140,7 +140,7 @@ def _check_key_reuse(world: World, line: Line, receiver: str, key: guesses.Key, 
 
     (effect,) = not_ignored
     call = call_words(f"{effect.subject}{effect.label} ", (), effect.fields)
-    description = f"{call[:_LONGEST_WORDS]} at {line.where}"
+    description = f"{call[:_MAX_CALL_CHARS]} at {line.where}"
     conflict = world.per_run("keys", FirstUses).conflict(receiver, key.value, effect, description)
     if key.is_certain:
         world.mark_unsafe(conflict)

@@ -39,8 +39,8 @@ class Request:
         self.endpoint = self.subject + self.parts.path
         self.reads = method in {"GET", "HEAD", "OPTIONS"}
         self.replaces = method in {"PUT", "DELETE"}
-        self.query = _form(self.parts.query)
-        self.fields = _body(headers, body)
+        self.query = _parse_form(self.parts.query)
+        self.fields = _parse_body_fields(headers, body)
 
         # A field of a nested object, such as "metadata.idempotency_key", is only data.
         top_level = [(name, value) for name, value in self.fields.items() if "." not in name]
@@ -67,7 +67,7 @@ class Request:
         return Tag.KEYED if self.key else Tag.UNKEYED
 
 
-def _body(headers: Mapping[str, str], body: object) -> dict[str, object]:
+def _parse_body_fields(headers: Mapping[str, str], body: object) -> dict[str, object]:
     """Parse a JSON or form body into flat fields.
 
     Any other body becomes a single field, "body".
@@ -82,9 +82,9 @@ def _body(headers: Mapping[str, str], body: object) -> dict[str, object]:
 
     value = parsed(body)
     if isinstance(value, str) and "x-www-form-urlencoded" in content_type:
-        value = _form(value)
+        value = _parse_form(value)
     return flat(value) if isinstance(value, dict) else flat(value, "body")
 
 
-def _form(text: str) -> dict[str, str]:
+def _parse_form(text: str) -> dict[str, str]:
     return {name: ",".join(values) for name, values in parse_qs(text, keep_blank_values=True).items()}

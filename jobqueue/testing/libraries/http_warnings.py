@@ -22,12 +22,12 @@ def check(world: World, line: Line, sent: Request, reply: bytes | None) -> None:
 
     `line` is the request's step, and `reply` is the response's body, if that has been read.
     """
-    _warn_of_action(world, line, sent)
+    _warn_if_not_idempotent(world, line, sent)
     _warn_of_static_mock(world, line, sent, reply if sent.reads else sent.body)
     _warn_of_repeated_delete(world, line, sent)
 
 
-def _warn_of_action(world: World, line: Line, sent: Request) -> None:
+def _warn_if_not_idempotent(world: World, line: Line, sent: Request) -> None:
     """Warn of a GET, PUT or DELETE whose URL or field names suggest that repeating it does harm."""
     if sent.key or sent.method not in {"GET", "PUT", "DELETE"}:
         return
@@ -63,13 +63,13 @@ def _warn_of_static_mock(world: World, line: Line, sent: Request, data: object) 
     """
     current = _Transfer(sent.method, f"{sent.parts.path.rstrip('/')}/", data)
     transfers = world.per_run(("requests", sent.parts.netloc), list[_Transfer])
-    stale_reads = _unchanged_reads(transfers, current)
+    stale_reads = _list_stale_reads(transfers, current)
     transfers.append(current)
     repeat_counts_once = sent.tag() in {Tag.REPLACES, Tag.KEYED}
     if not world.has_faults or not repeat_counts_once:
         return
 
-    if any(_builds_on(current, read) for read in stale_reads):
+    if any(_is_write_based_on_read(current, read) for read in stale_reads):
         world.findings.warn(
             f"After a fault, {line.name} ({line.where}) is repeated after a GET whose response didn't reflect "
             f"the first {sent.method}. So the test wouldn't notice if a change such as stock - 1 were applied "
@@ -79,7 +79,7 @@ def _warn_of_static_mock(world: World, line: Line, sent: Request, data: object) 
         )
 
 
-def _unchanged_reads(transfers: list[_Transfer], write: _Transfer) -> list[_Transfer]:
+def _list_stale_reads(transfers: list[_Transfer], write: _Transfer) -> list[_Transfer]:
     """Return the GETs that got the same data before and after the first write to the path of `write`.
 
     Only a write with the same method counts.
@@ -91,7 +91,7 @@ def _unchanged_reads(transfers: list[_Transfer], write: _Transfer) -> list[_Tran
     return []
 
 
-def _builds_on(write: _Transfer, read: _Transfer) -> bool:
+def _is_write_based_on_read(write: _Transfer, read: _Transfer) -> bool:
     """Return whether a write seems to be computed from the data of an earlier read.
 
     That is so if the write replaces the resource that was read, or sends a different number in a field that was
@@ -102,10 +102,10 @@ def _builds_on(write: _Transfer, read: _Transfer) -> bool:
     is_related_path = write.path.startswith(read.path) or read.path.startswith(write.path)
     if is_related_path and write.method in {"PUT", "DELETE"}:
         return True
-    old_values = _by_last_name(read.data)
+    old_values = _index_values_by_leaf_name(read.data)
     return any(
         isinstance(value, int | float) and old_values.get(name, value) != value
-        for name, value in _by_last_name(write.data).items()
+        for name, value in _index_values_by_leaf_name(write.data).items()
     )
 
 
@@ -128,7 +128,7 @@ def _warn_of_repeated_delete(world: World, line: Line, sent: Request) -> None:
         )
 
 
-def _by_last_name(data: object) -> dict[str, object]:
+def _index_values_by_leaf_name(data: object) -> dict[str, object]:
     """Return the values in a JSON body, keyed by their innermost names, such as "stock" for "item.stock"."""
     fields = flat(parsed(data)) if isinstance(data, str | bytes) else {}
     return {name.rpartition(".")[2]: value for name, value in fields.items()}

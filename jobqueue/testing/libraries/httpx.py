@@ -26,19 +26,19 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 
 def install(hooks: Hooks) -> None:
     """Hook the `send` methods of httpx's clients."""
-    hooks.errors["httpx"] = _errors(httpx.Request("GET", http.UNKNOWN_URL))
-    hooks.wrap(httpx.Client, "send", _send)
-    hooks.wrap(httpx.AsyncClient, "send", _send_async)
+    hooks.errors["httpx"] = _build_fault_errors(httpx.Request("GET", http.UNKNOWN_URL))
+    hooks.wrap(httpx.Client, "send", _intercept_send)
+    hooks.wrap(httpx.AsyncClient, "send", _intercept_send_async)
 
 
-def _send(world: World, real: Callable[..., Any], client: Any, request: Any, **options: Any) -> Any:
+def _intercept_send(world: World, real: Callable[..., Any], client: Any, request: Any, **options: Any) -> Any:
     """Replace `Client.send`, to run the request as a step.
 
     `real` is the original method.
     """
-    with _step(world, client, request) as exchange:
+    with _open_request_step(world, client, request) as exchange:
         if exchange.gets_503:
-            response = _unavailable(request)
+            response = _build_503_response(request)
             for hook in client.event_hooks["response"]:  # as the real `send` does; one can raise
                 hook(response)
         else:
@@ -47,11 +47,13 @@ def _send(world: World, real: Callable[..., Any], client: Any, request: Any, **o
     return response
 
 
-async def _send_async(world: World, real: Callable[..., Any], client: Any, request: Any, **options: Any) -> Any:
+async def _intercept_send_async(
+    world: World, real: Callable[..., Any], client: Any, request: Any, **options: Any
+) -> Any:
     """Replace `AsyncClient.send`, to run the request as a step."""
-    with _step(world, client, request) as exchange:
+    with _open_request_step(world, client, request) as exchange:
         if exchange.gets_503:
-            response = _unavailable(request)
+            response = _build_503_response(request)
             for hook in client.event_hooks["response"]:
                 await hook(response)
         else:
@@ -60,14 +62,14 @@ async def _send_async(world: World, real: Callable[..., Any], client: Any, reque
     return response
 
 
-def _unavailable(request: Any) -> Any:
+def _build_503_response(request: Any) -> Any:
     """Return a simulated 503 response."""
     response = httpx.Response(httpx.codes.SERVICE_UNAVAILABLE.value, content=http.OUTAGE_PAGE, request=request)
     response.elapsed = datetime.timedelta()
     return response
 
 
-def _errors(request: Any) -> FaultErrors:
+def _build_fault_errors(request: Any) -> FaultErrors:
     timeout = httpx.ReadTimeout("no reply", request=request)
     unsent_errors: list[type[httpx.TransportError]] = [
         httpx.ConnectTimeout,
@@ -89,7 +91,7 @@ def _errors(request: Any) -> FaultErrors:
     )
 
 
-def _step(world: World, client: Any, request: Any) -> AbstractContextManager[http.Exchange]:
+def _open_request_step(world: World, client: Any, request: Any) -> AbstractContextManager[http.Exchange]:
     try:
         body = request.content
     except httpx.RequestNotRead:  # a streamed upload
@@ -102,6 +104,6 @@ def _step(world: World, client: Any, request: Any) -> AbstractContextManager[htt
         str(request.url),
         request.headers,
         body,
-        errors=_errors(request),
+        errors=_build_fault_errors(request),
         retries_503=transport_retries_503,
     )

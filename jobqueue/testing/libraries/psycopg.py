@@ -14,10 +14,10 @@ def install(hooks: Hooks) -> None:
     """Hook psycopg's cursors, to detect statements that the crash test doesn't watch."""
     for cursor in (psycopg.Cursor, psycopg.AsyncCursor, psycopg.ServerCursor, psycopg.AsyncServerCursor):
         for method in ("execute", "executemany", "copy", "stream"):
-            hooks.wrap(cursor, method, _notice, any_thread=True)
+            hooks.wrap(cursor, method, _report_unwatched_statement, any_thread=True)
 
 
-def _notice(world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+def _report_unwatched_statement(world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
     """Report a call of a psycopg cursor as unwatched I/O, and then make the call.
 
     The hooks are off inside a step, so only an unwatched call gets here.

@@ -52,86 +52,88 @@ _ERRORS_AFTER_WATCH = _ERRORS._replace(
 )
 _ADDRESS_OPTIONS = ("host", "port", "path", "db", "username", "password", "server")
 # These commands change more than the keys that they name.
-_BEYOND_KEYS = {"FLUSHDB", "FLUSHALL", "SWAPDB", "MOVE", "SELECT", "MIGRATE"}
-_LONGEST_KEY = 512  # a longer argument is assumed to be a value
-_LONGEST_SHOWN = 40
+_UNRESTORABLE_COMMANDS = {"FLUSHDB", "FLUSHALL", "SWAPDB", "MOVE", "SELECT", "MIGRATE"}
+_MAX_KEY_BYTES = 512  # a longer argument is assumed to be a value
+_MAX_SHOWN_ARGUMENT_CHARS = 40
 
 
 def install(hooks: Hooks) -> None:
     """Hook redis-py's clients, pipelines and Lua scripts."""
     hooks.errors[REDIS] = hooks.errors["fakeredis"] = _ERRORS
-    hooks.wrap(redis.Redis, "execute_command", _command)
-    hooks.wrap(redis.client.Pipeline, "immediate_execute_command", _command)  # as after WATCH
-    hooks.wrap(redis.client.Pipeline, "execute", _pipeline)
-    hooks.wrap(redis.asyncio.Redis, "execute_command", _command_async)
-    hooks.wrap(redis.asyncio.client.Pipeline, "immediate_execute_command", _command_async)
-    hooks.wrap(redis.asyncio.client.Pipeline, "execute", _pipeline_async)
+    hooks.wrap(redis.Redis, "execute_command", _intercept_command)
+    hooks.wrap(redis.client.Pipeline, "immediate_execute_command", _intercept_command)  # as after WATCH
+    hooks.wrap(redis.client.Pipeline, "execute", _intercept_pipeline)
+    hooks.wrap(redis.asyncio.Redis, "execute_command", _intercept_command_async)
+    hooks.wrap(redis.asyncio.client.Pipeline, "immediate_execute_command", _intercept_command_async)
+    hooks.wrap(redis.asyncio.client.Pipeline, "execute", _intercept_pipeline_async)
     # The garbage collector resets a pipeline too, in any thread.
-    hooks.wrap(redis.client.Pipeline, "reset", _reset, any_thread=True)
-    hooks.wrap(redis.asyncio.client.Pipeline, "reset", _reset_async, any_thread=True)
-    hooks.wrap(Script, "__call__", _script)
-    hooks.wrap(AsyncScript, "__call__", _script_async)
+    hooks.wrap(redis.client.Pipeline, "reset", _intercept_reset, any_thread=True)
+    hooks.wrap(redis.asyncio.client.Pipeline, "reset", _intercept_reset_async, any_thread=True)
+    hooks.wrap(Script, "__call__", _intercept_script)
+    hooks.wrap(AsyncScript, "__call__", _intercept_script_async)
 
 
 # -- the wrappers; each has an async twin, which must change with it -----------------------------------------
 
 
-def _command(world: World, real: Callable[..., Any], client: Any, *args: Any, **options: Any) -> Any:
-    with _step(world, client, [args]) as line:
+def _intercept_command(world: World, real: Callable[..., Any], client: Any, *args: Any, **options: Any) -> Any:
+    with _open_command_step(world, client, [args]) as line:
         return _record_reply(line, args, real(client, *args, **options))
 
 
-async def _command_async(
+async def _intercept_command_async(
     world: World, real: Callable[..., Any], client: Any, *args: Any, **options: Any
 ) -> Any:
-    with _step(world, client, [args]) as line:
+    with _open_command_step(world, client, [args]) as line:
         return _record_reply(line, args, await real(client, *args, **options))
 
 
-def _pipeline(world: World, real: Callable[..., Any], pipeline: Any, *args: Any, **options: Any) -> Any:
+def _intercept_pipeline(
+    world: World, real: Callable[..., Any], pipeline: Any, *args: Any, **options: Any
+) -> Any:
     try:
-        with _step(world, pipeline, [command for command, _ in pipeline.command_stack]):
+        with _open_command_step(world, pipeline, [command for command, _ in pipeline.command_stack]):
             return real(pipeline, *args, **options)
     finally:
         pipeline.reset()  # as `execute` does when it fails
 
 
-async def _pipeline_async(
+async def _intercept_pipeline_async(
     world: World, real: Callable[..., Any], pipeline: Any, *args: Any, **options: Any
 ) -> Any:
     try:
-        with _step(world, pipeline, [command for command, _ in pipeline.command_stack]):
+        with _open_command_step(world, pipeline, [command for command, _ in pipeline.command_stack]):
             return await real(pipeline, *args, **options)
     finally:
         await pipeline.reset()
 
 
-def _reset(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
+def _intercept_reset(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
     with hooks_off():  # it sends UNWATCH, which isn't a step: after a real crash the server unwatches too
         real(pipeline)
 
 
-async def _reset_async(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
+async def _intercept_reset_async(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
     with hooks_off():
         await real(pipeline)
 
 
-def _script(_world: World, real: Callable[..., Any], script: Any, *args: Any, **options: Any) -> Any:
+def _intercept_script(_world: World, real: Callable[..., Any], script: Any, *args: Any, **options: Any) -> Any:
     """Load a Lua script before every call, so that the first call has no more steps than later ones."""
     with hooks_off():
-        _client_of(script, *args, **options).script_load(script.script)
+        _choose_script_client(script, *args, **options).script_load(script.script)
     return real(script, *args, **options)
 
 
-async def _script_async(
+async def _intercept_script_async(
     _world: World, real: Callable[..., Any], script: Any, *args: Any, **options: Any
 ) -> Any:
     with hooks_off():
-        await _client_of(script, *args, **options).script_load(script.script)
+        await _choose_script_client(script, *args, **options).script_load(script.script)
     return await real(script, *args, **options)
 
 
-def _client_of(script: Any, *args: Any, client: Any = None, **_: Any) -> Any:
+def _choose_script_client(script: Any, *args: Any, client: Any = None, **_: Any) -> Any:
     """Return the Redis client on which to load a Lua script.
 
     The arguments after `script` are those of the script's call, which are keys, args and client.
@@ -156,22 +158,26 @@ def _record_reply(line: Line, command: Sequence[Any], reply: Any) -> Any:
 
 
 @contextmanager
-def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[Line]:
+def _open_command_step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[Line]:
     """Run the block as one step for these Redis commands, and record the keys that they change."""
     verbs = [as_text(command[0]).upper() for command in commands]
-    connection = _own_connection(world, client) if world.auto else None
+    connection = _get_own_connection(world, client) if world.auto else None
     if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):  # these touch no key, so they aren't steps
         with hooks_off():
             yield Line(words="")  # a placeholder that isn't recorded
         return
-    if in_job() and (unrestorable := _BEYOND_KEYS.intersection(verbs)):
+    if in_job() and (unrestorable := _UNRESTORABLE_COMMANDS.intersection(verbs)):
         world.report_unsupported(f"the job sends {min(unrestorable)} to Redis, which can't be undone,")
 
     name = f"redis {' '.join(dict.fromkeys(verbs))}"
-    call_text = f"redis {'; '.join(map(_command_words, commands))}"
+    call_text = f"redis {'; '.join(map(_format_command, commands))}"
     errors = _ERRORS_AFTER_WATCH if getattr(client, "watching", False) else _ERRORS
     with world.step(name, call_text, errors, subject=REDIS) as line:
-        entries = [connection.entry(world, key) for key in _possible_keys(commands)] if connection else []
+        entries = (
+            [connection.build_key_entry(world, key) for key in _list_possible_keys(commands)]
+            if connection
+            else []
+        )
         with world.tracking_changes(line, entries):
             yield line
         for verb, command in zip(verbs, commands, strict=True):
@@ -180,11 +186,11 @@ def _step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[
                 world.record_effect(line, Effect(REDIS, channel, flat(parsed(message), "published")))
 
 
-def _command_words(command: Sequence[Any]) -> str:
-    return " ".join(as_text(part)[:_LONGEST_SHOWN] for part in command)
+def _format_command(command: Sequence[Any]) -> str:
+    return " ".join(as_text(part)[:_MAX_SHOWN_ARGUMENT_CHARS] for part in command)
 
 
-def _possible_keys(commands: list[Sequence[Any]]) -> list[bytes]:
+def _list_possible_keys(commands: list[Sequence[Any]]) -> list[bytes]:
     """Return the commands' arguments that could be Redis keys, without duplicates."""
     keys = []
     for _verb, *arguments in commands:
@@ -193,7 +199,7 @@ def _possible_keys(commands: list[Sequence[Any]]) -> list[bytes]:
                 keys.append(argument)
             elif isinstance(argument, str | int):
                 keys.append(str(argument).encode())
-    return [key for key in dict.fromkeys(keys) if len(key) <= _LONGEST_KEY]
+    return [key for key in dict.fromkeys(keys) if len(key) <= _MAX_KEY_BYTES]
 
 
 # -- our own connection --------------------------------------------------------------------------------------
@@ -214,9 +220,9 @@ class _OwnConnection:
             connection_pool=redis.ConnectionPool(connection_class=connection_class, **address)
         )
 
-    def entry(self, world: World, key: bytes) -> Entry:
+    def build_key_entry(self, world: World, key: bytes) -> Entry:
         """Return the `Entry` that reads a Redis key, and arrange to restore the key when the run ends."""
-        save = partial(self._save, key)
+        save = partial(self._save_key_for_undo, key)
         world.save_for_undo((self, text_of(key)), save)
         if not self._is_fake:  # fakeredis's keys already expire by the simulated clock
             self._shorten_timeout(world, key)
@@ -234,7 +240,7 @@ class _OwnConnection:
         if passed_millis and (left_millis := self.client.pttl(key)) > 0:
             self.client.pexpire(key, left_millis - passed_millis)  # that deletes it if its time is up
 
-    def _save(self, key: bytes) -> Callable[[], object]:
+    def _save_key_for_undo(self, key: bytes) -> Callable[[], object]:
         """Return a function that restores a key's current value and timeout."""
         if (dump := self.client.dump(key)) is None:
             return partial(self.client.delete, key)
@@ -242,14 +248,14 @@ class _OwnConnection:
         return partial(self.client.restore, key, max(0, self.client.pttl(key)), dump, replace=True)
 
 
-def _own_connection(world: World, client: Any) -> _OwnConnection:
+def _get_own_connection(world: World, client: Any) -> _OwnConnection:
     """Return the crash test's own connection to a client's Redis server.
 
     The connection is opened once for all runs of the test.
     """
     pool = client.connection_pool
     is_fake = any(kind.__module__.startswith("fakeredis") for kind in pool.connection_class.__mro__)
-    address = _fake_address(world, pool) if is_fake else _real_address(world, pool)
+    address = _read_fakeredis_address(world, pool) if is_fake else _read_server_address(world, pool)
 
     def connect() -> _OwnConnection:
         connection = _OwnConnection(address, is_fake=is_fake)
@@ -259,26 +265,26 @@ def _own_connection(world: World, client: Any) -> _OwnConnection:
     return world.per_search((REDIS, *address.items()), connect)
 
 
-def _address_options(pool: Any) -> dict[str, Any]:
+def _read_address_options(pool: Any) -> dict[str, Any]:
     options = pool.connection_kwargs
     return {name: options[name] for name in _ADDRESS_OPTIONS if options.get(name) is not None}
 
 
-def _fake_address(world: World, pool: Any) -> dict[str, Any]:
+def _read_fakeredis_address(world: World, pool: Any) -> dict[str, Any]:
     """Return the connection options that reach the same data as a fakeredis pool."""
-    address = _address_options(pool)
+    address = _read_address_options(pool)
     if "server" not in address:  # ask a connection, so that we surely read the same data
         connection = world.per_search(pool, partial(pool.connection_class, **pool.connection_kwargs))
         address["server"] = connection._server  # noqa: SLF001 - fakeredis has no public name for it
     return address
 
 
-def _real_address(world: World, pool: Any) -> dict[str, Any]:
+def _read_server_address(world: World, pool: Any) -> dict[str, Any]:
     """Return the connection options for a pool's Redis server.
 
     A server on another machine is reported as unsupported.
     """
-    address = _address_options(pool)
+    address = _read_address_options(pool)
     if hasattr(pool, "sentinel_manager"):  # such a pool has no address of its own
         if inspect.iscoroutinefunction(pool.get_master_address):
             world.report_unsupported(

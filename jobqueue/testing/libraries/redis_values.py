@@ -22,7 +22,7 @@ def read_value(client: Any, key: bytes) -> list[Fields]:
         case "string":
             parts = [flat(parsed(client.get(key) or b""), "value")]
         case "hash":
-            parts = [_hash_fields(client.hgetall(key))]
+            parts = [_flatten_redis_hash(client.hgetall(key))]
         case "list":
             parts = [flat(parsed(member), "member") for member in client.lrange(key, 0, -1)]
         case "set":
@@ -31,13 +31,13 @@ def read_value(client: Any, key: bytes) -> list[Fields]:
             scores = client.zrange(key, 0, -1, withscores=True)
             parts = [{"member": text_of(member), "score": score} for member, score in scores]
         case "stream":
-            parts = [_hash_fields(entry) for _id, entry in client.xrange(key)]
+            parts = [_flatten_redis_hash(entry) for _id, entry in client.xrange(key)]
         case _:  # a module's type, which we can only compare as bytes
             parts = [flat(client.dump(key), "value")]
     return parts
 
 
-def _hash_fields(values: dict[bytes, bytes]) -> Fields:
+def _flatten_redis_hash(values: dict[bytes, bytes]) -> Fields:
     return flat({text_of(name): parsed(value) for name, value in values.items()})
 
 

@@ -25,11 +25,13 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 
 def install(hooks: Hooks) -> None:
     """Hook `Session.send` of the requests library."""
-    hooks.errors["requests"] = _errors(requests.Request("GET", http.UNKNOWN_URL).prepare(), reads_body=True)
-    hooks.wrap(requests.Session, "send", _send)
+    hooks.errors["requests"] = _build_fault_errors(
+        requests.Request("GET", http.UNKNOWN_URL).prepare(), reads_body=True
+    )
+    hooks.wrap(requests.Session, "send", _intercept_send)
 
 
-def _send(world: World, real: Callable[..., Any], session: Any, request: Any, **options: Any) -> Any:
+def _intercept_send(world: World, real: Callable[..., Any], session: Any, request: Any, **options: Any) -> Any:
     """Replace `Session.send`, to run the request as a step.
 
     `real` is the original method.
@@ -41,22 +43,24 @@ def _send(world: World, real: Callable[..., Any], session: Any, request: Any, **
         request.url,
         request.headers,
         request.body,
-        errors=_errors(request, reads_body=reads_body),
-        retries_503=_retries_503(session, request),
+        errors=_build_fault_errors(request, reads_body=reads_body),
+        retries_503=_is_retried_after_503(session, request),
     ) as exchange:
-        response = _unavailable(request, options) if exchange.gets_503 else real(session, request, **options)
+        response = (
+            _build_503_response(request, options) if exchange.gets_503 else real(session, request, **options)
+        )
         exchange.replied(response)
     return response
 
 
-def _errors(request: Any, *, reads_body: bool) -> FaultErrors:
+def _build_fault_errors(request: Any, *, reads_body: bool) -> FaultErrors:
     """Return the exceptions that injected faults raise for a request.
 
     Each exception wraps a urllib3 error, from which a job can tell how far the request got.
     """
     pool: Any = ConnectionPool(urlsplit(request.url).hostname or "localhost")  # only for error messages
 
-    def never_connected(reason: Exception) -> Exception:
+    def build_max_retry_error(reason: Exception) -> Exception:
         return causes.MaxRetryError(pool, request.path_url, reason)
 
     refusal = ConnectionRefusedError(errno.ECONNREFUSED, os.strerror(errno.ECONNREFUSED))
@@ -69,9 +73,9 @@ def _errors(request: Any, *, reads_body: bool) -> FaultErrors:
 
     timeout = requests.ReadTimeout(read_timeout, request=request)
     return FaultErrors(
-        on_error=requests.ConnectionError(never_connected(refused), request=request),
+        on_error=requests.ConnectionError(build_max_retry_error(refused), request=request),
         on_lost_reply=timeout,
-        before=(requests.ConnectTimeout(never_connected(connect_timeout), request=request),),
+        before=(requests.ConnectTimeout(build_max_retry_error(connect_timeout), request=request),),
         after=(requests.exceptions.ChunkedEncodingError(truncated),)
         if reads_body
         else (),  # it has no `request`
@@ -79,7 +83,7 @@ def _errors(request: Any, *, reads_body: bool) -> FaultErrors:
     )
 
 
-def _retries_503(session: Any, request: Any) -> bool:
+def _is_retried_after_503(session: Any, request: Any) -> bool:
     """Return whether the session's adapter is configured to retry this request after a 503."""
     # Not `get_adapter`: a mock replaces that, and its own adapter would hide the job's.
     for prefix, adapter in session.adapters.items():
@@ -89,7 +93,7 @@ def _retries_503(session: Any, request: Any) -> bool:
     return False
 
 
-def _unavailable(request: Any, options: dict[str, Any]) -> Any:
+def _build_503_response(request: Any, options: dict[str, Any]) -> Any:
     """Return a simulated 503 response, after calling the request's response hooks, which can raise."""
     response = requests.Response()
     response.status_code = HTTPStatus.SERVICE_UNAVAILABLE.value

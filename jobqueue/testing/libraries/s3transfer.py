@@ -21,11 +21,11 @@ from jobqueue.testing.workers.attempt import running_attempt
 def install(hooks: Hooks) -> None:
     """With `crash_test(auto=True)`, make s3transfer run its transfers in the calling thread."""
     if hooks.auto:
-        hooks.wrap(TransferManager, "__init__", _create)
-        hooks.wrap(TransferManager, "__exit__", _exit)
+        hooks.wrap(TransferManager, "__init__", _intercept_manager_init)
+        hooks.wrap(TransferManager, "__exit__", _intercept_manager_exit)
 
 
-def _exit(_world: World, real: Callable[..., Any], *args: Any) -> Any:
+def _intercept_manager_exit(_world: World, real: Callable[..., Any], *args: Any) -> Any:
     """Replace `TransferManager.__exit__`, so that a crashed worker doesn't wait for its transfer."""
     attempt = running_attempt.get()  # None in the test's own code
     if attempt is not None and attempt.is_dead:
@@ -33,7 +33,7 @@ def _exit(_world: World, real: Callable[..., Any], *args: Any) -> Any:
     return real(*args)
 
 
-def _create(
+def _intercept_manager_init(
     _world: World,
     real: Callable[..., Any],
     manager: Any,

@@ -45,20 +45,22 @@ _SHARING_PROBLEM = (
 
 def install(hooks: Hooks) -> None:
     """Hook the connections, statements, commits and rollbacks of every SQLAlchemy engine."""
-    hooks.wrap(Connection, "__init__", _connect)
-    hooks.wrap(Engine, "raw_connection", _check_out)
-    hooks.wrap(DefaultDialect, "do_commit", _commit)
-    hooks.wrap(DefaultDialect, "do_rollback", _rollback, any_thread=True)  # the garbage collector calls it too
+    hooks.wrap(Connection, "__init__", _intercept_connection_init)
+    hooks.wrap(Engine, "raw_connection", _intercept_raw_connection)
+    hooks.wrap(DefaultDialect, "do_commit", _intercept_commit)
+    hooks.wrap(
+        DefaultDialect, "do_rollback", _intercept_rollback, any_thread=True
+    )  # the garbage collector calls it too
     for method in ("do_execute", "do_executemany", "do_execute_no_params"):  # each has an event of its name
         getattr(DefaultDialect, method)  # raises in a version without it, which then counts as unsupported
-        _listen(hooks, Engine, method, partial(_on_execute, method))
+        _add_event_listener(hooks, Engine, method, partial(_on_execute, method))
     if hooks.auto:
-        _listen(hooks, Engine, "handle_error", _mark_disconnect)
-        hooks.before_run.append(_refuse_uncommitted_rows)
-        _listen(hooks, Session, "after_begin", _refuse_shared_session)
+        _add_event_listener(hooks, Engine, "handle_error", _mark_disconnect)
+        hooks.before_run.append(_reject_uncommitted_rows)
+        _add_event_listener(hooks, Session, "after_begin", _reject_shared_session)
 
 
-def _listen(hooks: Hooks, target: type, name: str, listener: Callable[..., object]) -> None:
+def _add_event_listener(hooks: Hooks, target: type, name: str, listener: Callable[..., object]) -> None:
     """Register a listener for a SQLAlchemy event, and remove it when the crash test ends."""
     event.listen(target, name, listener)
     hooks.findings.cleanup.callback(event.remove, target, name, listener)
@@ -79,34 +81,38 @@ def _on_execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
     if world is None or not hooks_are_on() or context is None or not world.check_caller("SQLAlchemy"):
         return False
 
-    tracked = _tracked_for_caller(world, context.root_connection)
+    tracked = _get_caller_connection(world, context.root_connection)
     query = getattr(context.compiled, "statement", None)
     locks = getattr(query, "_for_update_arg", None) is not None  # SQLite's SQL leaves FOR UPDATE out
     if world.options.uses_unusual_ids and tracked.attempt:
         sql = watch_tables(world, tracked.database).with_unusual_id(sql)
     run = partial(getattr(context.dialect, method), cursor, sql, *rest)
     statements.run_statement(tracked, sql, parameters, run, cursor, locks=locks)
-    tracked.errors = _errors(context.dialect, pool=None)
+    tracked.errors = _build_fault_errors(context.dialect, pool=None)
     return True
 
 
-def _commit(world: World, real: Callable[..., None], dialect: DefaultDialect, connection: object) -> None:
-    if tracked := _find_tracked(world, connection):
+def _intercept_commit(
+    world: World, real: Callable[..., None], dialect: DefaultDialect, connection: object
+) -> None:
+    if tracked := _find_tracked_connection(world, connection):
         statements.commit(tracked, partial(real, dialect, connection))
     else:
         real(dialect, connection)
 
 
-def _rollback(world: World, real: Callable[..., None], dialect: DefaultDialect, connection: object) -> None:
+def _intercept_rollback(
+    world: World, real: Callable[..., None], dialect: DefaultDialect, connection: object
+) -> None:
     real(dialect, connection)
-    if tracked := _find_tracked(world, connection):
+    if tracked := _find_tracked_connection(world, connection):
         statements.after_rollback(tracked)
 
 
 # -- connections ---------------------------------------------------------------------------------------------
 
 
-def _connect(
+def _intercept_connection_init(
     world: World, real: Callable[..., None], connection: Connection, *args: Any, **kwargs: Any
 ) -> None:
     """Replace `Connection.__init__`, to track the new connection.
@@ -114,12 +120,12 @@ def _connect(
     With `auto`, the connection is closed when its attempt ends.
     """
     real(connection, *args, **kwargs)
-    _track(world, connection)
+    _track_connection(world, connection)
     if world.auto and (attempt := running_attempt.get()) is not None:
-        attempt.cleanup.callback(_close, connection)
+        attempt.cleanup.callback(_close_connection, connection)
 
 
-def _close(connection: Connection) -> None:
+def _close_connection(connection: Connection) -> None:
     """Close a connection that a worker has left open, which rolls back its transaction."""
     if connection.closed or connection.invalidated:
         return
@@ -131,46 +137,46 @@ def _close(connection: Connection) -> None:
             connection.close()
 
 
-def _check_out(world: World, real: Callable[..., Any], engine: Engine) -> Any:
+def _intercept_raw_connection(world: World, real: Callable[..., Any], engine: Engine) -> Any:
     """Replace `Engine.raw_connection`, so that the pool's own calls while connecting aren't steps."""
     with hooks_off():
         # An async connection belongs to one event loop, and each attempt has its own.
         if engine.dialect.is_async and world.auto and not _has_one_connection(engine):
-            return _unpooled(engine)
+            return _open_unpooled_connection(engine)
         return real(engine)
 
 
-def _unpooled(engine: Engine) -> Any:
+def _open_unpooled_connection(engine: Engine) -> Any:
     """Open a new connection that is closed on release, instead of returning to a pool."""
     pool = engine.pool.recreate()
     event.listen(pool, "checkin", lambda _, record: record.close())
     return pool.connect()
 
 
-def _tracked_connections(world: World) -> dict[object, OrmConnection]:
+def _get_tracked_connections(world: World) -> dict[object, OrmConnection]:
     """Return the dict that maps each DB-API connection of this run to its `OrmConnection`."""
     return world.per_run("sqlalchemy", dict[object, OrmConnection])
 
 
-def _find_tracked(world: World, connection: object) -> OrmConnection | None:
+def _find_tracked_connection(world: World, connection: object) -> OrmConnection | None:
     """Return the `OrmConnection` for a DB-API connection or its pool proxy, or None if it isn't tracked."""
-    return _tracked_connections(world).get(getattr(connection, "dbapi_connection", connection))
+    return _get_tracked_connections(world).get(getattr(connection, "dbapi_connection", connection))
 
 
-def _tracked_for_caller(world: World, connection: Connection) -> OrmConnection:
+def _get_caller_connection(world: World, connection: Connection) -> OrmConnection:
     """Return the calling job's or test's `OrmConnection` for a SQLAlchemy connection.
 
     With `auto`, abort the crash test if a job uses a connection that it didn't open.
     """
-    tracked = _tracked_connections(world).get(connection.connection.dbapi_connection)
+    tracked = _get_tracked_connections(world).get(connection.connection.dbapi_connection)
     if tracked is not None and tracked.attempt is running_attempt.get():
         return tracked
     if world.auto and in_job():
         world.abort_search(CrashTestError(_SHARING_PROBLEM))
-    return _track(world, connection)
+    return _track_connection(world, connection)
 
 
-def _track(world: World, connection: Connection) -> OrmConnection:
+def _track_connection(world: World, connection: Connection) -> OrmConnection:
     """Create and register the `OrmConnection` for a connection, with the caller as its owner."""
     engine = connection.engine
     dbapi: Any = connection.connection.dbapi_connection
@@ -185,20 +191,20 @@ def _track(world: World, connection: Connection) -> OrmConnection:
     tracked = OrmConnection(
         world,
         library=Tag.SQLALCHEMY,
-        database=world.per_run(engine, partial(_database, engine)),
+        database=world.per_run(engine, partial(_build_database_info, engine)),
         dbapi=dbapi,
         driver=driver,
         in_transaction=in_transaction,
-        errors=_errors(engine.dialect, pool=engine.pool),
+        errors=_build_fault_errors(engine.dialect, pool=engine.pool),
     )
-    _tracked_connections(world)[dbapi] = tracked
+    _get_tracked_connections(world)[dbapi] = tracked
     return tracked
 
 
 # -- errors --------------------------------------------------------------------------------------------------
 
 
-def _errors(dialect: Dialect, *, pool: Pool | None) -> FaultErrors:
+def _build_fault_errors(dialect: Dialect, *, pool: Pool | None) -> FaultErrors:
     """Return the exceptions that injected faults raise at a connection's next step.
 
     SQLAlchemy wraps the driver's exceptions. `pool` is the connection's pool for its first step, and None
@@ -236,7 +242,7 @@ def _mark_disconnect(context: ExceptionContext) -> None:
 # -- the database, and tests that can't work -----------------------------------------------------------------
 
 
-def _database(engine: Engine) -> Database:
+def _build_database_info(engine: Engine) -> Database:
     """Build the `Database` record for an engine.
 
     The record includes a function that opens the crash test's own connection to that database.
@@ -247,12 +253,12 @@ def _database(engine: Engine) -> Database:
         vendor,
         address=(vendor, str(engine.url.set(drivername=vendor))),  # the same for a sync and an async driver
         problem=ONE_CONNECTION_PROBLEM if _has_one_connection(engine) else scratch_problem(vendor, name),
-        connect=partial(_own_connection, engine),
+        connect=partial(_build_own_connection, engine),
     )
 
 
-def _own_connection(engine: Engine) -> OwnConnection:
-    connect = partial(_unpooled, engine)
+def _build_own_connection(engine: Engine) -> OwnConnection:
+    connect = partial(_open_unpooled_connection, engine)
     if not engine.dialect.is_async:
         return OwnConnection(connect)
     # `greenlet_spawn` is how SQLAlchemy lets code without `await` use an async driver.
@@ -268,7 +274,7 @@ def _has_one_connection(engine: Engine) -> bool:
     return bool(engine.dialect.name == SQLITE and is_in_memory)
 
 
-def _refuse_uncommitted_rows(world: World) -> None:
+def _reject_uncommitted_rows(world: World) -> None:
     """Raise `CrashTestError` if the test has written rows without committing them before the jobs start."""
     for tracked in connections_of(world, None):
         if tracked.library == Tag.SQLALCHEMY and tracked.transaction.writes:
@@ -277,7 +283,7 @@ def _refuse_uncommitted_rows(world: World) -> None:
             )
 
 
-def _refuse_shared_session(session: Session, *_: object) -> None:
+def _reject_shared_session(session: Session, *_: object) -> None:
     """Abort the crash test if two workers use the same session.
 
     In production, each worker is a process with its own session.

@@ -47,10 +47,10 @@ def give_up(world: World, queue: str, name: str, error: BaseException, *, retrie
     """
     attempt = running_attempt.get()
     if not world.has_faults:
-        _fails_without_a_fault(world, name, error)
+        _handle_failure_without_fault(world, name, error)
     elif attempt is not None and name not in world.findings.task_errors:
         if world.delivery.live.has_lease(attempt):  # a zombie's failure counts for nothing
-            _judge_failure(world, attempt, name, error, retries)
+            _judge_failure_after_fault(world, attempt, name, error, retries)
         if world.auto and attempt.got_injected_error and not world.story.harm:
             # Raising the error itself makes the run's queue retry it. Otherwise every job without automatic
             # retries would be unsafe, and its real bugs would stay hidden.
@@ -62,7 +62,7 @@ def give_up(world: World, queue: str, name: str, error: BaseException, *, retrie
     raise PermanentError(f"{queue} {NO_RETRY} {error_text(error)}") from error
 
 
-def _fails_without_a_fault(world: World, name: str, error: BaseException) -> None:
+def _handle_failure_without_fault(world: World, name: str, error: BaseException) -> None:
     """Handle a task that fails although no fault was injected.
 
     With `auto`, abort the crash test. Otherwise only warn.
@@ -77,7 +77,9 @@ def _fails_without_a_fault(world: World, name: str, error: BaseException) -> Non
     )
 
 
-def _judge_failure(world: World, attempt: Attempt, name: str, error: BaseException, retries: int) -> None:
+def _judge_failure_after_fault(
+    world: World, attempt: Attempt, name: str, error: BaseException, retries: int
+) -> None:
     """Mark the run as unsafe, or warn, when a task ends as failed after a fault."""
     if attempt.got_injected_error:
         _check_error_handling(world, attempt, error)

@@ -23,10 +23,10 @@ Function = Callable[..., Any]
 def install(hooks: Hooks) -> None:
     """With `auto`, hook `ThreadPool.__init__`."""
     if hooks.auto:
-        hooks.wrap(ThreadPool, "__init__", _create, any_thread=True)
+        hooks.wrap(ThreadPool, "__init__", _intercept_pool_init, any_thread=True)
 
 
-def _create(world: World, real: Function, pool: Any, *args: Any, **kwargs: Any) -> None:
+def _intercept_pool_init(world: World, real: Function, pool: Any, *args: Any, **kwargs: Any) -> None:
     """Replace `ThreadPool.__init__`, to turn a pool that a job creates into a `_Pool`.
 
     `real` is the original method. It stays in use for the test's own pools, for those that are created inside a
@@ -81,7 +81,7 @@ class _Pool:
         callback: Function | None = None,
         error_callback: Function | None = None,
     ) -> _AsyncResult:
-        def work() -> object:
+        def call_with_callbacks() -> object:
             try:
                 result = func(*args, **(kwds or {}))
             except Exception as error:
@@ -92,7 +92,7 @@ class _Pool:
                 callback(result)
             return result
 
-        return _AsyncResult(pools.submit(self._world, self, work, self._set_up))
+        return _AsyncResult(pools.submit(self._world, self, call_with_callbacks, self._set_up))
 
     def starmap_async(
         self,
@@ -104,10 +104,10 @@ class _Pool:
     ) -> _AsyncResult:
         results = [self.apply_async(func, item) for item in iterable]  # one error doesn't stop the others
 
-        def gather() -> list[object]:
+        def gather_results() -> list[object]:
             return [result.get() for result in results]
 
-        return self.apply_async(gather, callback=callback, error_callback=error_callback)
+        return self.apply_async(gather_results, callback=callback, error_callback=error_callback)
 
     def map_async(self, func: Function, iterable: Iterable[Any], *args: Any, **kwargs: Any) -> _AsyncResult:
         return self.starmap_async(func, ((item,) for item in iterable), *args, **kwargs)

@@ -28,10 +28,10 @@ def install(hooks: Hooks) -> None:
     """
     for generator_class in (random.Random, random.SystemRandom):
         for method in ("random", "getrandbits"):
-            hooks.wrap(generator_class, method, _draw, any_thread=True)
+            hooks.wrap(generator_class, method, _intercept_random_call, any_thread=True)
 
 
-def _draw(world: World, real: Callable[..., Any], *args: Any) -> Any:
+def _intercept_random_call(world: World, real: Callable[..., Any], *args: Any) -> Any:
     """Replace a random generator's method, to record the first source line that generates random data.
 
     A line in the test overrides a line in a job, since random test data is the likelier cause of a difference.

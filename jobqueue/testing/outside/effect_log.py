@@ -12,7 +12,7 @@ from typing import NamedTuple
 from jobqueue.testing.outside.effects import Effect, Entry, Fields, Outcome
 
 
-class _Original(NamedTuple):
+class _OriginalValue(NamedTuple):
     """The value of a store's key before a job first changed it.
 
     If the key is new, `created_at` is the source line that created it.
@@ -27,7 +27,7 @@ class EffectLog:
 
     def __init__(self) -> None:
         self._effects: dict[Hashable, list[Effect]] = {}  # by the key, URL or call that they belong to
-        self._originals: dict[Hashable, _Original] = {}
+        self._originals: dict[Hashable, _OriginalValue] = {}
         self._scratch_sites: set[str] = set()  # the lines that created a key that is gone again
 
     def add(self, effect: Effect, key: Hashable, *, replaces: bool) -> bool:
@@ -50,7 +50,7 @@ class EffectLog:
         A missing key has the value [].
         """
         key = entry.store, entry.label
-        original = self._originals.setdefault(key, _Original(old, created_at="" if old else where))
+        original = self._originals.setdefault(key, _OriginalValue(old, created_at="" if old else where))
         if not new:
             self._scratch_sites.add(original.created_at)
         if new == original.value:

@@ -29,7 +29,7 @@ from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt
 from jobqueue.testing.workers.call_sites import called_through, users_line
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
-_MOST_WRITE_STEPS = 3  # per file, because a fault at a later write would show nothing new
+_MAX_WRITE_STEPS = 3  # per file, because a fault at a later write would show nothing new
 _OPEN_PARAMETERS = ("file", "mode", "buffering", "encoding", "errors", "newline", "closefd", "opener")
 _OPEN_DEFAULTS = {"mode": "r", "buffering": -1, "closefd": True}  # the others are None
 
@@ -38,15 +38,15 @@ def install(hooks: Hooks) -> None:
     """With `auto`, hook `open` and `flock`."""
     if hooks.auto:
         tempfile.gettempdir()  # its first call writes a file, which mustn't become a job's step
-        hooks.wrap(builtins, "open", _open, any_thread=True)
-        hooks.wrap(io, "open", _open, any_thread=True)
+        hooks.wrap(builtins, "open", _intercept_open, any_thread=True)
+        hooks.wrap(io, "open", _intercept_open, any_thread=True)
         for shortcut in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE"):
             hooks.replace(shutil, shortcut, value=False)  # these copy a file without a `write`
         with suppress(ImportError):  # Windows has none
-            hooks.wrap(importlib.import_module("fcntl"), "flock", _flock, any_thread=True)
+            hooks.wrap(importlib.import_module("fcntl"), "flock", _intercept_flock, any_thread=True)
 
 
-def _open(_world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+def _intercept_open(_world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
     """Replace `open`, so that a job's writes to the opened file are steps.
 
     A file that a job opens for writing is built on a `_SteppingFile`.
@@ -54,7 +54,7 @@ def _open(_world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any)
     arguments: dict[str, Any] = _OPEN_DEFAULTS | dict(zip(_OPEN_PARAMETERS, args, strict=False)) | kwargs
     mode = arguments["mode"]
     attempt = running_attempt.get()
-    if attempt is None or _only_reads(mode) or called_through(inspect.currentframe(), PLUMBING):
+    if attempt is None or _is_read_only_mode(mode) or called_through(inspect.currentframe(), PLUMBING):
         return real(*args, **kwargs)
 
     # The same layers as `open` builds: the raw file, a buffer, and for text an encoder.
@@ -64,27 +64,27 @@ def _open(_world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any)
         return raw
     buffered = io.BufferedRandom(raw) if "+" in mode else io.BufferedWriter(raw)
     if "b" in mode:
-        return _lost_in_a_crash(attempt, buffered)
+        return _discard_buffer_on_crash(attempt, buffered)
     options: dict[str, Any] = {name: arguments.get(name) for name in ("encoding", "errors", "newline")}
     text = io.TextIOWrapper(buffered, line_buffering=arguments["buffering"] == 1, **options)
     vars(text)["mode"] = mode  # the real `open` sets this too
-    return _lost_in_a_crash(attempt, text)
+    return _discard_buffer_on_crash(attempt, text)
 
 
-def _only_reads(mode: str) -> bool:
+def _is_read_only_mode(mode: str) -> bool:
     return set(mode).isdisjoint("wax+")
 
 
-def _lost_in_a_crash(attempt: Attempt, file: io.IOBase) -> io.IOBase:
+def _discard_buffer_on_crash(attempt: Attempt, file: io.IOBase) -> io.IOBase:
     """Return the file, after arranging that its unflushed buffer is discarded if the worker crashes."""
     reference = weakref.ref(file)  # a file that the job drops must still close immediately
 
-    def lose_buffer() -> None:
+    def discard_buffer_if_crashed() -> None:
         if attempt.is_dead and (still_open := reference()) is not None:
             with suppress(ValueError):  # it's closed
                 still_open.flush()  # `_SteppingFile` drops what a dead worker writes
 
-    attempt.cleanup.callback(lose_buffer)
+    attempt.cleanup.callback(discard_buffer_if_crashed)
     return file
 
 
@@ -101,12 +101,12 @@ class _SteppingFile(io.FileIO):
         super().__init__(*args)
 
     def write(self, data: Any, /) -> int:
-        if self._is_dead_workers_write():
+        if self._is_write_after_crash():
             return len(data)  # a dead worker's buffer is lost
         self._writes += 1
         world = World.active
         is_jobs_own = in_job() and hooks_are_on()
-        if world is None or not is_jobs_own or self._writes > _MOST_WRITE_STEPS:
+        if world is None or not is_jobs_own or self._writes > _MAX_WRITE_STEPS:
             return super().write(data)
 
         name = Path(os.fsdecode(self.name)).name if isinstance(self.name, str | bytes | Path) else "the file"
@@ -118,11 +118,11 @@ class _SteppingFile(io.FileIO):
             return super().write(data)
 
     def truncate(self, size: int | None = None, /) -> int:
-        if self._is_dead_workers_write():
+        if self._is_write_after_crash():
             return size or 0  # a dead worker's `with` blocks still unwind, and ZipFile's truncates its file
         return super().truncate(size)
 
-    def _is_dead_workers_write(self) -> bool:
+    def _is_write_after_crash(self) -> bool:
         """Return whether a write must be discarded because its worker has crashed.
 
         That includes a finalizer or a later run that writes to a file which the crashed worker opened.
@@ -136,7 +136,7 @@ class _SteppingFile(io.FileIO):
         return self._world is not World.active or any(frame.f_code.co_name == "__del__" for frame, _ in stack)
 
 
-def _flock(world: World, real: Callable[..., Any], file: object, operation: int) -> Any:
+def _intercept_flock(world: World, real: Callable[..., Any], file: object, operation: int) -> Any:
     """Replace `fcntl.flock`, to let the other worker run while that worker holds the lock."""
     attempt = running_attempt.get()
     without_waiting = sys.modules["fcntl"].LOCK_NB

@@ -47,7 +47,7 @@ def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
     With `auto`, also save the affected paths so that they can be restored.
     """
     frame = inspect.currentframe()
-    if not _is_watched(world, event, args, frame):
+    if not _is_watched_file_event(world, event, args, frame):
         return
 
     given_paths = [Path(os.fsdecode(args[index])) for index in EVENTS[event]]
@@ -60,21 +60,21 @@ def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
 
     # Making a folder twice does no harm, and `tempfile` also cleans up whenever the garbage collector runs.
     if event == "os.mkdir" or (event != "open" and called_through(frame, ("tempfile.",))):
-        _save(world, event, paths)
+        _save_paths_for_undo(world, event, paths)
         return
 
     verb = event.rpartition(".")[2]
     call_text = f"{verb} {' to '.join(path.name for path in paths)}"  # such as "rename a.tmp to a.csv"
-    if _ignores_errors(event, frame):
+    if _is_rmtree_ignoring_errors(event, frame):
         errors = FaultErrors(on_error=OSError, dropped=(ERROR, "error:PermissionError"))
     else:
-        errors = _errors(event, args)
+        errors = _build_fault_errors(event, args)
     with file_step(world, f"{verb} file", call_text, errors) as line:
         line.changed = event != "open" or not paths[0].exists()
-        _save(world, event, paths)
+        _save_paths_for_undo(world, event, paths)
 
 
-def _is_watched(world: World, event: str, args: tuple[Any, ...], frame: FrameType | None) -> bool:
+def _is_watched_file_event(world: World, event: str, args: tuple[Any, ...], frame: FrameType | None) -> bool:
     """Return whether an audit event is a change to a path by the test or a job.
 
     Changes by modules such as `logging` don't count.
@@ -103,7 +103,7 @@ def os_error(code: int, *details: object) -> OSError:
     return OSError(code, os.strerror(code), *details)
 
 
-def _errors(event: str, args: tuple[Any, ...]) -> FaultErrors:
+def _build_fault_errors(event: str, args: tuple[Any, ...]) -> FaultErrors:
     """Return the exceptions that injected faults raise for a file operation."""
     details: list[str | None] = [os.fsdecode(args[0])]
     if event in {"os.rename", "os.link", "os.symlink"}:
@@ -112,7 +112,7 @@ def _errors(event: str, args: tuple[Any, ...]) -> FaultErrors:
     return FaultErrors(on_error=os_error(errno.EIO, *details), doubtful=(os_error(errno.EACCES, *details),))
 
 
-def _ignores_errors(event: str, frame: FrameType | None) -> bool:
+def _is_rmtree_ignoring_errors(event: str, frame: FrameType | None) -> bool:
     """Return whether an event comes from `shutil.rmtree(path, ignore_errors=True)`."""
     if event != "shutil.rmtree":
         return False
@@ -135,14 +135,14 @@ def is_unwatched(file: io.IOBase, frame: FrameType) -> bool:
     return Path(os.fsdecode(raw.name)).is_file() and not called_through(frame, ("tempfile.",))
 
 
-def _save(world: World, event: str, paths: list[Path]) -> None:
+def _save_paths_for_undo(world: World, event: str, paths: list[Path]) -> None:
     """With `auto`, save the contents of these paths so that they can be restored after the run.
 
     That includes everything inside a folder that is moved or deleted.
     """
     if not world.auto:
         return
-    site = _call_site(inspect.currentframe()) if event == "open" else ""
+    site = _format_call_site(inspect.currentframe()) if event == "open" else ""
     with hooks_off():
         if event in {"os.rename", "shutil.rmtree"} and paths[0].is_dir():
             contents = [path.relative_to(paths[0]) for path in paths[0].rglob("*")]
@@ -150,7 +150,7 @@ def _save(world: World, event: str, paths: list[Path]) -> None:
         saved_files.save(world, paths, site)
 
 
-def _call_site(frame: FrameType | None) -> str:
+def _format_call_site(frame: FrameType | None) -> str:
     """Return a string that identifies a call by the user's source line and the libraries' line numbers.
 
     One line of the user's can make a library create both a temporary file and a lasting one.

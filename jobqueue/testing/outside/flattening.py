@@ -28,7 +28,7 @@ def flat(value: object, name: str = "") -> Fields:
     if isinstance(value, set | frozenset):
         value = sorted(value, key=shown)
     if not isinstance(value, Mapping | list | tuple) or not value:
-        return {name or "value": _scalar(value)}
+        return {name or "value": _normalize_scalar(value)}
 
     prefix = f"{name}." if name else ""
     fields: Fields = {}
@@ -38,7 +38,7 @@ def flat(value: object, name: str = "") -> Fields:
     return fields
 
 
-def _scalar(value: object) -> object:
+def _normalize_scalar(value: object) -> object:
     """Convert a value to text, a number, a bool or None, in a form that is the same in every run."""
     if isinstance(value, bytes | bytearray | memoryview):
         return text_of(bytes(value))

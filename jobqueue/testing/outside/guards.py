@@ -47,18 +47,18 @@ _AUDITED = {*_EVENTS, *files.EVENTS, *sockets.EVENTS}
 def install(hooks: Hooks) -> None:
     """Install the audit hook and the wrappers that detect sockets, threads, thread pools and mocks."""
     _add_audit_hook()
-    sockets.install(hooks, _audit)
+    sockets.install(hooks, _handle_audit_event)
     thread_guards.install(hooks)
     if hooks.auto:
-        hooks.wrap(mock.CallableMixin, "__call__", _call_mock, any_thread=True)
+        hooks.wrap(mock.CallableMixin, "__call__", _intercept_mock_call, any_thread=True)
 
 
 @cache  # an audit hook can't be removed, so there is only one
 def _add_audit_hook() -> None:
-    sys.addaudithook(_audit)
+    sys.addaudithook(_handle_audit_event)
 
 
-def _audit(event: str, args: tuple[Any, ...]) -> None:
+def _handle_audit_event(event: str, args: tuple[Any, ...]) -> None:
     """Pass one of Python's audit events to the module that handles that kind of I/O.
 
     Every event in the process comes here, so this function must return quickly.
@@ -78,7 +78,9 @@ def _audit(event: str, args: tuple[Any, ...]) -> None:
         files.audit(world, event, args)
 
 
-def _call_mock(world: World, real: Callable[..., Any], fake: Any, /, *args: Any, **kwargs: Any) -> Any:
+def _intercept_mock_call(
+    world: World, real: Callable[..., Any], fake: Any, /, *args: Any, **kwargs: Any
+) -> Any:
     """Replace `Mock.__call__`, to reject a job's call to a mock that the test doesn't watch."""
     if calls_are_steps():
         name = fake._extract_mock_name()  # noqa: SLF001 - a mock has no public name

@@ -32,7 +32,7 @@ Wrapper = Callable[..., Any]
 Adapter = Callable[[World, Any, int], list[Job] | None]
 """Converts an argument of `trial.run`, given its number, if it's a job of one library; else returns None."""
 
-_ONE_SEARCH = threading.RLock()  # the wrappers are global, so only one search can run at a time
+_SEARCH_LOCK = threading.RLock()  # the wrappers are global, so only one search can run at a time
 _MISSING = object()
 
 
@@ -75,8 +75,10 @@ class Hooks:
         Args:
             libraries: for each library's module, the module of ours that has its `install`.
         """
-        with _ONE_SEARCH, self.findings.cleanup as cleanup:
-            watcher = ImportWatcher(libraries, on_import=lambda name: self._install(name, libraries[name]))
+        with _SEARCH_LOCK, self.findings.cleanup as cleanup:
+            watcher = ImportWatcher(
+                libraries, on_import=lambda name: self._install_library_hooks(name, libraries[name])
+            )
             for name in libraries:
                 if sys.modules.get(name) is not None:
                     watcher.imported(name)
@@ -92,7 +94,7 @@ class Hooks:
         """
         if (holder, name) not in self._hooks:
             hook = _Hook(holder, name, wrapper, any_thread)
-            stand_in = _stand_in_for(hook)
+            stand_in = _build_stand_in(hook)
             self.replace(holder, name, stand_in)
             self._stand_ins[holder, name] = stand_in
             self._hooks[holder, name] = hook
@@ -117,10 +119,10 @@ class Hooks:
         with ExitStack() as block:
             for (holder, name), hook in list(self._hooks.items()):
                 if getattr(holder, name) is not self._stand_ins[holder, name]:
-                    self.replace(holder, name, _stand_in_for(hook), until=block)
+                    self.replace(holder, name, _build_stand_in(hook), until=block)
             yield
 
-    def _install(self, library: str, our_module: str) -> None:
+    def _install_library_hooks(self, library: str, our_module: str) -> None:
         """Import the crash test's module for a library, and call its `install` function.
 
         If that fails, record the library in `findings.missing_hooks`.
@@ -134,7 +136,7 @@ class Hooks:
             self.findings.missing_hooks[library] = problem
 
 
-def _stand_in_for(hook: _Hook) -> Callable[..., Any]:
+def _build_stand_in(hook: _Hook) -> Callable[..., Any]:
     """Return a replacement for a hooked function, which sends the calls during a run to the hook's wrapper."""
     real = getattr(hook.holder, hook.name)
     dotted_name = f"{hook.holder.__name__}.{hook.name}"

@@ -55,14 +55,14 @@ def ignore_patterns(effect: Effect, field_names: Iterable[str] = ()) -> tuple[st
     """
     subject = effect.subject
     if subject == "file":  # its folder is usually a temporary one
-        return ("file *" + _without_numbers(PurePath(effect.label).name),)
+        return ("file *" + _replace_numbers_with_stars(PurePath(effect.label).name),)
     if subject in {"redis", "cache", "s3", "dynamodb"}:
-        return (f"{subject} {_without_numbers(effect.label)}",)
+        return (f"{subject} {_replace_numbers_with_stars(effect.label)}",)
     if field_names:
         return tuple(f"{subject}.{name}" for name in field_names)
     is_request = effect.label.startswith("/")
-    return (subject + _without_numbers(effect.label),) if is_request else (subject,)
+    return (subject + _replace_numbers_with_stars(effect.label),) if is_request else (subject,)
 
 
-def _without_numbers(label: str) -> str:
+def _replace_numbers_with_stars(label: str) -> str:
     return re.sub(r"[\d\[\]]+", "*", label)  # in a pattern, brackets have a meaning of their own

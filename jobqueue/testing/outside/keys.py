@@ -10,7 +10,7 @@ from typing import NamedTuple
 from jobqueue.testing.outside.world import World
 
 
-class _Use(NamedTuple):
+class _KeyUse(NamedTuple):
     """A request that was sent with an idempotency key, and its description for a report."""
 
     request: object
@@ -21,14 +21,14 @@ class FirstUses:
     """Remembers the first request sent with each idempotency key in one run, to detect reuse."""
 
     def __init__(self) -> None:
-        self._first: dict[Hashable, _Use] = {}
+        self._first: dict[Hashable, _KeyUse] = {}
 
     def conflict(self, receiver: Hashable, key: str, request: object, words: str) -> str:
         """Record a request, and return an error message if its key was already used for a different request.
 
         Return "" if there is no conflict. `words` describes the request in that message.
         """
-        first = self._first.setdefault((receiver, key), _Use(request, words))
+        first = self._first.setdefault((receiver, key), _KeyUse(request, words))
         if first.request == request:
             return ""
         return (

@@ -34,10 +34,10 @@ class ImportWatcher:
         if spec is None or (loader := spec.loader) is None:
             return spec
 
-        def execute(module: ModuleType) -> None:
+        def exec_module_and_notify(module: ModuleType) -> None:
             module.__loader__ = spec.loader = loader  # the library sees only its real loader
             loader.exec_module(module)
             self.imported(name)
 
-        spec.loader = SimpleNamespace(create_module=loader.create_module, exec_module=execute)  # type: ignore[assignment]
+        spec.loader = SimpleNamespace(create_module=loader.create_module, exec_module=exec_module_and_notify)  # type: ignore[assignment]
         return spec

@@ -19,7 +19,7 @@ from jobqueue.testing.workers.attempt import Attempt, stepping_attempt
 from jobqueue.testing.workers.call_sites import called_through, users_line
 
 # The functions through which a job waits for a future.
-_WAITING = (
+_WAITING_FUNCTIONS = (
     *(f"concurrent.futures._base.{name}" for name in ("result", "exception", "wait", "as_completed")),
     "asyncio.futures.",
 )
@@ -47,7 +47,7 @@ class Work(Future[Any]):
     def _condition(self) -> Any:
         # This property replaces a private attribute of `Future`, its lock. `wait` and `as_completed` call
         # no method of a future, but each way to wait takes this lock.
-        if self._counts_waits and called_through(inspect.currentframe(), _WAITING):
+        if self._counts_waits and called_through(inspect.currentframe(), _WAITING_FUNCTIONS):
             self.awaited()
         return vars(self)["condition"]
 
@@ -60,7 +60,7 @@ class Work(Future[Any]):
 
         This counts as waiting for the work only if asyncio adds the callback for an `await`.
         """
-        self._counts_waits = called_through(inspect.currentframe(), _WAITING)
+        self._counts_waits = called_through(inspect.currentframe(), _WAITING_FUNCTIONS)
         super().add_done_callback(fn)
         self._counts_waits = True
 
@@ -92,7 +92,7 @@ class Work(Future[Any]):
         if story.plan:
             return
 
-        work_ended_at = max(work.ended_at for work in _all_work(self.world))
+        work_ended_at = max(work.ended_at for work in _get_submitted_work(self.world))
         early = [line for line in story.lines[work_ended_at:] if line.changed]
         if early:
             self.world.findings.warn(
@@ -110,8 +110,10 @@ def submit(world: World, pool: object, work: Callable[[], object], set_up: Calla
     attempt = stepping_attempt.get()
     assert attempt is not None  # noqa: S101 - only a job gets here
     future = Work(world, attempt, pool)
-    is_first = not any(earlier.pool is pool and earlier.attempt is attempt for earlier in _all_work(world))
-    _all_work(world).append(future)
+    is_first = not any(
+        earlier.pool is pool and earlier.attempt is attempt for earlier in _get_submitted_work(world)
+    )
+    _get_submitted_work(world).append(future)
     if is_first:
         world.findings.pool_at = future.where
         world.findings.note(
@@ -125,7 +127,7 @@ def submit(world: World, pool: object, work: Callable[[], object], set_up: Calla
 
 def join(world: World, pool: object) -> None:
     """Record that the running job has waited for all the work that it submitted to a pool."""
-    for work in _all_work(world):
+    for work in _get_submitted_work(world):
         if work.pool is pool and work.attempt is stepping_attempt.get():
             work.awaited()
 
@@ -134,7 +136,7 @@ def check(world: World) -> None:
     """Raise `UnwatchedError` if, in a run without faults, a job completed without waiting for its pool."""
     if world.has_faults:
         return
-    for work in _all_work(world):
+    for work in _get_submitted_work(world):
         if not work.is_awaited and work.attempt.error is None:
             raise UnwatchedError(
                 f"the job uses a thread pool at {work.where}, and doesn't wait for that work. If the worker "
@@ -143,6 +145,6 @@ def check(world: World) -> None:
             )
 
 
-def _all_work(world: World) -> list[Work]:
+def _get_submitted_work(world: World) -> list[Work]:
     """Return the work that this run's jobs have given to pools."""
     return world.per_run("pools' work", list[Work])

@@ -46,7 +46,9 @@ def _on_python_call(world: World, frame: FrameType) -> None:
     caller = frame.f_back
     if caller is not None and is_users(caller.f_code.co_filename):
         world.findings.lines_run.add(place(caller))
-        if _is_judged(world) and not _note_varying_value(world, caller, frame.f_code.co_name):
+        if _is_job_code_in_auto_mode(world) and not _record_clock_or_random_call(
+            world, caller, frame.f_code.co_name
+        ):
             unwatched_fakes.entered(world, frame, caller)
     unhooked_libraries.entered(world, frame)
 
@@ -54,17 +56,19 @@ def _on_python_call(world: World, frame: FrameType) -> None:
 def _on_c_call(world: World, caller: FrameType, function: Any) -> None:
     if is_users(caller.f_code.co_filename):
         world.findings.lines_run.add(place(caller))
-        if _is_judged(world) and not _note_varying_value(world, caller, function.__name__):
+        if _is_job_code_in_auto_mode(world) and not _record_clock_or_random_call(
+            world, caller, function.__name__
+        ):
             unwatched_fakes.calls_builtin(world, caller, function)
     _check_c_call(world, caller, function)
 
 
-def _is_judged(world: World) -> bool:
+def _is_job_code_in_auto_mode(world: World) -> bool:
     """Return whether `auto` is on and a job's own code is running, outside any of its steps."""
     return world.auto and calls_are_steps()
 
 
-def _note_varying_value(world: World, caller: FrameType, function_name: str) -> bool:
+def _record_clock_or_random_call(world: World, caller: FrameType, function_name: str) -> bool:
     """Record the calling line if a function's name suggests that it reads the clock or is random.
 
     Return whether the line was recorded.
@@ -86,7 +90,7 @@ def _check_c_call(world: World, frame: FrameType, function: Any) -> None:
     """
     target = getattr(function, "__self__", None)
     name = function.__name__
-    packages = _packages(cast("type", type(target)))
+    packages = _get_class_packages(cast("type", type(target)))
     if packages & guesses.DATABASE_DRIVERS and name.startswith(("execute", "query", "callproc", "copy")):
         notice(world, "uses a database driver", USE_CONNECT)
     elif packages & guesses.C_CLIENTS:
@@ -100,6 +104,6 @@ def _check_c_call(world: World, frame: FrameType, function: Any) -> None:
 
 
 @cache
-def _packages(cls: type) -> frozenset[str]:
+def _get_class_packages(cls: type) -> frozenset[str]:
     """Return the top-level packages of a class and of its bases."""
     return frozenset(str(base.__module__).partition(".")[0] for base in cls.__mro__)

@@ -17,7 +17,7 @@ from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import in_job
 from jobqueue.testing.workers.call_sites import users_line
 
-_LONGEST_LOCK_FILE = 1000
+_MAX_LOCK_FILE_BYTES = 1000
 
 
 def line_that_read_pid(world: World) -> str:
@@ -27,11 +27,11 @@ def line_that_read_pid(world: World) -> str:
     """
     if world.reads_pid_at or not world.findings.asks_for_pid:
         return world.reads_pid_at
-    reads = (step for step in world.story.steps if _has_pid(step.outcome))
+    reads = (step for step in world.story.steps if _contains_own_pid(step.outcome))
     return next((step.where or step.name for step in reads), "")
 
 
-def _has_pid(text: str) -> bool:
+def _contains_own_pid(text: str) -> bool:
     """Return whether a text contains this process's id as a separate number.
 
     A row count, as in "-> 17 rows", doesn't count.
@@ -47,6 +47,6 @@ def notice_read(world: World, file: object) -> None:
     if world.findings.asks_for_pid and in_job() and isinstance(file, str | Path):
         with hooks_off(), suppress(OSError):
             path = Path(file)
-            is_small = path.is_file() and path.stat().st_size <= _LONGEST_LOCK_FILE
-            if is_small and _has_pid(path.read_text("latin-1")):
+            is_small = path.is_file() and path.stat().st_size <= _MAX_LOCK_FILE_BYTES
+            if is_small and _contains_own_pid(path.read_text("latin-1")):
                 world.reads_pid_at = users_line(inspect.currentframe())

@@ -23,7 +23,7 @@ FILE = "file"
 """The subject of all steps and effects on files."""
 
 
-class _State(NamedTuple):
+class _PathState(NamedTuple):
     """The contents and permissions of a path.
 
     `data` is a file's bytes, a link's target, or None for a folder.
@@ -33,47 +33,47 @@ class _State(NamedTuple):
     mode: int
 
 
-class _BeforeJobs(NamedTuple):
+class _StateBeforeJobs(NamedTuple):
     """A path's state before a job first changed it, and the call site that changed it.
 
     `state` is None if the path didn't exist.
     """
 
-    state: _State | None
+    state: _PathState | None
     site: str
 
 
 def save(world: World, paths: Iterable[Path], site: str) -> None:
     """Save the contents of these paths before the call at the source line `site` changes them."""
 
-    def start_saving() -> _SavedFiles:
+    def create_saved_files() -> _SavedFiles:
         saved = _SavedFiles()
         world.effect_collectors.append(saved.add_effects)  # called whenever `trial.run` has finished its jobs
         world.undo_later(saved.restore)  # called at the end of the run
         return saved
 
-    saved_files = world.per_run(FILE, start_saving)  # only a run's first call creates it
-    saved_files.add(paths, site)
+    saved_files = world.per_run(FILE, create_saved_files)  # only a run's first call creates it
+    saved_files.save_paths(paths, site)
 
 
 class _SavedFiles:
     """The original contents of the paths that one run changes."""
 
     def __init__(self) -> None:
-        self._original: dict[Path, _State | None] = {}  # before the test or a job changed it
-        self._before_jobs: dict[Path, _BeforeJobs] = {}
+        self._original: dict[Path, _PathState | None] = {}  # before the test or a job changed it
+        self._before_jobs: dict[Path, _StateBeforeJobs] = {}
 
-    def add(self, paths: Iterable[Path], site: str) -> None:
+    def save_paths(self, paths: Iterable[Path], site: str) -> None:
         for path in paths:
             if path not in self._original:
-                self._original[path] = _state(path)
+                self._original[path] = _read_path_state(path)
             if in_job() and path not in self._before_jobs:
-                self._before_jobs[path] = _BeforeJobs(_state(path), site)
+                self._before_jobs[path] = _StateBeforeJobs(_read_path_state(path), site)
 
     def add_effects(self, outcome: Outcome) -> None:
         """Add an effect to `outcome` for each file or link that the jobs have changed."""
         for path, (old, site) in self._before_jobs.items():
-            new = _state(path)
+            new = _read_path_state(path)
             if old is None and new is None:  # created and removed again, so it was a temporary file
                 outcome.scratch_sites.add(site)
                 continue
@@ -82,7 +82,7 @@ class _SavedFiles:
             if new_data != old_data:
                 created_at = site if old is None else ""
                 outcome.effects += [
-                    Effect(FILE, str(path), part, created_at) for part in _content_fields(new_data)
+                    Effect(FILE, str(path), part, created_at) for part in _build_content_fields(new_data)
                 ]
 
     def restore(self) -> None:
@@ -91,7 +91,7 @@ class _SavedFiles:
         Changed paths are deleted first, with a folder's contents before the folder. Then the originals are
         recreated, with a folder before its contents.
         """
-        changed = sorted(path for path, old in self._original.items() if _state(path) != old)
+        changed = sorted(path for path, old in self._original.items() if _read_path_state(path) != old)
         for path in reversed(changed):
             if path.is_symlink() or path.is_file():
                 path.unlink()
@@ -101,10 +101,10 @@ class _SavedFiles:
 
         for path in changed:
             if (old := self._original[path]) is not None:
-                _put_back(path, old)
+                _restore_path(path, old)
 
 
-def _state(path: Path) -> _State | None:
+def _read_path_state(path: Path) -> _PathState | None:
     """Return a path's current contents and permissions, or None if the path doesn't exist."""
     try:
         mode = path.lstat().st_mode
@@ -112,13 +112,13 @@ def _state(path: Path) -> _State | None:
         return None
     permissions = stat.S_IMODE(mode)
     if stat.S_ISLNK(mode):
-        return _State(path.readlink(), permissions)
+        return _PathState(path.readlink(), permissions)
     if stat.S_ISREG(mode):
-        return _State(path.read_bytes(), permissions)
-    return _State(None, permissions)
+        return _PathState(path.read_bytes(), permissions)
+    return _PathState(None, permissions)
 
 
-def _content_fields(data: bytes | Path | None) -> list[Fields]:
+def _build_content_fields(data: bytes | Path | None) -> list[Fields]:
     """Convert a path's new contents to the fields of its effects."""
     if isinstance(data, bytes):
         return content(data)
@@ -127,7 +127,7 @@ def _content_fields(data: bytes | Path | None) -> list[Fields]:
     return [{"deleted": True}]
 
 
-def _put_back(path: Path, state: _State) -> None:
+def _restore_path(path: Path, state: _PathState) -> None:
     if isinstance(state.data, Path):
         path.symlink_to(state.data)
         return

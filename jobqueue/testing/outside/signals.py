@@ -29,7 +29,7 @@ def install(hooks: Hooks) -> None:
         (native, "signal", _set_handler),
         (native, "getsignal", _get_handler),
         (signal, "raise_signal", _raise_signal),
-        (os, "kill", _kill),
+        (os, "kill", _intercept_os_kill),
         # In a job these do nothing, and answer that no timer or descriptor was set before.
         (signal, "alarm", lambda *_: 0),
         (signal, "setitimer", lambda *_: (0.0, 0.0)),
@@ -37,17 +37,17 @@ def install(hooks: Hooks) -> None:
         (signal, "siginterrupt", lambda *_: None),
     ):
         if hasattr(holder, name):  # Windows lacks some
-            hooks.wrap(holder, name, partial(_ours_in_a_job, stand_in), any_thread=True)
+            hooks.wrap(holder, name, partial(_call_stand_in_if_in_job, stand_in), any_thread=True)
 
 
-def _ours_in_a_job(
+def _call_stand_in_if_in_job(
     stand_in: Callable[..., Any], world: World, real: Callable[..., Any], *args: Any, **kwargs: Any
 ) -> Any:
     """Call `stand_in` if a job is running, and the real signal function otherwise."""
     return stand_in(world, real, *args, **kwargs) if in_job() else real(*args, **kwargs)
 
 
-def _signal_handlers(world: World) -> dict[int, Any]:
+def _get_signal_handlers(world: World) -> dict[int, Any]:
     """Return the running attempt's signal handlers, by the signals' numbers."""
     return world.per_run(("signals", running_attempt.get()), dict[int, Any])
 
@@ -63,7 +63,7 @@ def _set_handler(world: World, _real: object, number: int, handler: object) -> o
         # `from signal import alarm` gets past the hook, and a real alarm would end the test's process.
         attempt.cleanup.callback(_reset_timer, signal.getitimer(signal.ITIMER_REAL))
     old = _get_handler(world, None, number)
-    _signal_handlers(world)[number] = handler
+    _get_signal_handlers(world)[number] = handler
     return old
 
 
@@ -73,7 +73,7 @@ def _reset_timer(timer: tuple[float, float]) -> None:
 
 
 def _get_handler(world: World, _real: object, number: int) -> object:
-    return _signal_handlers(world).get(number, int(signal.SIG_DFL))
+    return _get_signal_handlers(world).get(number, int(signal.SIG_DFL))
 
 
 def _raise_signal(world: World, real: Callable[[int], object], number: int) -> None:
@@ -81,13 +81,13 @@ def _raise_signal(world: World, real: Callable[[int], object], number: int) -> N
 
     If the attempt has set no handler for the signal, the signal is really sent.
     """
-    if number not in _signal_handlers(world):
+    if number not in _get_signal_handlers(world):
         real(number)
-    elif callable(handler := _signal_handlers(world)[number]):
+    elif callable(handler := _get_signal_handlers(world)[number]):
         handler(number, inspect.currentframe())
 
 
-def _kill(world: World, real: Callable[[int, int], object], pid: int, number: int) -> None:
+def _intercept_os_kill(world: World, real: Callable[[int, int], object], pid: int, number: int) -> None:
     """Replace `os.kill`, to simulate a signal that a job sends to its own process.
 
     A signal to another process is really sent.

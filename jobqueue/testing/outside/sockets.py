@@ -42,7 +42,7 @@ def install(hooks: Hooks, audit: Callable[[str, tuple[Any, ...]], None]) -> None
     Python's own audit events miss some of these calls.
     """
 
-    def reporting(real: Callable[..., Any], event: str) -> Callable[..., Any]:
+    def wrap_with_audit(real: Callable[..., Any], event: str) -> Callable[..., Any]:
         def call(*args: Any, **kwargs: Any) -> Any:
             # The first argument is the socket, or a look-up's host. None stands for the connected address.
             audit(event, (args[0] if args else kwargs.get("host"), None))
@@ -55,9 +55,9 @@ def install(hooks: Hooks, audit: Callable[[str, tuple[Any, ...]], None]) -> None
         socket_classes.append(ssl.SSLSocket)
     for socket_class in socket_classes:
         for method in ("send", "sendall"):
-            hooks.replace(socket_class, method, reporting(getattr(socket_class, method), "socket.sendto"))
+            hooks.replace(socket_class, method, wrap_with_audit(getattr(socket_class, method), "socket.sendto"))
     if hooks.auto:
-        hooks.replace(socket, "getaddrinfo", reporting(socket.getaddrinfo, "socket.getaddrinfo"))
+        hooks.replace(socket, "getaddrinfo", wrap_with_audit(socket.getaddrinfo, "socket.getaddrinfo"))
 
 
 def is_local(host: str) -> bool:
@@ -80,13 +80,13 @@ def helper_threads(world: World) -> set[threading.Thread]:
 
 def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
     """With `auto`, abort the crash test if the test or a job makes a socket call to another machine."""
-    if not world.auto or not _is_part_of_the_run(world):
+    if not world.auto or not _is_caller_part_of_run(world):
         return
     if event == "socket.getaddrinfo":
         if hooks_are_on() and calls_are_steps():
             return  # a look-up changes nothing, and the job's own socket is rejected wherever it leads
         host = args[0]
-    elif (host := _peer(*args[:2])) is None:
+    elif (host := _find_peer_host(*args[:2])) is None:
         return
 
     name = host.decode() if isinstance(host, bytes) else str(host or "")
@@ -101,14 +101,14 @@ def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
         )
 
 
-def _is_part_of_the_run(world: World) -> bool:
+def _is_caller_part_of_run(world: World) -> bool:
     """Return whether the caller is the test, a job, or a thread that does work for a job."""
     if in_job() or not hooks_are_on() or world.is_tests_thread():
         return True
     return threading.current_thread() in helper_threads(world)
 
 
-def _peer(connection: socket.socket, address: Any) -> object:
+def _find_peer_host(connection: socket.socket, address: Any) -> object:
     """Return the remote host of a socket.
 
     Return "" if the socket isn't connected, and None for a Unix socket.

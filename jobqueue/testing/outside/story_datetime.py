@@ -13,7 +13,7 @@ REAL_DATE = datetime.date
 REAL_DATETIME = datetime.datetime
 
 
-class _PassesForRealClass(type):
+class _StandInMeta(type):
     """A metaclass that makes `isinstance` and `issubclass` treat a stand-in as the class that it replaces.
 
     Stand-ins create only real dates and datetimes. Without this, a job's `isinstance(value, datetime)` would
@@ -28,7 +28,7 @@ class _PassesForRealClass(type):
         return issubclass(kind, real_class)
 
 
-class StoryDate(REAL_DATE, metaclass=_PassesForRealClass):
+class StoryDate(REAL_DATE, metaclass=_StandInMeta):
     """A replacement for `date` whose `today` reads the simulated clock.
 
     From Python 3.14 on, only a subclass's `today` calls `time.time`.
@@ -39,7 +39,7 @@ class StoryDate(REAL_DATE, metaclass=_PassesForRealClass):
         return REAL_DATE(*args, **kwargs)
 
 
-class StoryDatetime(REAL_DATETIME, metaclass=_PassesForRealClass):
+class StoryDatetime(REAL_DATETIME, metaclass=_StandInMeta):
     """A replacement for `datetime` whose `now` reads the simulated clock.
 
     The real `now` is written in C, and doesn't call `time.time`.

@@ -44,10 +44,10 @@ class StoryTime:
         }
 
         clocks: dict[str, Callable[..., Any]] = {
-            "time": self._simulated_time,
-            "time_ns": self._simulated_time_ns,
-            "monotonic": self._simulated_monotonic,
-            "sleep": self._simulated_sleep,
+            "time": self._read_simulated_time,
+            "time_ns": self._read_simulated_time_ns,
+            "monotonic": self._read_simulated_monotonic,
+            "sleep": self._simulate_sleep,
         }
         for name, clock in clocks.items():
             self._patch_time_function(name, clock)
@@ -81,9 +81,9 @@ class StoryTime:
             return
         self._stand_ins_by_id[id(REAL_DATE)] = StoryDate
         vars(self._datetime_module)["date"] = StoryDate
-        self._patch_time_function("gmtime", _simulated_struct_time)
-        self._patch_time_function("localtime", _simulated_struct_time)
-        self._patch_time_function("strftime", _simulated_strftime)
+        self._patch_time_function("gmtime", _read_simulated_struct_time)
+        self._patch_time_function("localtime", _read_simulated_struct_time)
+        self._patch_time_function("strftime", _format_simulated_time)
         self._patched_modules.clear()  # so `patch_imported_names` gives each module the new stand-ins too
 
     def _patch_time_function(self, name: str, clock: Callable[..., Any]) -> None:
@@ -96,17 +96,17 @@ class StoryTime:
         self._stand_ins_by_id[id(real)] = read_clock
         self._hooks.replace(time, name, read_clock)
 
-    def _simulated_time(self, world: World, real: Callable[[], float]) -> float:
+    def _read_simulated_time(self, world: World, real: Callable[[], float]) -> float:
         """Return the simulated time in seconds, in place of `time.time`.
 
         The test gets this time too, so that the test and its jobs agree.
         """
         return real() + self.shift_seconds + world.delivery.now() / 1000
 
-    def _simulated_time_ns(self, world: World, real: Callable[[], int]) -> int:
+    def _read_simulated_time_ns(self, world: World, real: Callable[[], int]) -> int:
         return real() + (self.shift_seconds * 1000 + world.delivery.now()) * 1_000_000
 
-    def _simulated_monotonic(self, world: World, real: Callable[[], float]) -> float:
+    def _read_simulated_monotonic(self, world: World, real: Callable[[], float]) -> float:
         """Return a value for `time.monotonic` that includes simulated time only in a job's own code."""
         # An event loop's timers stay real: a frozen worker's would all fire at the same time.
         is_in_event_loop = asyncio._get_running_loop() is not None  # noqa: SLF001 - exported
@@ -114,7 +114,7 @@ class StoryTime:
             return real()
         return real() + world.delivery.now() / 1000
 
-    def _simulated_sleep(self, world: World, real: Callable[[float], None], seconds: float) -> None:
+    def _simulate_sleep(self, world: World, real: Callable[[float], None], seconds: float) -> None:
         """Replace `time.sleep`, so that a job's sleep advances simulated time and returns immediately."""
         if not calls_are_steps():
             real(seconds)
@@ -122,14 +122,14 @@ class StoryTime:
             world.delivery.sleep(round(seconds * 1000))
 
 
-def _simulated_struct_time(
+def _read_simulated_struct_time(
     _world: World, real: Callable[[float], time.struct_time], seconds: float | None = None
 ) -> time.struct_time:
     """Call `time.gmtime` or `time.localtime`, with the simulated time as the default."""
     return real(time.time() if seconds is None else seconds)
 
 
-def _simulated_strftime(
+def _format_simulated_time(
     _world: World, real: Callable[..., str], template: str, parts: time.struct_time | None = None
 ) -> str:
     """Call `time.strftime`, with the simulated time as the default."""

@@ -25,13 +25,13 @@ from jobqueue.testing.workers.call_sites import called_through
 
 def install(hooks: Hooks) -> None:
     """Hook `Thread.start` and `ThreadPoolExecutor`, to detect work that leaves the job's thread."""
-    hooks.wrap(threading.Thread, "start", _start_thread, any_thread=True)
-    hooks.wrap(ThreadPoolExecutor, "submit", _submit_to_pool, any_thread=True)
+    hooks.wrap(threading.Thread, "start", _intercept_thread_start, any_thread=True)
+    hooks.wrap(ThreadPoolExecutor, "submit", _intercept_pool_submit, any_thread=True)
     if hooks.auto:
-        hooks.wrap(ThreadPoolExecutor, "shutdown", _shut_down, any_thread=True)
+        hooks.wrap(ThreadPoolExecutor, "shutdown", _intercept_pool_shutdown, any_thread=True)
 
 
-def _start_thread(world: World, real: Callable[..., Any], thread: threading.Thread) -> Any:
+def _intercept_thread_start(world: World, real: Callable[..., Any], thread: threading.Thread) -> Any:
     """Replace `Thread.start`, to report a thread that a job starts outside any step."""
     advice = "Do that work in the job's own thread, or watch the function that starts the thread."
     notice(world, "starts a thread", advice)
@@ -40,7 +40,7 @@ def _start_thread(world: World, real: Callable[..., Any], thread: threading.Thre
     return real(thread)
 
 
-def _submit_to_pool(
+def _intercept_pool_submit(
     world: World, real: Callable[..., Any], pool: Any, work: Any, /, *args: Any, **kwargs: Any
 ) -> Any:
     """Replace `ThreadPoolExecutor.submit`, to handle work that a job gives to a pool.
@@ -59,12 +59,14 @@ def _submit_to_pool(
         notice(world, "uses a thread pool", advice)
 
     if world.auto and in_job():
-        work = partial(_as_helper, sockets.helper_threads(world), work)
+        work = partial(_run_in_helper_thread, sockets.helper_threads(world), work)
     with hooks_off():
         return real(pool, work, *args, **kwargs)
 
 
-def _as_helper(helpers: set[threading.Thread], work: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+def _run_in_helper_thread(
+    helpers: set[threading.Thread], work: Callable[..., Any], /, *args: Any, **kwargs: Any
+) -> Any:
     """Call `work` in a pool's thread, after adding that thread to the job's helper threads."""
     helpers.add(threading.current_thread())
     return work(*args, **kwargs)
@@ -78,7 +80,13 @@ def _call_initializer(pool: Any) -> None:
         initializer(*vars(pool)["_initargs"])
 
 
-def _shut_down(world: World, real: Callable[..., Any], pool: object, wait: bool = True, **options: Any) -> Any:  # noqa: FBT001, FBT002
+def _intercept_pool_shutdown(
+    world: World,
+    real: Callable[..., Any],
+    pool: object,
+    wait: bool = True,  # noqa: FBT001, FBT002 - the library's signature
+    **options: Any,
+) -> Any:
     """Replace `ThreadPoolExecutor.shutdown`, to record that `wait=True` waits for all the pool's work."""
     if wait:
         pools.join(world, pool)

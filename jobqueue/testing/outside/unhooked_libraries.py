@@ -19,7 +19,7 @@ from jobqueue.testing.workers.attempt import calls_are_steps
 from jobqueue.testing.workers.call_sites import called_through, is_users, users_line
 
 
-class _Sending(NamedTuple):
+class _SendCall(NamedTuple):
     """A call in progress that seems to send a message, and the length of the run's record when it began."""
 
     library: str
@@ -31,52 +31,52 @@ def entered(world: World, frame: FrameType) -> None:
 
     If so, report the call, or track it until `left` sees it return.
     """
-    may_matter = world.findings.missing_hooks or _is_named_like_a_send(frame.f_code.co_name)
+    may_matter = world.findings.missing_hooks or _is_send_function_name(frame.f_code.co_name)
     if not may_matter or not calls_are_steps():
         return
     module = str(frame.f_globals.get("__name__"))
     version_problems = [
         problem for name, problem in world.findings.missing_hooks.items() if f"{module}.".startswith(f"{name}.")
     ]
-    sender = _sending_library(frame.f_code, module)
+    sender = _get_sending_library_name(frame.f_code, module)
     if not (version_problems or sender) or called_through(frame, files.PLUMBING):
         return
 
     if version_problems:
-        _report_unfit(world, frame, module, version_problems[0])
+        _report_unsupported_version(world, frame, module, version_problems[0])
     elif guesses.KNOWN_SENDER.match(module):
-        _warn_of_sender(world, frame, sender)
+        _warn_of_unwatched_sender(world, frame, sender)
     else:  # it may only wrap a library that has a hook, so `left` warns only if it made no step
-        _sends_in_progress(world)[frame] = _Sending(sender, lines_before=len(world.story.lines))
+        _get_sends_in_progress(world)[frame] = _SendCall(sender, lines_before=len(world.story.lines))
 
 
 def left(world: World, frame: FrameType) -> None:
     """Warn if a function that seemed to send a message has returned without making a watched call."""
-    if not _is_named_like_a_send(frame.f_code.co_name):
+    if not _is_send_function_name(frame.f_code.co_name):
         return
-    call = _sends_in_progress(world).pop(frame, None)
+    call = _get_sends_in_progress(world).pop(frame, None)
     if call is not None and call.lines_before == len(world.story.lines):
-        _warn_of_sender(world, frame, call.library)
+        _warn_of_unwatched_sender(world, frame, call.library)
 
 
-def _report_unfit(world: World, frame: FrameType, module: str, problem: str) -> None:
+def _report_unsupported_version(world: World, frame: FrameType, module: str, problem: str) -> None:
     if not world.auto:
         world.report_unwatched(problem)
         return
-    where = _line_that_called(frame, module.partition(".")[0])
+    where = _get_calling_line(frame, module.partition(".")[0])
     message = f"{problem}. The job uses that library at {where}. The test can't see the library's calls"
     world.abort_search(CrashTestError(f"{message}, so it can't tell whether the job is safe."))
 
 
-def _sends_in_progress(world: World) -> dict[FrameType, _Sending]:
-    return world.per_run("sending", dict[FrameType, _Sending])
+def _get_sends_in_progress(world: World) -> dict[FrameType, _SendCall]:
+    return world.per_run("sending", dict[FrameType, _SendCall])
 
 
-def _warn_of_sender(world: World, frame: FrameType, sender: str) -> None:
+def _warn_of_unwatched_sender(world: World, frame: FrameType, sender: str) -> None:
     if not world.auto:
         world.report_unwatched(f"sends through {sender}")
         return
-    where = _line_that_called(frame, sender)
+    where = _get_calling_line(frame, sender)
     world.findings.warn(
         f"The job sends through {sender} at {where}, and the crash test can't watch that library. A lost or "
         "repeated message could go unnoticed. Watch the function that sends the message, with "
@@ -85,16 +85,16 @@ def _warn_of_sender(world: World, frame: FrameType, sender: str) -> None:
 
 
 @cache  # the probe asks at each call and each return
-def _is_named_like_a_send(function: str) -> bool:
+def _is_send_function_name(function: str) -> bool:
     return guesses.SENDING_FUNCTION.fullmatch(function) is not None
 
 
-def _sending_library(code: CodeType, module: str) -> str:
+def _get_sending_library_name(code: CodeType, module: str) -> str:
     """Return the name of the queue or email library if this function seems to send its messages.
 
     Return "" for any other function.
     """
-    if not _is_named_like_a_send(code.co_name):
+    if not _is_send_function_name(code.co_name):
         return ""
     if known := guesses.KNOWN_SENDER.match(module):
         return known[0]
@@ -103,7 +103,7 @@ def _sending_library(code: CodeType, module: str) -> str:
     return ""
 
 
-def _line_that_called(frame: FrameType, library: str) -> str:
+def _get_calling_line(frame: FrameType, library: str) -> str:
     """Return the user's line that called a library, even if the library is vendored in the user's project."""
     while frame.f_back and str(frame.f_globals.get("__name__")).startswith(library):
         frame = frame.f_back

@@ -21,7 +21,7 @@ from jobqueue.testing.workers.call_sites import is_users, place
 from jobqueue.testing.workers.snapshots import state_of
 
 
-class _Call(NamedTuple):
+class _FakeCall(NamedTuple):
     """A call to a fake that is in progress, with the fake's data and a snapshot from before the call."""
 
     data: object
@@ -45,7 +45,7 @@ def entered(world: World, frame: FrameType, caller: FrameType) -> None:
         data = [frame.f_locals.get(name) for name in ("self", *code.co_freevars)]
         used_globals = [frame.f_globals.get(name) for name in code.co_names]
         data += [value for value in used_globals if not callable(value)]
-        _calls_in_progress(world)[frame] = _Call(data, state_of(data), len(world.story.lines))
+        _get_calls_in_progress(world)[frame] = _FakeCall(data, state_of(data), len(world.story.lines))
 
 
 def left(world: World, frame: FrameType) -> None:
@@ -53,14 +53,14 @@ def left(world: World, frame: FrameType) -> None:
 
     There is no warning if the fake made a watched call.
     """
-    if (call := _calls_in_progress(world).pop(frame, None)) is None or (caller := frame.f_back) is None:
+    if (call := _get_calls_in_progress(world).pop(frame, None)) is None or (caller := frame.f_back) is None:
         return
-    name = _called_name(caller)
+    name = _read_called_name(caller)
     verb = name.rpartition(".")[2].partition("_")[0]  # "send" in "mailer.send_receipt"
     acts = state_of(call.data) != call.state_before or guesses.ACTION_VERB.fullmatch(verb)
     made_step = len(world.story.lines) != call.lines_before
     if acts and not made_step:
-        _warn(world, caller, name or frame.f_code.co_name)
+        _warn_of_unwatched_fake(world, caller, name or frame.f_code.co_name)
 
 
 def calls_builtin(world: World, caller: FrameType, function: object) -> None:
@@ -72,10 +72,10 @@ def calls_builtin(world: World, caller: FrameType, function: object) -> None:
     if getattr(function, "__name__", "") == "append":
         for name in caller.f_code.co_names:
             if caller.f_globals.get(name) is function:
-                _warn(world, caller, name)
+                _warn_of_unwatched_fake(world, caller, name)
 
 
-def _warn(world: World, caller: FrameType, name: str) -> None:
+def _warn_of_unwatched_fake(world: World, caller: FrameType, name: str) -> None:
     if not matches_ignore(world.findings.ignore, name):
         world.findings.warn(
             f"The job calls {name} ({place(caller)}), a fake that isn't watched. The test can't inject faults "
@@ -85,7 +85,7 @@ def _warn(world: World, caller: FrameType, name: str) -> None:
         )
 
 
-def _called_name(frame: FrameType) -> str:
+def _read_called_name(frame: FrameType) -> str:
     """Read from the source code the name of the function that a frame is calling.
 
     A fake's own name is often only `<lambda>`.
@@ -97,5 +97,5 @@ def _called_name(frame: FrameType) -> str:
     return name_match[1] if name_match else ""
 
 
-def _calls_in_progress(world: World) -> dict[FrameType, _Call]:
-    return world.per_run("unwatched fakes", dict[FrameType, _Call])
+def _get_calls_in_progress(world: World) -> dict[FrameType, _FakeCall]:
+    return world.per_run("unwatched fakes", dict[FrameType, _FakeCall])

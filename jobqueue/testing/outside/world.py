@@ -210,7 +210,7 @@ class World:
         """
         line = Line(words=words, name=name, subject=subject, tags=frozenset(tags))
         attempt = running_attempt.get()
-        if attempt is None or _is_logging() or not self._becomes_step(attempt, name):
+        if attempt is None or _is_called_from_logging() or not self._should_record_as_step(attempt, name):
             with hooks_off(host):
                 yield line
             return
@@ -219,7 +219,7 @@ class World:
         with Watcher(self.delivery, errors).record_step(attempt, line, possible), hooks_off(host):
             yield line
 
-    def _becomes_step(self, attempt: Attempt, name: str) -> bool:
+    def _should_record_as_step(self, attempt: Attempt, name: str) -> bool:
         """Return whether a job's library call counts as a step.
 
         Without `auto`, also record the call as unwatched.
@@ -232,10 +232,10 @@ class World:
             return False
         if self.auto:
             return True
-        self._list_as_unwatched(name, outer_step)
+        self._record_unwatched_call(name, outer_step)
         return self.options.tries_unwatched_calls
 
-    def _list_as_unwatched(self, name: str, orm_step: Line | None) -> None:
+    def _record_unwatched_call(self, name: str, orm_step: Line | None) -> None:
         """Record a library call as unwatched, unless it's the first statement of a watched ORM call.
 
         The ORM call's step covers its first statement. No fault can be injected before a second statement.
@@ -255,7 +255,7 @@ class World:
 
         Of the effects with the same `key`, only the first counts, or with `replaces` the last.
         """
-        if not self.auto or not in_job() or _is_logging():
+        if not self.auto or not in_job() or _is_called_from_logging():
             return
         if self._effects.add(effect, key, replaces=replaces):
             line.changed = True
@@ -292,11 +292,11 @@ class World:
 
     def per_run(self, key: Hashable, make: Callable[[], T]) -> T:
         """Return the value cached under `key` for this run, and call `make` to create it on first use."""
-        return _cached(self._cache, key, make)
+        return _get_or_create(self._cache, key, make)
 
     def per_search(self, key: Hashable, make: Callable[[], T]) -> T:
         """Return the value cached under `key` for all runs, and call `make` to create it on first use."""
-        return _cached(self.findings.cache, key, make)
+        return _get_or_create(self.findings.cache, key, make)
 
     # -- verdicts ----------------------------------------------------------------------------------------
 
@@ -342,7 +342,7 @@ class World:
         raise error
 
 
-def _is_logging() -> bool:
+def _is_called_from_logging() -> bool:
     """Return whether the current call comes from the `logging` module.
 
     What a job logs is neither a step nor an effect.
@@ -350,7 +350,7 @@ def _is_logging() -> bool:
     return called_through(inspect.currentframe(), ("logging.",))
 
 
-def _cached(cache: dict[Hashable, Any], key: Hashable, make: Callable[[], T]) -> T:
+def _get_or_create(cache: dict[Hashable, Any], key: Hashable, make: Callable[[], T]) -> T:
     if key not in cache:
         with hooks_off():
             cache[key] = make()

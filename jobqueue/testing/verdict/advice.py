@@ -20,20 +20,20 @@ def advice(story: Story, plain: Story) -> list[str]:
     """
     # The first rule that has advice wins.
     return (
-        _duplicates(story, plain)
-        or _missing(story, plain)
-        or _overtaken(story)
+        _advise_on_duplicates(story, plain)
+        or _advise_on_missing_effect(story, plain)
+        or _advise_on_late_older_job(story)
         or given_up(story)
         or caught(story)
     )
 
 
-def _duplicates(story: Story, plain: Story) -> list[str]:
+def _advise_on_duplicates(story: Story, plain: Story) -> list[str]:
     """Return advice if a side effect was repeated, or else an empty list."""
     repeated = repeats(story, plain)
     identical = [line for line, first in repeated.items() if line.words == first.words]
     with_other_arguments = [line for line in repeated if line not in identical]
-    after_a_check = [line for line in identical if _both_checked_first(story, repeated[line], line)]
+    after_a_check = [line for line in identical if _both_read_before_writing(story, repeated[line], line)]
 
     messages = []
     if after_a_check:
@@ -102,18 +102,18 @@ def given_up(story: Story) -> list[str]:
     ]
 
 
-def _both_checked_first(story: Story, first: Line, second: Line) -> bool:
+def _both_read_before_writing(story: Story, first: Line, second: Line) -> bool:
     """Return whether two steps are from different attempts that both read something before `first`."""
     before = story.steps[: story.steps.index(first)]
     readers = {line.attempt for line in before if line.job == first.job and not line.changed and not line.fault}
     return first.attempt != second.attempt and {first.attempt, second.attempt} <= readers
 
 
-def _missing(story: Story, plain: Story) -> list[str]:
+def _advise_on_missing_effect(story: Story, plain: Story) -> list[str]:
     """Return advice if the job completed although one of its effects never happened, or else an empty list."""
-    call_counts = Counter(_site(line) for line in story.steps if line.fault != ERROR)
-    lacking = Counter(map(_site, _effects(plain))) - call_counts
-    missing = [line for line in _effects(plain) if _site(line) in lacking]
+    call_counts = Counter(_get_call_site_key(line) for line in story.steps if line.fault != ERROR)
+    lacking = Counter(map(_get_call_site_key, _list_effect_steps(plain))) - call_counts
+    missing = [line for line in _list_effect_steps(plain) if _get_call_site_key(line) in lacking]
     if not missing:
         return []
     jobs_lines = [line for line in story.lines if line.job == missing[0].job]
@@ -143,10 +143,10 @@ def _missing(story: Story, plain: Story) -> list[str]:
     ]
 
 
-def _overtaken(story: Story) -> list[str]:
+def _advise_on_late_older_job(story: Story) -> list[str]:
     """Return advice if an older job made a call after a newer job had made it, or else an empty list."""
     newest_job: dict[str, int] = {}  # by the call's name
-    for line in _effects(story):
+    for line in _list_effect_steps(story):
         if line.job < newest_job.get(line.name, line.job):
             cause = (
                 f"An older job called {line.name} after a newer job did, because a retry or a zombie can run "
@@ -162,11 +162,11 @@ def _overtaken(story: Story) -> list[str]:
     return []
 
 
-def _effects(story: Story) -> list[Line]:
+def _list_effect_steps(story: Story) -> list[Line]:
     return [line for line in story.lines if line.changed]
 
 
-def _site(line: Line) -> tuple[int, str, str]:
+def _get_call_site_key(line: Line) -> tuple[int, str, str]:
     """Return the job, name and source line of a call, which identify it across runs whatever its arguments."""
     return line.job, line.name, line.where
 

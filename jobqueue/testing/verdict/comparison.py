@@ -53,8 +53,9 @@ class Reference:
         self._runs = runs
         self._first_run = runs[0]
         self._patterns = Patterns(runs)
-        self._expected = _learn(runs, self._patterns)
-        # After `_learn`, since the patterns know only the fields of the effects that they have seen.
+        self._expected = _learn_expected_effects(runs, self._patterns)
+        # After `_learn_expected_effects`, since the patterns know only the fields of the effects that they have
+        # seen.
         self._shared_tokens = SharedTokens(runs, varying=set(self._patterns.varying_fields))
         self.partly_compared = self._patterns.partly_compared
 
@@ -97,9 +98,9 @@ class Reference:
 
         One duplicate email is allowed for each fault.
         """
-        variants = self._variants_with_fewer_mails(outcome, fault_count)
+        variants = self._list_fewer_email_variants(outcome, fault_count)
         # The variant that fits best counts.
-        extra, missing = min(map(self._unmatched, variants), key=Unmatched.size)
+        extra, missing = min(map(self._find_unmatched_effects, variants), key=Unmatched.size)
 
         # A dead worker leaves its lock and its temporary file behind. They do no harm if nothing is missing.
         lacking = {effect.subject for effect in missing}
@@ -108,13 +109,13 @@ class Reference:
         ]
         return (
             list(describe(Unmatched(extra, missing), outcome, self._patterns))
-            or list(self._too_few_distinct_values(outcome))
+            or list(self._compare_distinct_counts(outcome))
             or list(self._shared_tokens.differences(values_by_field(outcome.effects)))
         )
 
     def repeats_mail(self, outcome: Outcome) -> bool:
         """Return whether a run has sent more emails than a run without faults."""
-        return len(_mails(outcome)) > len(_mails(self._first_run))
+        return len(_list_emails(outcome)) > len(_list_emails(self._first_run))
 
     def unrelated_tokens(self, outcome: Outcome) -> Iterator[tuple[str, str]]:
         """Yield each pair of tables or services that got random values with no visible connection.
@@ -127,11 +128,13 @@ class Reference:
         """Return the tables or services that got clearly more binary data than in any run without a fault."""
         largest: Counter[str] = Counter()
         for run in self._runs:
-            largest |= _binary_sizes(run.effects)
-        sizes = _binary_sizes([effect for effect in outcome.effects if effect.site not in self._scratch_sites])
+            largest |= _count_binary_bytes(run.effects)
+        sizes = _count_binary_bytes(
+            [effect for effect in outcome.effects if effect.site not in self._scratch_sites]
+        )
         return [subject for subject, size in sizes.items() if size > largest[subject] + _SLACK_BYTES]
 
-    def _variants_with_fewer_mails(self, outcome: Outcome, fault_count: int) -> Iterator[Outcome]:
+    def _list_fewer_email_variants(self, outcome: Outcome, fault_count: int) -> Iterator[Outcome]:
         """Yield the outcome, and then each variant of it with up to `fault_count` duplicate emails removed.
 
         No order of steps sends an email exactly once, so a job can't avoid such a duplicate.
@@ -139,19 +142,19 @@ class Reference:
         yield outcome
         if not fault_count or not self.repeats_mail(outcome):
             return
-        times_sent = Counter(map(_mail_key, _mails(outcome)))
+        times_sent = Counter(map(_get_recipient_and_subject, _list_emails(outcome)))
         for index, effect in enumerate(outcome.effects):
-            if effect.subject == MAIL and times_sent[_mail_key(effect)] > 1:
+            if effect.subject == MAIL and times_sent[_get_recipient_and_subject(effect)] > 1:
                 others = outcome.effects[:index] + outcome.effects[index + 1 :]
-                yield from self._variants_with_fewer_mails(replace(outcome, effects=others), fault_count - 1)
+                yield from self._list_fewer_email_variants(replace(outcome, effects=others), fault_count - 1)
 
-    def _unmatched(self, outcome: Outcome) -> Unmatched:
+    def _find_unmatched_effects(self, outcome: Outcome) -> Unmatched:
         if self.unusual_ids is None:
             return match(self._expected, outcome, self._patterns)
         has_matching_ids = self.unusual_ids.test_for(outcome)
         return match(self._expected, outcome, self._patterns, has_matching_ids)
 
-    def _too_few_distinct_values(self, outcome: Outcome) -> Iterator[Difference]:
+    def _compare_distinct_counts(self, outcome: Outcome) -> Iterator[Difference]:
         """Yield a difference for each field that has fewer distinct values than in any run without a fault.
 
         Ids and tokens change from run to run, so they can't be compared directly. Counting them still finds two
@@ -174,7 +177,7 @@ class Reference:
                 yield Difference("different", field.subject, message)
 
 
-def _learn(runs: list[Outcome], patterns: Patterns) -> list[Expected]:
+def _learn_expected_effects(runs: list[Outcome], patterns: Patterns) -> list[Expected]:
     """Return the first run's effects, each with a pattern that all runs fit.
 
     Raise `UnsteadyError` if the runs differ too much for that.
@@ -197,7 +200,7 @@ def _learn(runs: list[Outcome], patterns: Patterns) -> list[Expected]:
     return expected
 
 
-def _binary_sizes(effects: list[Effect]) -> Counter[str]:
+def _count_binary_bytes(effects: list[Effect]) -> Counter[str]:
     """Return how many bytes of binary data the effects hold, for each table or service.
 
     `text_of` in outside/flattening.py has turned such data into "binary-<hash>-<size>".
@@ -210,11 +213,11 @@ def _binary_sizes(effects: list[Effect]) -> Counter[str]:
     return sizes
 
 
-def _mails(outcome: Outcome) -> list[Effect]:
+def _list_emails(outcome: Outcome) -> list[Effect]:
     return [effect for effect in outcome.effects if effect.subject == MAIL]
 
 
-def _mail_key(email: Effect) -> tuple[object, object]:
+def _get_recipient_and_subject(email: Effect) -> tuple[object, object]:
     """Return the recipient and the subject, which an email shares with its duplicates.
 
     The bodies aren't compared, because they can hold different random tokens.

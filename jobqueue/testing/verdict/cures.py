@@ -23,10 +23,10 @@ def advice_for(story: Story, plain: Story) -> list[str]:
     """
     uses_libraries = any(step.subject for step in plain.steps)  # a fake's step has no subject
     messages = cures(story, plain) if uses_libraries else advice(story, plain)
-    return [*_guessed_from_class(story), *messages]
+    return [*_advise_on_library_error(story), *messages]
 
 
-def _guessed_from_class(story: Story) -> list[str]:
+def _advise_on_library_error(story: Story) -> list[str]:
     """Return advice if the run injected one of a library's alternative exception classes, or else []."""
     for step in story.steps:
         if step.error_class:
@@ -44,18 +44,18 @@ def cures(story: Story, plain: Story) -> list[str]:
     """
     # The first rule that has advice wins.
     messages = (
-        _ignored_a_503(story)
-        or _sub_task_too_early(story)
-        or _sub_task_with_other_arguments(story, plain)
+        _advise_on_ignored_503(story)
+        or _advise_on_early_sub_task(story)
+        or _advise_on_sub_task_arguments(story, plain)
         or cures_for_differences(story, plain)
-        or _skipped_effect(story, plain)
+        or _advise_on_skipped_effect(story, plain)
         or caught(story)
         or given_up(story)
     )
     return list(dict.fromkeys(messages))
 
 
-def _ignored_a_503(story: Story) -> list[str]:
+def _advise_on_ignored_503(story: Story) -> list[str]:
     """Return advice if an attempt completed although a request got a 503, or else an empty list."""
     for request in story.steps:
         if UNAVAILABLE in request.tags and completed_after(story, request):
@@ -73,7 +73,7 @@ def _ignored_a_503(story: Story) -> list[str]:
     return []
 
 
-def _sub_task_too_early(story: Story) -> list[str]:
+def _advise_on_early_sub_task(story: Story) -> list[str]:
     """Return advice if a sub-task started before the job that submitted it had committed, or else []."""
     for index, submit in enumerate(story.lines):
         if Tag.UNCOMMITTED not in submit.tags or not submit.changed:
@@ -89,7 +89,7 @@ def _sub_task_too_early(story: Story) -> list[str]:
     return []
 
 
-def _sub_task_with_other_arguments(story: Story, plain: Story) -> list[str]:
+def _advise_on_sub_task_arguments(story: Story, plain: Story) -> list[str]:
     """Return advice if two attempts submitted a sub-task with different arguments, or else an empty list."""
     usual_submits = Counter(step.where for step in plain.steps if SUB_TASK in step.tags)
     submits = [step for step in story.steps if SUB_TASK in step.tags and step.changed]
@@ -104,7 +104,7 @@ def _sub_task_with_other_arguments(story: Story, plain: Story) -> list[str]:
     return []
 
 
-def _skipped_effect(story: Story, plain: Story) -> list[str]:
+def _advise_on_skipped_effect(story: Story, plain: Story) -> list[str]:
     """Return advice if an effect of the fault-free run happened in no attempt, or else an empty list."""
     done = {(step.name, step.where) for step in story.steps if step.changed}
     skipped = next((step for step in plain.steps if step.changed and (step.name, step.where) not in done), None)
@@ -128,7 +128,7 @@ def _skipped_effect(story: Story, plain: Story) -> list[str]:
         )
     elif retries and marks and retries[-1].words == COMPLETES:
         cause = f"The retry skipped {named(skipped)}, because {named(marks[-1])} had already taken effect."
-        message = f"{cause} {_cure_for_early_mark(marks[-1], skipped)}"
+        message = f"{cause} {_advise_on_early_done_mark(marks[-1], skipped)}"
     elif not retries and marks and SUB_TASK in skipped.tags:
         message = (
             f"{named(marks[-1])} took effect, but {named(skipped)} never happened, and nothing runs this code "
@@ -143,7 +143,7 @@ def _skipped_effect(story: Story, plain: Story) -> list[str]:
     return [message]
 
 
-def _cure_for_early_mark(mark: Line, skipped: Line) -> str:
+def _advise_on_early_done_mark(mark: Line, skipped: Line) -> str:
     """Return the advice for a job that marks its work as done before it has done it."""
     if skipped.subject == MAIL:
         return (

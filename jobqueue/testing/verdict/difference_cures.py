@@ -35,14 +35,14 @@ def cures_for_differences(story: Story, plain: Story) -> list[str]:
         steps = [step for step in story.steps if step.subject == difference.subject]
         repeated = [step for step in steps if step in first_of]
         messages += (
-            _half_done(difference)
-            or _lost_update(story, difference, steps)
-            or _duplicate(story, difference, repeated, first_of)
+            _advise_on_partial_write(difference)
+            or _advise_on_lost_update(story, difference, steps)
+            or _advise_on_duplicate(story, difference, repeated, first_of)
         )
     return messages
 
 
-def _half_done(difference: Difference) -> list[str]:
+def _advise_on_partial_write(difference: Difference) -> list[str]:
     """Return advice if two related writes disagree or a Redis key lacks its timeout, or else an empty list."""
     if difference.how == DISAGREES:
         fix = (
@@ -60,12 +60,12 @@ def _half_done(difference: Difference) -> list[str]:
     return []
 
 
-def _lost_update(story: Story, difference: Difference, steps: list[Line]) -> list[str]:
+def _advise_on_lost_update(story: Story, difference: Difference, steps: list[Line]) -> list[str]:
     """Return advice if one of the steps on a table overwrote another job's change, or else an empty list."""
     had_two_workers = not {ZOMBIE, OVERLAP}.isdisjoint(faults_of(story.plan))
     if difference.how == "extra" or not had_two_workers:
         return []
-    write = _stale_write(steps)
+    write = _find_stale_write(steps)
     if write is None:
         return []
 
@@ -85,7 +85,7 @@ def _lost_update(story: Story, difference: Difference, steps: list[Line]) -> lis
     return [f"{named(write)} overwrote another job's change with data that this job had read earlier. {fix}"]
 
 
-def _stale_write(steps: list[Line]) -> Line | None:
+def _find_stale_write(steps: list[Line]) -> Line | None:
     """Return the first UPDATE that is based on an outdated read, or None if there is none.
 
     For example, job 1 reads a row without a lock, job 2 changes the table, and then job 1 updates the row.
@@ -107,7 +107,7 @@ def _is_number(value: object) -> bool:
     return isinstance(value, int | float) and not isinstance(value, bool)
 
 
-def _duplicate(
+def _advise_on_duplicate(
     story: Story, difference: Difference, repeated: list[Line], first_of: dict[Line, Line]
 ) -> list[str]:
     """Return advice if a difference was caused by a step that took effect twice, or else an empty list."""
@@ -120,13 +120,15 @@ def _duplicate(
 
     # Requests to one host share a subject, and an ignored one can be repeated too.
     on_this_path = [
-        step for step in repeated if Tag.HTTP in step.tags and f" {_path(step)} " in f"{difference.words} "
+        step
+        for step in repeated
+        if Tag.HTTP in step.tags and f" {_parse_request_path(step)} " in f"{difference.words} "
     ]
     step = on_this_path[0] if on_this_path else repeated[0]
-    return [_cure_for_repeat(step, first_of[step], difference)]
+    return [_advise_on_repeated_step(step, first_of[step], difference)]
 
 
-def _cure_for_repeat(step: Line, first: Line, difference: Difference) -> str:
+def _advise_on_repeated_step(step: Line, first: Line, difference: Difference) -> str:
     """Return the advice for a step that repeated the effect of the earlier step `first`."""
     start = f"{named(step)} took effect again"
     has_other_arguments = step.words != first.words
@@ -175,9 +177,9 @@ def endpoint_pattern(line: Line) -> str:
 
     A pattern for the whole host would hide the job's other requests too.
     """
-    return line.subject + re.sub(r"/\d+(?=/|$)", "/*", _path(line))
+    return line.subject + re.sub(r"/\d+(?=/|$)", "/*", _parse_request_path(line))
 
 
-def _path(request: Line) -> str:
+def _parse_request_path(request: Line) -> str:
     """Return the URL path of a request step, such as "/charges" for "POST bank.test/charges?a=1"."""
     return re.split(r"[? ]", request.words.removeprefix(request.subject))[0]

@@ -16,8 +16,8 @@ from jobqueue.testing.story import Difference
 from jobqueue.testing.verdict.matching import Unmatched
 from jobqueue.testing.verdict.patterns import Patterns
 
-_LONGEST_VALUE = 60
-_MOST_CANDIDATES = 50  # how many extra effects are compared with each missing effect
+_MAX_VALUE_CHARS = 60
+_MAX_CANDIDATES = 50  # how many extra effects are compared with each missing effect
 
 
 class _Candidate(NamedTuple):
@@ -31,29 +31,33 @@ def describe(unmatched: Unmatched, outcome: Outcome, patterns: Patterns) -> Iter
     """Yield a `Difference` for each extra or missing effect of the run `outcome`."""
     extra = list(unmatched.extra)
     for expected in unmatched.missing:
-        closest = _closest(expected, extra[:_MOST_CANDIDATES], outcome, patterns)
+        closest = _find_closest_extra_effect(expected, extra[:_MAX_CANDIDATES], outcome, patterns)
         if closest is None:
-            yield _extra_or_missing("missing", expected)
+            yield _build_unpaired_difference("missing", expected)
         else:
             extra.remove(closest.effect)
-            yield _different(closest.effect, expected, closest.mismatched)
+            yield _build_value_difference(closest.effect, expected, closest.mismatched)
     for effect in extra:
-        yield _extra_or_missing("extra", effect)
+        yield _build_unpaired_difference("extra", effect)
 
 
-def _closest(expected: Effect, extra: list[Effect], outcome: Outcome, patterns: Patterns) -> _Candidate | None:
+def _find_closest_extra_effect(
+    expected: Effect, extra: list[Effect], outcome: Outcome, patterns: Patterns
+) -> _Candidate | None:
     """Return the extra effect on the same row, key or path that differs least from `expected`."""
     candidates = []
     for effect in extra:
         if effect.subject != expected.subject:
             continue
-        mismatched = _mismatched_fields(patterns.pattern_for(expected), effect.labelled(), outcome, patterns)
+        mismatched = _list_mismatched_fields(
+            patterns.pattern_for(expected), effect.labelled(), outcome, patterns
+        )
         if LABEL not in mismatched:
             candidates.append(_Candidate(effect, mismatched))
     return min(candidates, key=lambda candidate: len(candidate.mismatched), default=None)
 
 
-def _mismatched_fields(pattern: Fields, fields: Fields, outcome: Outcome, patterns: Patterns) -> list[str]:
+def _list_mismatched_fields(pattern: Fields, fields: Fields, outcome: Outcome, patterns: Patterns) -> list[str]:
     """Return the names of the fields that don't fit the pattern, or that only one of the two has."""
     names = []
     for name in pattern | fields:
@@ -63,33 +67,36 @@ def _mismatched_fields(pattern: Fields, fields: Fields, outcome: Outcome, patter
     return names
 
 
-def _extra_or_missing(how: str, effect: Effect) -> Difference:
-    message = f"{how}: {_name(effect)}"
+def _build_unpaired_difference(how: str, effect: Effect) -> Difference:
+    message = f"{how}: {_format_effect_name(effect)}"
     if effect.fields:
-        values = ", ".join(f"{name}={_value(effect, name)}" for name in effect.fields)
+        values = ", ".join(f"{name}={_format_field_value(effect, name)}" for name in effect.fields)
         message += f" ({values})"
     return Difference(how, effect.subject, message, patterns=ignore_patterns(effect))
 
 
-def _different(found: Effect, expected: Effect, names: list[str]) -> Difference:
-    changes = "; ".join(f"{name} is {_value(found, name)}, not {_value(expected, name)}" for name in names)
+def _build_value_difference(found: Effect, expected: Effect, names: list[str]) -> Difference:
+    changes = "; ".join(
+        f"{name} is {_format_field_value(found, name)}, not {_format_field_value(expected, name)}"
+        for name in names
+    )
     values = tuple((found.fields.get(name), expected.fields.get(name)) for name in names)
-    message = f"different: {_name(found)}: {changes}"
+    message = f"different: {_format_effect_name(found)}: {changes}"
     missing_fields = tuple(name for name in names if name not in found.fields)
     return Difference(
         "different", found.subject, message, values, ignore_patterns(found, names), missing_fields
     )
 
 
-def _name(effect: Effect) -> str:
+def _format_effect_name(effect: Effect) -> str:
     label = effect.label
-    if len(label) > _LONGEST_VALUE:
-        label = f"...{label[-_LONGEST_VALUE // 2 :]}"
+    if len(label) > _MAX_VALUE_CHARS:
+        label = f"...{label[-_MAX_VALUE_CHARS // 2 :]}"
     return f"{effect.subject} {label}".strip()
 
 
-def _value(effect: Effect, name: str) -> str:
+def _format_field_value(effect: Effect, name: str) -> str:
     if name not in effect.fields:
         return "untouched"
     text = repr(effect.fields[name])
-    return text if len(text) <= _LONGEST_VALUE else f"{text[: _LONGEST_VALUE - 3]}..."
+    return text if len(text) <= _MAX_VALUE_CHARS else f"{text[: _MAX_VALUE_CHARS - 3]}..."

@@ -37,16 +37,16 @@ class _TimeoutRead(NamedTuple):
 
 def check(world: World) -> None:
     """Check a passing run for broken error handling, reused keys and extended timeouts, and warn of each."""
-    _check_error_handling(world)
+    _warn_of_error_handling_bugs(world)
     if not world.auto:
         return
     if world.has_faults:
-        _check_timeouts(world)
+        _warn_of_extended_timeouts(world)
     else:
-        _check_shared_keys(world)
+        _warn_of_shared_keys(world)
 
 
-def _check_shared_keys(world: World) -> None:
+def _warn_of_shared_keys(world: World) -> None:
     """Warn if one attempt, or two different jobs, use one idempotency key twice although nothing has failed."""
     steps = world.story.steps
     jobs = world.delivery.queue.jobs
@@ -76,7 +76,7 @@ def _check_shared_keys(world: World) -> None:
             )
 
 
-def _check_timeouts(world: World) -> None:
+def _warn_of_extended_timeouts(world: World) -> None:
     """Warn if two attempts at one job each read a Redis key's remaining time, and then set its timeout."""
     reads: set[_TimeoutRead] = set()
     first_to_set: dict[tuple[int, str], int] = {}  # the attempt, by job and key
@@ -98,7 +98,7 @@ def _check_timeouts(world: World) -> None:
                 )
 
 
-def _check_error_handling(world: World) -> None:
+def _warn_of_error_handling_bugs(world: World) -> None:
     """Warn if a job's `except` or `finally` block raised an error of its own, although the run passed."""
     for attempt in world.delivery.failed_attempts:
         error = attempt.error

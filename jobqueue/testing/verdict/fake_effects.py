@@ -27,13 +27,13 @@ def effects_on_fakes(world: World, *, asserts: bool) -> list[Effect]:
     """
     first_uses = FirstUses()
     effects: dict[object, Effect] = {}  # calls with the same dict key count as one effect
-    for call in _writes(calls_to_fakes(world)):
+    for call in _list_writing_calls(calls_to_fakes(world)):
         if asserts:
             world.findings.note(f"Calls to {call.name} are checked only by your own assertions.")
         elif call.key:
             world.findings.note(f"The test assumes that {call.name} honors its idempotency key.")
 
-        key_is_credential = _check_key_reuse(world, call, first_uses, asserts=asserts)
+        key_is_credential = _report_key_reuse(world, call, first_uses, asserts=asserts)
         effect = Effect(call.name, "", {"call": call.words})
         if call.doubtful_key_name and not call.changed:
             # Only a guess says that this call changes anything. If it's repeated, fakes.py warns.
@@ -46,7 +46,7 @@ def effects_on_fakes(world: World, *, asserts: bool) -> list[Effect]:
     return [] if asserts else list(effects.values())
 
 
-def _writes(calls: list[Line]) -> list[Line]:
+def _list_writing_calls(calls: list[Line]) -> list[Line]:
     """Return the calls that changed a fake.
 
     For a fake that no call changed, the calls with an idempotency key are included instead.
@@ -55,7 +55,7 @@ def _writes(calls: list[Line]) -> list[Line]:
     return [call for call in calls if call.changed or (call.key and call.fake not in changed_fakes)]
 
 
-def _check_key_reuse(world: World, call: Line, first_uses: FirstUses, *, asserts: bool) -> bool:
+def _report_key_reuse(world: World, call: Line, first_uses: FirstUses, *, asserts: bool) -> bool:
     """Warn, or mark the run as unsafe, if a call has the idempotency key of a different call.
 
     Returns:

@@ -19,7 +19,7 @@ from jobqueue.testing.verdict.fake_effects import calls_to_fakes
 from jobqueue.testing.workers.snapshots import state_of
 
 
-class _Unchecked(NamedTuple):
+class _UncheckedCall(NamedTuple):
     """A call to a fake that nothing seems to check.
 
     `usual_count` is how often it's made in a run without faults, and `usual_state` is the fake's final state in
@@ -41,7 +41,7 @@ class UncheckedCalls:
     def __init__(self, *, asserts: bool) -> None:
         self._asserts = asserts
         self._seen_changing: set[str] = set()  # fakes such as "bank", and the calls such as "bank.charge"
-        self._unchecked: dict[str, _Unchecked] = {}  # by the call's name; removed after a warning
+        self._unchecked: dict[str, _UncheckedCall] = {}  # by the call's name; removed after a warning
 
     def check(self, world: World) -> None:
         """Warn if a run with faults calls an unchecked fake more or less often than usual.
@@ -55,17 +55,17 @@ class UncheckedCalls:
         if world.auto:
             # Leave out a repeat that its fake has ignored. Only with `auto` does each run know which those are.
             calls = [call for call in calls if call.changed or call.name not in self._seen_changing]
-        counts = _count_without_repeated_keys(calls)
+        counts = _count_distinct_calls(calls)
 
         if world.has_faults:
             for name, unchecked in list(self._unchecked.items()):
                 self._warn_if_count_differs(world, unchecked, counts[name])
             return
 
-        candidates = calls if world.auto else _calls_that_no_assertion_can_see(world, calls)
+        candidates = calls if world.auto else _list_calls_to_unread_fakes(world, calls)
         last_calls = {call.name: call for call in candidates if self._is_unchecked(world, call)}
         self._unchecked = {
-            name: _Unchecked(call, counts[name], state_of(world.fakes.by_name[call.fake]))
+            name: _UncheckedCall(call, counts[name], state_of(world.fakes.by_name[call.fake]))
             for name, call in last_calls.items()
         }
 
@@ -88,7 +88,7 @@ class UncheckedCalls:
         method = call.name.rpartition(".")[2]
         return fake_keeps_nothing or guesses.ACTION_VERB.match(method) is not None
 
-    def _warn_if_count_differs(self, world: World, unchecked: _Unchecked, count: int) -> None:
+    def _warn_if_count_differs(self, world: World, unchecked: _UncheckedCall, count: int) -> None:
         """Warn once if a fault changed how often a call is made, unless the fake's final state is unchanged."""
         call = unchecked.call
         if count == unchecked.usual_count:
@@ -119,7 +119,7 @@ class UncheckedCalls:
         del self._unchecked[call.name]
 
 
-def _calls_that_no_assertion_can_see(world: World, calls: list[Line]) -> list[Line]:
+def _list_calls_to_unread_fakes(world: World, calls: list[Line]) -> list[Line]:
     """Return the calls that have no idempotency key and go to fakes that the rest of the test can't read.
 
     This is used only without `auto`.
@@ -130,7 +130,7 @@ def _calls_that_no_assertion_can_see(world: World, calls: list[Line]) -> list[Li
     return [call for call in calls if call.fake in unread and not call.key]
 
 
-def _count_without_repeated_keys(calls: list[Line]) -> Counter[str]:
+def _count_distinct_calls(calls: list[Line]) -> Counter[str]:
     """Count the calls by name, treating calls with the same idempotency key as one."""
     distinct: dict[object, str] = {}
     for call in calls:

@@ -23,7 +23,7 @@ from jobqueue.testing.verdict.comparison import Reference
 SHIFT_SECONDS = 61
 """How far one fault-free run's clock is set ahead: enough to change both seconds and minutes in a text."""
 
-_MOST_DIFFERENCES = 8
+_MAX_LISTED_DIFFERENCES = 8
 _FAULTS_THAT_END_A_JOB = {CRASH, ERROR, LOST_REPLY}  # a frozen worker still finishes
 
 
@@ -51,9 +51,11 @@ class Judge:
         self._reference = Reference(runs)
         self._references_without: dict[frozenset[int], Reference | None] = {}
         self.subjects = list(dict.fromkeys(effect.subject for effect in runs[0].effects))
-        findings.notes = dict.fromkeys(self._notes()) | findings.notes  # an ordered set, with ours first
+        findings.notes = (
+            dict.fromkeys(self._list_report_notes()) | findings.notes
+        )  # an ordered set, with ours first
 
-    def _notes(self) -> Iterator[str]:
+    def _list_report_notes(self) -> Iterator[str]:
         """Yield the sentences that tell the report's reader which effects were compared."""
         if self.subjects:
             yield f"These effects were compared with a run without faults: {', '.join(self.subjects)}."
@@ -77,33 +79,33 @@ class Judge:
             producers: the numbers of its jobs that run only once.
         """
         fault_count = len(faults_of(story.plan))
-        differences = self._differences(outcome, fault_count)
+        differences = self._list_differences(outcome, fault_count)
         if not differences:
-            self._warn_of_doubts(story, outcome)
+            self._warn_about_passing_run(story, outcome)
             return
-        for reference in self._without_failed_producers(story, producers):
+        for reference in self._list_alternative_references(story, producers):
             if not reference.differences(outcome, fault_count):
                 return
 
         story.differences = differences
         if story.failure is None:
-            story.failure = AssertionError(_failure_message(differences))
+            story.failure = AssertionError(_build_failure_message(differences))
 
-    def _differences(self, outcome: Outcome, fault_count: int) -> list[Difference]:
+    def _list_differences(self, outcome: Outcome, fault_count: int) -> list[Difference]:
         """Return how a run's effects differ from the expected ones.
 
         A new row may have a different id than usual, if the values that refer to the row have that id too.
         """
         differences = self._reference.differences(outcome, fault_count)
-        usual, *others = map(_numbered_rows, self._runs)
+        usual, *others = map(_list_numeric_row_ids, self._runs)
         # Then even a value that is as usual can be wrong: it can point to a row that a retry has replaced.
-        has_other_ids = all(rows == usual for rows in others) and _numbered_rows(outcome) != usual
-        if not (differences or has_other_ids) or self._with_other_ids is None:
+        has_other_ids = all(rows == usual for rows in others) and _list_numeric_row_ids(outcome) != usual
+        if not (differences or has_other_ids) or self._varying_id_reference is None:
             return differences
 
-        beyond_ids = self._with_other_ids.differences(outcome, fault_count)
+        beyond_ids = self._varying_id_reference.differences(outcome, fault_count)
         if not beyond_ids:
-            self._findings.notes |= dict.fromkeys(self._with_other_ids.notes_on_limits())
+            self._findings.notes |= dict.fromkeys(self._varying_id_reference.notes_on_limits())
             return []
         # The messages in `beyond_ids` would quote the unusual ids, which the user has never seen.
         subjects = dict.fromkeys(difference.subject for difference in beyond_ids)
@@ -115,7 +117,7 @@ class Judge:
         ]
 
     @cached_property
-    def _with_other_ids(self) -> Reference | None:
+    def _varying_id_reference(self) -> Reference | None:
         """The expected effects with new rows' ids allowed to vary, or None if that isn't needed or possible.
 
         SQLite can assign the same ids in each run without a fault, and other ids when a fault reorders the
@@ -129,7 +131,7 @@ class Judge:
             return self._reference.with_other_ids(run)
         return None
 
-    def _warn_of_doubts(self, story: Story, outcome: Outcome) -> None:
+    def _warn_about_passing_run(self, story: Story, outcome: Outcome) -> None:
         """Warn if a passing run repeats an email, or if values that aren't compared may hide a bug."""
         if self._reference.repeats_mail(outcome):
             mails.warn_if_avoidable(story, self._findings)
@@ -164,7 +166,7 @@ class Judge:
                     about=drawn_at,
                 )
 
-    def _without_failed_producers(self, story: Story, producers: list[int]) -> Iterator[Reference]:
+    def _list_alternative_references(self, story: Story, producers: list[int]) -> Iterator[Reference]:
         """Yield the expected effects of fault-free runs that leave out some of the failed producers.
 
         A producer is a job that is never retried. A run that matches any of these references is also correct.
@@ -173,10 +175,10 @@ class Judge:
         failed_indexes = [index for index, job in enumerate(producers) if job in failed_jobs]
         for size in range(1, len(failed_indexes) + 1):
             for left_out in combinations(failed_indexes, size):
-                if reference := self._reference_without(frozenset(left_out)):
+                if reference := self._get_reference_omitting_jobs(frozenset(left_out)):
                     yield reference
 
-    def _reference_without(self, left_out: frozenset[int]) -> Reference | None:
+    def _get_reference_omitting_jobs(self, left_out: frozenset[int]) -> Reference | None:
         """Return the expected effects of fault-free runs that skip the producer jobs in `left_out`.
 
         Return None if the other jobs can't run without them. The result is cached.
@@ -192,14 +194,14 @@ class Judge:
         return self._references_without[left_out]
 
 
-def _numbered_rows(outcome: Outcome) -> set[tuple[str, str]]:
+def _list_numeric_row_ids(outcome: Outcome) -> set[tuple[str, str]]:
     """Return the table and the id of each new row whose id is a number."""
     return {(effect.subject, effect.row_id) for effect in outcome.effects if effect.row_id.isdigit()}
 
 
-def _failure_message(differences: list[Difference]) -> str:
+def _build_failure_message(differences: list[Difference]) -> str:
     lines = ["Compared with a run without faults:"]
-    lines += [difference.words for difference in differences[:_MOST_DIFFERENCES]]
-    if len(differences) > _MOST_DIFFERENCES:
-        lines.append(f"and {len(differences) - _MOST_DIFFERENCES} more")
+    lines += [difference.words for difference in differences[:_MAX_LISTED_DIFFERENCES]]
+    if len(differences) > _MAX_LISTED_DIFFERENCES:
+        lines.append(f"and {len(differences) - _MAX_LISTED_DIFFERENCES} more")
     return "\n  ".join(lines)

@@ -49,13 +49,13 @@ def match(
     has_matching_ids: Callable[[Expected, Effect], bool] = lambda *_: True,
 ) -> Unmatched:
     """Pair as many of a run's effects as possible with the expected ones, and return the unpaired effects."""
-    expected, found = _without_equal_pairs(all_expected, outcome.effects)
+    expected, found = _remove_exact_matches(all_expected, outcome.effects)
 
     def can_pair(expected_index: int, found_index: int) -> bool:
         pair = expected[expected_index], found[found_index]
         return fits(*pair, outcome, patterns) and has_matching_ids(*pair)
 
-    pairs = _maximum_matching(len(expected), len(found), can_pair)
+    pairs = _find_maximum_matching(len(expected), len(found), can_pair)
     paired = set(pairs.values())
     return Unmatched(
         extra=[effect for index, effect in enumerate(found) if index not in pairs],
@@ -63,7 +63,7 @@ def match(
     )
 
 
-def _without_equal_pairs(expected: list[Expected], found: list[Effect]) -> tuple[list[Expected], list[Effect]]:
+def _remove_exact_matches(expected: list[Expected], found: list[Effect]) -> tuple[list[Expected], list[Effect]]:
     """Return both lists without the effects that match exactly.
 
     A dict lookup finds those pairs quickly.
@@ -81,7 +81,7 @@ def _without_equal_pairs(expected: list[Expected], found: list[Effect]) -> tuple
     return still_expected, list(chain.from_iterable(found_by_content.values()))
 
 
-def _maximum_matching(
+def _find_maximum_matching(
     pattern_count: int, effect_count: int, fits: Callable[[int, int], bool]
 ) -> dict[int, int]:
     """Pair as many patterns as possible with one effect each, and map each effect's index to its pattern's.
@@ -93,7 +93,7 @@ def _maximum_matching(
     """
     pattern_of: dict[int, int] = {}
 
-    def candidates(pattern: int, tried: set[int]) -> Iterator[int]:
+    def yield_untried_matches(pattern: int, tried: set[int]) -> Iterator[int]:
         free_first = sorted(range(effect_count), key=lambda effect: effect in pattern_of)
         for effect in free_first:
             if effect not in tried and fits(pattern, effect):
@@ -103,7 +103,7 @@ def _maximum_matching(
     for pattern in range(pattern_count):
         tried: set[int] = set()
         # Each pattern on the stack has lost its effect to the one below. A large batch is too deep to recurse.
-        stack = [(pattern, candidates(pattern, tried))]
+        stack = [(pattern, yield_untried_matches(pattern, tried))]
         wanted_by: dict[int, int] = {}
         while stack:
             seeker, its_candidates = stack[-1]
@@ -117,5 +117,5 @@ def _maximum_matching(
                 pattern_of.update({wanted_by[waiting]: waiting for waiting, _ in stack})
                 break
             owner = pattern_of[effect]
-            stack.append((owner, candidates(owner, tried)))
+            stack.append((owner, yield_untried_matches(owner, tried)))
     return pattern_of

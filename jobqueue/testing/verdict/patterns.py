@@ -23,7 +23,7 @@ from jobqueue.testing.verdict.text_patterns import INSTANT, Varying, Words, seco
 _FRACTION_OF_A_SECOND = re.compile(r":\d\d\.\d*[1-9]")  # as in 09:30:00.25
 _UNSET = (None, "")
 _YEAR_SECONDS = 366 * 86_400
-_NOW_SECONDS = 60  # a timestamp this close to a run was read from the clock
+_MAX_CLOCK_DISTANCE_SECONDS = 60  # a timestamp this close to a run was read from the clock
 _SLACK_SECONDS = 2  # a timestamp can be rounded to seconds
 
 
@@ -62,7 +62,7 @@ class Patterns:
             CrashTestError: a number varies that isn't an id, a time or a token.
         """
         return {
-            name: self._expected(Field(effect.subject, name), value)
+            name: self._build_value_pattern(Field(effect.subject, name), value)
             for name, value in effect.labelled().items()
         }
 
@@ -84,7 +84,7 @@ class Patterns:
         else:
             return False
         pairs = zip(instants, expected.instants, strict=True)
-        return all(self._is_same_moment(instant, usual, outcome) for instant, usual in pairs)
+        return all(self._is_timestamp_as_expected(instant, usual, outcome) for instant, usual in pairs)
 
     def instant(self, value: object) -> float | None:
         """Convert a textual or numeric timestamp to seconds since 1970, or return None for any other value."""
@@ -97,7 +97,7 @@ class Patterns:
                     return seconds
         return None
 
-    def _is_same_moment(self, instant: float | None, usual: float, outcome: Outcome) -> bool:
+    def _is_timestamp_as_expected(self, instant: float | None, usual: float, outcome: Outcome) -> bool:
         """Return whether a timestamp equals `usual`, or differs only by the time between the two runs.
 
         `usual` is the timestamp from the first run without a fault.
@@ -109,7 +109,7 @@ class Patterns:
         max_offset = outcome.ended - self._first_run.started + _SLACK_SECONDS
         return instant == usual or min_offset <= instant - usual <= max_offset
 
-    def _expected(self, field: Field, value: object) -> object:
+    def _build_value_pattern(self, field: Field, value: object) -> object:
         """Return the value if it's the same in every fault-free run, or else a `Varying` pattern for it."""
         is_in_all_runs = all(value in values[field] for values in self.values_by_run)
         if is_in_all_runs and _FRACTION_OF_A_SECOND.search(str(value)):
@@ -117,16 +117,19 @@ class Patterns:
 
         instant = self.instant(value)
         run_seconds = self._first_run.ended - self._first_run.started
-        if instant is not None and abs(instant - self._first_run.started) < run_seconds + _NOW_SECONDS:
+        if (
+            instant is not None
+            and abs(instant - self._first_run.started) < run_seconds + _MAX_CLOCK_DISTANCE_SECONDS
+        ):
             # Even if it's the same in all runs: a database's clock isn't set ahead, and may count in seconds.
             self.partly_compared.add(f"{field.subject}.{field.name}")
             return Varying(instants=(instant,))
 
         if value in _UNSET or is_in_all_runs:
             return value
-        return self._varying(field, value, instant)
+        return self._build_varying_pattern(field, value, instant)
 
-    def _varying(self, field: Field, value: object, instant: float | None) -> Varying:
+    def _build_varying_pattern(self, field: Field, value: object, instant: float | None) -> Varying:
         """Return the pattern for a value that isn't the same in all fault-free runs."""
         if field not in self._steady_words:
             self._steady_words[field] = set.intersection(
@@ -134,8 +137,13 @@ class Patterns:
             )
 
         is_number = isinstance(value, int | float)
-        if is_number and instant is None and not self._is_id(field) and not self._is_token(field):
-            raise self._varying_number_error(field, value)
+        if (
+            is_number
+            and instant is None
+            and not self._is_id_field(field)
+            and not self._is_random_token_field(field)
+        ):
+            raise self._build_varying_number_error(field, value)
 
         # A row's label is its primary key, as in "id=17".
         key_column = re.match(r"(\w+)=", str(value)) if field.name == LABEL else None
@@ -149,7 +157,7 @@ class Patterns:
             return Varying()
         return with_gaps(str(value), self._steady_words[field])
 
-    def _varying_number_error(self, field: Field, value: object) -> CrashTestError:
+    def _build_varying_number_error(self, field: Field, value: object) -> CrashTestError:
         name = f"{field.subject}.{field.name}"
         ignored = name
         if field.subject in {"redis", "cache"}:  # a store's values share one name, which would ignore all keys
@@ -161,14 +169,14 @@ class Patterns:
             f'whether an effect happened twice. Use fixed test data, or pass ignore=["{ignored}"].'
         )
 
-    def _is_id(self, field: Field) -> bool:
+    def _is_id_field(self, field: Field) -> bool:
         """Return whether a field holds ids.
 
         It does if its name says so, or if its varying numbers are all ids of new rows.
         """
         if guesses.ID_FIELD.search(field.name):
             return True
-        steady = self._steady_values(field)
+        steady = self._find_values_in_all_runs(field)
         for run, values in zip(self._runs, self.values_by_run, strict=True):
             # All keys of a store share one field, so it can hold tokens and times too.
             numbers = [value for value in values[field] - steady if isinstance(value, int | float)]
@@ -176,13 +184,13 @@ class Patterns:
                 return False
         return True
 
-    def _is_token(self, field: Field) -> bool:
+    def _is_random_token_field(self, field: Field) -> bool:
         """Return whether a field's varying numbers also appear in another field, like an emailed code."""
-        steady = self._steady_values(field)
+        steady = self._find_values_in_all_runs(field)
         for values in self.values_by_run:
             if not all(is_shared(value, field, values) for value in values[field] - steady):
                 return False
         return True
 
-    def _steady_values(self, field: Field) -> set[object]:
+    def _find_values_in_all_runs(self, field: Field) -> set[object]:
         return set.intersection(*(values[field] for values in self.values_by_run))

@@ -19,7 +19,7 @@ from typing import Any
 from jobqueue.testing.workers.call_sites import is_users
 from jobqueue.testing.workers.snapshots import parts_of
 
-_MOST_OBJECTS = 5000
+_MAX_VISITED_OBJECTS = 5000
 
 
 def unread_fakes(fakes: dict[str, object], frames: Iterable[FrameType]) -> set[str]:
@@ -27,25 +27,25 @@ def unread_fakes(fakes: dict[str, object], frames: Iterable[FrameType]) -> set[s
     names: set[str] = set()
     values = []
     for frame in frames:
-        names |= _names_used_later(frame)
+        names |= _list_names_used_later(frame)
         variables = {**frame.f_globals, **frame.f_locals}
         values += [variables[name] for name in names & variables.keys()]
 
     if "story" in names:  # `trial.story` has the calls of every fake
         return set()
-    readable = _reachable(values, names)
+    readable = _find_reachable_object_ids(values, names)
     if readable is None:
         return set()
 
     unread = set()
     for name, fake in fakes.items():
-        held = _reachable([fake], names)
+        held = _find_reachable_object_ids([fake], names)
         if held and held.isdisjoint(readable):
             unread.add(name)
     return unread
 
 
-def _names_used_later(frame: FrameType) -> set[str]:
+def _list_names_used_later(frame: FrameType) -> set[str]:
     """Return the names and the strings in the instructions that follow a frame's current one."""
     names: set[str] = set()
     for instruction in dis.get_instructions(frame.f_code):
@@ -55,7 +55,7 @@ def _names_used_later(frame: FrameType) -> set[str]:
     return names
 
 
-def _reachable(start: list[object], names: set[str]) -> set[int] | None:
+def _find_reachable_object_ids(start: list[object], names: set[str]) -> set[int] | None:
     """Return the ids of the objects with data that are reachable from `start`.
 
     Return None if there are too many objects to follow.
@@ -90,6 +90,6 @@ def _reachable(start: list[object], names: set[str]) -> set[int] | None:
             found.add(id(obj))
             waiting += gc.get_referents(obj)
 
-        if len(visited) > _MOST_OBJECTS:
+        if len(visited) > _MAX_VISITED_OBJECTS:
             return None
     return found

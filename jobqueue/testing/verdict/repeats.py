@@ -21,30 +21,30 @@ def repeats(story: Story, plain: Story) -> dict[Line, Line]:
     # Content that only one of the runs has can hold a time or an id, so it says nothing.
     stable = {step.content_hash for step in plain.lines} & {step.content_hash for step in story.lines}
 
-    def call_of(step: Line) -> object:
+    def get_call_key(step: Line) -> object:
         return step.words, step.content_hash if step.content_hash in stable else None
 
     usual_by_site: dict[object, Counter[object]] = defaultdict(Counter)  # the counts, by call
     for step in plain.lines:
         if step.changed:
-            usual_by_site[_site(step, by_job=by_job)][call_of(step)] += 1
+            usual_by_site[_get_call_site_key(step, by_job=by_job)][get_call_key(step)] += 1
 
     earlier: dict[object, list[Line]] = defaultdict(list)
     first_of = {}
-    for step in _effects_that_matter(story):
-        site = _site(step, by_job=by_job)
+    for step in _list_relevant_effects(story):
+        site = _get_call_site_key(step, by_job=by_job)
         usual = usual_by_site[site]
         is_in_loop = usual.total() > 1  # then other arguments are just the next item, and no repeat
-        same_calls = earlier[site, call_of(step) if is_in_loop else None]
+        same_calls = earlier[site, get_call_key(step) if is_in_loop else None]
         # A call's text can hold ids that differ between runs. Then use the line's highest usual count.
-        allowed = usual[call_of(step)] or max(usual.values(), default=1)
+        allowed = usual[get_call_key(step)] or max(usual.values(), default=1)
         if len(same_calls) >= allowed:
             first_of[step] = same_calls[0]
         same_calls.append(step)
     return first_of
 
 
-def _effects_that_matter(story: Story) -> list[Line]:
+def _list_relevant_effects(story: Story) -> list[Line]:
     """Return the steps of a run that changed something.
 
     If the run has `differences`, only the steps on a table or service with an extra or changed effect are
@@ -57,6 +57,6 @@ def _effects_that_matter(story: Story) -> list[Line]:
     return [step for step in effects if (step.subject or step.name) in wrong_subjects]
 
 
-def _site(step: Line, *, by_job: bool) -> object:
+def _get_call_site_key(step: Line, *, by_job: bool) -> object:
     """Return a key that identifies a call across runs, whatever its arguments."""
     return (step.job, step.name, step.where) if by_job else (step.name, step.where)

@@ -48,33 +48,33 @@ class UnusualIds:
         self._expected = expected
         self._patterns = patterns
         self._varying_anyway = varying_anyway
-        self.computed = self._computed_fields(usual)
-        self._usual_ids = self._matching_ids(usual)
+        self.computed = self._find_id_derived_fields(usual)
+        self._usual_ids = self._map_to_matching_ids(usual)
 
     def test_for(self, outcome: Outcome) -> Callable[[Expected, Effect], bool]:
         """Return a predicate that checks that an effect refers to the same rows as the expected effect.
 
         The predicate is for the effects of the run `outcome`.
         """
-        matching = self._matching_ids(outcome)
+        matching = self._map_to_matching_ids(outcome)
         has_usual_ids = matching == self._usual_ids and all(len(ids) == 1 for ids in matching.values())
         return partial(self._has_matching_ids, matching, set() if has_usual_ids else self.computed)
 
-    def _computed_fields(self, usual: Outcome) -> set[Field]:
+    def _find_id_derived_fields(self, usual: Outcome) -> set[Field]:
         """Return the fields whose values change with a row's id without containing that id, such as a hash."""
-        any_id = self._any_id_of(usual)
+        any_id = self._map_to_all_ids(usual)
         computed = set()
         for expected in self._expected:
             for name, unusual in expected.effect.labelled().items():
                 if not self._varies_only_with_ids(expected, name):
                     continue
-                values = (found.labelled()[name] for found in self._alike(expected, usual))
-                if not any(_is_same_but_for_ids(str(unusual), str(value), any_id) for value in values):
+                values = (found.labelled()[name] for found in self._list_fitting_effects(expected, usual))
+                if not any(_is_equal_except_for_ids(str(unusual), str(value), any_id) for value in values):
                     computed.add(Field(expected.effect.subject, name))
         return computed
 
-    def _matching_ids(self, outcome: Outcome) -> MatchingIds:
-        matching = self._any_id_of(outcome)  # a row of an ignored table can match any id
+    def _map_to_matching_ids(self, outcome: Outcome) -> MatchingIds:
+        matching = self._map_to_all_ids(outcome)  # a row of an ignored table can match any id
 
         # Rows can differ only in the rows that they point to, so narrow the ids down until nothing changes.
         rows = [expected for expected in self._expected if expected.effect.row_id in self._ids]
@@ -84,7 +84,7 @@ class UnusualIds:
             for row in rows:
                 matching[row.effect.row_id] &= {
                     found.row_id
-                    for found in self._alike(row, outcome)
+                    for found in self._list_fitting_effects(row, outcome)
                     if self._has_matching_ids(matching, self.computed, row, found)
                 }
         return matching
@@ -98,7 +98,7 @@ class UnusualIds:
                 is_exact = (
                     self._varies_only_with_ids(expected, name) and Field(found.subject, name) not in can_differ
                 )
-                test = _is_same_but_for_ids if is_exact else _has_the_ids
+                test = _is_equal_except_for_ids if is_exact else _contains_matching_ids
                 if not test(str(unusual), str(values[name]), matching):
                     return False
         return True
@@ -109,14 +109,14 @@ class UnusualIds:
             return False
         return Field(expected.effect.subject, name) not in self._varying_anyway
 
-    def _any_id_of(self, outcome: Outcome) -> MatchingIds:
+    def _map_to_all_ids(self, outcome: Outcome) -> MatchingIds:
         return dict.fromkeys(self._ids, frozenset(map(str, outcome.ids)))
 
-    def _alike(self, expected: Expected, outcome: Outcome) -> Iterator[Effect]:
+    def _list_fitting_effects(self, expected: Expected, outcome: Outcome) -> Iterator[Effect]:
         return (found for found in outcome.effects if fits(expected, found, outcome, self._patterns))
 
 
-def _is_same_but_for_ids(unusual: str, found: str, matching: MatchingIds) -> bool:
+def _is_equal_except_for_ids(unusual: str, found: str, matching: MatchingIds) -> bool:
     parts = _NUMBER.split(unusual)
     found_parts = _NUMBER.split(found)
     return len(parts) == len(found_parts) and all(
@@ -124,6 +124,6 @@ def _is_same_but_for_ids(unusual: str, found: str, matching: MatchingIds) -> boo
     )
 
 
-def _has_the_ids(unusual: str, found: str, matching: MatchingIds) -> bool:
+def _contains_matching_ids(unusual: str, found: str, matching: MatchingIds) -> bool:
     numbers = set(_NUMBER.findall(found))
     return all(matching[number] & numbers for number in _NUMBER.findall(unusual) if number in matching)

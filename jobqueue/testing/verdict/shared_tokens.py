@@ -46,18 +46,18 @@ class SharedTokens:
         runs = [values_by_field(outcome.effects) for outcome in outcomes]
         self._fixed_words: dict[Field, set[str]] = {}  # those that every run has, so they aren't random
         for field in varying:
-            self._fixed_words[field] = set.intersection(*(_words(run[field]) for run in runs))
+            self._fixed_words[field] = set.intersection(*(_extract_possible_tokens(run[field]) for run in runs))
 
         # Two counters can agree by chance, so ids don't count as tokens.
         ids: set[str] = set()
         for outcome in outcomes:
             ids.update(map(str, outcome.ids))
-        with_tokens = sorted(field for field in varying if self._tokens(runs[0], field) - ids)
+        with_tokens = sorted(field for field in varying if self._extract_random_tokens(runs[0], field) - ids)
 
         # For each pair of fields: how many tokens they share at least, in a run without a fault.
         self._usual_counts: dict[tuple[Field, Field], int] = {}
         for source, target in permutations(with_tokens, 2):
-            if count := min(self._count_shared(run, source, target) for run in runs):
+            if count := min(self._count_shared_tokens(run, source, target) for run in runs):
                 self._usual_counts[source, target] = count
         self.subjects = {source.subject for source, _ in self._usual_counts}
         self.subjects |= {target.subject for _, target in self._usual_counts}
@@ -65,19 +65,19 @@ class SharedTokens:
     def differences(self, run: Values) -> Iterator[Difference]:
         """Yield a `Difference` for the first pair of fields that shares fewer tokens than without a fault."""
         for (source, target), usual in self._usual_counts.items():
-            if self._count_shared(run, source, target) < usual:
+            if self._count_shared_tokens(run, source, target) < usual:
                 message = f"different: {source} and {target} no longer hold the same random value"
                 yield Difference(DISAGREES, source.subject, message)
                 return
 
-    def _tokens(self, run: Values, field: Field) -> set[str]:
+    def _extract_random_tokens(self, run: Values, field: Field) -> set[str]:
         """Return a field's words in this run, without those that every run without a fault has too."""
-        return _words(run[field]) - self._fixed_words[field]
+        return _extract_possible_tokens(run[field]) - self._fixed_words[field]
 
-    def _count_shared(self, run: Values, source: Field, target: Field) -> int:
+    def _count_shared_tokens(self, run: Values, source: Field, target: Field) -> int:
         """Return how many of the tokens in `source` also appear in `target`."""
         text = "\n".join(map(str, run[target]))
-        return sum(1 for token in self._tokens(run, source) if token in text)
+        return sum(1 for token in self._extract_random_tokens(run, source) if token in text)
 
 
 def unrelated(outcome: Outcome, usual_runs: Sequence[Values]) -> Iterator[tuple[str, str]]:
@@ -90,29 +90,34 @@ def unrelated(outcome: Outcome, usual_runs: Sequence[Values]) -> Iterator[tuple[
     ids = set(map(str, outcome.ids))
     tokens: dict[str, set[str]] = defaultdict(set)
     for field, values in values_by_field(outcome.effects).items():
-        new_words = _words(values, _SHORT_TOKEN)
+        new_words = _extract_possible_tokens(values, _SHORT_TOKEN)
         for run in usual_runs:
-            new_words -= _words(run.get(field, set()), _SHORT_TOKEN)
+            new_words -= _extract_possible_tokens(run.get(field, set()), _SHORT_TOKEN)
         # A word such as "order-17" only holds an id.
         tokens[field.subject] |= {word for word in new_words if re.sub(r"^\D*", "", word) not in ids}
 
     subjects = [subject for subject in tokens if tokens[subject]]
     for first, second in combinations(subjects, 2):
-        if not any(_is_in(a, b) or _is_in(b, a) for a, b in product(tokens[first], tokens[second])):
+        if not any(
+            _contains_token_or_hash(a, b) or _contains_token_or_hash(b, a)
+            for a, b in product(tokens[first], tokens[second])
+        ):
             yield first, second
 
 
-def _is_in(token: str, word: str) -> bool:
+def _contains_token_or_hash(token: str, word: str) -> bool:
     """Return whether `word` contains `token`, or is its SHA-256 hash."""
     return token in word or hashlib.sha256(token.encode()).hexdigest() == word
 
 
 def is_shared(value: object, field: Field, run: Values) -> bool:
     """Return whether a value is long enough to be a random token, and also appears in another field."""
-    return any(str(value) in _words(values) for other, values in run.items() if other != field)
+    return any(
+        str(value) in _extract_possible_tokens(values) for other, values in run.items() if other != field
+    )
 
 
-def _words(values: set[object], pattern: re.Pattern[str] = _TOKEN) -> set[str]:
+def _extract_possible_tokens(values: set[object], pattern: re.Pattern[str] = _TOKEN) -> set[str]:
     """Return the words in these values that could be random tokens."""
     words: set[str] = set()
     for value in values:

@@ -23,7 +23,7 @@ _WORD = re.compile(
     ),
     re.DOTALL,
 )
-_MOST_GAPS = 10  # with more, a text's pattern accepts any text
+_MAX_WILDCARDS = 10  # with more, a text's pattern accepts any text
 
 Words = set[tuple[int, str]]
 """Words of a text, each with its index."""
@@ -72,7 +72,7 @@ def with_gaps(text: str, steady: Words) -> Varying:
             if not word.isdigit():  # a number doesn't count
                 gaps += 1
 
-    if gaps > _MOST_GAPS:
+    if gaps > _MAX_WILDCARDS:
         return Varying()
     return Varying(re.compile("".join(parts)), tuple(instants))
 

@@ -17,23 +17,23 @@ def keep_users_frames(error: BaseException) -> None:
     """
     errors = chain(error)
     # By id, because an exception can be unhashable.
-    shortened = {id(current): _users_entries(current.__traceback__) for current in errors}
+    shortened = {id(current): _copy_user_frames(current.__traceback__) for current in errors}
     for current in errors:
         current.__traceback__ = shortened[id(current)] or current.__traceback__
 
-        earlier = _led_to(current)
+        earlier = _find_previous_error(current)
         if earlier is None or shortened[id(earlier)]:
             continue
         # Skip ahead to the next error that has a frame of the user's.
         current.__cause__ = next((cause for cause in chain(earlier) if shortened[id(cause)]), None)
 
 
-def _led_to(error: BaseException) -> BaseException | None:
+def _find_previous_error(error: BaseException) -> BaseException | None:
     """Return the error that Python prints before this one."""
     return error.__cause__ if error.__suppress_context__ else error.__context__
 
 
-def _users_entries(entry: TracebackType | None) -> TracebackType | None:
+def _copy_user_frames(entry: TracebackType | None) -> TracebackType | None:
     """Return a copy of a traceback with only the user's frames, or None if it has none."""
     entries = []
     while entry is not None:

@@ -17,12 +17,12 @@ def inherit(context: Context, cleanup: ExitStack) -> None:
     """
     for variable, value in context.items():
         if variable.name == "flask.app_ctx":
-            variable.set(_own_app_context(value, cleanup))
+            variable.set(_copy_flask_app_context(value, cleanup))
         else:
             variable.set(value)
 
 
-def _own_app_context(shared: Any, cleanup: ExitStack) -> Any:
+def _copy_flask_app_context(shared: Any, cleanup: ExitStack) -> Any:
     """Return a copy of Flask's app context, to give a worker its own `g` and Flask-SQLAlchemy session."""
     app_context = copy.copy(shared)
     app_context.g = copy.copy(shared.g)

@@ -33,9 +33,9 @@ from jobqueue.testing.workers.run_queue import MINUTE, NeverCompletesError, RunQ
 
 POLLS_BEFORE_YIELDING = 10
 """A worker that repeats a call this often waits for something, so the other worker gets a turn."""
-MOST_POLLS = 100
+MAX_POLLS = 100
 """A worker that repeats a call this often, with no other worker to wait for, is assumed to never stop."""
-MOST_STEPS = 20_000
+MAX_STEPS = 20_000
 """A run with more steps than this is assumed to be an endless loop."""
 
 
@@ -120,20 +120,20 @@ class Delivery:
 
         # A worker that has paused comes back to the same step, which is then a new point.
         while True:
-            move = self.reach_point(line.name, self._possible_moves(attempt, faults))
+            move = self.reach_point(line.name, self._list_possible_moves(attempt, faults))
             if move == CRASH:
                 self.record_event(attempt, f"crashes before {line.name}", fault=CRASH, where=line.where)
                 attempt.die()
             if move == ZOMBIE:
-                self._freeze(attempt)
+                self._freeze_worker(attempt)
             elif move == OVERLAP:
-                self._slow_down(attempt)
+                self._pause_and_keep_lease(attempt)
             elif move == SWITCH:
                 attempt.pause()
             else:
                 break
 
-        move = move or self._in_place_of_old_move(old_moves or {})
+        move = move or self._translate_legacy_move(old_moves or {})
         if move is None:
             return
         attempt.got_injected_error = True
@@ -143,7 +143,7 @@ class Delivery:
         else:
             line.fault, _, line.error_class = move.partition(":")
 
-    def _in_place_of_old_move(self, old_moves: dict[str, str | None]) -> str | None:
+    def _translate_legacy_move(self, old_moves: dict[str, str | None]) -> str | None:
         """Return the current equivalent of the planned fault, if only an earlier release had that fault here.
 
         Return None if the plan has no such move at the latest point, or if the move has no equivalent.
@@ -157,7 +157,7 @@ class Delivery:
             return planned.partition(":")[0]
         return move
 
-    def _possible_moves(self, attempt: Attempt, faults: tuple[str, ...]) -> tuple[str, ...]:
+    def _list_possible_moves(self, attempt: Attempt, faults: tuple[str, ...]) -> tuple[str, ...]:
         """Return the faults and worker switches that are possible before this attempt's next step.
 
         `faults` lists the faults that this kind of step allows.
@@ -169,7 +169,7 @@ class Delivery:
             moves += (OVERLAP,)
         # Switching back without a step in between would only repeat another run.
         has_stepped_in_this_turn = bool(attempt.calls_this_turn)
-        if self._other_can_run(attempt) and (has_stepped_in_this_turn or attempt is self.live.holder):
+        if self._can_other_worker_run(attempt) and (has_stepped_in_this_turn or attempt is self.live.holder):
             moves += (SWITCH,)
         return moves
 
@@ -192,14 +192,14 @@ class Delivery:
 
         If the call repeats as in a polling loop, advance the simulated time and let the other worker run.
         """
-        self._record(attempt, line)
+        self._add_line_to_story(attempt, line)
         self.progress += 1
         call = line.words, line.outcome
         times = attempt.calls_this_turn.get(call, 0) + 1
         attempt.calls_this_turn[call] = times
-        if self.progress > MOST_STEPS:
+        if self.progress > MAX_STEPS:
             self.give_up(
-                attempt, f"it's still running after {MOST_STEPS:,} steps, and its latest step is {line.words}"
+                attempt, f"it's still running after {MAX_STEPS:,} steps, and its latest step is {line.words}"
             )
         if times == 1 or self._usual_calls is None:
             return
@@ -208,9 +208,9 @@ class Delivery:
         polls = times - max(1, self._usual_calls[line.name])
         if polls > 0:
             self._waited_millis += MINUTE
-        if polls > POLLS_BEFORE_YIELDING and self._other_can_run(attempt):
+        if polls > POLLS_BEFORE_YIELDING and self._can_other_worker_run(attempt):
             self.wait_for_other(attempt)
-        elif polls > MOST_POLLS:
+        elif polls > MAX_POLLS:
             self.give_up(attempt, f"it repeats {line.words} forever")
 
     def wait_for_other(self, attempt: Attempt) -> bool:
@@ -218,7 +218,7 @@ class Delivery:
 
         Return False if the other worker can't run, which means a deadlock.
         """
-        if not self._other_can_run(attempt):
+        if not self._can_other_worker_run(attempt):
             return False
         attempt.blocked_at_progress = self.progress
         self.record_event(attempt, "waits for the other worker")
@@ -237,7 +237,7 @@ class Delivery:
         self.stop_error = error
         attempt.die()
 
-    def _freeze(self, attempt: Attempt) -> None:
+    def _freeze_worker(self, attempt: Attempt) -> None:
         """Turn the lease holder into a zombie by expiring its lease, and pause it until it's resumed."""
         self.record_event(attempt, FREEZES, fault=ZOMBIE)
         self.add_to_timeline(attempt, "froze")
@@ -246,7 +246,7 @@ class Delivery:
         attempt.pause()
         self.add_to_timeline(attempt, "thawed")
 
-    def _slow_down(self, attempt: Attempt) -> None:
+    def _pause_and_keep_lease(self, attempt: Attempt) -> None:
         """Pause an attempt without expiring its lease, so that another job can overlap with it."""
         self.record_event(attempt, "is slow, but keeps its lease", fault=OVERLAP)
         self.live.put_aside(attempt)
@@ -254,7 +254,7 @@ class Delivery:
         self.live.workers_replaced += 1  # so the next job goes to another worker
         attempt.pause()
 
-    def _other_can_run(self, attempt: Attempt) -> bool:
+    def _can_other_worker_run(self, attempt: Attempt) -> bool:
         """Return whether there is another live attempt that can make progress.
 
         An attempt that waits for a lock can't, unless something has happened since it began to wait.
@@ -285,9 +285,9 @@ class Delivery:
         self, attempt: Attempt, words: str, fault: str | None = None, where: str = "", *, taken_job: str = ""
     ) -> None:
         """Add a worker's event that isn't a step to the run's record, such as "takes J1, attempt 2"."""
-        self._record(attempt, Line(words, where=where, fault=fault, taken_job=taken_job))
+        self._add_line_to_story(attempt, Line(words, where=where, fault=fault, taken_job=taken_job))
 
-    def _record(self, attempt: Attempt, line: Line) -> None:
+    def _add_line_to_story(self, attempt: Attempt, line: Line) -> None:
         line.worker = attempt.lease.worker_id
         line.job = attempt.job
         line.attempt = attempt.lease.attempt

@@ -36,11 +36,11 @@ def handler_bug_in(error: BaseException, attempt: Attempt) -> HandlerBug | None:
     # The first three kinds of error are instructions to the queue. A cleanup that finds no file does no harm.
     if package == "celery" or isinstance(error, PermanentError | RetryAfter | FileNotFoundError):
         return None
-    handler = _handling_entry(error, attempt)
+    handler = _find_handler_traceback(error, attempt)
     if handler is None or error.__traceback__ is None:
         return None
 
-    origin = _innermost(error.__traceback__)
+    origin = _get_innermost_traceback(error.__traceback__)
     code = origin.tb_frame.f_code
     # The last instruction tells a `raise` statement from an accident, such as a `NameError`.
     is_from_raise = dis.opname[code.co_code[origin.tb_lasti]] == "RAISE_VARARGS"
@@ -62,26 +62,26 @@ def line_of(error: BaseException) -> str:
     return "an unknown line"
 
 
-def _handling_entry(error: BaseException, attempt: Attempt) -> TracebackType | None:
+def _find_handler_traceback(error: BaseException, attempt: Attempt) -> TracebackType | None:
     """Return the traceback entry of the user's code that was handling an injected error, or None."""
     # Go back through the errors that were being handled, to the first one that the user's code caught.
     later = error
-    while (earlier := later.__context__) is not None and not _is_fault(later, attempt):
+    while (earlier := later.__context__) is not None and not _is_injected_error(later, attempt):
         caught = earlier.__traceback__  # it starts at the frame that handles it
         if caught and is_users(caught.tb_frame.f_code.co_filename):
-            return caught if any(_is_fault(cause, attempt) for cause in chain(earlier)) else None
+            return caught if any(_is_injected_error(cause, attempt) for cause in chain(earlier)) else None
         later = earlier
     return None
 
 
-def _is_fault(error: BaseException, attempt: Attempt) -> bool:
+def _is_injected_error(error: BaseException, attempt: Attempt) -> bool:
     """Return whether the crash test injected this error, or caused it with a simulated 503."""
     status = getattr(getattr(error, "response", None), "status_code", None)
     is_our_reply = attempt.got_injected_error and status == HTTPStatus.SERVICE_UNAVAILABLE
     return is_our_reply or any(error is injected for injected in attempt.injected_errors)
 
 
-def _innermost(entry: TracebackType) -> TracebackType:
+def _get_innermost_traceback(entry: TracebackType) -> TracebackType:
     while entry.tb_next is not None:
         entry = entry.tb_next
     return entry

@@ -56,7 +56,9 @@ class FaultErrors(NamedTuple):
             (LOST_REPLY, self.on_lost_reply, self.after + self.either_way),
         ):
             if fault in faults:
-                variants |= {f"{fault}:{_name_of(other)}": other for other in others if other is not usual}
+                variants |= {
+                    f"{fault}:{_format_error_name(other)}": other for other in others if other is not usual
+                }
         return variants
 
     def old_moves(self, faults: tuple[str, ...]) -> dict[str, str | None]:
@@ -66,16 +68,18 @@ class FaultErrors(NamedTuple):
         """
         moves: dict[str, str | None] = dict.fromkeys(self.dropped)
         for name, error in self.renamed:
-            moves |= {f"{fault}:{name}": f"{fault}:{_name_of(error)}" for fault in (ERROR, LOST_REPLY)}
+            moves |= {
+                f"{fault}:{name}": f"{fault}:{_format_error_name(error)}" for fault in (ERROR, LOST_REPLY)
+            }
         return {old: new for old, new in moves.items() if old.partition(":")[0] in faults}
 
     def is_doubtful(self, step: Line) -> bool:
         """Return whether a step's injected error is in `doubtful`, so that a failure only causes a warning."""
-        return step.error_class in map(_name_of, self.doubtful)
+        return step.error_class in map(_format_error_name, self.doubtful)
 
     def is_provoked(self, step: Line) -> bool:
         """Return whether a step's injected error is in `provoked`, so that the real call has to raise it."""
-        return step.error_class in map(_name_of, self.provoked)
+        return step.error_class in map(_format_error_name, self.provoked)
 
     def exception_for(self, step: Line) -> BaseException:
         """Return the exception to raise for a step's fault."""
@@ -93,7 +97,7 @@ class FaultErrors(NamedTuple):
             return error_class.__new__(error_class, step.name)
 
 
-def _name_of(raises: Raises) -> str:
+def _format_error_name(raises: Raises) -> str:
     """Return an error's package and class, such as "redis.TimeoutError"."""
     error_class = raises if isinstance(raises, type) else type(raises)
     return f"{error_class.__module__.partition('.')[0]}.{error_class.__name__}".removeprefix("builtins.")

@@ -47,7 +47,7 @@ def collect(errors: Iterable[BaseException] = (), *, quietly: bool = False) -> N
     With `quietly`, an unclosed file causes no `ResourceWarning`: a fault kept the job from closing it.
     """
     with warnings.catch_warnings(action="ignore", category=ResourceWarning) if quietly else nullcontext():
-        for frame in _frames(errors):
+        for frame in _list_traceback_frames(errors):
             with suppress(RuntimeError):  # it's still running
                 frame.clear()
         gc.collect()
@@ -64,7 +64,7 @@ def chain(error: BaseException) -> list[BaseException]:
     return errors
 
 
-def _frames(errors: Iterable[BaseException]) -> list[FrameType]:
+def _list_traceback_frames(errors: Iterable[BaseException]) -> list[FrameType]:
     """Return the frames in the errors' tracebacks, and the frames of their callers.
 
     The callers are included because a frame keeps its caller alive.

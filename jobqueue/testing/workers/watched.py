@@ -46,7 +46,7 @@ def _attribute_needs_proxy(name: str, value: object) -> bool:
     if name.startswith("__"):
         return False
     if callable(value):  # even outside a job: the test can hand `bank.charge` to one
-        return not _is_data(value)
+        return not _is_plain_data(value)
     return _value_needs_proxy(value)
 
 
@@ -64,10 +64,10 @@ def _value_needs_proxy(value: object) -> bool:
 
     The test and the fakes get the real values.
     """
-    return not _is_data(value) and calls_are_steps()
+    return not _is_plain_data(value) and calls_are_steps()
 
 
-def _is_data(value: object) -> bool:
+def _is_plain_data(value: object) -> bool:
     """Return whether a value is plain data, such as a number, a list, a record or an exception class.
 
     Plain data needs no proxy.
@@ -88,7 +88,7 @@ def _is_data(value: object) -> bool:
 # -- the proxies ------------------------------------------------------------------------------------------
 
 
-def _operator_step(function: Callable[..., Any], template: str) -> Callable[..., Any]:
+def _build_operator_method(function: Callable[..., Any], template: str) -> Callable[..., Any]:
     """Build an operator method for `Watched`, such as `__getitem__`, that runs `function` as a step.
 
     For reports, `template` is filled with the proxy's name and then the operands: "{}[{}]" becomes
@@ -112,12 +112,12 @@ class Watched(NamedProxy):
     """
 
     # Python looks operators up on the class, so `__getattr__` never sees them.
-    __getitem__ = _operator_step(operator.getitem, "{}[{}]")
-    __setitem__ = _operator_step(operator.setitem, "{}[{}] = {}")
-    __delitem__ = _operator_step(operator.delitem, "del {}[{}]")
-    __contains__ = _operator_step(operator.contains, "{1} in {0}")
-    __iter__ = _operator_step(iter, "iter({})")
-    __len__ = _operator_step(len, "len({})")
+    __getitem__ = _build_operator_method(operator.getitem, "{}[{}]")
+    __setitem__ = _build_operator_method(operator.setitem, "{}[{}] = {}")
+    __delitem__ = _build_operator_method(operator.delitem, "del {}[{}]")
+    __contains__ = _build_operator_method(operator.contains, "{1} in {0}")
+    __iter__ = _build_operator_method(iter, "iter({})")
+    __len__ = _build_operator_method(len, "len({})")
 
     def __getattr__(self, name: str) -> Any:
         """Return the target's attribute, wrapped in a proxy if a job can make calls through it."""
@@ -144,7 +144,7 @@ class Watched(NamedProxy):
         function = partial(target, *map(unwrapped, args), **real_kwargs)
         key = None  # looking for an idempotency key is slow, so only a run that records details does it
         if watcher.delivery.records_details and calls_are_steps():
-            key = key_in(_named_values(target, args, kwargs), watcher.ignore)
+            key = key_in(_list_named_arguments(target, args, kwargs), watcher.ignore)
 
         if _is_async(target):
             return watcher.call_async(name, format_call, function, key)
@@ -159,7 +159,7 @@ class Watched(NamedProxy):
     def __enter__(self) -> Any:
         name = f"with {self._proxy_name}"
         entered = self._proxy_watcher.call(name, lambda: name, self._proxy_target.__enter__)
-        return self._proxy_watch_entered(entered)
+        return self._proxy_wrap_enter_result(entered)
 
     def __exit__(self, *details: object) -> Any:
         name = f"end of with {self._proxy_name}"
@@ -168,14 +168,14 @@ class Watched(NamedProxy):
     async def __aenter__(self) -> Any:
         name = f"with {self._proxy_name}"
         entered = await self._proxy_watcher.call_async(name, lambda: name, self._proxy_target.__aenter__)
-        return self._proxy_watch_entered(entered)
+        return self._proxy_wrap_enter_result(entered)
 
     async def __aexit__(self, *details: object) -> Any:
         name = f"end of with {self._proxy_name}"
         leave = partial(self._proxy_target.__aexit__, *details)
         return await self._proxy_watcher.call_async(name, lambda: name, leave)
 
-    def _proxy_watch_entered(self, value: object) -> object:
+    def _proxy_wrap_enter_result(self, value: object) -> object:
         """Return the result of the target's `__enter__`, wrapped in a proxy with this name if it needs one."""
         return watched(value, self._proxy_name, self._proxy_watcher) if _value_needs_proxy(value) else value
 
@@ -186,13 +186,13 @@ class WatchedIterator(Watched):
     It's a separate class, because `__next__` on `Watched` would make every proxy an `Iterator`.
     """
 
-    __next__ = _operator_step(next, "next({})")
+    __next__ = _build_operator_method(next, "next({})")
 
 
 WatchedIterator.__name__ = "Watched"  # a report shows an argument of either class as <Watched>
 
 
-def _named_values(
+def _list_named_arguments(
     function: Any, args: tuple[object, ...], kwargs: dict[str, object]
 ) -> list[tuple[object, object]]:
     """Return a call's arguments as (name, value) pairs, followed by the items of any dict argument.

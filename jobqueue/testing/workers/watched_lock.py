@@ -39,7 +39,7 @@ class WatchedLock(NamedProxy):
         line = Line(words=f"{name}()", name=name, where=place(inspect.currentframe()))
         delivery.begin_step(attempt, line, faults=(CRASH, ZOMBIE))
         if blocking and not has_timeout:
-            is_acquired = self._proxy_acquire_in_turns(attempt)
+            is_acquired = self._proxy_wait_for_lock(attempt)
             if not is_acquired:
                 delivery.give_up(attempt, f"it waits forever for {self._proxy_name}, at {line.where}")
         else:
@@ -51,7 +51,7 @@ class WatchedLock(NamedProxy):
         delivery.end_step(attempt, line)
         return bool(is_acquired)
 
-    def _proxy_acquire_in_turns(self, attempt: Attempt) -> bool:
+    def _proxy_wait_for_lock(self, attempt: Attempt) -> bool:
         """Let the other worker run until the lock is free, and then acquire it.
 
         Return False on a deadlock.

@@ -117,7 +117,7 @@ class Watcher:
         if line.fault == ERROR and not is_left_to_block:
             line.outcome = f"{RAISES}; no effect"
             self.delivery.end_step(attempt, line)
-            raise self._error_to_inject(line)
+            raise self._prepare_injected_error(line)
 
         state_before = state_of(self.fake_object) if self.delivery.records_details else None
         try:
@@ -133,7 +133,7 @@ class Watcher:
             self._record_result(attempt, line, state_before)
 
         if line.fault == LOST_REPLY:
-            raise self._error_to_inject(line)
+            raise self._prepare_injected_error(line)
         if self.errors.is_provoked(line):  # the library has raised nothing
             self.delivery.changed_moves[point] = None
 
@@ -160,13 +160,13 @@ class Watcher:
         async def lose_reply() -> None:
             await work
             line.fault = LOST_REPLY
-            raise self._error_to_inject(line)
+            raise self._prepare_injected_error(line)
 
         line.fault = None
         line.outcome = _LOST_REPLY_OUTCOME
         return lose_reply()
 
-    def _error_to_inject(self, line: Line) -> BaseException:
+    def _prepare_injected_error(self, line: Line) -> BaseException:
         """Return the exception to raise for a step's fault, and add it to the attempt's `injected_errors`."""
         error = self.errors.exception_for(line)
         if (attempt := running_attempt.get()) is not None:

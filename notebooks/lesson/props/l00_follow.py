@@ -10,13 +10,13 @@ from typing import Any
 
 from jobqueue import Attempt, JobQueue, JobStatus, JobView
 from lesson.cell_errors import LessonError
-from lesson.kernel import shell
-from lesson.props.l00_moment import Moment, draw
+from lesson.kernel import find_ipython_shell
+from lesson.props.l00_moment import Moment, draw_moment
 from lesson.props.l00_worker import WORKERS, WorkerProcess
 
 _POLL_SECONDS = 0.05
-_LONGEST_SECONDS = 300
-_MOST_LOG_LINES = 60
+_MAX_WAIT_SECONDS = 300
+_MAX_LOG_LINES = 60
 _BACKOFFS: dict[Attempt, int] = {}
 """The backoff after each failed attempt, in milliseconds. The queue keeps only the latest."""
 
@@ -32,13 +32,13 @@ def follow(queue: JobQueue, job: str, until: str = "") -> None:
     Raises:
         LessonError: the worker has exited by itself, has no handler for the job, or takes too long.
     """
-    deadline = time.monotonic() + _LONGEST_SECONDS
+    deadline = time.monotonic() + _MAX_WAIT_SECONDS
     picture = _LivePicture()
     while True:
         # Before the job is read: a worker that exits in between can still have finished it.
-        has_worker = bool(_running_workers())
+        has_worker = bool(_list_running_workers())
         view = queue.view(job)
-        moment = _moment(queue, view)
+        moment = _build_moment(queue, view)
         has_ended = view.status not in {JobStatus.PENDING, JobStatus.RUNNING}
         is_stuck = view.status is JobStatus.PENDING and not has_worker
         has_reached_until = bool(until) and until in "\n".join([*moment.attempts, *moment.log])
@@ -46,12 +46,12 @@ def follow(queue: JobQueue, job: str, until: str = "") -> None:
 
         picture.show(moment, is_last=is_over)
         if not has_ended:
-            _raise_for_trouble(view)
+            _check_worker_can_run_job(view)
         if is_over:
             return
         if time.monotonic() > deadline:
             raise LessonError(
-                f"{job} hasn't finished after {_LONGEST_SECONDS} s. Does its handler have an endless loop? "
+                f"{job} hasn't finished after {_MAX_WAIT_SECONDS} s. Does its handler have an endless loop? "
                 "Fix it, and run `worker.restart()`."
             )
         time.sleep(_POLL_SECONDS)
@@ -68,9 +68,9 @@ class _LivePicture:
         self._shown: Moment | None = None
 
     def show(self, moment: Moment, *, is_last: bool) -> None:
-        if shell() is None:
+        if find_ipython_shell() is None:
             if is_last:
-                print(draw(moment).text)
+                print(draw_moment(moment).text)
             return
         if moment == self._shown:
             return
@@ -78,24 +78,24 @@ class _LivePicture:
 
         metadata = {"jobkit": {"moment": moment._asdict()}}  # the lesson's recording is made from this
         if self._handle is None:
-            self._handle = display(draw(moment), display_id=True, metadata=metadata)
+            self._handle = display(draw_moment(moment), display_id=True, metadata=metadata)
         else:
-            self._handle.update(draw(moment), metadata=metadata)
+            self._handle.update(draw_moment(moment), metadata=metadata)
         self._shown = moment
 
 
-def _running_workers() -> list[WorkerProcess]:
+def _list_running_workers() -> list[WorkerProcess]:
     return [worker for worker in WORKERS.values() if worker.is_running]
 
 
-def _raise_for_trouble(view: JobView) -> None:
+def _check_worker_can_run_job(view: JobView) -> None:
     """Raise `LessonError` with the worker's log if the worker has exited, or has no handler for the job."""
-    running = _running_workers()
+    running = _list_running_workers()
     for worker in WORKERS.values():
         if not running and not worker.was_killed:
             raise LessonError(
                 "The worker has stopped. Fix the error in its log below, and then run `worker.restart()`.",
-                worker.log[-_MOST_LOG_LINES:],
+                worker.log[-_MAX_LOG_LINES:],
             )
     # The worker logs this text for a job that it can't run.
     no_handler_text = f"no handler for its type {view.type!a}"
@@ -107,7 +107,7 @@ def _raise_for_trouble(view: JobView) -> None:
         )
 
 
-def _moment(queue: JobQueue, view: JobView) -> Moment:
+def _build_moment(queue: JobQueue, view: JobView) -> Moment:
     history = queue.history(view.id)[: view.generation]  # the worker may have gone on since `view`
     ended = history[:-1] if view.status is JobStatus.RUNNING else history
     attempts = [_describe_attempt(attempt, is_last=attempt is history[-1], view=view) for attempt in ended]
@@ -118,8 +118,8 @@ def _moment(queue: JobQueue, view: JobView) -> Moment:
     }.get(view.status, "")
     log = []
     for worker in WORKERS.values():
-        log += _log_since_lease(view.id, worker.log)
-    return Moment(view.id, str(view.status), remark, _worker_row(view), attempts, log[-_MOST_LOG_LINES:])
+        log += _cut_log_before_lease(view.id, worker.log)
+    return Moment(view.id, str(view.status), remark, _build_worker_row(view), attempts, log[-_MAX_LOG_LINES:])
 
 
 def _describe_attempt(attempt: Attempt, *, is_last: bool, view: JobView) -> str:
@@ -142,9 +142,9 @@ def _describe_attempt(attempt: Attempt, *, is_last: bool, view: JobView) -> str:
     return f"{failed} Next try in {_BACKOFFS[attempt] / 1000:g} s." if attempt in _BACKOFFS else failed
 
 
-def _worker_row(view: JobView) -> list[str]:
+def _build_worker_row(view: JobView) -> list[str]:
     """Return the picture's row for the worker process, as an icon or state, a title and a remark."""
-    running = _running_workers()
+    running = _list_running_workers()
     is_leased = view.status is JobStatus.RUNNING
     if not running:
         if any(worker.log for worker in WORKERS.values()):
@@ -158,7 +158,7 @@ def _worker_row(view: JobView) -> list[str]:
     return ["idle", "The worker is idle", remark]
 
 
-def _log_since_lease(job: str, log: list[str]) -> list[str]:
+def _cut_log_before_lease(job: str, log: list[str]) -> list[str]:
     """Return the lines of a worker's log from its first lease of this job onward."""
     lines = list(log)  # the worker may be writing
     for index, line in enumerate(lines):

@@ -40,15 +40,19 @@ class Moment(NamedTuple):
     log: list[str]
 
 
-def draw(moment: Moment) -> Shown:
+def draw_moment(moment: Moment) -> Shown:
     """Draw a job's state beside its worker, with the attempts and the worker's log on a card below."""
     status = JobStatus(moment.status)
-    job_row = ["report", f"Job {moment.job}", *_status_boxes(status, moment.remark)]  # an icon, a title, boxes
+    job_row = [
+        "report",
+        f"Job {moment.job}",
+        *_build_status_boxes(status, moment.remark),
+    ]  # an icon, a title, boxes
     html = setup({"left": [job_row], "right": [moment.worker]}).html
 
     below = [tag("div", raw=rich(sentence)) for sentence in moment.attempts]
     if moment.log:
-        below.append(_folded_log(moment.log))
+        below.append(_render_collapsible_log(moment.log))
     if below:
         html += card(below)
 
@@ -58,7 +62,7 @@ def draw(moment: Moment) -> Shown:
     return Shown(html, "\n".join([f"{state}. {worker_title}.", *moment.attempts, *moment.log]))
 
 
-def _status_boxes(current: JobStatus, remark: str) -> list[str]:
+def _build_status_boxes(current: JobStatus, remark: str) -> list[str]:
     """Return a box for each job status, in the format "color: text" that `setup` takes.
 
     Only the current status is filled, as in "run: **running**". The others have the color "open".
@@ -72,7 +76,7 @@ def _status_boxes(current: JobStatus, remark: str) -> list[str]:
     return boxes
 
 
-def _folded_log(log: list[str]) -> str:
+def _render_collapsible_log(log: list[str]) -> str:
     """Return the worker's log as a collapsible HTML section.
 
     The section starts open, unless a traceback makes the log long.

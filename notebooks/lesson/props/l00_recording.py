@@ -17,8 +17,8 @@ from pathlib import Path
 from typing import Any
 
 from lesson.display import Shown, card, rich
-from lesson.kernel import IN_BROWSER, shell
-from lesson.props.l00_moment import Moment, draw
+from lesson.kernel import IN_BROWSER, find_ipython_shell
+from lesson.props.l00_moment import Moment, draw_moment
 from lesson.questions import reveal
 
 RECORDED = Path(__file__).parents[2] / "recorded" / "00_cells.json"
@@ -31,7 +31,7 @@ _ON_A_PAGE = f"{_NOTICE} open the lesson in Jupyter."  # the page's header says 
 _IN_BROWSER = f"{_NOTICE} install the kit, and open the lesson with `jobkit lab`."
 
 
-class Printed(str):
+class PrintedText(str):
     """A cell's printed text, which displays without quotes."""
 
     __slots__ = ()
@@ -42,24 +42,24 @@ class Printed(str):
 
 def is_recorded(cell_id: str, source: str) -> bool:
     """Return whether the recording has a cell with this id and exactly this source."""
-    return bool(_cells().get(cell_id, {}).get("source") == source)
+    return bool(_load_recorded_cells().get(cell_id, {}).get("source") == source)
 
 
-def recorded_outputs(cell_id: str) -> Iterator[object]:
+def load_recorded_outputs(cell_id: str) -> Iterator[object]:
     """Yield a cell's recorded outputs.
 
     The reader's current guess is judged against the recorded result.
     """
-    for kind, content in _cells()[cell_id]["outputs"]:
+    for kind, content in _load_recorded_cells()[cell_id]["outputs"]:
         if kind == "folder":
             notice = _IN_BROWSER if IN_BROWSER else _ON_A_PAGE
             yield Shown(card([rich(notice)]), notice.replace("*", ""))
         elif kind == "moment":
-            yield draw(Moment(**content))
+            yield draw_moment(Moment(**content))
         elif kind == "reveal":
             yield reveal(*content)
         else:
-            yield Printed(content)
+            yield PrintedText(content)
 
 
 def replay(cell_id: str) -> None:
@@ -67,14 +67,14 @@ def replay(cell_id: str) -> None:
 
     `jobkit lite` replaces the cell's code with this call.
     """
-    if shell() is not None:
+    if find_ipython_shell() is not None:
         from IPython.display import display  # noqa: PLC0415 - only a notebook gets here
 
-        display(*recorded_outputs(cell_id))
+        display(*load_recorded_outputs(cell_id))
 
 
 @cache
-def _cells() -> dict[str, Any]:
+def _load_recorded_cells() -> dict[str, Any]:
     cells: dict[str, Any] = {}
     for file in (_RELEASED, RECORDED):
         cells |= json.loads(file.read_text(encoding="utf-8"))

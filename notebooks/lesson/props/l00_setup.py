@@ -11,7 +11,7 @@ from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown, card
 from lesson.kernel import IN_BROWSER
 
-_OLDEST_PYTHON = (3, 11)
+_MIN_PYTHON = (3, 11)
 _RESTART_ADVICE = f"Stop Jupyter, and start it from the kit's folder with: {lab_command()}"
 _REINSTALL_ADVICE = (
     "In the kit's folder, run: make clean, then: make lab"
@@ -44,38 +44,38 @@ def installed() -> Shown:
     ending = (
         "Everything is installed." if not missing else f"{len(missing)} of {len(findings)} missing: see above."
     )
-    text = "\n".join([*map(_line, findings), ending])
-    rows = tag("table", raw="".join(map(_row, findings)), style="margin:0")
+    text = "\n".join([*map(_format_finding_line, findings), ending])
+    rows = tag("table", raw="".join(map(_render_finding_row, findings)), style="margin:0")
     return Shown(card([rows, tag("b", ending)], right=not missing), text, essay="")
 
 
 def look() -> list[Finding]:
     """Check each requirement of the lessons, such as Python's version, and return the findings."""
     python = f"{sys.version_info.major}.{sys.version_info.minor}"
-    new_enough = sys.version_info >= _OLDEST_PYTHON
+    new_enough = sys.version_info >= _MIN_PYTHON
     always = [
         Finding("Python", "everything", python if new_enough else None, "Install Python 3.11 or newer."),
-        _package("jobkit", "the queue itself", _REINSTALL_ADVICE),
+        _inspect_package("jobkit", "the queue itself", _REINSTALL_ADVICE),
     ]
     if IN_BROWSER:  # the board and the exercises need an installed kit, and the lesson says so there
         return always
     return [
         *always,
-        _package("jupyterlab", "these notebooks", _RESTART_ADVICE),
-        _package("ipywidgets", "buttons; without it you type your guesses", _RESTART_ADVICE),
-        _working("board", "watching a queue", _try_board, _REINSTALL_ADVICE),
-        _working("exercises", "building one yourself", _list_exercises, _REINSTALL_ADVICE),
+        _inspect_package("jupyterlab", "these notebooks", _RESTART_ADVICE),
+        _inspect_package("ipywidgets", "buttons; without it you type your guesses", _RESTART_ADVICE),
+        _try_component("board", "watching a queue", _try_creating_board, _REINSTALL_ADVICE),
+        _try_component("exercises", "building one yourself", _format_exercise_names, _REINSTALL_ADVICE),
     ]
 
 
-def _package(name: str, needed_for: str, advice: str) -> Finding:
+def _inspect_package(name: str, needed_for: str, advice: str) -> Finding:
     try:
         return Finding(name, needed_for, version(name), advice)
     except PackageNotFoundError:
         return Finding(name, needed_for, None, advice)
 
 
-def _working(name: str, needed_for: str, attempt: Callable[[], str], advice: str) -> Finding:
+def _try_component(name: str, needed_for: str, attempt: Callable[[], str], advice: str) -> Finding:
     """Check a part of the kit by using it, and return the finding.
 
     `attempt` returns a description of what it found, or raises.
@@ -86,31 +86,31 @@ def _working(name: str, needed_for: str, attempt: Callable[[], str], advice: str
         return Finding(name, needed_for, None, f"{advice} ({type(problem).__name__}: {problem})")
 
 
-def _try_board() -> str:
+def _try_creating_board() -> str:
     import_module("webui").create_app()
     return "ready"
 
 
-def _list_exercises() -> str:
+def _format_exercise_names() -> str:
     exercises = import_module("exercises.grader.judging.catalogue").catalogue()
     if not exercises:
         raise LookupError("no exercise was found")
     return ", ".join(exercise.short for exercise in exercises)
 
 
-def _line(finding: Finding) -> str:
+def _format_finding_line(finding: Finding) -> str:
     mark = "ok     " if finding.found is not None else "MISSING"
-    return f"{mark}  {finding.what:<11} {_state(finding)}"
+    return f"{mark}  {finding.what:<11} {_describe_finding(finding)}"
 
 
-def _state(finding: Finding) -> str:
+def _describe_finding(finding: Finding) -> str:
     if finding.found is None:
         return f"needed for {finding.needed_for}. {finding.advice}"
     return f"{finding.found}, for {finding.needed_for}"
 
 
-def _row(finding: Finding) -> str:
+def _render_finding_row(finding: Finding) -> str:
     mark = "✓" if finding.found is not None else "✗ missing"
-    cells: Iterable[str] = (mark, finding.what, _state(finding))
+    cells: Iterable[str] = (mark, finding.what, _describe_finding(finding))
     style = "text-align:left;vertical-align:top;padding:2px 14px 2px 0"
     return tag("tr", raw="".join(tag("td", cell, style=style) for cell in cells))

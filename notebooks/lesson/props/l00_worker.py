@@ -22,16 +22,16 @@ from typing import IO
 
 from exercises.files import remove
 from exercises.grader.judging.answers import FOLDER
-from exercises.process_groups import own_group
+from exercises.process_groups import build_new_group_options
 from jobqueue import JobQueue
 from jobqueue.installation import NO_COLORS
 from jobqueue.wording import WORKS_ON
 from lesson.cell_errors import LessonError
 from lesson.display import Shown, card, rich
-from lesson.kernel import has_reader, not_in_browser, shell, status_line
+from lesson.kernel import find_ipython_shell, has_reader, not_in_browser, status_line
 from lesson.workplace import folder
 
-_LONGEST_START_SECONDS = 120
+_MAX_START_SECONDS = 120
 _MADE_BY_CELLS = ("jobs.db", "jobs.db-wal", "jobs.db-shm", "mails.txt", "Ada.txt", "Bo.txt", "Cy.txt")
 """What a fresh start deletes, beside the reports. Learners' older copies name a report after its person."""
 _TIME_AND_NAME = re.compile(r"^\d{4}-\d\d-\d\dT\S+ (\S+: )?")
@@ -39,7 +39,7 @@ _TIME_AND_NAME = re.compile(r"^\d{4}-\d\d-\d\dT\S+ (\S+: )?")
 
 # The worker exits when the pipe from the kernel closes. The system closes it however the kernel ends.
 # The pipe is moved away from stdin: on Windows, loading a library waits while another thread reads stdin.
-_CHILD = """
+_WORKER_PROGRAM = """
 import os, sys, threading
 pipe = os.dup(0)
 os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
@@ -86,17 +86,17 @@ class WorkerProcess:
             LessonError: the worker didn't start. The message includes its log.
         """
         self.kill()
-        self._process = _spawn(self.arguments)
+        self._process = _spawn_jobkit(self.arguments)
         self._output = _Output(self._process)  # a new one: the last process's thread can still be writing
         self.log = self._output.lines
         self.was_killed = False
         with status_line() as say:
             say("Starting the worker ...")
-            is_in_time = self._output.is_ready_or_ended.wait(_LONGEST_START_SECONDS)
+            is_in_time = self._output.is_ready_or_ended.wait(_MAX_START_SECONDS)
         if not is_in_time:
             self.kill()
             raise LessonError(
-                f"The worker didn't start within {_LONGEST_START_SECONDS} s. Does `tasks.py` have an endless "
+                f"The worker didn't start within {_MAX_START_SECONDS} s. Does `tasks.py` have an endless "
                 "loop outside its functions?",
                 self.log,
             )
@@ -129,20 +129,20 @@ class WorkerProcess:
             self._output.has_ended.wait(5)  # a handler's own child process can keep the output open
 
 
-def _spawn(arguments: list[str]) -> "subprocess.Popen[str]":
+def _spawn_jobkit(arguments: list[str]) -> "subprocess.Popen[str]":
     """Start `jobkit` with these arguments, and with all its output in one pipe."""
     # JOBKIT_BACKOFF and the like would change what the lesson shows.
     environment = {name: value for name, value in os.environ.items() if not name.startswith("JOBKIT_")}
     # -B: Python's cache of tasks.py would miss an edit that keeps the file's size, within one second.
     return subprocess.Popen(  # noqa: S603 - our own program
-        [sys.executable, "-P", "-B", "-u", "-c", _CHILD, *arguments],
+        [sys.executable, "-P", "-B", "-u", "-c", _WORKER_PROGRAM, *arguments],
         env=environment | NO_COLORS | {"PYTHONUTF8": "1", "PYTHONIOENCODING": "utf-8"},
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         encoding="utf-8",
         errors="replace",
-        **own_group(),  # Jupyter's stop button interrupts the cell, not the worker
+        **build_new_group_options(),  # Jupyter's stop button interrupts the cell, not the worker
     )
 
 
@@ -153,9 +153,9 @@ class _Output:
         self.lines: list[str] = []
         self.is_ready_or_ended = threading.Event()
         self.has_ended = threading.Event()
-        threading.Thread(target=self._read, args=[process.stdout], daemon=True).start()
+        threading.Thread(target=self._collect_lines, args=[process.stdout], daemon=True).start()
 
-    def _read(self, stdout: IO[str]) -> None:
+    def _collect_lines(self, stdout: IO[str]) -> None:
         with stdout:
             for line in stdout:
                 self.lines.append(_TIME_AND_NAME.sub("", line.rstrip()))
@@ -189,9 +189,9 @@ def fresh_folder() -> Shown:
     for worker in WORKERS.values():
         worker.kill()
         worker.log = []
-    _close_notebooks_queues()
+    _close_open_queues()
 
-    lesson_folder = _own_folder()
+    lesson_folder = _choose_lesson_folder()
     try:
         lesson_folder.mkdir(parents=True, exist_ok=True)
         os.chdir(lesson_folder)
@@ -207,16 +207,16 @@ def fresh_folder() -> Shown:
     return Shown(card([rich(message)]), message)
 
 
-def _close_notebooks_queues() -> None:
+def _close_open_queues() -> None:
     """Close every queue that the cells have opened, because Windows can't delete an open file."""
-    for value in list(getattr(shell(), "user_ns", {}).values()):
+    for value in list(getattr(find_ipython_shell(), "user_ns", {}).values()):
         if isinstance(value, JobQueue):
             value.close()
     gc.collect()  # closes the queue of a cell that ran twice, which no variable holds any more
 
 
 @cache
-def _own_folder() -> Path:
+def _choose_lesson_folder() -> Path:
     """Return lesson 00's working folder inside `answers/`, or a temporary one if a program runs the lesson."""
     if has_reader():
         return folder() / FOLDER / "first_job"

@@ -33,13 +33,13 @@ from django.test import RequestFactory
 from kombu.exceptions import EncodeError
 
 MAIL_SECONDS = 2
-PATIENCE_SECONDS = 30
+MAX_WAIT_SECONDS = 30
 
 
 StepLook = Literal["plain", "ready", "run", "wait", "ok", "dead"]
 
 
-class Step(NamedTuple):
+class ShopStep(NamedTuple):
     """An action of the Django view or of the Celery worker.
 
     `look` names its color in the lesson's picture.
@@ -50,14 +50,14 @@ class Step(NamedTuple):
     words: str
 
 
-STEPS: list[Step] = []
+STEPS: list[ShopStep] = []
 """What has happened so far. It's global because Django makes `SlowMail` by itself, from its name."""
 
 
-def record(look: StepLook, text: str) -> None:
+def record_step(look: StepLook, text: str) -> None:
     """Add a step to `STEPS`, as the view's in the main thread and otherwise as the worker's."""
     who = "view" if threading.current_thread() is threading.main_thread() else "worker"
-    STEPS.append(Step(who, look, text))
+    STEPS.append(ShopStep(who, look, text))
 
 
 class SlowMail(EmailBackend):  # type: ignore[misc]
@@ -71,11 +71,11 @@ class SlowMail(EmailBackend):  # type: ignore[misc]
             SlowMail.failures_left -= 1
             raise ConnectionRefusedError("the mail server is down")
         time.sleep(MAIL_SECONDS)
-        record("run", f"sends the email, in {MAIL_SECONDS} s")
+        record_step("run", f"sends the email, in {MAIL_SECONDS} s")
         return int(super().send_messages(messages))
 
 
-class Tasks:
+class TaskMonitor:
     """Follows the submitted tasks through Celery's signals, and decides when the worker may run them.
 
     The worker is held back until the view has returned, so that the steps have the same order in every run. A
@@ -94,9 +94,11 @@ class Tasks:
             signals.before_task_publish: self._before_submit,
             signals.after_task_publish: self._after_submit,
             signals.task_prerun: self._before_attempt,
-            signals.task_retry: lambda reason, **_: record("wait", f"{type(reason.exc).__name__}: retry later"),
-            signals.task_failure: lambda exception, **_: record("dead", describe(exception)),
-            signals.task_success: lambda **_: record("ok", "done"),
+            signals.task_retry: lambda reason, **_: record_step(
+                "wait", f"{type(reason.exc).__name__}: retry later"
+            ),
+            signals.task_failure: lambda exception, **_: record_step("dead", describe(exception)),
+            signals.task_success: lambda **_: record_step("ok", "done"),
             signals.task_postrun: self._after_attempt,
         }
         for signal, receiver in receivers.items():
@@ -104,7 +106,7 @@ class Tasks:
 
     def wait_for_all(self) -> bool:
         """Wait for every submitted task to end, and return False if one of them takes too long."""
-        return all(ended.wait(PATIENCE_SECONDS) for ended in list(self.has_ended.values()))
+        return all(ended.wait(MAX_WAIT_SECONDS) for ended in list(self.has_ended.values()))
 
     def _before_submit(self, headers: Any, body: Any, sender: str, **_: Any) -> None:
         headers["eta"] = None  # retry immediately, so that the learner doesn't wait for a backoff of a minute
@@ -113,18 +115,18 @@ class Tasks:
             self.has_ended[headers["id"]] = threading.Event()
             positional, named, *_rest = body
             arguments = [*map(repr, positional), *(f"{name}={value!r}" for name, value in named.items())]
-            record("ready", f"submits {sender.rpartition('.')[2]}({', '.join(arguments)})")
+            record_step("ready", f"submits {sender.rpartition('.')[2]}({', '.join(arguments)})")
 
     def _after_submit(self, headers: Any, **_: Any) -> None:
         if self.is_worker_fast and connection.in_atomic_block and not self.worker_may_start.is_set():
             began = time.monotonic()
             self.worker_may_start.set()
-            self.has_ended[headers["id"]].wait(PATIENCE_SECONDS)
+            self.has_ended[headers["id"]].wait(MAX_WAIT_SECONDS)
             self.view_waited_seconds += time.monotonic() - began
 
     def _before_attempt(self, task: Any, **_: Any) -> None:
         self.worker_may_start.wait()
-        record("plain", f"starts attempt {task.request.retries + 1}")
+        record_step("plain", f"starts attempt {task.request.retries + 1}")
 
     def _after_attempt(self, task_id: str, state: str, **_: Any) -> None:
         if state != "RETRY":
@@ -137,7 +139,7 @@ def place_order(worker: str, mail_failures: int, until_exit: ExitStack) -> dict[
     app = set_up_django("__main__.SlowMail")
     view = import_module("shop.views").place_order
     record_saves_and_commits()
-    tasks = Tasks(is_worker_fast=worker == "fast")
+    tasks = TaskMonitor(is_worker_fast=worker == "fast")
     tasks.connect()
     if app:
         # Celery sets these up on first use, which must not count as the view's time.
@@ -149,46 +151,46 @@ def place_order(worker: str, mail_failures: int, until_exit: ExitStack) -> dict[
     seconds = call_view(view, tasks)
     tasks.worker_may_start.set()
     if worker != "off" and not tasks.wait_for_all():
-        STEPS.append(Step("worker", "wait", f"hasn't finished after {PATIENCE_SECONDS} s"))
+        STEPS.append(ShopStep("worker", "wait", f"hasn't finished after {MAX_WAIT_SECONDS} s"))
     states = [app.AsyncResult(task_id).state for task_id in tasks.has_ended]
     return {"steps": list(STEPS), "states": states, "emails": len(mail.outbox), "seconds": round(seconds, 1)}
 
 
-def call_view(view: Callable[[Any], object], tasks: Tasks) -> float:
+def call_view(view: Callable[[Any], object], tasks: TaskMonitor) -> float:
     """Post an order, and return how many seconds the customer waits for the page."""
     request = RequestFactory().post("/", {"email": "ada@example.com"})
     began = time.monotonic()
     try:
         view(request)
-        record("ok", "returns the page")
+        record_step("ok", "returns the page")
     except Exception as error:  # the customer would see an error page
         if isinstance(error, EncodeError):  # the last submit was announced, but never sent
             tasks.has_ended.popitem()
             STEPS.pop()
-        record("dead", describe(error))
+        record_step("dead", describe(error))
     return time.monotonic() - began - tasks.view_waited_seconds
 
 
 def record_saves_and_commits() -> None:
     """Make each database save and commit record a step for the lesson's picture."""
-    post_save.connect(lambda instance, **_: record("plain", f"saves order {instance.pk}"), weak=False)
+    post_save.connect(lambda instance, **_: record_step("plain", f"saves order {instance.pk}"), weak=False)
     original_commit = connection.commit
 
     def commit() -> None:
         original_commit()
-        record("plain", "commits")
+        record_step("plain", "commits")
 
     connection.commit = commit  # Django has no signal for a commit
 
 
-def crash_test() -> dict[str, Any]:
+def run_first_crash_test() -> dict[str, Any]:
     """Run the first crash test in the shop's `tests.py`, and return its report.
 
     Test functions come before the methods of test cases.
     """
     set_up_django("django.core.mail.backends.locmem.EmailBackend")
     defined = list(vars(import_module("shop.tests")).values())
-    # `@crash_test` gives a test the attribute `report`, which runs it.
+    # `@run_first_crash_test` gives a test the attribute `report`, which runs it.
     tests = [function.report for function in defined if hasattr(function, "report")]
     cases = [value for value in defined if isinstance(value, type) and value.__module__ == "shop.tests"]
     for case in cases:
@@ -229,7 +231,7 @@ def main() -> None:
     request = json.loads(sys.argv[1])
     until_exit = ExitStack()  # keeps the worker running; it's never closed
     if request["do"] == "test":
-        result = crash_test()
+        result = run_first_crash_test()
     else:
         result = place_order(request["worker"], request["mail_failures"], until_exit)
     result["versions"] = f"Django {version('django')} and Celery {version('celery')}"

@@ -24,7 +24,7 @@ from lesson.scene_parts import setup
 RECORDED = Path(__file__).parents[2] / "recorded" / "01b_shop.json"
 FILES = ("models.py", "views.py", "celery.py", "tasks.py", "tests.py")
 _WORKERS = ("later", "fast", "off")
-_LONGEST_SECONDS = 120
+_MAX_RUN_SECONDS = 120
 
 
 class ShopRun(Shown):
@@ -68,7 +68,7 @@ class DjangoShop:
         if not why or self._has_said_recorded:
             return None
         self._has_said_recorded = True
-        (versions,) = {result["versions"] for result in _recorded().values()}
+        (versions,) = {result["versions"] for result in _load_recorded_runs().values()}
         message = f"The results in this lesson are recorded runs, with {versions}."
         return Shown(
             card([tag("b", message), tag("div", why)]), f"{message} {why}", essay=card([tag("b", message)])
@@ -81,9 +81,9 @@ class DjangoShop:
         This implements the cell magic, as in `%%shop tasks.py`.
         """
         if name.strip() not in FILES:
-            return _problem(f"After %%shop, name one of the shop's files: {', '.join(FILES)}.")
+            return _build_error_output(f"After %%shop, name one of the shop's files: {', '.join(FILES)}.")
         if cls._newest is None:
-            return _problem("There is no shop yet. Run the cells above this one first.")
+            return _build_error_output("There is no shop yet. Run the cells above this one first.")
         cls._newest.files[name.strip()] = source.strip() + "\n"
         return None
 
@@ -95,35 +95,37 @@ class DjangoShop:
             mail_failures: how often the mail server refuses the connection before it works.
         """
         if worker not in _WORKERS or type(mail_failures) is not int or mail_failures < 0:
-            return _problem(f"Choose a worker from {', '.join(_WORKERS)}. mail_failures must be 0 or more.")
+            return _build_error_output(
+                f"Choose a worker from {', '.join(_WORKERS)}. mail_failures must be 0 or more."
+            )
         try:
-            result = self._run({"do": "order", "worker": worker, "mail_failures": mail_failures})
+            result = self._run_or_replay({"do": "order", "worker": worker, "mail_failures": mail_failures})
         except NoRunError as error:
-            return _problem(str(error))
+            return _build_error_output(str(error))
 
         has_failed = any(who == "view" and look == "dead" for who, look, _words in result["steps"])
         page = "an error page" if has_failed else "the page"
         inbox = {0: "no email", 1: "1 email"}.get(result["emails"], f"{result['emails']} emails")
         facts = {
             "titles": ["What ran, in this order", "What Ada sees"],
-            "left": _rows_of_steps(result),
+            "left": _build_step_rows(result),
             "right": [
                 ["person", "Ada", f"gets {page} after {result['seconds']} s"],
                 ["mail", "Her inbox", inbox],
             ],
         }
-        return self._with_source(setup(facts), result, outcome=f"{page}, {inbox}")
+        return self._add_live_or_recorded_note(setup(facts), result, outcome=f"{page}, {inbox}")
 
     def crash_test(self) -> ShopRun:
         """Run the crash test in `tests.py`, and show its report."""
         try:
-            result = self._run({"do": "test"})
+            result = self._run_or_replay({"do": "test"})
         except NoRunError as error:
-            return _problem(str(error))
+            return _build_error_output(str(error))
         report = Shown(result["html"], result["text"])
-        return self._with_source(report, result, outcome="yes" if result["is_unsafe"] else "no")
+        return self._add_live_or_recorded_note(report, result, outcome="yes" if result["is_unsafe"] else "no")
 
-    def _with_source(self, shown: Shown, result: dict[str, Any], outcome: str) -> ShopRun:
+    def _add_live_or_recorded_note(self, shown: Shown, result: dict[str, Any], outcome: str) -> ShopRun:
         """Return a run's output with a note that says whether the run is live or recorded.
 
         A recorded run gets the note only if `notice` hasn't shown it yet.
@@ -135,14 +137,14 @@ class DjangoShop:
             return ShopRun(notice.html + shown.html, f"{notice.text}\n{shown.text}", outcome)
         return ShopRun(shown.html, shown.text, outcome)
 
-    def _run(self, request: dict[str, Any]) -> dict[str, Any]:
+    def _run_or_replay(self, request: dict[str, Any]) -> dict[str, Any]:
         """Return the result of `l01b_process.py` for a request, from a live or a recorded run.
 
         Raise `NoRunError` if there is no result.
         """
         key = sha256(json.dumps([self.files, request], sort_keys=True).encode()).hexdigest()[:16]
         if why := why_not_live():
-            recorded: dict[str, Any] | None = _recorded().get(key)
+            recorded: dict[str, Any] | None = _load_recorded_runs().get(key)
             if recorded is None:
                 raise NoRunError(
                     f"The recording only covers the lesson's unchanged code, run from top to bottom. {why}"
@@ -155,12 +157,12 @@ class DjangoShop:
                 Path(folder, "shop", name).write_text(source, encoding="utf-8")
             with status_line() as say:
                 say("Starting Django and Celery. This takes a few seconds.")
-                result = _run_process(request, Path(folder).resolve())
+                result = _run_shop_process(request, Path(folder).resolve())
         self.results[key] = result
         return result
 
 
-def _rows_of_steps(result: dict[str, Any]) -> list[list[str]]:
+def _build_step_rows(result: dict[str, Any]) -> list[list[str]]:
     """Return the picture's rows for the view, the worker and the result backend.
 
     As `setup` expects, each row has an icon, a title, and then a box for each step.
@@ -177,7 +179,7 @@ def _rows_of_steps(result: dict[str, Any]) -> list[list[str]]:
     return rows
 
 
-def _run_process(request: dict[str, Any], folder: Path) -> dict[str, Any]:
+def _run_shop_process(request: dict[str, Any], folder: Path) -> dict[str, Any]:
     """Run the shop in `folder`, and return its result.
 
     Raise `NoRunError` if the process writes no result.
@@ -193,20 +195,20 @@ def _run_process(request: dict[str, Any], folder: Path) -> dict[str, Any]:
             cwd=folder,
             env=environment | NO_COLORS | {"PYTHONUTF8": "1"},
             capture_output=True,
-            timeout=_LONGEST_SECONDS,
+            timeout=_MAX_RUN_SECONDS,
             check=False,
         )
     except subprocess.TimeoutExpired:
-        message = f"The shop was stopped after {_LONGEST_SECONDS} s. Does its code have an endless loop?"
+        message = f"The shop was stopped after {_MAX_RUN_SECONDS} s. Does its code have an endless loop?"
         raise NoRunError(message) from None
     if not (folder / "result.json").exists():
-        traceback = _learners_part(done.stderr.decode(errors="replace").strip(), folder)
+        traceback = _trim_traceback(done.stderr.decode(errors="replace").strip(), folder)
         raise NoRunError(f"The shop didn't run:\n{traceback}")
     result: dict[str, Any] = json.loads((folder / "result.json").read_text(encoding="utf-8"))
     return result
 
 
-def _learners_part(traceback: str, folder: Path) -> str:
+def _trim_traceback(traceback: str, folder: Path) -> str:
     """Return a traceback from its first entry in the learner's files onward.
 
     If there is no such entry, return only the last line, which has the error.
@@ -228,10 +230,10 @@ def why_not_live() -> str:
     return ""
 
 
-def _recorded() -> dict[str, Any]:
+def _load_recorded_runs() -> dict[str, Any]:
     runs: dict[str, Any] = json.loads(RECORDED.read_text(encoding="utf-8"))
     return runs
 
 
-def _problem(message: str) -> ShopRun:
+def _build_error_output(message: str) -> ShopRun:
     return ShopRun(card([tag("pre", message, style=PRE)], right=False), message, "no run")

@@ -1,7 +1,8 @@
 """Sets up threads that call a learner's class for the grader's race finder, and reads their results.
 
 `l06_threads.py` runs the schedules. Each has an `Outcome`, whose `calls` has each thread's replies, and whose
-`end` is None unless the threads couldn't finish. A reply is a dict from `_value_reply` or `_error_reply`.
+`end` is None unless the threads couldn't finish. A reply is a dict from `_encode_return_value` or
+`_encode_raised_error`.
 
 A reply holds the returned value as text, so a call that returned None has the value "None".
 """
@@ -39,24 +40,24 @@ class ThreadCalls:
             make=kind,
             calls=planned,
             points=Points(method_codes),
-            value_reply=_value_reply,
+            value_reply=_encode_return_value,
             is_immutable=lambda _: False,
-            error_reply=_error_reply,
+            error_reply=_encode_raised_error,
         )
         calls = {name: (Call(words=f"{method}({name!r})", method=method, args=(name,)),) for name in threads}
         self.test = RaceTest(kind.__name__, calls)
         self.source_lines = linecache.getlines(getattr(kind, method).__code__.co_filename)
 
 
-def _value_reply(value: object) -> dict[str, Any]:
+def _encode_return_value(value: object) -> dict[str, Any]:
     return {"kind": "value", "value": str(value)}
 
 
-def _error_reply(error: BaseException) -> dict[str, Any]:
+def _encode_raised_error(error: BaseException) -> dict[str, Any]:
     return {"kind": "raised", "error": repr(error)}
 
 
-def results_of(outcome: Outcome) -> dict[str, tuple[Got, ...]]:
+def parse_thread_results(outcome: Outcome) -> dict[str, tuple[Got, ...]]:
     """Return what each thread's calls returned or raised, by the thread's name."""
     return {thread: tuple(map(_parse_reply, replies)) for thread, replies in outcome.calls.items()}
 
@@ -67,18 +68,18 @@ def _parse_reply(reply: dict[str, Any]) -> Got:
     return Got(reply["kind"], error=reply.get("error", ""))
 
 
-def is_plainly_wrong(outcome: Outcome) -> bool:
+def has_obvious_failure(outcome: Outcome) -> bool:
     """Return whether a thread hangs, a call raised, or two threads got the same value other than None."""
     if outcome.end:
         return True
-    results = list(chain.from_iterable(results_of(outcome).values()))
+    results = list(chain.from_iterable(parse_thread_results(outcome).values()))
     values = [result.value for result in results if result.value != "None"]
     return any(result.error for result in results) or len(set(values)) < len(values)
 
 
-def got_nothing(outcome: Outcome) -> bool:
+def has_only_none_results(outcome: Outcome) -> bool:
     """Return whether every call returned None."""
-    return all(result.value == "None" for result in chain.from_iterable(results_of(outcome).values()))
+    return all(result.value == "None" for result in chain.from_iterable(parse_thread_results(outcome).values()))
 
 
 def is_undecided(outcome: Outcome) -> bool:
@@ -93,7 +94,7 @@ def describe_results(outcome: Outcome) -> str:
     if outcome.end:
         return "a thread waits forever"
     parts = []
-    for thread, results in results_of(outcome).items():
+    for thread, results in parse_thread_results(outcome).items():
         if results:
             result = results[0]
             result_text = "nothing" if result.value == "None" else result.value or result.error

@@ -13,8 +13,14 @@ from exercises.grader.races.schedules import Bounds, Schedule
 from exercises.grader.races.schedules import Step as ThreadStep
 from exercises.grader.races.search import Exploration
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import Shown, card, message_card
-from lesson.props.l06_calls import ThreadCalls, describe_results, got_nothing, is_plainly_wrong, is_undecided
+from lesson.display import Shown, build_message_card, card
+from lesson.props.l06_calls import (
+    ThreadCalls,
+    describe_results,
+    has_obvious_failure,
+    has_only_none_results,
+    is_undecided,
+)
 from lesson.props.l06_trace import show_trace
 from lesson.scene_parts import setup
 
@@ -34,16 +40,16 @@ class Race:
         self.is_undecided = False  # if the search can't judge the class, `found` says why
         with patched():
             outcomes, self.tried = _try_all_schedules(self._calls)
-            self.got_nothing = all(map(got_nothing, outcomes))
-            if wrong := _first_wrong(outcomes):
+            self.got_nothing = all(map(has_only_none_results, outcomes))
+            if wrong := _find_first_wrong_outcome(outcomes):
                 self._failing = self._calls.runner.run(wrong.schedule, watch=True)  # again, to note its lines
                 self.found = describe_results(wrong)
                 self.is_undecided = is_undecided(wrong)
 
-    def shown(self) -> Shown:
+    def build_output(self) -> Shown:
         """Show the shortest failing interleaving with a column per thread, or else how many were tried."""
         if self._failing is None and self.got_nothing:
-            return message_card([f"No thread hangs in {self.tried} schedules. {_NOTHING_TO_RACE_FOR}"])
+            return build_message_card([f"No thread hangs in {self.tried} schedules. {_NOTHING_TO_RACE_FOR}"])
         if self._failing is None:
             message = f"✓ No race in {self.tried} schedules. The calls behaved as if they had run one by one."
             return Shown(card([tag("b", message)], right=True), message)
@@ -51,10 +57,10 @@ class Race:
         return show_trace(message, self._calls, self._failing, right=False)
 
     def __repr__(self) -> str:
-        return repr(self.shown())
+        return repr(self.build_output())
 
     def _repr_html_(self) -> str:
-        return self.shown()._repr_html_()
+        return self.build_output()._repr_html_()
 
 
 def race(kind: type, call: str = "poll", threads: str = "AB") -> Race:
@@ -81,7 +87,7 @@ def _try_all_schedules(calls: ThreadCalls) -> tuple[list[Outcome], int]:
             return outcomes, sum(progress.tried[switches] for switches in ("none", "one", "two", "drawn"))
 
 
-def _first_wrong(outcomes: Sequence[Outcome]) -> Outcome | None:
+def _find_first_wrong_outcome(outcomes: Sequence[Outcome]) -> Outcome | None:
     """Return the first outcome that running the threads one after another can't produce, or None.
 
     An outcome with an obvious failure, such as a hanging thread, counts too.
@@ -91,7 +97,7 @@ def _first_wrong(outcomes: Sequence[Outcome]) -> Outcome | None:
     for outcome in outcomes:
         if not outcome.schedule.switches:
             right_results.append(outcome.calls)
-        if outcome.calls not in right_results or is_plainly_wrong(outcome):
+        if outcome.calls not in right_results or has_obvious_failure(outcome):
             return outcome
     return None
 
@@ -102,9 +108,9 @@ def meeting(kind: type, step: int, call: str = "poll") -> Shown:
     with patched():
         calls.runner.run(Schedule("AB"))  # a warm-up: some Pythons set up their tracing in the first run
         outcome = calls.runner.run(Schedule("AB", (ThreadStep("A", step),)), watch=True)
-    is_safe = not is_plainly_wrong(outcome)
-    if is_safe and got_nothing(outcome):
-        return message_card([f"No thread hangs. {_NOTHING_TO_RACE_FOR}"])
+    is_safe = not has_obvious_failure(outcome)
+    if is_safe and has_only_none_results(outcome):
+        return build_message_card([f"No thread hangs. {_NOTHING_TO_RACE_FOR}"])
     message = (
         f"{describe_results(outcome)}. {'✓ Safe this time.' if is_safe else '✗ This order causes the bug.'}"
     )

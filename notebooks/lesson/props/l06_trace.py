@@ -12,7 +12,7 @@ from exercises.grader.races.two_column_trace import printed, race_rows
 from jobqueue.simulation.drawing.columns import Step, worker_columns
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import PRE, Shown, card, coloured
-from lesson.props.l06_calls import ThreadCalls, results_of
+from lesson.props.l06_calls import ThreadCalls, parse_thread_results
 
 _TINTS = ("rgba(36,86,199,.11)", "rgba(168,31,114,.11)", "rgba(11,95,107,.14)")
 """The background of each thread's column."""
@@ -23,15 +23,15 @@ def show_trace(verdict: str, calls: ThreadCalls, outcome: Outcome, *, right: boo
 
     The outcome's schedule must have been run with `watch=True`.
     """
-    seen = Seen(outcome.schedule.order, outcome.schedule.switches, results_of(outcome), outcome.end)
+    seen = Seen(outcome.schedule.order, outcome.schedule.switches, parse_thread_results(outcome), outcome.end)
     rows = race_rows(calls.test, seen, outcome.events, calls.source_lines)
     threads = sorted(calls.test.threads)
-    steps = [_as_step(row, threads) for row in rows if row.kind is not RowKind.HEADING]
+    steps = [_convert_row_to_cell(row, threads) for row in rows if row.kind is not RowKind.HEADING]
     html = card([tag("b", verdict), worker_columns(threads, steps)], right=right)
     return Shown(html, "\n".join([verdict, *printed(rows, calls.test)]))
 
 
-def _as_step(row: RaceRow, threads: Sequence[str]) -> Step:
+def _convert_row_to_cell(row: RaceRow, threads: Sequence[str]) -> Step:
     """Convert a row of the grader's race trace into a cell of the HTML table."""
     if row.kind is RowKind.SWITCH:
         return Step(None, tag("span", row.words))

@@ -3,7 +3,7 @@
 Their clock stays at 0, as the lesson's does at first, so nothing here waits for time to pass.
 
 This file is both sides: `PostOffice` runs in the notebook, and starts this file as a program, which runs
-`_submit` or `_work`.
+`_submit_and_await_kill` or `_work_and_await_kill`.
 """
 
 import atexit
@@ -35,7 +35,10 @@ class PostOffice:
     def queue(self, time: TimeSource | None = None) -> JobQueue:
         """Open the queue in this folder's SQLite file, as any other process would see it."""
         return open_queue(
-            _url(self.folder), ManualClock() if time is None else time, POLICY, scheduler=StrictPriority()
+            _build_database_url(self.folder),
+            ManualClock() if time is None else time,
+            POLICY,
+            scheduler=StrictPriority(),
         )
 
     def mails(self) -> list[str]:
@@ -71,7 +74,7 @@ class PostOffice:
             raise RuntimeError(f"the worker process exited before it reached {arguments}")
 
 
-def _url(folder: Path) -> str:
+def _build_database_url(folder: Path) -> str:
     return f"sqlite:///{folder / 'jobs.db'}"
 
 
@@ -82,16 +85,16 @@ def _wait_to_be_killed() -> NoReturn:
     os._exit(1)  # where python is a launcher, the kill reached only that
 
 
-def _submit(folder: Path, jobs: int) -> None:
-    queue = open_queue(_url(folder), ManualClock(), POLICY, scheduler=StrictPriority())
+def _submit_and_await_kill(folder: Path, jobs: int) -> None:
+    queue = open_queue(_build_database_url(folder), ManualClock(), POLICY, scheduler=StrictPriority())
     for order in range(jobs):
         queue.submit("mail", f"order {order}")
     _wait_to_be_killed()
 
 
-def _work(folder: Path, last_moment: str) -> None:
+def _work_and_await_kill(folder: Path, last_moment: str) -> None:
     """Take a job, send its email and report, but stop at `last_moment` and wait to be killed."""
-    queue = open_queue(_url(folder), ManualClock(), POLICY, scheduler=StrictPriority())
+    queue = open_queue(_build_database_url(folder), ManualClock(), POLICY, scheduler=StrictPriority())
     lease = queue.poll("A", 10_000)
     assert lease is not None  # noqa: S101 - the lesson has submitted it
     if last_moment == "before the mail":
@@ -107,6 +110,6 @@ def _work(folder: Path, last_moment: str) -> None:
 if __name__ == "__main__":
     match sys.argv[1:]:
         case [folder_name, "submit", job_count]:
-            _submit(Path(folder_name), int(job_count))
+            _submit_and_await_kill(Path(folder_name), int(job_count))
         case [folder_name, "work", moment_name]:
-            _work(Path(folder_name), moment_name)
+            _work_and_await_kill(Path(folder_name), moment_name)

@@ -84,10 +84,10 @@ def without_advice(report: "Report") -> "Report":
         def _paragraphs_after_failure(self, story: Any) -> list[str]:  # noqa: ARG002 - as in `Report`
             return []
 
-    story = _without_line_numbers(report.story) if report.story else None
-    report = replace(report, doubts=(), story=story, plain=_without_line_numbers(report.plain))
+    story = _strip_line_numbers(report.story) if report.story else None
+    report = replace(report, doubts=(), story=story, plain=_strip_line_numbers(report.plain))
     return StoryOnly(**{field.name: getattr(report, field.name) for field in fields(report)})
 
 
-def _without_line_numbers(story: "Story") -> "Story":
+def _strip_line_numbers(story: "Story") -> "Story":
     return replace(story, lines=[replace(line, where="") for line in story.lines])

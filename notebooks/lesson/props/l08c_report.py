@@ -20,7 +20,7 @@ from jobqueue.testing.story import (
 )
 
 _COLUMNS = {"A": "request", "B": "relay", "C": "relay 2"}
-_WORDS = {
+_REWORDINGS = {
     COMPLETES: "is done",
     REJECTED: "is done",
     CRASHES_BEFORE_REPORT: "crashes",
@@ -35,10 +35,10 @@ class ProducerReport(Report):
     """
 
     @classmethod
-    def of(cls, report: Report) -> Self:
+    def from_report(cls, report: Report) -> Self:
         """Return a copy of a crash test's report, reworded for lesson 08c."""
         if report.story:
-            report = replace(report, story=_retold(report.story))
+            report = replace(report, story=_relabel_story_lines(report.story))
         return cls(**{field.name: getattr(report, field.name) for field in fields(report)})
 
     def _headline(self) -> str:
@@ -66,12 +66,12 @@ class ProducerReport(Report):
         return html
 
 
-def _retold(story: Story) -> Story:
+def _relabel_story_lines(story: Story) -> Story:
     """Return a copy of a crash test's run, with each line reworded and put in its program's column."""
     has_two_relays = ZOMBIE in faults_of(story.plan)  # a frozen relay continues beside its replacement
     lines = []
     for line in story.lines:
-        text = _WORDS.get(line.words, line.words)
+        text = _REWORDINGS.get(line.words, line.words)
         if text.startswith(f"{TAKES} J"):
             text = "starts" if line.attempt == 1 else "starts again"
 

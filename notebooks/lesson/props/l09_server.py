@@ -19,7 +19,7 @@ FROM jobs LEFT JOIN pg_stat_activity ON backend_xid = jobs.xmax ORDER BY number"
 """SQL for each row and the session that locks it: `xmax` is the transaction that locked or changed the row."""
 
 
-class Server:
+class PostgresSessions:
     """Named sessions on one PostgreSQL server, which all use the lesson's own schema."""
 
     def __init__(self, url: str) -> None:
@@ -32,14 +32,16 @@ class Server:
         """Empty the schema, and run the statements that make the table."""
         name = f'"{self._schema}"'
         for statement in (f"DROP SCHEMA IF EXISTS {name} CASCADE; CREATE SCHEMA {name}", *setup):
-            self._connection(_ADMIN).execute(statement)
+            self._get_connection(_ADMIN).execute(statement)
 
     def run(self, session: str, sql: str, values: Sequence[object] = ()) -> str:
         """Execute a statement, and return its rows as text, "done", "no row", "waits" or the server's error."""
         import psycopg  # noqa: PLC0415 - an extra
 
         try:
-            cursor = self._connection(session).execute(sql, values or None)  # with None, % is just a character
+            cursor = self._get_connection(session).execute(
+                sql, values or None
+            )  # with None, % is just a character
         except psycopg.errors.LockNotAvailable as error:
             return str(error) if "NOWAIT" in sql.upper() else "waits"
         except psycopg.Error as error:
@@ -56,7 +58,9 @@ class Server:
 
         If the session `other` blocks the statement, run `other_sql` in that session to unblock it.
         """
-        blocked_query = f"SELECT {self._pid(other)} = ANY(pg_blocking_pids({self._pid(session)}))"
+        blocked_query = (
+            f"SELECT {self._get_backend_pid(other)} = ANY(pg_blocking_pids({self._get_backend_pid(session)}))"
+        )
         self.run(session, "SET lock_timeout = '5s'")
         waited = ""
         with ThreadPoolExecutor(1) as thread:
@@ -68,24 +72,24 @@ class Server:
                         cause = other_sql if other_result == "done" else other_result
                         waited = f"waits for {other}'s {cause}, then "
             except KeyboardInterrupt:
-                self._connection(session).cancel()
+                self._get_connection(session).cancel()
                 raise
         self.run(session, "RESET lock_timeout")
         return waited + result.result()
 
-    def rows_with_locks(self) -> list[list[str]]:
+    def read_rows_with_locks(self) -> list[list[str]]:
         """Return the number, status, worker and locking session of each committed row of `jobs`."""
-        sessions_by_pid = {self._pid(session): session for session in self._connections}
-        rows = self._connection(_ADMIN).execute(_ROWS_WITH_LOCKS).fetchall()
+        sessions_by_pid = {self._get_backend_pid(session): session for session in self._connections}
+        rows = self._get_connection(_ADMIN).execute(_ROWS_WITH_LOCKS).fetchall()
         return [
             [str(number), status, worker, sessions_by_pid.get(pid, "")] for number, status, worker, pid in rows
         ]
 
-    def major_version(self) -> str:
+    def read_major_version(self) -> str:
         """Return the server's major version, such as "16"."""
         return self.run(_ADMIN, "SHOW server_version_num")[:2]  # such as "160004"
 
-    def end(self, session: str) -> None:
+    def end_session(self, session: str) -> None:
         """End a session if it's open, and wait until the server has noticed, so that its locks are gone."""
         connection = self._connections.pop(session, None)
         if connection is None:
@@ -94,16 +98,16 @@ class Server:
             self.run(_ADMIN, f"SELECT pg_terminate_backend({connection.info.backend_pid}, 5000)")
         connection.close()
 
-    def end_all(self) -> None:
+    def end_all_sessions(self) -> None:
         """End all sessions."""
         for session in [name for name in self._connections if name != _ADMIN]:
-            self.end(session)
-        self.end(_ADMIN)  # last, because it ends the others
+            self.end_session(session)
+        self.end_session(_ADMIN)  # last, because it ends the others
 
-    def _pid(self, session: str) -> int:
-        return int(self._connection(session).info.backend_pid)
+    def _get_backend_pid(self, session: str) -> int:
+        return int(self._get_connection(session).info.backend_pid)
 
-    def _connection(self, session: str) -> Any:
+    def _get_connection(self, session: str) -> Any:
         import psycopg  # noqa: PLC0415 - an extra
 
         if session not in self._connections:

@@ -11,7 +11,7 @@ from typing import Any
 
 from jobqueue.simulation.load import PRESETS, LoadRun, curves, simulate, verdict_of
 from lesson.cell_errors import LessonError, WrongNameError
-from lesson.charts import bars, chart_card, legend
+from lesson.charts import bars, render_chart_card, render_legend
 from lesson.display import Shown
 
 
@@ -62,11 +62,11 @@ def load_chart(run: LoadRun, most_attempts: int = 0, most_waiting: int = 0) -> S
     attempts = f"In total, {last.done:,} attempts succeeded and {last.wasted:,} failed."
     backlog = f"At the end, the backlog is {last.backlog:,}."
     parts = [
-        legend({"successful attempts per second": "good", "failed attempts per second": "wasted"}),
+        render_legend({"successful attempts per second": "good", "failed attempts per second": "wasted"}),
         curves.draw(run, curves.attempts(run), attempts, full=most_attempts),
-        legend({"waiting jobs": "plain"}),
+        render_legend({"waiting jobs": "plain"}),
         curves.draw(run, curves.backlog(run), backlog, full=most_waiting),
         curves.time_axis(run),
     ]
     verdict = str(verdict_of(run))
-    return Shown(chart_card(title, parts, verdict), "\n".join([title, attempts, backlog, verdict]))
+    return Shown(render_chart_card(title, parts, verdict), "\n".join([title, attempts, backlog, verdict]))

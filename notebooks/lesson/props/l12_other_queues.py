@@ -49,7 +49,7 @@ class RealRun(Shown):
     """
 
     def __init__(self, run: "Run", guess: str | None = None) -> None:
-        run = _with_a_first(run)
+        run = _name_first_worker_a(run)
         self.outcome = run.outcome
         is_right = None if guess is None else guess == run.outcome
         summary = run.summary()
@@ -64,7 +64,7 @@ class RealRun(Shown):
             else "The setup of this live run"
         )
         parts = [
-            tag("b", _short_title(run)),
+            tag("b", _format_short_title(run)),
             drawn(run.timeline(), events=(), by="", follow=()).html(),
             tag("div", summary),
             tag("details", raw=tag("summary", "What happened") + tag("pre", journal, style=_LISTING)),
@@ -100,7 +100,7 @@ def real_run(
     not_in_browser("processes")
     from webui.compare import outcome, recorded, systems  # noqa: PLC0415
 
-    with _checking_choices():  # before the long run
+    with _convert_choice_errors():  # before the long run
         systems.find("system", system.lower(), systems.SYSTEMS).settings(settings, safer=safer)
         systems.find("experiment", story, systems.STORIES)
         if guess is not None:
@@ -110,7 +110,7 @@ def real_run(
             run = recorded.live_or_recorded(system.lower(), story, settings, safer=safer, progress=say)
     except recorded.NotRecordedError as error:
         return NoRun(
-            "\n".join([str(error), "These runs are recorded:", *_recorded_calls(system.lower(), story)])
+            "\n".join([str(error), "These runs are recorded:", *_format_recorded_calls(system.lower(), story)])
         )
     return RealRun(run, guess)
 
@@ -120,7 +120,7 @@ def real_task(system: str) -> Shown:
     not_in_browser("processes")
     from webui.compare.source import task_source  # noqa: PLC0415
 
-    with _checking_choices():
+    with _convert_choice_errors():
         source = task_source(system.lower())
     return Shown(card([tag("pre", raw=coloured(source), style=_LISTING)]), source)
 
@@ -131,14 +131,16 @@ def real_runs(story: str, *, safer: bool = False) -> Drag:
     from webui.compare.recorded import recorded  # noqa: PLC0415
     from webui.compare.systems import STORIES, SYSTEMS, find  # noqa: PLC0415
 
-    with _checking_choices():
+    with _convert_choice_errors():
         find("experiment", story, STORIES)
 
-    def draw(system: str) -> RealRun:
+    def draw_recorded_run(system: str) -> RealRun:
         settings = SYSTEMS[system].settings({}, safer=safer)
         return RealRun(recorded(system, story, settings))
 
-    return Drag(draw, "system", list(SYSTEMS), words=lambda system: SYSTEMS[system].title, start="celery")
+    return Drag(
+        draw_recorded_run, "system", list(SYSTEMS), words=lambda system: SYSTEMS[system].title, start="celery"
+    )
 
 
 def all_real_runs() -> Shown:
@@ -146,7 +148,7 @@ def all_real_runs() -> Shown:
     not_in_browser("processes")
     from webui.compare import driver, recorded, systems  # noqa: PLC0415
 
-    table = _outcome_table(list(systems.STORIES), recorded.table())
+    table = _build_outcome_table(list(systems.STORIES), recorded.table())
     safer = [
         f"{system.title} with the safer settings {system.safer_words}." for system in systems.SYSTEMS.values()
     ]
@@ -164,14 +166,14 @@ def all_real_runs() -> Shown:
 
 
 @contextmanager
-def _checking_choices() -> Iterator[None]:
+def _convert_choice_errors() -> Iterator[None]:
     try:
         yield
     except ValueError as error:
         raise WrongChoiceError(str(error)) from error
 
 
-def _as_arguments(run: "Run") -> tuple[bool, str]:
+def _format_run_settings(run: "Run") -> tuple[bool, str]:
     """Return whether a run uses the safer settings, and its other settings as text like ", lease=9"."""
     from webui.compare.systems import SYSTEMS  # noqa: PLC0415
 
@@ -181,24 +183,24 @@ def _as_arguments(run: "Run") -> tuple[bool, str]:
     return safer, "".join(f", {name}={value}" for name, value in run.settings.items() if value != usual[name])
 
 
-def _short_title(run: "Run") -> str:
+def _format_short_title(run: "Run") -> str:
     from webui.compare.systems import SYSTEMS  # noqa: PLC0415
 
-    safer, changes = _as_arguments(run)
+    safer, changes = _format_run_settings(run)
     return f"{SYSTEMS[run.system].title}, {run.story}, safer settings{changes}" if safer else run.title
 
 
-def _recorded_calls(system: str, story: str) -> Iterator[str]:
+def _format_recorded_calls(system: str, story: str) -> Iterator[str]:
     """Yield the source of a `lesson.real_run` call for each recorded run of an experiment."""
     from webui.compare.recorded import recorded_runs  # noqa: PLC0415
 
     for run in recorded_runs():
         if (run.system, run.story) == (system, story):
-            safer, changes = _as_arguments(run)
+            safer, changes = _format_run_settings(run)
             yield f'lesson.real_run("{system}", "{story}", safer={safer}{changes})'
 
 
-def _with_a_first(run: "Run") -> "Run":
+def _name_first_worker_a(run: "Run") -> "Run":
     """Return the run with its workers renamed, if necessary, so that worker A starts the job.
 
     The lesson's questions call the first worker A, but which process gets the job first is random.
@@ -219,17 +221,17 @@ def _with_a_first(run: "Run") -> "Run":
     return replace(run, lines=tuple(lines))
 
 
-def _outcome_table(stories: list[str], runs_by_system: Mapping[str, list["Run"]]) -> Shown:
+def _build_outcome_table(stories: list[str], runs_by_system: Mapping[str, list["Run"]]) -> Shown:
     """Return a table with a column for each story and a row for each system."""
     html_rows = ["".join(tag("th", title, scope="col", style=_CELL) for title in ("system", *stories))]
     text_rows = [" | ".join(["", *stories])]
     for system, runs in runs_by_system.items():
-        html_rows.append(tag("th", system, scope="row", style=_CELL) + "".join(map(_outcome_cell, runs)))
+        html_rows.append(tag("th", system, scope="row", style=_CELL) + "".join(map(_render_outcome_cell, runs)))
         text_rows.append(" | ".join([system, *(run.brief for run in runs)]))
     html = tag("table", raw="".join(tag("tr", raw=row) for row in html_rows), style=_GRID)
     return Shown(html, "\n".join(text_rows))
 
 
-def _outcome_cell(run: "Run") -> str:
+def _render_outcome_cell(run: "Run") -> str:
     look = _LOOKS[run.outcome]
     return tag("td", run.brief, style=f"{_CELL};color:{PALETTE[look]};background:{PALETTE[f'{look}-bg']}")

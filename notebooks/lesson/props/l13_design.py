@@ -21,10 +21,10 @@ from lesson.display import Shown, card, rich
 from lesson.kernel import widgets_work
 from lesson.props.l13_architecture import architecture
 from lesson.props.l13_stages import Estimate, StageText
-from lesson.questions import feedback_files
+from lesson.questions import find_feedback_files
 from lesson.widgets import show_widget
 
-WORKED = feedback_files("worked/13_the_design_round.toml")[0]
+WORKED = find_feedback_files("worked/13_the_design_round.toml")[0]
 DEPTHS = ("foundation", "senior", "staff")
 
 _LISTING = (
@@ -55,7 +55,7 @@ class WrongValueError(LessonError, ValueError):
 
 
 @dataclass(slots=True)
-class Stage:
+class InterviewStage:
     """One stage of the design interview: its texts, and the learner's time and results.
 
     Attributes:
@@ -75,21 +75,21 @@ class Stage:
         return "not timed" if self.took_minutes is None else f"{self.took_minutes} of {self.text.minutes} min"
 
     @property
-    def right_count(self) -> int:
+    def right_estimate_count(self) -> int:
         """How many of the learner's first estimates were right."""
         return list(self.right.values()).count(True)
 
 
-class Finished(Shown):
+class FinishedStage(Shown):
     """The output of a finished stage, with its worked answer and a checkbox for each point."""
 
-    def __init__(self, answer: Shown, number: int, stage: Stage) -> None:
+    def __init__(self, answer: Shown, number: int, stage: InterviewStage) -> None:
         how = f"Which points did you make? To select points 1 and 3, run: interview.covered({number}, 1, 3)"
         super().__init__(answer.html + tag("small", how), f"{answer.text}\n{how}")
         self._answer = answer
         self._stage = stage
 
-    def checklist(self) -> Any:
+    def build_checklist(self) -> Any:
         """Return a widget with a checkbox for each point of the worked answer."""
         import ipywidgets  # noqa: PLC0415 - the lessons work without it
 
@@ -100,11 +100,11 @@ class Finished(Shown):
             for number, point in enumerate(self._stage.text.points, start=1)
         ]
 
-        def note(_change: object) -> None:
+        def record_checked_points(_change: object) -> None:
             self._stage.covered = {number for number, box in enumerate(boxes, start=1) if box.value}
 
         for box in boxes:
-            box.observe(note, "value")
+            box.observe(record_checked_points, "value")
         return ipywidgets.VBox([ipywidgets.HTML(tag("b", "Select the points that you made:")), *boxes])
 
     def _ipython_display_(self) -> None:
@@ -114,7 +114,7 @@ class Finished(Shown):
         shown = self._answer if has_widgets else self
         display({"text/html": shown.html, "text/plain": shown.text}, raw=True)
         if has_widgets:
-            show_widget(self.checklist(), self.html.removeprefix(self._answer.html))
+            show_widget(self.build_checklist(), self.html.removeprefix(self._answer.html))
 
 
 class DesignRound:
@@ -128,11 +128,11 @@ class DesignRound:
         self._now = now
         data = tomllib.loads(WORKED.read_text(encoding="utf-8"))
         self._follow_ups = data["follow_ups"]
-        self._stages = [Stage(StageText.from_toml(table)) for table in data["stages"]]
+        self._stages = [InterviewStage(StageText.from_toml(table)) for table in data["stages"]]
 
     def begin(self, number: int) -> Shown:
         """Start or restart the countdown of the interview stage with this number."""
-        stage = self._stage(number)
+        stage = self._get_stage(number)
         stage.began_at = self._now()
         stage.took_minutes = None
 
@@ -148,35 +148,35 @@ class DesignRound:
 
         While an estimate is still `...`, the countdown continues and the worked answer stays collapsed.
         """
-        stage = self._stage(number)
+        stage = self._get_stage(number)
         estimates = stage.text.estimates
         if unknown := sorted(set(numbers) - set(estimates)):
             raise WrongNameError(
                 f"Stage {number} asks for {', '.join(estimates)}, not for {', '.join(unknown)}."
             )
-        answer = _worked_answer(stage.text)
+        answer = _build_worked_answer(stage.text)
         given = {name: value for name, value in numbers.items() if isinstance(value, int | float)}
         if missing := [name for name in estimates if name not in given]:
             return _ask_for_numbers(missing, estimates, answer)
 
         if stage.began_at is not None and stage.took_minutes is None:
             stage.took_minutes = round((self._now() - stage.began_at) / 60)
-        is_right = {name: estimate.accepts(given[name]) for name, estimate in estimates.items()}
+        is_right = {name: estimate.is_acceptable(given[name]) for name, estimate in estimates.items()}
         stage.right = is_right | stage.right  # a first verdict stays
 
         lines = [f"**Time:** {stage.time_used}."]
-        lines += [estimate.feedback(given[name]) for name, estimate in estimates.items()]
+        lines += [estimate.describe_verdict(given[name]) for name, estimate in estimates.items()]
         stop_countdown = tag("style", raw=" ", onload=_STOP_COUNTDOWN)
-        verdicts = card([*map(_paragraph, lines), stop_countdown], right=all(is_right.values()))
+        verdicts = card([*map(_render_paragraph, lines), stop_countdown], right=all(is_right.values()))
         text = "\n".join([*lines, "", answer.text]).replace("**", "")
-        return Finished(Shown(verdicts + card([answer.html]), text), number, stage)
+        return FinishedStage(Shown(verdicts + card([answer.html]), text), number, stage)
 
     def covered(self, number: int, *points: int) -> Shown:
         """Record which points of a stage's worked answer you made.
 
         Use this if the checkboxes don't show.
         """
-        stage = self._stage(number)
+        stage = self._get_stage(number)
         count = len(stage.text.points)
         if not set(points) <= set(range(1, count + 1)):
             raise WrongValueError(f"Stage {number} has the points 1 to {count}, but you passed {points}.")
@@ -188,24 +188,29 @@ class DesignRound:
         """Show the interview's follow-up questions, each with three collapsed answers."""
         cards, lines = [], []
         for follow_up in self._follow_ups:
-            depths = [_folded(depth.capitalize(), _paragraph(follow_up[depth])) for depth in DEPTHS]
+            depths = [
+                _render_collapsed_section(depth.capitalize(), _render_paragraph(follow_up[depth]))
+                for depth in DEPTHS
+            ]
             cards.append(card([tag("b", follow_up["question"]), *depths]))
             lines += [follow_up["question"], *(f"  {depth}: {follow_up[depth]}" for depth in DEPTHS)]
         return Shown("".join(cards), "\n".join(lines))
 
     def score(self) -> Shown:
         """Show the score from right estimates and checked points, and the lessons to revisit."""
-        reached = sum(stage.right_count + len(stage.covered) for stage in self._stages)
+        reached = sum(stage.right_estimate_count + len(stage.covered) for stage in self._stages)
         possible = sum(len(stage.text.estimates) + len(stage.text.points) for stage in self._stages)
         total = f"Your score: {reached} of {possible}."
 
         header = ["Stage", "Time", "Numbers", "Points", "Lessons to revisit"]
-        rows = [_score_row(stage) for stage in self._stages]
-        table = tag("table", raw=_table_row("th", header) + "".join(_table_row("td", row) for row in rows))
+        rows = [_build_score_row(stage) for stage in self._stages]
+        table = tag(
+            "table", raw=_render_table_row("th", header) + "".join(_render_table_row("td", row) for row in rows)
+        )
         html = card([tag("b", total), tag("div", raw=table, style="overflow-x:auto")])
         return Shown(html, "\n".join([total, *map(" | ".join, [header, *rows])]), essay="")
 
-    def _stage(self, number: int) -> Stage:
+    def _get_stage(self, number: int) -> InterviewStage:
         if number not in range(1, len(self._stages) + 1):
             raise WrongValueError(f"There is no stage {number!r}; the stages are 1 to {len(self._stages)}.")
         return self._stages[number - 1]
@@ -215,15 +220,19 @@ def _ask_for_numbers(missing: list[str], estimates: Mapping[str, Estimate], answ
     """Return a card that asks for the missing estimates, with the worked answer collapsed."""
     names = " and ".join(f"`{name}`" for name in missing)
     message = f"Enter a number for {names}, and run this cell again. A rough guess will do."
-    workings = "".join(_paragraph(f"`{name}`: {estimate.working}") for name, estimate in estimates.items())
-    html = card([rich(message), _folded("Skip to the worked answer", workings + answer.html)])
-    return Shown(html, message, essay=card([_folded("The worked answer", workings + answer.html)]))
+    workings = "".join(
+        _render_paragraph(f"`{name}`: {estimate.working}") for name, estimate in estimates.items()
+    )
+    html = card([rich(message), _render_collapsed_section("Skip to the worked answer", workings + answer.html)])
+    return Shown(
+        html, message, essay=card([_render_collapsed_section("The worked answer", workings + answer.html)])
+    )
 
 
-def _worked_answer(stage: StageText) -> Shown:
+def _build_worked_answer(stage: StageText) -> Shown:
     html = [tag("b", "A worked answer", style="font-size:1.15em")]
     text = ["A worked answer"]
-    html += map(_paragraph, stage.growth)
+    html += map(_render_paragraph, stage.growth)
     text += stage.growth
     if stage.has_diagram:
         diagram = architecture()
@@ -231,16 +240,20 @@ def _worked_answer(stage: StageText) -> Shown:
         text.append(diagram.text)
     for number, point in enumerate(stage.points, start=1):
         paragraph = f"**{number}. {point.title}.** {point.text}"
-        html.append(_paragraph(paragraph))
+        html.append(_render_paragraph(paragraph))
         text.append(paragraph)
         if point.listing:
             listing = tag("pre", point.listing, style=f"{_LISTING};contain:inline-size")
-            html.append(_folded("If you're asked for details", _paragraph(point.detail) + listing))
+            html.append(
+                _render_collapsed_section(
+                    "If you're asked for details", _render_paragraph(point.detail) + listing
+                )
+            )
             text.append(f"{point.detail}\n{point.listing}".strip())
     return Shown("".join(html), "\n".join(text).replace("**", ""))
 
 
-def _score_row(stage: Stage) -> list[str]:
+def _build_score_row(stage: InterviewStage) -> list[str]:
     estimates = stage.text.estimates
     points = stage.text.points
     lessons = {point.lesson for number, point in enumerate(points, start=1) if number not in stage.covered}
@@ -248,19 +261,19 @@ def _score_row(stage: Stage) -> list[str]:
     return [
         stage.text.title,
         stage.time_used,
-        f"{stage.right_count} of {len(estimates)}",
+        f"{stage.right_estimate_count} of {len(estimates)}",
         f"{len(stage.covered)} of {len(points)}",
         ", ".join(sorted(lessons)) or "none",
     ]
 
 
-def _table_row(cell_tag: str, cells: list[str]) -> str:
+def _render_table_row(cell_tag: str, cells: list[str]) -> str:
     return tag("tr", raw="".join(tag(cell_tag, cell, style=_CELL) for cell in cells))
 
 
-def _paragraph(text: str) -> str:
+def _render_paragraph(text: str) -> str:
     return tag("div", raw=rich(text), style="margin:8px 0;line-height:1.5")
 
 
-def _folded(title: str, html: str) -> str:
+def _render_collapsed_section(title: str, html: str) -> str:
     return tag("details", raw=tag("summary", title, style="cursor:pointer;margin:4px 0") + html)

@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from jobqueue.simulation.drawing.svg import tag
 from lesson.cell_errors import LessonError
 from lesson.display import Shown, card
-from lesson.props.l13_architecture import Arrow, Label, Part, diagram
+from lesson.props.l13_architecture import Arrow, DiagramBox, Label, render_diagram
 
 DATABASE_JOBS_PER_SECOND = 1250
 DATABASE_CONNECTIONS = 100
-_BUSY_AT_MOST = 0.8
+_MAX_UTILIZATION = 0.8
 
 _SUBMIT = Arrow((190, 59), (315, 59), Label(("submit",), x=252, y=50, anchor="middle"))
 _POLL = Arrow((610, 59), (485, 59), Label(("poll, report",), x=547, y=50, anchor="middle"))
@@ -38,21 +38,25 @@ class _Machines:
         return self.kind if self.count == 1 else f"{self.kind}s"
 
     @property
-    def busy(self) -> float:
+    def utilization(self) -> float:
         return round(self.load / self.capacity, 9)  # so that a float's error doesn't cross a limit
 
-    def box(self, x: int, y: int, other: "_Machines") -> Part:
-        if self.busy > 1:
+    def build_diagram_box(self, x: int, y: int, other: "_Machines") -> DiagramBox:
+        if self.utilization > 1:
             state = "can't keep up"
         elif self.lacks_connections:
             state = "out of connections"
-        elif other.busy > 1:  # the whole load doesn't get here, so a percentage would be wrong
+        elif other.utilization > 1:  # the whole load doesn't get here, so a percentage would be wrong
             state = "enough"
         else:
-            state = f"{self.busy:.0%} busy"
+            state = f"{self.utilization:.0%} busy"
         lines = (f"can do {round(self.capacity, 2):,.10g} jobs/s", state)
-        return Part(
-            f"{self.count:,} {self.name}", lines, x, y, is_overloaded=self.busy > 1 or self.lacks_connections
+        return DiagramBox(
+            f"{self.count:,} {self.name}",
+            lines,
+            x,
+            y,
+            is_overloaded=self.utilization > 1 or self.lacks_connections,
         )
 
 
@@ -85,45 +89,45 @@ def design(
         "database", databases, databases * DATABASE_JOBS_PER_SECOND, jobs_per_second, lacks_connections
     )
     done = min(jobs_per_second, worker_pool.capacity, store.capacity)
-    overloaded = [f"the {machines.name}" for machines in (worker_pool, store) if machines.busy > 1]
+    overloaded = [f"the {machines.name}" for machines in (worker_pool, store) if machines.utilization > 1]
 
     problems = []
     if overloaded:
         problems.append(f"The backlog grows by {round(jobs_per_second - done, 2):,.10g} jobs every second.")
-    elif max(worker_pool.busy, store.busy) > _BUSY_AT_MOST:
+    elif max(worker_pool.utilization, store.utilization) > _MAX_UTILIZATION:
         problems.append(
-            f"A part is more than {_BUSY_AT_MOST:.0%} busy, which leaves too little spare capacity."
+            f"A part is more than {_MAX_UTILIZATION:.0%} busy, which leaves too little spare capacity."
         )
     if lacks_connections:
         problems.append(f"Each worker needs a connection, but a database accepts only {DATABASE_CONNECTIONS}.")
     verdict = " ".join(problems) or "This design keeps up, with capacity to spare."
 
-    parts, arrows = _layout(worker_pool, store, api=api, replicas=replicas)
+    parts, arrows = _lay_out_diagram(worker_pool, store, api=api, replicas=replicas)
     summary = "\n".join(f"{part.name}: {', '.join(part.lines)}." for part in parts)
-    html = card([diagram(parts, arrows, summary), tag("div", verdict)], right=not problems)
+    html = card([render_diagram(parts, arrows, summary), tag("div", verdict)], right=not problems)
     return Design(Shown(html, f"{summary}\n{verdict}"), round(done), overloaded)
 
 
-def _layout(
+def _lay_out_diagram(
     worker_pool: _Machines, store: _Machines, *, api: bool, replicas: bool
-) -> tuple[list[Part], list[Arrow]]:
+) -> tuple[list[DiagramBox], list[Arrow]]:
     """Return the diagram's boxes and arrows.
 
     The shops are on the left, the workers on the right, and the other parts in a column between them.
     """
     parts = [
-        Part("Shops", (f"{worker_pool.load:,} jobs/s",), x=20, y=20, is_ours=False),
-        worker_pool.box(x=610, y=20, other=store),
+        DiagramBox("Shops", (f"{worker_pool.load:,} jobs/s",), x=20, y=20, is_ours=False),
+        worker_pool.build_diagram_box(x=610, y=20, other=store),
     ]
     arrows = [_SUBMIT, _POLL]
     y = 20
     if api:
-        parts.append(Part("API", ("shares connections",), x=315, y=y))
+        parts.append(DiagramBox("API", ("shares connections",), x=315, y=y))
         y += 110
         arrows.append(Arrow((400, y - 32), (400, y)))
-    parts.append(store.box(x=315, y=y, other=worker_pool))
+    parts.append(store.build_diagram_box(x=315, y=y, other=worker_pool))
     if replicas:
         y += 110
         arrows.append(Arrow((400, y - 32), (400, y)))
-        parts.append(Part("Replicas", ("one per database", "copies every row"), x=315, y=y))
+        parts.append(DiagramBox("Replicas", ("one per database", "copies every row"), x=315, y=y))
     return parts, arrows

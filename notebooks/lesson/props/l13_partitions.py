@@ -34,7 +34,7 @@ class Partitions(Shown):
     """
 
     def __init__(self, route: Callable[[int, int], int], count: int = 5, **options: Any) -> None:
-        result = _simulate(route, count, options)
+        result = _simulate_partitions(route, count, options)
         self.waiting = result.waiting
         self.longest_wait_millis = result.longest_wait_millis
         self.refused = result.refused
@@ -56,7 +56,7 @@ class _Result(NamedTuple):
     refused: int
 
 
-def _simulate(route: Callable[[int, int], int], count: int, options: dict[str, Any]) -> _Result:
+def _simulate_partitions(route: Callable[[int, int], int], count: int, options: dict[str, Any]) -> _Result:
     """In each second, submit the arrivals to their partitions, and then let each partition start its jobs."""
     clock = ManualClock()
     queues = [JobQueue(clock, _POLICY, **options) for _ in range(count)]
@@ -75,12 +75,12 @@ def _simulate(route: Callable[[int, int], int], count: int, options: dict[str, A
             except AdmissionError:
                 refused += 1
         for queue in queues:
-            waits += _work(queue, clock.now())
+            waits += _run_one_second_of_jobs(queue, clock.now())
     waiting = [queue.stats().by_status["PENDING"] for queue in queues]
     return _Result(waiting, max(waits, default=0), refused)
 
 
-def _work(queue: JobQueue, now: int) -> list[int]:
+def _run_one_second_of_jobs(queue: JobQueue, now: int) -> list[int]:
     """Start and finish one second's jobs in a partition.
 
     Return how long each job of a small tenant has waited, in milliseconds.

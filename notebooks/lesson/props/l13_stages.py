@@ -24,27 +24,27 @@ class Estimate:
     slips: Sequence[tuple[float, str]] = ()  # likely mistakes, each with a remark
     least: float = 0  # where the question sets a limit, a near miss below it is wrong
 
-    def accepts(self, given: float) -> bool:
+    def is_acceptable(self, given: float) -> bool:
         """Return whether a number is near the answer, or near another right value."""
         right_values = [self.answer, *(value for value, _remark in self.also)]
         return given >= self.least and any(_is_near(given, value) for value in right_values)
 
-    def feedback(self, given: float) -> str:
+    def describe_verdict(self, given: float) -> str:
         """Return feedback that says whether an estimate is right, and how to calculate it.
 
         For a wrong estimate, the feedback names the likely mistake.
         """
-        if self.accepts(given):
-            return f"✓ `{self.name}`: {_remark_on(given, self.also)}{self.working}"
+        if self.is_acceptable(given):
+            return f"✓ `{self.name}`: {_find_matching_remark(given, self.also)}{self.working}"
         slips = list(self.slips)
         for factor in (10**3, 10**6, 10**9):
             remark = f"That's off by a factor of {factor:,}: check the units."
             slips += [(self.answer * factor, remark), (self.answer / factor, remark)]
-        return f"✗ `{self.name}`: you said {given:,}. {_remark_on(given, slips)}{self.working}"
+        return f"✗ `{self.name}`: you said {given:,}. {_find_matching_remark(given, slips)}{self.working}"
 
 
 @dataclass(frozen=True, slots=True)
-class Point:
+class AnswerPoint:
     """One point of a stage's worked answer."""
 
     title: str
@@ -61,7 +61,7 @@ class StageText:
     title: str
     minutes: int
     estimates: dict[str, Estimate]  # by name
-    points: list[Point]
+    points: list[AnswerPoint]
     has_diagram: bool  # whether its worked answer starts with the architecture diagram
     growth: Sequence[str] = ()  # the steps from the smallest design to that diagram
 
@@ -72,7 +72,7 @@ class StageText:
             title=table["title"],
             minutes=table["minutes"],
             estimates={name: Estimate(name, **fields) for name, fields in table["numbers"].items()},
-            points=[Point(**fields) for fields in table["points"]],
+            points=[AnswerPoint(**fields) for fields in table["points"]],
             has_diagram=bool(table.get("diagram")),
             growth=table.get("growth", ()),
         )
@@ -82,6 +82,6 @@ def _is_near(given: float, answer: float) -> bool:
     return math.isclose(given, answer, rel_tol=0, abs_tol=TOLERANCE * answer)
 
 
-def _remark_on(given: float, remarks: Iterable[tuple[float, str]]) -> str:
+def _find_matching_remark(given: float, remarks: Iterable[tuple[float, str]]) -> str:
     """Return the remark for the first value that is near `given`, plus a space, or "" if there is none."""
     return next((f"{remark} " for value, remark in remarks if _is_near(given, value)), "")

@@ -8,16 +8,16 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from jobqueue.installation import NO_COLORS
-from lesson.props.l14_trace import SERVERS, Note, RunEndedError, Trace, now
+from lesson.props.l14_trace import SERVERS, RunEndedError, Trace, TraceNote, read_clock_millis
 
 if sys.platform == "win32":
     from lesson.props.l14_windows import ProcessGroup
 else:
     from lesson.props.l14_unix import ProcessGroup
 
-MOST_OUTPUT_BYTES = 1_000_000
+MAX_OUTPUT_BYTES = 1_000_000
 
-_PLACE = re.compile(r'File "(?P<path>[^"]+)", line \d+.*\n +(?P<code>.*)')  # one entry of a traceback
+_TRACEBACK_ENTRY = re.compile(r'File "(?P<path>[^"]+)", line \d+.*\n +(?P<code>.*)')  # one entry of a traceback
 
 
 class Processes:
@@ -40,7 +40,7 @@ class Processes:
 
         The program gets `name` as its argument.
         """
-        with self._log(name).open("ab") as log:
+        with self._get_log_path(name).open("ab") as log:
             process = self._group.start_python(
                 ["-u", "-B", str(program), name],
                 cwd=home,
@@ -58,26 +58,26 @@ class Processes:
         """Kill a program, and wait until it's gone."""
         process = self.running.pop(name)
         process.kill()
-        self._trace.notes.append(Note(now(), name, "kill"))
+        self._trace.notes.append(TraceNote(read_clock_millis(), name, "kill"))
         process.wait()
 
     def freeze(self, name: str) -> None:
         """Suspend a program, and record that in the trace."""
         self._group.freeze(self.running[name])
-        self._trace.notes.append(Note(now(), name, "freeze"))
+        self._trace.notes.append(TraceNote(read_clock_millis(), name, "freeze"))
 
     def wake(self, name: str) -> None:
         """Resume a suspended program, and record that in the trace."""
         self._group.wake(self.running[name])
-        self._trace.notes.append(Note(now(), name, "wake"))
+        self._trace.notes.append(TraceNote(read_clock_millis(), name, "wake"))
 
     def check(self, name: str) -> None:
         """Raise `RunEndedError` if a program has ended by itself, or has printed too much."""
         who = SERVERS.get(name, f"Worker {name}")
         if self.running[name].poll() is not None:
-            self._trace.notes.append(Note(now(), name, "exit"))
-            raise RunEndedError(f"{who} {self._last_words(name)}")
-        if self._log(name).stat().st_size > MOST_OUTPUT_BYTES:
+            self._trace.notes.append(TraceNote(read_clock_millis(), name, "exit"))
+            raise RunEndedError(f"{who} {self._describe_exit(name)}")
+        if self._get_log_path(name).stat().st_size > MAX_OUTPUT_BYTES:
             raise RunEndedError(f"{who} printed more than 1 MB, so it may be stuck in a loop.")
 
     def close(self) -> None:
@@ -85,22 +85,22 @@ class Processes:
         with self._started:
             self._group.close()
 
-    def output(self, name: str) -> str:
+    def read_output(self, name: str) -> str:
         """Return what the programs of this name have printed so far."""
-        if not self._log(name).exists():
+        if not self._get_log_path(name).exists():
             return ""
-        with self._log(name).open("rb") as log:
-            return log.read(MOST_OUTPUT_BYTES).decode("utf-8", "replace").replace("\r\n", "\n")
+        with self._get_log_path(name).open("rb") as log:
+            return log.read(MAX_OUTPUT_BYTES).decode("utf-8", "replace").replace("\r\n", "\n")
 
-    def _last_words(self, name: str) -> str:
+    def _describe_exit(self, name: str) -> str:
         """Return the end of a sentence on how a program has exited.
 
         After a crash, the text quotes the learner's line that failed.
         """
-        lines = self.output(name).strip().splitlines()
+        lines = self.read_output(name).strip().splitlines()
         status = self.running[name].returncode
-        _, _, last_traceback = self.output(name).rpartition("Traceback (most recent call last)")
-        entries = list(_PLACE.finditer(last_traceback))
+        _, _, last_traceback = self.read_output(name).rpartition("Traceback (most recent call last)")
+        entries = list(_TRACEBACK_ENTRY.finditer(last_traceback))
         if status == 0 or not entries:
             return f"quit with exit code {status}."
         learner_entries = [entry for entry in entries if entry["path"].endswith(("worker.py", "my_queue.py"))]
@@ -111,5 +111,5 @@ class Processes:
         error = lines[-1].removeprefix("client.")
         return f"crashed {where}, with {error}"
 
-    def _log(self, name: str) -> Path:
+    def _get_log_path(self, name: str) -> Path:
         return self.folder / f"{name}.log"

@@ -17,10 +17,10 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from lesson.props.l14_project import given_files, listing, overview
-from lesson.props.l14_trace import Note, Trace, story
-from lesson.puzzles.judging import ideas
-from lesson.puzzles.l14_worker import Played, rounds_for, verdict_on
+from lesson.props.l14_project import build_file_listing, build_overview_card, read_given_files
+from lesson.props.l14_trace import Trace, TraceNote, story
+from lesson.puzzles.judging import load_prepared_ideas
+from lesson.puzzles.l14_worker import Played, build_verdict, parse_round_numbers
 from lesson.questions import reveal
 
 RECORDED = Path(__file__).parents[2] / "recorded" / "14_cells.json"
@@ -37,37 +37,40 @@ class RecordedIdeas(list[tuple[str, str, str]]):
 def is_recorded(cell_id: str, source: str) -> bool:
     """Return whether the recording has a cell with this id and this source."""
     source = source.replace("%%worker\n", "%%worker rounds=8\n")  # an older copy shows a part of the same runs
-    return bool(_cells().get(cell_id, {}).get("source") == source)
+    return bool(_load_recorded_cells().get(cell_id, {}).get("source") == source)
 
 
-def recorded_outputs(cell_id: str, source: str) -> Iterator[object]:
+def load_recorded_outputs(cell_id: str, source: str) -> Iterator[object]:
     """Yield a cell's recorded outputs."""
-    for kind, content in _cells()[cell_id]["outputs"]:
+    for kind, content in _load_recorded_cells()[cell_id]["outputs"]:
         if kind == "project":
-            yield overview([_NOTICE], given_files())
+            yield build_overview_card([_NOTICE], read_given_files())
         elif kind == "file":
-            yield listing(content, given_files()[content])
+            yield build_file_listing(content, read_given_files()[content])
         elif kind == "run":
-            yield story(_trace(content))
+            yield story(_parse_trace(content))
         elif kind == "reveal":
             yield reveal(*content)
         else:
-            numbers = rounds_for(source.splitlines()[0])
+            numbers = parse_round_numbers(source.splitlines()[0])
             yield RecordedIdeas(
-                (label, code, _verdict(content[label], numbers)) for label, code in ideas("worker").items()
+                (label, code, _render_recorded_verdict(content[label], numbers))
+                for label, code in load_prepared_ideas("worker").items()
             )
 
 
-def _verdict(rounds: list[Any], numbers: range) -> str:
-    played = [Played(number, _trace(trace), faults) for number, trace, faults in rounds if number in numbers]
-    return verdict_on(played, len(numbers)).html
+def _render_recorded_verdict(rounds: list[Any], numbers: range) -> str:
+    played = [
+        Played(number, _parse_trace(trace), faults) for number, trace, faults in rounds if number in numbers
+    ]
+    return build_verdict(played, len(numbers)).html
 
 
-def _trace(fields: dict[str, Any]) -> Trace:
-    return Trace(**{**fields, "notes": [Note(*note) for note in fields["notes"]]})
+def _parse_trace(fields: dict[str, Any]) -> Trace:
+    return Trace(**{**fields, "notes": [TraceNote(*note) for note in fields["notes"]]})
 
 
 @cache
-def _cells() -> dict[str, Any]:
+def _load_recorded_cells() -> dict[str, Any]:
     cells: dict[str, Any] = json.loads(RECORDED.read_text(encoding="utf-8"))
     return cells

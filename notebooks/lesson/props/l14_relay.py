@@ -15,13 +15,13 @@ from typing import Any, NamedTuple, cast
 
 from exercises.playback.interfaces import PARAMETERS, named_arguments
 from lesson.props.l14_processes import Processes
-from lesson.props.l14_trace import Note, RunEndedError, RunTimedOutError, Trace, now
+from lesson.props.l14_trace import RunEndedError, RunTimedOutError, Trace, TraceNote, read_clock_millis
 
 GIVEN = Path(__file__).parents[2] / "project"
 """The files that come with the project."""
-PATIENCE_MILLIS = 8000
+MAX_WAIT_MILLIS = 8000
 """How long a run waits for one event, not counting the time in which the run itself is stalled."""
-TURN_MILLIS = 20
+SELECT_TIMEOUT_MILLIS = 20
 """The longest wait for a call, before the run checks its processes again."""
 SOCKETS = {"server": "queue.sock", "bank": "bank.sock"}
 _PARAMETERS = {**PARAMETERS, "pay": ("invoice", "dollars", "key"), "has_paid": ("invoice",)}
@@ -65,7 +65,7 @@ class Relay:
         self._read_request = serving["read_request"]
         self._exchange = runpy.run_path(str(GIVEN / "client.py"))["exchange"]
 
-    def listen(self, worker: str, home: Path) -> None:
+    def open_worker_sockets(self, worker: str, home: Path) -> None:
         """Put a socket for each server into a worker's folder."""
         for server, file_name in SOCKETS.items():
             listener, secret = self._listen(home / file_name)
@@ -78,7 +78,7 @@ class Relay:
         With `respond=False`, the worker gets no response.
         """
         if worker in self.held:
-            self._pass_on(self.held.pop(worker), respond=respond)
+            self._forward_call(self.held.pop(worker), respond=respond)
 
     def drop(self, worker: str) -> None:
         """Discard the call that is being held back for a worker, if there is one."""
@@ -93,15 +93,15 @@ class Relay:
             call.connection.close()
         self._selector.close()
 
-    def hear_one(self) -> None:
+    def handle_next_socket_event(self) -> None:
         """Accept one connection, or read one call and forward it or hold it back.
 
         Handling only one at a time lets the run stop right after any call.
         """
         if not self._selector.get_map():  # on Windows, `select` needs at least one socket
-            time.sleep(TURN_MILLIS / 1000)
+            time.sleep(SELECT_TIMEOUT_MILLIS / 1000)
             return
-        events = self._selector.select(TURN_MILLIS / 1000)
+        events = self._selector.select(SELECT_TIMEOUT_MILLIS / 1000)
         if not events:
             return
         key, _mask = events[0]
@@ -122,15 +122,15 @@ class Relay:
         if (worker, call.method) in self.to_hold:
             self.held[worker] = call
         else:
-            self._pass_on(call)
+            self._forward_call(call)
 
-    def _pass_on(self, call: _Call, *, respond: bool = True) -> None:
+    def _forward_call(self, call: _Call, *, respond: bool = True) -> None:
         arguments = named_arguments(_PARAMETERS.get(call.method, ()), call.args, call.options)
-        pages = self._processes.output(call.worker).count(": page ")
-        note = Note(now(), call.worker, call.method, arguments=arguments, pages=pages)
+        pages = self._processes.read_output(call.worker).count(": page ")
+        note = TraceNote(read_clock_millis(), call.worker, call.method, arguments=arguments, pages=pages)
         with call.connection:
-            note.outcome, note.value = self.ask(call.server, call.method, call.args, call.options)
-            note.ended_at = now()
+            note.outcome, note.value = self.call_server(call.server, call.method, call.args, call.options)
+            note.ended_at = read_clock_millis()
             must_be_a_lease = note.is_delivery or (note.what, note.outcome) == ("renew", "ok")
             if must_be_a_lease and not isinstance(note.value, dict):
                 raise RunEndedError(f"Your queue's {note.what} returned {note.value!r}, which isn't a Lease.")
@@ -144,17 +144,17 @@ class Relay:
                 f"{call.worker} called {call.method}({', '.join(given)}), which raised {note.value}"
             )
 
-    def ask(self, server: str, method: str, args: list[Any], options: object = None) -> tuple[str, Any]:
+    def call_server(self, server: str, method: str, args: list[Any], options: object = None) -> tuple[str, Any]:
         """Call a method of the queue's server or the bank, and return the outcome and the value."""
         if server not in self._processes.running:  # Windows can take seconds to refuse a connection
             return "down", None
         socket_file = self._processes.folder / SOCKETS[server]
         request = json.dumps([method, args, options or {}])
         try:
-            outcome, value = json.loads(self._exchange(socket_file, request, PATIENCE_MILLIS / 1000))
+            outcome, value = json.loads(self._exchange(socket_file, request, MAX_WAIT_MILLIS / 1000))
         except TimeoutError:
             self._processes.running.pop(server).kill()  # or each later call would wait as long
-            waited = f"The run waited {PATIENCE_MILLIS // 1000} s"
+            waited = f"The run waited {MAX_WAIT_MILLIS // 1000} s"
             raise RunTimedOutError(f"{waited} for the {server}'s {method} to return.") from None
         except (OSError, ValueError):
             return "down", None

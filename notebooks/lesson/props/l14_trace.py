@@ -5,13 +5,13 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import PRE, Shown, message_card
-from lesson.lanes import Bar, EndLabel, Lane, Sign
-from lesson.puzzles.rounds import draw, stacked, with_outcome
+from lesson.display import PRE, Shown, build_message_card
+from lesson.lanes import Bar, EndLabel, Lane, LaneMarker
+from lesson.puzzles.rounds import add_lane_outcome, draw_lane_scene, stack_outputs
 
 SERVERS = {"server": "The server", "bank": "The bank"}
-_MOST_SIGNS = 60
-_MOST_LINES = 40
+_MAX_SIGNS = 60
+_MAX_OUTPUT_LINES = 40
 _PHASES = {
     "start": ("ok", ""),
     "wake": ("ok", ""),
@@ -34,13 +34,13 @@ class RunTimedOutError(RunEndedError):
     """The run has waited too long, which a busy computer can cause too."""
 
 
-def now() -> int:
+def read_clock_millis() -> int:
     """Return the system time in milliseconds, which the server's leases use too."""
     return time.time_ns() // 1_000_000
 
 
 @dataclass
-class Note:
+class TraceNote:
     """A record of a worker's call, or of an event in a process, such as a kill.
 
     Times are the system time in milliseconds.
@@ -87,7 +87,7 @@ class Trace:
         problem: why the run ended early; empty if it didn't.
     """
 
-    notes: list[Note] = field(default_factory=list)
+    notes: list[TraceNote] = field(default_factory=list)
     invoices: dict[str, dict[str, Any]] = field(default_factory=dict)
     broken: dict[str, str] = field(default_factory=dict)
     statuses: dict[str, str] = field(default_factory=dict)
@@ -102,7 +102,7 @@ class Trace:
         """The ids of all jobs, broken or not."""
         return [*self.invoices, *self.broken]
 
-    def find(self, what: str = "", outcome: str = "") -> list[Note]:
+    def find(self, what: str = "", outcome: str = "") -> list[TraceNote]:
         """Return the notes whose method is `what` and whose outcome is `outcome`.
 
         An empty argument matches every note.
@@ -117,7 +117,7 @@ class Trace:
         """Return whether the queue has accepted a `fail` for this job."""
         return any(note.job_id == job_id for note in self.find("fail", "ok"))
 
-    def since_start(self, instant: int) -> int:
+    def to_axis_millis(self, instant: int) -> int:
         """Return the milliseconds from the run's first submit to `instant`, rounded to 10 ms."""
         return max(0, round(instant - self.began_at, -1))
 
@@ -126,71 +126,77 @@ def story(trace: Trace) -> Shown:
     """Return a run's picture, with a message above it if the run ended early."""
     if not trace.problem:
         return picture(trace)
-    return stacked([message_card([trace.problem], right=False), picture(trace)])
+    return stack_outputs([build_message_card([trace.problem], right=False), picture(trace)])
 
 
 def picture(trace: Trace) -> Shown:
     """Draw a run from its first submit to its end, with its processes' output collapsed below."""
-    lanes = [_invoice_lane(trace, job_id) for job_id in trace.invoices]
-    lanes += [_broken_lane(trace, job_id) for job_id in trace.broken]
+    lanes = [_build_invoice_lane(trace, job_id) for job_id in trace.invoices]
+    lanes += [_build_broken_job_lane(trace, job_id) for job_id in trace.broken]
     for name in dict.fromkeys(note.who for note in trace.find("start")):
         notes = [note for note in trace.notes if note.who == name]
         if name != "bank" or len(notes) > 1:  # a bank that just runs needs no lane
-            lanes.append(_process_lane(trace, name, notes))
-    drawn = draw(lanes) if trace.invoices else Shown("", "")
+            lanes.append(_build_process_lane(trace, name, notes))
+    drawn = draw_lane_scene(lanes) if trace.invoices else Shown("", "")
 
-    listings = [f"{name}:\n{_last_lines(text)}" for name, text in trace.printed.items() if text]
+    listings = [f"{name}:\n{_truncate_output(text)}" for name, text in trace.printed.items() if text]
     summary = tag("summary", "What the processes printed")
     printed = tag("details", raw=summary + tag("pre", "\n\n".join(listings), style=PRE)) if listings else ""
     # Or Jupyter would read the text between two dollar signs as a formula.
     return Shown(tag("div", raw=drawn.html + printed, cls="tex2jax_ignore mathjax_ignore"), drawn.text)
 
 
-def _last_lines(text: str) -> str:
-    return "\n".join(line[:200] for line in text.splitlines()[-_MOST_LINES:])
+def _truncate_output(text: str) -> str:
+    return "\n".join(line[:200] for line in text.splitlines()[-_MAX_OUTPUT_LINES:])
 
 
-def _lease_bars(trace: Trace, job_id: str) -> list[Bar]:
+def _build_lease_bars(trace: Trace, job_id: str) -> list[Bar]:
     bars: list[Bar] = []
     for note in trace.find(outcome="ok"):
         if note.job_id != job_id:
             continue
-        at = trace.since_start(note.at)
+        at = trace.to_axis_millis(note.at)
         if note.is_delivery:
-            bars.append(Bar("run", at, trace.since_start(note.value["lease_until"]), f"{note.who}'s lease"))
+            bars.append(Bar("run", at, trace.to_axis_millis(note.value["lease_until"]), f"{note.who}'s lease"))
         elif bars and note.what == "renew":
-            bars[-1] = bars[-1]._replace(end=trace.since_start(note.value["lease_until"]))
+            bars[-1] = bars[-1]._replace(end=trace.to_axis_millis(note.value["lease_until"]))
         elif bars and note.what in {"complete", "fail"}:
             verb = "works" if note.what == "complete" else "fails"
             bars[-1] = bars[-1]._replace(end=at, words=f"{note.who} {verb}")
     return bars
 
 
-def _broken_lane(trace: Trace, job_id: str) -> Lane:
+def _build_broken_job_lane(trace: Trace, job_id: str) -> Lane:
     status = trace.statuses.get(job_id, "unknown")
     lane = Lane(
-        "invoice", trace.broken[job_id], f"{job_id}, {status}", _lease_bars(trace, job_id), EndLabel("run")
+        "invoice",
+        trace.broken[job_id],
+        f"{job_id}, {status}",
+        _build_lease_bars(trace, job_id),
+        EndLabel("run"),
     )
     is_reported = trace.has_failed(job_id)
-    return with_outcome(lane, "reported" if is_reported else "not reported", "as broken", is_right=is_reported)
+    return add_lane_outcome(
+        lane, "reported" if is_reported else "not reported", "as broken", is_right=is_reported
+    )
 
 
-def _invoice_lane(trace: Trace, job_id: str) -> Lane:
+def _build_invoice_lane(trace: Trace, job_id: str) -> Lane:
     name = trace.invoices[job_id]["name"]
     status = trace.statuses.get(job_id, "unknown")
     ending = EndLabel("ok", "✓ done") if trace.is_done(job_id) else EndLabel("run")
-    lane = Lane("invoice", name, f"{job_id}, {status}", _lease_bars(trace, job_id), ending)
+    lane = Lane("invoice", name, f"{job_id}, {status}", _build_lease_bars(trace, job_id), ending)
     payments = trace.paid.count(name)
     if payments == 1 and not trace.is_done(job_id):
-        return with_outcome(lane, "paid once", "but the job isn't done", is_right=False)
+        return add_lane_outcome(lane, "paid once", "but the job isn't done", is_right=False)
     label = {0: "not paid", 1: "paid once", 2: "paid twice"}.get(payments, f"paid {payments} times")
-    return with_outcome(lane, label, "according to the bank", is_right=payments == 1)
+    return add_lane_outcome(lane, label, "according to the bank", is_right=payments == 1)
 
 
-def _process_lane(trace: Trace, name: str, notes: list[Note]) -> Lane:
+def _build_process_lane(trace: Trace, name: str, notes: list[TraceNote]) -> Lane:
     phases = [note for note in notes if note.what in _PHASES]
-    starts = [trace.since_start(note.at) for note in phases]
-    ends = [*starts[1:], trace.since_start(trace.ended_at)]
+    starts = [trace.to_axis_millis(note.at) for note in phases]
+    ends = [*starts[1:], trace.to_axis_millis(trace.ended_at)]
     bars = []
     for note, start, end in zip(phases, starts, ends, strict=True):
         look, label = _PHASES[note.what]
@@ -203,20 +209,20 @@ def _process_lane(trace: Trace, name: str, notes: list[Note]) -> Lane:
     process_id = [note.value for note in phases if note.what == "start"][-1]
     icon = "server" if name in SERVERS else "person"
     title = SERVERS.get(name, f"Worker {name}")
-    signs = _signs(trace, [note for note in notes if note.what not in _PHASES])
+    signs = _build_call_signs(trace, [note for note in notes if note.what not in _PHASES])
     return Lane(icon, title, f"process {process_id}", bars, EndLabel("plain"), outcome=outcome, signs=signs)
 
 
-def _signs(trace: Trace, calls: list[Note]) -> list[Sign]:
+def _build_call_signs(trace: Trace, calls: list[TraceNote]) -> list[LaneMarker]:
     signs = []
     previous_outcome = "ok"
     for call in calls:
-        at = trace.since_start(call.at)
+        at = trace.to_axis_millis(call.at)
         if call.outcome not in {"ok", previous_outcome}:  # one sign for a series
-            signs.append(Sign(at, "ghost", "?" if call.outcome == "down" else call.outcome))
+            signs.append(LaneMarker(at, "ghost", "?" if call.outcome == "down" else call.outcome))
         elif call.outcome == "ok" and call.what == "pay":
-            signs.append(Sign(at, "run", "$") if call.value else Sign(at, "wait", "$0"))
+            signs.append(LaneMarker(at, "run", "$") if call.value else LaneMarker(at, "wait", "$0"))
         elif call.outcome == "ok" and call.what == "renew":
-            signs.append(Sign(at, "ok", "♥", is_minor=True))
+            signs.append(LaneMarker(at, "ok", "♥", is_minor=True))
         previous_outcome = call.outcome
-    return signs[:_MOST_SIGNS]
+    return signs[:_MAX_SIGNS]

@@ -16,14 +16,14 @@ from typing import Any
 _REAPER = "trap '' HUP; read line; kill -s KILL -- -$$"
 # This shell reads from the first one, so it deletes the folder once the group is gone.
 _CLEANER = 'read line; rm -rf -- "$0"'
-_LONGEST_TEMP_PATH = 60  # a socket's whole path has room for about 100 bytes
+_MAX_TEMP_PATH_BYTES = 60  # a socket's whole path has room for about 100 bytes
 
 
 class ProcessGroup:
     """A group of processes and their private `folder`, which are removed when the kernel ends."""
 
     def __init__(self) -> None:
-        fits = len(tempfile.gettempdirb()) <= _LONGEST_TEMP_PATH
+        fits = len(tempfile.gettempdirb()) <= _MAX_TEMP_PATH_BYTES
         self.folder = Path(tempfile.mkdtemp(prefix="jobkit-", dir=None if fits else "/tmp"))  # noqa: S108
         self._reaper = subprocess.Popen(  # noqa: S603 - a constant
             ["/bin/sh", "-c", _REAPER], stdin=subprocess.PIPE, stdout=subprocess.PIPE, process_group=0

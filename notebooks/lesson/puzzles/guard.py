@@ -21,7 +21,7 @@ from jobqueue import JobQueueError, Lease, ManualClock
 
 WAITS_FOREVER = "would wait forever, because your code has already acquired the lock and hasn't released it."
 
-_MOST_LINES = 5000
+_MAX_LINES_PER_CALL = 5000
 """How many lines one call can run while its clock stands still."""
 _JUMP_TO_ITSELF = bytes([dis.opmap["JUMP_BACKWARD"], 1])
 """`while True: pass` in Python 3.11, which reports no lines for it."""
@@ -34,7 +34,7 @@ class Stop(BaseException):
     """
 
 
-def call(
+def call_learner_code(
     function: Callable[..., Any], *args: object, clock: ManualClock | None = None, until: float = math.inf
 ) -> Any:
     """Return `function(*args)`, while guarding against errors, endless loops and real waits.
@@ -48,11 +48,11 @@ def call(
     tracer = sys.gettrace()
     profiler = sys.getprofile()
     sys.settrace(guard.trace)
-    sys.setprofile(_refuse_waits)
+    sys.setprofile(_reject_blocking_calls)
     try:
         result = function(*args)
     except (Exception, SystemExit) as error:
-        raise Stop(_describe(error)) from error
+        raise Stop(_describe_error(error)) from error
     finally:
         guard.frames.clear()
         sys.setprofile(profiler)
@@ -67,7 +67,9 @@ def call_for_millis(function: Callable[..., Any], arguments: Iterable[object], *
 
     Raise `Stop` if a result isn't a finite number of at least `least`.
     """
-    results = call(list, map(function, arguments))  # in one call: in a browser, tracing is slow to turn on
+    results = call_learner_code(
+        list, map(function, arguments)
+    )  # in one call: in a browser, tracing is slow to turn on
     for millis in results:
         if not isinstance(millis, int | float) or not least <= millis < math.inf:
             raise Stop(
@@ -92,7 +94,7 @@ class _Guard:
         self.reason: str | None = None
 
     def trace(self, frame: FrameType, event: str, detail: Any) -> Any:
-        if not _is_learners(frame):
+        if not _is_learner_frame(frame):
             return None
         self.frames.add(frame)
         if event == "call" and _JUMP_TO_ITSELF in frame.f_code.co_code:
@@ -102,24 +104,24 @@ class _Guard:
         if not self.frames:  # each call from the puzzle has its own count
             self._lines = 0
         if event == "exception" and self.reason is None:
-            self._note_error(detail[1].with_traceback(detail[2]))
+            self._stop_on_fatal_error(detail[1].with_traceback(detail[2]))
 
         is_step = event in {"line", "opcode"}
         if is_step and self.reason is None:
             self._count_line(frame)
         if is_step and self.reason is not None:
-            raise self._stop()
+            raise self._build_stop_exception()
         return self.trace
 
-    def _note_error(self, error: BaseException) -> None:
+    def _stop_on_fatal_error(self, error: BaseException) -> None:
         """Set the reason to stop if the exception is a `Stop` or looks like a typo.
 
         The learner's bare `except` then can't hide a typo or survive a simulated power cut.
         """
         if isinstance(error, Stop):
             self.reason = str(error)
-        elif isinstance(error, NameError | AttributeError | TypeError) and not is_about_none(error):
-            self.reason = _describe(error)
+        elif isinstance(error, NameError | AttributeError | TypeError) and not is_none_attribute_error(error):
+            self.reason = _describe_error(error)
 
     def _count_line(self, frame: FrameType) -> None:
         if self._clock and self._clock.now() > self._now:
@@ -128,87 +130,95 @@ class _Guard:
         self._lines += 1
         if self._now >= self._until:
             self.reason = ""
-        elif self._lines > _MOST_LINES:
+        elif self._lines > _MAX_LINES_PER_CALL:
             self.reason = (
-                f"{_place(frame, frame.f_lineno)}: this looks like an endless loop. "
-                f"The puzzle stopped your code after {_MOST_LINES:,} steps."
+                f"{_quote_source_line(frame, frame.f_lineno)}: this looks like an endless loop. "
+                f"The puzzle stopped your code after {_MAX_LINES_PER_CALL:,} steps."
             )
             if self._clock:
                 self.reason += " The clock didn't move during those steps. To wait, call clock.advance(1000)."
 
-    def _stop(self) -> Stop:
+    def _build_stop_exception(self) -> Stop:
         # Python turns off a trace function that raises. If the learner's code drops this `Stop`, go on tracing.
         stop = Stop(self.reason)
-        weakref.finalize(stop, self._resume)
+        weakref.finalize(stop, self._resume_tracing)
         return stop
 
-    def _resume(self) -> None:
+    def _resume_tracing(self) -> None:
         if self.frames:
             sys.settrace(self.trace)
         for frame in self.frames:
             frame.f_trace = self.trace
 
 
-def _refuse_waits(frame: FrameType, event: str, function: object) -> None:
+def _reject_blocking_calls(frame: FrameType, event: str, function: object) -> None:
     """Raise `Stop` if the learner's code sleeps, or waits for a lock that is held.
 
     No other thread runs the learner's code, so nothing could release the lock.
     """
     lock = getattr(function, "__self__", None) if event == "c_call" else None
     is_held = isinstance(lock, LockType) and lock.locked()
-    if is_held and _is_learners(frame) and _is_blocking_acquire(frame, function):
-        raise Stop(f"{_place(frame, frame.f_lineno)}: this call {WAITS_FOREVER}")
-    _refuse_sleep(frame, event, function)
+    if is_held and _is_learner_frame(frame) and _is_blocking_acquire(frame, function):
+        raise Stop(f"{_quote_source_line(frame, frame.f_lineno)}: this call {WAITS_FOREVER}")
+    _reject_sleep(frame, event, function)
 
 
 def _is_blocking_acquire(frame: FrameType, function: object) -> bool:
     # A profile function doesn't get the call's arguments, so this reads them from the line.
-    return getattr(function, "__name__", "") == "acquire" and "acquire()" in _place(frame, frame.f_lineno)
+    return getattr(function, "__name__", "") == "acquire" and "acquire()" in _quote_source_line(
+        frame, frame.f_lineno
+    )
 
 
-def _refuse_sleep(frame: FrameType, event: str, function: object) -> None:
+def _reject_sleep(frame: FrameType, event: str, function: object) -> None:
     # A browser's Python replaces the built-in `sleep` with a function that is written in Python.
     if event == "call" and frame.f_back and frame.f_code is getattr(time.sleep, "__code__", None):
         frame = frame.f_back
     elif event != "c_call" or function is not time.sleep:
         return
-    if _is_learners(frame):
-        raise Stop(_about_sleep(frame, frame.f_lineno))
+    if _is_learner_frame(frame):
+        raise Stop(_describe_forbidden_sleep(frame, frame.f_lineno))
 
 
-def _about_sleep(frame: FrameType, line: int) -> str:
+def _describe_forbidden_sleep(frame: FrameType, line: int) -> str:
     advice = " To wait, call clock.advance(1000)." if "clock" in frame.f_code.co_varnames else ""
-    return f"{_place(frame, line)}: you can't sleep here, because the puzzle doesn't run in real time.{advice}"
+    return (
+        f"{_quote_source_line(frame, line)}: you can't sleep here, "
+        f"because the puzzle doesn't run in real time.{advice}"
+    )
 
 
-def _is_learners(frame: FrameType) -> bool:
+def _is_learner_frame(frame: FrameType) -> bool:
     return bool(frame.f_globals.get("__name__", "__main__") == "__main__")
 
 
-def is_about_none(error: BaseException | None) -> bool:
+def is_none_attribute_error(error: BaseException | None) -> bool:
     """Return whether an error comes from reading an attribute of None, as after a poll that got no job."""
     return isinstance(error, AttributeError) and "'NoneType'" in str(error)
 
 
-def _describe(error: BaseException) -> str:
+def _describe_error(error: BaseException) -> str:
     """Return an error in one line, with the learner's line that caused it."""
     message = re.sub(r"^[\w.<>]+\.(?=\w+\(\))", "", str(error))  # "a.b.<locals>.send()" becomes "send()"
     summary = f"{type(error).__name__}: {message.rstrip('.')}."
-    places = [(frame, line) for frame, line in traceback.walk_tb(error.__traceback__) if _is_learners(frame)]
+    places = [
+        (frame, line) for frame, line in traceback.walk_tb(error.__traceback__) if _is_learner_frame(frame)
+    ]
     if not places:
         return f"{summary} Check that you haven't changed the cell's first or last line."
     frame, line = places[-1]
-    if isinstance(error, NameError) and "sleep(" in _place(frame, line):  # an import wouldn't help
-        return _about_sleep(frame, line)
-    if isinstance(error, JobQueueError) and (name := _leftover(frame, line)):
+    if isinstance(error, NameError) and "sleep(" in _quote_source_line(frame, line):  # an import wouldn't help
+        return _describe_forbidden_sleep(frame, line)
+    if isinstance(error, JobQueueError) and (name := _find_leftover_variable(frame, line)):
         return (
-            f"{_place(frame, line)}: the queue rejected this call. The variable {name} is left over from "
+            f"{_quote_source_line(frame, line)}: the queue rejected this call. "
+            f"The variable {name} is left over from "
             "another cell, so it doesn't belong to this job. Use your current lease instead."
         )
-    return f"{_place(frame, line)}: {summary}{_suggestion(error, frame)}"
+    return f"{_quote_source_line(frame, line)}: {summary}{_suggest_name_fix(error, frame)}"
 
 
-def _leftover(frame: FrameType, line: int) -> str | None:
+def _find_leftover_variable(frame: FrameType, line: int) -> str | None:
     """Return the name of a variable in this line that holds a string or a lease from another cell, or None."""
     file = frame.f_code.co_filename
     cell = "".join(linecache.getlines(file))
@@ -221,7 +231,7 @@ def _leftover(frame: FrameType, line: int) -> str | None:
     return None
 
 
-def _suggestion(error: BaseException, frame: FrameType) -> str:
+def _suggest_name_fix(error: BaseException, frame: FrameType) -> str:
     if not isinstance(error, NameError | AttributeError) or not error.name:
         return ""
     if isinstance(error, AttributeError):
@@ -240,5 +250,5 @@ def _suggestion(error: BaseException, frame: FrameType) -> str:
     return f" Did you mean {similar[0]}?" if similar else ""
 
 
-def _place(frame: FrameType, line: int) -> str:
+def _quote_source_line(frame: FrameType, line: int) -> str:
     return f"Line {line}, “{linecache.getline(frame.f_code.co_filename, line).strip()}”"

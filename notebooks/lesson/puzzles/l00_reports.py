@@ -5,8 +5,8 @@ from collections.abc import Callable, Iterator
 
 from jobqueue import JobQueue, ManualClock
 from lesson.lanes import Bar, EndLabel, Lane
-from lesson.puzzles.guard import call
-from lesson.puzzles.rounds import Round, counted, draw, duration, with_outcome
+from lesson.puzzles.guard import call_learner_code
+from lesson.puzzles.rounds import Round, add_lane_outcome, draw_lane_scene, format_count, format_duration
 
 _REPORT_MILLIS = 30_000
 
@@ -14,10 +14,10 @@ _REPORT_MILLIS = 30_000
 def play(page: Callable[..., object]) -> Iterator[Round]:
     """Yield one round each for the visitors Ada and Bo, who ask the learner's page for a report."""
     for name in ("Ada", "Bo"):
-        yield _visit(page, name)
+        yield _simulate_page_visit(page, name)
 
 
-def _visit(page: Callable[..., object], visitor: str) -> Round:
+def _simulate_page_visit(page: Callable[..., object], visitor: str) -> Round:
     clock = ManualClock()
     queue = JobQueue(clock)
     reports = []
@@ -28,11 +28,13 @@ def _visit(page: Callable[..., object], visitor: str) -> Round:
             clock.advance(_REPORT_MILLIS)
             reports.append(name)
 
-    response = call(page, visitor, queue, make_report)
+    response = call_learner_code(page, visitor, queue, make_report)
     waited = clock.now()
     faults = []
     if waited:
-        faults.append(f"{visitor} waited {duration(waited)}, because your page called make_report itself.")
+        faults.append(
+            f"{visitor} waited {format_duration(waited)}, because your page called make_report itself."
+        )
     elif not queue.list_jobs():
         faults.append("Your page is fast, but it didn't submit a job, so the worker has nothing to do.")
 
@@ -49,27 +51,31 @@ def _visit(page: Callable[..., object], visitor: str) -> Round:
         make_report(lease.payload)
         queue.complete(lease.job_id, lease.token)
     by_worker = reports[made_in_page:]
-    faults += _wrong_deliveries(queue, reports, visitor)
+    faults += _list_report_faults(queue, reports, visitor)
 
     in_page = [Bar("run", 0, waited, "loading")] if waited else []
     site = Lane("person", f"{visitor}'s page", "", in_page, EndLabel("ok", "responded"))
     worker = Lane("report", "The worker", "", work, EndLabel("wait", "idle"))
     lanes = [
-        with_outcome(site, f"waited {duration(waited)}" if waited else "didn't wait", is_right=not waited),
-        with_outcome(worker, _made(by_worker), is_right=by_worker == [visitor]),
+        add_lane_outcome(
+            site, f"waited {format_duration(waited)}" if waited else "didn't wait", is_right=not waited
+        ),
+        add_lane_outcome(worker, _describe_reports_made(by_worker), is_right=by_worker == [visitor]),
     ]
     success = "Your page responded immediately, and the worker made the report."
-    return Round(f"{visitor} asks for a report", faults, success, draw(lanes, "Who does the slow work?"))
+    return Round(
+        f"{visitor} asks for a report", faults, success, draw_lane_scene(lanes, "Who does the slow work?")
+    )
 
 
-def _made(reports: list[str]) -> str:
+def _describe_reports_made(reports: list[str]) -> str:
     if not reports:
         return "made no report"
     names = " and ".join(dict.fromkeys(str(name or "nobody") for name in reports))
-    return f"{counted(len(reports), 'report')} for {names}"
+    return f"{format_count(len(reports), 'report')} for {names}"
 
 
-def _wrong_deliveries(queue: JobQueue, reports: list[str], visitor: str) -> list[str]:
+def _list_report_faults(queue: JobQueue, reports: list[str], visitor: str) -> list[str]:
     faults = []
     if left := [job for job in queue.list_jobs() if job.type != "report"]:
         faults.append(

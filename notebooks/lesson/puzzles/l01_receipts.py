@@ -5,8 +5,15 @@ from collections.abc import Callable, Iterator
 
 from jobqueue import EventLog, JobQueue, JobQueueError, ManualClock, RetryPolicy
 from jobqueue.simulation.narration import listed
-from lesson.puzzles.guard import Stop, call, is_about_none
-from lesson.puzzles.rounds import Round, counted, draw, duration, lanes_of, with_outcome
+from lesson.puzzles.guard import Stop, call_learner_code, is_none_attribute_error
+from lesson.puzzles.rounds import (
+    Round,
+    add_lane_outcome,
+    build_queue_lanes,
+    draw_lane_scene,
+    format_count,
+    format_duration,
+)
 
 _SEND_MILLIS = 2000
 _CLOSES_AT = 40_000
@@ -33,29 +40,38 @@ class _Shop:
 
     def play(self, worker: Callable[..., object], title: str) -> Round:
         """Run the learner's worker, restart it after a power cut, and return the round's result."""
-        ending = self._run(worker)
+        ending = self._run_worker(worker)
         if self.cut_at:
-            ending = self._run(worker)  # the machine starts again
+            ending = self._run_worker(worker)  # the machine starts again
         self.clock.advance_to(max(_CLOSES_AT, self.clock.now()))
 
         faults = [ending] if ending else []
         names_by_fault: dict[str, list[str]] = {}
         lanes = []
-        for name, lane in zip(self.jobs, lanes_of(self.queue), strict=False):
-            if fault := self._fault(name):
+        for name, lane in zip(self.jobs, build_queue_lanes(self.queue), strict=False):
+            if fault := self._describe_customer_fault(name):
                 names_by_fault.setdefault(fault, []).append(name)
-            note = f"power cut at {duration(self.cut_at)}" if self.cut_at and name == self.cut_during else ""
-            if self.emails[name] and not self._is_done(name):
+            note = (
+                f"power cut at {format_duration(self.cut_at)}"
+                if self.cut_at and name == self.cut_during
+                else ""
+            )
+            if self.emails[name] and not self._is_job_completed(name):
                 note = "job not completed"
             lanes.append(
-                with_outcome(lane, f"got {counted(self.emails[name], 'email')}", note, is_right=not fault)
+                add_lane_outcome(
+                    lane, f"got {format_count(self.emails[name], 'email')}", note, is_right=not fault
+                )
             )
         faults += [fault.format(names=listed(names)) for fault, names in names_by_fault.items()]
         return Round(
-            title, faults, "Your worker sent each customer one email and completed all four jobs.", draw(lanes)
+            title,
+            faults,
+            "Your worker sent each customer one email and completed all four jobs.",
+            draw_lane_scene(lanes),
         )
 
-    def _run(self, worker: Callable[..., object]) -> str:
+    def _run_worker(self, worker: Callable[..., object]) -> str:
         """Run the learner's worker until the power fails or the round's time is up.
 
         If the worker crashed or returned too early, return a sentence that says so, or else "".
@@ -75,30 +91,31 @@ class _Shop:
             self.emails[name] += 1
 
         try:
-            call(worker, self.queue, self.clock, send, clock=self.clock, until=_CLOSES_AT)
+            call_learner_code(worker, self.queue, self.clock, send, clock=self.clock, until=_CLOSES_AT)
         except Stop as stop:
-            if is_about_none(stop.__cause__):
+            if is_none_attribute_error(stop.__cause__):
                 return (
-                    f"At {duration(self.clock.now())}, your worker crashed because it used None as a lease. "
+                    f"At {format_duration(self.clock.now())}, "
+                    "your worker crashed because it used None as a lease. "
                     "The queue's poll() returns None when no job is ready."
                 )
             if str(stop) and not isinstance(stop.__cause__, JobQueueError):
                 raise
             return str(stop)
-        if all(map(self._is_done, self.jobs)):
+        if all(map(self._is_job_completed, self.jobs)):
             return ""
-        return f"Your function returned at {duration(self.clock.now())}, before every job was completed."
+        return f"Your function returned at {format_duration(self.clock.now())}, before every job was completed."
 
-    def _is_done(self, name: str) -> bool:
+    def _is_job_completed(self, name: str) -> bool:
         return self.queue.view(self.jobs[name]).status == "SUCCEEDED"
 
-    def _fault(self, name: str) -> str:
+    def _describe_customer_fault(self, name: str) -> str:
         """Return a sentence on what went wrong with a customer's receipt, or "" if nothing did.
 
         The sentence has the placeholder `{names}`, for all customers with the same problem.
         """
         emails = self.emails[name]
-        if self._is_done(name):
+        if self._is_job_completed(name):
             if not emails:
                 return (
                     "{names} got no email, although your worker reported success. "
@@ -113,6 +130,7 @@ class _Shop:
         if lease_until := self.queue.view(self.jobs[name]).lease_until:
             return (
                 "{names} got no email. "
-                f"The queue can't deliver the job again until its lease expires at {duration(lease_until)}."
+                "The queue can't deliver the job again until its lease "
+                f"expires at {format_duration(lease_until)}."
             )
-        return f"{{names}} got no email within {duration(_CLOSES_AT)}."
+        return f"{{names}} got no email within {format_duration(_CLOSES_AT)}."

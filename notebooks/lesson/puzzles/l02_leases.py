@@ -10,7 +10,15 @@ from typing import NamedTuple
 from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPolicy
 from lesson.display import Shown
 from lesson.puzzles.guard import call_for_millis
-from lesson.puzzles.rounds import Round, counted, draw, duration, lanes_of, stacked, with_outcome
+from lesson.puzzles.rounds import (
+    Round,
+    add_lane_outcome,
+    build_queue_lanes,
+    draw_lane_scene,
+    format_count,
+    format_duration,
+    stack_outputs,
+)
 
 
 class JobType(NamedTuple):
@@ -45,43 +53,53 @@ def play(lease_for: Callable[..., object]) -> Iterator[Round]:
         pictures = []
         for job_type in job_types:
             (lease_millis,) = call_for_millis(lease_for, [list(job_type.past)], least=1)
-            found, picture = _try_lease(job_type, lease_millis)
+            found, picture = _evaluate_lease_length(job_type, lease_millis)
             faults += found
             pictures.append(picture)
         success = "Each slow job ran only once. After each crash, another worker took over in time."
-        yield Round(title, faults, success, stacked(pictures))
+        yield Round(title, faults, success, stack_outputs(pictures))
 
 
-def _try_lease(job_type: JobType, lease_millis: int) -> tuple[list[str], Shown]:
+def _evaluate_lease_length(job_type: JobType, lease_millis: int) -> tuple[list[str], Shown]:
     """Simulate a slow job and a crash with this lease length, and return the faults and a picture."""
-    slow = _run(job_type.name, "Slow job", lease_millis, job_type.slow)
-    crashed = _run(job_type.name, "Worker crash", lease_millis, min(job_type.past), crashes="A")
+    slow = _simulate_one_job(job_type.name, "Slow job", lease_millis, job_type.slow)
+    crashed = _simulate_one_job(job_type.name, "Worker crash", lease_millis, min(job_type.past), crashes="A")
     runs = slow.view("J1").attempts
     stuck_millis = crashed.history("J1")[1].started_at
     is_in_time = stuck_millis <= job_type.patience
 
     faults = []
     if runs > 1:
-        faults.append(f"A slow {job_type.name} job ran {runs} times. {_why_too_short(job_type, lease_millis)}")
+        faults.append(
+            f"A slow {job_type.name} job ran {runs} times. {_explain_short_lease(job_type, lease_millis)}"
+        )
     if not is_in_time:
         faults.append(
-            f"After a worker crashed, its {job_type.name} job was stuck for {duration(stuck_millis)}, "
-            f"until the lease expired. This type of job may be stuck for at most {duration(job_type.patience)}."
+            f"After a worker crashed, its {job_type.name} job was stuck for {format_duration(stuck_millis)}, "
+            "until the lease expired. "
+            f"This type of job may be stuck for at most {format_duration(job_type.patience)}."
         )
 
-    stuck = f"stuck for {duration(stuck_millis)}"
+    stuck = f"stuck for {format_duration(stuck_millis)}"
     is_done = crashed.view("J1").status == "SUCCEEDED"
-    note = f"limit: {duration(job_type.patience)}" if is_done else "then every retry's lease expired too"
+    note = f"limit: {format_duration(job_type.patience)}" if is_done else "then every retry's lease expired too"
     lanes = [
-        with_outcome(
-            lanes_of(slow)[0], counted(runs, "run"), f"needs {duration(job_type.slow)}", is_right=runs == 1
+        add_lane_outcome(
+            build_queue_lanes(slow)[0],
+            format_count(runs, "run"),
+            f"needs {format_duration(job_type.slow)}",
+            is_right=runs == 1,
         ),
-        with_outcome(lanes_of(crashed)[0], stuck, note, is_right=is_in_time and is_done),
+        add_lane_outcome(build_queue_lanes(crashed)[0], stuck, note, is_right=is_in_time and is_done),
     ]
-    return faults, draw(lanes, f"Your lease for {job_type.name} jobs: {duration(lease_millis)}")
+    return faults, draw_lane_scene(
+        lanes, f"Your lease for {job_type.name} jobs: {format_duration(lease_millis)}"
+    )
 
 
-def _run(name: str, title: str, lease_millis: int, work_millis: int, crashes: str = "") -> JobQueue:
+def _simulate_one_job(
+    name: str, title: str, lease_millis: int, work_millis: int, crashes: str = ""
+) -> JobQueue:
     """Run one job on a new queue until the job ends, and return the queue.
 
     As soon as a lease expires, the next worker takes the job. `crashes` names a worker that crashes.
@@ -102,14 +120,16 @@ def _run(name: str, title: str, lease_millis: int, work_millis: int, crashes: st
     return queue
 
 
-def _why_too_short(job_type: JobType, lease_millis: int) -> str:
-    needs = f"The job takes {duration(job_type.slow)}"
+def _explain_short_lease(job_type: JobType, lease_millis: int) -> str:
+    needs = f"The job takes {format_duration(job_type.slow)}"
     if lease_millis == job_type.slow:
         return (
             f"{needs}, which is exactly as long as your lease. "
             "A report that arrives exactly at the lease's expiry time is already too late."
         )
-    explanation = f"{needs}, but your lease expired after {duration(lease_millis)}."
+    explanation = f"{needs}, but your lease expired after {format_duration(lease_millis)}."
     if job_type.slow > max(job_type.past):
-        explanation += f" Before today, the slowest job of this type took {duration(max(job_type.past))}."
+        explanation += (
+            f" Before today, the slowest job of this type took {format_duration(max(job_type.past))}."
+        )
     return explanation

@@ -10,20 +10,20 @@ from typing import Literal, NamedTuple
 from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPolicy
 from lesson.display import Shown
 from lesson.lanes import Bar, EndLabel, Lane
-from lesson.puzzles.guard import Stop, call
-from lesson.puzzles.rounds import Round, draw, lanes_of, with_outcome
+from lesson.puzzles.guard import Stop, call_learner_code
+from lesson.puzzles.rounds import Round, add_lane_outcome, build_queue_lanes, draw_lane_scene
 
 _STEP_MILLIS = 1000
 _LEASE_MILLIS = 5000
 _ATTEMPTS = 3
-_ABOUT_REDRIVES = (
+_REDRIVE_REMARK = (
     "However, the zombie did overwrite the new price in an extra test. "
     "In that test, the job ran out of attempts and someone restarted it, which reset lease.attempt. "
     "Unlike the attempt count, lease.generation is never reset."
 )
 
 
-class Saved(NamedTuple):
+class SavedPage(NamedTuple):
     """A page that the site has accepted."""
 
     at: int
@@ -46,7 +46,7 @@ def play(work: Callable[..., object]) -> Iterator[Round]:
         "Round 3 of 3: B loses power before it reports, and then A wakes up during B's lease"
     )
     if not last.faults and _fails_after_redrive(work):
-        last = last._replace(success=f"{last.success} {_ABOUT_REDRIVES}")
+        last = last._replace(success=f"{last.success} {_REDRIVE_REMARK}")
     yield last
 
 
@@ -88,7 +88,7 @@ class _Site:
         self.queue = JobQueue(self.clock, RetryPolicy(_ATTEMPTS, 0, 0), log=EventLog())
         self.job = self.queue.submit("report", "The job")
         self.has_power_cut = has_power_cut
-        self.saved: list[Saved] = []
+        self.saved: list[SavedPage] = []
         self.versions: list[str] = []  # a label for each save's version, for the picture
         self.crashed: list[str] = []
         self.freeze: Bar | None = None
@@ -101,29 +101,29 @@ class _Site:
 
     def play(self, title: str) -> Round:
         """Run the learner's function as each worker, and return the round's result."""
-        self._run(self.zombie)
+        self._run_worker(self.zombie)
         if self.freeze is None:
             raise Stop(f"Worker {self.zombie} got the job first, but never called {self.freezes_in}().")
         if self.has_power_cut:
             self.clock.advance_to(self.queue.view(self.job).lease_until or self.clock.now())
-            self._run("C")
+            self._run_worker("C")
         faults = [
             f"Worker {worker} crashed with an IllegalStateError when the queue rejected its call."
             for worker in self.crashed
         ]
-        if fault := self._page_fault():
+        if fault := self._describe_page_fault():
             faults.append(fault)
-        if not self._is_done():
+        if not self._is_job_completed():
             faults.append(
                 "The job wasn't completed, because no worker reported success while it held the lease."
             )
         success = "The site kept the new price, the job was completed, and the zombie didn't crash."
-        return Round(title, faults, success, self._picture(self.freeze))
+        return Round(title, faults, success, self._draw_round(self.freeze))
 
-    def _run(self, worker: str) -> None:
+    def _run_worker(self, worker: str) -> None:
         def render() -> str:
             page = self.old_page if worker == self.zombie and not self.freeze else self.new_page
-            self._step(worker, "render")
+            self._advance_and_maybe_freeze(worker, "render")
             return page
 
         def save(page: str, version: float = 0) -> None:
@@ -134,24 +134,24 @@ class _Site:
                     f"The version must be a number, but your code passed {version!r} to save(). "
                     "To see what a lease contains, try print(lease)."
                 )
-            self._step(worker, "save")
-            self._publish(worker, page, version)
+            self._advance_and_maybe_freeze(worker, "save")
+            self._publish_page(worker, page, version)
 
         lease = self.queue.poll(worker, _LEASE_MILLIS)
         if lease is None:
             return
         try:
-            call(self.work, self.queue, lease, render, save)
+            call_learner_code(self.work, self.queue, lease, render, save)
         except Stop as stop:
             if isinstance(stop.__cause__, IllegalStateError):
                 self.crashed.append(worker)
             elif str(stop):  # a power cut's `Stop` has no message
                 raise
 
-    def _publish(self, worker: str, page: str, version: float) -> None:
+    def _publish_page(self, worker: str, page: str, version: float) -> None:
         is_accepted = not self.saved or version >= self.saved[-1].version
         if is_accepted:
-            self.saved.append(Saved(self.clock.now(), worker, page, version))
+            self.saved.append(SavedPage(self.clock.now(), worker, page, version))
         self.versions.append(
             f"{worker}:\N{NO-BREAK SPACE}version\N{NO-BREAK SPACE}{version}"
             + ("" if is_accepted else ", ignored")
@@ -159,7 +159,7 @@ class _Site:
         if self.has_power_cut and worker == self.successor:
             raise Stop
 
-    def _step(self, worker: str, step: _WorkStep) -> None:
+    def _advance_and_maybe_freeze(self, worker: str, step: _WorkStep) -> None:
         """Advance the clock for a `render` or `save` call, and freeze the zombie if this is the chosen call.
 
         While the zombie is frozen, its lease expires and the second worker runs.
@@ -173,17 +173,17 @@ class _Site:
         self.clock.advance_to(lease_until or frozen_at + _LEASE_MILLIS)
         for dead in self.queue.dead_letters():
             self.queue.retry_dead(dead.id)
-        self._run(self.successor)
+        self._run_worker(self.successor)
         self.clock.advance(_STEP_MILLIS if self.has_power_cut else 3 * _STEP_MILLIS)
         self.freeze = Bar("wait", frozen_at, self.clock.now(), "frozen")
 
-    def _is_done(self) -> bool:
+    def _is_job_completed(self) -> bool:
         return self.queue.view(self.job).status == "SUCCEEDED"
 
-    def _page_fault(self) -> str:
+    def _describe_page_fault(self) -> str:
         if not self.saved:
             return "No worker saved a page."
-        if self._is_done() and self.queue.view(self.job).generation == 1:
+        if self._is_job_completed() and self.queue.view(self.job).generation == 1:
             return (
                 f"Worker {self.zombie} completed the job before its page was saved. "
                 f"When {self.zombie} froze, the queue had no reason to give the job to another worker."
@@ -213,7 +213,7 @@ class _Site:
             )
         return f"{fault} The site accepted the old page because both pages had version {stale.version}."
 
-    def _picture(self, freeze: Bar) -> Shown:
+    def _draw_round(self, freeze: Bar) -> Shown:
         is_alive = self.zombie not in self.crashed
         zombie = Lane("person", f"Worker {self.zombie}", "", [freeze], EndLabel("ghost", "wakes up"))
 
@@ -227,12 +227,14 @@ class _Site:
         shows = "showed the old price" if self.old_page in pages else "shows the new price"
         versions = "; ".join(self.versions)
 
-        is_done = self._is_done()
+        is_done = self._is_job_completed()
         lanes = [
-            with_outcome(
-                lanes_of(self.queue)[0], "completed" if is_done else "not completed", is_right=is_done
+            add_lane_outcome(
+                build_queue_lanes(self.queue)[0], "completed" if is_done else "not completed", is_right=is_done
             ),
-            with_outcome(zombie, "survived" if is_alive else "crashed", is_right=is_alive),
-            with_outcome(site, shows if pages else "has no page", versions, is_right=pages == {self.new_page}),
+            add_lane_outcome(zombie, "survived" if is_alive else "crashed", is_right=is_alive),
+            add_lane_outcome(
+                site, shows if pages else "has no page", versions, is_right=pages == {self.new_page}
+            ),
         ]
-        return draw(lanes)
+        return draw_lane_scene(lanes)

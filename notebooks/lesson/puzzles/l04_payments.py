@@ -13,18 +13,18 @@ from statistics import mean
 from typing import NamedTuple
 
 from jobqueue.simulation.drawing import plot
-from lesson.charts import chart_card, legend
+from lesson.charts import render_chart_card, render_legend
 from lesson.display import Shown
 from lesson.puzzles.guard import call_for_millis
-from lesson.puzzles.rounds import Round, counted, duration
+from lesson.puzzles.rounds import Round, format_count, format_duration
 
 _CAPACITY = 300
 """With more calls than this in one second, the bank fails them all."""
 _ATTEMPTS = 150
-_LEAST_GROWTH = 1.5  # the mean delay over the early delays; jitter alone gives less
+_MIN_DELAY_GROWTH = 1.5  # the mean delay over the early delays; jitter alone gives less
 _LONG_WAIT_MILLIS = 10_000
 """With a mean delay of at least this, the delays only have to grow from the first one, not from the second."""
-_ABOUT_XOR = (
+_XOR_REMARK = (
     "Your code uses ^, which means XOR in Python, so 2 ^ 3 is 1. To raise 2 to the power of 3, write 2 ** 3."
 )
 _MUST_GROW = "Your delays need to grow more as the outage continues."
@@ -77,7 +77,7 @@ class Payment:
     waits: list[int] = field(default_factory=list)
 
 
-class Second(NamedTuple):
+class BankSecond(NamedTuple):
     """The number of calls to the bank in one second, and the bank's response, which is a key of `_LOOKS`."""
 
     calls: int
@@ -86,50 +86,50 @@ class Second(NamedTuple):
 
 def play_rush(wait: Callable[..., object]) -> Iterator[Round]:
     """Play the round in which 1,000 payments fail at the same time, which jitter alone can solve."""
-    return _play_all(wait, [_RUSH])
+    return _play_outage_rounds(wait, [_RUSH])
 
 
 def play_outages(wait: Callable[..., object]) -> Iterator[Round]:
     """Play the round of `play_rush`, and then outages that need a short first delay, growth, and a cap."""
-    return _play_all(wait, _OUTAGES)
+    return _play_outage_rounds(wait, _OUTAGES)
 
 
-def _play_all(wait: Callable[..., object], outages: Sequence[Outage]) -> Iterator[Round]:
+def _play_outage_rounds(wait: Callable[..., object], outages: Sequence[Outage]) -> Iterator[Round]:
     """Yield a round for each outage.
 
     If the learner's code uses `^`, the verdict points that out even after a win, since XOR can grow enough by
     accident.
     """
     for outage in outages:
-        played = _play(wait, outage)
+        played = _play_outage_round(wait, outage)
         if _uses_xor(wait) and played.faults:
-            played = played._replace(faults=[*played.faults, _ABOUT_XOR])
+            played = played._replace(faults=[*played.faults, _XOR_REMARK])
         elif _uses_xor(wait) and outage is outages[-1]:
-            played = played._replace(success=f"{played.success} {_ABOUT_XOR}")
+            played = played._replace(success=f"{played.success} {_XOR_REMARK}")
         yield played
 
 
-def _play(wait: Callable[..., object], outage: Outage) -> Round:
+def _play_outage_round(wait: Callable[..., object], outage: Outage) -> Round:
     payments = [Payment() for _ in range(outage.payments)]
-    run = _run(wait, outage, payments)
+    run = _simulate_outage(wait, outage, payments)
     faults = []
     if unpaid := [payment for payment in payments if payment.answer != "paid"]:
         missed = (
             f"{len(unpaid):,} of {len(payments):,} payments still hadn't succeeded "
             f"{outage.grace} s after the bank came back."
         )
-        faults = [missed, _cause(unpaid, run[outage.back :])]
+        faults = [missed, _explain_unpaid_payments(unpaid, run[outage.back :])]
     calls = sum(second.calls for second in run)
     if not faults:
-        faults = _lack_of_rest(outage, payments, calls)
+        faults = _list_backoff_faults(outage, payments, calls)
     success = (
         f"Every payment succeeded within {len(run) - outage.back} s after the bank came back. "
         f"The bank got {calls:,} calls in total."
     )
-    return Round(outage.title, faults, success, _chart(run, outage))
+    return Round(outage.title, faults, success, _draw_calls_chart(run, outage))
 
 
-def _lack_of_rest(outage: Outage, payments: list[Payment], calls: int) -> list[str]:
+def _list_backoff_faults(outage: Outage, payments: list[Payment], calls: int) -> list[str]:
     """Return the faults of a run in which every payment succeeded, but the retries didn't slow down enough."""
     if outage.max_calls and calls > outage.max_calls:
         return [
@@ -144,12 +144,15 @@ def _lack_of_rest(outage: Outage, payments: list[Payment], calls: int) -> list[s
     second = round(mean(payment.waits[:2][-1] for payment in payments))  # a payment may have only one delay
     usual = round(mean(mean(payment.waits) for payment in payments))
     early = first if usual >= _LONG_WAIT_MILLIS else max(first, second)
-    if usual >= _LEAST_GROWTH * early:
+    if usual >= _MIN_DELAY_GROWTH * early:
         return []
     return [
         f"Every payment succeeded, but the retries hardly slowed down, so the bank got {calls:,} calls.",
-        f"On average, a payment's first delay was {duration(first)}, and its second was {duration(second)}.",
-        f"Over the whole outage, the average delay was {duration(usual)}.",
+        (
+            f"On average, a payment's first delay was {format_duration(first)}, "
+            f"and its second was {format_duration(second)}."
+        ),
+        f"Over the whole outage, the average delay was {format_duration(usual)}.",
         _MUST_GROW,
     ]
 
@@ -160,7 +163,7 @@ def _uses_xor(wait: Callable[..., object]) -> bool:
     return any(instruction.argrepr in {"^", "^="} for instruction in dis.get_instructions(wait))
 
 
-def _run(wait: Callable[..., object], outage: Outage, payments: list[Payment]) -> list[Second]:
+def _simulate_outage(wait: Callable[..., object], outage: Outage, payments: list[Payment]) -> list[BankSecond]:
     """Simulate an outage second by second, until all payments have succeeded or the time is up.
 
     Each payment calls the bank when it's due, but at most once a second.
@@ -172,7 +175,7 @@ def _run(wait: Callable[..., object], outage: Outage, payments: list[Payment]) -
         answer = "bank overloaded" if len(calling) > _CAPACITY else "paid"
         if second < outage.back:
             answer = "bank down"
-        run.append(Second(len(calling), answer))
+        run.append(BankSecond(len(calling), answer))
 
         for payment in calling:
             is_given_up = answer != "paid" and len(payment.waits) + 1 == _ATTEMPTS
@@ -188,7 +191,7 @@ def _run(wait: Callable[..., object], outage: Outage, payments: list[Payment]) -
     return run
 
 
-def _cause(unpaid: list[Payment], after_outage: list[Second]) -> str:
+def _explain_unpaid_payments(unpaid: list[Payment], after_outage: list[BankSecond]) -> str:
     """Explain how the learner's retry delays left some payments unpaid."""
     longest = max(max(payment.waits) for payment in unpaid)
     answers = [payment.answer for payment in unpaid]
@@ -198,10 +201,10 @@ def _cause(unpaid: list[Payment], after_outage: list[Second]) -> str:
             "Remember that your function returns milliseconds, not seconds."
         )
     if "dead" in answers:
-        dead = counted(answers.count("dead"), "payment")
+        dead = format_count(answers.count("dead"), "payment")
         return (
             f"{dead} used up all {_ATTEMPTS} attempts. "
-            f"No unpaid payment had a delay of more than {duration(longest)}."
+            f"No unpaid payment had a delay of more than {format_duration(longest)}."
         )
 
     if answers.count("bank overloaded") <= _CAPACITY:
@@ -209,16 +212,16 @@ def _cause(unpaid: list[Payment], after_outage: list[Second]) -> str:
         if len(waits) == 1:
             return (
                 "The first delay is too long. "
-                f"One payment had to wait {duration(waits[0])} for its first retry."
+                f"One payment had to wait {format_duration(waits[0])} for its first retry."
             )
         return (
             "The later delays are too long. "
-            f"After attempt {len(waits)}, one payment had to wait {duration(waits[-1])} for its retry."
+            f"After attempt {len(waits)}, one payment had to wait {format_duration(waits[-1])} for its retry."
         )
-    return _cause_of_overload(unpaid, after_outage)
+    return _explain_bank_overload(unpaid, after_outage)
 
 
-def _cause_of_overload(unpaid: list[Payment], after_outage: list[Second]) -> str:
+def _explain_bank_overload(unpaid: list[Payment], after_outage: list[BankSecond]) -> str:
     peak = max(second.calls for second in after_outage)
     overload = f"As many as {peak:,} retries arrived in the same second, which overloaded the bank."
     waits = unpaid[0].waits
@@ -226,12 +229,13 @@ def _cause_of_overload(unpaid: list[Payment], after_outage: list[Second]) -> str
         return f"The payments got different delays, but the delays were too close together. {overload}"
     if len(set(waits)) == 1:
         return (
-            f"All the payments failed together, and then each waited exactly {duration(waits[0])}. {overload}"
+            f"All the payments failed together, and then each waited exactly {format_duration(waits[0])}. "
+            f"{overload}"
         )
     return f"Your delay depends on the attempt, but it's the same for every payment. {overload}"
 
 
-def _chart(run: list[Second], outage: Outage) -> Shown:
+def _draw_calls_chart(run: list[BankSecond], outage: Outage) -> Shown:
     """Chart the calls to the bank by response, and the unpaid payments, over time.
 
     The outage is shaded.
@@ -257,10 +261,10 @@ def _chart(run: list[Second], outage: Outage) -> Shown:
     unpaid = [outage.payments - paid for paid in accumulate(rows["paid"], initial=0)]
     curve = plot.curve(unpaid, outage.payments, "plain")
     parts = [
-        legend(_LOOKS),
+        render_legend(_LOOKS),
         plot.plot(marks, top, str, text),
-        legend({"still unpaid": "plain"}),
+        render_legend({"still unpaid": "plain"}),
         plot.plot([shade, curve], outage.payments, str, f"Unpaid at the end: {unpaid[-1]}"),
         plot.axis_of_bars(times),
     ]
-    return Shown(chart_card(title, parts), text)
+    return Shown(render_chart_card(title, parts), text)

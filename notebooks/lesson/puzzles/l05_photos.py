@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from jobqueue import EventLog, JobQueue, Lease, ManualClock, RetryPolicy
 from jobqueue.simulation.narration import listed
-from lesson.puzzles.guard import Stop, call
-from lesson.puzzles.rounds import Round, counted, draw, lanes_of, with_outcome
+from lesson.puzzles.guard import Stop, call_learner_code
+from lesson.puzzles.rounds import Round, add_lane_outcome, build_queue_lanes, draw_lane_scene, format_count
 
 _ATTEMPTS = 4
 _CALL_MILLIS = 2000
@@ -99,7 +99,7 @@ class _Batch:
         """Deliver photos to the learner's `work` until every job has ended, and return the result."""
         while unfinished := [job for job in self.queue.list_jobs() if job.status in {"PENDING", "RUNNING"}]:
             if lease := self.queue.poll("A", _LEASE_MILLIS):
-                self._attempt(work, lease)
+                self._run_attempt(work, lease)
                 continue
             next_at = min(job.lease_until or job.next_run_at for job in unfinished)
             if next_at <= self.clock.now():
@@ -111,14 +111,14 @@ class _Batch:
 
         names_by_outcome: dict[str, list[str]] = {}
         lanes = []
-        for lane in lanes_of(self.queue):
+        for lane in build_queue_lanes(self.queue):
             name = lane.title
-            outcome = self._fate(name)
+            outcome = self._classify_photo_outcome(name)
             names_by_outcome.setdefault(outcome, []).append(f"{name} ({self.photos[name].status})")
             labelled = replace(lane, note=str(ServiceError(self.photos[name].status)))
             lanes.append(
-                with_outcome(
-                    labelled, outcome, counted(self.calls[name], "call"), is_right=outcome not in _FAULTS
+                add_lane_outcome(
+                    labelled, outcome, format_count(self.calls[name], "call"), is_right=outcome not in _FAULTS
                 )
             )
         faults = [
@@ -130,9 +130,9 @@ class _Batch:
             f"Your worker resized {len(self.resized)} photos. "
             f"The other {len(self.queue.dead_letters())} are dead letters."
         )
-        return Round(title, faults, success, draw(lanes))
+        return Round(title, faults, success, draw_lane_scene(lanes))
 
-    def _attempt(self, work: Callable[..., object], lease: Lease) -> None:
+    def _run_attempt(self, work: Callable[..., object], lease: Lease) -> None:
         if lease.job_id not in self.jobs.values() or lease.generation > _ATTEMPTS:
             raise Stop(
                 "Your code put a photo back in the queue without using up an attempt, "
@@ -155,9 +155,9 @@ class _Batch:
                 raise ServiceError(photo.status)
             self.resized.add(name)
 
-        call(work, self.queue, lease, resize)
+        call_learner_code(work, self.queue, lease, resize)
 
-    def _fate(self, name: str) -> str:  # noqa: PLR0911 - one for each outcome
+    def _classify_photo_outcome(self, name: str) -> str:  # noqa: PLR0911 - one for each outcome
         """Return a label for how a photo's job ended, such as "resized" or "dead too soon".
 
         The label doesn't depend on any other photo.

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from lesson.props.l06_threads import Race
-from lesson.puzzles.guard import WAITS_FOREVER, Stop, call
+from lesson.puzzles.guard import WAITS_FOREVER, Stop, call_learner_code
 from lesson.puzzles.rounds import Round
 
 
@@ -13,7 +13,7 @@ def play(kind: Any) -> Iterator[Round]:
 
     Without threads, a typo is reported with its line.
     """
-    times_locked = _poll_alone(kind)
+    times_locked = _check_single_threaded_polls(kind)
     race = Race(kind, "poll", "AB")
     if race.is_undecided:
         raise Stop(f"{race.found.rstrip('.')}. Use self.lock, the lock that __init__() creates.")
@@ -22,8 +22,10 @@ def play(kind: Any) -> Iterator[Round]:
             "A new instance of your class had no jobs left. "
             "Create the jobs and their owners in __init__(), so that instances don't share them."
         )
-    faults = [_use_of_lock(kind, times_locked)] if race.found else []
-    yield Round("Two threads poll at the same time", faults, "Each thread got a different job.", race.shown())
+    faults = [_describe_locking_mistake(kind, times_locked)] if race.found else []
+    yield Round(
+        "Two threads poll at the same time", faults, "Each thread got a different job.", race.build_output()
+    )
 
 
 class _WatchedLock:
@@ -56,9 +58,9 @@ class _WatchedLock:
         raise Stop("A lock isn't a function, so write “with self.lock:” without parentheses.")
 
 
-def _poll_alone(queue_class: Any) -> int:
+def _check_single_threaded_polls(queue_class: Any) -> int:
     """Check four polls in a row, and return how many times the first poll acquired one of the queue's locks."""
-    queue = call(queue_class)
+    queue = call_learner_code(queue_class)
     if not hasattr(queue, "poll"):
         raise Stop(
             "Your class has no poll() method. Check that “def poll” is indented as far as “def __init__”."
@@ -67,9 +69,9 @@ def _poll_alone(queue_class: Any) -> int:
     locks = {name: _WatchedLock(value) for name, value in attributes.items() if hasattr(value, "acquire")}
     vars(queue).update(locks)
 
-    jobs = [call(queue.poll, "A")]
+    jobs = [call_learner_code(queue.poll, "A")]
     times_locked = sum(lock.times_taken for lock in locks.values())
-    jobs += [call(queue.poll, worker) for worker in "ABB"]
+    jobs += [call_learner_code(queue.poll, worker) for worker in "ABB"]
     has_duplicate = any(job is not None and jobs.count(job) > 1 for job in jobs)
     if None in jobs[:2] or has_duplicate:
         raise Stop(
@@ -79,7 +81,7 @@ def _poll_alone(queue_class: Any) -> int:
     return times_locked
 
 
-def _use_of_lock(queue_class: Any, times_locked: int) -> str:
+def _describe_locking_mistake(queue_class: Any, times_locked: int) -> str:
     if times_locked > 1:
         return (
             f"Your poll() acquires a lock {times_locked} times. "

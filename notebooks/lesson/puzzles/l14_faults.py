@@ -8,13 +8,13 @@ whichever of the two favors the learner, so a stall in between can't make the se
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from lesson.props.l14_trace import Note, Trace
-from lesson.puzzles.rounds import counted, duration
+from lesson.props.l14_trace import Trace, TraceNote
+from lesson.puzzles.rounds import format_count, format_duration
 
-LONGEST_LEASE = 1000
+MAX_LEASE_MILLIS = 1000
 PAGE_MILLIS = 100
 _SILENCE_MILLIS = 5000  # a worker that is idle or retries calls far more often
-_NEED_A_TOKEN = {"renew", "complete", "fail"}
+_CALLS_WITH_TOKEN = {"renew", "complete", "fail"}
 
 
 @dataclass
@@ -26,11 +26,11 @@ class _Lease:
 
     token: object
     until: int
-    set_by: Note
+    set_by: TraceNote
     is_reported: bool = False
 
 
-def _with_leases(trace: Trace) -> Iterator[tuple[Note, _Lease | None]]:
+def _pair_notes_with_leases(trace: Trace) -> Iterator[tuple[TraceNote, _Lease | None]]:
     """Yield each recorded call or event, together with its job's latest lease at that point."""
     leases: dict[str, _Lease] = {}
     for note in trace.notes:
@@ -47,10 +47,10 @@ def _with_leases(trace: Trace) -> Iterator[tuple[Note, _Lease | None]]:
             lease.is_reported = True
 
 
-def queue_faults(trace: Trace) -> Iterator[str]:
+def iter_queue_faults(trace: Trace) -> Iterator[str]:
     """Yield a sentence for each response of the learner's queue that a correct queue would never give."""
     done = set()
-    for note, lease in _with_leases(trace):
+    for note, lease in _pair_notes_with_leases(trace):
         if lease is None:
             continue
         job_id = note.job_id
@@ -60,7 +60,7 @@ def queue_faults(trace: Trace) -> Iterator[str]:
             yield f"Your queue delivered {job_id} again, although the job was already completed."
         elif note.is_delivery and is_surely_valid:
             yield f"Your queue gave {job_id} to {note.who}, although the job's previous lease hadn't expired."
-        elif note.what in _NEED_A_TOKEN:
+        elif note.what in _CALLS_WITH_TOKEN:
             call = f"{note.who}'s `{note.what}` for {job_id}"
             if note.outcome == "ok" and not has_its_token:
                 yield f"Your queue accepted {call}, although the token wasn't the job's current token."
@@ -70,16 +70,16 @@ def queue_faults(trace: Trace) -> Iterator[str]:
                 yield f"Your queue rejected {call}, although the lease was still valid."
         if note.what == "complete" and note.outcome == "ok":
             done.add(job_id)
-    yield from _wrong_expiries(trace)
+    yield from _iter_lease_expiry_faults(trace)
 
 
-def _wrong_expiries(trace: Trace) -> Iterator[str]:
+def _iter_lease_expiry_faults(trace: Trace) -> Iterator[str]:
     granted = [note for note in trace.notes if note.is_delivery] + trace.find("renew", "ok")
     for note in granted:
         millis = note.arguments["lease_millis"]
         if note.value["lease_until"] < note.at + millis:
             yield (
-                f"Your queue's `{note.what}` gave a shorter lease than the {duration(millis)} "
+                f"Your queue's `{note.what}` gave a shorter lease than the {format_duration(millis)} "
                 "that the worker asked for."
             )
 
@@ -90,14 +90,14 @@ def _wrong_expiries(trace: Trace) -> Iterator[str]:
             yield f"Your queue's `poll` didn't expire the lease on {job_id}, so no worker could retry the job."
 
 
-def worker_faults(trace: Trace) -> Iterator[str]:
+def iter_worker_faults(trace: Trace) -> Iterator[str]:
     """Yield a sentence for each mistake of the learner's worker that the recorded calls prove."""
-    if too_long := long_lease(trace):
+    if too_long := describe_too_long_lease(trace):
         yield too_long
     given = [(note.job_id, note.value["token"]) for note in trace.notes if note.is_delivery]
     for note in trace.find(outcome="rejected"):
         token = note.arguments.get("token")
-        if note.what in _NEED_A_TOKEN and (note.job_id, token) not in given:
+        if note.what in _CALLS_WITH_TOKEN and (note.job_id, token) not in given:
             yield (
                 f"Your worker passed {token!r} as the token to `{note.what}`, "
                 f"but the queue never issued that token for {note.job_id}."
@@ -108,10 +108,13 @@ def worker_faults(trace: Trace) -> Iterator[str]:
         name = invoice["name"]
         payments = trace.paid.count(name)
         if payments > 1:
-            yield f"Your worker paid {name}'s invoice {payments} times. {_why_twice(trace, name)}"
+            yield f"Your worker paid {name}'s invoice {payments} times. {_explain_double_payment(trace, name)}"
         elif trace.is_done(job_id) and not payments:
-            yield f"Your worker completed {name}'s job, but the invoice isn't paid. {_why_unpaid(trace, name)}"
-        for payment in _about(trace, "pay", name):
+            yield (
+                f"Your worker completed {name}'s job, but the invoice isn't paid. "
+                f"{_explain_unpaid_invoice(trace, name)}"
+            )
+        for payment in _list_invoice_calls(trace, "pay", name):
             dollars = payment.arguments.get("dollars")
             if payment.value is True and dollars != invoice["dollars"]:
                 yield f"Your worker paid {dollars!r} dollars for {name}'s invoice, not {invoice['dollars']}."
@@ -120,7 +123,7 @@ def worker_faults(trace: Trace) -> Iterator[str]:
             yield f"Your worker completed {name}'s job without printing {len(unprinted)} of its pages."
 
 
-def mishandled_broken_job(trace: Trace) -> str:
+def describe_mishandled_job(trace: Trace) -> str:
     """Return a sentence if the worker completed a job with an invalid payload, or never reported its error.
 
     Otherwise, return "".
@@ -142,7 +145,7 @@ def mishandled_broken_job(trace: Trace) -> str:
     return ""
 
 
-def with_blame(trace: Trace) -> str:
+def explain_early_end(trace: Trace) -> str:
     """Return a message that explains why a run ended early.
 
     If a call raised an error, the message says whether the queue or the worker's arguments were at fault.
@@ -158,30 +161,32 @@ def with_blame(trace: Trace) -> str:
     return trace.problem
 
 
-def long_lease(trace: Trace) -> str:
+def describe_too_long_lease(trace: Trace) -> str:
     """Return a sentence if the worker asked for a lease longer than `MAX_LEASE_MILLIS`, or else ""."""
     for note in [*trace.find("poll", "ok"), *trace.find("renew", "ok")]:
-        if (millis := note.arguments["lease_millis"]) > LONGEST_LEASE:
+        if (millis := note.arguments["lease_millis"]) > MAX_LEASE_MILLIS:
             return (
-                f"Your worker's `{note.what}` asked for a lease of {duration(millis)}. If the worker dies, "
-                f"its invoice is stuck for that long. The longest lease allowed is {duration(LONGEST_LEASE)}."
+                f"Your worker's `{note.what}` asked for a lease of {format_duration(millis)}. "
+                "If the worker dies, "
+                "its invoice is stuck for that long. "
+                f"The longest lease allowed is {format_duration(MAX_LEASE_MILLIS)}."
             )
     return ""
 
 
-def _about(trace: Trace, method: str, name: str) -> list[Note]:
+def _list_invoice_calls(trace: Trace, method: str, name: str) -> list[TraceNote]:
     return [note for note in trace.find(method) if note.arguments.get("invoice") == name]
 
 
-def _why_twice(trace: Trace, name: str) -> str:
-    first, second, *_ = (note for note in _about(trace, "pay", name) if note.value is True)
+def _explain_double_payment(trace: Trace, name: str) -> str:
+    first, second, *_ = (note for note in _list_invoice_calls(trace, "pay", name) if note.value is True)
     keys = [first.arguments.get("key"), second.arguments.get("key")]
     tokens = [str(note.value["token"]) for note in trace.notes if note.is_delivery]
     if None not in keys:
         differ = f"The keys were {keys[0]!r} and {keys[1]!r}, so the bank saw two different payments."
         is_token = any(token in str(keys[0]) for token in tokens)
         return f"{differ} A token changes with each delivery." if is_token else differ
-    told_unpaid = {note.who for note in _about(trace, "has_paid", name) if note.value is False}
+    told_unpaid = {note.who for note in _list_invoice_calls(trace, "has_paid", name) if note.value is False}
     if first.who != second.who and {first.who, second.who} <= told_unpaid:
         return (
             f"When {second.who} called `has_paid`, the invoice was still unpaid, "
@@ -191,8 +196,8 @@ def _why_twice(trace: Trace, name: str) -> str:
     return "The two `pay` calls didn't share a key, so the bank couldn't recognize the duplicate request."
 
 
-def _why_unpaid(trace: Trace, name: str) -> str:
-    tries = _about(trace, "pay", name)
+def _explain_unpaid_invoice(trace: Trace, name: str) -> str:
+    tries = _list_invoice_calls(trace, "pay", name)
     if not tries:
         return f"The bank got no `pay` call for {name!r} before your worker called `complete`."
     if tries[-1].outcome == "down":
@@ -201,7 +206,7 @@ def _why_unpaid(trace: Trace, name: str) -> str:
     return f"The bank ignored the payment, because another invoice had already used the key {key!r}."
 
 
-def outlasted_lease(trace: Trace, stalled_millis: int) -> str:
+def describe_missed_renewal(trace: Trace, stalled_millis: int) -> str:
     """Return a sentence if the worker lost its lease by working too long without renewing it, or else "".
 
     Work is measured in printed pages and not in seconds, since a busy computer prints fewer pages. A stall of
@@ -210,7 +215,7 @@ def outlasted_lease(trace: Trace, stalled_millis: int) -> str:
     if trace.find(outcome="down"):
         return ""
     frozen = {note.who for note in trace.find("freeze")}
-    for note, lease in _with_leases(trace):
+    for note, lease in _pair_notes_with_leases(trace):
         has_lost_lease = note.outcome == "rejected" or note.is_delivery
         if lease is None or lease.is_reported or not has_lost_lease or note.who in frozen:
             continue
@@ -218,14 +223,15 @@ def outlasted_lease(trace: Trace, stalled_millis: int) -> str:
         millis = lease.set_by.arguments["lease_millis"]
         if note.who == lease.set_by.who and pages * PAGE_MILLIS - stalled_millis >= millis:
             return (
-                f"Your worker printed {counted(pages, 'page')}, which takes {duration(pages * PAGE_MILLIS)}, "
-                f"without extending its lease of {duration(millis)}. "
+                f"Your worker printed {format_count(pages, 'page')}, "
+                f"which takes {format_duration(pages * PAGE_MILLIS)}, "
+                f"without extending its lease of {format_duration(millis)}. "
                 "The lease expired while the worker was still busy with the job."
             )
     return ""
 
 
-def why_waiting(trace: Trace) -> str:
+def explain_timeout(trace: Trace) -> str:
     """Return the likely cause of a run's timeout, or "" if the recorded calls show none."""
     for worker in dict.fromkeys(note.who for note in trace.find("start") if note.who in {"A", "B"}):
         notes = [note for note in trace.notes if note.who == worker]
@@ -234,7 +240,7 @@ def why_waiting(trace: Trace) -> str:
             return f"Worker {worker} made no call in the last 5 s, so your code hangs or pauses for too long."
     for job_id, invoice in trace.invoices.items():
         deliveries = sum(note.is_delivery and note.job_id == job_id for note in trace.notes)
-        got = f"Your worker got {invoice['name']}'s invoice {counted(deliveries, 'time')}"
+        got = f"Your worker got {invoice['name']}'s invoice {format_count(deliveries, 'time')}"
         if trace.statuses.get(job_id) == "DEAD":
             return f"{got} without completing it. The job is now a dead letter, so the queue won't retry it."
         if deliveries > 1 and not any(note.job_id == job_id for note in trace.find("complete")):

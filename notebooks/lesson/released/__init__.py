@@ -49,7 +49,7 @@ __all__ = [
     "verdict",
 ]
 
-_OLD_HOMES = (
+_FORMER_MODULES = (
     "charts",
     "drawings",
     "references",
@@ -69,13 +69,13 @@ _OLD_STYLE_CLASSES: dict[type[Box], type[Box]] = {Box: KeyedBox, Quiz: KeyedQuiz
 
 def add_old_names() -> None:
     """Give modules and classes the names that the old lessons use."""
-    keep_old_names({f"lesson.{home}": "lesson.released" for home in _OLD_HOMES}, moved_whole=_MOVED_WHOLE)
+    keep_old_names({f"lesson.{home}": "lesson.released" for home in _FORMER_MODULES}, moved_whole=_MOVED_WHOLE)
     _add_attribute(Sessions, "pages", pages)
     _add_attribute(Sessions, "claims_per_second", claims_per_second)
     # The lessons of 056418b call `Box("Who is next?", key=...)`, in place of `Box("03/lease_end")`.
-    _add_attribute(Box, "__new__", staticmethod(_new_box))
+    _add_attribute(Box, "__new__", staticmethod(_create_question_box))
     # They call `box.reply()`, which is `box.heard()` today.
-    _add_attribute(Box, "reply", _reply)
+    _add_attribute(Box, "reply", _reply_to_guess)
     # They show how leases expire with `lesson.code(JobQueue._settle)`, which is `sweep` today.
     _add_attribute(JobQueue, "_settle", JobQueue.sweep)
 
@@ -86,7 +86,7 @@ def _add_attribute(owner: type, name: str, value: object) -> None:
         setattr(owner, name, value)
 
 
-def _new_box(cls: type[Box], *args: object, **kwargs: object) -> Box:
+def _create_question_box(cls: type[Box], *args: object, **kwargs: object) -> Box:
     """Create the instance for a call of `Box` or `Quiz`, using the old-style class for an old-style call.
 
     Python then calls `__init__` of the class that was chosen here, with the same arguments.
@@ -95,5 +95,5 @@ def _new_box(cls: type[Box], *args: object, **kwargs: object) -> Box:
     return object.__new__(_OLD_STYLE_CLASSES.get(cls, cls) if is_old_call else cls)
 
 
-def _reply(box: Box) -> Shown:
+def _reply_to_guess(box: Box) -> Shown:
     return box.heard()

@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterable, Mapping
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown, card
-from lesson.questions import Box, Quiz, current_name, squeezed, written
+from lesson.questions import Box, Quiz, find_current_question_name, normalize_answer, written
 
 
 class KeyedBox(Box):
@@ -46,13 +46,13 @@ class KeyedBox(Box):
         self.question = question
         self.key = key
         self.options = tuple(map(str, options))
-        self.why = _explanations_in_feedback(why) if isinstance(why, str) else why or {}
+        self.why = _load_explanations(why) if isinstance(why, str) else why or {}
 
     def guess(self, answer: object) -> Shown:
         """Record an answer, which can be any text if the question has no options."""
         if self.options:
             return super().guess(answer)
-        self._remember(str(answer).strip())
+        self._remember_answer(str(answer).strip())
         return self.heard()
 
     def heard(self) -> Shown:
@@ -67,16 +67,18 @@ class KeyedBox(Box):
         try:
             answer = str(self.key())
         except NameError as missing:
-            return _reply_card(self.question, f"Run the cells above first: {missing.name} isn't defined yet.")
+            return _build_reply_card(
+                self.question, f"Run the cells above first: {missing.name} isn't defined yet."
+            )
         if self.said is None:
-            return _reply_card(self.question, f"No guess yet. The answer is {answer}.")
-        if squeezed(self.said) == squeezed(answer):  # ignoring spaces and case
-            return _reply_card(self.question, f"✓ You said {self.said}, and that's right.", right=True)
+            return _build_reply_card(self.question, f"No guess yet. The answer is {answer}.")
+        if normalize_answer(self.said) == normalize_answer(answer):  # ignoring spaces and case
+            return _build_reply_card(self.question, f"✓ You said {self.said}, and that's right.", right=True)
         why = self.why.get(self.said, self.why.get("", ""))
         sentences = [f"✗ You said {self.said}.", why, f"The answer is {answer}."]
-        return _reply_card(self.question, " ".join(filter(None, sentences)), right=False)
+        return _build_reply_card(self.question, " ".join(filter(None, sentences)), right=False)
 
-    def _example(self) -> str:
+    def _format_example_call(self) -> str:
         option = self.options[0] if self.options else "..."
         return f'call .guess("{option}") on this box'
 
@@ -91,11 +93,11 @@ def compare(*boxes: KeyedBox) -> Shown:
     return Shown("".join(reply.html for reply in replies), "\n\n".join(reply.text for reply in replies))
 
 
-def _explanations_in_feedback(name: str) -> Mapping[str, str]:
+def _load_explanations(name: str) -> Mapping[str, str]:
     """Return the explanation of each wrong option of a question in `feedback/`, or {} if it was removed."""
-    found = current_name(name)
+    found = find_current_question_name(name)
     return written(found)["why"] if found else {}
 
 
-def _reply_card(question: str, message: str, *, right: bool | None = None) -> Shown:
+def _build_reply_card(question: str, message: str, *, right: bool | None = None) -> Shown:
     return Shown(card([tag("small", question), tag("div", message)], right=right), f"{question}\n{message}")

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from lesson.cell_errors import LessonError
 from lesson.props.l09_recording import PAGES
-from lesson.props.l09_server import _ADMIN, Server
+from lesson.props.l09_server import _ADMIN, PostgresSessions
 from lesson.props.l09_sessions import _INSTALL, _NOT_RECORDED, Sessions
 
 CLAIMS = Path(__file__).parents[2] / "recorded" / "09_claims.json"
@@ -35,7 +35,9 @@ def pages(sessions: Sessions, select: str) -> int:
     Without a server, return the recorded number.
     """
     result = (
-        str(_pages_read(sessions._server, select)) if sessions._server else sessions._recorded(PAGES, select)
+        str(_count_pages_read(sessions._server, select))
+        if sessions._server
+        else sessions._look_up_recorded_result(PAGES, select)
     )
     if result == _NOT_RECORDED:
         raise LessonError(f"This is {result}")
@@ -43,9 +45,9 @@ def pages(sessions: Sessions, select: str) -> int:
     return int(result)
 
 
-def _pages_read(server: Server, select: str) -> int:
+def _count_pages_read(server: PostgresSessions, select: str) -> int:
     """Vacuum the table `jobs`, and return how many database pages a SELECT then reads."""
-    admin = server._connection(_ADMIN)
+    admin = server._get_connection(_ADMIN)
     # Autovacuum can hold the table's lock, and takes a second to yield.
     admin.execute("SET lock_timeout = '10s'")
     admin.execute("VACUUM (ANALYZE, TRUNCATE false) jobs")
@@ -64,16 +66,16 @@ def claims_per_second(sessions: Sessions, workers: int, *, skip_locked: bool) ->
     return _count_claims(sessions._server, workers, skip_locked=skip_locked)
 
 
-def _count_claims(server: Server, workers: int, *, skip_locked: bool) -> int:
+def _count_claims(server: PostgresSessions, workers: int, *, skip_locked: bool) -> int:
     """Let workers claim rows of a new table for a second, each in a thread and a session of its own."""
-    admin = server._connection(_ADMIN)
+    admin = server._get_connection(_ADMIN)
     admin.execute("DROP TABLE IF EXISTS crowd")
     admin.execute("CREATE TABLE crowd AS SELECT generate_series(1, 50000) AS number, false AS taken")
     admin.execute("CREATE INDEX ON crowd (number) WHERE NOT taken")
     claim = _CLAIM.format(locking="FOR UPDATE SKIP LOCKED" if skip_locked else "FOR UPDATE")
     sessions = [f"worker {number}" for number in range(workers)]
     for session in sessions:  # connecting mustn't count towards the second
-        server._connection(session)
+        server._get_connection(session)
     deadline = time.monotonic() + 1
 
     def claim_until_deadline(session: str) -> int:

@@ -62,11 +62,11 @@ def night(trouble: str, minutes: int = 30) -> Night:
                 )
             )
             before = stats
-        _run_second(queue, second, trouble if second in _TROUBLE_SECONDS else "quiet")
+        _simulate_one_second(queue, second, trouble if second in _TROUBLE_SECONDS else "quiet")
     return Night(queue, readings)
 
 
-def _run_second(queue: JobQueue, second: int, trouble: str) -> None:
+def _simulate_one_second(queue: JobQueue, second: int, trouble: str) -> None:
     """Submit one second's payments, and let the workers make their attempts."""
     if second % _SECONDS_BETWEEN_PAYMENTS == 0:
         queue.submit("payment")

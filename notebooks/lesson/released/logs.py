@@ -5,8 +5,8 @@ from typing import NamedTuple
 from jobqueue import EventKind, Lease
 from jobqueue.arguments import check_instance
 from jobqueue.simulation.units import seconds
-from lesson.display import GO_ON, Shown, card, empty_log_card, rich
-from lesson.sources import Source, log_of
+from lesson.display import GO_ON, Shown, build_empty_log_card, card, rich
+from lesson.sources import Source, require_event_log
 
 
 class Fact(NamedTuple):
@@ -27,7 +27,7 @@ def facts(source: Source) -> list[Fact]:
         Fact(
             event.seq, event.at, str(event.kind), event.job_id, event.worker_id, event.attempt, event.generation
         )
-        for event in log_of(source)
+        for event in require_event_log(source)
     ]
 
 
@@ -39,7 +39,11 @@ def got(lease: Lease | None) -> str:
 def done_by(log: Source, job_id: str) -> str:
     """Return who completed a job, and when, according to the log."""
     check_instance("job_id", job_id, str)
-    ends = (event for event in log_of(log) if event.job_id == job_id and event.kind is EventKind.COMPLETED)
+    ends = (
+        event
+        for event in require_event_log(log)
+        if event.job_id == job_id and event.kind is EventKind.COMPLETED
+    )
     return next((f"{end.worker_id} at {seconds(end.at)}" for end in ends), "nobody")
 
 
@@ -48,7 +52,7 @@ def same(mine: Source, other: Source) -> Shown:
     ours = facts(mine)
     theirs = facts(other)
     if not ours and not theirs:
-        return empty_log_card()
+        return build_empty_log_card()
     if ours == theirs:
         message = f"Both logs have the same {len(ours)} events."
         return Shown(card([message], right=True), message)

@@ -5,7 +5,7 @@ from copy import deepcopy
 from dataclasses import dataclass
 from typing import Any
 
-from lesson.display import Shown, message_card
+from lesson.display import Shown, build_message_card
 from lesson.puzzles import guard
 
 
@@ -24,9 +24,9 @@ def own(answer: Callable[..., Any], key: Callable[..., Any], cases: Mapping[str,
         key: gets the correct result from a queue, and never returns None.
         cases: the arguments for both functions, by a short description of the case.
     """
-    results = {name: _call(answer, arguments) for name, arguments in cases.items()}
+    results = {name: _call_learner_function(answer, arguments) for name, arguments in cases.items()}
     if all(result is None for result in results.values()):
-        return message_card(
+        return build_message_card(
             ["Not written yet. Fill in your function above, run its cell, and then run this one again."]
         )
 
@@ -37,23 +37,23 @@ def own(answer: Callable[..., Any], key: Callable[..., Any], cases: Mapping[str,
             call = f"{answer.__name__}({', '.join(map(repr, arguments))})"
             lines = [
                 f"✗ Not yet. Case “{name}”:",
-                f"Yours: {call} {_describe(result)}.",
+                f"Yours: {call} {_describe_result(result)}.",
                 f"The real queue gives: {expected!r}.",
                 f"That's case {number} of {len(cases)}.",
             ]
-            return message_card(lines, right=False)
-    return message_card([f"✓ All {len(cases)} cases match the queue. Well done."], right=True)
+            return build_message_card(lines, right=False)
+    return build_message_card([f"✓ All {len(cases)} cases match the queue. Well done."], right=True)
 
 
-def _call(answer: Callable[..., Any], arguments: tuple[Any, ...]) -> object:
+def _call_learner_function(answer: Callable[..., Any], arguments: tuple[Any, ...]) -> object:
     """Call the learner's function on a copy of the arguments, since it may change them."""
     try:
-        return guard.call(answer, *deepcopy(arguments))
+        return guard.call_learner_code(answer, *deepcopy(arguments))
     except guard.Stop as stop:
         return _Stopped(stop)
 
 
-def _describe(result: object) -> str:
+def _describe_result(result: object) -> str:
     if not isinstance(result, _Stopped):
         return f"returns {result!r}"
     if error := result.stop.__cause__:

@@ -6,12 +6,12 @@ from typing import cast
 from jobqueue.simulation import find_scenario
 from jobqueue.simulation.drawing import plot
 from jobqueue.simulation.drawing.svg import tag
-from lesson.charts import chart_card, legend
+from lesson.charts import render_chart_card, render_legend
 from lesson.display import Shown
 from lesson.embedding import board, board_url
 from lesson.lanes import Bar, EndLabel, Lane, draw_lanes
-from lesson.scene_parts import halves
-from lesson.shapes import arrow, box, centred, drawing
+from lesson.scene_parts import draw_scene_halves
+from lesson.shapes import build_drawing, draw_arrow, draw_box, draw_centered_text
 from lesson.slider import Drag
 
 _SAVE_MILLIS = 100
@@ -37,7 +37,7 @@ def two_requests(mail_millis: int, *, work: str = "sends the email", icon: str =
         ),
         Lane(icon=icon, title="Meanwhile", note="nobody waits", bars=[in_worker], end_label=EndLabel("run")),
     ]
-    return halves(draw_lanes(lanes), right=[], titles=["When does Ada see the next page?"])
+    return draw_scene_halves(draw_lanes(lanes), right=[], titles=["When does Ada see the next page?"])
 
 
 def slow_report(report_millis: int) -> Shown:
@@ -48,31 +48,31 @@ def slow_report(report_millis: int) -> Shown:
 def parts() -> Shown:
     """Draw the parts of a system with a job queue, and the calls between them."""
     jobs = [
-        box(job, x=256 + 58 * index, y=72, width=50, height=44, look="dr-ready")
+        draw_box(job, x=256 + 58 * index, y=72, width=50, height=44, look="dr-ready")
         for index, job in enumerate(["J3", "J2", "J1"])
     ]
     shapes = [
-        box("Producer", x=16, y=66, width=120, height=56, look="dr-plain"),
-        centred("your web app", x=76, y=142, look="dr-quiet"),
-        arrow("submit", from_x=140, to_x=226, y=94),
-        box(x=230, y=24, width=220, height=140, look="dr-plain"),
-        centred("Queue", x=340, y=48, look="dr-bold"),
+        draw_box("Producer", x=16, y=66, width=120, height=56, look="dr-plain"),
+        draw_centered_text("your web app", x=76, y=142, look="dr-quiet"),
+        draw_arrow("submit", from_x=140, to_x=226, y=94),
+        draw_box(x=230, y=24, width=220, height=140, look="dr-plain"),
+        draw_centered_text("Queue", x=340, y=48, look="dr-bold"),
         *jobs,
-        centred("in memory or in a database", x=340, y=146, look="dr-quiet"),
-        arrow("poll", from_x=586, to_x=454, y=56),
-        arrow("job and lease", from_x=454, to_x=586, y=98),
-        arrow("complete or fail", from_x=586, to_x=454, y=140),
-        box("Worker A", x=590, y=40, width=110, height=50, look="dr-run"),
-        box("Worker B", x=590, y=100, width=110, height=50, look="dr-run"),
-        arrow("effect", from_x=704, to_x=776, y=94),
-        box("Receiver", x=780, y=66, width=124, height=56, look="dr-plain"),
-        centred("mail server, bank", x=842, y=142, look="dr-quiet"),
+        draw_centered_text("in memory or in a database", x=340, y=146, look="dr-quiet"),
+        draw_arrow("poll", from_x=586, to_x=454, y=56),
+        draw_arrow("job and lease", from_x=454, to_x=586, y=98),
+        draw_arrow("complete or fail", from_x=586, to_x=454, y=140),
+        draw_box("Worker A", x=590, y=40, width=110, height=50, look="dr-run"),
+        draw_box("Worker B", x=590, y=100, width=110, height=50, look="dr-run"),
+        draw_arrow("effect", from_x=704, to_x=776, y=94),
+        draw_box("Receiver", x=780, y=66, width=124, height=56, look="dr-plain"),
+        draw_centered_text("mail server, bank", x=842, y=142, look="dr-quiet"),
     ]
     words = (
         "A producer submits jobs to the queue. Workers poll it, get a job with a lease, and report. "
         "Their work affects an outside service, such as an email server or a bank."
     )
-    return drawing(shapes, words, height=188)
+    return build_drawing(shapes, words, height=188)
 
 
 def tiles(*intervals: tuple[str, int, int], words: Callable[[int], str] = str) -> Shown:
@@ -90,11 +90,11 @@ def tiles(*intervals: tuple[str, int, int], words: Callable[[int], str] = str) -
     for name, begin, end in intervals:
         left = (begin - first) / length  # as shares of the axis
         right = (end - first) / length
-        parts.append(legend({name: "plain"}))
+        parts.append(render_legend({name: "plain"}))
         parts.append(plot.axis([plot.interval(left, right)]))
         parts.append(plot.axis([plot.label(words(begin), left), plot.label(words(end), right)]))
         sentences.append(f"{name}: from {words(begin)}, up to but not including {words(end)}")
-    return Shown(chart_card("Up to, but not including, the end", parts), "\n".join(sentences))
+    return Shown(render_chart_card("Up to, but not including, the end", parts), "\n".join(sentences))
 
 
 def story_link(name: str) -> Shown | Drag:

@@ -26,7 +26,7 @@ def invoice() -> str:
 
 
 @huey.signal(signals.SIGNAL_INTERRUPTED)
-def interrupted(_signal: str, task: Any) -> None:
+def requeue_interrupted_task(_signal: str, task: Any) -> None:
     """Put a task back in the queue if the consumer is stopped.
 
     This isn't called in a process that is killed.

@@ -14,13 +14,13 @@ from jobqueue.display.markup import excerpt
 from jobqueue.simulation.units import seconds
 from jobqueue.wording import plural
 from webui.front.options import NewJob
-from webui.workbench.scenes.answer_calls import HandOut
-from webui.workbench.scenes.part_one import STUCK_AFTER
-from webui.workbench.scenes.paying import AMOUNT, PayingWorker, PayingWorld, key_words
+from webui.workbench.scenes.answer_calls import Delivery
+from webui.workbench.scenes.part_one import STUCK_AFTER_MILLIS
+from webui.workbench.scenes.paying import AMOUNT, PayingWorker, PayingWorld, format_key
 from webui.workbench.scenes.world import WORKERS, Caption, Ending
 
-MINUTE = 60_000
-ARRIVALS = (800, *range(1600, MINUTE - 10_000, 1600))
+MINUTE_MILLIS = 60_000
+ARRIVALS = (800, *range(1600, MINUTE_MILLIS - 10_000, 1600))
 """When further invoices arrive. The last ten seconds are for finishing."""
 READING_MILLIS = 3000  # for this long, a minor caption doesn't replace a result
 PRESSES = {
@@ -66,7 +66,7 @@ GOALS = {
 }
 
 
-class Minute:
+class FreePlaySimulation:
     """One minute of free play.
 
     Any method can raise `CallError`.
@@ -86,20 +86,20 @@ class Minute:
     @property
     def is_over(self) -> bool:
         """Whether the minute has passed."""
-        return self.world.clock.now() >= MINUTE
+        return self.world.clock.now() >= MINUTE_MILLIS
 
     @property
-    def has_new_result(self) -> bool:
+    def is_result_still_unread(self) -> bool:
         """Whether the latest result caption is too recent for the learner to have read it."""
         return self.world.clock.now() < self._result_at + READING_MILLIS
 
     def begin(self) -> None:
         """Submit the first invoice."""
-        self.world.say(
+        self.world.set_caption(
             "Three workers use your queue for one minute.", "Try freezing a worker that has an invoice."
         )
         self.world.queue.submit(_INVOICE)
-        self.world.look()
+        self.world.refresh_job_views()
 
     def tick(self) -> None:
         """Let the workers act once, and update the caption."""
@@ -108,7 +108,7 @@ class Minute:
         now = world.clock.now()
         if now in ARRIVALS:
             world.queue.submit(_INVOICE)
-            world.look()
+            world.refresh_job_views()
 
         for worker in world.workers.values():
             if worker.lease and worker.lease.lease_until <= now:
@@ -116,16 +116,16 @@ class Minute:
         if world.bank.missed_calls:
             self._missed.add(self._outages)
 
-        for caption in self._lesser_news():
-            if not self.has_new_result:
+        for caption in self._yield_minor_captions():
+            if not self.is_result_still_unread:
                 world.caption = caption
-        for caption in self._results():
+        for caption in self._yield_result_captions():
             world.caption = caption
             self._result_at = now
         if self.is_over:
-            world.caption = self._ending()
+            world.caption = self._build_final_caption()
 
-    def press(self, move: str) -> None:
+    def apply_button_press(self, move: str) -> None:
         """Apply a button press, which is one of `PRESSES`.
 
         A press that doesn't apply, such as the second of a double click, does nothing.
@@ -135,35 +135,35 @@ class Minute:
             case ["submit", kind]:
                 job_id = world.queue.submit(_BROKEN_JOB if kind == "broken" else _INVOICE)
                 job_text = "a photo that can't be read" if kind == "broken" else f"an invoice for {AMOUNT}"
-                world.say(f"Your `submit` returned {job_id}.", f"The new job is {job_text}.")
+                world.set_caption(f"Your `submit` returned {job_id}.", f"The new job is {job_text}.")
             case ["bank", state] if world.bank.is_up != (state == "on"):
-                world.bank.switch(is_up=state == "on")
+                world.bank.set_availability(is_up=state == "on")
                 self._outages += 1
-                world.say(f"You switched the bank {state}.")
+                world.set_caption(f"You switched the bank {state}.")
             case ["redrive"]:
                 self._redrive()
             case [verb, name] if name in world.workers:
-                self._press_on(world.workers[name], verb)
-        world.look()
+                self._apply_worker_action(world.workers[name], verb)
+        world.refresh_job_views()
 
-    def _press_on(self, worker: PayingWorker, verb: str) -> None:
+    def _apply_worker_action(self, worker: PayingWorker, verb: str) -> None:
         lease = worker.lease
         job_text = f"The worker had {lease.type} {lease.job_id}." if lease else "The worker had no job."
         match verb, worker.state:
             case "freeze", "awake":
                 worker.freeze()
-                self.world.say(f"You froze worker {worker.name}.", job_text)
+                self.world.set_caption(f"You froze worker {worker.name}.", job_text)
             case "crash", "awake" | "frozen":
                 worker.crash()
                 if lease:
                     self._crashed.add(lease.token)
-                self.world.say(f"You crashed worker {worker.name}.", job_text)
+                self.world.set_caption(f"You crashed worker {worker.name}.", job_text)
             case "wake", "frozen":
                 worker.state = "awake"
-                self.world.say(f"You woke worker {worker.name}.", job_text)
+                self.world.set_caption(f"You woke worker {worker.name}.", job_text)
             case "restart", "crashed":
                 worker.state = "awake"
-                self.world.say(
+                self.world.set_caption(
                     f"You restarted worker {worker.name}.", "The worker lost its variables in the crash."
                 )
 
@@ -176,18 +176,18 @@ class Minute:
             queue.retry_dead(job_id)
         self._redriven.update(dead)
         if not dead:
-            self.world.say("Your `dead_letters` returned no jobs.")
+            self.world.set_caption("Your `dead_letters` returned no jobs.")
             return
         fixed = f"Someone repaired {plural(len(broken), 'broken file')} before the redrive." if broken else ""
-        self.world.say(f"Your `retry_dead` accepted {excerpt(', '.join(dead), 40)}.", fixed)
+        self.world.set_caption(f"Your `retry_dead` accepted {excerpt(', '.join(dead), 40)}.", fixed)
 
-    def _is_new(self, kind: str, name: str) -> bool:
+    def _mark_announced_if_new(self, kind: str, name: str) -> bool:
         """Mark an event as announced, and return whether it hadn't been announced before."""
         is_new = (kind, name) not in self._told
         self._told.add((kind, name))
         return is_new
 
-    def _lesser_news(self) -> Iterator[Caption]:
+    def _yield_minor_captions(self) -> Iterator[Caption]:
         """Yield a caption for each job that has just gone to another worker, died or gotten stuck."""
         world = self.world
         now = world.clock.now()
@@ -197,22 +197,22 @@ class Minute:
             for worker in world.workers.values()
         )
         for job_id, job in world.views.items():
-            deliveries = world.queue.hand_outs_of(job_id)
+            deliveries = world.queue.list_deliveries(job_id)
             if not deliveries:
                 continue
             latest = deliveries[-1].lease
             if deliveries[1:] and deliveries[-1].at == now:
-                yield from self._taken_over(deliveries[-2], latest.worker_id)
-            if job.status is JobStatus.DEAD and self._is_new("dead", latest.token):
+                yield from self._yield_takeover_caption(deliveries[-2], latest.worker_id)
+            if job.status is JobStatus.DEAD and self._mark_announced_if_new("dead", latest.token):
                 text = f"Your `poll` had returned the job {plural(len(deliveries), 'time')}."
                 yield Caption(f"Your `view` said that job {job_id} is DEAD.", text, Ending.FAILED)
-            is_stuck = job.status is JobStatus.RUNNING and now >= latest.lease_until + STUCK_AFTER
-            if is_stuck and has_empty_poll and self._is_new("stuck", latest.token):
+            is_stuck = job.status is JobStatus.RUNNING and now >= latest.lease_until + STUCK_AFTER_MILLIS
+            if is_stuck and has_empty_poll and self._mark_announced_if_new("stuck", latest.token):
                 after = seconds(now - latest.lease_until)
                 text = f"The job was still RUNNING {after} after its lease expired, and `poll` returned `None`."
                 yield Caption(f"Job {job_id} got stuck.", text, Ending.FAILED)
 
-    def _taken_over(self, earlier: HandOut, new_worker_id: str) -> Iterator[Caption]:
+    def _yield_takeover_caption(self, earlier: Delivery, new_worker_id: str) -> Iterator[Caption]:
         lease = earlier.lease
         gave = f"Your `poll` gave job {lease.job_id} to worker {new_worker_id}."
         held = self.world.workers[lease.worker_id].lease
@@ -223,16 +223,18 @@ class Minute:
         elif lease.token in self._crashed:
             yield Caption(gave, f"Worker {lease.worker_id} had crashed while running the job.")
 
-    def _results(self) -> Iterator[Caption]:
+    def _yield_result_captions(self) -> Iterator[Caption]:
         """Yield a caption for each new result of an invoice or of a zombie's report.
 
         Also record the goals that these results reach.
         """
         world = self.world
         for job_id in sorted(self._redriven.intersection(world.bank.payments)):
-            if world.status(job_id) is JobStatus.SUCCEEDED and self._is_new("rescued", job_id):
+            if world.get_job_status(job_id) is JobStatus.SUCCEEDED and self._mark_announced_if_new(
+                "rescued", job_id
+            ):
                 self.goals.add("rescue")
-                yield world.harm(job_id) or Caption(
+                yield world.find_payment_problem(job_id) or Caption(
                     f"You rescued invoice {job_id}.",
                     "After your redrive, the invoice was paid once.",
                     Ending.HELD,
@@ -243,35 +245,35 @@ class Minute:
             if entry.result in {"again", "ignored"} and entry.at == world.clock.now():
                 if entry.result == "again" and entry.key is None:
                     self.goals.add("twice")
-                if caption := self._money(job_id):
+                if caption := self._find_payment_caption(job_id):
                     yield caption
         for job_id in world.bank.lost:
-            if self._is_new("lost", job_id) and (caption := world.harm(job_id)):
+            if self._mark_announced_if_new("lost", job_id) and (caption := world.find_payment_problem(job_id)):
                 yield caption
-        yield from self._late_reports()
+        yield from self._yield_late_report_captions()
 
-    def _late_reports(self) -> Iterator[Caption]:
+    def _yield_late_report_captions(self) -> Iterator[Caption]:
         for worker in self.world.workers.values():
-            if (lease := worker.rejected) and self._is_new("late", lease.token):
+            if (lease := worker.rejected) and self._mark_announced_if_new("late", lease.token):
                 self.goals.add("zombie")
                 self._zombies.add(lease.token)
                 rejection = f"Your queue rejected {worker.name}'s late report on {lease.job_id}."
-                payment_caption = self._money(lease.job_id)
+                payment_caption = self._find_payment_caption(lease.job_id)
                 yield (
                     payment_caption._replace(text=f"{payment_caption.text} {rejection}")
                     if payment_caption
                     else Caption(rejection, "", Ending.HELD)
                 )
-        for delivery in self._believed():
+        for delivery in self._list_accepted_late_reports():
             lease = delivery.lease
-            if self._is_new("late", lease.token):
+            if self._mark_announced_if_new("late", lease.token):
                 self.goals.add("zombie")
                 self._zombies.add(lease.token)
                 ended = f"Worker {lease.worker_id}'s lease on {lease.job_id} had expired"
                 text = f"{ended}, but your `{delivery.accepted}` raised no error."
                 yield Caption("Your queue didn't reject a zombie.", text, Ending.FAILED)
 
-    def _believed(self) -> list[HandOut]:
+    def _list_accepted_late_reports(self) -> list[Delivery]:
         """Return the deliveries whose report the queue accepted after their lease had expired."""
         return [
             delivery
@@ -279,24 +281,24 @@ class Minute:
             if delivery.reported_at >= delivery.lease.lease_until
         ]
 
-    def _money(self, job_id: str) -> Caption | None:
+    def _find_payment_caption(self, job_id: str) -> Caption | None:
         """Return a caption if this invoice was sent to the bank twice or was never paid, or else None."""
         bank = self.world.bank
-        if harm := self.world.harm(job_id):
-            has_no_key = any(entry.key is None for entry in bank.entries_of(job_id, "again"))
+        if harm := self.world.find_payment_problem(job_id):
+            has_no_key = any(entry.key is None for entry in bank.list_pay_calls(job_id, "again"))
             return (
                 harm._replace(headline=f"Without a key, invoice {job_id} was paid twice.")
                 if has_no_key
                 else harm
             )
-        ignored = bank.entries_of(job_id, "ignored")
+        ignored = bank.list_pay_calls(job_id, "ignored")
         if not ignored or job_id not in bank.payments:
             return None
         payer = ignored[-1].lease.worker_id
-        text = f"The bank had already seen {key_words(ignored[-1].key)}, so it ignored {payer}'s payment."
+        text = f"The bank had already seen {format_key(ignored[-1].key)}, so it ignored {payer}'s payment."
         return Caption(f"Invoice {job_id} was sent again, but paid only once.", text, Ending.HELD)
 
-    def _ending(self) -> Caption:
+    def _build_final_caption(self) -> Caption:
         """Return the last caption, which sums up the run's failures and the state of its jobs and payments."""
         world = self.world
         bank = world.bank
@@ -305,9 +307,9 @@ class Minute:
             (len(self._crashed), "crash", "crashes"),
             (len(self._zombies), "zombie", ""),
             (len(self._missed), "outage", ""),
-            (len([job_id for job_id in broken if world.queue.hand_outs_of(job_id)]), "broken job", ""),
+            (len([job_id for job_id in broken if world.queue.list_deliveries(job_id)]), "broken job", ""),
         ]
-        troubles = _listed([plural(*count) for count in counts if count[0]])
+        troubles = _join_with_and([plural(*count) for count in counts if count[0]])
         tally = f"{bank.paid_twice} paid twice, {len(bank.unpaid)} unpaid."
         summary = f"This run had {troubles}." if troubles else ""
 
@@ -317,14 +319,14 @@ class Minute:
             job.status for job in unfinished if job.id not in broken or job.status is not JobStatus.DEAD
         ]
         if statuses:
-            left = _listed([f"{statuses.count(status)} {status}" for status in dict.fromkeys(statuses)])
+            left = _join_with_and([f"{statuses.count(status)} {status}" for status in dict.fromkeys(statuses)])
             summary += f" Unfinished jobs, according to your `view`: {left}."
         elif not troubles:
             summary = "Nothing went wrong in this simulation."
         holding = [worker.name for worker in world.workers.values() if worker.lease]
         if holding:  # such a worker can still pay
-            summary += f" {_listed(holding)} still had a job at the end."
-        if late_reports := self._believed():
+            summary += f" {_join_with_and(holding)} still had a job at the end."
+        if late_reports := self._list_accepted_late_reports():
             summary += f" Your queue accepted {plural(len(late_reports), 'late report')}."
 
         summary = summary.strip()
@@ -340,10 +342,10 @@ class Minute:
         return Caption(f"Your queue survived {troubles}.", f"The bank paid {paid}: {tally}", Ending.HELD)
 
 
-def _listed(parts: list[str]) -> str:
+def _join_with_and(parts: list[str]) -> str:
     """Join phrases with commas and a final "and".
 
-    >>> _listed([]), _listed(["1 crash"]), _listed(["1 crash", "2 zombies", "1 outage"])
+    >>> _join_with_and([]), _join_with_and(["1 crash"]), _join_with_and(["1 crash", "2 zombies", "1 outage"])
     ('', '1 crash', '1 crash, 2 zombies and 1 outage')
     """
     return " and ".join(filter(None, [", ".join(parts[:-1]), *parts[-1:]]))

@@ -9,14 +9,20 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from exercises.grader.judging.answer_session import Answer
-from exercises.grader.judging.syntax import UNREADABLE, lines_of, parse
+from exercises.grader.judging.syntax import UNREADABLE, parse, split_lines
 from exercises.playback.payers import Fate
 from jobqueue import JobStatus
-from webui.front.workers import PAYS_AFTER, TICK, WORK
+from webui.front.workers import PAYS_AFTER, TICK, WORK_MILLIS_BY_TYPE
 from webui.workbench.given_types import GivenType
 from webui.workbench.scenes.answer_calls import CallError
-from webui.workbench.scenes.part_one import NEVER, STUCK_AFTER, give_a_an_invoice, unfinished, wait_for_rival
-from webui.workbench.scenes.paying import AMOUNT, PayingWorld, key_words, other_key_words
+from webui.workbench.scenes.part_one import (
+    NEVER,
+    STUCK_AFTER_MILLIS,
+    build_unfinished_caption,
+    give_invoice_to_worker_a,
+    run_until_redelivery,
+)
+from webui.workbench.scenes.paying import AMOUNT, PayingWorld, format_differing_key, format_key
 from webui.workbench.scenes.world import Caption, Ending
 
 LEASE = GivenType("lease", ["job_id", "token", "type", "payload (the amount)", "attempt", "lease_until"])
@@ -35,7 +41,7 @@ HINTS = (
         "Which field is the same when two workers get the same invoice, but different for the next invoice?"
     ),
 )
-CURES = {
+FIXES = {
     "A crash": "leases",
     "A zombie": "tokens",
     "An outage": "backoff",
@@ -45,19 +51,21 @@ CURES = {
     "A double payment": "an idempotency key",
 }
 """Each problem of part one with its fix, for the last screen."""
-_MUCH_LATER = 400 * 86_400_000 + 3_661_000  # changes every part of a date and of a time
+_LEASE_TIME_GAP_MILLIS = 400 * 86_400_000 + 3_661_000  # changes every part of a date and of a time
 
 
-def line_of_pay(source: str) -> int:
+def get_pay_end_line(source: str) -> int:
     r"""Return the number of the last line of the definition of `pay`, or 0 if there is none.
 
-    >>> line_of_pay("def pay(bank, lease):\n    pass"), line_of_pay("class Queue:\n    def pay(self): ...")
-    (2, 0)
+    >>> get_pay_end_line("def pay(bank, lease):\n    pass")
+    2
+    >>> get_pay_end_line("class Queue:\n    def pay(self): ...")
+    0
     """
     try:
         nodes: list[ast.AST] = [parse(source)]
     except UNREADABLE:
-        lines = enumerate(lines_of(source), start=1)
+        lines = enumerate(split_lines(source), start=1)
         return next((number for number, line in lines if re.match(r"(async +)?(def +)?pay\b", line)), 0)
     while nodes:
         match node := nodes.pop():
@@ -75,27 +83,27 @@ def line_of_pay(source: str) -> int:
     return 0
 
 
-def with_own_pay(*answers: Answer) -> Answer | None:
+def find_answer_with_pay(*answers: Answer) -> Answer | None:
     """Return the first answer that defines `pay`, or None.
 
     An answer with the unchanged stub is returned only if no other answer defines `pay`.
     """
-    paying = [answer for answer in answers if line_of_pay(answer.source)]
+    paying = [answer for answer in answers if get_pay_end_line(answer.source)]
     return min(paying, key=lambda answer: STUB in answer.source, default=None)
 
 
-def with_stub(text: str) -> str:
+def append_pay_stub(text: str) -> str:
     """Return an answer's text with the stub of `pay` at its end, unless it has a `pay`."""
-    if line_of_pay(text):
+    if get_pay_end_line(text):
         return text
     while not text.endswith("\n\n\n"):  # two blank lines go before a function
         text += "\n"
     return text + STUB
 
 
-def _zombie(world: PayingWorld) -> str:
-    invoice, worker = give_a_an_invoice(world, AMOUNT)
-    world.run(PAYS_AFTER - 2 * TICK)
+def _play_zombie_case(world: PayingWorld) -> str:
+    invoice, worker = give_invoice_to_worker_a(world, AMOUNT)
+    world.run_workers(PAYS_AFTER - 2 * TICK)
     world.wait_for(
         "Freeze A",
         f"Worker A has invoice {invoice}, for {AMOUNT}.",
@@ -103,12 +111,12 @@ def _zombie(world: PayingWorld) -> str:
     )
 
     worker.freeze()
-    world.say("Worker A froze before its payment reached the bank.", "Watch A's lease expire.")
-    rival = wait_for_rival(world, invoice)
-    world.say(
+    world.set_caption("Worker A froze before its payment reached the bank.", "Watch A's lease expire.")
+    rival = run_until_redelivery(world, invoice)
+    world.set_caption(
         f"Your `poll` gave job {invoice} to worker {rival.name}.", "Both workers run the same `pay` function."
     )
-    world.run(PAYS_AFTER)
+    world.run_workers(PAYS_AFTER)
     has_paid = "has paid" if invoice in world.bank.payments else "is nearly done with"
     world.wait_for(
         "Wake A",
@@ -117,47 +125,47 @@ def _zombie(world: PayingWorld) -> str:
     )
 
     worker.state = "awake"
-    world.say("Worker A continues from where it froze.")
+    world.set_caption("Worker A continues from where it froze.")
     return invoice
 
 
-def _same_amount(world: PayingWorld) -> str:
+def _play_same_amount_case(world: PayingWorld) -> str:
     world.wait_for(
         "Add an invoice",
         "The zombie's invoice was paid once.",
         f"What if a different customer also owes {AMOUNT}?",
     )
-    world.say(f"Here is a second invoice for {AMOUNT}.", "This time, no worker fails.")
+    world.set_caption(f"Here is a second invoice for {AMOUNT}.", "This time, no worker fails.")
     world.workers["A"].polls_at = 0
-    invoice, _ = give_a_an_invoice(world, AMOUNT)
+    invoice, _ = give_invoice_to_worker_a(world, AMOUNT)
     return invoice
 
 
-def _outage(world: PayingWorld) -> str:
-    invoice, worker = give_a_an_invoice(world, AMOUNT)
+def _play_outage_case(world: PayingWorld) -> str:
+    invoice, worker = give_invoice_to_worker_a(world, AMOUNT)
     world.wait_for(
         "Stop the bank",
         "The second invoice was paid once too.",
         f"Now worker A has {invoice}. What if the bank goes down?",
     )
 
-    world.bank.switch(is_up=False)
-    world.say("The bank is down.", "Every call to the bank raises `ConnectionError`.")
+    world.bank.set_availability(is_up=False)
+    world.set_caption("The bank is down.", "Every call to the bank raises `ConnectionError`.")
     for other in world.workers.values():
         if other is not worker:  # the retry must see the variables that the failed attempt left behind
             other.polls_at = NEVER
-    world.run(1400)
-    world.bank.switch(is_up=True)
-    world.say("The bank is up again.")
+    world.run_workers(1400)
+    world.bank.set_availability(is_up=True)
+    world.set_caption("The bank is up again.")
     return invoice
 
 
-def _crash(world: PayingWorld) -> str:
-    world.say("No payment was lost in the outage.", "Here comes the last invoice.")
+def _play_crash_case(world: PayingWorld) -> str:
+    world.set_caption("No payment was lost in the outage.", "Here comes the last invoice.")
     for other in world.workers.values():
         other.polls_at = 0
-    invoice, worker = give_a_an_invoice(world, AMOUNT)
-    world.run(PAYS_AFTER - TICK)
+    invoice, worker = give_invoice_to_worker_a(world, AMOUNT)
+    world.run_workers(PAYS_AFTER - TICK)
     world.wait_for(
         "Crash A",
         f"Worker A has invoice {invoice}.",
@@ -165,18 +173,18 @@ def _crash(world: PayingWorld) -> str:
     )
 
     world.workers[worker.name].crashes_after_paying = True
-    world.run(TICK)
+    world.run_workers(TICK)
     did = "paid, and then crashed" if invoice in world.bank.payments else "crashed"
-    world.say(f"Worker A {did}.", "A never called `complete`, so watch its lease expire.")
-    world.say(f"Your `poll` gave job {invoice} to worker {wait_for_rival(world, invoice).name}.")
+    world.set_caption(f"Worker A {did}.", "A never called `complete`, so watch its lease expire.")
+    world.set_caption(f"Your `poll` gave job {invoice} to worker {run_until_redelivery(world, invoice).name}.")
     return invoice
 
 
-PARTS: dict[str, Callable[[PayingWorld], str]] = {
-    "A zombie's invoice is paid once.": _zombie,
-    "A second invoice for the same amount is paid too.": _same_amount,
-    "No payment is lost while the bank is down.": _outage,
-    "An invoice is paid once, even if its worker crashes after paying.": _crash,
+CASES: dict[str, Callable[[PayingWorld], str]] = {
+    "A zombie's invoice is paid once.": _play_zombie_case,
+    "A second invoice for the same amount is paid too.": _play_same_amount_case,
+    "No payment is lost while the bank is down.": _play_outage_case,
+    "An invoice is paid once, even if its worker crashes after paying.": _play_crash_case,
 }
 """Each case's goal, with the function that plays it up to its last attempt and returns the invoice's id."""
 
@@ -187,11 +195,11 @@ def pay_once(world: PayingWorld) -> Caption:
     The scene stops at the first case whose invoice is paid twice or never paid.
     """
     try:
-        for play_case in PARTS.values():
-            if problem := _end_invoice(world, play_case(world)):
+        for play_case in CASES.values():
+            if problem := _finish_and_verify_invoice(world, play_case(world)):
                 return problem
             world.held += 1
-        key_problem = _luck(world)
+        key_problem = _describe_hidden_key_problem(world)
     except CallError:
         world.frames.clear()  # nobody should have to press and wait to see a typo
         raise
@@ -204,19 +212,19 @@ def pay_once(world: PayingWorld) -> Caption:
     return Caption("0 paid twice, 0 unpaid.", summary, Ending.HELD)
 
 
-def _end_invoice(world: PayingWorld, invoice: str) -> Caption | None:
+def _finish_and_verify_invoice(world: PayingWorld, invoice: str) -> Caption | None:
     """Run until the invoice's job has succeeded, and no worker holds it.
 
     Return a caption if the job didn't finish or the invoice wasn't paid exactly once, or else None.
     """
 
-    def has_ended() -> bool:
+    def is_invoice_finished() -> bool:
         is_held = any(worker.lease for worker in world.workers.values())
-        return world.status(invoice) is JobStatus.SUCCEEDED and not is_held
+        return world.get_job_status(invoice) is JobStatus.SUCCEEDED and not is_held
 
-    if not world.run(STUCK_AFTER + WORK["invoice"], until=has_ended):
-        return unfinished(world, invoice)
-    return world.harm(invoice)
+    if not world.run_workers(STUCK_AFTER_MILLIS + WORK_MILLIS_BY_TYPE["invoice"], until=is_invoice_finished):
+        return build_unfinished_caption(world, invoice)
+    return world.find_payment_problem(invoice)
 
 
 class _Attempt(NamedTuple):
@@ -226,7 +234,7 @@ class _Attempt(NamedTuple):
 
 
 # Cases that the picture has no time for: a crash before the payment, a long outage, and similar ids.
-_FURTHER_ATTEMPTS = [
+_EXTRA_ATTEMPTS = [
     _Attempt("J5", 1, Fate.CRASH_BEFORE),
     _Attempt("J5", 2, Fate.ANSWER),
     *(_Attempt("J6", number, Fate.OUTAGE) for number in range(1, 6)),
@@ -235,30 +243,30 @@ _FURTHER_ATTEMPTS = [
 ]
 
 
-def _luck(world: PayingWorld) -> str:
+def _describe_hidden_key_problem(world: PayingWorld) -> str:
     """Return why the idempotency keys that the learner's `pay` sends are unsafe, or "" if they're safe.
 
     A key must be the same in each attempt, and different for each invoice. This tests the scene's keys, and
     then those of some extra attempts.
     """
     sent = [(entry.lease.job_id, entry.key) for entry in world.bank.entries if entry.method == "pay"]
-    if problem := _fault_in(sent):
+    if problem := _describe_key_problem(sent):
         return problem
 
     attempts = []
-    for index, (job_id, number, fate) in enumerate(_FURTHER_ATTEMPTS, start=1):
-        lease = [job_id, f"{job_id}:{number}", "invoice", AMOUNT, number, index * _MUCH_LATER]
+    for index, (job_id, number, fate) in enumerate(_EXTRA_ATTEMPTS, start=1):
+        lease = [job_id, f"{job_id}:{number}", "invoice", AMOUNT, number, index * _LEASE_TIME_GAP_MILLIS]
         attempts.append(["crashing" if fate is Fate.CRASH_BEFORE else "ABC"[index % 3], lease, fate])
-    for attempt, keys in zip(_FURTHER_ATTEMPTS, world.queue.keys_sent(attempts), strict=True):
+    for attempt, keys in zip(_EXTRA_ATTEMPTS, world.queue.collect_payment_keys(attempts), strict=True):
         if not keys and attempt.fate is Fate.ANSWER:
             which = f"attempt {attempt.number} of {attempt.job_id}"
             return f"In an extra test, your `pay` didn't call `bank.pay` in {which}, which was still unpaid."
         sent += [(attempt.job_id, key) for key in keys]
-    problem = _fault_in(sent)
+    problem = _describe_key_problem(sent)
     return problem and f"An extra test failed. {problem}"
 
 
-def _fault_in(sent: list[tuple[str, str | None]]) -> str:
+def _describe_key_problem(sent: list[tuple[str, str | None]]) -> str:
     """Return why these pairs of job id and idempotency key are unsafe, or "" if they're safe."""
     keys: dict[str, str] = {}
     owners: dict[str, str] = {}
@@ -269,8 +277,8 @@ def _fault_in(sent: list[tuple[str, str | None]]) -> str:
             )
         if keys.setdefault(job_id, key) != key:
             first = keys[job_id]
-            later = other_key_words(key, first)
-            return f"Invoice {job_id} was sent with {key_words(first)}, and later with {later}."
+            later = format_differing_key(key, first)
+            return f"Invoice {job_id} was sent with {format_key(first)}, and later with {later}."
         if owners.setdefault(key, job_id) != job_id:
-            return f"Invoices {owners[key]} and {job_id} were both sent with {key_words(key)}."
+            return f"Invoices {owners[key]} and {job_id} were both sent with {format_key(key)}."
     return ""

@@ -13,13 +13,13 @@ from jobqueue.display.markup import excerpt
 from webui.front.bank import Bank, BankDownError, Payment
 from webui.front.workers import FAILS_AFTER, PAYS_AFTER, Worker
 from webui.workbench.scenes.answer_calls import AnswerCalls, CallError
-from webui.workbench.scenes.world import Caption, Ending, World
+from webui.workbench.scenes.world import Caption, Ending, SceneWorld
 
 AMOUNT = "$40"  # of every invoice
-LONGEST_KEY = 40  # in a caption
+MAX_KEY_CHARS = 40  # in a caption
 
 
-class Entry(NamedTuple):
+class BankCall(NamedTuple):
     """One call to the bank, for the page's list "What the bank saw".
 
     For `has_paid`, the result "paid" or "not paid" is the bank's response.
@@ -32,17 +32,17 @@ class Entry(NamedTuple):
     result: Literal["paid", "not paid", "again", "ignored", "down"]
 
 
-def key_words(key: str | None) -> str:
+def format_key(key: str | None) -> str:
     """Return the phrase for an idempotency key in a caption, such as "the key J1" or "no key"."""
-    return "no key" if key is None else f"the key {excerpt(key, LONGEST_KEY)}"
+    return "no key" if key is None else f"the key {excerpt(key, MAX_KEY_CHARS)}"
 
 
-def other_key_words(key: str | None, first_key: str | None) -> str:
+def format_differing_key(key: str | None, first_key: str | None) -> str:
     """Return the phrase for an idempotency key that differs from `first_key`.
 
     If both keys look the same after shortening, the phrase is "a different key".
     """
-    return "a different key" if key_words(key) == key_words(first_key) else key_words(key)
+    return "a different key" if format_key(key) == format_key(first_key) else format_key(key)
 
 
 class KeyedBank(Bank):
@@ -54,11 +54,11 @@ class KeyedBank(Bank):
     def __init__(self) -> None:
         super().__init__(on_repeat=lambda _earlier, _again: None)
         self.keys: dict[str, Payment] = {}  # each with its first payment
-        self.entries: list[Entry] = []
+        self.entries: list[BankCall] = []
         self.unpaid: list[str] = []  # the ids of all invoices without a payment
         self.lost: list[str] = []  # the unpaid invoices whose jobs have succeeded, and that no worker holds
 
-    def receive(self, lease: Lease, key: str | None, now: int) -> None:
+    def receive_payment(self, lease: Lease, key: str | None, now: int) -> None:
         """Record a payment, which is ignored if any earlier payment had the same key."""
         earlier = self.payments.get(lease.job_id)
         if key in self.keys:
@@ -71,21 +71,23 @@ class KeyedBank(Bank):
         if payment.verdict == "again":
             self.paid_twice += 1
         self.write_in_ledger(payment, earlier)
-        self.entries.append(Entry(now, lease, "pay", key, payment.verdict))
+        self.entries.append(BankCall(now, lease, "pay", key, payment.verdict))
 
-    def miss(self, lease: Lease, method: Literal["has_paid", "pay"], key: str | None, now: int) -> None:
+    def record_missed_call(
+        self, lease: Lease, method: Literal["has_paid", "pay"], key: str | None, now: int
+    ) -> None:
         """Count a call that came while the bank was down."""
         with suppress(BankDownError):
             self.connect(lease.job_id)
-        self.entries.append(Entry(now, lease, method, key, "down"))
+        self.entries.append(BankCall(now, lease, method, key, "down"))
 
-    def entries_of(self, job_id: str, *results: str) -> list[Entry]:
+    def list_pay_calls(self, job_id: str, *results: str) -> list[BankCall]:
         """Return an invoice's calls to `bank.pay` that had one of these results."""
         own = [entry for entry in self.entries if entry.lease.job_id == job_id]
         return [entry for entry in own if entry.method == "pay" and entry.result in results]
 
 
-class _Begun(NamedTuple):
+class _PayStart(NamedTuple):
     at: int
     was_paid: bool | None  # None if the bank was down
 
@@ -99,7 +101,7 @@ class PayingWorker(Worker):
     """
 
     bank: KeyedBank
-    begun: _Begun | None = None  # while it's inside `pay`
+    begun: _PayStart | None = None  # while it's inside `pay`
     crashes: int = 0
     crashes_after_paying: bool = False
     memory: str = ""  # the name of a collection in which its `pay` looks something up
@@ -111,7 +113,7 @@ class PayingWorker(Worker):
             return
         if self.worked == FAILS_AFTER:
             was_paid = lease.job_id in self.bank.payments if self.bank.is_up else None
-            self.begun = _Begun(self.clock.now(), was_paid)
+            self.begun = _PayStart(self.clock.now(), was_paid)
 
         if not self.bank.is_up and self.worked in {FAILS_AFTER, PAYS_AFTER}:
             self._finish_pay(Fate.OUTAGE)
@@ -140,31 +142,31 @@ class PayingWorker(Worker):
         try:
             calls, has_failed, self.memory = queue.pay(process, lease, fate, *known)
         except CallError:
-            self._take_to_the_bank(queue.last_calls_to_the_bank(), lease, fate, begun.at)
+            self._apply_bank_calls(queue.fetch_last_bank_calls(), lease, fate, begun.at)
             raise
-        self._take_to_the_bank(calls, lease, fate, begun.at)
+        self._apply_bank_calls(calls, lease, fate, begun.at)
         if has_failed:
             raise BankDownError("the bank is down")
 
-    def _take_to_the_bank(self, calls: list[Any], lease: Lease, fate: Fate, at: int) -> None:
+    def _apply_bank_calls(self, calls: list[Any], lease: Lease, fate: Fate, at: int) -> None:
         """Apply the calls that one attempt of `pay` made to the simulated bank.
 
         Calls before the first payment are recorded at the time `at`, when `pay` started.
         """
         for method, value in calls:
             if method == "has_paid" and value is None:
-                self.bank.miss(lease, method, None, at)
+                self.bank.record_missed_call(lease, method, None, at)
             elif method == "has_paid":
-                self.bank.entries.append(Entry(at, lease, method, None, "paid" if value else "not paid"))
+                self.bank.entries.append(BankCall(at, lease, method, None, "paid" if value else "not paid"))
             elif fate is Fate.OUTAGE:
                 at = self.clock.now()
-                self.bank.miss(lease, method, value, at)
+                self.bank.record_missed_call(lease, method, value, at)
             elif fate is not Fate.CRASH_BEFORE:
                 at = self.clock.now()
-                self.bank.receive(lease, value, at)
+                self.bank.receive_payment(lease, value, at)
 
 
-class PayingWorld(World):
+class PayingWorld(SceneWorld):
     """A scene's world that uses both the learner's queue and the learner's `pay` function."""
 
     bank: KeyedBank
@@ -176,17 +178,17 @@ class PayingWorld(World):
         self.held = 0  # how many of a scene's cases have passed
         self.has_paid_once = False
 
-    def look(self) -> None:
+    def refresh_job_views(self) -> None:
         """Refresh the view of each job that can still change, and update the lists of unpaid invoices."""
         held_job_ids = {worker.lease.job_id for worker in self.workers.values() if worker.lease}
         for job_id in self.queue.jobs:
-            has_ended = job_id in self.views and self.status(job_id) is JobStatus.SUCCEEDED
+            has_ended = job_id in self.views and self.get_job_status(job_id) is JobStatus.SUCCEEDED
             if job_id in held_job_ids or not has_ended:
                 self.views[job_id] = self.queue.view(job_id)
 
         invoices = [job.id for job in self.views.values() if job.type == "invoice"]
         self.bank.unpaid = [job_id for job_id in invoices if job_id not in self.bank.payments]
-        ended = [job_id for job_id in self.bank.unpaid if self.status(job_id) is JobStatus.SUCCEEDED]
+        ended = [job_id for job_id in self.bank.unpaid if self.get_job_status(job_id) is JobStatus.SUCCEEDED]
         self.bank.lost = [job_id for job_id in ended if job_id not in held_job_ids]
 
     def add_frame(self, button: str = "") -> None:
@@ -194,24 +196,28 @@ class PayingWorld(World):
         super().add_frame(button)
         self.frames[-1] = replace(self.frames[-1], held=self.held, has_paid_once=self.has_paid_once)
 
-    def harm(self, job_id: str) -> Caption | None:
+    def find_payment_problem(self, job_id: str) -> Caption | None:
         """Return a caption that explains why an invoice was paid twice or never paid, or else None."""
-        paid = self.bank.entries_of(job_id, "paid", "again")
+        paid = self.bank.list_pay_calls(job_id, "paid", "again")
         if paid[1:]:
             return Caption(
-                f"Invoice {job_id} was paid twice.", self._why_twice(paid[0], paid[1]), Ending.FAILED
+                f"Invoice {job_id} was paid twice.",
+                self._describe_double_payment(paid[0], paid[1]),
+                Ending.FAILED,
             )
         if job_id in self.bank.lost:
-            return Caption(f"Invoice {job_id} was never paid.", self._why_lost(job_id), Ending.FAILED)
+            return Caption(
+                f"Invoice {job_id} was never paid.", self._describe_lost_payment(job_id), Ending.FAILED
+            )
         return None
 
-    def _why_twice(self, first: Entry, second: Entry) -> str:
+    def _describe_double_payment(self, first: BankCall, second: BankCall) -> str:
         earlier, later = first.lease.worker_id, second.lease.worker_id
         if first.lease == second.lease:
             return "Your `pay` called `bank.pay` twice in one attempt."
         if first.key is not None or second.key is not None:
-            second_key = other_key_words(second.key, first.key)
-            sent = f"Worker {earlier} sent {key_words(first.key)}, but {later} sent {second_key}."
+            second_key = format_differing_key(second.key, first.key)
+            sent = f"Worker {earlier} sent {format_key(first.key)}, but {later} sent {second_key}."
             return f"{sent} Different keys tell the bank that the payments are different."
         if any(entry.lease == second.lease and entry.result == "not paid" for entry in self.bank.entries):
             return (
@@ -223,15 +229,15 @@ class PayingWorld(World):
             return f"Each worker has its own `{memory}`, so {later} didn't know about {earlier}'s payment."
         return f"Workers {earlier} and {later} both called `bank.pay`. The bank paid both times."
 
-    def _why_lost(self, job_id: str) -> str:
-        if ignored := self.bank.entries_of(job_id, "ignored"):
+    def _describe_lost_payment(self, job_id: str) -> str:
+        if ignored := self.bank.list_pay_calls(job_id, "ignored"):
             key = ignored[-1].key
             first_use = self.bank.keys[str(key)].lease.job_id
             return (
-                f"The bank ignored the payment, because invoice {first_use} had already used {key_words(key)}."
+                f"The bank ignored the payment, because invoice {first_use} had already used {format_key(key)}."
             )
         completed = [
-            delivery.lease for delivery in self.queue.hand_outs_of(job_id) if delivery.accepted == "complete"
+            delivery.lease for delivery in self.queue.list_deliveries(job_id) if delivery.accepted == "complete"
         ]
         if not completed:
             return "Your `view` says that the job is SUCCEEDED, but no worker has completed it."

@@ -8,22 +8,22 @@ from jobqueue import JobStatus, JobView
 from webui.front.bank import Bank, Payment
 from webui.front.picture import (
     FACE_HUES,
-    IN_DONE,
-    IN_LEDGER,
-    IN_LINE,
-    ON_SHELF,
-    Row,
-    chips_of,
-    icon_of,
-    line_places,
+    MAX_DONE_SHOWN,
+    MAX_HELD_BACK_SHOWN,
+    MAX_PAYMENTS_SHOWN,
+    MAX_READY_SHOWN,
+    WorkerRow,
+    build_job_chips,
+    choose_job_icon,
+    split_ready_jobs,
 )
 from webui.front.workers import WorkerState
-from webui.workbench.scenes.answer_calls import HandOut
+from webui.workbench.scenes.answer_calls import Delivery
 from webui.workbench.scenes.world import LEASE_MILLIS, Frame
 
-TOKEN_LENGTH = 5  # as many as fit in a token's label
+MAX_TOKEN_CHARS = 5  # as many as fit in a token's label
 # The shared templates read these variables, but only other pages need them.
-_UNUSED = (
+_UNUSED_TEMPLATE_VARIABLES = (
     "asked",
     "has_paid",
     "is_replaying",
@@ -38,7 +38,7 @@ _UNUSED = (
 )
 
 
-class AnswerRow(Row):
+class AnswerWorkerRow(WorkerRow):
     """A worker's row in the picture.
 
     The learner's `view` doesn't say who holds a job, so the holder is taken from the results of their `poll`.
@@ -56,8 +56,10 @@ class AnswerRow(Row):
         latest = [delivery for delivery in frame.hand_outs if delivery.lease.job_id == job.id][-1]
         is_valid = given.is_valid(frame.now)
         has_record = job.status is JobStatus.RUNNING and (given is latest or is_valid)
-        super().__init__(worker, _held(job, given) if has_record else None, _held(job, latest))
-        self.tokens = short_tokens(latest.token, given.token)
+        super().__init__(
+            worker, _add_lease_to_view(job, given) if has_record else None, _add_lease_to_view(job, latest)
+        )
+        self.tokens = shorten_tokens(latest.token, given.token)
 
         is_late_report_accepted = bool(given.accepted) and given.reported_at >= given.lease.lease_until
         if is_late_report_accepted:
@@ -68,20 +70,22 @@ class AnswerRow(Row):
         self.hue = FACE_HUES[self.face]
 
 
-def _held(job: JobView, delivery: HandOut) -> JobView:
+def _add_lease_to_view(job: JobView, delivery: Delivery) -> JobView:
     lease = delivery.lease
     return replace(job, worker_id=lease.worker_id, lease_until=lease.lease_until, generation=lease.generation)
 
 
-def short_tokens(*tokens: str) -> list[str]:
+def shorten_tokens(*tokens: str) -> list[str]:
     """Shorten tokens to the part in which they begin to differ.
 
-    >>> short_tokens("T1", "T2"), short_tokens("lease-J1-1", "lease-J1-2"), short_tokens("9f3c07aa", "41be55d0")
-    (['T1', 'T2'], ['…J1-1', '…J1-2'], ['9f3c…', '41be…'])
+    >>> shorten_tokens("T1", "T2"), shorten_tokens("lease-J1-1", "lease-J1-2")
+    (['T1', 'T2'], ['…J1-1', '…J1-2'])
+    >>> shorten_tokens("9f3c07aa", "41be55d0")
+    ['9f3c…', '41be…']
     """
-    if max(map(len, tokens)) <= TOKEN_LENGTH:
+    if max(map(len, tokens)) <= MAX_TOKEN_CHARS:
         return list(tokens)
-    shown_chars = TOKEN_LENGTH - 1
+    shown_chars = MAX_TOKEN_CHARS - 1
     end = shown_chars
     while end <= len(tokens[0]) and len({token[:end] for token in tokens}) == 1:
         end += 1
@@ -89,28 +93,30 @@ def short_tokens(*tokens: str) -> list[str]:
     return [before + token[end - shown_chars : end] + ("…" if token[end:] else "") for token in tokens]
 
 
-def picture_of(frames: list[Frame], position: int, dead_places: int = 1) -> dict[str, Any]:
+def build_scene_context(frames: list[Frame], position: int, dead_places: int = 1) -> dict[str, Any]:
     """Return the variables of `templates/workbench/scene.html` for one of a scene's frames."""
     frame = frames[position]
-    rows = [AnswerRow(worker, frame) for worker in frame.workers]
+    rows = [AnswerWorkerRow(worker, frame) for worker in frame.workers]
 
-    def having(status: JobStatus) -> list[JobView]:
+    def list_jobs_with_status(status: JobStatus) -> list[JobView]:
         return [job for job in frame.views.values() if job.status is status]
 
     # Only the learner's `poll` decides which job is next, so order the waiting jobs by their later deliveries.
     order = [delivery.lease.job_id for delivery in frames[-1].hand_outs[len(frame.hand_outs) :]]
     order += sorted(frame.views, key=lambda job_id: frame.views[job_id].next_run_at)
-    pending = sorted(having(JobStatus.PENDING), key=lambda job: order.index(job.id))
+    pending = sorted(list_jobs_with_status(JobStatus.PENDING), key=lambda job: order.index(job.id))
     ready = [job for job in pending if job.next_run_at <= frame.now]
     not_due = [job for job in pending if job.next_run_at > frame.now]
     places: dict[str, Any] = {
-        **line_places(ready[:IN_LINE]),
-        "shelf": not_due[:ON_SHELF],
+        **split_ready_jobs(ready[:MAX_READY_SHOWN]),
+        "shelf": not_due[:MAX_HELD_BACK_SHOWN],
         "lease": [row.record for row in rows],
-        "done": having(JobStatus.SUCCEEDED)[::-1][:IN_DONE],
-        "dead": having(JobStatus.DEAD)[:dead_places],
+        "done": list_jobs_with_status(JobStatus.SUCCEEDED)[::-1][:MAX_DONE_SHOWN],
+        "dead": list_jobs_with_status(JobStatus.DEAD)[:dead_places],
     }
-    chips = chips_of(places, rows, lambda job: "broken" if job.id in frame.broken else job.type, yours=())
+    chips = build_job_chips(
+        places, rows, lambda job: "broken" if job.id in frame.broken else job.type, yours=()
+    )
     counts = Counter(job.status for job in frame.views.values())
 
     return {
@@ -125,19 +131,19 @@ def picture_of(frames: list[Frame], position: int, dead_places: int = 1) -> dict
         "chips": {chip.job.id: chip for chip in chips}.values(),  # a job that is leased twice is drawn once
         "overtakers": {job.id for job in ready if job.priority},
         "bank": frame.bank,
-        "ledger": _ledger_of(frame.bank),
-        "to_wake": [row.worker.name for row in rows if row.is_zombie and row.fate != "is pending"],
-        "icon_of": icon_of,
+        "ledger": _list_visible_payments(frame.bank),
+        "to_wake": [row.worker.name for row in rows if row.is_zombie and row.lost_job_phrase != "is pending"],
+        "icon_of": choose_job_icon,
         "lease_millis": LEASE_MILLIS,
-        **dict.fromkeys(_UNUSED, ()),
+        **dict.fromkeys(_UNUSED_TEMPLATE_VARIABLES, ()),
     }
 
 
-def _ledger_of(bank: Bank) -> list[Payment]:
+def _list_visible_payments(bank: Bank) -> list[Payment]:
     """Return the payments to show, newest first."""
     # A line has its attempt's token as its id, so an attempt that pays twice has one line.
     payments = list({paid.lease.token: paid for paid in reversed(bank.ledger)}.values())[::-1]
-    shown, cut_off = payments[:IN_LEDGER], payments[IN_LEDGER:]
+    shown, cut_off = payments[:MAX_PAYMENTS_SHOWN], payments[MAX_PAYMENTS_SHOWN:]
     # "J1 ignored" without its "J1 paid" would look like an unpaid invoice.
     if cut_off and shown[-1].verdict == "ignored" and cut_off[0].lease.job_id == shown[-1].lease.job_id:
         shown[-1] = cut_off[0]

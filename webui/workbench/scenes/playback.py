@@ -8,9 +8,9 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 
 from jobqueue import JobView
-from webui.workbench.scenes.free_play import MINUTE
+from webui.workbench.scenes.free_play import MINUTE_MILLIS
 from webui.workbench.scenes.part_one import REPLAY_SPEED
-from webui.workbench.scenes.plays import MOST_PRESSES, PlayState
+from webui.workbench.scenes.plays import MAX_PRESSES, PlayState
 from webui.workbench.scenes.world import STARTING_FRAME, Ending, Frame
 
 Form = Mapping[str, str]
@@ -37,19 +37,19 @@ class Playback:
         return self.frames[self.position]
 
     @property
-    def button(self) -> str:
+    def pending_button(self) -> str:
         """The label of the button that the scene is waiting for, or "" if it isn't waiting."""
         return "" if self.is_replaying else self.frame.button
 
     @property
-    def first_button(self) -> int | None:
+    def first_button_position(self) -> int | None:
         """The index of the first frame that has a button, or None."""
         return next((position for position, frame in enumerate(self.frames) if frame.button), None)
 
     @property
-    def is_opening(self) -> bool:
+    def is_before_first_button(self) -> bool:
         """Whether playback hasn't reached the scene's first button yet, outside a replay."""
-        return self.position < (self.first_button or 0) and not self.is_replaying
+        return self.position < (self.first_button_position or 0) and not self.is_replaying
 
     @property
     def is_over(self) -> bool:
@@ -62,10 +62,10 @@ class Playback:
 
         A paused scene counts as playing.
         """
-        return bool(self.scene_id) and not self.is_over and not self.button
+        return bool(self.scene_id) and not self.is_over and not self.pending_button
 
     @property
-    def is_moving(self) -> bool:
+    def needs_ticks(self) -> bool:
         """Whether the scene is playing and not paused, so that the page must keep posting "tick"."""
         return self.is_playing and not self.is_paused
 
@@ -75,22 +75,22 @@ class Playback:
         return self.is_paused or self.is_over or not self.scene_id
 
     @property
-    def has_held(self) -> bool:
+    def has_succeeded(self) -> bool:
         """Whether the scene has ended, and the learner's code handled it correctly."""
         return self.is_over and self.frame.caption.ending is Ending.HELD
 
     @property
     def has_failed(self) -> bool:
         """Whether the scene has ended without success."""
-        return self.is_over and not self.has_held
+        return self.is_over and not self.has_succeeded
 
     @property
-    def takes_presses(self) -> bool:
+    def accepts_button_presses(self) -> bool:
         """Whether the picture offers the front page's buttons, such as those that freeze or crash a worker."""
         return False
 
     @property
-    def time(self) -> str:
+    def clock_text(self) -> str:
         """The text on the picture's clock, such as "1.2 s"."""
         return f"{self.frame.now / 1000:.1f} s"
 
@@ -116,17 +116,17 @@ class FreePlayback(Playback):
         return self.play.has_begun and not self.is_over
 
     @property
-    def takes_presses(self) -> bool:
+    def accepts_button_presses(self) -> bool:
         """Whether free play is running, and is either replaying or below its limit of button presses."""
-        return self.is_playing and (self.is_replaying or self.play.presses < MOST_PRESSES)
+        return self.is_playing and (self.is_replaying or self.play.presses < MAX_PRESSES)
 
     @property
-    def time(self) -> str:
+    def clock_text(self) -> str:
         """The remaining time on the picture's clock, such as "42 s left"."""
-        return f"{math.ceil((MINUTE - self.frame.now) / 1000)} s left"
+        return f"{math.ceil((MINUTE_MILLIS - self.frame.now) / 1000)} s left"
 
 
-def number_in(form: Form, name: str, default: int) -> int:
+def read_form_int(form: Form, name: str, default: int) -> int:
     """Return a form field as an integer, or `default` if it's missing or invalid."""
     try:
         return int(form[name])
@@ -134,14 +134,14 @@ def number_in(form: Form, name: str, default: int) -> int:
         return default
 
 
-def after_move(form: Form, beginning: Playback) -> Playback:
+def apply_playback_move(form: Form, beginning: Playback) -> Playback:
     """Return the playback state after the move in the form, such as "tick" or "pause".
 
     `beginning` is the same scene's playback state at its first frame.
     """
     frames = beginning.frames
     pressed = beginning.pressed
-    position = number_in(form, "position", 0)
+    position = read_form_int(form, "position", 0)
     position = min(max(position, 0), len(frames) - 1)
     is_paused = "paused" in form
     followed = form.get("followed", "")

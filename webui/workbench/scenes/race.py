@@ -6,13 +6,21 @@ from typing import NamedTuple
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check_loop import run_checks
-from exercises.grader.judging.records import WITHOUT_END, CheckResult, How, RaceRow, Result, RowKind, Verdict
-from exercises.grader.judging.runner import with_only
-from exercises.grader.process.workspace import host
+from exercises.grader.judging.records import HANG_LABELS, CheckResult, How, RaceRow, Result, RowKind, Verdict
+from exercises.grader.judging.runner import restrict_to_check
+from exercises.grader.process.workspace import open_host
 from webui.workbench.scenes.world import Caption, Ending, Frame
-from webui.workbench.step_table import DAMAGE, FAULT, StepTable, Stretch, Turn, Weight, failing_step
+from webui.workbench.step_table import (
+    DAMAGE_MARK,
+    FAULT_MARK,
+    RowGroup,
+    StepImportance,
+    StepRow,
+    StepTable,
+    get_failing_step_index,
+)
 
-TWO_POLLS = "one_job_two_workers"  # the check to show once no race is left
+TWO_POLLS_CHECK = "one_job_two_workers"  # the check to show once no race is left
 FRAMES_PER_STEP = 3
 # Each key is the beginning of a failed race's label.
 _HEADLINES = {
@@ -41,7 +49,7 @@ class RaceFrame(Frame):
     @property
     def table(self) -> StepTable:
         """The frame's rows as the table that race.html draws."""
-        return StepTable(self.threads, [Stretch(race_turns(self.rows))], title="Thread")
+        return StepTable(self.threads, [RowGroup(build_race_step_rows(self.rows))], title="Thread")
 
 
 def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Frame]:
@@ -52,16 +60,20 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
     if result.is_unloadable:
         problem = result.checks[0]
         return [RaceFrame(Caption("Your queue can't start.", problem.reason, Ending.FAILED, problem.line))]
-    check = passing_race(exercise, answer, TWO_POLLS) if result.passed else result.reported_check
+    check = (
+        run_race_with_interruption(exercise, answer, TWO_POLLS_CHECK)
+        if result.passed
+        else result.reported_check
+    )
     if check is None or not check.schedule:
-        return [RaceFrame(_without_a_race(check))]
+        return [RaceFrame(_build_no_race_caption(check))]
 
     question = Caption(
         "Real workers call your queue at the same time.",
         "What if one thread interrupts another in the middle of a method?",
     )
     frames: list[Frame] = [RaceFrame(question, "Race two threads")]
-    rows = around_switches(check)
+    rows = select_rows_near_switches(check)
     for count in range(1, len(rows) + 1):
         frames += [RaceFrame(Caption("", check.about), rows=rows[:count])] * FRAMES_PER_STEP
 
@@ -72,14 +84,14 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
             Ending.HELD,
         )
     elif check.expected.endswith(How.NO_ERROR):  # the check's promise can still hold
-        is_race = switches_in(check) > 0
+        is_race = count_thread_switches(check) > 0
         ending = Caption(
             "A race condition made your code raise an error." if is_race else "Your code raised an error.",
             check.got,
             Ending.FAILED,
             check.line,
         )
-    elif headline := race_headline(check):
+    elif headline := describe_race_failure(check):
         ending = Caption(f"{headline}.", f"Rule: {check.promise}", Ending.FAILED)
     elif check.expected:
         ending = Caption("This run fails a check:", check.promise, Ending.FAILED)
@@ -90,14 +102,14 @@ def record_race(exercise: Exercise, answer: Answer, result: Result) -> list[Fram
     return [*frames, RaceFrame(ending, rows=rows)]
 
 
-def race_headline(check: CheckResult) -> str:
+def describe_race_failure(check: CheckResult) -> str:
     """Return a headline for a failed race check, or "" unless it's one of the usual failures."""
     return next((headline for label, headline in _HEADLINES.items() if check.how.startswith(label)), "")
 
 
-def _without_a_race(check: CheckResult | None) -> Caption:
+def _build_no_race_caption(check: CheckResult | None) -> Caption:
     """Return the caption for an answer whose checks have ended before any race."""
-    if check and check.how.startswith(WITHOUT_END):
+    if check and check.how.startswith(HANG_LABELS):
         return Caption(
             "A call hangs, even with one thread.",
             f"The call hangs in a check from task {check.task}, which is shown below.",
@@ -112,36 +124,36 @@ def _without_a_race(check: CheckResult | None) -> Caption:
     return Caption("There's no race condition to show yet.", "First fix the failing check.")
 
 
-def passing_race(exercise: Exercise, answer: Answer, check_name: str) -> CheckResult:
+def run_race_with_interruption(exercise: Exercise, answer: Answer, check_name: str) -> CheckResult:
     """Run a race check, preferably so that thread A is interrupted and thread B has to wait."""
-    with host() as answers_host:
-        session = AnswerSession(with_only(exercise, check_name), answer, answers_host)
+    with open_host() as answers_host:
+        session = AnswerSession(restrict_to_check(exercise, check_name), answer, answers_host)
         best = run_checks(session, replay="AB")[0]
         shown = [row.line for row in best.rows if row.thread == "A" and row.line]
         # The trace leaves out the middle of a call. Most answers take their lock within its first lines.
         first_lines = range(shown[0], shown[0] + 15) if shown else []
         for line in [*first_lines, *shown]:
             interrupted = run_checks(session, replay=f"AB-A{line}")[0]
-            if switches_in(interrupted) > 1:  # the schedule has one switch, so the other is a wait
+            if count_thread_switches(interrupted) > 1:  # the schedule has one switch, so the other is a wait
                 return interrupted
-            if switches_in(interrupted):  # an answer without a lock makes nobody wait
+            if count_thread_switches(interrupted):  # an answer without a lock makes nobody wait
                 best = interrupted
     return best
 
 
-def switches_in(check: CheckResult) -> int:
+def count_thread_switches(check: CheckResult) -> int:
     """Return how often a thread waits or is interrupted in a race check."""
     return sum(row.kind is RowKind.SWITCH for row in check.rows)
 
 
-def around_switches(check: CheckResult) -> tuple[ShownRow, ...]:
+def select_rows_near_switches(check: CheckResult) -> tuple[ShownRow, ...]:
     """Return a race's rows, without the source lines that are far from a thread switch.
 
     The two lines before a switch, the line after it, and the blamed line remain.
     """
     rows = check.rows
     blamed_line = check.line.number if check.line else 0
-    damage = failing_step(check) if check.expected else None
+    damage = get_failing_step_index(check) if check.expected else None
     shown_rows = []
     is_after_gap = False
     for index, row in enumerate(rows):
@@ -157,18 +169,20 @@ def around_switches(check: CheckResult) -> tuple[ShownRow, ...]:
     return tuple(shown_rows)
 
 
-def race_turns(rows: tuple[ShownRow, ...]) -> list[Turn]:
+def build_race_step_rows(rows: tuple[ShownRow, ...]) -> list[StepRow]:
     """Convert a race's rows to rows of a step table."""
-    turns: list[Turn] = []
+    turns: list[StepRow] = []
     for row, is_after_gap, is_damage in rows:
-        turn = Turn(row.words, row.thread, line=row.line, is_after_gap=is_after_gap, weight=Weight.DECIDING)
+        turn = StepRow(
+            row.words, row.thread, line=row.line, is_after_gap=is_after_gap, weight=StepImportance.DECIDING
+        )
         if row.kind is RowKind.SWITCH:  # a switch stops the thread that ran last
-            turn = replace(turn, who=turns[-1].who if turns else "", mark=FAULT)
+            turn = replace(turn, who=turns[-1].who if turns else "", mark=FAULT_MARK)
         elif row.kind is RowKind.RESULT:
             turn = replace(turn, text="", result=row.words)
         elif row.kind is RowKind.LINE:
-            turn = replace(turn, is_code=True, weight=Weight.USEFUL)
+            turn = replace(turn, is_code=True, weight=StepImportance.USEFUL)
         elif row.kind is RowKind.ALONE:
-            turn = replace(turn, weight=Weight.ROUTINE)
-        turns.append(replace(turn, mark=DAMAGE) if is_damage else turn)
+            turn = replace(turn, weight=StepImportance.ROUTINE)
+        turns.append(replace(turn, mark=DAMAGE_MARK) if is_damage else turn)
     return turns

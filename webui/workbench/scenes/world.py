@@ -14,7 +14,7 @@ from jobqueue import JobQueue, JobStatus, JobView, ManualClock
 from webui.front.bank import Bank
 from webui.front.options import NewJob
 from webui.front.workers import TICK, Worker, WorkerState
-from webui.workbench.scenes.answer_calls import AnswerCalls, Call, CallError, HandOut
+from webui.workbench.scenes.answer_calls import AnswerCalls, CallError, Delivery, LoggedCall
 
 LEASE_MILLIS = 5000
 WORKERS = "ABC"
@@ -46,7 +46,7 @@ class Caption(NamedTuple):
         return _HUES[self.ending]
 
 
-def _new_bank() -> Bank:
+def _create_bank() -> Bank:
     return Bank(on_repeat=lambda _earlier, _again: None)
 
 
@@ -61,11 +61,11 @@ class Frame:
     button: str = ""
     now: int = 0
     workers: list[WorkerState] = field(default_factory=lambda: [WorkerState(name) for name in WORKERS])
-    bank: Bank = field(default_factory=_new_bank)
+    bank: Bank = field(default_factory=_create_bank)
     views: dict[str, JobView] = field(default_factory=dict)
     broken: frozenset[str] = frozenset()  # job ids
-    hand_outs: list[HandOut] = field(default_factory=list)
-    calls: list[Call] = field(default_factory=list)
+    hand_outs: list[Delivery] = field(default_factory=list)
+    calls: list[LoggedCall] = field(default_factory=list)
     held: int = 0  # in "Pay once": how many of its cases have passed
     has_paid_once: bool = False  # in the last frame of "Pay once": whether all cases passed, and not by luck
     printed: str = ""  # in the last frame: everything that the answer printed during the scene
@@ -74,7 +74,7 @@ class Frame:
 STARTING_FRAME = Frame(Caption("Starting your queue…"))
 
 
-class World:
+class SceneWorld:
     """The queue, clock, workers and bank of one run of a scene.
 
     Any method that calls the learner's queue can raise `CallError`.
@@ -85,7 +85,7 @@ class World:
     ) -> None:
         self.queue = queue
         self.clock = clock
-        self.bank = bank or _new_bank()
+        self.bank = bank or _create_bank()
         as_queue = cast("JobQueue", queue)  # without fixes, a worker calls only poll, complete and fail
         self.workers = {
             name: worker(name, as_queue, clock, lambda _lease, _error: None, LEASE_MILLIS, self.bank, set())
@@ -98,20 +98,20 @@ class World:
     def submit(self, type: str, payload: str = "fine", priority: int = 0) -> str:
         """Submit a job, and return its id."""
         job_id = self.queue.submit(NewJob(type, payload, priority))
-        self.look()
+        self.refresh_job_views()
         self.add_frame()
         return job_id
 
-    def say(self, headline: str, text: str = "") -> None:
+    def set_caption(self, headline: str, text: str = "") -> None:
         """Set the caption of the frames that follow."""
         self.caption = Caption(headline, text)
 
     def wait_for(self, button: str, headline: str, text: str = "") -> None:
         """Set the caption, and add a frame at which playback waits for the learner to press `button`."""
-        self.say(headline, text)
+        self.set_caption(headline, text)
         self.add_frame(button)
 
-    def run(self, millis: int, until: Callable[[], object] = lambda: False) -> bool:
+    def run_workers(self, millis: int, until: Callable[[], object] = lambda: False) -> bool:
         """Advance the simulation by up to `millis`, and record a frame for each tick.
 
         Stop as soon as `until` returns true, and return whether it did.
@@ -129,23 +129,23 @@ class World:
         for worker in self.workers.values():
             worker.step()
             self._require_one_holder(worker)
-        self.look()
+        self.refresh_job_views()
         self._require_leased_jobs_running()
 
-    def look(self) -> None:
+    def refresh_job_views(self) -> None:
         """Refresh `views` by calling the learner's `view` method for each job."""
         for job_id in self.queue.jobs:
             self.views[job_id] = self.queue.view(job_id)
 
-    def status(self, job_id: str) -> JobStatus:
+    def get_job_status(self, job_id: str) -> JobStatus:
         """Return a job's status, as the learner's `view` method last reported it."""
         return self.views[job_id].status
 
     def add_frame(self, button: str = "") -> None:
         """Append a snapshot of the current state to `frames`."""
-        self.frames.append(self.frame(button))
+        self.frames.append(self.build_frame(button))
 
-    def frame(self, button: str) -> Frame:
+    def build_frame(self, button: str) -> Frame:
         """Return a snapshot of the current state."""
         broken = {job_id for job_id, job in self.queue.jobs.items() if job.payload == "broken"}
         bank = deepcopy(self.bank)
@@ -168,7 +168,7 @@ class World:
         if not worker.lease or worker.worked:
             return
         job_id = worker.lease.job_id
-        for earlier in self.queue.hand_outs_of(job_id)[:-1]:
+        for earlier in self.queue.list_deliveries(job_id)[:-1]:
             holder = earlier.lease.worker_id
             gave = f"Your `poll` gave the job to worker {worker.name}"
             if earlier.is_valid(self.clock.now()):
@@ -184,7 +184,7 @@ class World:
         A job is exempt if any worker has reported on it since its latest delivery.
         """
         for job_id, job in self.views.items():
-            deliveries = self.queue.hand_outs_of(job_id)
+            deliveries = self.queue.list_deliveries(job_id)
             if not deliveries or job.status is JobStatus.RUNNING:
                 continue
             latest = deliveries[-1]

@@ -21,30 +21,30 @@ from exercises.grader.classroom.answer_code.cells import (
     EXERCISE_LINE,
     BadNotebookError,
     Cell,
-    cells_in,
-    definition_in_text,
-    python_cells,
+    describe_misplaced_code,
+    list_python_cells,
+    parse_cells,
 )
-from exercises.grader.classroom.answer_code.magics import as_python, without_magics
+from exercises.grader.classroom.answer_code.magics import convert_cell_to_python, strip_magics
 from exercises.grader.classroom.answer_code.required_code import (
-    A_TEST,
-    is_untouched,
-    required_names,
-    required_names_in,
-    what_to_define,
+    TEST_DEFINITION,
+    describe_required_code,
+    find_defined_required_names,
+    is_unchanged_starter,
+    list_required_names,
 )
-from exercises.grader.classroom.answer_code.trimming import without_try_outs
+from exercises.grader.classroom.answer_code.trimming import strip_scratch_code
 from exercises.grader.classroom.downloads.download import is_notebook
-from exercises.grader.classroom.downloads.file_names import KITS_ID
+from exercises.grader.classroom.downloads.file_names import KIT_EXERCISE_ID
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.syntax import UNREADABLE
 
-FUTURE = re.compile(r"(?m)^from __future__ import .*$")
+FUTURE_IMPORT = re.compile(r"(?m)^from __future__ import .*$")
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class CellAnswer:
     """One answer in a notebook.
 
     Args:
@@ -79,37 +79,37 @@ class Notebook:
 
     def __init__(self, exercise: Exercise, content: bytes) -> None:
         self.exercise = exercise
-        self.required = set(required_names(exercise))
-        self.all_cells = cells_in(content)
-        self.code_cells = _with_answer_cell_joined(exercise, python_cells(self.all_cells))
-        self.names = {cell: required_names_in(exercise, cell.text) for cell in self.code_cells}
+        self.required = set(list_required_names(exercise))
+        self.all_cells = parse_cells(content)
+        self.code_cells = _join_split_answer_cell(exercise, list_python_cells(self.all_cells))
+        self.names = {cell: find_defined_required_names(exercise, cell.text) for cell in self.code_cells}
 
-        defining = [_as_answer(exercise, cell) for cell in self.code_cells if self.names[cell]]
-        self.starters = [answer for answer in defining if is_untouched(exercise, answer.source)]
+        defining = [_build_cell_answer(exercise, cell) for cell in self.code_cells if self.names[cell]]
+        self.starters = [answer for answer in defining if is_unchanged_starter(exercise, answer.source)]
         written = [answer for answer in defining if answer not in self.starters]
 
         # The first way that finds any answer counts. The last resort is the lowest untouched starter.
         answers = (
-            self._complete_answers(written)
-            or self._answers_from_parts(written)
-            or self._answers_without_the_class()
+            self._list_single_cell_answers(written)
+            or self._join_partial_answers(written)
+            or self._list_answers_without_class()
             or self.starters[-1:]
         )
         if not answers:
-            raise BadNotebookError(self._why_no_answer())
+            raise BadNotebookError(self._describe_missing_answer())
         self.answers = sorted(answers, key=lambda answer: (not answer.is_marked, -answer.cell.number))
 
-    def usable_code(self, cell: Cell, answer: Answer) -> str:
+    def extract_usable_code(self, cell: Cell, answer: CellAnswer) -> str:
         """Return a cell's Python code without the statements that only try out the answer.
 
         Return "" if the cell can't be parsed.
         """
         try:
-            return without_try_outs(as_python(cell.text), self.required, answer.source)
+            return strip_scratch_code(convert_cell_to_python(cell.text), self.required, answer.source)
         except (BadNotebookError, *UNREADABLE):
             return ""
 
-    def _complete_answers(self, written: Sequence[Answer]) -> list[Answer]:
+    def _list_single_cell_answers(self, written: Sequence[CellAnswer]) -> list[CellAnswer]:
         """Return the answers that define all required names in one cell.
 
         For a test-writing exercise, return the answers in marked answer cells.
@@ -118,7 +118,7 @@ class Notebook:
             return [answer for answer in written if answer.is_marked]
         return [answer for answer in written if self.names[answer.cell] == self.required]
 
-    def _answers_from_parts(self, parts: Sequence[Answer]) -> list[Answer]:
+    def _join_partial_answers(self, parts: Sequence[CellAnswer]) -> list[CellAnswer]:
         """Build complete answers by joining cells that each hold one class or test.
 
         If two cells define the same name, each of them gives a separate answer.
@@ -126,18 +126,18 @@ class Notebook:
         Cells with `class Queue` and `class Receiver` give one answer. With a second `class Queue` they give
         two, each with the `Receiver` and with another `Queue` that wins.
         """
-        repeated_names = _defined_twice(self.names[part.cell] for part in parts)
+        repeated_names = _find_duplicate_names(self.names[part.cell] for part in parts)
         alternatives = [part for part in parts if self.names[part.cell] & repeated_names]
 
         answers = []
         for part in alternatives or parts[-1:]:
             others = [other for other in (*self.starters, *parts) if other != part]
-            sources = [self.usable_code(other.cell, part) for other in others]
+            sources = [self.extract_usable_code(other.cell, part) for other in others]
             # The part itself comes last, so that its definitions win.
             answers.append(replace(part, source=join_sources([*sources, part.source])))
         return answers
 
-    def _answers_without_the_class(self) -> list[Answer]:
+    def _list_answers_without_class(self) -> list[CellAnswer]:
         """Return the answers in `%%exercise` cells that don't define the required class.
 
         Such a cell may import the class, or misspell its name.
@@ -146,37 +146,41 @@ class Notebook:
         for cell in self.code_cells:
             magic = EXERCISE_LINE.search(cell.text)
             if magic and magic["arguments"].strip().startswith(self.exercise.short) and not self.names[cell]:
-                answers.append(_as_answer(self.exercise, cell))
+                answers.append(_build_cell_answer(self.exercise, cell))
         return [answer for answer in answers if answer.source.strip()]
 
-    def _why_no_answer(self) -> str:
+    def _describe_missing_answer(self) -> str:
         names = self.required
         if self.exercise.kind == "tests":
-            names = set(A_TEST.findall("\n".join(cell.text for cell in self.all_cells)))
-        if misplaced := definition_in_text(self.all_cells, names):
+            names = set(TEST_DEFINITION.findall("\n".join(cell.text for cell in self.all_cells)))
+        if misplaced := describe_misplaced_code(self.all_cells, names):
             return f"{misplaced}. Make it a code cell, and grade again."
-        return f"No cell of the notebook defines {what_to_define(self.exercise)}."
+        return f"No cell of the notebook defines {describe_required_code(self.exercise)}."
 
 
-def _as_answer(exercise: Exercise, cell: Cell) -> Answer:
+def _build_cell_answer(exercise: Exercise, cell: Cell) -> CellAnswer:
     magic = EXERCISE_LINE.search(cell.text)
     # Two exercises can ask for a class of the same name, so the magic mustn't name another exercise.
-    # `KITS_ID` finds ids like "ex03".
-    has_our_magic = magic is not None and set(KITS_ID.findall(magic["arguments"])) <= {exercise.short}
-    return Answer(cell, as_python(cell.text), is_marked=has_our_magic or _has_nbgraders_mark(exercise, cell))
+    # `KIT_EXERCISE_ID` finds ids like "ex03".
+    has_our_magic = magic is not None and set(KIT_EXERCISE_ID.findall(magic["arguments"])) <= {exercise.short}
+    return CellAnswer(
+        cell, convert_cell_to_python(cell.text), is_marked=has_our_magic or _has_nbgrader_mark(exercise, cell)
+    )
 
 
-def _has_nbgraders_mark(exercise: Exercise, cell: Cell) -> bool:
+def _has_nbgrader_mark(exercise: Exercise, cell: Cell) -> bool:
     return cell.grade_id == f"{exercise.id}_answer"  # as notebook.py writes it
 
 
-def _with_answer_cell_joined(exercise: Exercise, cells: list[Cell]) -> list[Cell]:
+def _join_split_answer_cell(exercise: Exercise, cells: list[Cell]) -> list[Cell]:
     """Return the cells, with the pieces of a split nbgrader answer cell joined into one.
 
     When a cell is split in Jupyter, each piece keeps nbgrader's mark.
     """
-    pieces = [cell for cell in cells if _has_nbgraders_mark(exercise, cell)]
-    was_duplicated = _defined_twice(required_names_in(exercise, piece.text) for piece in pieces)
+    pieces = [cell for cell in cells if _has_nbgrader_mark(exercise, cell)]
+    was_duplicated = _find_duplicate_names(
+        find_defined_required_names(exercise, piece.text) for piece in pieces
+    )
     if not pieces or was_duplicated:
         return cells
 
@@ -185,7 +189,7 @@ def _with_answer_cell_joined(exercise: Exercise, cells: list[Cell]) -> list[Cell
     return [whole if cell == first else cell for cell in cells if cell not in rest]
 
 
-def answer_in(exercise: Exercise, content: bytes) -> str:
+def read_notebook_answer(exercise: Exercise, content: bytes) -> str:
     """Return the code of a notebook's most likely answer, without grading anything.
 
     That is the last marked answer cell, or else the last cell with an answer.
@@ -196,27 +200,31 @@ def answer_in(exercise: Exercise, content: bytes) -> str:
     return Notebook(exercise, content).answers[0].source
 
 
-def answer_text(exercise: Exercise, file_name: str, content: bytes) -> str:
+def read_answer_source(exercise: Exercise, file_name: str, content: bytes) -> str:
     """Return the Python code of a script, or of a notebook's most likely answer.
 
     Return "" if the file can't be read.
     """
     try:
-        return answer_in(exercise, content) if is_notebook(file_name) else without_magics(source_of(content))
+        return (
+            read_notebook_answer(exercise, content)
+            if is_notebook(file_name)
+            else strip_magics(source_of(content))
+        )
     except (BadNotebookError, ValueError):
         return ""
 
 
-def newest_answer(exercise: Exercise, texts: Sequence[str]) -> str | None:
+def find_newest_answer(exercise: Exercise, texts: Sequence[str]) -> str | None:
     """Return the code of the last cell that defines everything that the exercise requires, or None."""
-    for cell in reversed(python_cells([Cell(number, text) for number, text in enumerate(texts, 1)])):
-        names = required_names_in(exercise, cell.text)
-        if names and (exercise.kind == "tests" or names == set(required_names(exercise))):
-            return as_python(cell.text)
+    for cell in reversed(list_python_cells([Cell(number, text) for number, text in enumerate(texts, 1)])):
+        names = find_defined_required_names(exercise, cell.text)
+        if names and (exercise.kind == "tests" or names == set(list_required_names(exercise))):
+            return convert_cell_to_python(cell.text)
     return None
 
 
-def _defined_twice(names_by_cell: Iterable[set[str]]) -> set[str]:
+def _find_duplicate_names(names_by_cell: Iterable[set[str]]) -> set[str]:
     """Return the names that more than one cell defines."""
     counts = Counter(chain.from_iterable(names_by_cell))
     return {name for name, count in counts.items() if count > 1}
@@ -228,4 +236,4 @@ def join_sources(texts: Sequence[str]) -> str:
     Imports from `__future__` move to the top, where Python requires them.
     """
     whole = "\n".join(texts)
-    return "\n".join([*FUTURE.findall(whole), FUTURE.sub("", whole)])
+    return "\n".join([*FUTURE_IMPORT.findall(whole), FUTURE_IMPORT.sub("", whole)])

@@ -9,8 +9,13 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
-from exercises.grader.classroom.answer_code.answer_cells import Answer, Notebook
-from exercises.grader.classroom.answer_code.cells import Cell, label_of, run_last, were_run_in_a_row
+from exercises.grader.classroom.answer_code.answer_cells import CellAnswer, Notebook
+from exercises.grader.classroom.answer_code.cells import (
+    Cell,
+    find_last_run_cell,
+    may_come_from_run_all,
+    read_cell_caption,
+)
 
 # What a learner writes above a cell, such as "first try, don't grade" or "final version".
 CALLED_OLD = re.compile(
@@ -21,25 +26,25 @@ CALLED_FINAL = re.compile(r"(?i)\bfinal\b|(?<!not )(?<!n.t )\bgrade this\b")
 
 
 @dataclass(frozen=True, slots=True)
-class Choice:
+class AnswerChoice:
     """The notebook answer that counts for the grade.
 
     A `note` explains the choice. A `flag` is set instead if the teacher has to decide.
     """
 
-    answer: Answer
+    answer: CellAnswer
     note: str = ""
     flag: str = ""
 
 
 def choose_answer(
-    notebook: Notebook, points: Mapping[Answer, int], ungraded: Collection[Answer] = ()
-) -> Choice:
+    notebook: Notebook, points: Mapping[CellAnswer, int], ungraded: Collection[CellAnswer] = ()
+) -> AnswerChoice:
     """Decide which of a notebook's answers counts for the grade, given the points of each.
 
     `ungraded` lists the answers that couldn't run.
     """
-    choice = _by_points_and_order(notebook, points)
+    choice = _choose_by_points_and_order(notebook, points)
     if choice.flag:
         return choice
     chosen = choice.answer
@@ -47,9 +52,9 @@ def choose_answer(
     # A cell that couldn't run may be the real answer, unless the chosen one is known to have run after it.
     if points[chosen] < notebook.exercise.points and chosen not in ungraded:
         for other in ungraded:
-            if run_last([chosen.cell, other.cell], notebook.all_cells) != chosen.cell:
+            if find_last_run_cell([chosen.cell, other.cell], notebook.all_cells) != chosen.cell:
                 flag = f"Cell {other.cell.number} may hold a newer answer, but it can't be graded."
-                return Choice(chosen, flag=flag)
+                return AnswerChoice(chosen, flag=flag)
 
     remarks = []
     for other in notebook.answers:
@@ -57,11 +62,11 @@ def choose_answer(
             outcome = "can't be graded" if other in ungraded else f"would get {points[other]}"
             remarks.append(f"cell {other.cell.number} {outcome}")
     if not remarks:
-        return Choice(chosen)
-    return Choice(chosen, note=f"{choice.note}; {', '.join(remarks)}.")
+        return AnswerChoice(chosen)
+    return AnswerChoice(chosen, note=f"{choice.note}; {', '.join(remarks)}.")
 
 
-def _by_points_and_order(notebook: Notebook, points: Mapping[Answer, int]) -> Choice:
+def _choose_by_points_and_order(notebook: Notebook, points: Mapping[CellAnswer, int]) -> AnswerChoice:
     """Choose among a notebook's answers by their points, and by which cell was run last."""
     most_points = max(points.values())
     marked = [answer for answer in notebook.answers if answer.is_marked]
@@ -69,15 +74,17 @@ def _by_points_and_order(notebook: Notebook, points: Mapping[Answer, int]) -> Ch
     contenders = marked if any(points[answer] == most_points for answer in marked) else notebook.answers
     best = [answer for answer in contenders if points[answer] == most_points]
 
-    last_cell = run_last([answer.cell for answer in contenders], notebook.all_cells)
+    last_cell = find_last_run_cell([answer.cell for answer in contenders], notebook.all_cells)
     last = next((answer for answer in contenders if answer.cell == last_cell), None)
     if last is not None:
-        gave_up_the_best = all(_was_given_up(answer, most_points, last, notebook.all_cells) for answer in best)
+        gave_up_the_best = all(
+            _was_answer_abandoned(answer, most_points, last, notebook.all_cells) for answer in best
+        )
         if last in best or gave_up_the_best:
             why = "which was run last" if len(contenders) > 1 else "the answer cell"
-            return Choice(last, note=f"Graded cell {last.cell.number}, {why}")
+            return AnswerChoice(last, note=f"Graded cell {last.cell.number}, {why}")
     if best == contenders:  # all have the same points, so the choice changes nothing
-        return Choice(best[0], note=f"Graded cell {best[0].cell.number}")
+        return AnswerChoice(best[0], note=f"Graded cell {best[0].cell.number}")
 
     top_down = sorted(contenders, key=lambda answer: answer.cell.number)
     their_points = " and ".join(str(points[answer]) for answer in top_down)
@@ -86,16 +93,16 @@ def _by_points_and_order(notebook: Notebook, points: Mapping[Answer, int]) -> Ch
         f"The notebook has {len(contenders)} answer cells, with {their_points} points (cells {their_numbers}). "
         "It's unclear which cell the student meant to hand in."
     )
-    return Choice(best[0], flag=flag)
+    return AnswerChoice(best[0], flag=flag)
 
 
-def _was_given_up(better: Answer, points: int, last: Answer, cells: Sequence[Cell]) -> bool:
+def _was_answer_abandoned(better: CellAnswer, points: int, last: CellAnswer, cells: Sequence[Cell]) -> bool:
     """Return whether the learner saw a better answer's points, and still moved on to a worse answer."""
     were_both_checked = better.is_marked and last.is_marked and better.cell.count is not None
     reasons_to_doubt = (
         better.cell.shown_points not in {None, points},  # it was edited after its last run
-        were_run_in_a_row(better.cell, last.cell, cells),
-        CALLED_OLD.search(label_of(last.cell, cells)),
-        CALLED_FINAL.search(label_of(better.cell, cells)),
+        may_come_from_run_all(better.cell, last.cell, cells),
+        CALLED_OLD.search(read_cell_caption(last.cell, cells)),
+        CALLED_FINAL.search(read_cell_caption(better.cell, cells)),
     )
     return were_both_checked and not any(reasons_to_doubt)

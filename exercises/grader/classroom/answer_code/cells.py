@@ -58,7 +58,7 @@ class Cell:
         return self.kind == "code"
 
 
-def cells_in(content: bytes) -> list[Cell]:
+def parse_cells(content: bytes) -> list[Cell]:
     """Return all cells of a notebook file.
 
     Raises:
@@ -79,12 +79,12 @@ def _read_cell(number: int, saved: dict[str, Any]) -> Cell:
         "".join(saved["source"]).replace("\r\n", "\n"),
         grade_id=saved.get("metadata", {}).get("nbgrader", {}).get("grade_id", ""),
         count=count if isinstance(count, int) else None,
-        ran_at=next(_run_times(saved), None),
-        shown_points=_shown_points(saved),
+        ran_at=next(_read_run_timestamps(saved), None),
+        shown_points=_read_reported_points(saved),
     )
 
 
-def _shown_points(saved: dict[str, Any]) -> int | None:
+def _read_reported_points(saved: dict[str, Any]) -> int | None:
     for output in saved.get("outputs") or ():
         with suppress(KeyError, TypeError, ValueError):
             if report := REPORT.search("".join(output["data"]["text/plain"])):
@@ -92,7 +92,7 @@ def _shown_points(saved: dict[str, Any]) -> int | None:
     return None
 
 
-def _run_times(saved: dict[str, Any]) -> Iterator[int]:
+def _read_run_timestamps(saved: dict[str, Any]) -> Iterator[int]:
     """Yield each recorded time of a cell's run, in milliseconds since the epoch.
 
     The times that `%%exercise` saved in its output come first, and then the time that Jupyter recorded.
@@ -105,21 +105,21 @@ def _run_times(saved: dict[str, Any]) -> Iterator[int]:
         yield int(started.timestamp() * 1_000)
 
 
-def code_in(content: bytes) -> str:
+def read_notebook_code(content: bytes) -> str:
     """Return all code cells of a notebook file as one text, as they were typed.
 
     Raises:
         BadNotebookError: The file isn't a notebook.
     """
-    return "\n".join(cell.text for cell in cells_in(content) if cell.is_code)
+    return "\n".join(cell.text for cell in parse_cells(content) if cell.is_code)
 
 
-def definition_in_text(cells: Sequence[Cell], names: Collection[str]) -> str:
+def describe_misplaced_code(cells: Sequence[Cell], names: Collection[str]) -> str:
     """Return a message if a Markdown or raw cell defines one of these names, or else "".
 
     One key press in Jupyter turns a code cell into Markdown, and the answer is then only text.
 
-    >>> definition_in_text([Cell(1, "class Room: ...", kind="markdown")], ["Room"])
+    >>> describe_misplaced_code([Cell(1, "class Room: ...", kind="markdown")], ["Room"])
     'Room is in cell 1, which is a Markdown cell and not code'
     """
     for cell in cells:
@@ -130,7 +130,7 @@ def definition_in_text(cells: Sequence[Cell], names: Collection[str]) -> str:
     return ""
 
 
-def python_cells(cells: Sequence[Cell]) -> list[Cell]:
+def list_python_cells(cells: Sequence[Cell]) -> list[Cell]:
     """Return the cells that hold Python code.
 
     A cell that starts with an indented method is joined to the cell above it.
@@ -146,7 +146,7 @@ def python_cells(cells: Sequence[Cell]) -> list[Cell]:
     return joined
 
 
-def run_last(cells: Sequence[Cell], notebook: Sequence[Cell]) -> Cell | None:
+def find_last_run_cell(cells: Sequence[Cell], notebook: Sequence[Cell]) -> Cell | None:
     """Return the cell among `cells` that was run last, or None if the notebook doesn't show that.
 
     Recorded times decide, or else the execution counts. Those start again at 1 in a new kernel, so they prove
@@ -155,22 +155,22 @@ def run_last(cells: Sequence[Cell], notebook: Sequence[Cell]) -> Cell | None:
     counts = {cell: cell.count for cell in cells if cell.count is not None}
     times = {cell: cell.ran_at for cell in counts if cell.ran_at}
     if len(times) == len(counts):
-        return _sole_highest(times)
+        return _find_unique_highest(times)
 
     all_counts = [cell.count for cell in notebook if cell.count is not None]
     if len(set(all_counts)) == len(all_counts):
-        return _sole_highest(counts)
+        return _find_unique_highest(counts)
     return None
 
 
-def _sole_highest(numbers: Mapping[Cell, int]) -> Cell | None:
+def _find_unique_highest(numbers: Mapping[Cell, int]) -> Cell | None:
     """Return the cell with the highest number, or None if there is a tie or no cell."""
     highest = max(numbers.values(), default=None)
     cells = [cell for cell, number in numbers.items() if number == highest]
     return cells[0] if len(cells) == 1 else None
 
 
-def were_run_in_a_row(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> bool:
+def may_come_from_run_all(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> bool:
     """Return whether two cells' execution counts could have come from Jupyter's Run All.
 
     The counts of the cells between them prove nothing: those may have been run again, or added, since.
@@ -181,18 +181,18 @@ def were_run_in_a_row(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> boo
     return 0 < runs_later <= len(runnable)
 
 
-def label_of(cell: Cell, notebook: Sequence[Cell]) -> str:
+def read_cell_caption(cell: Cell, notebook: Sequence[Cell]) -> str:
     """Return the text with which the learner describes a cell.
 
     That is the last line of the text cell directly above, followed by the cell's opening comments.
     """
-    lines = list(takewhile(_is_no_code, cell.text.split("\n")))
+    lines = list(takewhile(_is_non_code_line, cell.text.split("\n")))
     cells_above = notebook[: cell.number - 1]
     if cells_above and not cells_above[-1].is_code:
         lines.insert(0, cells_above[-1].text.strip().split("\n")[-1])
     return "\n".join(lines)
 
 
-def _is_no_code(line: str) -> bool:
+def _is_non_code_line(line: str) -> bool:
     """Return whether a line is blank, a comment or a magic."""
     return not line.strip() or line.lstrip().startswith(("#", "%"))

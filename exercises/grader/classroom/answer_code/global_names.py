@@ -11,12 +11,12 @@ from itertools import chain
 DEFINITIONS = (ast.ClassDef, ast.FunctionDef, ast.AsyncFunctionDef)
 
 
-def names_bound(node: ast.AST) -> Iterator[str]:
+def find_bound_names(node: ast.AST) -> Iterator[str]:
     """Yield the global names that a statement binds or changes."""
     match node:
         case ast.ClassDef(name=name) | ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
             yield name
-            yield from _decorator_arguments(node.decorator_list)
+            yield from _list_decorator_arguments(node.decorator_list)
         case ast.ImportFrom(module="__future__"):
             yield "__future__"  # no real name; trimming.py always keeps it
         case ast.alias():  # `import a.b` binds a
@@ -31,24 +31,24 @@ def names_bound(node: ast.AST) -> Iterator[str]:
             yield name
         case ast.Tuple(elts=parts) | ast.List(elts=parts) | ast.Set(elts=parts):  # a, b = ...
             for part in parts:
-                yield from names_bound(part)
+                yield from find_bound_names(part)
         # Look inside `if`, `try` and the like, but not in expressions: a comprehension's variable isn't global.
         case _ if not isinstance(node, ast.expr):
             for child in ast.iter_child_nodes(node):
-                yield from names_bound(child)
+                yield from find_bound_names(child)
 
 
-def _decorator_arguments(decorators: Sequence[ast.expr]) -> Iterator[str]:
+def _list_decorator_arguments(decorators: Sequence[ast.expr]) -> Iterator[str]:
     """Yield the names that are passed to decorators. `@add_to(Queue)` changes that class."""
     for decorator in decorators:
         if isinstance(decorator, ast.Call):
             yield from (argument.id for argument in decorator.args if isinstance(argument, ast.Name))
 
 
-def names_read(statement: ast.AST) -> set[str]:
+def find_read_names(statement: ast.AST) -> set[str]:
     """Return the global names that a statement reads."""
     if isinstance(statement, ast.ClassDef):  # each method has local names of its own
-        return set(chain.from_iterable(map(names_read, ast.iter_child_nodes(statement))))
+        return set(chain.from_iterable(map(find_read_names, ast.iter_child_nodes(statement))))
 
     read = set()
     assigned = set()

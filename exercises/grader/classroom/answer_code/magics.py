@@ -12,17 +12,19 @@ from jobqueue.installation import pip_install
 
 TRANSFORMED_MAGIC = re.compile(r"(?m)get_ipython\(\)\.(run_line_magic|run_cell_magic|getoutput|system)\(.*\)$")
 """The call that IPython turns a magic or a shell command into."""
-EXPORTED = "it's a notebook that was exported as a script, so hand in the notebook itself (.ipynb)"
+EXPORTED_NOTEBOOK_REASON = (
+    "it's a notebook that was exported as a script, so hand in the notebook itself (.ipynb)"
+)
 MAGIC_LINE = re.compile(r"(?m)^[ \t]*(\w+ *= *)?[%!]\w")  # like `%pip install x` or `files = !ls`
 CELL_MAGICS = re.compile(r"\A(?:\s*%%.*)*(?:\s*\n)?")  # at the top of a cell, with the blank lines around them
 # The `%time` in `result = %time run()`. Only the magic is removed, since Python follows it.
 TIMED = re.compile(r"^([ \t]*(?:[\w, ]+= *)?)%time +(?:--[\w-]+ +)?", re.MULTILINE)
 
 
-def as_python(cell: str) -> str:
+def convert_cell_to_python(cell: str) -> str:
     r"""Return a cell's text without its magics and shell commands, keeping the line numbers.
 
-    >>> as_python("%%exercise ex03\nx = 1\n")
+    >>> convert_cell_to_python("%%exercise ex03\nx = 1\n")
     '\nx = 1\n'
 
     Raises:
@@ -31,14 +33,14 @@ def as_python(cell: str) -> str:
     code = CELL_MAGICS.sub("", cell)
     blank_lines = "\n" * (cell.count("\n") - code.count("\n"))
     if not _is_python(code):
-        code = _without_line_magics(code)
+        code = _strip_line_magics(code)
     return blank_lines + code
 
 
-def without_magics(script: str) -> str:
+def strip_magics(script: str) -> str:
     r"""Return the text of a .py file without the magics that were pasted into it with a notebook's cells.
 
-    >>> without_magics("import heapq\n%%exercise ex03\nx = 1\n")
+    >>> strip_magics("import heapq\n%%exercise ex03\nx = 1\n")
     'import heapq\n\nx = 1\n'
 
     Raises:
@@ -47,10 +49,10 @@ def without_magics(script: str) -> str:
     if _is_python(script):
         return script
     script = re.sub(r"(?m)^[ \t]*%%\w.*$", "", script)  # here a cell magic can be on any line
-    return as_python(script) if MAGIC_LINE.search(script) else script
+    return convert_cell_to_python(script) if MAGIC_LINE.search(script) else script
 
 
-def is_exported(script: str) -> bool:
+def is_exported_notebook(script: str) -> bool:
     """Return whether a script was exported from a notebook that has an `%%exercise` cell.
 
     Jupyter exports such a cell with its code inside a string.
@@ -58,7 +60,7 @@ def is_exported(script: str) -> bool:
     return bool(re.search(r"""(?m)^get_ipython\(\)\.run_cell_magic\(['"]exercise['"]""", script))
 
 
-def _without_line_magics(code: str) -> str:
+def _strip_line_magics(code: str) -> str:
     """Replace each line magic and shell command with `None`.
 
     Code that IPython can't read is returned unchanged.

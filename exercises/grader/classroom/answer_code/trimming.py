@@ -1,8 +1,8 @@
 """Trims an answer down to the classes that the exercise requires and the code that they need.
 
 Learners leave `input()`, `sys.exit()` and experiments below a correct class. Those shouldn't cost points.
-single.py grades the `trimmed` text if the answer as handed in can't run. answer_cells.py passes a notebook's
-other cells through `without_try_outs` before it joins them with the answer.
+single.py grades the trimmed text if the answer as handed in can't run. answer_cells.py passes a
+notebook's other cells through `strip_scratch_code` before it joins them with the answer.
 """
 
 import ast
@@ -11,9 +11,9 @@ import sys
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 
-from exercises.grader.classroom.answer_code.global_names import DEFINITIONS, names_bound, names_read
+from exercises.grader.classroom.answer_code.global_names import DEFINITIONS, find_bound_names, find_read_names
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.syntax import UNREADABLE, lines_of, parse
+from exercises.grader.judging.syntax import UNREADABLE, parse, split_lines
 
 IMPORTS = (ast.Import, ast.ImportFrom)
 SAVED_ANSWER = re.compile(r"(?:answers\.)?ex\d\d")  # a module like answers.ex01_who_is_next
@@ -22,7 +22,7 @@ KIT_PACKAGES = {"jobqueue", "exercises", "lesson"}
 SILENT_PRINT = "def print(*_, **__): pass\n"
 
 
-def trimmed(exercise: Exercise, source: str) -> str:
+def trim_answer(exercise: Exercise, source: str) -> str:
     """Blank the top-level statements that the answer doesn't need, and silence `print`.
 
     Lines keep their numbers. It returns the text unchanged if there's nothing to take out, or it isn't Python.
@@ -32,39 +32,41 @@ def trimmed(exercise: Exercise, source: str) -> str:
     except UNREADABLE:
         return source
 
-    wanted = {definition.name for definition in definitions_in(exercise.text("starter.py"))}
+    wanted = {definition.name for definition in list_definitions(exercise.text("starter.py"))}
     if exercise.kind == "tests":
-        wanted |= {test.name for test in definitions_in(source) if test.name.startswith("test_")}
-    unneeded = _unneeded(body, wanted)
+        wanted |= {test.name for test in list_definitions(source) if test.name.startswith("test_")}
+    unneeded = _find_unneeded_statements(body, wanted)
 
     # One line can hold several statements, and stays if any of them is needed.
-    blank_lines = _line_numbers(unneeded) - _line_numbers(set(body) - unneeded)
+    blank_lines = _collect_line_numbers(unneeded) - _collect_line_numbers(set(body) - unneeded)
     has_prints = re.search(r"\bprint\(", source)
     if not blank_lines and not has_prints:
         return source
-    lines = ["" if number in blank_lines else line for number, line in enumerate(lines_of(source), 1)]
+    lines = ["" if number in blank_lines else line for number, line in enumerate(split_lines(source), 1)]
     return "\n".join([*lines, SILENT_PRINT if has_prints else ""])
 
 
-def definitions_in(source: str) -> list[ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef]:
+def list_definitions(source: str) -> list[ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef]:
     """Return the classes and functions at the top level of a Python text."""
     return [statement for statement in parse(source).body if isinstance(statement, DEFINITIONS)]
 
 
-def extends_its_namesake(definition: ast.stmt) -> bool:
+def extends_same_named_class(definition: ast.stmt) -> bool:
     """Return whether a statement is like `class Queue(Queue)`, which adds to a class in a later cell."""
     return isinstance(definition, ast.ClassDef) and definition.name in map(ast.unparse, definition.bases)
 
 
-def _unneeded(body: Sequence[ast.stmt], wanted: set[str]) -> set[ast.stmt]:
+def _find_unneeded_statements(body: Sequence[ast.stmt], wanted: set[str]) -> set[ast.stmt]:
     """Return the statements that none of the `wanted` names depends on, directly or indirectly."""
     # A star import can provide any name, and one from __future__ changes how the rest is read.
     needed = wanted | {"*", "__future__"}
     # All statements start as unneeded, with the names that they bind. Each round moves some to the needed.
-    unneeded = {statement: set(names_bound(statement)) for statement in body if not _is_docstring(statement)}
+    unneeded = {
+        statement: set(find_bound_names(statement)) for statement in body if not _is_docstring(statement)
+    }
     while newly_needed := [statement for statement, names in unneeded.items() if names & needed]:
         for statement in newly_needed:
-            needed |= names_read(statement)
+            needed |= find_read_names(statement)
             del unneeded[statement]
     return set(unneeded)
 
@@ -73,7 +75,7 @@ def _is_docstring(statement: ast.stmt) -> bool:
     return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
 
 
-def without_try_outs(cell: str, wanted: set[str], answer: str) -> str:
+def strip_scratch_code(cell: str, wanted: set[str], answer: str) -> str:
     r"""Return a notebook cell's code without the statements that only try out the answer.
 
     Imports that would replace the answer's own names are always removed. If the cell calls the answer without
@@ -87,25 +89,25 @@ def without_try_outs(cell: str, wanted: set[str], answer: str) -> str:
     Raises:
         SyntaxError: The cell isn't Python.
 
-    >>> without_try_outs("import heapq\nfrom ex01 import Room\nheapq = Room()", {"Room"}, "class Room: ...")
+    >>> strip_scratch_code("import heapq\nfrom ex01 import Room\nheapq = Room()", {"Room"}, "class Room: ...")
     'import heapq'
     """
     body = parse(cell).body
     own_names = set(wanted)
     with suppress(*UNREADABLE):
-        own_names.update(names_bound(parse(answer)))
-    dropped = {statement for statement in body if _replaces_answer(statement, own_names)}
+        own_names.update(find_bound_names(parse(answer)))
+    dropped = {statement for statement in body if _is_import_shadowing_answer(statement, own_names)}
 
     actions = [statement for statement in body if not isinstance(statement, (*DEFINITIONS, *IMPORTS))]
-    uses_the_answer = any(names_read(action) & wanted for action in actions)
-    if uses_the_answer and not patches(cell, wanted):
+    uses_the_answer = any(find_read_names(action) & wanted for action in actions)
+    if uses_the_answer and not patches_required_class(cell, wanted):
         dropped.update(actions)
 
     # Statement by statement, because one line can hold several: `import sys; room = Room()`.
     return "\n".join(ast.unparse(statement) for statement in body if statement not in dropped)
 
 
-def _replaces_answer(statement: ast.stmt, own_names: set[str]) -> bool:
+def _is_import_shadowing_answer(statement: ast.stmt, own_names: set[str]) -> bool:
     """Return whether a statement imports the saved answer, or another module's version of one of its names."""
     if not isinstance(statement, IMPORTS):
         return False
@@ -113,14 +115,14 @@ def _replaces_answer(statement: ast.stmt, own_names: set[str]) -> bool:
     if isinstance(statement, ast.ImportFrom) and statement.module:
         module = statement.module
     package = module.partition(".")[0]
-    names = set(names_bound(statement))
+    names = set(find_bound_names(statement))
 
     if SAVED_ANSWER.match(module) or ("*" in names and package in KIT_PACKAGES):
         return True
     return package not in sys.stdlib_module_names and bool(names & own_names)
 
 
-def patches(cell: str, wanted: set[str]) -> bool:
+def patches_required_class(cell: str, wanted: set[str]) -> bool:
     """Return whether a cell's code modifies one of the `wanted` classes, as `Queue.poll = poll` does."""
     for node in ast.walk(parse(cell)):
         match node:
@@ -130,12 +132,12 @@ def patches(cell: str, wanted: set[str]) -> bool:
                 | ast.FunctionDef(decorator_list=[ast.Call(args=[ast.Name(id=name), *_]), *_])  # @add_to(Queue)
             ) if name in wanted:
                 return True
-            case ast.ClassDef(name=name) if name in wanted and extends_its_namesake(node):
+            case ast.ClassDef(name=name) if name in wanted and extends_same_named_class(node):
                 return True
     return False
 
 
-def _line_numbers(statements: Iterable[ast.stmt]) -> set[int]:
+def _collect_line_numbers(statements: Iterable[ast.stmt]) -> set[int]:
     """Return the numbers of the lines that statements take up, with their decorators."""
     numbers: set[int] = set()
     for statement in statements:

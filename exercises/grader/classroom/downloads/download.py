@@ -21,29 +21,37 @@ from typing import IO
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.downloads.skipped_files import (
-    folders_to_enter,
+    find_project_folders,
     is_inside,
     is_skipped,
-    project_folders_in,
+    list_folders_to_enter,
 )
-from exercises.grader.classroom.downloads.zip_members import members_to_read, normalised
-from exercises.grader.judging.answers import LARGEST_ANSWER_BYTES, read_regular
+from exercises.grader.classroom.downloads.zip_members import list_members_to_read, normalize_path
+from exercises.grader.judging.answers import MAX_ANSWER_BYTES, read_regular_file
 
 MEGABYTE = 1_000_000
-MOST_FILES = 50_000
-MOST_UNPACKED_BYTES = 1_000_000_000  # of the files that are read; a picture or a video never is
-DEEPEST_ZIP = 3  # a learner's zip file, inside the course system's, inside the teacher's
-LARGEST_NOTEBOOK_BYTES = 10_000_000  # with pictures in it
-LARGEST_ZIP_BYTES = 200_000_000
+MAX_FILES = 50_000
+MAX_UNPACKED_BYTES = 1_000_000_000  # of the files that are read; a picture or a video never is
+MAX_ZIP_DEPTH = 3  # a learner's zip file, inside the course system's, inside the teacher's
+MAX_NOTEBOOK_BYTES = 10_000_000  # with pictures in it
+MAX_ZIP_BYTES = 200_000_000
 GRADESCOPE_METADATA = "submission_metadata.yml"
 # An ending that names another kind of file, such as .pdf or .mp4. A file without one can be a misnamed answer.
-OTHER_KIND = re.compile(r"(?i)\.(?!py|txt$)[a-z]{2,4}\d?$")
+NON_ANSWER_SUFFIX = re.compile(r"(?i)\.(?!py|txt$)[a-z]{2,4}\d?$")
 
-DAMAGED = (zipfile.BadZipFile, zlib.error, lzma.LZMAError, RuntimeError, OSError, EOFError, ValueError)
+DAMAGED_ZIP_ERRORS = (
+    zipfile.BadZipFile,
+    zlib.error,
+    lzma.LZMAError,
+    RuntimeError,
+    OSError,
+    EOFError,
+    ValueError,
+)
 
 
 @dataclass(slots=True)
-class Listing:
+class DownloadListing:
     """The files in a course system's download of submissions.
 
     A zip file inside the download counts as a folder.
@@ -62,7 +70,7 @@ class Listing:
     saved_at: dict[PurePosixPath, float] = field(default_factory=dict)
 
 
-def files_below(folder: Path, most: int = MOST_FILES) -> Listing:
+def read_download(folder: Path, most: int = MAX_FILES) -> DownloadListing:
     """Read all files in a folder or a zip file, except hidden files and folders like `__pycache__`.
 
     `most` is the maximum number of files.
@@ -70,9 +78,9 @@ def files_below(folder: Path, most: int = MOST_FILES) -> Listing:
     Raises:
         ExerciseError: It doesn't exist, is damaged, or is beyond a limit.
     """
-    name = normalised(folder.resolve().name).removesuffix(".zip")
-    first_pass = _Reader(Listing(name), most, only_measures=True)
-    reader = _Reader(Listing(name), most, only_measures=False)
+    name = normalize_path(folder.resolve().name).removesuffix(".zip")
+    first_pass = _DownloadReader(DownloadListing(name), most, only_measures=True)
+    reader = _DownloadReader(DownloadListing(name), most, only_measures=False)
     try:
         if folder.is_dir():
             first_pass.add_folder(folder)
@@ -83,7 +91,7 @@ def files_below(folder: Path, most: int = MOST_FILES) -> Listing:
                 reader.add_zip(archive, PurePosixPath(), depth=1)
         else:
             raise ExerciseError(f"There is no folder {folder}.")
-    except _RefusedError as rejection:
+    except _RejectedZipError as rejection:
         raise ExerciseError(
             f"{folder}: {rejection}. Is this the file of submissions that you downloaded?"
         ) from None
@@ -91,11 +99,11 @@ def files_below(folder: Path, most: int = MOST_FILES) -> Listing:
         raise ExerciseError(
             f"{folder}: {excess}. Remove the files that aren't needed, or grade the download in parts."
         ) from None
-    return _without_projects(reader.listing)
+    return _drop_project_folders(reader.listing)
 
 
-def _without_projects(listing: Listing) -> Listing:
-    projects = project_folders_in([*listing.files, *listing.refused])
+def _drop_project_folders(listing: DownloadListing) -> DownloadListing:
+    projects = find_project_folders([*listing.files, *listing.refused])
     return replace(
         listing,
         files={path: content for path, content in listing.files.items() if not is_inside(path.parts, projects)},
@@ -108,17 +116,17 @@ def is_notebook(name: str) -> bool:
     return name.lower().endswith((".ipynb", ".ipynb.txt", ".ipynb.json"))
 
 
-def size_limit(name: str) -> int:
+def get_size_limit(name: str) -> int:
     """Return the size limit in bytes for a file of this name, or 0 if such files are never read."""
     if is_notebook(name):
-        return LARGEST_NOTEBOOK_BYTES
+        return MAX_NOTEBOOK_BYTES
     if name.lower().endswith(".zip") or name == GRADESCOPE_METADATA:
-        return LARGEST_ZIP_BYTES
-    return 0 if OTHER_KIND.search(name) else LARGEST_ANSWER_BYTES
+        return MAX_ZIP_BYTES
+    return 0 if NON_ANSWER_SUFFIX.search(name) else MAX_ANSWER_BYTES
 
 
 def _should_read(path: PurePosixPath, size: int) -> bool:
-    limit = size_limit(path.name)
+    limit = get_size_limit(path.name)
     return limit > 0 and size <= limit
 
 
@@ -129,11 +137,11 @@ def _is_zip(path: PurePosixPath) -> bool:
 def _open_zip(file: Path | IO[bytes]) -> zipfile.ZipFile:
     try:
         return zipfile.ZipFile(file)
-    except DAMAGED:
-        raise _RefusedError("it isn't a zip file, or it's damaged") from None
+    except DAMAGED_ZIP_ERRORS:
+        raise _RejectedZipError("it isn't a zip file, or it's damaged") from None
 
 
-class _RefusedError(Exception):
+class _RejectedZipError(Exception):
     """A zip file is rejected for the reason in the message."""
 
 
@@ -141,15 +149,15 @@ class _TooLargeError(Exception):
     """The download as a whole exceeds the limit that the message names."""
 
 
-class _Reader:
-    """Reads folders and zip files into a `Listing`, and enforces the limits on their number and size.
+class _DownloadReader:
+    """Reads folders and zip files into a `DownloadListing`, and enforces the limits on their number and size.
 
     With `only_measures`, it reads nothing but zip files, and its listing is incomplete.
     """
 
-    def __init__(self, listing: Listing, max_files: int, *, only_measures: bool) -> None:
+    def __init__(self, listing: DownloadListing, max_files: int, *, only_measures: bool) -> None:
         self.listing = listing
-        self._most_files = max_files
+        self._max_files = max_files
         self._only_measures = only_measures
         self._total_files = 0
         self._total_bytes = 0
@@ -157,11 +165,11 @@ class _Reader:
     def add_folder(self, root: Path) -> None:
         """Add the files in a folder on disk, and in the folders below it."""
 
-        def relative(path: Path) -> PurePosixPath:
-            return PurePosixPath(normalised(path.relative_to(root).as_posix()))
+        def to_relative_path(path: Path) -> PurePosixPath:
+            return PurePosixPath(normalize_path(path.relative_to(root).as_posix()))
 
         def note_unreadable(problem: OSError) -> None:
-            path = relative(Path(problem.filename or root))
+            path = to_relative_path(Path(problem.filename or root))
             self.listing.refused[path] = f"it can't be read: {problem.strerror}"
 
         in_clones: set[Path] = set()  # the folders of Git clones, whose files' times are those of the checkout
@@ -173,25 +181,29 @@ class _Reader:
                 folders.clear()
                 continue
 
-            folders[:] = folders_to_enter(folders, names)  # os.walk enters only those that stay in its list
+            folders[:] = list_folders_to_enter(
+                folders, names
+            )  # os.walk enters only those that stay in its list
             files = [here / name for name in sorted(names) if not is_skipped(name)]
-            self._count(files=len(files))
+            self._add_to_totals(files=len(files))
             for path in (*files, *(here / folder for folder in folders)):
                 if path.is_symlink():
-                    self.listing.refused[relative(path)] = "it's a link, and links aren't followed"
+                    self.listing.refused[to_relative_path(path)] = "it's a link, and links aren't followed"
                 elif not path.is_dir():
-                    self._add_file(path, self._unique_path(relative(path)), is_dated=here not in in_clones)
+                    self._add_file(
+                        path, self._make_path_unique(to_relative_path(path)), is_dated=here not in in_clones
+                    )
 
     def _add_file(self, file: Path, path: PurePosixPath, *, is_dated: bool) -> None:
         try:
             status = file.stat()
             if _should_read(path, status.st_size):
-                self._count(size=status.st_size)
+                self._add_to_totals(size=status.st_size)
                 if self._only_measures and not _is_zip(path):
                     return
-                self._store_or_unzip(path, read_regular(file, status.st_size), depth=0)
+                self._store_or_unzip(path, read_regular_file(file, status.st_size), depth=0)
             else:
-                self._add_unread(path, status.st_size)
+                self._add_unread_file(path, status.st_size)
             if is_dated:
                 self.listing.saved_at[path] = status.st_mtime
         except OSError as problem:
@@ -202,22 +214,22 @@ class _Reader:
 
         `depth` is the number of zip files that enclose the members.
         """
-        members = members_to_read(archive)
+        members = list_members_to_read(archive)
         is_download = below == PurePosixPath()
         if not members and not is_download:
-            raise _RefusedError("it's empty")
+            raise _RejectedZipError("it's empty")
 
         # zipfile reads no more than the sizes in the zip's directory, so a zip bomb is rejected unread.
         sizes = [
-            member.info.file_size for member in members if member.info.file_size <= size_limit(member.name)
+            member.info.file_size for member in members if member.info.file_size <= get_size_limit(member.name)
         ]
-        if excess := self._excess(len(members), sum(sizes)):
-            raise _RefusedError(excess)
+        if excess := self._describe_exceeded_limit(len(members), sum(sizes)):
+            raise _RejectedZipError(excess)
         # An inner zip file was counted as a file, and its members take its place.
-        self._count(files=len(members) if is_download else len(members) - 1, size=sum(sizes))
+        self._add_to_totals(files=len(members) if is_download else len(members) - 1, size=sum(sizes))
 
         for member in members:
-            path = self._unique_path(below.joinpath(*member.parts))
+            path = self._make_path_unique(below.joinpath(*member.parts))
             if self._only_measures and not _is_zip(path):
                 continue
             if member.saved_at is not None:
@@ -228,24 +240,25 @@ class _Reader:
         self, archive: zipfile.ZipFile, member: zipfile.ZipInfo, path: PurePosixPath, depth: int
     ) -> None:
         if not _should_read(path, member.file_size):
-            self._add_unread(path, member.file_size)
+            self._add_unread_file(path, member.file_size)
             return
         try:
             with archive.open(member) as file:
                 self._store_or_unzip(path, file.read(member.file_size), depth)
-        except DAMAGED:
+        except DAMAGED_ZIP_ERRORS:
             self.listing.refused[path] = "it can't be unpacked: it's damaged, or has a password"
 
-    def _add_unread(self, path: PurePosixPath, size: int) -> None:
+    def _add_unread_file(self, path: PurePosixPath, size: int) -> None:
         """Add a file to the listing without reading its content.
 
         A file that could hold an answer goes into `refused`. Any other file is listed with empty content.
         """
-        limit = size_limit(path.name)
+        limit = get_size_limit(path.name)
         name = path.name.lower()
         if is_notebook(name) or name.endswith((".py", ".py.txt", ".zip")) or path.name == GRADESCOPE_METADATA:
             self.listing.refused[path] = (
-                f"its size is {_size_text(size)}, but the limit for this kind of file is {_size_text(limit)}"
+                f"its size is {_format_size(size)}, "
+                f"but the limit for this kind of file is {_format_size(limit)}"
             )
         else:
             self.listing.files[path] = b""
@@ -254,34 +267,34 @@ class _Reader:
         """Add a file's content to the listing, or its members if it's a zip file."""
         if not _is_zip(path):
             self.listing.files[path] = content
-        elif depth >= DEEPEST_ZIP:
-            self.listing.refused[path] = f"it's a zip file that is nested more than {DEEPEST_ZIP} levels deep"
+        elif depth >= MAX_ZIP_DEPTH:
+            self.listing.refused[path] = f"it's a zip file that is nested more than {MAX_ZIP_DEPTH} levels deep"
         else:
             try:
                 with _open_zip(io.BytesIO(content)) as archive:
                     self.add_zip(archive, path, depth + 1)
-            except _RefusedError as rejection:  # one learner's zip file doesn't stop the class
+            except _RejectedZipError as rejection:  # one learner's zip file doesn't stop the class
                 self.listing.refused[path] = str(rejection)
 
-    def _count(self, *, files: int = 0, size: int = 0) -> None:
+    def _add_to_totals(self, *, files: int = 0, size: int = 0) -> None:
         """Add files or bytes to the download's totals.
 
         Raise `_TooLargeError` if a total exceeds its limit.
         """
         self._total_files += files
         self._total_bytes += size
-        if excess := self._excess(self._total_files, self._total_bytes):
+        if excess := self._describe_exceeded_limit(self._total_files, self._total_bytes):
             raise _TooLargeError(excess)
 
-    def _excess(self, files: int, size: int) -> str | None:
+    def _describe_exceeded_limit(self, files: int, size: int) -> str | None:
         """Describe the download limit that this many files or bytes exceed, or return None."""
-        if files > self._most_files:
-            return f"when unpacked, it exceeds the limit of {self._most_files:,} files"
-        if size > MOST_UNPACKED_BYTES:
-            return f"when unpacked, it exceeds the limit of {_size_text(MOST_UNPACKED_BYTES)}"
+        if files > self._max_files:
+            return f"when unpacked, it exceeds the limit of {self._max_files:,} files"
+        if size > MAX_UNPACKED_BYTES:
+            return f"when unpacked, it exceeds the limit of {_format_size(MAX_UNPACKED_BYTES)}"
         return None
 
-    def _unique_path(self, path: PurePosixPath) -> PurePosixPath:
+    def _make_path_unique(self, path: PurePosixPath) -> PurePosixPath:
         """Return the path, with a number added if the listing already has that path.
 
         A zip file can hold the same name twice.
@@ -294,7 +307,7 @@ class _Reader:
         return free
 
 
-def _size_text(size: int) -> str:
+def _format_size(size: int) -> str:
     if size >= 2 * MEGABYTE:
         return f"{size / MEGABYTE:,.0f} MB"
     return f"{size / 1_000:,.0f} KB"

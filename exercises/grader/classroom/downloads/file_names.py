@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from exercises.grader.classroom.downloads.spelling import spaced
+from exercises.grader.classroom.downloads.spelling import normalize_spaces
 
 GAP = r"[ _.+-]"  # what people put between the words of a file's name
 ENDINGS = re.compile(r"(?i)(\.(py|ipynb|txt|json|zip|pdf|docx?|html?|md|png|jpe?g|rar|7z|tar|gz|tgz))+$")
@@ -25,7 +25,7 @@ EXERCISE = re.compile(
     re.VERBOSE,
 )
 # Only the kit's own form, "ex01". That is surer than `EXERCISE`: any course can have an "Exercise 1".
-KITS_ID = re.compile(r"(?i)(?<![a-z])ex\d\d(?!\d)")
+KIT_EXERCISE_ID = re.compile(r"(?i)(?<![a-z])ex\d\d(?!\d)")
 # These words are removed from a name. None is a surname, so removing them can't merge two people.
 _EXTRA_WORDS = rf"""
     final | draft | fixed | corrected | revised | updated | backup
@@ -38,7 +38,7 @@ EXTRA_WORD = re.compile(
 )
 # What a system adds to the name of a copy: "ex01 (1)", "ex01 copy 2", "ex01 - Kopie", "Copy of ex01".
 COPY_MARK = re.compile(rf"(?i) ?\(\d+\)$|(?:^|{GAP}+)(?:copy|[ck]opi[ae]) ?\d*$|^copy of ")
-CALLED_LATE = re.compile(r"(?<=[_-])LATE(?=[_-]|$)")  # as Canvas marks it: ada_LATE_ex01
+LATE_MARK = re.compile(r"(?<=[_-])LATE(?=[_-]|$)")  # as Canvas marks it: ada_LATE_ex01
 VERSION_NUMBER = re.compile(rf"(?:\(|{GAP}(?:v|version|attempt)?)(\d{{1,2}})(?=\)|{GAP})")  # (2), _v2, -2
 # A name made of these words alone names nobody. Beside a name they stay: Kim Late isn't Kim.
 GENERIC_NAME = re.compile(
@@ -59,7 +59,7 @@ class Version(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Name:
+class ParsedName:
     """The information in the name of a file or folder.
 
     Args:
@@ -99,8 +99,8 @@ class NameReader:
 
         The words in those are topics, so that a file like waiting_room.py isn't mistaken for a person.
         """
-        self._ids_by_number = {int(short_name(id).removeprefix("ex")): id for id in exercises}
-        self._folders: dict[str, Name] = {}  # a cache: each file in a folder asks for its name again
+        self._ids_by_number = {int(shorten_exercise_id(id).removeprefix("ex")): id for id in exercises}
+        self._folders: dict[str, ParsedName] = {}  # a cache: each file in a folder asks for its name again
 
         # A topic is a list of words: who, is, next from ex01_who_is_next, and Waiting, Room from WaitingRoom.
         topics = [exercise_id.split("_")[1:] for exercise_id in self._ids_by_number.values()]
@@ -109,35 +109,35 @@ class NameReader:
         any_topic = "|".join(patterns) or "(?!)"  # an empty pattern would match everywhere
         self._topic = re.compile(rf"(?i)(?:^|{GAP}+)(?:{any_topic})(?={GAP}|\(|$)")
 
-    def file(self, name: str) -> Name:
+    def file(self, name: str) -> ParsedName:
         """Parse a file's name into the exercise, person and version that it mentions."""
-        return self._read(name, is_file=True)
+        return self._parse_name(name, is_file=True)
 
-    def folder(self, name: str) -> Name:
+    def folder(self, name: str) -> ParsedName:
         """Parse a folder's name into the exercise, person and version that it mentions.
 
         Unlike in a file's name, a `(1)` stays in the person's name, because it can distinguish two people with
         the same name.
         """
         if name not in self._folders:
-            self._folders[name] = self._read(name, is_file=False)
+            self._folders[name] = self._parse_name(name, is_file=False)
         return self._folders[name]
 
-    def _read(self, name: str, *, is_file: bool) -> Name:
-        text = ENDINGS.sub("", spaced(name))
+    def _parse_name(self, name: str, *, is_file: bool) -> ParsedName:
+        text = ENDINGS.sub("", normalize_spaces(name))
         numbers = [int(digits) for digits in EXERCISE.findall(text)]
         exercises = [self._ids_by_number[number] for number in numbers if number in self._ids_by_number]
 
         # In a name that is all in capitals, LATE can be a surname.
-        has_late_mark = not text.isupper() and bool(CALLED_LATE.search(text))
+        has_late_mark = not text.isupper() and bool(LATE_MARK.search(text))
         if has_late_mark:
-            text = CALLED_LATE.sub("", text)
+            text = LATE_MARK.sub("", text)
 
         # The person's name comes before the first exercise, or else after the last.
         before, *rest = EXERCISE.split(text)  # "ada_ex01_v2" gives "ada_", "01" and "_v2"
         after = rest[-1] if rest else ""
-        person_before = self._person(before, is_file=is_file)
-        person_after = self._person(after, is_file=is_file)
+        person_before = self._extract_person_name(before, is_file=is_file)
+        person_after = self._extract_person_name(after, is_file=is_file)
         if re.fullmatch(r"\d{1,2}(\D+\d{1,2})*", person_after):  # ex01-2.py is a second file, not learner 2
             person_after = ""
 
@@ -147,7 +147,7 @@ class NameReader:
         version_remarks = f" {text} ".lower() if is_file and not numbers else remarks
         # In "ex01_late" the word is a remark. In "Kim Late" and "ex01_kim_late" it can be a surname.
         late_is_a_remark = not person_after and (bool(numbers) or not person_before)
-        return Name(
+        return ParsedName(
             exercises=tuple(dict.fromkeys(exercises)),
             is_numbered=bool(numbers),
             person=person_before or person_after,
@@ -155,10 +155,10 @@ class NameReader:
             is_late=has_late_mark or (late_is_a_remark and _has_word(remarks, "late")),
             is_test=bool(re.search(rf"(?i)(?:^|{GAP})tests?(?:{GAP}|$)", text)),
             is_old=_has_word(version_remarks, "old|draft|backup|scratch"),
-            version=_version_in(version_remarks),
+            version=_parse_version(version_remarks),
         )
 
-    def _person(self, part: str, *, is_file: bool) -> str:
+    def _extract_person_name(self, part: str, *, is_file: bool) -> str:
         """Return the person's name in part of a file or folder name, or "" if there is none.
 
         The exercise's topic and extra words such as "final" are removed.
@@ -178,17 +178,17 @@ def _has_word(remarks: str, pattern: str) -> bool:
     return bool(re.search(rf"{GAP}(?:{pattern})\d*{GAP}", remarks))
 
 
-def _version_in(remarks: str) -> Version:
+def _parse_version(remarks: str) -> Version:
     is_called_final = _has_word(remarks, "final|fixed|corrected|revised|updated|new|latest")
     is_negated = _has_word(remarks, "not|non|no|never|un|almost|nearly|semi|pre|before|maybe")  # "not final"
     numbers = [int(digits) for digits in VERSION_NUMBER.findall(remarks)]
     return Version(is_final=is_called_final and not is_negated, number=max(numbers, default=0))
 
 
-def short_name(exercise_id: str) -> str:
+def shorten_exercise_id(exercise_id: str) -> str:
     """Return the short form of an exercise's id, for use in messages.
 
-    >>> short_name("ex03_tokens")
+    >>> shorten_exercise_id("ex03_tokens")
     'ex03'
     """
     return exercise_id[: len("ex03")]

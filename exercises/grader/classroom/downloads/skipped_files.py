@@ -21,7 +21,7 @@ SIGNS_OF_THE_LESSONS = {"lesson.py", "00_contents.ipynb", "00_start_here.ipynb"}
 SIGNS_OF_THE_PROJECT = {"worker.py", "server.py", "test_project.py"}
 SIGN_OF_ANSWERS = re.compile(r"progress\.json|ex\d\d_\w+\.(?:py|md)")
 
-Parts = tuple[str, ...]
+PathParts = tuple[str, ...]
 """A path inside a zip file, as the names of its folders and of the file."""
 
 
@@ -30,7 +30,7 @@ def is_skipped(name: str) -> bool:
     return name.startswith(".") or name.lower() in LEFT_BY_TOOLS
 
 
-def folders_to_enter(folders: Sequence[str], file_names: Sequence[str]) -> list[str]:
+def list_folders_to_enter(folders: Sequence[str], file_names: Sequence[str]) -> list[str]:
     """Return the subfolders to search for answers.
 
     Folders that belong to a tool, a copy of the kit or a virtual environment are left out.
@@ -43,22 +43,22 @@ def folders_to_enter(folders: Sequence[str], file_names: Sequence[str]) -> list[
     return sorted(wanted)
 
 
-def kit_folders_in(paths: Iterable[Parts]) -> set[Parts]:
+def find_kit_folders(paths: Iterable[PathParts]) -> set[PathParts]:
     """Return the folders in a zip file that belong to a copy of the kit."""
-    signs_by_parent: dict[Parts, set[str]] = {}
+    signs_by_parent: dict[PathParts, set[str]] = {}
     for parts in paths:
         for depth, folder in enumerate(parts[:-1]):
             if folder in SIGNS_OF_THE_KIT:
                 signs_by_parent.setdefault(parts[:depth], set()).add(folder)
 
-    kit_folders: set[Parts] = set()
+    kit_folders: set[PathParts] = set()
     for root, folders in signs_by_parent.items():
         if folders == SIGNS_OF_THE_KIT:
             kit_folders.update((*root, folder) for folder in SKIPPED_IN_A_KIT)
     return kit_folders
 
 
-def lesson_folders_in(paths: Iterable[PurePosixPath]) -> set[Parts]:
+def find_lesson_folders(paths: Iterable[PurePosixPath]) -> set[PathParts]:
     """Return the `lessons` folders, which hold a learner's lesson copies and jobkit's exercise notebooks."""
     return {
         path.parent.parts
@@ -68,7 +68,7 @@ def lesson_folders_in(paths: Iterable[PurePosixPath]) -> set[Parts]:
     }
 
 
-def project_folders_in(paths: Collection[PurePosixPath]) -> set[Parts]:
+def find_project_folders(paths: Collection[PurePosixPath]) -> set[PathParts]:
     """Return each `answers/my-queue` project folder among the paths.
 
     Such a folder holds only a copy of the learner's answer and code that runs the copy.
@@ -83,6 +83,6 @@ def project_folders_in(paths: Collection[PurePosixPath]) -> set[Parts]:
     }
 
 
-def is_inside(parts: Parts, folders: set[Parts]) -> bool:
+def is_inside(parts: PathParts, folders: set[PathParts]) -> bool:
     """Return whether a path is one of the folders, or is below one."""
     return any(parts[:end] in folders for end in range(len(parts) + 1))

@@ -9,10 +9,10 @@ PLAIN_LETTERS = str.maketrans(
 )
 
 
-def spaced(text: str) -> str:
+def normalize_spaces(text: str) -> str:
     r"""Replace each run of whitespace with one plain space, and remove invisible characters.
 
-    >>> spaced("2:15\u202fPM \u00a0x\u200b")
+    >>> normalize_spaces("2:15\u202fPM \u00a0x\u200b")
     '2:15 PM x'
     """
     if not text.isascii():
@@ -20,15 +20,15 @@ def spaced(text: str) -> str:
     return " ".join(text.split())
 
 
-def folded(name: str) -> str:
+def fold_name(name: str) -> str:
     """Return a name in lower case, with single spaces in place of underscores and whitespace."""
     return " ".join(name.replace("_", " ").casefold().split())
 
 
-def letters(text: str) -> str:
+def fold_to_alnum(text: str) -> str:
     """Return only the letters and digits of a text, without case and accents.
 
-    >>> letters("Łukasz O'Marrón")
+    >>> fold_to_alnum("Łukasz O'Marrón")
     'lukaszomarron'
     """
     # NFKD splits a letter from its accent, which then isn't alphanumeric.
@@ -36,7 +36,7 @@ def letters(text: str) -> str:
     return "".join(filter(str.isalnum, decomposed))
 
 
-def words_of(name: str) -> list[str]:
+def split_name(name: str) -> list[str]:
     """Split a person's name into lowercase words, with the given names first.
 
     For example, "Quill, Ada" gives ["ada", "quill"].

@@ -7,19 +7,24 @@ from contextlib import suppress
 from datetime import datetime
 from typing import NamedTuple
 
-from exercises.grader.classroom.downloads.skipped_files import Parts, is_inside, is_skipped, kit_folders_in
+from exercises.grader.classroom.downloads.skipped_files import (
+    PathParts,
+    find_kit_folders,
+    is_inside,
+    is_skipped,
+)
 
 UTF8_FLAG = 0x800  # set in a zip member's flags if its name is in UTF-8
 
 
-class Member(NamedTuple):
+class ZipMember(NamedTuple):
     """A file in a zip file.
 
     `saved_at` is in seconds since the epoch, or None if the file has no meaningful time.
     """
 
     info: zipfile.ZipInfo
-    parts: Parts
+    parts: PathParts
     saved_at: float | None
 
     @property
@@ -28,10 +33,10 @@ class Member(NamedTuple):
         return self.parts[-1]
 
 
-def members_to_read(archive: zipfile.ZipFile) -> list[Member]:
+def list_members_to_read(archive: zipfile.ZipFile) -> list[ZipMember]:
     """Return the files of a zip file, without those that skipped_files.py leaves out."""
-    paths = {info: _parts(info) for info in archive.infolist()}
-    kit_folders = kit_folders_in(paths.values())
+    paths = {info: _split_member_path(info) for info in archive.infolist()}
+    kit_folders = find_kit_folders(paths.values())
     git_clones = {parts[: parts.index(".git")] for parts in paths.values() if ".git" in parts}
 
     members = []
@@ -40,19 +45,19 @@ def members_to_read(archive: zipfile.ZipFile) -> list[Member]:
         if is_folder or any(map(is_skipped, parts)) or is_inside(parts, kit_folders):
             continue
         # In a clone, a file's time is that of the checkout.
-        saved_at = None if is_inside(parts[:-1], git_clones) else _saved_at(info)
-        members.append(Member(info, parts, saved_at))
+        saved_at = None if is_inside(parts[:-1], git_clones) else _read_modified_time(info)
+        members.append(ZipMember(info, parts, saved_at))
     return members
 
 
-def _saved_at(info: zipfile.ZipInfo) -> float | None:
+def _read_modified_time(info: zipfile.ZipInfo) -> float | None:
     try:
         return datetime(*info.date_time).timestamp()  # noqa: DTZ001  a zip file has the local time
     except (ValueError, OverflowError, OSError):
         return None
 
 
-def _parts(member: zipfile.ZipInfo) -> Parts:
+def _split_member_path(member: zipfile.ZipInfo) -> PathParts:
     """Split a zip member's path into its parts.
 
     Each ".." is dropped, so that the path stays inside the download.
@@ -61,10 +66,10 @@ def _parts(member: zipfile.ZipInfo) -> Parts:
     if not member.flag_bits & UTF8_FLAG:  # macOS writes UTF-8 without saying so; zipfile then takes it as cp437
         with suppress(UnicodeError):
             name = name.encode("cp437").decode("utf-8")
-    return tuple(part for part in normalised(name).split("/") if part not in {"", ".", ".."})
+    return tuple(part for part in normalize_path(name).split("/") if part not in {"", ".", ".."})
 
 
-def normalised(name: str) -> str:
+def normalize_path(name: str) -> str:
     """Return a path with forward slashes, in Unicode's composed form (NFC)."""
     try:
         name.encode()

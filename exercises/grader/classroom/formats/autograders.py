@@ -8,29 +8,29 @@ from collections.abc import Iterator
 from itertools import chain
 from typing import Any
 
-from exercises.grader.classroom.downloads.file_names import short_name
+from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
 from exercises.grader.classroom.grading.record import CheckMark, Grade, Record
 from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE
 from exercises.grader.judging.records import Verdict
 
-MOST_FILES = 20  # ungraded files that the summary lists
+MAX_LISTED_FILES = 20  # ungraded files that the summary lists
 
 
-def gradescope(record: Record) -> str:
+def format_gradescope_json(record: Record) -> str:
     """Return one learner's grades as the text of Gradescope's results.json."""
     results: dict[str, Any] = {
         "score": record.points,
-        "output": "\n".join(_summary(record)),
+        "output": "\n".join(_build_summary_lines(record)),
         "output_format": "text",
         "visibility": "visible",
         "stdout_visibility": "hidden",
-        "tests": list(chain.from_iterable(map(_tests, record.grades))),
+        "tests": list(chain.from_iterable(map(_build_test_results, record.grades))),
         "extra_data": {"learner": record.learner, "possible": record.possible},
     }
     return json.dumps(results, indent=2) + "\n"
 
 
-def _summary(record: Record) -> Iterator[str]:
+def _build_summary_lines(record: Record) -> Iterator[str]:
     """Yield the lines of the summary that Gradescope shows above the test results."""
     for grade in record.grades:
         if grade.problem:
@@ -39,15 +39,15 @@ def _summary(record: Record) -> Iterator[str]:
             yield f"{grade.short} {grade.title}: {grade.points} of {grade.possible} points"
         if grade.short not in grade.file.lower():
             yield f"  Expected a file named {grade.exercise}.py; graded {grade.file} in its place."
-        yield from (f"  {remark}" for remark in (grade.note, grade.flag, grade.undecided) if remark)
+        yield from (f"  {remark}" for remark in (grade.note, grade.flag, grade.undecided_message) if remark)
     yield from record.flags
     for exercise in record.missing:
-        yield f"{short_name(exercise)}: no answer found. Hand in a file named {exercise}.py."
+        yield f"{shorten_exercise_id(exercise)}: no answer found. Hand in a file named {exercise}.py."
     jobkits_last = sorted(record.not_graded, key=lambda entry: entry[1] == JOBKITS_FILE)
-    yield from (f"Not graded: {file}: {why}." for file, why in jobkits_last[:MOST_FILES])
+    yield from (f"Not graded: {file}: {why}." for file, why in jobkits_last[:MAX_LISTED_FILES])
 
 
-def _tests(grade: Grade) -> Iterator[dict[str, Any]]:
+def _build_test_results(grade: Grade) -> Iterator[dict[str, Any]]:
     """Yield a Gradescope test result for each check of a grade.
 
     If the answer couldn't be graded, yield one failed test that gives the reason.
@@ -62,10 +62,10 @@ def _tests(grade: Grade) -> Iterator[dict[str, Any]]:
             "output_format": "text",
             "visibility": "visible",
         }
-    yield from (_test(grade, check) for check in grade.checks)
+    yield from (_build_test_result(grade, check) for check in grade.checks)
 
 
-def _test(grade: Grade, check: CheckMark) -> dict[str, Any]:
+def _build_test_result(grade: Grade, check: CheckMark) -> dict[str, Any]:
     passed = check.verdict == Verdict.PASS
     return {
         "name": f"{grade.short}, task {check.task}: {check.name.replace('_', ' ')}",

@@ -18,9 +18,9 @@ VERSION = 1  # of the reporter's format
 STATUS = {Verdict.PASS: "pass", Verdict.INCONCLUSIVE: "error", Verdict.GRADER_FAULT: "error"}
 
 
-def github(record: Record) -> str:
+def format_github_json(record: Record) -> str:
     """Return one learner's grades as the JSON that GitHub's grading reporter reads."""
-    tests = list(chain.from_iterable(map(_tests, record.grades)))
+    tests = list(chain.from_iterable(map(_build_test_results, record.grades)))
     statuses = {test["status"] for test in tests}
     if "error" in statuses:
         status = "error"
@@ -38,12 +38,12 @@ def github(record: Record) -> str:
     return json.dumps(results, indent=2) + "\n"
 
 
-def as_output(result: str) -> str:
+def format_step_output(result: str) -> str:
     """Return the reporter's JSON as a base64 line to append to a workflow step's $GITHUB_OUTPUT."""
     return f"result={base64.b64encode(result.encode()).decode()}\n"
 
 
-def _tests(grade: Grade) -> list[dict[str, Any]]:
+def _build_test_results(grade: Grade) -> list[dict[str, Any]]:
     """Return a test result in the reporter's format for each check of a grade.
 
     If the answer couldn't be graded, return one test that gives the reason.
@@ -59,10 +59,10 @@ def _tests(grade: Grade) -> list[dict[str, Any]]:
                 "line_no": 0,
             }
         ]
-    return [_test(grade, check) for check in grade.checks]
+    return [_build_test_result(grade, check) for check in grade.checks]
 
 
-def _test(grade: Grade, check: CheckMark) -> dict[str, Any]:
+def _build_test_result(grade: Grade, check: CheckMark) -> dict[str, Any]:
     return {
         "name": f"{grade.short}, task {check.task}: {check.name.replace('_', ' ')}",
         "status": STATUS.get(Verdict(check.verdict), "fail"),

@@ -24,36 +24,38 @@ TAGS = {
 COUNT_ATTRIBUTES = {"failure": "failures", "error": "errors", "skipped": "skipped"}
 
 
-def junit(records: Sequence[Record]) -> str:
+def format_junit_xml(records: Sequence[Record]) -> str:
     """Return the XML document for these learners."""
     root = Element("testsuites", name="jobkit")
     for record in records:
-        root.extend([_suite(record.label, grade) for grade in record.grades])
+        root.extend([_build_test_suite(record.label, grade) for grade in record.grades])
     _add_counts(root)
     indent(root)
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + tostring(root, encoding="unicode") + "\n"
 
 
-def _suite(learner: str, grade: Grade) -> Element:
-    suite = Element("testsuite", name=in_xml(f"{learner} {grade.exercise}"))
-    classname = in_xml(f"{learner}.{grade.exercise}")
+def _build_test_suite(learner: str, grade: Grade) -> Element:
+    suite = Element("testsuite", name=escape_invalid_xml(f"{learner} {grade.exercise}"))
+    classname = escape_invalid_xml(f"{learner}.{grade.exercise}")
     if grade.problem:  # it has no checks, so one test case carries the problem
         case = SubElement(suite, "testcase", classname=classname, name="graded")
-        error = SubElement(case, "error", message=in_xml(grade.problem))
-        error.text = in_xml(grade.file)
-    suite.extend([_case(classname, check) for check in grade.checks])
+        error = SubElement(case, "error", message=escape_invalid_xml(grade.problem))
+        error.text = escape_invalid_xml(grade.file)
+    suite.extend([_build_test_case(classname, check) for check in grade.checks])
     _add_counts(suite)
     return suite
 
 
-def _case(classname: str, check: CheckMark) -> Element:
+def _build_test_case(classname: str, check: CheckMark) -> Element:
     case = Element("testcase", classname=classname, name=check.name)
     if check.verdict in TAGS:
         tag = TAGS[Verdict(check.verdict)]
-        outcome = SubElement(case, tag, message=in_xml(check.finding[0] if check.finding else check.promise))
+        outcome = SubElement(
+            case, tag, message=escape_invalid_xml(check.finding[0] if check.finding else check.promise)
+        )
         if tag != "skipped":
             outcome.set("type", check.verdict)
-            outcome.text = in_xml("\n".join(check.finding))
+            outcome.text = escape_invalid_xml("\n".join(check.finding))
     return case
 
 
@@ -64,10 +66,10 @@ def _add_counts(element: Element) -> None:
         element.set(attribute, str(len(element.findall(f".//testcase/{tag}"))))
 
 
-def in_xml(text: str) -> str:
+def escape_invalid_xml(text: str) -> str:
     r"""Replace the characters that XML forbids by backslash escapes.
 
-    >>> in_xml("a\x00b")
+    >>> escape_invalid_xml("a\x00b")
     'a\\x00b'
     """
     return NOT_IN_XML.sub(lambda found: found[0].encode("unicode_escape").decode(), text)

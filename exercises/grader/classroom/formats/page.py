@@ -21,7 +21,7 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from exercises.grader.classroom.downloads.file_names import short_name
+from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
 from exercises.grader.classroom.grading.record import BROKEN, UNDECIDED, CheckMark, Course, Grade, Record
 from exercises.grader.judging.records import Verdict
 
@@ -29,18 +29,18 @@ if TYPE_CHECKING:
     from jinja2 import Environment
 
 
-class Link(NamedTuple):
+class LearnerLink(NamedTuple):
     """A learner's name and the path of their result page, which is "" if they have no page."""
 
     name: str
     page: str
 
 
-Row = Sequence[str | list[Link]]
+Row = Sequence[str | list[LearnerLink]]
 """The cells of one row for the macro `table` in parts.html. class.html has each table's headings."""
 
 
-class HandedIn(NamedTuple):
+class LearnerGrade(NamedTuple):
     """A learner, and their grade for one exercise."""
 
     record: Record
@@ -66,7 +66,7 @@ class GridRow(NamedTuple):
     If the row has no `cells`, `remark` gives the reason.
     """
 
-    learner: Link
+    learner: LearnerLink
     cells: Sequence[TaskCell] = ()
     total: int = 0
     remark: str = ""
@@ -93,35 +93,37 @@ class ExerciseSection:
 
 def page(record: Record) -> str:
     """Return the HTML page with one learner's grades."""
-    return _templates().get_template("learner.html").render(record=record)
+    return _load_templates().get_template("learner.html").render(record=record)
 
 
-def class_page(course: Course) -> str:
+def render_class_page(course: Course) -> str:
     """Return the HTML page with the whole class's results."""
-    by_exercise: dict[str, list[HandedIn]] = {}
+    by_exercise: dict[str, list[LearnerGrade]] = {}
     for record in course.records:
         for grade in record.grades:
-            by_exercise.setdefault(grade.exercise, []).append(HandedIn(record, grade))
+            by_exercise.setdefault(grade.exercise, []).append(LearnerGrade(record, grade))
 
     assigned_options = ""
     if course.tasks:
         assigned_options = (
-            f" --only {short_name(course.exercises[0])} --tasks {','.join(map(str, course.tasks))}"
+            f" --only {shorten_exercise_id(course.exercises[0])} --tasks {','.join(map(str, course.tasks))}"
         )
 
-    template = _templates().get_template("class.html")
+    template = _load_templates().get_template("class.html")
     return template.render(
         course=course,
         assigned_options=assigned_options,
-        absent=_without_work(record for record in course.records if not record.grades),
+        absent=_list_names_without_work(record for record in course.records if not record.grades),
         late=[f"{record.full_name}: {', '.join(record.late)}" for record in course.records if record.late],
-        to_decide=list(_rows_to_decide(course)),
-        exercises=[_section(course, by_exercise[exercise_id]) for exercise_id in sorted(by_exercise)],
+        to_decide=list(_build_review_rows(course)),
+        exercises=[
+            _build_exercise_section(course, by_exercise[exercise_id]) for exercise_id in sorted(by_exercise)
+        ],
     )
 
 
 @cache
-def _templates() -> "Environment":
+def _load_templates() -> "Environment":
     import jinja2  # noqa: PLC0415  the autograder has only Python's own library
 
     folder = Path(__file__).parent
@@ -141,33 +143,33 @@ def _templates() -> "Environment":
     return templates
 
 
-def _section(course: Course, answers: list[HandedIn]) -> ExerciseSection:
+def _build_exercise_section(course: Course, answers: list[LearnerGrade]) -> ExerciseSection:
     """Summarize the answers to one exercise for the class's page.
 
     `answers` must not be empty.
     """
     any_grade = answers[0].grade
     labels = {answer.record.label for answer in answers}
-    tasks = _points_by_task(next((grade.checks for _, grade in answers if not grade.problem), ()))
+    tasks = _sum_points_by_task(next((grade.checks for _, grade in answers if not grade.problem), ()))
     not_compared = set(course.not_compared.get(any_grade.exercise, ()))
     return ExerciseSection(
         id=any_grade.exercise,
         heading=f"{any_grade.short} {any_grade.title}",
         answer_count=len(answers),
         passed_count=len([answer for answer in answers if answer.grade.passed]),
-        missing=_without_work(record for record in course.records if record.label not in labels),
+        missing=_list_names_without_work(record for record in course.records if record.label not in labels),
         tasks=tasks,
-        grid=[_grid_row(course, record, any_grade.exercise, tasks) for record in course.records],
-        mistakes=list(_mistake_rows(course, answers)),
-        mostly_skipped=list(_skipped_rows(course, answers)),
-        not_passed=list(_not_passed_rows(course, answers)),
-        checks=list(_check_rows(answers)),
-        similar=list(_similarity_rows(course, any_grade.exercise)),
+        grid=[_build_grid_row(course, record, any_grade.exercise, tasks) for record in course.records],
+        mistakes=list(_build_mistake_rows(course, answers)),
+        mostly_skipped=list(_build_mostly_skipped_rows(course, answers)),
+        not_passed=list(_build_not_passed_rows(course, answers)),
+        checks=list(_build_pass_rate_rows(answers)),
+        similar=list(_build_similarity_rows(course, any_grade.exercise)),
         not_compared=[record.full_name for record, _ in answers if record.label in not_compared],
     )
 
 
-def _without_work(records: Iterable[Record]) -> list[str]:
+def _list_names_without_work(records: Iterable[Record]) -> list[str]:
     """Return the learners' names, for a list of those who handed in no answer.
 
     A flagged learner who has ungraded files is left out, because the answer may be in one of those files.
@@ -175,25 +177,25 @@ def _without_work(records: Iterable[Record]) -> list[str]:
     return [record.full_name for record in records if not (record.not_graded and record.flags)]
 
 
-def _points_by_task(checks: Iterable[CheckMark]) -> dict[int, int]:
+def _sum_points_by_task(checks: Iterable[CheckMark]) -> dict[int, int]:
     possible: Counter[int] = Counter()
     for check in checks:
         possible[check.task] += check.points
     return dict(sorted(possible.items()))
 
 
-def _grid_row(course: Course, record: Record, exercise_id: str, tasks: Mapping[int, int]) -> GridRow:
-    [learner] = _links(course, [record])
-    remark = "flagged for review" if record.needs_a_look else ""
+def _build_grid_row(course: Course, record: Record, exercise_id: str, tasks: Mapping[int, int]) -> GridRow:
+    [learner] = _build_learner_links(course, [record])
+    remark = "flagged for review" if record.needs_review else ""
     grade = next((grade for grade in record.grades if grade.exercise == exercise_id), None)
     if grade is None or grade.problem:
         return GridRow(learner, remark=remark or "no answer")
-    cells = [_task_cell(grade, task, possible) for task, possible in tasks.items()]
+    cells = [_build_task_cell(grade, task, possible) for task, possible in tasks.items()]
     return GridRow(learner, cells, grade.points, remark)
 
 
-def _task_cell(grade: Grade, task: int, possible: int) -> TaskCell:
-    earned = grade.points_in(task)
+def _build_task_cell(grade: Grade, task: int, possible: int) -> TaskCell:
+    earned = grade.sum_task_points(task)
     if any(check.verdict in UNDECIDED for check in grade.checks if check.task == task):
         return TaskCell(f"{earned}?", "partial")
     if earned == possible:
@@ -201,7 +203,7 @@ def _task_cell(grade: Grade, task: int, possible: int) -> TaskCell:
     return TaskCell(str(earned), "partial" if earned else "zero")
 
 
-def _mistake_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
+def _build_mistake_rows(course: Course, answers: list[LearnerGrade]) -> Iterator[Row]:
     """Yield a table row for each diagnosed mistake, with who made it, the most common first."""
     records_by_mistake: dict[str, list[Record]] = {}
     for record, grade in answers:
@@ -209,36 +211,44 @@ def _mistake_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
             records_by_mistake.setdefault(grade.misconception, []).append(record)
     for title in sorted(records_by_mistake, key=lambda title: (-len(records_by_mistake[title]), title)):
         records = records_by_mistake[title]
-        yield title, str(len(records)), _links(course, records)
+        yield title, str(len(records)), _build_learner_links(course, records)
 
 
-def _skipped_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
+def _build_mostly_skipped_rows(course: Course, answers: list[LearnerGrade]) -> Iterator[Row]:
     """Yield a table row for each answer that fails a check and has most of its points in skipped checks."""
     for record, grade in answers:
-        if grade.mostly_skipped:
-            yield _links(course, [record]), f"{grade.points} of {grade.possible}", grade.mostly_skipped
+        if grade.skipped_checks_advice:
+            yield (
+                _build_learner_links(course, [record]),
+                f"{grade.points} of {grade.possible}",
+                grade.skipped_checks_advice,
+            )
 
 
-def _not_passed_rows(course: Course, answers: list[HandedIn]) -> Iterator[Row]:
+def _build_not_passed_rows(course: Course, answers: list[LearnerGrade]) -> Iterator[Row]:
     """Yield a table row for each learner who hasn't passed, with their points and first failing check."""
     for record, grade in answers:
         if not grade.passed:
-            yield _links(course, [record]), f"{grade.points} of {grade.possible}", _first_gap(grade)
+            yield (
+                _build_learner_links(course, [record]),
+                f"{grade.points} of {grade.possible}",
+                _describe_first_failure(grade),
+            )
 
 
-def _first_gap(grade: Grade) -> str:
+def _describe_first_failure(grade: Grade) -> str:
     if grade.problem:
         return f"Not graded: {grade.problem}"
     broken = next((check for check in grade.checks if check.verdict in BROKEN), None)
     if broken is not None:
         return f"Task {broken.task}: {broken.promise}"
-    if grade.undecided:
-        return grade.undecided
+    if grade.undecided_message:
+        return grade.undecided_message
     to_write = next((check for check in grade.checks if check.verdict == Verdict.NOT_ATTEMPTED), None)
     return f"Task {to_write.task} isn't finished." if to_write else ""
 
 
-def _check_rows(answers: list[HandedIn]) -> Iterator[Row]:
+def _build_pass_rate_rows(answers: list[LearnerGrade]) -> Iterator[Row]:
     """Yield a table row for each check, with how many learners pass it."""
     marks_by_check: dict[str, list[CheckMark]] = {}
     for _, grade in answers:
@@ -249,24 +259,24 @@ def _check_rows(answers: list[HandedIn]) -> Iterator[Row]:
         yield marks[0].promise, f"{len(passed)} of {len(marks)}", str(marks[0].task)
 
 
-def _similarity_rows(course: Course, exercise_id: str) -> Iterator[Row]:
+def _build_similarity_rows(course: Course, exercise_id: str) -> Iterator[Row]:
     """Yield a table row for each group of similar answers."""
     names = {record.label: record.full_name for record in course.records}
     for group in course.groups.get(exercise_id, ()):
-        links = [Link(names.get(label, label), course.pages.get(label, "")) for label in group.learners]
+        links = [LearnerLink(names.get(label, label), course.pages.get(label, "")) for label in group.learners]
         yield links, "the kit's solution" if group.has_the_kits else "each other"
 
 
-def _rows_to_decide(course: Course) -> Iterator[Row]:
+def _build_review_rows(course: Course) -> Iterator[Row]:
     """Yield a table row with the learner and the reason for each problem that the teacher must review."""
     yield from (("unknown", doubt) for doubt in course.doubts)
     for record in course.records:
-        links = _links(course, [record])
+        links = _build_learner_links(course, [record])
         for flag in record.all_flags:
             yield links, flag
-        for grade in (*record.problems, *record.undecided):
-            yield links, f"{grade.file}: {grade.problem or grade.undecided}"
+        for grade in (*record.problems, *record.undecided_grades):
+            yield links, f"{grade.file}: {grade.problem or grade.undecided_message}"
 
 
-def _links(course: Course, records: Iterable[Record]) -> list[Link]:
-    return [Link(record.full_name, course.pages.get(record.label, "")) for record in records]
+def _build_learner_links(course: Course, records: Iterable[Record]) -> list[LearnerLink]:
+    return [LearnerLink(record.full_name, course.pages.get(record.label, "")) for record in records]

@@ -7,9 +7,9 @@ import csv
 import io
 from collections.abc import Iterator, Mapping, Sequence
 
-from exercises.grader.classroom.downloads.file_names import short_name
+from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
 from exercises.grader.classroom.formats.junit import NOT_IN_XML
-from exercises.grader.classroom.grading.record import Course, Grade, Record, scaled
+from exercises.grader.classroom.grading.record import Course, Grade, Record, format_scaled_points
 
 FORMULA_STARTS = ("=", "+", "-", "@", "\t", "\r")  # a spreadsheet runs text that starts with one of these
 REMARKS = ("problems", "undecided", "not counted", "late", "id", "notes", "similar to")
@@ -30,12 +30,12 @@ def table(
     """
     written = io.StringIO()
     writer = csv.writer(written, lineterminator="\n")
-    for row in _rows(records, assigned, similar or {}, maximum, tasks):
-        writer.writerow(harmless(value) if isinstance(value, str) else value for value in row)
+    for row in _build_rows(records, assigned, similar or {}, maximum, tasks):
+        writer.writerow(escape_formula(value) if isinstance(value, str) else value for value in row)
     return written.getvalue()
 
 
-def workbook(course: Course) -> bytes:
+def build_workbook(course: Course) -> bytes:
     """Return the class's grades as the content of an .xlsx file.
 
     Points are stored as numbers. Everything else is stored as text, never as a formula.
@@ -48,7 +48,7 @@ def workbook(course: Course) -> bytes:
     sheet.freeze_panes = "B2"  # the headings and the names stay in view
     sheet.column_dimensions["A"].width = 28  # characters, for the names
 
-    rows = _rows(course.records, course.exercises, course.similar, course.maximum, course.tasks)
+    rows = _build_rows(course.records, course.exercises, course.similar, course.maximum, course.tasks)
     for row_number, row in enumerate(rows, 1):
         for column_number, value in enumerate(row, 1):
             if not isinstance(value, str):
@@ -63,7 +63,7 @@ def workbook(course: Course) -> bytes:
     return written.getvalue()
 
 
-def _rows(
+def _build_rows(
     records: Sequence[Record],
     assigned: Sequence[str],
     similar: Mapping[str, Mapping[str, str]],
@@ -88,43 +88,45 @@ def _rows(
 
     for record in records:
         by_exercise = {grade.exercise: grade for grade in record.grades}
-        remarks = _remarks(record, similar.get(record.label, {}))
+        remarks = _collect_remarks(record, similar.get(record.label, {}))
         row: list[str | float] = [record.learner, record.points, record.possible]
-        row += [_points_cell(by_exercise.get(name)) for name in exercises]
+        row += [_format_points_cell(by_exercise.get(name)) for name in exercises]
         # With --tasks, only one exercise is graded.
-        row += [_points_cell(by_exercise.get(exercises[0]), task) for task in tasks]
+        row += [_format_points_cell(by_exercise.get(exercises[0]), task) for task in tasks]
         row += ["; ".join(remarks[heading]) for heading in REMARKS]
         if maximum:
-            is_final = record.grades and not record.needs_a_look
-            row.append(float(scaled(record.points, record.possible, maximum)) if is_final else "")
+            is_final = record.grades and not record.needs_review
+            row.append(float(format_scaled_points(record.points, record.possible, maximum)) if is_final else "")
         yield row
 
 
-def _remarks(record: Record, similar: Mapping[str, str]) -> dict[str, Sequence[str]]:
+def _collect_remarks(record: Record, similar: Mapping[str, str]) -> dict[str, Sequence[str]]:
     """Return a learner's remarks for each heading in `REMARKS`."""
     return {
         "problems": [f"{grade.file}: {grade.problem}" for grade in record.problems] + record.all_flags,
-        "undecided": [f"{grade.file}: {grade.undecided}" for grade in record.undecided],
+        "undecided": [f"{grade.file}: {grade.undecided_message}" for grade in record.undecided_grades],
         "not counted": [f"{file}: {why}" for file, why in record.not_graded] or record.older,
         "late": record.late,
         "id": [record.id],
         "notes": [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note],
-        "similar to": [f"{short_name(exercise)}: {classmates}" for exercise, classmates in similar.items()],
+        "similar to": [
+            f"{shorten_exercise_id(exercise)}: {classmates}" for exercise, classmates in similar.items()
+        ],
     }
 
 
-def _points_cell(grade: Grade | None, task: int | None = None) -> str | int:
+def _format_points_cell(grade: Grade | None, task: int | None = None) -> str | int:
     if grade is None:
         return ""
     if grade.problem:
         return "not graded"
-    return grade.points if task is None else grade.points_in(task)
+    return grade.points if task is None else grade.sum_task_points(task)
 
 
-def harmless(text: str) -> str:
+def escape_formula(text: str) -> str:
     """Put an apostrophe before text that a spreadsheet would run as a formula.
 
-    >>> harmless("=1+1"), harmless("ada")
+    >>> escape_formula("=1+1"), escape_formula("ada")
     ("'=1+1", 'ada')
     """
     return f"'{text}" if text.startswith(FORMULA_STARTS) else text

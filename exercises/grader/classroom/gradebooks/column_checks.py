@@ -9,16 +9,16 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.gradebooks.column_evidence import Evidence
+from exercises.grader.classroom.gradebooks.column_evidence import ColumnEvidence
 from exercises.grader.classroom.rosters.exports import Column
 from exercises.grader.classroom.rosters.roster import Roster
-from exercises.grader.classroom.rosters.table_cells import AMBIGUOUS, NUMBER
+from exercises.grader.classroom.rosters.table_cells import AMBIGUOUS_NUMBER, NUMBER
 
-MOST_WITH_BONUS = 1.2  # a grade beyond this multiple of the possible points is on another scale
+MAX_BONUS_FACTOR = 1.2  # a grade beyond this multiple of the possible points is on another scale
 IMPLAUSIBLE_MAXIMUM = 10_000  # no assignment has as many points, so 10.000 is ten with three decimals
 
 
-def with_maximum(column: Column, max_points: float | None, gradebook: Roster) -> Column:
+def resolve_column_maximum(column: Column, max_points: float | None, gradebook: Roster) -> Column:
     """Return the column with the maximum that its points are scaled to.
 
     `max_points` is the value of --max-points.
@@ -34,8 +34,8 @@ def with_maximum(column: Column, max_points: float | None, gradebook: Roster) ->
     if column.maximum_text and not NUMBER.fullmatch(column.maximum_text):
         raise ExerciseError(f"The maximum of {where} is {column.maximum_text!r}, not a number.")
     has_decimal_dot = "." in column.maximum_text and gradebook.table.has_decimal_dots
-    if AMBIGUOUS.fullmatch(column.maximum_text) and not has_decimal_dot:
-        return _with_separator_settled(column, max_points, where)
+    if AMBIGUOUS_NUMBER.fullmatch(column.maximum_text) and not has_decimal_dot:
+        return _resolve_ambiguous_maximum(column, max_points, where)
 
     if column.maximum:
         if max_points and max_points != column.maximum:
@@ -50,7 +50,7 @@ def with_maximum(column: Column, max_points: float | None, gradebook: Roster) ->
     return column  # without any maximum, the points aren't scaled
 
 
-def _with_separator_settled(column: Column, max_points: float | None, where: str) -> Column:
+def _resolve_ambiguous_maximum(column: Column, max_points: float | None, where: str) -> Column:
     """Return the column with an ambiguous maximum such as "1,000" resolved by --max-points.
 
     Raise `ExerciseError` if the maximum stays ambiguous.
@@ -74,13 +74,13 @@ class Objection(NamedTuple):
     advice: str
 
 
-def objection_to(
-    column: Column, evidence: Evidence, full_marks: int, *, was_named: bool, has_tasks: bool
+def find_column_objection(
+    column: Column, evidence: ColumnEvidence, full_marks: int, *, was_named: bool, has_tasks: bool
 ) -> Objection | None:
     """Return why points shouldn't go into a column without the teacher's decision, or None.
 
     Args:
-        column: The column, as `with_maximum` returned it.
+        column: The column, as `resolve_column_maximum` returned it.
         evidence: The facts about the column's title and cells.
         full_marks: The possible points of the exercises that would go into it.
         was_named: Whether the teacher chose it with --column.
@@ -110,7 +110,7 @@ def objection_to(
         )
 
     highest = max(evidence.numbers, default=0)
-    if not column.maximum_text and highest > MOST_WITH_BONUS * full_marks:
+    if not column.maximum_text and highest > MAX_BONUS_FACTOR * full_marks:
         return Objection(
             f"has no maximum and contains a grade of {highest:g}, but only {full_marks} points are possible",
             "Set the column's maximum with --max-points.",

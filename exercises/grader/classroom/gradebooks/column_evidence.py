@@ -3,17 +3,17 @@
 import re
 from dataclasses import dataclass, replace
 
-from exercises.grader.classroom.downloads.file_names import EXERCISE, KITS_ID, NameReader
+from exercises.grader.classroom.downloads.file_names import EXERCISE, KIT_EXERCISE_ID, NameReader
 from exercises.grader.classroom.rosters import exports
 from exercises.grader.classroom.rosters.exports import Column, is_grade
 from exercises.grader.classroom.rosters.roster import Roster
-from exercises.grader.classroom.rosters.table_cells import cell, number_in
+from exercises.grader.classroom.rosters.table_cells import parse_points, read_cell
 
-OTHER_WORK = re.compile(
+OTHER_WORK_TITLE = re.compile(
     r"(?i)\b(?:quiz|test|exam|midterm|final|forum|klausur|cuestionario|resub|redo|late\b|draft)"
 )
 """Words in a title that suggest other work than the assignment, whatever else the title says."""
-SELF_FILLED = re.compile(
+AUTO_FILLED_TITLE = re.compile(
     r"""
     roll[ ]call | attendance | anwesenheit | asistencia | pr[ée]sences?\b | aanwezigheid
     | ^(?:(?:weighted|course|category|running|grand)[ ])?total$ | ^overall[ ]grade$
@@ -28,7 +28,7 @@ MORE_NUMBERS = re.compile(r"(?i)\d ?(?:[-\u2013+&,./]|and|to) ?\d\d?(?![\d/.-]| 
 
 
 @dataclass(frozen=True, slots=True)
-class Evidence:
+class ColumnEvidence:
     """The facts about a gradebook column that help to decide whether it should get the points.
 
     Args:
@@ -57,7 +57,7 @@ class Evidence:
         return not self.numbers and not self.words
 
 
-def gather_evidence(column: Column, roster: Roster, names: NameReader) -> Evidence:
+def gather_column_evidence(column: Column, roster: Roster, names: NameReader) -> ColumnEvidence:
     """Collect the facts about one gradebook column from its title and its cells.
 
     `names` finds the assigned exercises in the title.
@@ -66,36 +66,36 @@ def gather_evidence(column: Column, roster: Roster, names: NameReader) -> Eviden
     numbers = []
     text_grades = []
     for entry in roster.entries:
-        text = cell(roster.table.rows[entry.row], column.index)
+        text = read_cell(roster.table.rows[entry.row], column.index)
         if not is_grade(text, system):
             continue
-        number = number_in(text)
+        number = parse_points(text)
         if number is None:
             text_grades.append(text)
         else:
             numbers.append(number)
 
     # A title is read like a folder's name. All but its exercise and words like "Homework" ends up in `person`.
-    other_words = names.folder(plain_title(column, system)).person
-    return Evidence(
+    other_words = names.folder(simplify_title(column, system)).person
+    return ColumnEvidence(
         column=replace(column, exercises=names.folder(column.title).exercises),
-        has_kits_id=bool(KITS_ID.search(column.title)),
+        has_kits_id=bool(KIT_EXERCISE_ID.search(column.title)),
         is_only_a_name=not other_words,
-        names_one=_names_one_exercise(column.title),
-        is_other_work=bool(OTHER_WORK.search(column.title)),
-        is_self_filled=bool(SELF_FILLED.search(column.title)),
+        names_one=_has_exactly_one_exercise(column.title),
+        is_other_work=bool(OTHER_WORK_TITLE.search(column.title)),
+        is_self_filled=bool(AUTO_FILLED_TITLE.search(column.title)),
         numbers=tuple(numbers),
         words=tuple(text_grades),
     )
 
 
-def plain_title(column: Column, system: str) -> str:
+def simplify_title(column: Column, system: str) -> str:
     """Return a title without punctuation, and without the `Assignment:` that Moodle puts before it."""
     name = column.title.split(": ", 1)[-1] if system == exports.MOODLE_GRADEBOOK else column.title
     return re.sub(r"[:,()[\]]", " ", name)
 
 
-def _names_one_exercise(title: str) -> bool:
+def _has_exactly_one_exercise(title: str) -> bool:
     """Return whether a title names exactly one exercise: "ex01" does, "ex01-03" and "Exercise 3.1" don't."""
     mentions = list(EXERCISE.finditer(title))
     numbers = {int(mention[1]) for mention in mentions}

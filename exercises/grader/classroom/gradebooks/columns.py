@@ -20,25 +20,25 @@ from dataclasses import dataclass, replace
 from itertools import chain
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.downloads.file_names import NameReader, short_name
-from exercises.grader.classroom.gradebooks.column_checks import objection_to, with_maximum
-from exercises.grader.classroom.gradebooks.column_evidence import Evidence, gather_evidence
+from exercises.grader.classroom.downloads.file_names import NameReader, shorten_exercise_id
+from exercises.grader.classroom.gradebooks.column_checks import find_column_objection, resolve_column_maximum
+from exercises.grader.classroom.gradebooks.column_evidence import ColumnEvidence, gather_column_evidence
 from exercises.grader.classroom.gradebooks.column_option import (
-    column_advice,
-    columns_named,
-    no_such_column_error,
-    same_words,
-    unknown_columns,
-    which_column_error,
+    build_no_such_column_error,
+    build_unclear_column_error,
+    describe_column_choices,
+    find_columns_by_name,
+    have_same_words,
+    list_unknown_columns,
 )
 from exercises.grader.classroom.rosters import exports
 from exercises.grader.classroom.rosters.exports import Column
 from exercises.grader.classroom.rosters.roster import Roster
-from exercises.grader.classroom.rosters.table_cells import cell
+from exercises.grader.classroom.rosters.table_cells import read_cell
 
 
 @dataclass(frozen=True, slots=True)
-class Request:
+class ColumnRequest:
     """The assigned exercises, and the teacher's options for the gradebook.
 
     Args:
@@ -59,7 +59,7 @@ class Request:
 
 
 @dataclass(frozen=True, slots=True)
-class Chosen:
+class ColumnChoice:
     """The columns that get the points, or why there are none.
 
     Args:
@@ -75,36 +75,38 @@ class Chosen:
     notes: tuple[str, ...] = ()
 
 
-def choose_columns(roster: Roster, request: Request) -> Chosen:
+def choose_columns(roster: Roster, request: ColumnRequest) -> ColumnChoice:
     """Decide which columns of a gradebook get the points of which exercises.
 
     Raises:
         ExerciseError: It's unclear which column is meant, or the column can't take points.
     """
     names = NameReader(request.points)
-    candidates = [gather_evidence(column, roster, names) for column in _candidate_columns(roster)]
+    candidates = [gather_column_evidence(column, roster, names) for column in _list_candidate_columns(roster)]
 
     if request.column:
-        named = columns_named(request.column, roster)
+        named = find_columns_by_name(request.column, roster)
         if len(named) == 1:
-            return _checked([gather_evidence(named[0], roster, names)], candidates, roster, request)
+            return _build_validated_choice(
+                [gather_column_evidence(named[0], roster, names)], candidates, roster, request
+            )
         if named:
-            raise which_column_error(named, roster)
+            raise build_unclear_column_error(named, roster)
         # These two systems make an assignment of a new column.
         if not candidates and roster.export.system in {exports.CANVAS, exports.BRIGHTSPACE}:
-            return Chosen(to_add=request.column)
-        raise no_such_column_error(request.column, _columns_to_suggest(roster), roster)
+            return ColumnChoice(to_add=request.column)
+        raise build_no_such_column_error(request.column, _list_columns_to_suggest(roster), roster)
 
     if not candidates:
-        return Chosen(to_add=_title_to_add(roster, request))
+        return ColumnChoice(to_add=_build_new_column_title(roster, request))
     if roster.export.system == exports.WORKSHEET:  # it's for one assignment, and has one column of grades
-        return _checked(candidates[:1], candidates, roster, request)
-    if certain := _certain_columns(candidates, request.title):
-        return _checked(certain, candidates, roster, request)
-    return Chosen(doubt=_question_about_likely_column(candidates, roster, request))
+        return _build_validated_choice(candidates[:1], candidates, roster, request)
+    if certain := _find_unambiguous_columns(candidates, request.title):
+        return _build_validated_choice(certain, candidates, roster, request)
+    return ColumnChoice(doubt=_describe_likely_column(candidates, roster, request))
 
 
-def _candidate_columns(roster: Roster) -> Sequence[Column]:
+def _list_candidate_columns(roster: Roster) -> Sequence[Column]:
     """Return the assignment columns that show points.
 
     If there are none, return the other assignment columns, so that an error can explain why they don't fit.
@@ -117,12 +119,12 @@ def _candidate_columns(roster: Roster) -> Sequence[Column]:
     return roster.export.assignments
 
 
-def _columns_to_suggest(roster: Roster) -> Sequence[Column]:
+def _list_columns_to_suggest(roster: Roster) -> Sequence[Column]:
     assignments = roster.export.assignments
-    return [column for column in assignments if column.is_points] or assignments or unknown_columns(roster)
+    return [column for column in assignments if column.is_points] or assignments or list_unknown_columns(roster)
 
 
-def _title_to_add(roster: Roster, request: Request) -> str:
+def _build_new_column_title(roster: Roster, request: ColumnRequest) -> str:
     """Return the title for a new column, like "jobkit ex01 ex02".
 
     Raise `ExerciseError` if no column can be added to this kind of table.
@@ -134,19 +136,19 @@ def _title_to_add(roster: Roster, request: Request) -> str:
             f"{roster.path} doesn't look like a gradebook from Canvas, Moodle, Blackboard or "
             "Brightspace. Use --column to choose the column for the points, or pass the file as --roster."
         )
-    return f"jobkit {' '.join(map(short_name, request.points))} {request.tasks}".strip()
+    return f"jobkit {' '.join(map(shorten_exercise_id, request.points))} {request.tasks}".strip()
 
 
-def _certain_columns(candidates: Sequence[Evidence], title: str) -> list[Evidence]:
+def _find_unambiguous_columns(candidates: Sequence[ColumnEvidence], title: str) -> list[ColumnEvidence]:
     """Return the columns that are clearly meant for the points, or an empty list.
 
     Those are the columns named after the assignment or its exercises. Failing that, the gradebook's only
     candidate column can count if it's empty.
     """
-    titled = [evidence for evidence in candidates if same_words(evidence.column.title, title)]
+    titled = [evidence for evidence in candidates if have_same_words(evidence.column.title, title)]
     if title and len(titled) == 1:
         return titled
-    if named := _named_after_exercises(candidates):
+    if named := _find_exercise_columns(candidates):
         return named
     if title or len(candidates) > 1:
         return []
@@ -156,7 +158,7 @@ def _certain_columns(candidates: Sequence[Evidence], title: str) -> list[Evidenc
     return [sole] if sole.is_empty and not sole.is_other_work and not is_for_another_exercise else []
 
 
-def _named_after_exercises(candidates: Sequence[Evidence]) -> list[Evidence]:
+def _find_exercise_columns(candidates: Sequence[ColumnEvidence]) -> list[ColumnEvidence]:
     """Return the columns whose titles consist only of exercise names.
 
     Return an empty list if two of the columns name the same exercise.
@@ -169,15 +171,17 @@ def _named_after_exercises(candidates: Sequence[Evidence]) -> list[Evidence]:
     chosen = [evidence for evidence in named if evidence.has_kits_id]
 
     # "Exercise 3" can be the course's own. It counts only if it's empty, and there is no "ex03".
-    with_kits_id = set(_exercises_of(evidence.column for evidence in chosen))
+    with_kits_id = set(_list_column_exercises(evidence.column for evidence in chosen))
     empty = [evidence for evidence in named if evidence.names_one and evidence.is_empty]
     chosen += [evidence for evidence in empty if with_kits_id.isdisjoint(evidence.column.exercises)]
 
-    exercises = _exercises_of(evidence.column for evidence in chosen)
+    exercises = _list_column_exercises(evidence.column for evidence in chosen)
     return chosen if len(exercises) == len(set(exercises)) else []
 
 
-def _question_about_likely_column(candidates: Sequence[Evidence], roster: Roster, request: Request) -> str:
+def _describe_likely_column(
+    candidates: Sequence[ColumnEvidence], roster: Roster, request: ColumnRequest
+) -> str:
     """Return a message that asks the teacher to confirm the most likely column.
 
     That is the one empty column whose title or maximum fits the exercises. Raise `ExerciseError` unless there
@@ -190,38 +194,43 @@ def _question_about_likely_column(candidates: Sequence[Evidence], roster: Roster
 
     likely = by_title or by_maximum
     if len(likely) != 1:
-        raise which_column_error(columns, roster)
+        raise build_unclear_column_error(columns, roster)
     hint = "its title mentions the exercise" if by_title else "its maximum equals the possible points"
     return (
         f"No gradebook is written, because it's unclear which column of {roster.path.name} gets the points. "
-        f'It may be "{likely[0].title}", because {hint}. {column_advice(columns, roster)}'
+        f'It may be "{likely[0].title}", because {hint}. {describe_column_choices(columns, roster)}'
     )
 
 
-def _checked(
-    found: Sequence[Evidence], candidates: Sequence[Evidence], roster: Roster, request: Request
-) -> Chosen:
+def _build_validated_choice(
+    found: Sequence[ColumnEvidence],
+    candidates: Sequence[ColumnEvidence],
+    roster: Roster,
+    request: ColumnRequest,
+) -> ColumnChoice:
     """Set the exercises and the maximum of each found column, and return the columns as a `ColumnChoice`.
 
     If there is an objection to any column, the choice has no columns, and its `doubt` gives the reason.
     """
     columns = []
     for evidence in found:
-        column = replace(evidence.column, exercises=_exercises_for(evidence, request))
-        columns.append(with_maximum(column, request.maximum, roster))
+        column = replace(evidence.column, exercises=_choose_column_exercises(evidence, request))
+        columns.append(resolve_column_maximum(column, request.maximum, roster))
 
     for evidence, column in zip(found, columns, strict=True):
         full_marks = sum(request.points[exercise] for exercise in column.exercises)
-        objection = objection_to(
+        objection = find_column_objection(
             column, evidence, full_marks, was_named=bool(request.column), has_tasks=bool(request.tasks)
         )
         if objection:
             where = f'The column "{column.title}" of {roster.path.name}'
-            return Chosen(doubt=f"{where} {objection.reason}, so no gradebook is written. {objection.advice}")
-    return Chosen(tuple(columns), notes=tuple(_notes_on_other_columns(columns, candidates, roster)))
+            return ColumnChoice(
+                doubt=f"{where} {objection.reason}, so no gradebook is written. {objection.advice}"
+            )
+    return ColumnChoice(tuple(columns), notes=tuple(_describe_unchosen_columns(columns, candidates, roster)))
 
 
-def _exercises_for(evidence: Evidence, request: Request) -> tuple[str, ...]:
+def _choose_column_exercises(evidence: ColumnEvidence, request: ColumnRequest) -> tuple[str, ...]:
     """Return the ids of the exercises whose points go into a column.
 
     Those are either the exercises in the column's title or all assigned exercises.
@@ -229,7 +238,7 @@ def _exercises_for(evidence: Evidence, request: Request) -> tuple[str, ...]:
     For example, with `--only` naming ex01 and ex02, `--column "Week 3"` and `--column "Exercise 1"` get the
     points of both, but `--column ex01` gets only those of ex01.
     """
-    is_whole_assignment = request.column or same_words(evidence.column.title, request.title)
+    is_whole_assignment = request.column or have_same_words(evidence.column.title, request.title)
     # A course's own "Exercise 1" can be a sheet with several of the kit's exercises on it.
     may_be_a_sheet = request.is_explicit and not evidence.has_kits_id
     if is_whole_assignment and (may_be_a_sheet or not evidence.names_one):
@@ -237,21 +246,22 @@ def _exercises_for(evidence: Evidence, request: Request) -> tuple[str, ...]:
     return evidence.column.exercises or tuple(request.points)
 
 
-def _notes_on_other_columns(
-    chosen: Sequence[Column], candidates: Sequence[Evidence], roster: Roster
+def _describe_unchosen_columns(
+    chosen: Sequence[Column], candidates: Sequence[ColumnEvidence], roster: Roster
 ) -> Iterator[str]:
     """Yield a note for each unchosen column that mentions an exercise whose points go elsewhere."""
     chosen_indexes = {column.index for column in chosen}
-    chosen_exercises = set(_exercises_of(chosen))
+    chosen_exercises = set(_list_column_exercises(chosen))
     for evidence in candidates:
         shared = chosen_exercises.intersection(evidence.column.exercises)
         if shared and evidence.column.index not in chosen_indexes:
-            heading = cell(roster.table.rows[0], evidence.column.index)
+            heading = read_cell(roster.table.rows[0], evidence.column.index)
             yield (
-                f'The column "{heading}" also mentions {short_name(min(shared))}, but no points are written '
+                f'The column "{heading}" also mentions {shorten_exercise_id(min(shared))}, '
+                "but no points are written "
                 "to it."
             )
 
 
-def _exercises_of(columns: Iterable[Column]) -> list[str]:
+def _list_column_exercises(columns: Iterable[Column]) -> list[str]:
     return list(chain.from_iterable(column.exercises for column in columns))

@@ -7,15 +7,21 @@ chooses them. After grading it calls `Gradebook.filled`, with each learner's row
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from exercises.grader.classroom.downloads.file_names import short_name
-from exercises.grader.classroom.downloads.spelling import letters
-from exercises.grader.classroom.gradebooks.columns import Request, choose_columns
-from exercises.grader.classroom.grading.record import Record, scaled
+from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
+from exercises.grader.classroom.downloads.spelling import fold_to_alnum
+from exercises.grader.classroom.gradebooks.columns import ColumnRequest, choose_columns
+from exercises.grader.classroom.grading.record import Record, format_scaled_points
 from exercises.grader.classroom.rosters import exports
-from exercises.grader.classroom.rosters.exports import EXCUSED, NO_GRADE, Column, is_grade, points_possible
+from exercises.grader.classroom.rosters.exports import (
+    EXCUSED,
+    NO_GRADE,
+    Column,
+    find_points_possible_row,
+    is_grade,
+)
 from exercises.grader.classroom.rosters.roster import Roster
-from exercises.grader.classroom.rosters.roster_entry import Entry
-from exercises.grader.classroom.rosters.table_cells import cell, number_in
+from exercises.grader.classroom.rosters.roster_entry import RosterEntry
+from exercises.grader.classroom.rosters.table_cells import parse_points, read_cell
 
 FILE = "gradebook.csv"
 NEEDED_HEADINGS = {"section", "integrationid", "rootaccount", "endoflineindicator"}
@@ -23,7 +29,7 @@ NEEDED_HEADINGS = {"section", "integrationid", "rootaccount", "endoflineindicato
 
 
 @dataclass(slots=True)
-class Filled:
+class FilledGradebook:
     """A gradebook with the points filled in, and a summary of the changes.
 
     Args:
@@ -53,7 +59,7 @@ class Gradebook:
         ExerciseError: It's unclear which column is meant, or the column can't take points.
     """
 
-    def __init__(self, roster: Roster, request: Request) -> None:
+    def __init__(self, roster: Roster, request: ColumnRequest) -> None:
         self.roster = roster
         self.system = roster.export.system
         self._points = request.points
@@ -72,12 +78,12 @@ class Gradebook:
 
         Canvas and Brightspace can import the new column as an assignment.
         """
-        headings = [letters(heading) for heading in self._rows[0]]
+        headings = [fold_to_alnum(heading) for heading in self._rows[0]]
         # Brightspace's last column has to stay the last.
         index = headings.index("endoflineindicator") if "endoflineindicator" in headings else len(headings)
         maximum_text = f"{maximum or sum(self._points.values()):.10g}"
 
-        row_of_maximums = points_possible(self._rows)
+        row_of_maximums = find_points_possible_row(self._rows)
         for row in filter(None, self._rows):  # a blank line stays blank; a short row is padded first
             row.extend([""] * (len(headings) - len(row)))
             row.insert(index, maximum_text if row is row_of_maximums else "")
@@ -94,7 +100,7 @@ class Gradebook:
         Also yield a description of each exercise that has no column.
         """
         for column in self.columns:
-            work = f"{' + '.join(map(short_name, column.exercises))} {self._tasks}".strip()
+            work = f"{' + '.join(map(shorten_exercise_id, column.exercises))} {self._tasks}".strip()
             phrase = f'{work} into "{column.title}"'
             total = self.total(column)
             if not column.maximum_text:
@@ -105,21 +111,21 @@ class Gradebook:
 
         for exercise in self._points:
             if not any(exercise in column.exercises for column in self.columns):
-                yield f"no column is chosen for the points of {short_name(exercise)}"
+                yield f"no column is chosen for the points of {shorten_exercise_id(exercise)}"
 
-    def awaits_grading(self, entry: Entry) -> bool:
+    def is_awaiting_grading(self, entry: RosterEntry) -> bool:
         """Return whether a Blackboard gradebook shows this learner's work as still to be graded.
 
         Blackboard then has text such as "Needs Grading" in place of the points.
         """
         if self.system != exports.BLACKBOARD:
             return False
-        texts = [cell(self._rows[entry.row], column.index) for column in self.columns]
+        texts = [read_cell(self._rows[entry.row], column.index) for column in self.columns]
         if any(map(EXCUSED.match, texts)):
             return False
         return any(text not in NO_GRADE and not is_grade(text, self.system) for text in texts)
 
-    def filled(self, records: Sequence[Record], entries: Mapping[str, Entry]) -> Filled:
+    def fill_in_points(self, records: Sequence[Record], entries: Mapping[str, RosterEntry]) -> FilledGradebook:
         """Return the gradebook with the learners' points filled in.
 
         `entries` maps each learner's label to their roster entry.
@@ -127,12 +133,12 @@ class Gradebook:
         width = len(self._rows[0])
         rows = [row + [""] * (width - len(row)) for row in self._rows]
 
-        filled = Filled()
+        filled = FilledGradebook()
         for record in records:
             if not record.grades and not record.flags:  # they handed in nothing
                 continue
             entry = entries.get(record.label)
-            if record.needs_a_look:
+            if record.needs_review:
                 filled.left[record.label] = "flagged for review"
             elif entry is None:
                 filled.left[record.label] = "no row matches this student"
@@ -141,23 +147,23 @@ class Gradebook:
             else:
                 self._fill_row(rows[entry.row], record, filled)
 
-        filled.content = self._as_upload(rows)
+        filled.content = self._encode_for_upload(rows)
         return filled
 
-    def _fill_row(self, row: list[str], record: Record, filled: Filled) -> None:
+    def _fill_row(self, row: list[str], record: Record, filled: FilledGradebook) -> None:
         """Write a learner's points into their row, and record the changes in `filled`."""
         has_points = False
         for column in self.columns:
             earned = [grade.points for grade in record.grades if grade.exercise in column.exercises]
             if not earned:
                 continue
-            old = cell(row, column.index)
+            old = read_cell(row, column.index)
             if EXCUSED.match(old):
                 filled.left[record.label] = "excused"
                 continue
 
-            new = self._cell_text(sum(earned), column)
-            if is_grade(old, self.system) and number_in(old) != number_in(new):
+            new = self._format_scaled_points(sum(earned), column)
+            if is_grade(old, self.system) and parse_points(old) != parse_points(new):
                 filled.replaced.append(f'{record.label}: from {old} to {new} in "{column.title}"')
             row[column.index] = new
             has_points = True
@@ -165,8 +171,8 @@ class Gradebook:
         if has_points:
             filled.rows += 1
 
-    def _as_upload(self, rows: Sequence[list[str]]) -> bytes:
-        indexes = self._columns_to_upload()
+    def _encode_for_upload(self, rows: Sequence[list[str]]) -> bytes:
+        indexes = self._list_columns_to_upload()
         narrowed = [[row[index] for index in indexes] for row in rows]
         # An importer takes an empty row for a learner that it can't find.
         table = replace(self.roster.table, rows=[row for row in narrowed if any(row)])
@@ -174,7 +180,7 @@ class Gradebook:
             table = replace(table, separator=",", encoding="utf-8-sig", quotes_all=True)
         return table.as_bytes()
 
-    def _columns_to_upload(self) -> list[int]:
+    def _list_columns_to_upload(self) -> list[int]:
         """Return the indexes of the columns to upload.
 
         Other assignments are left out, so that the upload doesn't overwrite their newer grades.
@@ -185,15 +191,15 @@ class Gradebook:
             return list(indexes)
 
         included = {*self.roster.people, *(column.index for column in self.columns)}
-        included.update(index for index in indexes if letters(headings[index]) in NEEDED_HEADINGS)
+        included.update(index for index in indexes if fold_to_alnum(headings[index]) in NEEDED_HEADINGS)
         if self.system == exports.MOODLE_GRADEBOOK:
             # Keep the columns before and after the assignments. Moodle detects changed grades by the last one.
             assignments = [column.index for column in self.roster.export.assignments]
             included.update(index for index in indexes if index < min(assignments) or index > max(assignments))
         return [index for index in indexes if index in included]
 
-    def _cell_text(self, points: int, column: Column) -> str:
+    def _format_scaled_points(self, points: int, column: Column) -> str:
         """Scale points to a column's maximum, and format them with the decimal mark of that maximum."""
         total = self.total(column)
-        text = scaled(points, total, column.maximum or total)
+        text = format_scaled_points(points, total, column.maximum or total)
         return text.replace(".", ",") if "," in column.maximum_text else text

@@ -15,27 +15,27 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from exercises.files import read_whole, write_whole
+from exercises.files import read_when_free, write_whole
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.formats.autograders import gradescope
-from exercises.grader.classroom.formats.github import as_output, github
-from exercises.grader.classroom.formats.junit import junit
-from exercises.grader.classroom.formats.page import class_page, page
-from exercises.grader.classroom.formats.table import table, workbook
+from exercises.grader.classroom.formats.autograders import format_gradescope_json
+from exercises.grader.classroom.formats.github import format_github_json, format_step_output
+from exercises.grader.classroom.formats.junit import format_junit_xml
+from exercises.grader.classroom.formats.page import page, render_class_page
+from exercises.grader.classroom.formats.table import build_workbook, table
 from exercises.grader.classroom.grading.record import VERSION, Course, Record
 
 GRADES_JSON = "grades.json"  # it also marks a folder as one that an earlier run wrote
 RESERVED = re.compile(r"(?i)(con|prn|aux|nul|com\d|lpt\d)(\..*)?")  # device names on Windows
 NOT_IN_NAMES = re.compile(r'[<>:"/\\|?*%\x00-\x1f]')
-LONGEST_NAME = 80
-LONGEST_BYTES = 200  # many file systems allow 255, and a number and an extension are added later
+MAX_NAME_CHARS = 80
+MAX_NAME_BYTES = 200  # many file systems allow 255, and a number and an extension are added later
 
 
 FORMATS = ("json", "csv", "html", "junit", "gradescope", "github")
 
 
 @dataclass(slots=True)
-class Results:
+class ResultsFolder:
     """The results folder of one run.
 
     `names` are the learners' file names, `formats` says which files to write. JSON is always written.
@@ -62,16 +62,16 @@ class Results:
             )
         if not (self.folder / GRADES_JSON).exists():
             # Written first, so that a rerun accepts a half-filled folder.
-            self._write(GRADES_JSON, self._as_json(Course(records=())))
-        elif (earlier := self._earlier_assignment()) != self.assignment:
+            self._write(GRADES_JSON, self._format_grades_json(Course(records=())))
+        elif (earlier := self._read_earlier_assignment()) != self.assignment:
             raise ExerciseError(
                 f"{self.folder} already contains the grades for {earlier or 'whole exercises'}. To keep them, "
                 "choose a different folder with --out."
             )
 
-    def _earlier_assignment(self) -> str:
+    def _read_earlier_assignment(self) -> str:
         with suppress(ValueError, KeyError, TypeError):
-            return str(json.loads(read_whole(self.folder / GRADES_JSON))["assignment"])
+            return str(json.loads(read_when_free(self.folder / GRADES_JSON))["assignment"])
         return ""
 
     def write_learner(self, record: Record) -> None:
@@ -81,33 +81,33 @@ class Results:
         if "html" in self.formats:
             self._write(f"learners/{name}.html", page(record))
         if "gradescope" in self.formats:
-            self._write(f"gradescope/{name}/results.json", gradescope(record))
+            self._write(f"gradescope/{name}/results.json", format_gradescope_json(record))
         if "github" in self.formats:
-            result = github(record)
+            result = format_github_json(record)
             self._write(f"github/{name}.json", result)
-            self._write(f"github/{name}.output", as_output(result))
+            self._write(f"github/{name}.output", format_step_output(result))
 
     def write_class(self, course: Course) -> None:
         """Write the result files that cover the whole class, in each chosen format."""
-        self._write(GRADES_JSON, self._as_json(course))
+        self._write(GRADES_JSON, self._format_grades_json(course))
         if "csv" in self.formats:
             text = table(course.records, course.exercises, course.similar, course.maximum, course.tasks)
             self._write("grades.csv", text)
-            self._write("grades.xlsx", workbook(course))
+            self._write("grades.xlsx", build_workbook(course))
         if "html" in self.formats:
             pages = {label: f"learners/{name}.html" for label, name in self.names.items()}
-            self._write("class.html", class_page(replace(course, pages=pages)))
+            self._write("class.html", render_class_page(replace(course, pages=pages)))
         if "junit" in self.formats:
-            self._write("junit.xml", junit(course.records))
+            self._write("junit.xml", format_junit_xml(course.records))
 
-    def left_over(self) -> list[Path]:
+    def list_stale_files(self) -> list[Path]:
         """Return the files that an earlier run wrote and this run didn't, which may be out of date."""
         existing = set(self.folder.glob("gradebook.csv"))
         for subfolder in ("learners", "gradescope", "github"):
             existing.update(path for path in (self.folder / subfolder).rglob("*") if path.is_file())
         return sorted(existing - self.written)
 
-    def _as_json(self, course: Course) -> str:
+    def _format_grades_json(self, course: Course) -> str:
         results = {
             "version": VERSION,
             "seed": course.seed,
@@ -125,16 +125,16 @@ class Results:
         self.written.add(path)
 
 
-def file_names(learners: Sequence[str]) -> dict[str, str]:
+def assign_file_names(learners: Sequence[str]) -> dict[str, str]:
     """Give each learner a file name that is valid on every system, and unique even if case is ignored.
 
-    >>> file_names(["ada", "Ada", "a/b", "con", "Zoë."])
+    >>> assign_file_names(["ada", "Ada", "a/b", "con", "Zoë."])
     {'ada': 'ada', 'Ada': 'Ada-2', 'a/b': 'a_b', 'con': '_con', 'Zoë.': 'Zoë_'}
     """
     names: dict[str, str] = {}
     taken: set[str] = set()
     for learner in learners:
-        name = stem = _valid_name(learner)
+        name = stem = _sanitize_file_name(learner)
         number = 1
         while name.casefold() in taken:
             number += 1
@@ -144,9 +144,9 @@ def file_names(learners: Sequence[str]) -> dict[str, str]:
     return names
 
 
-def _valid_name(learner: str) -> str:
-    name = NOT_IN_NAMES.sub("_", learner)[:LONGEST_NAME]
-    name = name.encode()[:LONGEST_BYTES].decode(errors="ignore")  # the cut can split a character
+def _sanitize_file_name(learner: str) -> str:
+    name = NOT_IN_NAMES.sub("_", learner)[:MAX_NAME_CHARS]
+    name = name.encode()[:MAX_NAME_BYTES].decode(errors="ignore")  # the cut can split a character
     # A dot at the start hides a file, and Windows drops dots and spaces at the end.
     name = re.sub(r"[. ]+$|^[. ]+", lambda found: "_" * len(found[0]), name) or "_"
     return f"_{name}" if RESERVED.fullmatch(name) else name

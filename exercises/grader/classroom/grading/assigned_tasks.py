@@ -10,10 +10,10 @@ from exercises.grader.judging.catalogue import Exercise
 NUMBER_OR_RANGE = re.compile(r" *([0-9]{1,3}) *(?:[-\u2013] *([0-9]{1,3}) *)?")
 
 
-def task_numbers(text: str) -> tuple[int, ...]:
+def parse_task_numbers(text: str) -> tuple[int, ...]:
     """Return the numbers in the value of --tasks, in order.
 
-    >>> task_numbers("2"), task_numbers("1-3"), task_numbers("5,1-2")
+    >>> parse_task_numbers("2"), parse_task_numbers("1-3"), parse_task_numbers("5,1-2")
     ((2,), (1, 2, 3), (1, 2, 5))
 
     Raises:
@@ -29,10 +29,10 @@ def task_numbers(text: str) -> tuple[int, ...]:
     return tuple(sorted(numbers))
 
 
-def tasks_label(numbers: Sequence[int]) -> str:
+def format_tasks_label(numbers: Sequence[int]) -> str:
     """Format sorted task numbers as a label for a message or a title.
 
-    >>> tasks_label([2]), tasks_label([1, 2, 3]), tasks_label([1, 3])
+    >>> format_tasks_label([2]), format_tasks_label([1, 2, 3]), format_tasks_label([1, 3])
     ('task 2', 'tasks 1-3', 'tasks 1,3')
     """
     if len(numbers) == 1:
@@ -42,12 +42,14 @@ def tasks_label(numbers: Sequence[int]) -> str:
     return f"tasks {','.join(map(str, numbers))}"
 
 
-def assignment_name(exercise: Exercise) -> str:
+def format_assignment_name(exercise: Exercise) -> str:
     """Return a name like "ex18 tasks 1-3", or "ex18" for a whole exercise."""
-    return f"{exercise.short} {tasks_label(exercise.only_tasks)}" if exercise.only_tasks else exercise.short
+    return (
+        f"{exercise.short} {format_tasks_label(exercise.only_tasks)}" if exercise.only_tasks else exercise.short
+    )
 
 
-def with_tasks(exercise: Exercise, numbers: Collection[int]) -> Exercise:
+def narrow_to_tasks(exercise: Exercise, numbers: Collection[int]) -> Exercise:
     """Return a copy of an exercise that has only the tasks with these numbers.
 
     The remaining checks lose their dependencies on checks of other tasks.
@@ -61,7 +63,9 @@ def with_tasks(exercise: Exercise, numbers: Collection[int]) -> Exercise:
         return exercise
     existing = [task.number for task in exercise.tasks]
     if unknown := set(numbers).difference(existing):
-        raise ExerciseError(f"{exercise.short} has no task {min(unknown)}. It has {tasks_label(existing)}.")
+        raise ExerciseError(
+            f"{exercise.short} has no task {min(unknown)}. It has {format_tasks_label(existing)}."
+        )
 
     assigned = [check for check in exercise.checks if check.task in numbers]
     names = {check.name for check in assigned}
@@ -73,7 +77,7 @@ def with_tasks(exercise: Exercise, numbers: Collection[int]) -> Exercise:
     only_tasks = tuple(sorted(numbers))
     return replace(
         exercise,
-        title=f"{exercise.title}, {tasks_label(only_tasks)}",
+        title=f"{exercise.title}, {format_tasks_label(only_tasks)}",
         tasks=tuple(task for task in exercise.tasks if task.number in numbers),
         checks=tuple(checks),
         only_tasks=only_tasks,

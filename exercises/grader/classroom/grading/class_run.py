@@ -1,28 +1,28 @@
 """Grades a class's submissions and writes the results, even if Ctrl-C interrupts the grading.
 
-`jobkit grade` and the autograder create a `Run`, and call `go`. That collects the grades from worker_pool.py,
-has comparison.py weigh each learner's other answers, has similarity.py look for similar answers, and passes
-each learner's `Record` to results.py.
+`jobkit grade` and the autograder create a `ClassRun`, and call `go`. That collects the grades from
+worker_pool.py, has comparison.py weigh each learner's other answers, has similarity.py look for similar
+answers, and passes each learner's `Record` to results.py.
 """
 
 from collections.abc import Callable, Mapping
 from contextlib import closing
 from itertools import chain
 
-from exercises.grader.classroom.answer_code.answer_cells import answer_text
-from exercises.grader.classroom.gradebooks.results import Results
-from exercises.grader.classroom.grading.comparison import comparison_flag, to_compare
-from exercises.grader.classroom.grading.record import Course, Grade, Record, ungraded
-from exercises.grader.classroom.grading.similarity import Answer, Group, similar
+from exercises.grader.classroom.answer_code.answer_cells import read_answer_source
+from exercises.grader.classroom.gradebooks.results import ResultsFolder
+from exercises.grader.classroom.grading.comparison import describe_competing_answers, list_alternatives_to_grade
+from exercises.grader.classroom.grading.record import Course, Grade, Record, build_error_grade
+from exercises.grader.classroom.grading.similarity import SimilarityGroup, SubmittedAnswer, find_similar_answers
 from exercises.grader.classroom.grading.worker_pool import Outcome, WorkerPool
-from exercises.grader.classroom.owners.learners import SortedDownload, Submission, in_order
+from exercises.grader.classroom.owners.learners import SortedDownload, Submission, build_name_sort_key
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise
 
 NOT_REACHED = "Grading was stopped before it reached this answer."
 
 
-class Run:
+class ClassRun:
     """The grading of one class, with the grades so far.
 
     `records` can be read before the grading has finished.
@@ -44,7 +44,7 @@ class Run:
         self,
         found: SortedDownload,
         exercises: Mapping[str, Exercise],
-        results: Results,
+        results: ResultsFolder,
         maximum: float | None = None,
         tasks: tuple[int, ...] = (),
     ) -> None:
@@ -55,7 +55,7 @@ class Run:
         self.tasks = tasks
         self.grades: dict[Submission, Grade] = {}
         self.similar: dict[str, dict[str, str]] = {}
-        self.groups: dict[str, list[Group]] = {}
+        self.groups: dict[str, list[SimilarityGroup]] = {}
         self.not_compared: dict[str, list[str]] = {}
         self.stopped = False
 
@@ -75,18 +75,18 @@ class Run:
         """
         for label, submissions in self._by_learner.items():
             if not submissions:
-                self._write_learner(label)
+                self._write_learner_results(label)
 
         try:
             self._grade_all(pool, at_once, on_graded)
             for exercise_id in self.found.assigned:
-                self._find_similar(self.exercises[exercise_id])
+                self._find_similar_answers(self.exercises[exercise_id])
         except KeyboardInterrupt:
             self.stopped = True
             for label, submissions in self._by_learner.items():
                 is_begun = any(submission in self.grades for submission in submissions)
                 if is_begun and not all(map(self._is_finished, submissions)):
-                    self._write_learner(label)
+                    self._write_learner_results(label)
 
         course = Course(
             records=tuple(self.records),
@@ -109,7 +109,9 @@ class Run:
 
         alternatives: dict[Submission, Submission] = {}
         for submission in self.found.submissions:
-            alternatives |= dict.fromkeys(to_compare(submission, self.grades[submission]), submission)
+            alternatives |= dict.fromkeys(
+                list_alternatives_to_grade(submission, self.grades[submission]), submission
+            )
         self._grade_batch(alternatives, pool, at_once, on_graded)
 
     def _grade_batch(
@@ -130,19 +132,21 @@ class Run:
                 self.grades[outcome.submission] = outcome.grade
                 submission = batch[outcome.submission]
                 if all(map(self._is_finished, self._by_learner[submission.learner])):
-                    self._write_learner(submission.learner)
+                    self._write_learner_results(submission.learner)
                 if self._is_finished(submission):
                     on_graded(Outcome(submission, self.grades[submission]))
 
     def _is_finished(self, submission: Submission) -> bool:
         if submission not in self.grades:
             return False
-        return all(other in self.grades for other in to_compare(submission, self.grades[submission]))
+        return all(
+            other in self.grades for other in list_alternatives_to_grade(submission, self.grades[submission])
+        )
 
-    def _write_learner(self, label: str) -> None:
-        self.results.write_learner(self._record(label))
+    def _write_learner_results(self, label: str) -> None:
+        self.results.write_learner(self._build_record(label))
 
-    def _find_similar(self, exercise: Exercise) -> None:
+    def _find_similar_answers(self, exercise: Exercise) -> None:
         # A team's members share one file, and aren't compared with each other.
         by_file: dict[str, list[Submission]] = {}
         for submission in self.found.submissions:
@@ -150,16 +154,20 @@ class Run:
                 by_file.setdefault(str(submission.path), []).append(submission)
 
         grown_from = {
-            submission.learner: _source(self.exercises[submission.exercise], submission)
+            submission.learner: _read_submission_source(self.exercises[submission.exercise], submission)
             for submission in self.found.submissions
             if submission.exercise == exercise.grows_from
         }
         answers = []
         for team in by_file.values():
             learners = tuple(submission.learner for submission in team)
-            answers.append(Answer(learners, _source(exercise, team[0]), grown_from.get(learners[0], "")))
+            answers.append(
+                SubmittedAnswer(
+                    learners, _read_submission_source(exercise, team[0]), grown_from.get(learners[0], "")
+                )
+            )
 
-        similarities = similar(exercise, answers)
+        similarities = find_similar_answers(exercise, answers)
         self.groups[exercise.id] = similarities.groups
         self.not_compared[exercise.id] = similarities.not_compared
         for label, classmates in similarities.whose.items():
@@ -171,10 +179,10 @@ class Run:
 
         A record has no grades if the learner handed in nothing.
         """
-        return [self._record(label) for label in sorted(self.found.learners, key=in_order)]
+        return [self._build_record(label) for label in sorted(self.found.learners, key=build_name_sort_key)]
 
     @property
-    def ungraded(self) -> list[tuple[str, Grade]]:
+    def ungraded_submissions(self) -> list[tuple[str, Grade]]:
         """The learner's label and the `Grade` of each submission that couldn't be graded."""
         problems = []
         for record in self.records:
@@ -182,46 +190,48 @@ class Run:
         return problems
 
     @property
-    def undecided(self) -> list[Grade]:
+    def undecided_grades(self) -> list[Grade]:
         """Every grade with a check that neither passed nor failed."""
-        return list(chain.from_iterable(record.undecided for record in self.records))
+        return list(chain.from_iterable(record.undecided_grades for record in self.records))
 
-    def _record(self, label: str) -> Record:
+    def _build_record(self, label: str) -> Record:
         learner = self.found.learners[label]
         submissions = self._by_learner.get(label, [])
         handed_in = {submission.exercise for submission in submissions}
         return Record(
             learner=learner.name,
-            grades=tuple(map(self._grade, submissions)),
+            grades=tuple(map(self._get_grade, submissions)),
             older=tuple(learner.older),
             late=tuple(learner.late),
             id=learner.id,
             not_graded=tuple((str(path), why) for path, why in learner.not_graded.items()),
-            flags=tuple(self._flags(label)),
+            flags=tuple(self._list_review_flags(label)),
             assigned=sum(self.exercises[name].points for name in self.found.assigned),
             missing=tuple(sorted(set(self.found.assigned) - handed_in)),
             unique_name=label if label != learner.name else "",
             roster_name=learner.roster_name,
         )
 
-    def _flags(self, label: str) -> list[str]:
+    def _list_review_flags(self, label: str) -> list[str]:
         """Return a learner's review flags, adding each file's points to flags about different answers."""
         flags = self.found.learners[label].flags
         for submission in self._by_learner.get(label, []):
-            if submission in self.grades and (with_points := comparison_flag(submission, self.grades)):
-                flags = [with_points, *(flag for flag in flags if flag != submission.rivals_flag)]
+            if submission in self.grades and (
+                with_points := describe_competing_answers(submission, self.grades)
+            ):
+                flags = [with_points, *(flag for flag in flags if flag != submission.ambiguous_answer_flag)]
         return flags
 
-    def _grade(self, submission: Submission) -> Grade:
+    def _get_grade(self, submission: Submission) -> Grade:
         if submission in self.grades:
             return self.grades[submission]
-        return ungraded(self.exercises[submission.exercise], submission.path.as_posix(), NOT_REACHED)
+        return build_error_grade(self.exercises[submission.exercise], submission.path.as_posix(), NOT_REACHED)
 
 
-def _source(exercise: Exercise, submission: Submission) -> str:
+def _read_submission_source(exercise: Exercise, submission: Submission) -> str:
     """Return the Python code of a submission's answer and its helper modules, joined into one text."""
     try:
-        answer = answer_text(exercise, submission.path.name, submission.content)
+        answer = read_answer_source(exercise, submission.path.name, submission.content)
         return "\n".join([answer, *map(source_of, submission.helpers.values())])
     except ValueError:
         return ""

@@ -9,10 +9,12 @@ import sys
 
 from exercises.grader.judging.records import UNREADABLE, Result, Verdict
 
-NOT_THERE = re.compile(r"(ModuleNotFoundError|ImportError|FileNotFoundError): .*|AttributeError: module .*")
+MISSING_IMPORT_OR_FILE = re.compile(
+    r"(ModuleNotFoundError|ImportError|FileNotFoundError): .*|AttributeError: module .*"
+)
 
 
-def load_failure(result: Result) -> str:
+def describe_load_failure(result: Result) -> str:
     """Return why the answer's file couldn't be loaded, or "".
 
     A load failure is recognized because all checks fail with the same reason.
@@ -23,20 +25,20 @@ def load_failure(result: Result) -> str:
     return reasons.pop()
 
 
-def missing_import_or_file(result: Result) -> str:
+def describe_missing_dependency(result: Result) -> str:
     """Return a message for the teacher if a check failed for lack of a module or a file, or else ""."""
     for check in result.checks:
-        if error := NOT_THERE.search(f"{check.reason}{check.got}"):
+        if error := MISSING_IMPORT_OR_FILE.search(f"{check.reason}{check.got}"):
             return f"The code needs a module or a file that is missing here: {error[0]}"
     return ""
 
 
-def why_it_never_ran(result: Result) -> str:
+def describe_why_code_never_ran(result: Result) -> str:
     """Return a message for the teacher if no check could run the learner's code, or else "".
 
     The result must have 0 points.
     """
-    if why := load_failure(result):
+    if why := describe_load_failure(result):
         if why.startswith(UNREADABLE):
             version = f"{sys.version_info.major}.{sys.version_info.minor}"
             why += f" The grader used Python {version}, and a newer version may accept the file."

@@ -15,12 +15,12 @@ from exercises.grader.reports import report
 from jobqueue.installation import plain_commands
 
 
-def graded(result: Result, exercise: Exercise) -> Grade:
+def build_grade(result: Result, exercise: Exercise) -> Grade:
     """Turn the grader's result into a `Grade`, without the details of hidden checks."""
-    visible = without_hidden(result, exercise)
+    visible = redact_hidden_checks(result, exercise)
     # A report's last line says which `jobkit` command to type next, which doesn't belong in a grade.
     with plain_commands():  # learners read this on their own computers
-        *lines, _next_command = report.lines(visible, exercise, every=True)
+        *lines, _next_command = report.build_report(visible, exercise, every=True)
     return Grade(
         exercise=exercise.id,
         title=exercise.title,
@@ -29,13 +29,13 @@ def graded(result: Result, exercise: Exercise) -> Grade:
         possible=result.possible,
         passed=result.passed,
         misconception=visible.diagnosis.title if visible.diagnosis and not visible.diagnosis.rivals else "",
-        checks=tuple(_mark(check, result.path) for check in visible.checks),
+        checks=tuple(_build_check_mark(check, result.path) for check in visible.checks),
         # The teacher's folder means nothing on a learner's machine.
         report=tuple((line.text.replace(exercise.option, ""), line.tone) for line in lines),
     )
 
 
-def without_hidden(result: Result, exercise: Exercise) -> Result:
+def redact_hidden_checks(result: Result, exercise: Exercise) -> Result:
     """Return a result without the inputs and traces of its hidden checks.
 
     The hidden checks' names and verdicts are kept.
@@ -44,14 +44,14 @@ def without_hidden(result: Result, exercise: Exercise) -> Result:
     if not hidden_families:
         return result
     checks = tuple(
-        _without_details(check, hidden_families[check.name]) if check.name in hidden_families else check
+        _redact_check_details(check, hidden_families[check.name]) if check.name in hidden_families else check
         for check in result.checks
     )
     diagnosis = result.diagnosis if result.diagnosis and result.diagnosis.check not in hidden_families else None
     return Result(result.exercise, result.path, checks, diagnosis)
 
 
-def _without_details(check: CheckResult, family: str) -> CheckResult:
+def _redact_check_details(check: CheckResult, family: str) -> CheckResult:
     failed = check.verdict in {Verdict.FAIL, Verdict.STOPPED}
     reason = f"A check from the hidden family {family!r} fails." if failed else check.reason
     return CheckResult(
@@ -65,7 +65,7 @@ def _without_details(check: CheckResult, family: str) -> CheckResult:
     )
 
 
-def _mark(check: CheckResult, path: str) -> CheckMark:
+def _build_check_mark(check: CheckResult, path: str) -> CheckMark:
     passed = check.verdict is Verdict.PASS
     return CheckMark(
         name=check.name,
@@ -74,12 +74,12 @@ def _mark(check: CheckResult, path: str) -> CheckMark:
         verdict=str(check.verdict),
         earned=check.points if passed else 0,
         points=check.points,
-        finding=() if passed else _finding(check, path),
+        finding=() if passed else _describe_check_failure(check, path),
         line=check.line.number if check.line and not passed else 0,
     )
 
 
-def _finding(check: CheckResult, path: str) -> tuple[str, ...]:
+def _describe_check_failure(check: CheckResult, path: str) -> tuple[str, ...]:
     """Return lines that explain why a check didn't pass, including the values and the learner's line."""
     lines = [check.reason or check.promise]
     if check.expected:

@@ -18,7 +18,7 @@ from exercises.grader.process.interpreter import PACKAGE_ROOT
 
 # Never all of /usr or of a Python's prefix: a container's work folder is often /usr/src/app, and a virtual
 # environment can be the very folder that holds the download.
-SYSTEM = (
+SYSTEM_FOLDERS = (
     "/bin",
     "/lib",
     "/lib32",
@@ -31,13 +31,13 @@ SYSTEM = (
     "/nix/store",
 )
 SYSTEM_FILES = ("/etc/ld.so.cache", "/etc/alternatives", "/etc/localtime", "/etc/passwd", "/etc/group")
-OF_A_PYTHON = ("bin", "lib", "lib64", "pyvenv.cfg")  # the parts of a Python's prefix that are mounted
+PYTHON_PREFIX_PARTS = ("bin", "lib", "lib64", "pyvenv.cfg")  # the parts of a Python's prefix that are mounted
 NOBODY = "65534"  # the id of the user and group without privileges
 SCRATCH_INSIDE = "/tmp"  # noqa: S108  where the scratch folder appears to the isolated process
 TRIAL_SECONDS = 60
 
 
-def obstacle(command: Sequence[str], scratch: Path, expected: str) -> str:
+def describe_isolation_problem(command: Sequence[str], scratch: Path, expected: str) -> str:
     """Return why bubblewrap isolation doesn't work on this machine, or "" if it works.
 
     It works if the trial `command`, run under bubblewrap with no input, prints exactly `expected`.
@@ -48,7 +48,7 @@ def obstacle(command: Sequence[str], scratch: Path, expected: str) -> str:
         return "bubblewrap isn't installed"
     try:
         tried = subprocess.run(  # noqa: S603  our own command
-            isolated(command, scratch),
+            build_isolated_command(command, scratch),
             input=b"",
             env={},
             capture_output=True,
@@ -63,7 +63,7 @@ def obstacle(command: Sequence[str], scratch: Path, expected: str) -> str:
     return f"bubblewrap doesn't work here: {last_line}"
 
 
-def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str]:
+def build_isolated_command(command: Sequence[str], scratch: Path, *readable: Path) -> list[str]:
     """Return the command line that runs a command in isolation under bubblewrap.
 
     Start that command line with an empty environment.
@@ -82,10 +82,10 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
     options += ["--proc", "/proc", "--dev", "/dev", "--bind", str(scratch), SCRATCH_INSIDE]
 
     # A dict keeps the paths in order, and each only once.
-    mounts = dict.fromkeys(map(str, (*SYSTEM, *SYSTEM_FILES, *_python_paths(), *readable)))
+    mounts = dict.fromkeys(map(str, (*SYSTEM_FOLDERS, *SYSTEM_FILES, *_list_python_paths(), *readable)))
     for path in mounts:
         options += ["--ro-bind-try", path, path]
-    for link in _links_to_python():
+    for link in _list_interpreter_symlinks():
         if not any(link.is_relative_to(mount) for mount in mounts):
             options += ["--symlink", str(link.resolve()), str(link)]
 
@@ -102,7 +102,7 @@ def isolated(command: Sequence[str], scratch: Path, *readable: Path) -> list[str
     return [shutil.which("bwrap") or "bwrap", *options, "--", *command]
 
 
-def _links_to_python() -> Iterator[Path]:
+def _list_interpreter_symlinks() -> Iterator[Path]:
     """Yield each symbolic link in the chain that leads to the Python interpreter.
 
     The links can be anywhere, such as in ~/.local/bin.
@@ -113,10 +113,10 @@ def _links_to_python() -> Iterator[Path]:
         link = Path(os.path.normpath(link.parent / link.readlink()))
 
 
-def _python_paths() -> Iterator[Path]:
+def _list_python_paths() -> Iterator[Path]:
     """Yield the paths of this Python, its packages and the kit, which an isolated process has to read."""
     homes = [Path(sys.prefix), Path(sys.base_prefix), Path(sys.executable).resolve().parents[1]]
     for home in homes:
-        yield from (home / part for part in OF_A_PYTHON)
+        yield from (home / part for part in PYTHON_PREFIX_PARTS)
     yield from map(Path, (*site.getsitepackages(), site.getusersitepackages()))
     yield from (PACKAGE_ROOT / package for package in ("exercises", "jobqueue"))

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any, Self
 
-from exercises.grader.classroom.grading.similarity import Group
+from exercises.grader.classroom.grading.similarity import SimilarityGroup
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
 
@@ -77,12 +77,12 @@ class Grade:
         """The exercise's short name, like ex03."""
         return self.exercise.partition("_")[0]
 
-    def points_in(self, task: int) -> int:
+    def sum_task_points(self, task: int) -> int:
         """Return the points earned in one task."""
         return sum(check.earned for check in self.checks if check.task == task)
 
     @property
-    def undecided(self) -> str:
+    def undecided_message(self) -> str:
         """A sentence about the checks that neither passed nor failed, or "" if there are none."""
         open_checks = [check for check in self.checks if check.verdict in UNDECIDED]
         if not open_checks:
@@ -92,7 +92,7 @@ class Grade:
         return f"{points} of {self.possible} points undecided ({names}): {open_checks[0].finding[0]}"
 
     @property
-    def mostly_skipped(self) -> str:
+    def skipped_checks_advice(self) -> str:
         """Advice for the teacher if a check fails and skipped checks hold most of the points, or ""."""
         skipped = sum(check.points for check in self.checks if check.verdict == Verdict.SKIPPED)
         if 2 * skipped > self.possible and any(check.verdict in BROKEN for check in self.checks):
@@ -151,9 +151,9 @@ class Record:
         return [*self.flags, *(f"{grade.file}: {grade.flag}" for grade in self.grades if grade.flag)]
 
     @property
-    def needs_a_look(self) -> bool:
+    def needs_review(self) -> bool:
         """Whether the teacher has to check this learner before the points go into a gradebook."""
-        return bool(self.all_flags or self.problems or self.undecided)
+        return bool(self.all_flags or self.problems or self.undecided_grades)
 
     @property
     def points(self) -> int:
@@ -166,9 +166,9 @@ class Record:
         return self.assigned or sum(grade.possible for grade in self.grades)
 
     @property
-    def undecided(self) -> list[Grade]:
+    def undecided_grades(self) -> list[Grade]:
         """The grades with a check that neither passed nor failed."""
-        return [grade for grade in self.grades if grade.undecided]
+        return [grade for grade in self.grades if grade.undecided_message]
 
     @property
     def problems(self) -> list[Grade]:
@@ -229,21 +229,23 @@ class Course:
     exercises: tuple[str, ...] = ()  # the ids of those that were assigned
     doubts: tuple[str, ...] = ()  # what the teacher has to decide that belongs to no learner
     maximum: float | None = None  # what full marks are scaled to
-    groups: Mapping[str, Sequence[Group]] = field(default_factory=dict)  # of similar answers, by exercise
+    groups: Mapping[str, Sequence[SimilarityGroup]] = field(
+        default_factory=dict
+    )  # of similar answers, by exercise
     tasks: tuple[int, ...] = ()  # the numbers from --tasks
     not_compared: Mapping[str, Sequence[str]] = field(default_factory=dict)  # learners' labels, by exercise
 
 
-def scaled(points: int, possible: int, maximum: float) -> str:
+def format_scaled_points(points: int, possible: int, maximum: float) -> str:
     """Scale points out of `possible` to points out of `maximum`, as text with up to two decimals.
 
-    >>> scaled(16, 27, 10), scaled(27, 27, 100)
+    >>> format_scaled_points(16, 27, 10), format_scaled_points(27, 27, 100)
     ('5.93', '100')
     """
     return f"{points * maximum / possible:.2f}".rstrip("0").rstrip(".")
 
 
-def ungraded(exercise: Exercise, file: str, problem: str) -> Grade:
+def build_error_grade(exercise: Exercise, file: str, problem: str) -> Grade:
     """Return a `Grade` with 0 points and the reason, for a submission that couldn't be graded."""
     return Grade(
         exercise.id, exercise.title, file, points=0, possible=exercise.points, passed=False, problem=problem

@@ -1,6 +1,6 @@
 """Finds answers that resemble a classmate's or the kit's, even if renamed, reordered or padded.
 
-class_run.py calls `similar` for each exercise. Answers are compared as bags of statements (see
+class_run.py calls `find_similar_answers` for each exercise. Answers are compared as bags of statements (see
 statement_bags.py), and the starter's statements don't count.
 A match is no proof, and changes no points.
 """
@@ -11,23 +11,23 @@ from itertools import islice
 
 from exercises.grader.classroom.grading.statement_bags import (
     Bag,
-    bag_of,
-    similar_bags,
-    statements_in,
-    weight_of,
+    build_statement_bag,
+    count_statements,
+    count_tokens,
+    find_similar_bags,
 )
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.stubs import is_only_a_copy
+from exercises.grader.judging.stubs import is_unextended_copy
 
 # Answers below either of these sizes aren't compared. One that is hardly begun would be part of any other.
-SMALLEST_SHARE = 0.6  # of the kit's shortest solution
-FEWEST_TOKENS = 60  # about five statements; so few can be the same without copying
+MIN_SHARE_OF_SOLUTION = 0.6  # of the kit's shortest solution
+MIN_TOKENS = 60  # about five statements; so few can be the same without copying
 KIT = "the kit's solution"
-MOST_NAMED = 3  # classmates in one message
+MAX_LISTED_CLASSMATES = 3  # classmates in one message
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class SubmittedAnswer:
     """An answer's source, and the learners who handed it in together.
 
     `grown_from` is their answer to the earlier exercise that this exercise continues. It counts as their
@@ -40,7 +40,7 @@ class Answer:
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class SimilarityGroup:
     """Learners whose answers are similar, directly or through another answer of the group."""
 
     learners: tuple[str, ...]
@@ -58,48 +58,48 @@ class Similarities:
     """
 
     whose: dict[str, str]
-    groups: list[Group]
+    groups: list[SimilarityGroup]
     not_compared: list[str]
 
 
-def similar(exercise: Exercise, answers: Iterable[Answer]) -> Similarities:
+def find_similar_answers(exercise: Exercise, answers: Iterable[SubmittedAnswer]) -> Similarities:
     """Find the answers that resemble a classmate's answer or one of the kit's solutions."""
-    starter = statements_in(exercise.text("starter.py"))
+    starter = count_statements(exercise.text("starter.py"))
     if origin := exercise.origin:  # what the earlier exercise asks for is compared there
-        starter |= statements_in(origin.text("solution.py"))
-    paths = (exercise.folder / "solution.py", *exercise.alternatives())
-    solutions = {bag_of(path.read_text(encoding="utf-8"), starter) for path in paths}
-    min_weight = max(SMALLEST_SHARE * min(map(weight_of, solutions)), FEWEST_TOKENS)
+        starter |= count_statements(origin.text("solution.py"))
+    paths = (exercise.folder / "solution.py", *exercise.list_alternative_solutions())
+    solutions = {build_statement_bag(path.read_text(encoding="utf-8"), starter) for path in paths}
+    min_weight = max(MIN_SHARE_OF_SOLUTION * min(map(count_tokens, solutions)), MIN_TOKENS)
 
-    answers_by_bag: dict[Bag, list[Answer]] = {}
+    answers_by_bag: dict[Bag, list[SubmittedAnswer]] = {}
     not_compared: list[str] = []
     for answer in answers:
-        bag = bag_of(answer.source, starter | statements_in(answer.grown_from))
-        if weight_of(bag) >= min_weight and not is_only_a_copy(exercise, answer.source):
+        bag = build_statement_bag(answer.source, starter | count_statements(answer.grown_from))
+        if count_tokens(bag) >= min_weight and not is_unextended_copy(exercise, answer.source):
             answers_by_bag.setdefault(bag, []).append(answer)
         else:
             not_compared += answer.learners
 
-    similar_to = similar_bags({*answers_by_bag, *solutions})
+    similar_to = find_similar_bags({*answers_by_bag, *solutions})
     return Similarities(
         _describe_matches(answers_by_bag, similar_to, solutions),
-        _groups(answers_by_bag, similar_to, solutions),
+        _build_similarity_groups(answers_by_bag, similar_to, solutions),
         not_compared,
     )
 
 
 def _describe_matches(
-    answers_by_bag: Mapping[Bag, list[Answer]], similar_to: Mapping[Bag, set[Bag]], solutions: set[Bag]
+    answers_by_bag: Mapping[Bag, list[SubmittedAnswer]], similar_to: Mapping[Bag, set[Bag]], solutions: set[Bag]
 ) -> dict[str, str]:
     """Return whose work each learner's answer resembles, like "the kit's solution, Ada, Bo, Cy and 2 more"."""
     descriptions: dict[str, str] = {}
     for bag, answers in answers_by_bag.items():
-        everybody = _learners(similar_to[bag], answers_by_bag)
+        everybody = _list_learners(similar_to[bag], answers_by_bag)
         kit = [KIT] if similar_to[bag] & solutions else []
         for answer in answers:
             classmates = (name for name in everybody if name not in answer.learners)
-            names = ", ".join([*kit, *islice(classmates, MOST_NAMED)])
-            unnamed = len(everybody) - len(answer.learners) - MOST_NAMED
+            names = ", ".join([*kit, *islice(classmates, MAX_LISTED_CLASSMATES)])
+            unnamed = len(everybody) - len(answer.learners) - MAX_LISTED_CLASSMATES
             if unnamed > 0:
                 names += f" and {unnamed} more"
             if names:
@@ -107,28 +107,30 @@ def _describe_matches(
     return descriptions
 
 
-def _groups(
-    answers_by_bag: Mapping[Bag, list[Answer]], similar_to: Mapping[Bag, set[Bag]], solutions: set[Bag]
-) -> list[Group]:
+def _build_similarity_groups(
+    answers_by_bag: Mapping[Bag, list[SubmittedAnswer]], similar_to: Mapping[Bag, set[Bag]], solutions: set[Bag]
+) -> list[SimilarityGroup]:
     """Return the groups of learners whose answers are connected by similarity."""
     groups = []
     grouped: set[Bag] = set()
     for bag in answers_by_bag:
         if bag in grouped:
             continue
-        members = _connected(bag, similar_to)
+        members = _find_connected_bags(bag, similar_to)
         grouped |= members
 
         # A team's members share one answer, and that alone is no copy.
         answer_count = sum(len(answers_by_bag.get(member, ())) for member in members)
         if answer_count > 1 or members & solutions:
             groups.append(
-                Group(tuple(_learners(members, answers_by_bag)), has_the_kits=bool(members & solutions))
+                SimilarityGroup(
+                    tuple(_list_learners(members, answers_by_bag)), has_the_kits=bool(members & solutions)
+                )
             )
     return sorted(groups, key=lambda group: group.learners)
 
 
-def _connected(first: Bag, similar_to: Mapping[Bag, set[Bag]]) -> set[Bag]:
+def _find_connected_bags(first: Bag, similar_to: Mapping[Bag, set[Bag]]) -> set[Bag]:
     """Return all statement bags that are linked to `first` by a chain of similarity, including `first`."""
     reached = {first}
     to_visit = [first]
@@ -139,7 +141,7 @@ def _connected(first: Bag, similar_to: Mapping[Bag, set[Bag]]) -> set[Bag]:
     return reached
 
 
-def _learners(bags: Iterable[Bag], answers_by_bag: Mapping[Bag, list[Answer]]) -> list[str]:
+def _list_learners(bags: Iterable[Bag], answers_by_bag: Mapping[Bag, list[SubmittedAnswer]]) -> list[str]:
     learners: list[str] = []
     for bag in bags:
         for answer in answers_by_bag.get(bag, ()):

@@ -18,32 +18,41 @@ from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple, TypedDict
 
-from exercises.grader.classroom.answer_code.answer_cells import Answer, Notebook, join_sources
+from exercises.grader.classroom.answer_code.answer_cells import CellAnswer, Notebook, join_sources
 from exercises.grader.classroom.answer_code.cell_choice import choose_answer
 from exercises.grader.classroom.answer_code.cells import BadNotebookError
-from exercises.grader.classroom.answer_code.magics import EXPORTED, is_exported, without_magics
-from exercises.grader.classroom.answer_code.other_cells import continued, is_patched, other_code, stray_work
-from exercises.grader.classroom.answer_code.required_code import required_functions, required_names
-from exercises.grader.classroom.answer_code.trimming import trimmed
-from exercises.grader.classroom.downloads.download import is_notebook
-from exercises.grader.classroom.downloads.spelling import letters
-from exercises.grader.classroom.grading.assigned_tasks import tasks_label, with_tasks
-from exercises.grader.classroom.grading.failure_causes import (
-    load_failure,
-    missing_import_or_file,
-    why_it_never_ran,
+from exercises.grader.classroom.answer_code.magics import (
+    EXPORTED_NOTEBOOK_REASON,
+    is_exported_notebook,
+    strip_magics,
 )
-from exercises.grader.classroom.grading.from_result import graded
-from exercises.grader.classroom.grading.record import Grade, ungraded
+from exercises.grader.classroom.answer_code.other_cells import (
+    extend_with_other_cells,
+    find_misplaced_answer_cell,
+    is_patched,
+    join_other_cells,
+)
+from exercises.grader.classroom.answer_code.required_code import list_required_functions, list_required_names
+from exercises.grader.classroom.answer_code.trimming import trim_answer
+from exercises.grader.classroom.downloads.download import is_notebook
+from exercises.grader.classroom.downloads.spelling import fold_to_alnum
+from exercises.grader.classroom.grading.assigned_tasks import format_tasks_label, narrow_to_tasks
+from exercises.grader.classroom.grading.failure_causes import (
+    describe_load_failure,
+    describe_missing_dependency,
+    describe_why_code_never_ran,
+)
+from exercises.grader.classroom.grading.from_result import build_grade
+from exercises.grader.classroom.grading.record import Grade, build_error_grade
 from exercises.grader.judging import provenance, runner
 from exercises.grader.judging.answers import source_of
-from exercises.grader.judging.catalogue import Exercise, load, patient
+from exercises.grader.judging.catalogue import Exercise, load, scale_time_limits
 from exercises.grader.judging.records import Result, Verdict
-from exercises.grader.judging.stubs import furthest_task_written, is_only_a_copy
+from exercises.grader.judging.stubs import find_last_started_task, is_unextended_copy
 
 READY = "ready"
-UNTOUCHED = "The file is the unchanged starter code."
-ONLY_A_COPY = "The file has the code from the previous part, but no new method or argument."
+UNCHANGED_STARTER_NOTE = "The file is the unchanged starter code."
+ONLY_A_COPY_NOTE = "The file has the code from the previous part, but no new method or argument."
 
 
 class GradingRequest(TypedDict):
@@ -76,21 +85,21 @@ def grade(
     """
     try:
         notebook = Notebook(exercise, content) if is_notebook(file.name) else None
-        script = "" if notebook else without_magics(source_of(content))
+        script = "" if notebook else strip_magics(source_of(content))
         modules = {name: source_of(text) for name, text in (helpers or {}).items()}
     except BadNotebookError as problem:
-        return ungraded(exercise, str(file), str(problem))
+        return build_error_grade(exercise, str(file), str(problem))
     except ValueError as problem:
-        return ungraded(exercise, str(file), f"Python can't read the file as text: {problem}")
+        return build_error_grade(exercise, str(file), f"Python can't read the file as text: {problem}")
     grader = _Grader(exercise, file, seed, modules)
     return grader.grade_notebook(notebook) if notebook else grader.grade_script(script)
 
 
-class _Origin(NamedTuple):
+class _NotebookOrigin(NamedTuple):
     """The notebook and the answer cell that a piece of code comes from."""
 
     notebook: Notebook
-    answer: Answer
+    answer: CellAnswer
 
 
 class _Repair(NamedTuple):
@@ -117,8 +126,10 @@ class _Grader:
         """Grade the text of a .py file."""
         script_grade = self._grade_text(source, None)
         # The script can define the class too, but the answer that the learner checked is in the magic.
-        if is_exported(source) and not script_grade.passed:
-            return replace(script_grade, note="", flag=f"The answer in this file never ran: {EXPORTED}.")
+        if is_exported_notebook(source) and not script_grade.passed:
+            return replace(
+                script_grade, note="", flag=f"The answer in this file never ran: {EXPORTED_NOTEBOOK_REASON}."
+            )
         return script_grade
 
     def grade_notebook(self, notebook: Notebook) -> Grade:
@@ -131,19 +142,21 @@ class _Grader:
         choice = choose_answer(notebook, points, never_ran)
 
         chosen = grades[choice.answer]
-        if chosen.note in {UNTOUCHED, ONLY_A_COPY} and (cell := stray_work(notebook)):
+        if chosen.note in {UNCHANGED_STARTER_NOTE, ONLY_A_COPY_NOTE} and (
+            cell := find_misplaced_answer_cell(notebook)
+        ):
             kind = ", which is a Markdown cell and not code" if cell.kind == "markdown" else ""
             return replace(chosen, flag=f"{chosen.note} The answer may be in cell {cell.number}{kind}.")
         return replace(chosen, note=f"{choice.note} {chosen.note}".strip(), flag=choice.flag or chosen.flag)
 
-    def _grade_with_other_cells(self, notebook: Notebook, answer: Answer) -> Grade:
+    def _grade_with_other_cells(self, notebook: Notebook, answer: CellAnswer) -> Grade:
         """Grade a notebook's answer both alone and together with the cells that extend it.
 
         The extended version counts if it earns more points, or if it includes a patch and earns as many.
         """
-        origin = _Origin(notebook, answer)
+        origin = _NotebookOrigin(notebook, answer)
         alone = self._grade_text(answer.source, origin)
-        extended = continued(notebook, answer)
+        extended = extend_with_other_cells(notebook, answer)
         has_patch = is_patched(notebook, answer)
         if extended is None or (alone.passed and not has_patch):
             return alone
@@ -163,7 +176,7 @@ class _Grader:
             return replace(alone, flag=flag)
         return whole
 
-    def _grade_text(self, source: str, origin: _Origin | None) -> Grade:
+    def _grade_text(self, source: str, origin: _NotebookOrigin | None) -> Grade:
         """Grade an answer's source, and retry with a repaired version if it can't run.
 
         The repair removes unneeded code, or adds the notebook cells that the answer needs.
@@ -172,52 +185,54 @@ class _Grader:
         """
         exercise = self.exercise
         for text in (source, *self.modules.values()):
-            if objection := provenance.objection(exercise, text):
+            if objection := provenance.find_objection(exercise, text):
                 # `runner.run` would give 0 points for this. As a problem, it reaches the teacher.
-                return ungraded(exercise, str(self.file), objection[0])
+                return build_error_grade(exercise, str(self.file), objection[0])
 
-        source, note = _with_aliases(exercise, source)
-        result = self._run(source)
-        if repair := self._repair(source, result, origin):
-            second_result = self._run(repair.source)
+        source, note = _alias_misspelled_names(exercise, source)
+        result = self._run_checks(source)
+        if repair := self._find_source_repair(source, result, origin):
+            second_result = self._run_checks(repair.source)
             if second_result.points > result.points:
                 result = second_result
                 note = repair.note
 
-        if origin and (error := _needs_other_cells(result, origin)):
+        if origin and (error := _describe_standalone_error(result, origin)):
             problem = f"The answer cell doesn't run by itself, so try the notebook in Jupyter. {error}"
-            return ungraded(exercise, result.path, problem)
+            return build_error_grade(exercise, result.path, problem)
 
-        return self._as_grade(result, source, note)
+        return self._build_grade(result, source, note)
 
-    def _as_grade(self, result: Result, source: str, note: str) -> Grade:
+    def _build_grade(self, result: Result, source: str, note: str) -> Grade:
         """Convert a check result into a grade, with a flag for the teacher if the points may be unfair."""
         exercise = self.exercise
-        starter_shape = provenance.shape_of(exercise.text("starter.py"))
-        flag = missing_import_or_file(result)
-        if not result.points and provenance.shape_of(source) == starter_shape:
-            note = UNTOUCHED
-        elif not result.points and is_only_a_copy(exercise, source):
-            note = ONLY_A_COPY
-        elif _is_behind(exercise, source, result):
-            note = f"The code doesn't implement {tasks_label(exercise.only_tasks)} yet."
+        starter_shape = provenance.dump_normalized_tree(exercise.text("starter.py"))
+        flag = describe_missing_dependency(result)
+        if not result.points and provenance.dump_normalized_tree(source) == starter_shape:
+            note = UNCHANGED_STARTER_NOTE
+        elif not result.points and is_unextended_copy(exercise, source):
+            note = ONLY_A_COPY_NOTE
+        elif _stops_before_assigned_tasks(exercise, source, result):
+            note = f"The code doesn't implement {format_tasks_label(exercise.only_tasks)} yet."
         elif not flag and not result.points:
-            flag = why_it_never_ran(result)
+            flag = describe_why_code_never_ran(result)
         return replace(
-            graded(result, exercise),
-            likeness=likeness(exercise, source),
-            note=note or load_failure(result),
+            build_grade(result, exercise),
+            likeness=hash_code_structure(exercise, source),
+            note=note or describe_load_failure(result),
             flag=flag,
         )
 
-    def _repair(self, source: str, result: Result, origin: _Origin | None) -> _Repair | None:
+    def _find_source_repair(
+        self, source: str, result: Result, origin: _NotebookOrigin | None
+    ) -> _Repair | None:
         """Return a repaired version of the code if the answer failed to run to its end, or else None."""
-        if origin and _needs_other_cells(result, origin):
+        if origin and _describe_standalone_error(result, origin):
             note = "The answer was graded together with the code that it needs from the notebook's other cells."
-            whole = join_sources([other_code(origin.notebook, origin.answer), source])
-            return _Repair(trimmed(self.exercise, whole), note)
+            whole = join_sources([join_other_cells(origin.notebook, origin.answer), source])
+            return _Repair(trim_answer(self.exercise, whole), note)
 
-        failure = load_failure(result)
+        failure = describe_load_failure(result)
         is_cut_short = any(check.verdict in {Verdict.STOPPED, Verdict.INCONCLUSIVE} for check in result.checks)
         if not failure and not is_cut_short:
             return None
@@ -228,9 +243,9 @@ class _Grader:
             else "with non-breaking spaces replaced by normal spaces"
         )
         note = f"Graded {how}. As handed in: {failure or 'It was stopped.'}"
-        return _Repair(trimmed(self.exercise, with_plain_spaces), note)
+        return _Repair(trim_answer(self.exercise, with_plain_spaces), note)
 
-    def _run(self, source: str) -> Result:
+    def _run_checks(self, source: str) -> Result:
         if source not in self._results:
             content = source.encode("utf-8", "replace")
             self._results[source] = runner.run(
@@ -239,44 +254,44 @@ class _Grader:
         return self._results[source]
 
 
-def _is_behind(exercise: Exercise, source: str, result: Result) -> bool:
+def _stops_before_assigned_tasks(exercise: Exercise, source: str, result: Result) -> bool:
     """Return whether an answer implements only tasks that come before the assigned ones.
 
     Such an answer gets 0 points without being flagged, as the starter code does.
     """
-    if not exercise.only_tasks or not required_functions(exercise, source):
+    if not exercise.only_tasks or not list_required_functions(exercise, source):
         return False
     is_unwritten = all(check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.SKIPPED} for check in result.checks)
-    return is_unwritten and furthest_task_written(exercise, source) < exercise.only_tasks[0]
+    return is_unwritten and find_last_started_task(exercise, source) < exercise.only_tasks[0]
 
 
-def _with_aliases(exercise: Exercise, source: str) -> tuple[str, str]:
+def _alias_misspelled_names(exercise: Exercise, source: str) -> tuple[str, str]:
     """Add an alias for each required name that is misspelled, like `Waitingroom` or `waiting_room`.
 
     Return the new source and a note for the teacher.
     """
     own_names = re.findall(r"(?m)^(?:class|def) +(\w+)", source)
-    by_letters = {letters(name): name for name in own_names}
+    by_letters = {fold_to_alnum(name): name for name in own_names}
 
     notes = []
-    for wanted in required_names(exercise):
+    for wanted in list_required_names(exercise):
         is_there = wanted in own_names or re.search(rf"(?m)^{wanted} *=", source)
-        if not is_there and (misspelled := by_letters.get(letters(wanted))):
+        if not is_there and (misspelled := by_letters.get(fold_to_alnum(wanted))):
             source += f"\n{wanted} = {misspelled}\n"
             notes.append(f"The student's {misspelled} was graded as if it were named {wanted}.")
     return source, " ".join(notes)
 
 
-def _needs_other_cells(result: Result, origin: _Origin) -> str:
+def _describe_standalone_error(result: Result, origin: _NotebookOrigin) -> str:
     """Return the error if an answer fails to load or lacks a name that another cell defines, or ""."""
     for check in result.checks:
         missing = re.search(r"NameError: name '(\w+)'", check.got)
-        if missing and _defines(other_code(origin.notebook, origin.answer), missing[1]):
+        if missing and _defines_global_name(join_other_cells(origin.notebook, origin.answer), missing[1]):
             return check.got
-    return load_failure(result) if result.checks[0].verdict is Verdict.FAIL else ""
+    return describe_load_failure(result) if result.checks[0].verdict is Verdict.FAIL else ""
 
 
-def _defines(code: str, name: str) -> bool:
+def _defines_global_name(code: str, name: str) -> bool:
     """Return whether code imports, defines or assigns a name at its top level."""
     imports = rf"(?:from .*)?import .*\b{name}\b"
     defines = rf"(?:def|class) {name}\b"
@@ -284,10 +299,10 @@ def _defines(code: str, name: str) -> bool:
     return bool(re.search(rf"(?m)^(?:{imports}|{defines}|{assigns})", code))
 
 
-def likeness(exercise: Exercise, source: str) -> str:
+def hash_code_structure(exercise: Exercise, source: str) -> str:
     """Return a hash that is equal for texts that differ only in names, comments and layout."""
-    shape = provenance.shape_of(source)
-    if shape is None or shape == provenance.shape_of(exercise.text("starter.py")):
+    shape = provenance.dump_normalized_tree(source)
+    if shape is None or shape == provenance.dump_normalized_tree(exercise.text("starter.py")):
         return ""
     return hashlib.sha256(str(shape).encode()).hexdigest()[:16]
 
@@ -302,9 +317,9 @@ def main() -> None:
         sys.stdout.buffer.write(READY.encode())
         return
     request: GradingRequest = json.loads(received)
-    exercise = with_tasks(load(Path(request["exercise"])), request["tasks"])
+    exercise = narrow_to_tasks(load(Path(request["exercise"])), request["tasks"])
     result = grade(
-        exercise=patient(exercise, request["patience"]),
+        exercise=scale_time_limits(exercise, request["patience"]),
         file=PurePosixPath(request["file"]),
         content=base64.b64decode(request["content"]),
         seed=request["seed"],

@@ -14,13 +14,13 @@ from exercises.grader.judging.syntax import UNREADABLE, parse
 
 # Two bags are similar if this share of one is in the other. The kit's solutions share at most a third.
 SIMILAR_SHARE = 0.8
-NOT_COMPARED = {"ctx", "annotation", "type_comment", "kind"}  # fields of syntax nodes
-NOT_WORK = (ast.ClassDef, ast.FunctionDef, ast.Import, ast.ImportFrom, ast.Pass)
+IGNORED_NODE_FIELDS = {"ctx", "annotation", "type_comment", "kind"}  # fields of syntax nodes
+IGNORED_STATEMENTS = (ast.ClassDef, ast.FunctionDef, ast.Import, ast.ImportFrom, ast.Pass)
 
 Statement = tuple[str, ...]  # its tokens
 
 
-class Item(NamedTuple):
+class StatementOccurrence(NamedTuple):
     """One occurrence of a statement.
 
     Repeats are numbered from 0, so that a plain set can serve as a multiset.
@@ -30,18 +30,18 @@ class Item(NamedTuple):
     occurrence: int
 
 
-Bag = frozenset[Item]
+Bag = frozenset[StatementOccurrence]
 
 
-def bag_of(source: str, starter: Counter[Statement]) -> Bag:
+def build_statement_bag(source: str, starter: Counter[Statement]) -> Bag:
     """Return the multiset of statements that an answer adds to the starter code."""
-    numbered: list[Item] = []
-    for statement, count in (statements_in(source) - starter).items():
-        numbered += [Item(statement, occurrence) for occurrence in range(count)]
+    numbered: list[StatementOccurrence] = []
+    for statement, count in (count_statements(source) - starter).items():
+        numbered += [StatementOccurrence(statement, occurrence) for occurrence in range(count)]
     return frozenset(numbered)
 
 
-def weight_of(bag: Bag) -> int:
+def count_tokens(bag: Bag) -> int:
     """Return the total number of tokens in a multiset of statements.
 
     This weight makes a long shared statement count for more than `return None`.
@@ -49,31 +49,31 @@ def weight_of(bag: Bag) -> int:
     return sum(len(item.statement) for item in bag)
 
 
-def similar_bags(bags: Collection[Bag]) -> dict[Bag, set[Bag]]:
+def find_similar_bags(bags: Collection[Bag]) -> dict[Bag, set[Bag]]:
     """Map each bag of statements to the bags that are similar to it, including itself."""
-    bags_with: dict[Item, list[Bag]] = {}
+    bags_with: dict[StatementOccurrence, list[Bag]] = {}
     for bag in bags:
         for item in bag:
             bags_with.setdefault(item, []).append(bag)
 
     similar_to = {bag: {bag} for bag in bags}
     for bag in bags:
-        min_overlap = SIMILAR_SHARE * weight_of(bag)
-        for other in _worth_comparing(bag, bags_with) - similar_to[bag]:
-            if weight_of(bag & other) >= min_overlap:
+        min_overlap = SIMILAR_SHARE * count_tokens(bag)
+        for other in _find_candidate_bags(bag, bags_with) - similar_to[bag]:
+            if count_tokens(bag & other) >= min_overlap:
                 similar_to[bag].add(other)
                 similar_to[other].add(bag)
     return similar_to
 
 
-def _worth_comparing(bag: Bag, bags_with: Mapping[Item, list[Bag]]) -> set[Bag]:
+def _find_candidate_bags(bag: Bag, bags_with: Mapping[StatementOccurrence, list[Bag]]) -> set[Bag]:
     """Return a small set of statement bags that includes all bags similar to `bag`.
 
     This avoids comparing every pair in a large class. A similar bag can lack only a small share of this bag's
     tokens. So it contains at least one of any statements that together exceed that share. Choosing the rarest
     statements leaves the fewest bags.
     """
-    max_missing = (1 - SIMILAR_SHARE) * weight_of(bag)
+    max_missing = (1 - SIMILAR_SHARE) * count_tokens(bag)
     candidates: set[Bag] = set()
     rare_weight = 0
     for item in sorted(bag, key=lambda item: len(bags_with[item])):
@@ -84,25 +84,29 @@ def _worth_comparing(bag: Bag, bags_with: Mapping[Item, list[Bag]]) -> set[Bag]:
     return candidates
 
 
-def statements_in(source: str) -> Counter[Statement]:
+def count_statements(source: str) -> Counter[Statement]:
     """Count how often each statement occurs in the source, including nested statements.
 
     The count is empty if the source can't be parsed.
     """
     try:
         statements = [node for node in ast.walk(parse(source)) if isinstance(node, ast.stmt)]
-        return Counter(tuple(_tokens(statement, {})) for statement in statements if _does_something(statement))
+        return Counter(
+            tuple(_tokenize_statement(statement, {}))
+            for statement in statements
+            if _is_substantive_statement(statement)
+        )
     except UNREADABLE:
         return Counter()
 
 
-def _does_something(statement: ast.stmt) -> bool:
+def _is_substantive_statement(statement: ast.stmt) -> bool:
     is_docstring = isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
     is_declaration = isinstance(statement, ast.AnnAssign) and statement.value is None
-    return not (is_docstring or is_declaration or isinstance(statement, NOT_WORK))
+    return not (is_docstring or is_declaration or isinstance(statement, IGNORED_STATEMENTS))
 
 
-def _tokens(node: object, names: dict[str, str]) -> Iterator[str]:
+def _tokenize_statement(node: object, names: dict[str, str]) -> Iterator[str]:
     """Yield a statement's tokens, without those of its nested statements.
 
     Each name is replaced by a number.
@@ -113,13 +117,13 @@ def _tokens(node: object, names: dict[str, str]) -> Iterator[str]:
         case ast.Constant(value):
             yield repr(value)
         case ast.AnnAssign(target, _, ast.expr() as value):  # `x: int = 1` is the same as `x = 1`
-            yield from _tokens(ast.Assign([target], value), names)
+            yield from _tokenize_statement(ast.Assign([target], value), names)
         case ast.AST():
             yield type(node).__name__
             for field, value in ast.iter_fields(node):
                 children = value if isinstance(value, list) else [value]
                 for child in children:
-                    if field not in NOT_COMPARED and not isinstance(child, ast.stmt):
-                        yield from _tokens(child, names)
+                    if field not in IGNORED_NODE_FIELDS and not isinstance(child, ast.stmt):
+                        yield from _tokenize_statement(child, names)
         case str():  # a name; `names` has the number of each one so far
             yield names.setdefault(node, str(len(names)))

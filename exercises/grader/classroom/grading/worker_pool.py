@@ -21,23 +21,23 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-from exercises.escaping import plain_text
+from exercises.escaping import escape_text
 from exercises.grader.classroom.grading import isolation
-from exercises.grader.classroom.grading.record import Grade, ungraded
+from exercises.grader.classroom.grading.record import Grade, build_error_grade
 from exercises.grader.classroom.grading.single import READY, GradingRequest
 from exercises.grader.classroom.owners.learners import Submission
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.process.interpreter import PACKAGE_ROOT, stands_still
-from exercises.grader.process.stopwatch import NET
+from exercises.grader.process.interpreter import PACKAGE_ROOT, was_suspended
+from exercises.grader.process.stopwatch import WALL_LIMIT_FACTOR
 from exercises.grader.process.workspace import remove_tree, working_folder
-from exercises.process_groups import own_group
+from exercises.process_groups import build_new_group_options
 from jobqueue.installation import NO_COLORS, module_command
 
 GRACE_SECONDS = 60.0  # added to the exercise's own limit, so that Python's startup doesn't count
-PATIENCE = 2  # an answer gets this many times as long as in `jobkit check`
-PATIENCE_ALONE = 4  # the same, for an answer that is graded again by itself
-ENDING_SECONDS = 5.0  # between terminating a grader process and killing it
+TIME_LIMIT_FACTOR = 2  # an answer gets this many times as long as in `jobkit check`
+RETRY_TIME_LIMIT_FACTOR = 4  # the same, for an answer that is graded again by itself
+KILL_DELAY_SECONDS = 5.0  # between terminating a grader process and killing it
 POLL_SECONDS = 0.5  # how often a wait is interrupted, to notice Ctrl-C or a suspended grader process
 COMMAND = tuple(module_command("exercises.grader.classroom.grading.single"))
 
@@ -75,10 +75,14 @@ class WorkerPool:
         """
         with working_folder() as scratch:
             # Why answers can't be isolated; empty if they are.
-            self.obstacle = isolation.obstacle(COMMAND, scratch, READY) if isolate else "it was turned off"
-        self.seed = secrets.randbelow(runner.LARGEST_SEED) if seed is None else seed
+            self.obstacle = (
+                isolation.describe_isolation_problem(COMMAND, scratch, READY)
+                if isolate
+                else "it was turned off"
+            )
+        self.seed = secrets.randbelow(runner.MAX_SEED) if seed is None else seed
         self._exercises = exercises
-        self._most_seconds = most_seconds
+        self._max_seconds = most_seconds
         self._running: set[subprocess.Popen[bytes]] = set()
         self._lock = threading.Lock()  # guards `_running` and `_stopped`, so no process starts after `stop`
         self._stopped = False
@@ -92,23 +96,23 @@ class WorkerPool:
         A submission with an undecided check is graded again at the end, alone and with more time.
         """
         outcomes: OutcomeQueue = queue.SimpleQueue()
-        with working_folder() as scratch, self._threads(at_once) as pool:
+        with working_folder() as scratch, self._open_thread_pool(at_once) as pool:
             for submission in submissions:
-                pool.submit(self._grade_into, outcomes, submission, scratch, PATIENCE)
+                pool.submit(self._grade_and_enqueue, outcomes, submission, scratch, TIME_LIMIT_FACTOR)
 
             undecided: list[Submission] = []
             for _ in submissions:
-                outcome = _next_outcome(outcomes)
-                if outcome.grade.undecided:
+                outcome = _wait_for_next_grade(outcomes)
+                if outcome.grade.undecided_message:
                     undecided.append(outcome.submission)
                 else:
                     yield outcome
 
             for submission in undecided:
-                pool.submit(self._grade_into, outcomes, submission, scratch, PATIENCE_ALONE)
-                yield _next_outcome(outcomes)
+                pool.submit(self._grade_and_enqueue, outcomes, submission, scratch, RETRY_TIME_LIMIT_FACTOR)
+                yield _wait_for_next_grade(outcomes)
 
-    def isolates(self, exercise: Exercise) -> bool:
+    def can_isolate(self, exercise: Exercise) -> bool:
         """Return whether an exercise's answers run in isolation.
 
         They can't be isolated if they need the teacher's database.
@@ -116,7 +120,7 @@ class WorkerPool:
         return not self.obstacle and not (exercise.server and os.environ.get("JOBKIT_PG_DSN"))
 
     @contextmanager
-    def _threads(self, at_once: int) -> Iterator[ThreadPoolExecutor]:
+    def _open_thread_pool(self, at_once: int) -> Iterator[ThreadPoolExecutor]:
         """Provide a thread pool, and shut it down afterward.
 
         On an exception, the grader processes are ended first, because the shutdown would wait for them.
@@ -140,7 +144,9 @@ class WorkerPool:
             for process in self._running:
                 process.terminate()
 
-    def _grade_into(self, outcomes: OutcomeQueue, submission: Submission, scratch: Path, patience: int) -> None:
+    def _grade_and_enqueue(
+        self, outcomes: OutcomeQueue, submission: Submission, scratch: Path, patience: int
+    ) -> None:
         try:
             outcomes.put(Outcome(submission, self._grade(submission, scratch, patience)))
         except BaseException as fault:  # the thread that waits for the outcome has to know
@@ -161,17 +167,22 @@ class WorkerPool:
             "patience": patience,
             "seed": self.seed,
         }
-        # The grader allows an answer `NET` times its limit on the wall clock. This limit is beyond that.
-        seconds = self._most_seconds or exercise.limits.total_seconds * patience * NET + GRACE_SECONDS
+        # The grader allows an answer `WALL_LIMIT_FACTOR` times its limit on the wall clock. This limit is
+        # beyond that.
+        seconds = (
+            self._max_seconds or exercise.limits.total_seconds * patience * WALL_LIMIT_FACTOR + GRACE_SECONDS
+        )
 
         file = submission.path.as_posix()
         own_scratch = Path(tempfile.mkdtemp(dir=scratch))
         try:
             return self._run_process(json.dumps(request).encode(), exercise, own_scratch, seconds)
         except subprocess.TimeoutExpired as timeout:
-            return ungraded(exercise, file, f"The grader gave no result within {timeout.timeout:.0f} s.")
+            return build_error_grade(
+                exercise, file, f"The grader gave no result within {timeout.timeout:.0f} s."
+            )
         except _NoGradeError as failed:
-            return ungraded(exercise, file, f"The grader itself failed: {plain_text(str(failed))}")
+            return build_error_grade(exercise, file, f"The grader itself failed: {escape_text(str(failed))}")
         finally:
             remove_tree(str(own_scratch))
 
@@ -208,8 +219,8 @@ class WorkerPool:
             **temporary,
         }
         command: Sequence[str] = COMMAND
-        if self.isolates(exercise):
-            command = isolation.isolated(COMMAND, scratch, exercise.folder)
+        if self.can_isolate(exercise):
+            command = isolation.build_isolated_command(COMMAND, scratch, exercise.folder)
             environment = {}  # the isolated command sets its own variables
 
         # From a file: a notebook is larger than a pipe, and `communicate` doesn't write on after a timeout.
@@ -225,13 +236,13 @@ class WorkerPool:
                 stderr=subprocess.PIPE,
                 cwd=scratch,
                 env=environment,
-                **own_group(),  # it doesn't get the terminal's Ctrl-C; `stop` ends it instead
+                **build_new_group_options(),  # it doesn't get the terminal's Ctrl-C; `stop` ends it instead
             )
             self._running.add(process)
         return process
 
 
-def _next_outcome(outcomes: OutcomeQueue) -> Outcome:
+def _wait_for_next_grade(outcomes: OutcomeQueue) -> Outcome:
     """Wait for the next graded submission, and return it.
 
     The wait is split into short steps, because Windows handles Ctrl-C only between them.
@@ -257,7 +268,7 @@ def _wait_for_output(process: subprocess.Popen[bytes], seconds: float) -> tuple[
         try:
             return process.communicate(timeout=min(POLL_SECONDS, seconds_left))
         except subprocess.TimeoutExpired as timeout:
-            if stands_still(process):
+            if was_suspended(process):
                 process.send_signal(signal.SIGCONT)  # so that it can end its answer
                 _end_process(process)
                 raise _NoGradeError("the answer stopped its process") from None
@@ -270,7 +281,7 @@ def _end_process(process: subprocess.Popen[bytes]) -> None:
     """Terminate a grader process so that it can clean up, and kill it if it doesn't end in time."""
     process.terminate()
     try:
-        process.communicate(timeout=ENDING_SECONDS)
+        process.communicate(timeout=KILL_DELAY_SECONDS)
     except subprocess.TimeoutExpired:
         process.kill()
         process.communicate()

@@ -16,22 +16,26 @@ from dataclasses import dataclass
 from itertools import chain
 from pathlib import PurePosixPath
 
-from exercises.grader.classroom.answer_code.answer_cells import answer_text
+from exercises.grader.classroom.answer_code.answer_cells import read_answer_source
 from exercises.grader.classroom.answer_code.cells import (
     DEFINITION,
     BadNotebookError,
-    cells_in,
-    code_in,
-    definition_in_text,
+    describe_misplaced_code,
+    parse_cells,
+    read_notebook_code,
 )
-from exercises.grader.classroom.answer_code.magics import EXPORTED, is_exported
-from exercises.grader.classroom.answer_code.required_code import A_TEST, is_untouched, required_names
+from exercises.grader.classroom.answer_code.magics import EXPORTED_NOTEBOOK_REASON, is_exported_notebook
+from exercises.grader.classroom.answer_code.required_code import (
+    TEST_DEFINITION,
+    is_unchanged_starter,
+    list_required_names,
+)
 from exercises.grader.classroom.downloads.download import is_notebook
-from exercises.grader.classroom.downloads.file_names import NameReader, short_name
-from exercises.grader.classroom.downloads.spelling import letters
+from exercises.grader.classroom.downloads.file_names import NameReader, shorten_exercise_id
+from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.stubs import is_only_a_copy
+from exercises.grader.judging.stubs import is_unextended_copy
 
 UPLOADED_AGAIN = r"(?:-\d+|[ ]?\(\d+\))"  # Canvas and browsers number a file that comes a second time
 # The files that jobkit itself writes: progress, task texts and backups.
@@ -53,7 +57,7 @@ JOBKITS_FILE = "jobkit wrote it"
 
 
 @dataclass(frozen=True, slots=True)
-class Finding:
+class FileFinding:
     """The exercises that one uploaded file answers, or the reason why the file isn't graded.
 
     Args:
@@ -80,14 +84,14 @@ class Finding:
         return bool(self.exercises) or self.is_generated
 
 
-Findings = dict[PurePosixPath, Finding]
+Findings = dict[PurePosixPath, FileFinding]
 
 
-def text_of(path: PurePosixPath, content: bytes) -> str:
+def read_python_source(path: PurePosixPath, content: bytes) -> str:
     """Return the Python code in a file or a notebook, or "" if the file can't be read."""
     try:
         if is_notebook(path.name):
-            return code_in(content)
+            return read_notebook_code(content)
         return source_of(content)
     except (BadNotebookError, ValueError):
         return ""
@@ -95,11 +99,15 @@ def text_of(path: PurePosixPath, content: bytes) -> str:
 
 def has_work(exercise: Exercise, path: PurePosixPath, content: bytes) -> bool:
     """Return whether a file contains the learner's own work on an exercise, beyond the starter code."""
-    answer = answer_text(exercise, path.name, content)
-    return bool(answer.strip()) and not is_untouched(exercise, answer) and not is_only_a_copy(exercise, answer)
+    answer = read_answer_source(exercise, path.name, content)
+    return (
+        bool(answer.strip())
+        and not is_unchanged_starter(exercise, answer)
+        and not is_unextended_copy(exercise, answer)
+    )
 
 
-class Recogniser:
+class AnswerRecognizer:
     """Finds which exercise a file answers, by the class that the file defines or else by its name.
 
     Args:
@@ -119,18 +127,22 @@ class Recogniser:
             if exercise.kind == "tests":
                 self._test_exercises.append(exercise.id)
             else:
-                self._classes[exercise.id] = set(required_names(exercise))
+                self._classes[exercise.id] = set(list_required_names(exercise))
 
         # A teacher's copy of an exercise can keep its heading, and so can an answer that grows from another.
         self._headings: dict[str, set[str]] = {}
         for exercise in exercises:
             in_starter = HEADING.findall(exercise.text("starter.py"))
-            self._headings[exercise.id] = {exercise.short, *in_starter, short_name(exercise.grows_from)}
+            self._headings[exercise.id] = {
+                exercise.short,
+                *in_starter,
+                shorten_exercise_id(exercise.grows_from),
+            }
 
         self._class_names = sorted(set(chain.from_iterable(self._classes.values())))
         self.names = NameReader(self.exercises, self._class_names)
 
-    def named(self, path: PurePosixPath) -> tuple[str, ...]:
+    def list_exercises_in_path(self, path: PurePosixPath) -> tuple[str, ...]:
         """Return the ids of the exercises in a file's name, or else in the nearest folder name that has any."""
         file_name = self.names.file(path.name)
         if file_name.exercises:
@@ -142,68 +154,76 @@ class Recogniser:
                 return folder_name.exercises
         return ()
 
-    def finding(self, path: PurePosixPath, content: bytes) -> Finding:
+    def classify_file(self, path: PurePosixPath, content: bytes) -> FileFinding:
         """Return which exercises a file answers, or why the file isn't graded.
 
         `path` is the path that the learner gave the file.
         """
         if WRITTEN_BY_JOBKIT.fullmatch(path.as_posix()):
-            return self.written_by_jobkit(path, content)
+            return self.classify_jobkit_file(path, content)
         if ARCHIVE.search(path.name):
-            return Finding(why_not="only zip files are opened", could_be_work=True)
+            return FileFinding(why_not="only zip files are opened", could_be_work=True)
 
-        source = text_of(path, content)
+        source = read_python_source(path, content)
         if CONFTEST.fullmatch(path.name):
             holds_work_on = tuple(self._match_by_class(source))
-            return Finding(why_not="it configures pytest", is_generated=True, holds_work_on=holds_work_on)
+            return FileFinding(why_not="it configures pytest", is_generated=True, holds_work_on=holds_work_on)
 
         # A sequel that nobody has begun must not count as assigned, which would change the class's totals.
-        not_begun = self._sequels_not_begun(path, content, source)
+        not_begun = self._list_unstarted_sequels(path, content, source)
         for sequel in not_begun:
-            if self._stated(path, source) == {sequel.short}:
-                holds_work_on = self._with_work(self._other_parts([sequel.id]), path, content)
+            if self._list_declared_exercises(path, source) == {sequel.short}:
+                holds_work_on = self._keep_started_exercises(
+                    self._list_sequels_and_origins([sequel.id]), path, content
+                )
                 why_not = f"no task of {sequel.short} has been started"
-                return Finding(why_not=why_not, is_generated=True, holds_work_on=holds_work_on)
+                return FileFinding(why_not=why_not, is_generated=True, holds_work_on=holds_work_on)
 
         exercise_ids = self._match_by_content(path, source, without={sequel.id for sequel in not_begun})
         if exercise_ids and (is_notebook(path.name) or path.name.lower().endswith((".py", ".txt"))):
-            return self._as_answer(exercise_ids, path, content, source)
+            return self._classify_answer_file(exercise_ids, path, content, source)
         return self._classify_by_name(path, content, source)
 
-    def _as_answer(self, exercise_ids: list[str], path: PurePosixPath, content: bytes, source: str) -> Finding:
+    def _classify_answer_file(
+        self, exercise_ids: list[str], path: PurePosixPath, content: bytes, source: str
+    ) -> FileFinding:
         """Classify a file as an answer to these exercises, noting any others that it could answer."""
         other_matches = [match for match in self._match_by_class(source) if match not in exercise_ids]
-        if self._stated(path, source) or self.named(path):
+        if self._list_declared_exercises(path, source) or self.list_exercises_in_path(path):
             # A file that was saved under another exercise's name still has its own heading.
-            headed = [match for match in other_matches if short_name(match) in HEADING.findall(source)]
-            holds_work_on = self._with_work([*headed, *self._other_parts(exercise_ids)], path, content)
-            return Finding(tuple(exercise_ids), has_the_class=True, holds_work_on=holds_work_on)
-        may_answer = self._with_work(other_matches, path, content)
-        return Finding(tuple(exercise_ids), has_the_class=True, may_answer=may_answer)
+            headed = [match for match in other_matches if shorten_exercise_id(match) in HEADING.findall(source)]
+            holds_work_on = self._keep_started_exercises(
+                [*headed, *self._list_sequels_and_origins(exercise_ids)], path, content
+            )
+            return FileFinding(tuple(exercise_ids), has_the_class=True, holds_work_on=holds_work_on)
+        may_answer = self._keep_started_exercises(other_matches, path, content)
+        return FileFinding(tuple(exercise_ids), has_the_class=True, may_answer=may_answer)
 
-    def written_by_jobkit(self, path: PurePosixPath, content: bytes) -> Finding:
+    def classify_jobkit_file(self, path: PurePosixPath, content: bytes) -> FileFinding:
         """Classify a file that jobkit wrote, which isn't graded.
 
         The result lists the exercises that the file has work on, since a backup or a notebook in the lessons
         folder can hold a learner's work.
         """
-        exercise_ids: Sequence[str] = self.named(path)
+        exercise_ids: Sequence[str] = self.list_exercises_in_path(path)
         is_a_lesson = path.name[0].isdigit()  # its examples can have the names that an exercise asks for
         if not exercise_ids and not is_a_lesson:
-            exercise_ids = self._match_by_class(text_of(path, content))
-        with_work = self._with_work(exercise_ids, path, content)
-        other_parts = self._with_work(self._other_parts(with_work), path, content)
-        return Finding(why_not=JOBKITS_FILE, is_generated=True, holds_work_on=with_work + other_parts)
+            exercise_ids = self._match_by_class(read_python_source(path, content))
+        with_work = self._keep_started_exercises(exercise_ids, path, content)
+        other_parts = self._keep_started_exercises(self._list_sequels_and_origins(with_work), path, content)
+        return FileFinding(why_not=JOBKITS_FILE, is_generated=True, holds_work_on=with_work + other_parts)
 
-    def has_class_of(self, exercise_id: str, path: PurePosixPath, content: bytes) -> bool:
+    def defines_exercise_class(self, exercise_id: str, path: PurePosixPath, content: bytes) -> bool:
         """Return whether a file defines an exercise's class, whatever its name."""
-        return exercise_id in self._match_by_class(text_of(path, content))
+        return exercise_id in self._match_by_class(read_python_source(path, content))
 
-    def _stated(self, path: PurePosixPath, source: str) -> set[str]:
+    def _list_declared_exercises(self, path: PurePosixPath, source: str) -> set[str]:
         """Return the short ids of the exercises that a file's name mentions, or else its headings."""
-        return set(map(short_name, self.names.file(path.name).exercises)) or set(HEADING.findall(source))
+        return set(map(shorten_exercise_id, self.names.file(path.name).exercises)) or set(
+            HEADING.findall(source)
+        )
 
-    def _other_parts(self, exercise_ids: Collection[str]) -> list[str]:
+    def _list_sequels_and_origins(self, exercise_ids: Collection[str]) -> list[str]:
         """Return the ids of the exercises that continue these exercises, or that these continue."""
         parts = []
         for sequel in self._sequels:
@@ -213,10 +233,12 @@ class Recogniser:
                 parts.append(sequel.grows_from)
         return parts
 
-    def _with_work(self, exercise_ids: Sequence[str], path: PurePosixPath, content: bytes) -> tuple[str, ...]:
+    def _keep_started_exercises(
+        self, exercise_ids: Sequence[str], path: PurePosixPath, content: bytes
+    ) -> tuple[str, ...]:
         return tuple(name for name in exercise_ids if has_work(self.exercises[name], path, content))
 
-    def _sequels_not_begun(self, path: PurePosixPath, content: bytes, source: str) -> list[Exercise]:
+    def _list_unstarted_sequels(self, path: PurePosixPath, content: bytes, source: str) -> list[Exercise]:
         """Return the unassigned follow-up exercises that a file mentions but has no work on.
 
         The result is empty if the file can't be read.
@@ -224,23 +246,24 @@ class Recogniser:
         named = [
             sequel
             for sequel in self._sequels
-            if sequel.id not in self._assigned and (sequel.id in self.named(path) or sequel.short in source)
+            if sequel.id not in self._assigned
+            and (sequel.id in self.list_exercises_in_path(path) or sequel.short in source)
         ]
         return [sequel for sequel in named if source and not has_work(sequel, path, content)]
 
     def _match_by_class(self, source: str) -> list[str]:
         definitions = set(DEFINITION.findall(source))
         # single.py grades a `class Jobqueue` as JobQueue.
-        spellings = set(map(letters, CLASS.findall(source)))
-        definitions.update(name for name in self._class_names if letters(name) in spellings)
+        spellings = set(map(fold_to_alnum, CLASS.findall(source)))
+        definitions.update(name for name in self._class_names if fold_to_alnum(name) in spellings)
         return [exercise_id for exercise_id, classes in self._classes.items() if classes & definitions]
 
     def _match_by_content(self, path: PurePosixPath, source: str, without: Collection[str]) -> list[str]:
         """Return the exercises whose classes or tests a file defines."""
-        ids_in_path = self.named(path)
+        ids_in_path = self.list_exercises_in_path(path)
         matches = [exercise_id for exercise_id in self._match_by_class(source) if exercise_id not in without]
 
-        if A_TEST.search(source):
+        if TEST_DEFINITION.search(source):
             if self.names.file(path.name).exercises:
                 # Tests in a file that is named after another exercise only test that answer.
                 matches += [exercise_id for exercise_id in self._test_exercises if exercise_id in ids_in_path]
@@ -248,20 +271,22 @@ class Recogniser:
                 matches += self._test_exercises
 
         # Where the content fits several exercises, its name decides first, then its heading, then the teacher.
-        matches = _prefer(matches, ids_in_path)
-        matches = [match for match in matches if not self._is_ruled_out(match, matches, source)]
-        matches = _prefer(matches, self._assigned)
+        matches = _narrow_to_preferred(matches, ids_in_path)
+        matches = [match for match in matches if not self._is_excluded_by_heading(match, matches, source)]
+        matches = _narrow_to_preferred(matches, self._assigned)
         if set(matches).issubset(ids_in_path):
             return matches
         return self._resolve_shared_classes(matches, source)
 
-    def _is_ruled_out(self, exercise_id: str, matches: Sequence[str], source: str) -> bool:
+    def _is_excluded_by_heading(self, exercise_id: str, matches: Sequence[str], source: str) -> bool:
         """Return whether a file's heading names a different matching exercise that requires the same class."""
         headings = set(HEADING.findall(source))
         if headings & self._headings[exercise_id]:
             return False
         classes = self._classes.get(exercise_id)
-        return any(short_name(match) in headings and self._classes.get(match) == classes for match in matches)
+        return any(
+            shorten_exercise_id(match) in headings and self._classes.get(match) == classes for match in matches
+        )
 
     def _resolve_shared_classes(self, exercise_ids: list[str], source: str) -> list[str]:
         """Choose among exercises that require the same class, and return the chosen ids.
@@ -276,7 +301,7 @@ class Recogniser:
 
         chosen_ids = []
         for group in groups.values():
-            mentioned = [exercise_id for exercise_id in group if short_name(exercise_id) in source]
+            mentioned = [exercise_id for exercise_id in group if shorten_exercise_id(exercise_id) in source]
             # An answer that has grown from another can still mention that one.
             origins = {self.exercises[exercise_id].grows_from for exercise_id in mentioned}
             chosen_ids.extend(
@@ -284,7 +309,7 @@ class Recogniser:
             )
         return chosen_ids
 
-    def _classify_by_name(self, path: PurePosixPath, content: bytes, source: str) -> Finding:
+    def _classify_by_name(self, path: PurePosixPath, content: bytes, source: str) -> FileFinding:
         """Classify a file by its name, because its content doesn't make it an answer.
 
         The file either defines nothing that an exercise requires, or isn't named like a Python file or
@@ -292,33 +317,33 @@ class Recogniser:
         """
         if not is_notebook(path.name) and not PYTHON.search(path.name):
             matches = {*self._match_by_class(source), *self._match_by_content(path, source, without=())}
-            with_work = self._with_work(sorted(matches), path, content)
+            with_work = self._keep_started_exercises(sorted(matches), path, content)
             why_not = (
                 "its name doesn't end in .py" if with_work else "it's neither a Python file nor a notebook"
             )
-            return Finding(why_not=why_not, holds_work_on=with_work)
+            return FileFinding(why_not=why_not, holds_work_on=with_work)
 
         file_name = self.names.file(path.name)
-        ids_in_path = self.named(path)
+        ids_in_path = self.list_exercises_in_path(path)
         asks_for_tests = any(exercise_id in self._test_exercises for exercise_id in ids_in_path)
         if file_name.is_test and not asks_for_tests:
-            return Finding(why_not=A_TEST_FILE)
+            return FileFinding(why_not=A_TEST_FILE)
         if ids_in_path:
-            return Finding(ids_in_path[:1])
-        if is_exported(source):
-            return Finding(why_not=EXPORTED, could_be_work=True)
+            return FileFinding(ids_in_path[:1])
+        if is_exported_notebook(source):
+            return FileFinding(why_not=EXPORTED_NOTEBOOK_REASON, could_be_work=True)
 
         why_not = "neither its name nor its classes match an available exercise"
         if is_notebook(path.name):
             try:
-                why_not = definition_in_text(cells_in(content), self._class_names) or why_not
+                why_not = describe_misplaced_code(parse_cells(content), self._class_names) or why_not
             except BadNotebookError:
                 why_not = "it can't be read as a notebook"
         is_unreadable_notebook = is_notebook(path.name) and not source
-        return Finding(why_not=why_not, could_be_work=file_name.is_numbered or is_unreadable_notebook)
+        return FileFinding(why_not=why_not, could_be_work=file_name.is_numbered or is_unreadable_notebook)
 
 
-def _prefer(exercise_ids: list[str], preferred: Collection[str]) -> list[str]:
+def _narrow_to_preferred(exercise_ids: list[str], preferred: Collection[str]) -> list[str]:
     """Keep only the preferred exercises, unless that would leave none."""
     preferred_ids = [exercise_id for exercise_id in exercise_ids if exercise_id in preferred]
     return preferred_ids or exercise_ids

@@ -14,19 +14,19 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
-from exercises.grader.classroom.answer_code.answer_cells import answer_text
+from exercises.grader.classroom.answer_code.answer_cells import read_answer_source
 from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.file_names import Version
-from exercises.grader.classroom.learner_work.answer_files import Recogniser, has_work
+from exercises.grader.classroom.learner_work.answer_files import AnswerRecognizer, has_work
 from exercises.grader.classroom.owners.uploads import Upload
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.provenance import shape_of
-from exercises.grader.judging.stubs import first_method
+from exercises.grader.judging.provenance import dump_normalized_tree
+from exercises.grader.judging.stubs import find_starting_method
 
 SAME_TIME_SECONDS = 5  # files that were copied together differ by less
 
 
-class Rank(NamedTuple):
+class FileRank(NamedTuple):
     """The sort key that decides which of a learner's files is graded.
 
     Ranks compare as tuples, so each field outweighs all later ones.
@@ -41,13 +41,13 @@ class Rank(NamedTuple):
     names_an_exercise: bool
 
     @property
-    def of_name(self) -> tuple[bool, bool]:
+    def file_name_rank(self) -> tuple[bool, bool]:
         """The part of the rank that measures how much the file's name looks like that of the final answer."""
         return self.is_not_marked_old, self.names_an_exercise
 
 
 @dataclass(eq=False)
-class Candidate:
+class CandidateFile:
     """One of a learner's files that could be graded for an exercise.
 
     `saved_at` is None if the file's time can't be trusted.
@@ -58,59 +58,65 @@ class Candidate:
     exercise: Exercise
     has_the_class: bool
     saved_at: float | None
-    recogniser: Recogniser
+    recogniser: AnswerRecognizer
 
     @cached_property
     def source(self) -> str:
         """The answer's Python code, or "" if the file can't be read."""
-        return answer_text(self.exercise, self.upload.own_path.name, self.content)
+        return read_answer_source(self.exercise, self.upload.own_path.name, self.content)
 
     @cached_property
-    def shape(self) -> str | bytes:
+    def code_fingerprint(self) -> str | bytes:
         """A fingerprint that is equal for two files that differ only in names, comments and layout."""
         # A file that can't be read or parsed is compared byte for byte.
         if self.content and not self.source:
             return self.content
-        return shape_of(self.source) or self.content
+        return dump_normalized_tree(self.source) or self.content
 
     @property
     def is_starter(self) -> bool:
         """Whether the file is empty, is the unchanged starter code, or only copies the previous part."""
         starter = self.exercise.text("starter.py")
-        return self.shape in {shape_of(starter), shape_of("")} or self._is_only_a_copy
+        return (
+            self.code_fingerprint in {dump_normalized_tree(starter), dump_normalized_tree("")}
+            or self._is_copy_of_previous_part
+        )
 
     @property
-    def as_starter(self) -> str:
+    def starter_description(self) -> str:
         """The phrase that messages use for a file for which `is_starter` is true.
 
         A copy of the previous exercise's answer is the learner's own work, so it isn't called starter code.
         """
         return (
             f"a file with no work on {self.exercise.short}"
-            if self._is_only_a_copy
+            if self._is_copy_of_previous_part
             else "the unchanged starter code"
         )
 
     @property
-    def _is_only_a_copy(self) -> bool:
+    def _is_copy_of_previous_part(self) -> bool:
         return bool(self.exercise.grows_from) and not has_work(self.exercise, self.upload.path, self.content)
 
     @property
-    def may_hide_an_answer(self) -> bool:
+    def may_contain_answer(self) -> bool:
         """Whether the file could be an answer although it lacks the exercise's class.
 
         That is the case if the file can't be read, or if it defines the first task's first method.
         """
-        return not self.source or f"def {first_method(self.exercise, self.exercise.tasks[0])}(" in self.source
+        return (
+            not self.source
+            or f"def {find_starting_method(self.exercise, self.exercise.tasks[0])}(" in self.source
+        )
 
     @cached_property
-    def rank(self) -> Rank:
+    def rank(self) -> FileRank:
         """The file's sort key, which is highest for the file that should be graded."""
         path = self.upload.own_path
         names = self.recogniser.names
         name = names.file(path.name)
         is_old = name.is_old or any(names.folder(folder).is_old for folder in path.parts[:-1])
-        return Rank(
+        return FileRank(
             has_work=not self.is_starter,
             has_the_class=self.has_the_class,
             submitted_at=self.upload.submitted_at or 0,
@@ -121,7 +127,7 @@ class Candidate:
         )
 
     @cached_property
-    def written_version(self) -> Version:
+    def version_in_name(self) -> Version:
         """The highest version in the file's name, or in a folder below the learner's own."""
         path = self.upload.own_path
         folders = path.parts[len(self.upload.home) : -1]
@@ -131,7 +137,7 @@ class Candidate:
     @property
     def version(self) -> Version:
         """The version in the file's name, with a missing number counted as 1."""
-        return Version(self.written_version.is_final, self.written_version.number or 1)
+        return Version(self.version_in_name.is_final, self.version_in_name.number or 1)
 
 
 class FileChoice(NamedTuple):
@@ -140,12 +146,12 @@ class FileChoice(NamedTuple):
     `rivals` are the other files that the learner may have intended instead.
     """
 
-    best: Candidate
-    others: list[Candidate]
-    rivals: list[Candidate]
+    best: CandidateFile
+    others: list[CandidateFile]
+    rivals: list[CandidateFile]
 
 
-def choose_file(candidates: Sequence[Candidate]) -> FileChoice:
+def choose_file(candidates: Sequence[CandidateFile]) -> FileChoice:
     """Choose which of a learner's files for one exercise is graded."""
     if len(candidates) == 1:  # the usual case, which needs no parsing
         return FileChoice(candidates[0], others=[], rivals=[])
@@ -153,14 +159,18 @@ def choose_file(candidates: Sequence[Candidate]) -> FileChoice:
     top_rank = max(candidate.rank for candidate in candidates)
     tied = [candidate for candidate in candidates if candidate.rank == top_rank]
     # Of equal versions the shorter name wins: "ex01.py", not "ex01 copy.py".
-    best = max(_saved_last(tied), key=lambda file: (file.version, -len(file.upload.own_path.name)))
+    best = max(_list_newest_files(tied), key=lambda file: (file.version, -len(file.upload.own_path.name)))
 
     others = [candidate for candidate in candidates if candidate is not best]
-    rivals = [other for other in others if _may_be_meant(other, best, tied) and other.shape != best.shape]
+    rivals = [
+        other
+        for other in others
+        if _may_be_intended_answer(other, best, tied) and other.code_fingerprint != best.code_fingerprint
+    ]
     return FileChoice(best, others, rivals)
 
 
-def _may_be_meant(other: Candidate, best: Candidate, tied: Sequence[Candidate]) -> bool:
+def _may_be_intended_answer(other: CandidateFile, best: CandidateFile, tied: Sequence[CandidateFile]) -> bool:
     """Return whether the learner may have wanted `other` to be graded instead of `best`.
 
     `tied` has the files with the highest rank.
@@ -172,12 +182,12 @@ def _may_be_meant(other: Candidate, best: Candidate, tied: Sequence[Candidate]) 
     return _is_rival_with_lower_rank(other, best)
 
 
-def _is_rival_with_lower_rank(other: Candidate, best: Candidate) -> bool:
+def _is_rival_with_lower_rank(other: CandidateFile, best: CandidateFile) -> bool:
     """Return whether a file could be the intended answer, although it ranks below the best."""
     if other.rank.has_work != best.rank.has_work:
         return False
     if other.has_the_class != best.has_the_class:
-        return other.may_hide_an_answer and not _is_earlier(other, best)
+        return other.may_contain_answer and not _is_earlier(other, best)
     if other.upload.undated_attempt != best.upload.undated_attempt:
         return True  # nothing says which attempt came last
     if other.rank.submitted_at != best.rank.submitted_at or other.rank.is_not_a_test != best.rank.is_not_a_test:
@@ -187,7 +197,7 @@ def _is_rival_with_lower_rank(other: Candidate, best: Candidate) -> bool:
     return _is_rival_with_worse_name(other, best)
 
 
-def _is_rival_with_worse_name(other: Candidate, best: Candidate) -> bool:
+def _is_rival_with_worse_name(other: CandidateFile, best: CandidateFile) -> bool:
     """Return whether `other` could be the intended answer, although its name ranks below that of `best`.
 
     A better name doesn't show that a file is the later one.
@@ -201,12 +211,12 @@ def _is_rival_with_worse_name(other: Candidate, best: Candidate) -> bool:
     return other.version > best.version
 
 
-def _is_rival_with_lower_number(other: Candidate, best: Candidate) -> bool:
+def _is_rival_with_lower_number(other: CandidateFile, best: CandidateFile) -> bool:
     """Return whether `other` could be the intended answer, although its upload number is lower.
 
     A higher upload number proves little, because the files within one attempt are numbered too.
     """
-    if other.rank.of_name > best.rank.of_name:
+    if other.rank.file_name_rank > best.rank.file_name_rank:
         return True
     if is_notebook(other.upload.path.name) != is_notebook(best.upload.path.name):
         return True
@@ -215,14 +225,14 @@ def _is_rival_with_lower_number(other: Candidate, best: Candidate) -> bool:
     return other.version > best.version
 
 
-def _is_earlier(file: Candidate, other: Candidate) -> bool:
+def _is_earlier(file: CandidateFile, other: CandidateFile) -> bool:
     """Return whether a file is known to have been handed in or saved before another."""
     if file.upload.order != other.upload.order:
         return file.upload.order < other.upload.order
-    return file not in _saved_last([file, other])
+    return file not in _list_newest_files([file, other])
 
 
-def _is_rival_with_same_rank(other: Candidate, best: Candidate, tied: Sequence[Candidate]) -> bool:
+def _is_rival_with_same_rank(other: CandidateFile, best: CandidateFile, tied: Sequence[CandidateFile]) -> bool:
     """Return whether a file could be the intended answer, although it lost the tie-break."""
     if other.upload.home != best.upload.home:
         return True  # these may be two people
@@ -230,7 +240,7 @@ def _is_rival_with_same_rank(other: Candidate, best: Candidate, tied: Sequence[C
         return True  # nothing says which attempt came last
     if other.version > best.version:
         return True  # its name says that it's newer, although the best file was saved later
-    if other not in _saved_last(tied):
+    if other not in _list_newest_files(tied):
         return False
     if other.version == best.version:
         return True
@@ -238,10 +248,10 @@ def _is_rival_with_same_rank(other: Candidate, best: Candidate, tied: Sequence[C
     # Beside ex01_v1.py, ex01.py isn't the first version, and can be the last.
     unnumbered = Version(best.version.is_final, 0)
     first = Version(best.version.is_final, 1)
-    return other.written_version == unnumbered and any(file.written_version == first for file in tied)
+    return other.version_in_name == unnumbered and any(file.version_in_name == first for file in tied)
 
 
-def _saved_last(candidates: Sequence[Candidate]) -> list[Candidate]:
+def _list_newest_files(candidates: Sequence[CandidateFile]) -> list[CandidateFile]:
     """Return the files that may be the newest, including those whose time is unknown."""
     latest = max(candidate.saved_at or 0 for candidate in candidates)
     return [

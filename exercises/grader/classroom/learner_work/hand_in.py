@@ -18,9 +18,9 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from exercises.grader.classroom.downloads.file_names import KITS_ID, short_name
-from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE, Findings, Recogniser
-from exercises.grader.classroom.learner_work.candidates import Candidate
+from exercises.grader.classroom.downloads.file_names import KIT_EXERCISE_ID, shorten_exercise_id
+from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE, AnswerRecognizer, Findings
+from exercises.grader.classroom.learner_work.candidates import CandidateFile
 from exercises.grader.classroom.owners.uploads import Upload
 
 
@@ -41,14 +41,14 @@ class HandIn:
     """
 
     uploads: Sequence[Upload]
-    candidates: Mapping[str, list[Candidate]]
+    candidates: Mapping[str, list[CandidateFile]]
     used: Collection[PurePosixPath]
     findings: Findings
-    recogniser: Recogniser
+    recogniser: AnswerRecognizer
     only: Sequence[str]
     assigned: Collection[str]
 
-    def lost_work(self) -> list[str]:
+    def flag_ungraded_work(self) -> list[str]:
         """Flag each file that isn't graded although it may be the learner's answer."""
         unanswered = set(self.only or self.recogniser.exercises) - set(self.candidates)
         has_no_answer = not any(self.findings[upload.path].exercises for upload in self.uploads)
@@ -61,11 +61,13 @@ class HandIn:
             flag = f"Handed in, not graded: {upload.path}: {finding.why_not}."
             if has_no_answer:
                 return [flag]  # one is enough: the learner's row lists the other files
-            if finding.could_be_work or unanswered.intersection(self.recogniser.named(upload.own_path)):
+            if finding.could_be_work or unanswered.intersection(
+                self.recogniser.list_exercises_in_path(upload.own_path)
+            ):
                 flags.append(flag)
         return flags
 
-    def other_exercise(self) -> list[str]:
+    def flag_wrong_exercise(self) -> list[str]:
         """Flag the first file whose content answers a different exercise than the named or assigned one."""
         answered = set(self.candidates)
         unanswered = set(self.only) - answered
@@ -75,21 +77,21 @@ class HandIn:
             answers = self.findings[upload.path].exercises
             if not answers:
                 continue
-            actual = short_name(answers[0])
+            actual = shorten_exercise_id(answers[0])
 
             file_name = upload.own_path.name
             named = set(self.recogniser.names.file(file_name).exercises)
             # Only an id like "ex01" is trusted, because any course can have an "Exercise 1" of its own.
-            is_misnamed = KITS_ID.search(file_name) and named.isdisjoint(answers)
+            is_misnamed = KIT_EXERCISE_ID.search(file_name) and named.isdisjoint(answers)
             if is_misnamed and named - answered:
-                expected = short_name(min(named))
+                expected = shorten_exercise_id(min(named))
                 return [f"{upload.path} is named after {expected}, but it contains an answer to {actual}."]
             if unanswered and set(self.only).isdisjoint(answers) and not is_whole_folder:
-                missing = short_name(min(unanswered))
+                missing = shorten_exercise_id(min(unanswered))
                 return [f"{upload.path} contains an answer to {actual}, but there is no answer to {missing}."]
         return []
 
-    def later_versions(self) -> list[str]:
+    def flag_later_versions(self) -> list[str]:
         """Flag each later upload that is named like a new version of an answer but isn't an answer.
 
         For example, ex01.py is graded, and ex01_v2.py came later, but isn't recognized as an answer.
@@ -103,7 +105,7 @@ class HandIn:
                 if exercise_id in finding.exercises or exercise_id not in self.candidates:
                     continue
                 if all(self._is_later(upload, answer.upload) for answer in self.candidates[exercise_id]):
-                    short = short_name(exercise_id)
+                    short = shorten_exercise_id(exercise_id)
                     why = (
                         finding.why_not
                         if finding.holds_work_on and finding.why_not
@@ -118,7 +120,7 @@ class HandIn:
         other_version = self.recogniser.names.file(other.own_path.name).version
         return upload.order > other.order and version > other_version
 
-    def spare_work(self) -> list[str]:
+    def flag_work_in_other_file(self) -> list[str]:
         """Flag the first file that holds the learner's only work on an exercise but isn't graded for it.
 
         Examples are a backup, and the answer to a follow-up exercise.
@@ -128,18 +130,18 @@ class HandIn:
             for exercise_id in self.findings[upload.path].holds_work_on:
                 answers = self.candidates.get(exercise_id, ())
                 if exercise_id in assigned and all(answer.is_starter for answer in answers):
-                    short = short_name(exercise_id)
+                    short = shorten_exercise_id(exercise_id)
                     return [
                         f"The only work on {short} is in {upload.path}, but that file isn't graded as {short}."
                     ]
         return []
 
-    def unclear_exercise(self) -> list[str]:
+    def flag_unclear_exercise(self) -> list[str]:
         """Flag the first file that fits several assigned exercises, and doesn't say which it answers."""
         for upload in self.uploads:
             finding = self.findings[upload.path]
             others = [name for name in finding.may_answer if name in self.assigned]
             if others:
-                taken_for, other = short_name(finding.exercises[0]), short_name(others[0])
+                taken_for, other = shorten_exercise_id(finding.exercises[0]), shorten_exercise_id(others[0])
                 return [f"{upload.path} is graded as {taken_for}, but it may be the answer to {other}."]
         return []

@@ -5,12 +5,12 @@ from collections.abc import Mapping, Sequence
 from pathlib import PurePosixPath
 
 from exercises.grader.classroom.downloads.file_names import ENDINGS
-from exercises.grader.classroom.learner_work.answer_files import PYTHON, UPLOADED_AGAIN, text_of
+from exercises.grader.classroom.learner_work.answer_files import PYTHON, UPLOADED_AGAIN, read_python_source
 from exercises.grader.classroom.owners.uploads import Upload
-from exercises.grader.judging.answers import imported_modules
+from exercises.grader.judging.answers import read_imported_modules
 
 
-def helpers_of(
+def find_helper_modules(
     answer: Upload, uploads: Sequence[Upload], files: Mapping[PurePosixPath, bytes]
 ) -> dict[str, Upload]:
     """Return the learner's modules that an answer imports, directly or indirectly.
@@ -28,7 +28,7 @@ def helpers_of(
     for upload in oldest_first:
         if upload.path == answer.path or upload.path not in files:
             continue
-        module_path = _module_path(upload.own_path, answer.own_path.parent)
+        module_path = _find_import_path(upload.own_path, answer.own_path.parent)
         if module_path is not None:
             modules[module_path] = upload
     if not modules:
@@ -36,14 +36,14 @@ def helpers_of(
 
     def read_module(module_path: str) -> str:
         content = files[modules[module_path].path]
-        return text_of(PurePosixPath(module_path), content)
+        return read_python_source(PurePosixPath(module_path), content)
 
-    source = text_of(answer.own_path, files[answer.path])
-    imported = imported_modules(source, modules, read_module)
+    source = read_python_source(answer.own_path, files[answer.path])
+    imported = read_imported_modules(source, modules, read_module)
     return {module_path: modules[module_path] for module_path in imported}
 
 
-def _module_path(path: PurePosixPath, folder: PurePosixPath) -> str | None:
+def _find_import_path(path: PurePosixPath, folder: PurePosixPath) -> str | None:
     """Return the path by which a script in `folder` would import a file, or None if it couldn't.
 
     Suffixes that were added during the upload are removed, so "utils (1).py.txt" becomes "utils.py".

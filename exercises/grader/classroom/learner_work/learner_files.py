@@ -11,13 +11,13 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from exercises.grader.classroom.downloads.download import Listing
-from exercises.grader.classroom.downloads.file_names import short_name
-from exercises.grader.classroom.learner_work.answer_files import A_TEST_FILE, Findings, Recogniser
-from exercises.grader.classroom.learner_work.candidates import Candidate, FileChoice, choose_file
+from exercises.grader.classroom.downloads.download import DownloadListing
+from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
+from exercises.grader.classroom.learner_work.answer_files import A_TEST_FILE, AnswerRecognizer, Findings
+from exercises.grader.classroom.learner_work.candidates import CandidateFile, FileChoice, choose_file
 from exercises.grader.classroom.learner_work.hand_in import HandIn
-from exercises.grader.classroom.learner_work.helper_modules import helpers_of
-from exercises.grader.classroom.owners.learners import Alternative, Learner, SortedDownload, Submission
+from exercises.grader.classroom.learner_work.helper_modules import find_helper_modules
+from exercises.grader.classroom.owners.learners import AlternativeAnswer, Learner, SortedDownload, Submission
 from exercises.grader.classroom.owners.uploads import Upload
 
 
@@ -36,8 +36,8 @@ class DownloadFacts:
         assigned: The same, or else those of the exercises that anybody handed in.
     """
 
-    listing: Listing
-    recogniser: Recogniser
+    listing: DownloadListing
+    recogniser: AnswerRecognizer
     findings: Findings
     saved_at: Mapping[PurePosixPath, float]
     ownerless: Sequence[Upload]
@@ -59,35 +59,44 @@ def add_learner(
 
     # Every file starts as not graded. Those that get used are taken off that list below.
     learner.not_graded = {upload.path: facts.findings[upload.path].why_not for upload in uploads}
-    _note_unassigned(download, label, uploads, facts)
+    _record_unassigned_answers(download, label, uploads, facts)
 
-    candidates = _candidates_by_exercise(uploads, facts)
+    candidates = _group_files_by_exercise(uploads, facts)
     used: set[PurePosixPath] = set()
     for exercise_id in sorted(candidates):
         choice = choose_file(candidates[exercise_id])
         answer = choice.best.upload
-        helpers = _helpers(answer, uploads, facts)
-        alternatives = _alternatives(choice, helpers, uploads, facts)
+        helpers = _find_imported_helpers(answer, uploads, facts)
+        alternatives = _list_alternative_answers(choice, helpers, uploads, facts)
         submission = Submission(
-            label, exercise_id, answer.path, choice.best.content, _contents(helpers, facts), alternatives
+            label,
+            exercise_id,
+            answer.path,
+            choice.best.content,
+            _get_helper_contents(helpers, facts),
+            alternatives,
         )
         download.submissions.append(submission)
-        if submission.rivals_flag:
-            learner.flags.append(submission.rivals_flag)
+        if submission.ambiguous_answer_flag:
+            learner.flags.append(submission.ambiguous_answer_flag)
 
-        _explain_choice(learner, choice, uploads, facts.findings)
-        counts_from = _first_complete(answer, helpers.values(), uploads, facts)
-        _note_lateness(download, learner, short_name(exercise_id), counts_from, facts)
+        _record_unchosen_files(learner, choice, uploads, facts.findings)
+        counts_from = _find_upload_for_lateness(answer, helpers.values(), uploads, facts)
+        _record_lateness(download, learner, shorten_exercise_id(exercise_id), counts_from, facts)
         used |= {upload.path for upload in (answer, *helpers.values())}
     learner.not_graded = {path: why for path, why in learner.not_graded.items() if path not in used}
     learner.older = [path for path in learner.older if PurePosixPath(path) not in used]
 
     hand_in = HandIn(uploads, candidates, used, facts.findings, facts.recogniser, facts.only, facts.assigned)
-    learner.flags += hand_in.lost_work()
-    learner.flags += hand_in.other_exercise()
+    learner.flags += hand_in.flag_ungraded_work()
+    learner.flags += hand_in.flag_wrong_exercise()
     # These are weaker signs, and say nothing new about a learner who is flagged anyway.
     if not learner.flags:
-        learner.flags += hand_in.later_versions() or hand_in.spare_work() or hand_in.unclear_exercise()
+        learner.flags += (
+            hand_in.flag_later_versions()
+            or hand_in.flag_work_in_other_file()
+            or hand_in.flag_unclear_exercise()
+        )
     if has_namesake and not learner.id:
         learner.flags.append(
             f"{download.layout} has another student with the same name. Each student gets a separate row."
@@ -95,7 +104,7 @@ def add_learner(
     return used
 
 
-def _note_unassigned(
+def _record_unassigned_answers(
     download: SortedDownload, label: str, uploads: Sequence[Upload], facts: DownloadFacts
 ) -> None:
     """Record a learner's answers to exercises that --only leaves out."""
@@ -103,23 +112,23 @@ def _note_unassigned(
         for exercise_id in facts.findings[upload.path].exercises:
             if facts.only and exercise_id not in facts.only:
                 download.learners[label].not_graded[upload.path] = (
-                    f"{short_name(exercise_id)} isn't graded in this run"
+                    f"{shorten_exercise_id(exercise_id)} isn't graded in this run"
                 )
                 download.unassigned.setdefault(exercise_id, set()).add(label)
 
 
-def _candidates_by_exercise(uploads: Sequence[Upload], facts: DownloadFacts) -> dict[str, list[Candidate]]:
+def _group_files_by_exercise(uploads: Sequence[Upload], facts: DownloadFacts) -> dict[str, list[CandidateFile]]:
     """Return a learner's files for each assigned exercise."""
-    candidates: dict[str, list[Candidate]] = {}
+    candidates: dict[str, list[CandidateFile]] = {}
     for upload in uploads:
         for exercise_id in facts.findings[upload.path].exercises:
             if not facts.only or exercise_id in facts.only:
-                candidates.setdefault(exercise_id, []).append(_candidate(upload, exercise_id, facts))
+                candidates.setdefault(exercise_id, []).append(_build_candidate(upload, exercise_id, facts))
     return candidates
 
 
-def _candidate(upload: Upload, exercise_id: str, facts: DownloadFacts) -> Candidate:
-    return Candidate(
+def _build_candidate(upload: Upload, exercise_id: str, facts: DownloadFacts) -> CandidateFile:
+    return CandidateFile(
         upload=upload,
         content=facts.listing.files[upload.path],
         exercise=facts.recogniser.exercises[exercise_id],
@@ -129,29 +138,31 @@ def _candidate(upload: Upload, exercise_id: str, facts: DownloadFacts) -> Candid
     )
 
 
-def _alternatives(
+def _list_alternative_answers(
     choice: FileChoice, helpers: Mapping[str, Upload], uploads: Sequence[Upload], facts: DownloadFacts
-) -> list[Alternative]:
+) -> list[AlternativeAnswer]:
     """Return the learner's other answers that may have been intended, or that could earn more points."""
     best = choice.best
     others = [other for other in choice.others if other in choice.rivals or other.has_the_class]
-    hidden = [upload for upload in uploads if _hides_an_answer(upload, best.exercise.id, facts)]
-    others += [_candidate(upload, best.exercise.id, facts) for upload in hidden]
+    hidden = [upload for upload in uploads if _has_overlooked_answer(upload, best.exercise.id, facts)]
+    others += [_build_candidate(upload, best.exercise.id, facts) for upload in hidden]
 
     alternatives = []
     for other in others:
         # A module that the answer imports is graded with it, even if it defines the class too.
         if other.upload in helpers.values():
             continue
-        modules = _contents(_helpers(other.upload, uploads, facts), facts)
+        modules = _get_helper_contents(_find_imported_helpers(other.upload, uploads, facts), facts)
         is_rival = other in choice.rivals
-        is_the_same = other.shape == best.shape and modules == _contents(helpers, facts)
+        is_the_same = other.code_fingerprint == best.code_fingerprint and modules == _get_helper_contents(
+            helpers, facts
+        )
         if is_rival or not (is_the_same or other.is_starter):
-            alternatives.append(Alternative(other.upload.path, other.content, modules, is_rival))
+            alternatives.append(AlternativeAnswer(other.upload.path, other.content, modules, is_rival))
     return alternatives
 
 
-def _hides_an_answer(upload: Upload, exercise_id: str, facts: DownloadFacts) -> bool:
+def _has_overlooked_answer(upload: Upload, exercise_id: str, facts: DownloadFacts) -> bool:
     """Return whether a file has work on an exercise, although it wasn't classified as an answer to it."""
     finding = facts.findings[upload.path]
     is_backup = ".backup-" in upload.path.name  # the learner has replaced it on purpose
@@ -161,10 +172,10 @@ def _hides_an_answer(upload: Upload, exercise_id: str, facts: DownloadFacts) -> 
         return True
     if finding.why_not != A_TEST_FILE:
         return False
-    return facts.recogniser.has_class_of(exercise_id, upload.path, facts.listing.files[upload.path])
+    return facts.recogniser.defines_exercise_class(exercise_id, upload.path, facts.listing.files[upload.path])
 
 
-def _explain_choice(
+def _record_unchosen_files(
     learner: Learner, choice: FileChoice, uploads: Sequence[Upload], findings: Findings
 ) -> None:
     """Record why the learner's other files for an exercise aren't graded.
@@ -174,29 +185,35 @@ def _explain_choice(
     path = choice.best.upload.path
     short = choice.best.exercise.short
     for other in choice.others:
-        why = f"it's {other.as_starter}" if other.is_starter else f"{path} is graded for {short} instead"
+        why = (
+            f"it's {other.starter_description}" if other.is_starter else f"{path} is graded for {short} instead"
+        )
         learner.not_graded[other.upload.path] = why
         learner.older.append(other.upload.path.as_posix())
 
     unidentified = [upload.path for upload in uploads if not findings[upload.path].is_identified]
     if choice.best.is_starter and unidentified:
-        learner.flags.append(f"{path} is {choice.best.as_starter}. The answer may be in {unidentified[0]}.")
+        learner.flags.append(
+            f"{path} is {choice.best.starter_description}. The answer may be in {unidentified[0]}."
+        )
 
 
-def _helpers(answer: Upload, uploads: Sequence[Upload], facts: DownloadFacts) -> dict[str, Upload]:
+def _find_imported_helpers(
+    answer: Upload, uploads: Sequence[Upload], facts: DownloadFacts
+) -> dict[str, Upload]:
     """Return the modules that an answer imports.
 
     A module that belongs to no learner is available to every answer in its folder.
     """
     shared = [upload for upload in facts.ownerless if upload.path.parent == answer.path.parent]
-    return helpers_of(answer, [*shared, *uploads], facts.listing.files)
+    return find_helper_modules(answer, [*shared, *uploads], facts.listing.files)
 
 
-def _contents(helpers: Mapping[str, Upload], facts: DownloadFacts) -> dict[str, bytes]:
+def _get_helper_contents(helpers: Mapping[str, Upload], facts: DownloadFacts) -> dict[str, bytes]:
     return {name: facts.listing.files[helper.path] for name, helper in helpers.items()}
 
 
-def _first_complete(
+def _find_upload_for_lateness(
     answer: Upload, helpers: Collection[Upload], uploads: Sequence[Upload], facts: DownloadFacts
 ) -> Upload:
     """Return the upload whose time decides whether an answer is late.
@@ -205,8 +222,8 @@ def _first_complete(
     """
     files = facts.listing.files
 
-    def arrival(upload: Upload) -> tuple[bool, float]:
-        return upload.is_late, _handed_in_at(upload, facts) or math.inf
+    def build_arrival_key(upload: Upload) -> tuple[bool, float]:
+        return upload.is_late, _get_submission_time(upload, facts) or math.inf
 
     first_copies = []
     for file in (answer, *helpers):
@@ -215,31 +232,31 @@ def _first_complete(
             for upload in uploads
             if files.get(upload.path) == files[file.path] and upload.assignment == file.assignment
         ]
-        first_copies.append(min([file, *copies], key=arrival))
-    completed_by = max(first_copies, key=arrival)
-    return min(answer, completed_by, key=arrival)
+        first_copies.append(min([file, *copies], key=build_arrival_key))
+    completed_by = max(first_copies, key=build_arrival_key)
+    return min(answer, completed_by, key=build_arrival_key)
 
 
-def _handed_in_at(upload: Upload, facts: DownloadFacts) -> float | None:
+def _get_submission_time(upload: Upload, facts: DownloadFacts) -> float | None:
     return upload.submitted_at or facts.saved_at.get(upload.path)
 
 
-def _note_lateness(
+def _record_lateness(
     download: SortedDownload, learner: Learner, exercise: str, upload: Upload, facts: DownloadFacts
 ) -> None:
-    handed_in_at = _handed_in_at(upload, facts)
+    handed_in_at = _get_submission_time(upload, facts)
     if handed_in_at is not None and handed_in_at > facts.due:
-        learner.late.append(f"{exercise} by {_duration(handed_in_at - facts.due)}")
+        learner.late.append(f"{exercise} by {_format_duration(handed_in_at - facts.due)}")
     elif upload.is_late:
         learner.late.append(exercise)
     elif handed_in_at is None:
         download.undated += 1
 
 
-def _duration(seconds: float) -> str:
+def _format_duration(seconds: float) -> str:
     """Format a duration as a rough number of minutes, hours or days.
 
-    >>> _duration(59), _duration(7_300), _duration(200_000)
+    >>> _format_duration(59), _format_duration(7_300), _format_duration(200_000)
     ('1 min', '2 h', '2 days')
     """
     for unit, length in (("days", 86_400), ("h", 3_600)):

@@ -4,8 +4,8 @@ A `test_*.py` can look like an answer: it may define a model of the class, or ta
 the tests of a test-writing exercise do. Only the files beside it, and those of the classmates, show what it is.
 
 For example, a learner hands in ex01.py and test_queue.py, and both define the class of ex01. Then ex01.py is
-the answer, and test_queue.py gets the `Finding` that it's a test file. A finding's `exercises` are the ids of
-those that the file answers, and an upload's `own_path` is its path as the learner named it.
+the answer, and test_queue.py gets the `FileFinding` that it's a test file. A finding's `exercises` are the ids
+of those that the file answers, and an upload's `own_path` is its path as the learner named it.
 """
 
 import re
@@ -17,9 +17,9 @@ from pathlib import PurePosixPath
 from exercises.grader.classroom.learner_work.answer_files import (
     A_TEST_FILE,
     UPLOADED_AGAIN,
-    Finding,
+    AnswerRecognizer,
+    FileFinding,
     Findings,
-    Recogniser,
     has_work,
 )
 from exercises.grader.classroom.owners.uploads import Upload
@@ -29,11 +29,11 @@ from exercises.grader.judging.catalogue import Exercise
 PYTEST_NAME = re.compile(rf"(?i)(?:test_.*|.*_test{UPLOADED_AGAIN}?)\.py(?:\.txt)?")
 
 
-def own_tests(
+def reclassify_learner_tests(
     uploads_by_learner: Sequence[Sequence[Upload]],
     findings: Findings,
     files: Mapping[PurePosixPath, bytes],
-    recogniser: Recogniser,
+    recogniser: AnswerRecognizer,
     only: Collection[str],
 ) -> Findings:
     """Return a corrected classification for each test file that was mistaken for an answer.
@@ -47,7 +47,7 @@ def own_tests(
         recogniser: Provides the exercises, and finds them in paths.
         only: The ids of the assigned exercises; empty if the teacher didn't name them.
     """
-    assigned = set(only) or _answered_without_tests(uploads_by_learner, findings)
+    assigned = set(only) or _infer_assigned_exercises(uploads_by_learner, findings)
 
     corrected = {}
     for uploads in uploads_by_learner:
@@ -57,21 +57,21 @@ def own_tests(
             continue
         for test in filter(_is_test, answer_like):
             finding = findings[test.path]
-            named = recogniser.named(test.own_path)
+            named = recogniser.list_exercises_in_path(test.own_path)
             still_answered = []
             for exercise_id in finding.exercises:
                 other_answers = [answer for answer in answers if exercise_id in findings[answer.path].exercises]
                 exercise = recogniser.exercises[exercise_id]
-                if _test_is_answer(exercise, named, assigned, other_answers, files):
+                if _is_test_file_the_answer(exercise, named, assigned, other_answers, files):
                     still_answered.append(exercise_id)
             if still_answered:
                 corrected[test.path] = replace(finding, exercises=tuple(still_answered))
             else:
-                corrected[test.path] = Finding(why_not=A_TEST_FILE)
+                corrected[test.path] = FileFinding(why_not=A_TEST_FILE)
     return corrected
 
 
-def _answered_without_tests(uploads_by_learner: Sequence[Sequence[Upload]], findings: Findings) -> set[str]:
+def _infer_assigned_exercises(uploads_by_learner: Sequence[Sequence[Upload]], findings: Findings) -> set[str]:
     """Return the ids of the exercises that seem to be assigned.
 
     Those are the exercises that any learner answers in a file that isn't a test file.
@@ -83,7 +83,7 @@ def _answered_without_tests(uploads_by_learner: Sequence[Sequence[Upload]], find
     return exercise_ids
 
 
-def _test_is_answer(
+def _is_test_file_the_answer(
     exercise: Exercise,
     named: Collection[str],
     assigned: Collection[str],

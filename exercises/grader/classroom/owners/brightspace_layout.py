@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from exercises.grader.classroom.downloads.download import Listing
-from exercises.grader.classroom.owners.uploads import Upload, files_matching, local_timestamp
+from exercises.grader.classroom.downloads.download import DownloadListing
+from exercises.grader.classroom.owners.uploads import Upload, find_matching_files, to_local_timestamp
 
 BRIGHTSPACE_NAME = re.compile(
     r"""
@@ -30,52 +30,54 @@ MONTHS = (
 CLOCK = re.compile(r"(?i)(?P<hour>\d{1,2})[ :_.h]?(?P<minute>\d\d)(?: ?(?P<half>[ap])\.? ?m\.?)?$")
 
 
-def brightspace(listing: Listing) -> Iterator[Upload]:
+def read_brightspace_uploads(listing: DownloadListing) -> Iterator[Upload]:
     """Yield an upload for each file that is named in Brightspace's format.
 
     An upload gets its submission time or order only if its date is unambiguous.
     """
-    hits = files_matching(listing, BRIGHTSPACE_NAME)
+    hits = find_matching_files(listing, BRIGHTSPACE_NAME)
     dates_by_learner: dict[str, set[str]] = {}
     for hit in hits:
         dates_by_learner.setdefault(hit.match["id"], set()).add(hit.match["at"])
 
     # One download has one date format, so a single date like 14-3-2026 shows where the day is in all of them.
     all_dates = {hit.match["at"] for hit in hits}
-    valid_day_first = len(_timestamps(all_dates, is_day_first=True))
-    valid_month_first = len(_timestamps(all_dates, is_day_first=False))
+    valid_day_first = len(_parse_timestamps(all_dates, is_day_first=True))
+    valid_month_first = len(_parse_timestamps(all_dates, is_day_first=False))
     is_day_first = valid_day_first >= valid_month_first
     is_format_known = valid_day_first != valid_month_first
 
     for path, match, own_path in hits:
         upload = Upload(path, match["name"], match["id"], own_path, assignment=match["assignment"])
         own_dates = dates_by_learner[upload.id]
-        times = _timestamps(own_dates, is_day_first=is_day_first)
-        other_times = times if is_format_known else _timestamps(own_dates, is_day_first=False)
-        yield _dated(upload, match["at"], times, other_times)
+        times = _parse_timestamps(own_dates, is_day_first=is_day_first)
+        other_times = times if is_format_known else _parse_timestamps(own_dates, is_day_first=False)
+        yield _add_submission_date(upload, match["at"], times, other_times)
 
 
-def _dated(upload: Upload, date: str, times: Mapping[str, float], other_times: Mapping[str, float]) -> Upload:
+def _add_submission_date(
+    upload: Upload, date: str, times: Mapping[str, float], other_times: Mapping[str, float]
+) -> Upload:
     """Return the upload with its submission time, or with only its attempt number if the time is unclear.
 
     `times` and `other_times` are the learner's dates, parsed in the two possible formats. If they disagree even
     on the order, the upload is marked as undated.
     """
-    order = _earliest_first(times)
-    if date not in times or order != _earliest_first(other_times):
+    order = _sort_earliest_first(times)
+    if date not in times or order != _sort_earliest_first(other_times):
         return replace(upload, undated_attempt=date)
     if times == other_times:
         return replace(upload, submitted_at=times[date])
     return replace(upload, number=order.index(date) + 1, is_numbered_by_attempt=True)
 
 
-def _timestamps(dates: Iterable[str], *, is_day_first: bool) -> dict[str, float]:
+def _parse_timestamps(dates: Iterable[str], *, is_day_first: bool) -> dict[str, float]:
     """Return the timestamp of each date that is valid with the given order of day and month."""
     times = {date: _parse_date(date, is_day_first=is_day_first) for date in dates}
     return {date: timestamp for date, timestamp in times.items() if timestamp is not None}
 
 
-def _earliest_first(times: Mapping[str, float]) -> list[str]:
+def _sort_earliest_first(times: Mapping[str, float]) -> list[str]:
     return sorted(times, key=lambda date: (times[date], date))
 
 
@@ -100,11 +102,11 @@ def _parse_date(text: str, *, is_day_first: bool) -> float | None:
     match named_months, numbers:
         case [month, *_], [_, _]:  # Mar 1, 2026
             day, year = sorted(numbers)
-            return local_timestamp(year, month, day, hour, minute)
+            return to_local_timestamp(year, month, day, hour, minute)
         case [], [year, month, day] if year == max(numbers):  # 2026-03-01
-            return local_timestamp(year, month, day, hour, minute)
+            return to_local_timestamp(year, month, day, hour, minute)
         case [], [first, second, year] if year == max(numbers):  # 3-1-2026 or 1.3.2026
             # Where dates are written with dots, the day comes first.
             day, month = (first, second) if is_day_first or "." in date else (second, first)
-            return local_timestamp(year, month, day, hour, minute)
+            return to_local_timestamp(year, month, day, hour, minute)
     return None

@@ -18,22 +18,27 @@ from pathlib import PurePosixPath
 from typing import Any
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.downloads.download import GRADESCOPE_METADATA, Listing
-from exercises.grader.classroom.downloads.spelling import spaced
-from exercises.grader.classroom.owners.uploads import PathMatch, Upload, are_minority, files_matching
+from exercises.grader.classroom.downloads.download import GRADESCOPE_METADATA, DownloadListing
+from exercises.grader.classroom.downloads.spelling import normalize_spaces
+from exercises.grader.classroom.owners.uploads import (
+    PathMatch,
+    Upload,
+    are_minority_of_files,
+    find_matching_files,
+)
 
 GRADESCOPE_NAME = re.compile(r"submission_(?P<id>\d+)")
 
 
-def gradescope(listing: Listing) -> Iterator[Upload]:
+def read_gradescope_uploads(listing: DownloadListing) -> Iterator[Upload]:
     """Yield an upload for each file in a submission's folder, once for each member of its group."""
     metadata_paths = [path for path in listing.files if path.name == GRADESCOPE_METADATA]
     metadata: dict[str, Any] = {}
     for path in metadata_paths:
         metadata |= _parse_metadata(path, listing.files[path])
 
-    hits = files_matching(listing, GRADESCOPE_NAME)
-    if not hits or (not metadata and _may_be_chance(hits, listing)):
+    hits = find_matching_files(listing, GRADESCOPE_NAME)
+    if not hits or (not metadata and _may_match_by_chance(hits, listing)):
         return
 
     # The metadata can list a folder that the download lacks. Its learner needs an upload to get a row in the
@@ -45,10 +50,12 @@ def gradescope(listing: Listing) -> Iterator[Upload]:
 
     for hit in hits:
         folder = hit.match[0]
-        yield from _for_each_submitter(hit, metadata.get(folder) or {}, is_absent=hit.path in metadata_paths)
+        yield from _build_submitter_uploads(
+            hit, metadata.get(folder) or {}, is_absent=hit.path in metadata_paths
+        )
 
 
-def _may_be_chance(hits: Sequence[PathMatch], listing: Listing) -> bool:
+def _may_match_by_chance(hits: Sequence[PathMatch], listing: DownloadListing) -> bool:
     """Return whether the folders may match Gradescope's naming only by chance.
 
     For example, learners can create `ada/submission_1` and `bo/submission_2` themselves.
@@ -57,10 +64,12 @@ def _may_be_chance(hits: Sequence[PathMatch], listing: Listing) -> bool:
     for hit in hits:
         submission_folder = hit.path.parts[: -len(hit.own_path.parts)]
         parents.add(submission_folder[:-1])
-    return len(parents) > 1 or are_minority(hits, listing)
+    return len(parents) > 1 or are_minority_of_files(hits, listing)
 
 
-def _for_each_submitter(hit: PathMatch, details: Mapping[str, Any], *, is_absent: bool) -> Iterator[Upload]:
+def _build_submitter_uploads(
+    hit: PathMatch, details: Mapping[str, Any], *, is_absent: bool
+) -> Iterator[Upload]:
     """Yield an upload of a file for each submitter in the submission's `details`.
 
     If no submitter is listed, yield one upload that is named after the folder.
@@ -76,7 +85,7 @@ def _for_each_submitter(hit: PathMatch, details: Mapping[str, Any], *, is_absent
         email = submitter.get(":email", "")
         yield Upload(
             hit.path,
-            name=spaced(submitter.get(":name", "")) or folder,
+            name=normalize_spaces(submitter.get(":name", "")) or folder,
             id=submitter.get(":sid") or email or hit.match["id"],
             own_path=hit.own_path,
             email=email,

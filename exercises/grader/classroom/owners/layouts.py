@@ -1,6 +1,6 @@
 """Recognizes which course system packed a download, and reads the learners from the file names.
 
-submissions.py calls `recognise_layout`, which tries each of `READERS`. A reader yields an `Upload` for every
+submissions.py calls `recognize_layout`, which tries each of `READERS`. A reader yields an `Upload` for every
 file whose path fits its system's naming. To support another system, add a reader there. Brightspace and
 Gradescope have modules of their own, and files that no system named go to plain_layout.py.
 
@@ -12,17 +12,17 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from exercises.grader.classroom.downloads.download import Listing
+from exercises.grader.classroom.downloads.download import DownloadListing
 from exercises.grader.classroom.downloads.file_names import EXERCISE
-from exercises.grader.classroom.downloads.spelling import spaced
-from exercises.grader.classroom.owners.brightspace_layout import brightspace
-from exercises.grader.classroom.owners.gradescope_layout import gradescope
+from exercises.grader.classroom.downloads.spelling import normalize_spaces
+from exercises.grader.classroom.owners.brightspace_layout import read_brightspace_uploads
+from exercises.grader.classroom.owners.gradescope_layout import read_gradescope_uploads
 from exercises.grader.classroom.owners.uploads import (
     PathMatch,
     Upload,
-    are_minority,
-    files_matching,
-    local_timestamp,
+    are_minority_of_files,
+    find_matching_files,
+    to_local_timestamp,
 )
 from exercises.grader.judging.answers import source_of
 
@@ -36,7 +36,7 @@ class Layout(NamedTuple):
     uploads: list[Upload]
 
 
-def recognise_layout(listing: Listing) -> Layout:
+def recognize_layout(listing: DownloadListing) -> Layout:
     """Return the layout of the course system whose naming pattern matches the most files.
 
     If no pattern matches any file, the layout is `PLAIN` and has no uploads.
@@ -60,18 +60,20 @@ CANVAS_NAME = re.compile(
 )
 
 
-def canvas(listing: Listing) -> Iterator[Upload]:
+def read_canvas_uploads(listing: DownloadListing) -> Iterator[Upload]:
     """Yield an upload for each file that is named in Canvas's format.
 
     An example is `quillada_LATE_4711_90001_ex01.py`, or `anon_x7Kq2_90001_ex01.py` with anonymous grading.
     """
-    hits = [hit for hit in files_matching(listing, CANVAS_NAME) if not EXERCISE.search(hit.match["name"] or "")]
+    hits = [
+        hit for hit in find_matching_files(listing, CANVAS_NAME) if not EXERCISE.search(hit.match["name"] or "")
+    ]
 
     # People's own names, like ada_2026_3_ex01.py, can fit the pattern too. But in a real download from Canvas
     # most files fit it, and no id has two names.
     ids = {hit.match["id"] for hit in hits}
     ids_with_names = {(hit.match["id"], (hit.match["name"] or "").casefold()) for hit in hits}
-    if len(ids_with_names) > len(ids) or are_minority(hits, listing):
+    if len(ids_with_names) > len(ids) or are_minority_of_files(hits, listing):
         return
 
     for path, match, own_path in hits:
@@ -83,12 +85,12 @@ def canvas(listing: Listing) -> Iterator[Upload]:
 MOODLE_NAME = re.compile(r"(?i)(?P<name>.+?)_(?P<id>\d+)_assignsubmission_[a-z]+(?:_(?P<file>.*)|\.zip)?")
 
 
-def moodle(listing: Listing) -> Iterator[Upload]:
+def read_moodle_uploads(listing: DownloadListing) -> Iterator[Upload]:
     """Yield an upload for each file that is named in Moodle's format, with or without folders.
 
     An example is `Ada Quill_101_assignsubmission_file/ex01.py`.
     """
-    for path, match, own_path in files_matching(listing, MOODLE_NAME):
+    for path, match, own_path in find_matching_files(listing, MOODLE_NAME):
         yield Upload(path, match["name"], match["id"], own_path)
 
 
@@ -105,14 +107,14 @@ BLACKBOARD_NAME = re.compile(
 RECEIPT = re.compile(r"\A[^:\n]+: *(?P<name>.+?) \((?P<user>[^()\n]+)\)\s*$", re.MULTILINE)
 
 
-def blackboard(listing: Listing) -> Iterator[Upload]:
+def read_blackboard_uploads(listing: DownloadListing) -> Iterator[Upload]:
     """Yield an upload for each file that is named in Blackboard's format.
 
     An example is `HW 1_aquill_attempt_2026-03-01-12-00-00_ex01.py`. The learner's full name comes from the
     receipt, a text file that Blackboard adds for each attempt.
     """
-    hits = files_matching(listing, BLACKBOARD_NAME)
-    submitters = _submitters_in_receipts(listing, hits)
+    hits = find_matching_files(listing, BLACKBOARD_NAME)
+    submitters = _read_receipt_submitters(listing, hits)
     # A head is the title and the username, "HW 1_aquill". Both can hold underscores, so without a receipt the
     # title is taken to be the start that all heads share.
     possible_titles = [hit.match["head"].rpartition("_")[0] + "_" for hit in hits]
@@ -122,13 +124,13 @@ def blackboard(listing: Listing) -> Iterator[Upload]:
 
     for path, match, own_path in hits:
         head = match["head"]
-        submitter = submitters.get(head) or _submitter_in_head(head, shared_start)
+        submitter = submitters.get(head) or _parse_submitter_from_prefix(head, shared_start)
         yield Upload(
             path,
             name=submitter.name,
             id=submitter.username.lower(),
             own_path=own_path,
-            submitted_at=local_timestamp(*map(int, match["at"].split("-"))),
+            submitted_at=to_local_timestamp(*map(int, match["at"].split("-"))),
             is_receipt=not match["file"],
             assignment=head[: -len(f"_{submitter.username}")],
         )
@@ -139,7 +141,7 @@ class _Submitter(NamedTuple):
     username: str
 
 
-def _submitter_in_head(head: str, shared_start: str) -> _Submitter:
+def _parse_submitter_from_prefix(head: str, shared_start: str) -> _Submitter:
     """Return the submitter in a Blackboard file name's prefix, such as "HW 1_aquill".
 
     The username follows the assignment's title, and also serves as the submitter's name.
@@ -149,7 +151,7 @@ def _submitter_in_head(head: str, shared_start: str) -> _Submitter:
     return _Submitter(name=username, username=username)
 
 
-def _submitters_in_receipts(listing: Listing, hits: Sequence[PathMatch]) -> dict[str, _Submitter]:
+def _read_receipt_submitters(listing: DownloadListing, hits: Sequence[PathMatch]) -> dict[str, _Submitter]:
     """Return the submitter named in each Blackboard receipt, keyed by the prefix of its file name."""
     people = {}
     for path, match, _ in hits:
@@ -160,14 +162,14 @@ def _submitters_in_receipts(listing: Listing, hits: Sequence[PathMatch]) -> dict
         except ValueError:  # it isn't text
             continue
         if receipt and match["head"].casefold().endswith(f"_{receipt['user'].casefold()}"):
-            people[match["head"]] = _Submitter(spaced(receipt["name"]), receipt["user"])
+            people[match["head"]] = _Submitter(normalize_spaces(receipt["name"]), receipt["user"])
     return people
 
 
-READERS: dict[str, Callable[[Listing], Iterator[Upload]]] = {
-    "Moodle": moodle,
-    "Blackboard": blackboard,
-    "Brightspace": brightspace,
-    "Gradescope": gradescope,
-    "Canvas": canvas,  # last, so it loses a tie: its pattern is the loosest
+READERS: dict[str, Callable[[DownloadListing], Iterator[Upload]]] = {
+    "Moodle": read_moodle_uploads,
+    "Blackboard": read_blackboard_uploads,
+    "Brightspace": read_brightspace_uploads,
+    "Gradescope": read_gradescope_uploads,
+    "Canvas": read_canvas_uploads,  # last, so it loses a tie: its pattern is the loosest
 }

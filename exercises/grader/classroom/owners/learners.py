@@ -12,13 +12,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
 
-from exercises.grader.classroom.downloads.file_names import short_name
+from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
 
-MOST_LEARNERS = 5_000
+MAX_LEARNERS = 5_000
 
 
 @dataclass(frozen=True, slots=True)
-class Alternative:
+class AlternativeAnswer:
     """A learner's file that holds a different answer from the graded one.
 
     `is_rival` means that the learner may have intended this file, so it's flagged for review whatever its
@@ -43,23 +43,24 @@ class Submission:
     path: PurePosixPath
     content: bytes = field(default=b"", compare=False, repr=False)
     helpers: Mapping[str, bytes] = field(default_factory=dict, compare=False, repr=False)
-    alternatives: Sequence[Alternative] = field(default=(), compare=False, repr=False)
+    alternatives: Sequence[AlternativeAnswer] = field(default=(), compare=False, repr=False)
 
     @property
-    def rivals_flag(self) -> str:
+    def ambiguous_answer_flag(self) -> str:
         """A message for the teacher if the learner may have meant another file to be graded, or "".
 
         The message doesn't include the files' points, which aren't known yet.
         """
         rivals = [str(other.path) for other in self.alternatives if other.is_rival]
-        return different_answers(self.exercise, str(self.path), rivals) if rivals else ""
+        return describe_different_answers(self.exercise, str(self.path), rivals) if rivals else ""
 
 
-def different_answers(exercise_id: str, graded: str, others: Sequence[str]) -> str:
+def describe_different_answers(exercise_id: str, graded: str, others: Sequence[str]) -> str:
     """Return a message that tells the teacher which of a learner's different answers is graded."""
     verb = "isn't" if len(others) == 1 else "aren't"
     return (
-        f"The student has several different answers to {short_name(exercise_id)}: {graded} is graded, and "
+        f"The student has several different answers to {shorten_exercise_id(exercise_id)}: "
+        f"{graded} is graded, and "
         f"{', '.join(others)} {verb}."
     )
 
@@ -149,9 +150,11 @@ class SortedDownload:
 
     def sort_submissions(self) -> None:
         """Sort the submissions by learner, and then by exercise."""
-        self.submissions.sort(key=lambda submission: (in_order(submission.learner), submission.exercise))
+        self.submissions.sort(
+            key=lambda submission: (build_name_sort_key(submission.learner), submission.exercise)
+        )
 
 
-def in_order(learner: str) -> tuple[str, str]:
+def build_name_sort_key(learner: str) -> tuple[str, str]:
     """Return the key that sorts learners by name, ignoring case and the machine's locale."""
     return learner.casefold(), learner

@@ -15,27 +15,27 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import chain
 
-from exercises.grader.classroom.downloads.spelling import folded
+from exercises.grader.classroom.downloads.spelling import fold_name
 from exercises.grader.classroom.owners.trails import PathName, TrailedFile
 
-Key = tuple[str, ...]
-"""Identifies a node by the names from the root down to it, as `folded` writes them: ("monday", "ada")."""
+NodeKey = tuple[str, ...]
+"""Identifies a node by the names from the root down to it, as `fold_name` writes them: ("monday", "ada")."""
 
 
 @dataclass(frozen=True, slots=True)
-class Node:
+class NameNode:
     """A folder, or a name that several files share, with the files below it.
 
     The root's key is empty.
     """
 
-    key: Key
+    key: NodeKey
     files: Sequence[TrailedFile]
 
     @property
     def name(self) -> str:
         """The node's name, as spelled in the path of its first file."""
-        return self.name_in(self.files[0]).name
+        return self.get_own_path_name(self.files[0]).name
 
     @property
     def folded_name(self) -> str:
@@ -43,44 +43,46 @@ class Node:
         return self.key[-1]
 
     @property
-    def has_own_file(self) -> bool:
+    def has_direct_file(self) -> bool:
         """Whether any file is directly in this node, with no further name below it."""
-        return any(not self.names_below(file) for file in self.files)
+        return any(not self.list_names_below(file) for file in self.files)
 
-    def name_in(self, file: TrailedFile) -> PathName:
+    def get_own_path_name(self, file: TrailedFile) -> PathName:
         """Return the name in a file's path that corresponds to this node."""
         return file.trail[len(self.key) - 1]
 
-    def names_below(self, file: TrailedFile) -> tuple[PathName, ...]:
+    def list_names_below(self, file: TrailedFile) -> tuple[PathName, ...]:
         """Return the names in a file's path that come after this node's name."""
         return file.trail[len(self.key) :]
 
-    def only_answers(self) -> "Node":
+    def keep_answer_files(self) -> "NameNode":
         """Return a copy of this node with only the files that answer an exercise."""
-        return Node(self.key, [file for file in self.files if file.exercises])
+        return NameNode(self.key, [file for file in self.files if file.exercises])
 
-    def children(self) -> list["Node"]:
+    def children(self) -> list["NameNode"]:
         """Return a node for each name directly below this one, in the order of the files."""
         files_by_name: dict[str, list[TrailedFile]] = {}
         for file in self.files:
-            if below := self.names_below(file):
-                files_by_name.setdefault(folded(below[0].name), []).append(file)
-        return [Node((*self.key, name), files) for name, files in files_by_name.items()]
+            if below := self.list_names_below(file):
+                files_by_name.setdefault(fold_name(below[0].name), []).append(file)
+        return [NameNode((*self.key, name), files) for name, files in files_by_name.items()]
 
 
-def several_people_in(node: Node) -> set[str]:
+def find_multiple_people(node: NameNode) -> set[str]:
     """Return the lowercase names below a node if they seem to be several people, or else an empty set."""
-    node = node.only_answers()
-    if node.has_own_file:
+    node = node.keep_answer_files()
+    if node.has_direct_file:
         # Beside ex01.py, the second word of ex01_heap.py is a remark and no person.
-        deeper_files = [file for file in node.files if node.names_below(file)]
-        node = Node(node.key, [file for file in deeper_files if node.names_below(file)[0].is_likely_a_person])
+        deeper_files = [file for file in node.files if node.list_names_below(file)]
+        node = NameNode(
+            node.key, [file for file in deeper_files if node.list_names_below(file)[0].is_likely_a_person]
+        )
 
     children = node.children()
     are_several = _are_different_people(children)
     people: set[str] = set()
     for child in children:
-        if people_in_child := several_people_in(child):
+        if people_in_child := find_multiple_people(child):
             are_several = True
             people |= people_in_child
         else:
@@ -88,7 +90,7 @@ def several_people_in(node: Node) -> set[str]:
     return people if are_several else set()
 
 
-def _are_different_people(siblings: Sequence[Node]) -> bool:
+def _are_different_people(siblings: Sequence[NameNode]) -> bool:
     """Return whether sibling nodes seem to be different people.
 
     They do if two of them answer the same exercise, or if two have their name before the exercise in a file's
@@ -101,6 +103,6 @@ def _are_different_people(siblings: Sequence[Node]) -> bool:
         if exercises & answered:
             return True
         answered |= exercises
-        if any(sibling.name_in(file).is_before_exercise for file in sibling.files):
+        if any(sibling.get_own_path_name(file).is_before_exercise for file in sibling.files):
             signers.append(sibling)
     return len(signers) > 1

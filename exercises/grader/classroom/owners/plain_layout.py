@@ -1,14 +1,14 @@
 """Finds the learners in folders and files that people arranged themselves, without a course system.
 
-submissions.py calls `plain_uploads`. For `CS 340/Section A/ada/ex01.py`, the steps are:
+submissions.py calls `read_plain_uploads`. For `CS 340/Section A/ada/ex01.py`, the steps are:
 
 1. trails.py reads the names in the path: CS 340, Section A and ada.
 2. name_tree.py arranges the names of all files in a tree.
 3. This module goes down the tree level by level. sections.py says that CS 340 and Section A only hold other
    people, and that ada is a learner. All files below ada are hers.
 
-A `Node` of the tree is one name with the files below it. Its `key` has the names from the root down to it, in
-lower case: ("cs 340", "section a", "ada"). A file's `trail` has the same names as its path spells them. A
+A `NameNode` of the tree is one name with the files below it. Its `key` has the names from the root down to it,
+in lower case: ("cs 340", "section a", "ada"). A file's `trail` has the same names as its path spells them. A
 *section* is a node that only holds other people. The result is an `Upload` for each file, which names its
 learner, and has their folder as `home`.
 """
@@ -19,24 +19,24 @@ from pathlib import PurePosixPath
 from typing import NamedTuple
 
 from exercises.grader.classroom.downloads.file_names import NameReader
-from exercises.grader.classroom.owners.name_tree import Key, Node
-from exercises.grader.classroom.owners.resubmissions import same_person_warnings
-from exercises.grader.classroom.owners.sections import guess_roles, role_by_roster
-from exercises.grader.classroom.owners.trails import read_trails
+from exercises.grader.classroom.owners.name_tree import NameNode, NodeKey
+from exercises.grader.classroom.owners.resubmissions import build_same_person_warnings
+from exercises.grader.classroom.owners.sections import find_role_by_roster, guess_roles
+from exercises.grader.classroom.owners.trails import read_name_trails
 from exercises.grader.classroom.owners.uploads import Upload
 
 
-class _Learner(NamedTuple):
+class _LearnerNode(NamedTuple):
     """A folder or name that is treated as one learner's.
 
     A `warning` says why the teacher should check that.
     """
 
-    node: Node
+    node: NameNode
     warning: str
 
 
-def plain_uploads(
+def read_plain_uploads(
     answers: Mapping[PurePosixPath, Sequence[str]],
     names: NameReader,
     ignored_folders: Collection[PurePosixPath],
@@ -50,9 +50,9 @@ def plain_uploads(
         ignored_folders: Folders that are known to be no learner's.
         is_enrolled: Returns whether a name fits somebody on the roster.
     """
-    root = Node(key=(), files=read_trails(answers, names, ignored_folders))
+    root = NameNode(key=(), files=read_name_trails(answers, names, ignored_folders))
     learners = _find_learners(root, is_enrolled)
-    same_person = same_person_warnings({learner.node.name for learner in learners}, is_enrolled)
+    same_person = build_same_person_warnings({learner.node.name for learner in learners}, is_enrolled)
     name_counts = Counter(learner.node.folded_name for learner in learners)
 
     uploads = []
@@ -75,39 +75,41 @@ def plain_uploads(
                 own_path=file.path,  # no course system has renamed it
                 is_late=file.is_late,
                 doubt=" ".join(filter(None, warnings)),
-                home=node.name_in(file).home,
+                home=node.get_own_path_name(file).home,
             )
             uploads.append(upload)
     return uploads
 
 
-def _find_learners(root: Node, is_enrolled: Callable[[str], bool]) -> list[_Learner]:
+def _find_learners(root: NameNode, is_enrolled: Callable[[str], bool]) -> list[_LearnerNode]:
     """Return the nodes that are learners, searching the tree level by level.
 
     The search continues below a node only if the node is a class section.
     """
     learners = []
-    section_warnings: dict[Key, str] = {}
+    section_warnings: dict[NodeKey, str] = {}
     level = root.children()
     while level:
         guesses = guess_roles(level)
         next_level = []
         for node in level:
-            role = role_by_roster(node, is_enrolled) or guesses[node.key]
+            role = find_role_by_roster(node, is_enrolled) or guesses[node.key]
             if role.is_section:
                 section_warnings[node.key] = role.warning
                 next_level += node.children()
             elif _may_hold_work(node):
                 # A section has no row in the results, so its learners carry its warning.
                 parent_key = node.key[:-1]
-                learners.append(_Learner(node, role.warning or section_warnings.get(parent_key, "")))
+                learners.append(_LearnerNode(node, role.warning or section_warnings.get(parent_key, "")))
         level = next_level
     return learners
 
 
-def _may_hold_work(node: Node) -> bool:
+def _may_hold_work(node: NameNode) -> bool:
     """Return whether a node is a folder, or has a file that answers or names an exercise.
 
     That excludes a loose file like syllabus.pdf, whose name isn't a learner's.
     """
-    return any(file.exercises or file.is_numbered or node.name_in(file).is_folder for file in node.files)
+    return any(
+        file.exercises or file.is_numbered or node.get_own_path_name(file).is_folder for file in node.files
+    )

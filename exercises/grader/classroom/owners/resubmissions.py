@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable, Collection
 
-from exercises.grader.classroom.downloads.spelling import folded
+from exercises.grader.classroom.downloads.spelling import fold_name
 
 _MONTH = r"(?:0?[1-9]|1[0-2])"
 _DAY = r"(?:0?[1-9]|[12]\d|3[01])"
@@ -30,21 +30,21 @@ RESUBMISSION_SUFFIX = re.compile(
 )
 
 
-def same_person_warnings(names: Collection[str], is_enrolled: Callable[[str], bool]) -> dict[str, str]:
+def build_same_person_warnings(names: Collection[str], is_enrolled: Callable[[str], bool]) -> dict[str, str]:
     """Return a warning for each name that differs from another only by a date or a word like `resubmission`.
 
-    >>> same_person_warnings(["ada", "ada_redo", "bo"], is_enrolled=lambda name: False)["ada"]
+    >>> build_same_person_warnings(["ada", "ada_redo", "bo"], is_enrolled=lambda name: False)["ada"]
     'This may be the same person as ada_redo. Each name gets a separate row.'
     """
-    folded_names = set(map(folded, names))
+    folded_names = set(map(fold_name, names))
     names_by_stem: dict[str, list[str]] = {}
     for name in sorted(names):
-        names_by_stem.setdefault(_stem(name, folded_names), []).append(name)
+        names_by_stem.setdefault(_strip_resubmission_suffix(name, folded_names), []).append(name)
 
     warnings = {}
     for stem, similar_names in names_by_stem.items():
         has_letters = any(map(str.isalpha, stem))
-        has_variants = len(set(map(folded, similar_names))) > 1
+        has_variants = len(set(map(fold_name, similar_names))) > 1
         if not has_letters or not has_variants or all(map(is_enrolled, similar_names)):
             continue
         first, second, *_ = similar_names
@@ -54,10 +54,10 @@ def same_person_warnings(names: Collection[str], is_enrolled: Callable[[str], bo
     return warnings
 
 
-def _stem(name: str, folded_names: Collection[str]) -> str:
+def _strip_resubmission_suffix(name: str, folded_names: Collection[str]) -> str:
     """Return a name in lower case, without resubmission suffixes such as "_redo" or a date."""
     while RESUBMISSION_SUFFIX.search(name):
         name = RESUBMISSION_SUFFIX.sub("", name)
     # The number in `ada_2` is such a suffix only beside `ada`: `student_1` and `student_2` are two people.
-    unnumbered = folded(re.sub(r"[ _-]\d$", "", name))
-    return unnumbered if unnumbered in folded_names else folded(name)
+    unnumbered = fold_name(re.sub(r"[ _-]\d$", "", name))
+    return unnumbered if unnumbered in folded_names else fold_name(name)

@@ -1,6 +1,6 @@
 """Sorts a download into learners and their submissions, and records why each other file isn't graded.
 
-`jobkit grade` and the autograder call `sort_out`. Its steps are:
+`jobkit grade` and the autograder call `sort_download`. Its steps are:
 
 1. layouts.py finds the learners of the files that a course system named.
 2. answer_files.py classifies every file: which exercise it answers, or why it's no answer.
@@ -24,28 +24,28 @@ from itertools import chain
 from pathlib import PurePosixPath
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.downloads.download import GRADESCOPE_METADATA, Listing, is_notebook
+from exercises.grader.classroom.downloads.download import GRADESCOPE_METADATA, DownloadListing, is_notebook
 from exercises.grader.classroom.downloads.file_names import NameReader
-from exercises.grader.classroom.downloads.skipped_files import Parts, is_inside, lesson_folders_in
-from exercises.grader.classroom.downloads.spelling import folded, letters
-from exercises.grader.classroom.learner_work.answer_files import PYTHON, Finding, Findings, Recogniser
+from exercises.grader.classroom.downloads.skipped_files import PathParts, find_lesson_folders, is_inside
+from exercises.grader.classroom.downloads.spelling import fold_name, fold_to_alnum
+from exercises.grader.classroom.learner_work.answer_files import PYTHON, AnswerRecognizer, FileFinding, Findings
 from exercises.grader.classroom.learner_work.learner_files import DownloadFacts, add_learner
-from exercises.grader.classroom.learner_work.own_tests import own_tests
-from exercises.grader.classroom.owners.layouts import PLAIN, Layout, recognise_layout
-from exercises.grader.classroom.owners.learners import MOST_LEARNERS, SortedDownload
-from exercises.grader.classroom.owners.plain_layout import plain_uploads
+from exercises.grader.classroom.learner_work.own_tests import reclassify_learner_tests
+from exercises.grader.classroom.owners.layouts import PLAIN, Layout, recognize_layout
+from exercises.grader.classroom.owners.learners import MAX_LEARNERS, SortedDownload
+from exercises.grader.classroom.owners.plain_layout import read_plain_uploads
 from exercises.grader.classroom.owners.uploads import Upload
 from exercises.grader.judging.catalogue import Exercise
 
 # If the files of this many learners were all saved within a minute, the times are those of a copy.
-FEWEST_COPIED = 3
+MIN_LEARNERS_IN_BULK_COPY = 3
 COPIED_WITHIN_SECONDS = 60
 TEST_STUDENT = {"studenttest", "teststudent"}  # the account behind Canvas's Student View
-INDEXES = {GRADESCOPE_METADATA, "index.html"}  # what Gradescope and Brightspace put beside the submissions
+INDEX_FILES = {GRADESCOPE_METADATA, "index.html"}  # what Gradescope and Brightspace put beside the submissions
 
 
-def sort_out(
-    listing: Listing,
+def sort_download(
+    listing: DownloadListing,
     exercises: Sequence[Exercise],
     learner: str | None = None,
     due: float = math.inf,
@@ -66,10 +66,10 @@ def sort_out(
     Raises:
         ExerciseError: There are too many learners.
     """
-    recogniser = Recogniser(exercises, only)
-    layout = Layout(PLAIN, uploads=[]) if learner else recognise_layout(listing)
-    lessons = lesson_folders_in([*listing.files, *listing.refused])
-    findings = _findings(listing, layout, recogniser, lessons)
+    recogniser = AnswerRecognizer(exercises, only)
+    layout = Layout(PLAIN, uploads=[]) if learner else recognize_layout(listing)
+    lessons = find_lesson_folders([*listing.files, *listing.refused])
+    findings = _classify_files(listing, layout, recogniser, lessons)
 
     # Beside the files that a course system named, there can be some that came by email.
     named_by_system = {upload.path for upload in layout.uploads}
@@ -83,32 +83,34 @@ def sort_out(
     uploads = layout.uploads + other_uploads
 
     uploads_by_learner = _group_by_learner(uploads)
-    findings |= own_tests(uploads_by_learner, findings, listing.files, recogniser, only)
+    findings |= reclassify_learner_tests(uploads_by_learner, findings, listing.files, recogniser, only)
     # Only an answer that no course system has named is dated by when its file was saved.
     other_answers = [upload for upload in other_uploads if named_by_people[upload.path]]
-    saved_at = _trusted_times(listing, other_answers)
+    saved_at = _find_reliable_save_times(listing, other_answers)
     facts = DownloadFacts(
         listing=listing,
         recogniser=recogniser,
         findings=findings,
         saved_at=saved_at,
-        ownerless=_ownerless(findings, uploads),
+        ownerless=_list_ownerless_uploads(findings, uploads),
         due=due,
         only=only,
         assigned=set(only) or set(chain.from_iterable(findings[upload.path].exercises for upload in uploads)),
     )
 
-    download = SortedDownload(layout.system, title=_title(layout.system, uploads))
+    download = SortedDownload(layout.system, title=_read_assignment_title(layout.system, uploads))
     used = _add_learners(download, uploads_by_learner, facts)
     for upload in facts.ownerless:
         if upload.path not in used:
-            _add_stray(download, upload.path, findings[upload.path])
+            _record_ownerless_file(download, upload.path, findings[upload.path])
     download.sort_submissions()
     download.assigned = sorted(set(only) or {submission.exercise for submission in download.submissions})
     return download
 
 
-def _findings(listing: Listing, layout: Layout, recogniser: Recogniser, lessons: set[Parts]) -> Findings:
+def _classify_files(
+    listing: DownloadListing, layout: Layout, recogniser: AnswerRecognizer, lessons: set[PathParts]
+) -> Findings:
     """Classify each file of the download, in the order of the paths.
 
     `lessons` are the folders of lesson copies that jobkit wrote.
@@ -118,13 +120,13 @@ def _findings(listing: Listing, layout: Layout, recogniser: Recogniser, lessons:
     for path in sorted((*listing.files, *listing.refused)):
         upload = by_path.get(path)
         if upload and upload.is_receipt:
-            findings[path] = Finding(why_not=f"{layout.system} wrote it", is_generated=True)
+            findings[path] = FileFinding(why_not=f"{layout.system} wrote it", is_generated=True)
         elif is_inside(path.parts, lessons) and path in listing.files:
-            findings[path] = recogniser.written_by_jobkit(PurePosixPath(path.name), listing.files[path])
+            findings[path] = recogniser.classify_jobkit_file(PurePosixPath(path.name), listing.files[path])
         elif path in listing.refused:
-            findings[path] = Finding(why_not=listing.refused[path], could_be_work=True)
+            findings[path] = FileFinding(why_not=listing.refused[path], could_be_work=True)
         else:
-            findings[path] = recogniser.finding(upload.own_path if upload else path, listing.files[path])
+            findings[path] = recogniser.classify_file(upload.own_path if upload else path, listing.files[path])
     return findings
 
 
@@ -135,7 +137,7 @@ def _find_owners(
     names: NameReader,
     is_enrolled: Callable[[str], bool],
     *,
-    lessons: set[Parts],
+    lessons: set[PathParts],
 ) -> list[Upload]:
     """Return an upload with its learner for each file that doesn't follow a course system's naming.
 
@@ -143,24 +145,24 @@ def _find_owners(
     """
     nobodys_folders = set(chain.from_iterable(upload.path.parents for upload in layout.uploads))
     nobodys_folders.update(PurePosixPath(*parts) for parts in lessons)
-    uploads = plain_uploads(answers, names, nobodys_folders, is_enrolled)
+    uploads = read_plain_uploads(answers, names, nobodys_folders, is_enrolled)
     if uploads or layout.uploads or not any(answers.values()):
         return uploads
     # There are answers, but no path names anybody: the download is one learner's own folder.
     return [Upload(path, name=download_name, id="", own_path=path, home=path.parts) for path in answers]
 
 
-def _ownerless(paths: Iterable[PurePosixPath], uploads: Sequence[Upload]) -> list[Upload]:
+def _list_ownerless_uploads(paths: Iterable[PurePosixPath], uploads: Sequence[Upload]) -> list[Upload]:
     """Return the files that no learner was found for, as uploads without a name."""
     owned = {upload.path for upload in uploads}
     return [
         Upload(path, name="", id="", own_path=path)
         for path in paths
-        if path not in owned and path.name not in INDEXES
+        if path not in owned and path.name not in INDEX_FILES
     ]
 
 
-def _title(layout: str, uploads: Sequence[Upload]) -> str:
+def _read_assignment_title(layout: str, uploads: Sequence[Upload]) -> str:
     """Return the assignment's title, or "" if it's unclear.
 
     Only Blackboard puts the title into its file names.
@@ -176,23 +178,25 @@ def _group_by_learner(uploads: Iterable[Upload]) -> list[list[Upload]]:
     """
     people: dict[tuple[str, str], list[Upload]] = {}
     for upload in sorted(uploads, key=lambda upload: upload.path):
-        email_or_name = upload.email.casefold() if upload.id else folded(upload.name)
+        email_or_name = upload.email.casefold() if upload.id else fold_name(upload.name)
         people.setdefault((upload.id, email_or_name), []).append(upload)
-    if len(people) > MOST_LEARNERS:
+    if len(people) > MAX_LEARNERS:
         raise ExerciseError(
-            f"The download has {len(people):,} students, but the limit is {MOST_LEARNERS:,}. Grade it in parts."
+            f"The download has {len(people):,} students, but the limit is {MAX_LEARNERS:,}. Grade it in parts."
         )
     return list(people.values())
 
 
-def _trusted_times(listing: Listing, answers: Sequence[Upload]) -> dict[PurePosixPath, float]:
+def _find_reliable_save_times(
+    listing: DownloadListing, answers: Sequence[Upload]
+) -> dict[PurePosixPath, float]:
     """Return the time at which each answer was saved, by its path.
 
     The result is empty if the times only show when the whole folder was copied.
     """
     dated = [answer for answer in answers if answer.path in listing.saved_at]
     times = {answer.path: listing.saved_at[answer.path] for answer in dated}
-    if len({answer.name for answer in dated}) < FEWEST_COPIED:
+    if len({answer.name for answer in dated}) < MIN_LEARNERS_IN_BULK_COPY:
         return times
     is_copy = max(times.values()) - min(times.values()) < COPIED_WITHIN_SECONDS
     return {} if is_copy else times
@@ -204,21 +208,21 @@ def _add_learners(
     """Add each learner to the download, and return the paths of all graded answers and helper modules."""
     learners = []
     for uploads in uploads_by_learner:
-        is_test_student = download.layout == "Canvas" and letters(uploads[0].name) in TEST_STUDENT
+        is_test_student = download.layout == "Canvas" and fold_to_alnum(uploads[0].name) in TEST_STUDENT
         # Alone, the Test Student is a teacher who tries the assignment out, and is graded.
         if is_test_student and len(uploads_by_learner) > 1:
             download.strays |= {upload.path: "it's from Canvas's Test Student" for upload in uploads}
         else:
             learners.append(uploads)
 
-    name_counts = Counter(folded(uploads[0].name) for uploads in learners)
+    name_counts = Counter(fold_name(uploads[0].name) for uploads in learners)
     used: set[PurePosixPath] = set()
     for uploads in learners:
-        used |= add_learner(download, uploads, facts, has_namesake=name_counts[folded(uploads[0].name)] > 1)
+        used |= add_learner(download, uploads, facts, has_namesake=name_counts[fold_name(uploads[0].name)] > 1)
     return used
 
 
-def _add_stray(download: SortedDownload, path: PurePosixPath, finding: Finding) -> None:
+def _record_ownerless_file(download: SortedDownload, path: PurePosixPath, finding: FileFinding) -> None:
     """Record a file that has no learner, and ask the teacher about it if it may be somebody's work."""
     why = finding.why_not or "its name doesn't show which student it belongs to"
     download.strays[path] = why

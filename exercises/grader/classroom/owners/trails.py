@@ -7,7 +7,7 @@ left out:
     Monday/bo_ex01.py                     ->  Monday, bo
 
 A `NameReader` parses one part of a path. Its result's `person` is what is left without the exercise and such
-words: "bo" for `bo_ex01.py`, and "" for `answers`. `folded` puts a name in lower case with spaces for
+words: "bo" for `bo_ex01.py`, and "" for `answers`. `fold_name` puts a name in lower case with spaces for
 underscores, to compare spellings.
 """
 
@@ -16,9 +16,9 @@ from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
 
 from exercises.grader.classroom.downloads.file_names import ENDINGS, EXERCISE, NameReader
-from exercises.grader.classroom.downloads.spelling import folded, spaced
+from exercises.grader.classroom.downloads.spelling import fold_name, normalize_spaces
 
-LONGEST_NAME = 100  # anything longer isn't treated as a name
+MAX_NAME_CHARS = 100  # anything longer isn't treated as a name
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +57,7 @@ class TrailedFile:
     is_late: bool
 
 
-def read_trails(
+def read_name_trails(
     answers: Mapping[PurePosixPath, Sequence[str]],
     names: NameReader,
     ignored_folders: Collection[PurePosixPath],
@@ -69,7 +69,9 @@ def read_trails(
         names: Reads the names of files and folders.
         ignored_folders: Folders that are known to be no learner's.
     """
-    files = [_read_trail(path, exercises, names, ignored_folders) for path, exercises in answers.items()]
+    files = [
+        _read_names_in_path(path, exercises, names, ignored_folders) for path, exercises in answers.items()
+    ]
     if not any(file.trail and file.exercises for file in files):
         return files
 
@@ -80,12 +82,12 @@ def read_trails(
         if file.trail:
             shared_folders.update(file.path.parents)
     return [
-        _with_fallback_trail(file, shared_folders) if file.exercises and not file.trail else file
+        _add_fallback_owner_name(file, shared_folders) if file.exercises and not file.trail else file
         for file in files
     ]
 
 
-def _read_trail(
+def _read_names_in_path(
     path: PurePosixPath, exercises: Sequence[str], names: NameReader, ignored_folders: Collection[PurePosixPath]
 ) -> TrailedFile:
     is_zip = path.suffix.lower() == ".zip"  # a zip file that couldn't be opened counts as a folder
@@ -97,10 +99,10 @@ def _read_trail(
         parts = path.parts[:depth]
         if ignored_folders and PurePosixPath(*parts) in ignored_folders:
             continue
-        if not name.person or len(name.person) > LONGEST_NAME or not name.person.isprintable():
+        if not name.person or len(name.person) > MAX_NAME_CHARS or not name.person.isprintable():
             continue
         # In `Ada Quill/ada_ex01.py` the file names nobody new.
-        if trail and set(folded(name.person).split()) <= set(folded(trail[-1].name).split()):
+        if trail and set(fold_name(name.person).split()) <= set(fold_name(trail[-1].name).split()):
             continue
         is_folder = is_zip or depth < len(all_names)
         home = parts if is_folder else parts[:-1]
@@ -110,7 +112,7 @@ def _read_trail(
     return TrailedFile(path, exercises, tuple(trail), file_name.is_numbered, is_late)
 
 
-def _with_fallback_trail(file: TrailedFile, shared_folders: Collection[PurePosixPath]) -> TrailedFile:
+def _add_fallback_owner_name(file: TrailedFile, shared_folders: Collection[PurePosixPath]) -> TrailedFile:
     """Return the file with the outermost name in its path as its owner, skipping shared folders.
 
     Even a generic name like "main" is accepted.
@@ -120,7 +122,9 @@ def _with_fallback_trail(file: TrailedFile, shared_folders: Collection[PurePosix
         outermost_first.append(file.path)
 
     for path in outermost_first:
-        stem = ENDINGS.sub("", spaced(path.name))  # with plain spaces, and without endings such as ".py"
+        stem = ENDINGS.sub(
+            "", normalize_spaces(path.name)
+        )  # with plain spaces, and without endings such as ".py"
         name = EXERCISE.split(stem)[0].strip(" _.+-")  # "main" of "main_ex01"
         if path in shared_folders or not name or not name.isprintable():
             continue

@@ -7,8 +7,8 @@ from datetime import datetime
 from pathlib import PurePosixPath
 from typing import NamedTuple
 
-from exercises.grader.classroom.downloads.download import Listing
-from exercises.grader.classroom.downloads.spelling import spaced
+from exercises.grader.classroom.downloads.download import DownloadListing
+from exercises.grader.classroom.downloads.spelling import normalize_spaces
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +64,7 @@ class PathMatch(NamedTuple):
     own_path: PurePosixPath
 
 
-def files_matching(listing: Listing, pattern: re.Pattern[str]) -> list[PathMatch]:
+def find_matching_files(listing: DownloadListing, pattern: re.Pattern[str]) -> list[PathMatch]:
     """Return the files whose name, or the name of a folder above them, matches a course system's pattern.
 
     The outermost match counts. The learner's own path is the pattern's group `file`, if it has one, and all
@@ -73,7 +73,7 @@ def files_matching(listing: Listing, pattern: re.Pattern[str]) -> list[PathMatch
     hits = []
     for path in (*listing.files, *listing.refused):
         for depth, part in enumerate(path.parts):
-            if match := pattern.fullmatch(spaced(part)):
+            if match := pattern.fullmatch(normalize_spaces(part)):
                 own_path = PurePosixPath(match.groupdict().get("file") or "", *path.parts[depth + 1 :])
                 if not own_path.name:  # the system named the file itself, as it does a receipt
                     own_path = PurePosixPath(path.name)
@@ -82,12 +82,12 @@ def files_matching(listing: Listing, pattern: re.Pattern[str]) -> list[PathMatch
     return hits
 
 
-def are_minority(hits: Sequence[PathMatch], listing: Listing) -> bool:
+def are_minority_of_files(hits: Sequence[PathMatch], listing: DownloadListing) -> bool:
     """Return whether a pattern matches less than half of the download's files, and so may match by chance."""
     return len(hits) < len(listing.files) / 2
 
 
-def local_timestamp(*date_and_time: int) -> float | None:
+def to_local_timestamp(*date_and_time: int) -> float | None:
     """Convert a local year, month, day, hour and so on to seconds since the epoch.
 
     Return None if there is no such date.

@@ -1,10 +1,10 @@
 """Updates the learners with the ids, lateness, missing work and flags that result from matching.py.
 
 The *download* has a class's work, sorted into learners and submissions. A *roster* is a teacher's list of the
-class, with an `Entry` for each person. A *label* is a learner's name, made unique. A *flag* asks the teacher to
-decide about one learner, and a *doubt* about the download as a whole.
+class, with a `RosterEntry` for each person. A *label* is a learner's name, made unique. A *flag* asks the
+teacher to decide about one learner, and a *doubt* about the download as a whole.
 
-`Matches` says how the learners fit one roster:
+`RosterMatches` says how the learners fit one roster:
 
     entries   by label, the entry of each matched learner; `rules` says how each was matched, such as by id
     unclear   by label, the entries of a learner who fits several, or who shares one with another learner
@@ -19,17 +19,19 @@ that the second has added.
 
 from collections.abc import Callable
 
-from exercises.grader.classroom.downloads.file_names import short_name
+from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
 from exercises.grader.classroom.owners.learners import Learner, SortedDownload
 from exercises.grader.classroom.rosters import name_keys as keys
-from exercises.grader.classroom.rosters.matching import Matches
+from exercises.grader.classroom.rosters.matching import RosterMatches
 from exercises.grader.classroom.rosters.roster import Roster
-from exercises.grader.classroom.rosters.roster_entry import Entry
+from exercises.grader.classroom.rosters.roster_entry import RosterEntry
 
-MOST_NAMED = 5  # roster entries in one flag
+MAX_LISTED_ENTRIES = 5  # roster entries in one flag
 
 
-def flag_unmatched(download: SortedDownload, roster: Roster, matches: Matches, *, needs_all: bool) -> None:
+def flag_unmatched(
+    download: SortedDownload, roster: Roster, matches: RosterMatches, *, needs_all: bool
+) -> None:
     """Flag the learners who weren't clearly matched with a roster entry.
 
     A learner who isn't on the roster is flagged only if `needs_all` is set, or if somebody on the roster has no
@@ -39,7 +41,7 @@ def flag_unmatched(download: SortedDownload, roster: Roster, matches: Matches, *
     owners = {entry: download.learners[label] for label, entry in matches.entries.items()}
     for label, entries in matches.unclear.items():
         fits = " or ".join(
-            f"{entry.name} ({entry.id})" if entry.id else entry.name for entry in entries[:MOST_NAMED]
+            f"{entry.name} ({entry.id})" if entry.id else entry.name for entry in entries[:MAX_LISTED_ENTRIES]
         )
         if len(entries) == 1:
             fits += ", and so does another student"
@@ -57,11 +59,11 @@ def flag_unmatched(download: SortedDownload, roster: Roster, matches: Matches, *
             download.learners[label].flags.append(flag)
 
 
-def enrol(download: SortedDownload, matches: Matches) -> None:
+def apply_roster_matches(download: SortedDownload, matches: RosterMatches) -> None:
     """Copy names, ids and lateness from the roster to the learners, and add those who handed in nothing."""
     handed_in: dict[str, list[str]] = {}
     for submission in download.submissions:
-        handed_in.setdefault(submission.learner, []).append(short_name(submission.exercise))
+        handed_in.setdefault(submission.learner, []).append(shorten_exercise_id(submission.exercise))
 
     for label, entry in matches.entries.items():
         learner = download.learners[label]
@@ -73,8 +75,11 @@ def enrol(download: SortedDownload, matches: Matches) -> None:
         download.add(Learner(entry.name, entry.id, is_missing=True))
 
 
-def flag_absent(
-    download: SortedDownload, roster: Roster, matches: Matches, awaits_grading: Callable[[Entry], bool]
+def flag_missing_submissions(
+    download: SortedDownload,
+    roster: Roster,
+    matches: RosterMatches,
+    awaits_grading: Callable[[RosterEntry], bool],
 ) -> None:
     """Flag each learner whose submission the course system shows, but the download lacks.
 

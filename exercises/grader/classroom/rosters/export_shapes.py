@@ -8,7 +8,7 @@ mod/assign/gradingtable.php and grade/export; the help pages of Blackboard and B
 import re
 from collections.abc import Iterator, Sequence
 
-from exercises.grader.classroom.downloads.spelling import letters, spaced
+from exercises.grader.classroom.downloads.spelling import fold_to_alnum, normalize_spaces
 from exercises.grader.classroom.rosters.exports import (
     BLACKBOARD,
     BRIGHTSPACE,
@@ -18,9 +18,9 @@ from exercises.grader.classroom.rosters.exports import (
     Column,
     Export,
     PersonField,
-    points_possible,
+    find_points_possible_row,
 )
-from exercises.grader.classroom.rosters.table_cells import EXPONENT, NUMBER, cell, without_thousands
+from exercises.grader.classroom.rosters.table_cells import EXPONENT, NUMBER, read_cell, strip_thousands_marks
 
 PARTICIPANT = re.compile(r"(?P<word>[^\W\d][^\d@]*?) ?(?P<id>\d+)")
 """The first column of Moodle's worksheet: `Participant 11`, `Teilnehmer/in11`."""
@@ -47,54 +47,60 @@ _NOT_POINTS = re.compile(r"(?i)percent|pro[zc]ent|pourcent|porcent|lett|letra|bu
 _TOTAL = re.compile(r"(?i) total \(|\bup to\b")
 
 
-def export_of(rows: Sequence[list[str]]) -> Export:
+def recognize_export(rows: Sequence[list[str]]) -> Export:
     """Recognize the course system and the columns of a table whose first row has the headings."""
-    headings = [spaced(heading) for heading in rows[0]]
-    heading_keys = [letters(heading) for heading in headings]
+    headings = [normalize_spaces(heading) for heading in rows[0]]
+    heading_keys = [fold_to_alnum(heading) for heading in headings]
     body = [row for row in rows[1:] if "".join(row).strip()]
 
     # These are the headings in lower case without spaces: "SIS Login ID" is "sisloginid".
     if {"id", "section", "sisloginid"} <= set(heading_keys) or heading_keys[:2] == ["student", "id"]:
-        return Export(CANVAS, {}, tuple(_assignments(CANVAS, headings, points_possible(body))))
+        return Export(
+            CANVAS, {}, tuple(_find_assignment_columns(CANVAS, headings, find_points_possible_row(body)))
+        )
     if "endoflineindicator" in heading_keys or "orgdefinedid" in heading_keys:
-        return Export(BRIGHTSPACE, {}, tuple(_assignments(BRIGHTSPACE, headings)))
+        return Export(BRIGHTSPACE, {}, tuple(_find_assignment_columns(BRIGHTSPACE, headings)))
     if len(headings) > 1 and any(map(_ASSIGNMENT_HEADINGS[BLACKBOARD].fullmatch, headings)):
         first_columns = (PersonField.LAST_NAME, PersonField.FIRST_NAME, PersonField.LOGIN, PersonField.ID)
         people = dict(enumerate(first_columns[: len(headings)]))  # the teacher may have deleted columns
-        return Export(BLACKBOARD, people, tuple(_assignments(BLACKBOARD, headings)))
-    return _worksheet(headings, body) or _moodle_gradebook(headings, body) or Export()
+        return Export(BLACKBOARD, people, tuple(_find_assignment_columns(BLACKBOARD, headings)))
+    return (
+        _recognize_moodle_worksheet(headings, body) or _recognize_moodle_gradebook(headings, body) or Export()
+    )
 
 
-def _assignments(system: str, headings: Sequence[str], maximums: Sequence[str] = ()) -> Iterator[Column]:
+def _find_assignment_columns(
+    system: str, headings: Sequence[str], maximums: Sequence[str] = ()
+) -> Iterator[Column]:
     """Yield the columns that hold grades.
 
     `maximums` is Canvas's row of maximum points. Other systems put the maximum in the heading.
     """
     for index, heading in enumerate(headings):
-        maximum = without_thousands(cell(maximums, index))
+        maximum = strip_thousands_marks(read_cell(maximums, index))
         if match := _ASSIGNMENT_HEADINGS[system].fullmatch(heading):
             parts = match.groupdict()
-            maximum = without_thousands(parts.get("maximum") or maximum)
+            maximum = strip_thousands_marks(parts.get("maximum") or maximum)
             if system == BLACKBOARD:  # its 1,000 is read as a thousand
                 maximum = re.sub(r"[.,](?=\d{3}(?!\d))", "", maximum)
             is_points = not _NOT_POINTS.search(parts.get("shown_as", "")) and not _TOTAL.search(heading)
             yield Column(index, match["title"], maximum, is_points)
-        elif letters(maximum) == "readonly":  # Canvas has "(read only)" in place of a total's maximum
+        elif fold_to_alnum(maximum) == "readonly":  # Canvas has "(read only)" in place of a total's maximum
             yield Column(index, heading, is_points=False)
         elif NUMBER.fullmatch(maximum):  # added by hand: Canvas makes an assignment of it
             yield Column(index, heading, maximum)
 
 
-def _addresses(headings: Sequence[str], body: Sequence[list[str]]) -> dict[int, PersonField]:
+def _find_email_columns(headings: Sequence[str], body: Sequence[list[str]]) -> dict[int, PersonField]:
     """Return the columns in which everybody has an email address, as entries for `Export.people`."""
     columns = {}
     for index in range(len(headings)):
-        if body and all(re.fullmatch(r"\S+@\S+", cell(row, index)) for row in body):
+        if body and all(re.fullmatch(r"\S+@\S+", read_cell(row, index)) for row in body):
             columns[index] = PersonField.LOGIN
     return columns
 
 
-def _worksheet(headings: Sequence[str], body: Sequence[list[str]]) -> Export | None:
+def _recognize_moodle_worksheet(headings: Sequence[str], body: Sequence[list[str]]) -> Export | None:
     """Return the `Export` for Moodle's grading worksheet, or None if the table isn't a worksheet.
 
     The headings can be in any language. In English, a worksheet looks like this:
@@ -102,21 +108,21 @@ def _worksheet(headings: Sequence[str], body: Sequence[list[str]]) -> Export | N
     Identifier      Full name  Status     Grade  Maximum grade
     Participant 11  Ada Quill  Submitted         100.00
     """
-    heading_keys = [letters(heading) for heading in headings]
+    heading_keys = [fold_to_alnum(heading) for heading in headings]
     id_index = heading_keys.index("identifier") if "identifier" in heading_keys else 0
 
     # Every learner is called "Participant 11", with the same word. Somebody can have added a row of totals.
     rows = []
     words = set()
     for row in body:
-        if participant := PARTICIPANT.fullmatch(cell(row, id_index)):
+        if participant := PARTICIPANT.fullmatch(read_cell(row, id_index)):
             rows.append(row)
             words.add(participant["word"])
     if len(words) != 1 or len(rows) < len(body) / 2:
         return None
 
     people = {id_index: PersonField.ID}
-    maximum_index = _maximum_column(heading_keys, rows)
+    maximum_index = _find_max_grade_column(heading_keys, rows)
     if maximum_index is None:  # the word alone has to show that it's a worksheet
         return Export(WORKSHEET, people) if _KNOWN_PARTICIPANT.fullmatch(words.pop()) else None
     grade_index = heading_keys.index("grade") if "grade" in heading_keys else maximum_index - 1
@@ -124,13 +130,13 @@ def _worksheet(headings: Sequence[str], body: Sequence[list[str]]) -> Export | N
     # With anonymous grading there is no name, and the second column is the status. Names are mostly distinct.
     name_index = 1
     has_room_for_names = id_index == 0 and grade_index > name_index + 1 and heading_keys[name_index] != "status"
-    if has_room_for_names and len({cell(row, name_index) for row in rows}) > len(rows) / 2:
+    if has_room_for_names and len({read_cell(row, name_index) for row in rows}) > len(rows) / 2:
         people[name_index] = PersonField.NAME
-    grade = Column(grade_index, headings[grade_index], max(_numbers_at(maximum_index, rows)))
-    return Export(WORKSHEET, people | _addresses(headings, rows), (grade,))
+    grade = Column(grade_index, headings[grade_index], max(_collect_column_values(maximum_index, rows)))
+    return Export(WORKSHEET, people | _find_email_columns(headings, rows), (grade,))
 
 
-def _maximum_column(heading_keys: Sequence[str], rows: Sequence[list[str]]) -> int | None:
+def _find_max_grade_column(heading_keys: Sequence[str], rows: Sequence[list[str]]) -> int | None:
     """Return the index of a Moodle worksheet's "Maximum grade" column, or None.
 
     The column is found by its English heading, or else by having the same number in every row.
@@ -138,29 +144,29 @@ def _maximum_column(heading_keys: Sequence[str], rows: Sequence[list[str]]) -> i
     if "maximumgrade" in heading_keys:
         return heading_keys.index("maximumgrade") or None  # the first column is the learners'
     for index in range(1, len(heading_keys)):
-        values = _numbers_at(index, rows)
+        values = _collect_column_values(index, rows)
         is_one_number = len(values) == 1 and re.fullmatch(r"\d+[.,]\d\d", min(values))  # like 100.00
         # If everybody has full marks already, this is the grade, and the maximum comes next.
-        if is_one_number and _numbers_at(index + 1, rows) != values:
+        if is_one_number and _collect_column_values(index + 1, rows) != values:
             return index
     return None
 
 
-def _numbers_at(index: int, rows: Sequence[list[str]]) -> set[str]:
-    return {without_thousands(cell(row, index)) for row in rows}
+def _collect_column_values(index: int, rows: Sequence[list[str]]) -> set[str]:
+    return {strip_thousands_marks(read_cell(row, index)) for row in rows}
 
 
-def _moodle_gradebook(headings: Sequence[str], body: Sequence[list[str]]) -> Export | None:
+def _recognize_moodle_gradebook(headings: Sequence[str], body: Sequence[list[str]]) -> Export | None:
     """Return the `Export` for a Moodle gradebook, or None if the table isn't one.
 
     Such a table starts with two name columns, has columns like `Assignment: ex01 (Real)`, and ends with the
     time of the download.
     """
-    columns = list(_assignments(MOODLE_GRADEBOOK, headings))
+    columns = list(_find_assignment_columns(MOODLE_GRADEBOOK, headings))
     # The last column is a Unix time.
-    is_stamped = bool(body) and all(re.fullmatch(r"1\d{9}", cell(row, len(headings) - 1)) for row in body)
+    is_stamped = bool(body) and all(re.fullmatch(r"1\d{9}", read_cell(row, len(headings) - 1)) for row in body)
     is_english = any(heading.endswith(" (Real)") for heading in headings)
     if not columns or not (is_stamped or is_english):
         return None
     people = {0: PersonField.FIRST_NAME, 1: PersonField.LAST_NAME} if is_stamped else {}
-    return Export(MOODLE_GRADEBOOK, people | _addresses(headings, body), tuple(columns))
+    return Export(MOODLE_GRADEBOOK, people | _find_email_columns(headings, body), tuple(columns))

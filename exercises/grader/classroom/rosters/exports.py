@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
-from exercises.grader.classroom.downloads.spelling import letters
+from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.classroom.rosters.table_cells import NUMBER
 
 # `Roster` compares these with the names of the downloads' layouts, the keys of `layouts.READERS`.
@@ -83,6 +83,6 @@ def is_grade(text: str, system: str) -> bool:
     return text not in NO_GRADE and not EXCUSED.match(text)
 
 
-def points_possible(rows: Sequence[list[str]]) -> list[str]:
+def find_points_possible_row(rows: Sequence[list[str]]) -> list[str]:
     """Return Canvas's "Points Possible" row with each assignment's maximum, or an empty list."""
-    return next((row for row in rows if "pointspossible" in map(letters, row)), [])
+    return next((row for row in rows if "pointspossible" in map(fold_to_alnum, row)), [])

@@ -12,18 +12,18 @@ from dataclasses import dataclass, field
 from functools import cache
 from itertools import chain
 
-from exercises.grader.classroom.downloads.spelling import letters
+from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.classroom.owners.learners import Learner, SortedDownload
 from exercises.grader.classroom.rosters import name_keys as keys
 from exercises.grader.classroom.rosters.match_check import MatchCheck
-from exercises.grader.classroom.rosters.name_keys import Rule
+from exercises.grader.classroom.rosters.name_keys import MatchRule
 from exercises.grader.classroom.rosters.roster import Roster
-from exercises.grader.classroom.rosters.roster_entry import Entry
-from exercises.grader.classroom.rosters.roster_index import Index, index_entries, look_up
+from exercises.grader.classroom.rosters.roster_entry import RosterEntry
+from exercises.grader.classroom.rosters.roster_index import RosterIndex, index_entries, look_up_entries
 
 
 @dataclass(slots=True)
-class Matches:
+class RosterMatches:
     """The result of matching learners with a roster, in which learners are identified by their labels.
 
     Args:
@@ -35,20 +35,20 @@ class Matches:
         missing: The people on the roster who handed in nothing.
     """
 
-    entries: dict[str, Entry] = field(default_factory=dict)
+    entries: dict[str, RosterEntry] = field(default_factory=dict)
     rules: dict[str, str] = field(default_factory=dict)
-    unclear: dict[str, list[Entry]] = field(default_factory=dict)
+    unclear: dict[str, list[RosterEntry]] = field(default_factory=dict)
     disputed: dict[str, str] = field(default_factory=dict)
     unknown: list[str] = field(default_factory=list)
-    missing: list[Entry] = field(default_factory=list)
+    missing: list[RosterEntry] = field(default_factory=list)
 
-    def undo(self, label: str) -> Entry:
+    def undo(self, label: str) -> RosterEntry:
         """Undo a learner's match, and return the entry that they had."""
         del self.rules[label]
         return self.entries.pop(label)
 
 
-def match(found: SortedDownload, roster: Roster) -> Matches:
+def match_learners(found: SortedDownload, roster: Roster) -> RosterMatches:
     """Match the download's learners with a roster's entries.
 
     A learner and an entry match only if neither of them fits anybody else.
@@ -60,34 +60,34 @@ def match(found: SortedDownload, roster: Roster) -> Matches:
 
     check = MatchCheck(roster, found.layout)
     for label, entry in list(matches.entries.items()):
-        if objection := check.objection(found.learners[label], entry, matches.rules[label]):
+        if objection := check.describe_conflict(found.learners[label], entry, matches.rules[label]):
             matches.undo(label)
             matches.disputed[label] = objection
-    _undo_ambiguous_logins(found, matches, unmatched)
+    _undo_unclear_login_matches(found, matches, unmatched)
 
-    possibly_present = _possibly_present(matches.unclear)
+    possibly_present = _find_possible_submitters(matches.unclear)
     matches.missing = [entry for entry in unmatched if entry not in possibly_present]
     return matches
 
 
-def _match_by_rules(download: SortedDownload, roster: Roster) -> Matches:
+def _match_by_rules(download: SortedDownload, roster: Roster) -> RosterMatches:
     """Match learners with roster entries by trying the rules in order.
 
     The first rule that finds any entry for a learner is final, even if its result is ambiguous.
     """
-    matches = Matches()
-    has_same_ids = roster.has_ids_of(download.layout)
+    matches = RosterMatches()
+    has_same_ids = roster.has_same_ids(download.layout)
     remaining = {label: learner for label, learner in download.learners.items() if not learner.is_missing}
-    taken: set[Entry] = set()
+    taken: set[RosterEntry] = set()
 
-    rules = keys.rules(has_same_ids=has_same_ids)
-    if _ids_suffice(list(remaining.values()), roster):
-        rules.append(keys.id_alone_rule())
+    rules = keys.build_match_rules(has_same_ids=has_same_ids)
+    if _can_match_by_id_alone(list(remaining.values()), roster):
+        rules.append(keys.build_id_only_rule())
 
     for rule in rules:
         if not remaining:
             break
-        claims = _claims(rule, remaining, roster, taken, has_same_ids=has_same_ids)
+        claims = _group_learners_by_matches(rule, remaining, roster, taken, has_same_ids=has_same_ids)
         claim_counts = Counter(chain.from_iterable(claims))
         for fitting, labels in claims.items():
             entries = sorted(fitting, key=lambda entry: entry.row)
@@ -106,30 +106,35 @@ def _match_by_rules(download: SortedDownload, roster: Roster) -> Matches:
     return matches
 
 
-def _ids_suffice(learners: Sequence[Learner], roster: Roster) -> bool:
+def _can_match_by_id_alone(learners: Sequence[Learner], roster: Roster) -> bool:
     """Return whether learners can be matched by id alone with a teacher's list that has no names.
 
     Ids from different systems can be equal by chance, so more than half of the shorter list has to match.
     """
-    if roster.export.system:  # `Roster.has_ids_of` knows which downloads have an export's ids
+    if roster.export.system:  # `Roster.has_same_ids` knows which downloads have an export's ids
         return False
-    rule = keys.id_alone_rule()
+    rule = keys.build_id_only_rule()
     index = index_entries(roster.entries, rule.entry_keys)
-    fitting = [learner for learner in learners if look_up(index, rule.learner_keys(learner))]
+    fitting = [learner for learner in learners if look_up_entries(index, rule.learner_keys(learner))]
     return len(fitting) > min(len(learners), len(roster.entries)) / 2
 
 
-def _claims(
-    rule: Rule, learners: Mapping[str, Learner], roster: Roster, taken: set[Entry], *, has_same_ids: bool
-) -> dict[frozenset[Entry], list[str]]:
+def _group_learners_by_matches(
+    rule: MatchRule,
+    learners: Mapping[str, Learner],
+    roster: Roster,
+    taken: set[RosterEntry],
+    *,
+    has_same_ids: bool,
+) -> dict[frozenset[RosterEntry], list[str]]:
     """Group the learners' labels by the set of roster entries that each learner matches under a rule.
 
     Learners who match no entry are left out.
     """
     index = index_entries(roster.entries, rule.entry_keys)
-    claims: dict[frozenset[Entry], list[str]] = {}
+    claims: dict[frozenset[RosterEntry], list[str]] = {}
     for label, learner in learners.items():
-        fitting = look_up(index, rule.learner_keys(learner))
+        fitting = look_up_entries(index, rule.learner_keys(learner))
         # Under the same system another id is another person, whatever the name.
         if has_same_ids and learner.id and rule.name != keys.ID:
             fitting = frozenset(entry for entry in fitting if not entry.ids)
@@ -141,44 +146,46 @@ def _claims(
     return claims
 
 
-def _are_identical(entries: Iterable[Entry]) -> bool:
+def _are_identical(entries: Iterable[RosterEntry]) -> bool:
     return len({(entry.name, entry.id) for entry in entries}) == 1
 
 
-def _undo_ambiguous_logins(download: SortedDownload, matches: Matches, unmatched: Iterable[Entry]) -> None:
+def _undo_unclear_login_matches(
+    download: SortedDownload, matches: RosterMatches, unmatched: Iterable[RosterEntry]
+) -> None:
     """Mark a match by login as unclear if the login is also part of an unmatched person's name.
 
     For example, the folder `ada` matches one person's login, but another Ada has no submission.
     """
-    by_word = index_entries(unmatched, lambda entry: keys.single_words(entry.name))
+    by_word = index_entries(unmatched, lambda entry: keys.build_word_keys(entry.name))
     for label, rule in list(matches.rules.items()):
         learner = download.learners[label]
-        namesakes = sorted(by_word.get(letters(learner.name), ()), key=lambda entry: entry.row)
+        namesakes = sorted(by_word.get(fold_to_alnum(learner.name), ()), key=lambda entry: entry.row)
         if rule == keys.LOGIN and not learner.id and namesakes:
             matches.unclear[label] = [matches.undo(label), *namesakes]
 
 
-def _possibly_present(unclear: Mapping[str, list[Entry]]) -> set[Entry]:
+def _find_possible_submitters(unclear: Mapping[str, list[RosterEntry]]) -> set[RosterEntry]:
     """Return the roster entries not to count as missing, because ambiguous submissions may be theirs.
 
     If the entries are identical, only one is returned for each learner who fits them.
     """
-    possibly_present: set[Entry] = set()
+    possibly_present: set[RosterEntry] = set()
     for entries, learner_count in Counter(map(tuple, unclear.values())).items():
         possibly_present.update(entries[:learner_count] if _are_identical(entries) else entries)
     return possibly_present
 
 
-def enrolled_in(rosters: Sequence[Roster]) -> Callable[[str], bool]:
+def build_enrollment_check(rosters: Sequence[Roster]) -> Callable[[str], bool]:
     """Return a function that says whether the name of a file or folder fits anybody on the rosters."""
     entries = list(chain.from_iterable(roster.entries for roster in rosters))
-    rules = keys.rules(has_same_ids=False) if entries else []
+    rules = keys.build_match_rules(has_same_ids=False) if entries else []
 
     @cache
-    def index(rule: Rule) -> Index:
+    def build_rule_index(rule: MatchRule) -> RosterIndex:
         return index_entries(entries, rule.entry_keys)
 
     def is_enrolled(name: str) -> bool:
-        return any(look_up(index(rule), rule.learner_keys(Learner(name))) for rule in rules)
+        return any(look_up_entries(build_rule_index(rule), rule.learner_keys(Learner(name))) for rule in rules)
 
     return is_enrolled

@@ -10,8 +10,8 @@ Each cell is recognized by its form, and a line that looks like a title is skipp
 import re
 from collections.abc import Sequence
 
-from exercises.grader.classroom.downloads.spelling import words_of
-from exercises.grader.classroom.rosters.roster_entry import NO_LEARNER, Entry, clean_cell
+from exercises.grader.classroom.downloads.spelling import split_name
+from exercises.grader.classroom.rosters.roster_entry import NON_LEARNER_ROW, RosterEntry, clean_cell
 
 EMAIL = re.compile(r"[\w.+-]+@[\w.-]+")
 LIST_MARKER = re.compile(r"^(?:\d{1,3}[.)]|[-*\u2022]) ")  # "1. ", "1) ", or a bullet
@@ -23,11 +23,11 @@ SURNAME_OR_TITLE = re.compile(r"(?i)\b(?:list|class|course)\b")
 NO_GIVEN_NAME = re.compile(
     r"(?i)\b(?:students?|names?|participants?|learners?|spring|summer|fall|autumn|winter|my|of)\b|\d"
 )
-MOST_GIVEN_NAMES = 2
-MOST_NAME_CELLS = 2  # the surname, and the given names
+MAX_GIVEN_NAMES = 2
+MAX_NAME_CELLS = 2  # the surname, and the given names
 
 
-def guess_entry(row_index: int, row: Sequence[str]) -> Entry | None:
+def guess_entry(row_index: int, row: Sequence[str]) -> RosterEntry | None:
     """Build a roster entry by guessing which cells of a row are the name, ids and email addresses.
 
     Return None if the row isn't a person.
@@ -42,12 +42,12 @@ def guess_entry(row_index: int, row: Sequence[str]) -> Entry | None:
     texts = [text for text in cells if text and text not in ids]
 
     # Two cells are the two halves of a name, unless the first is a whole one and more columns follow.
-    starts_with_whole_name = texts and " " in texts[0] and len(cells) > MOST_NAME_CELLS
-    name = texts[0] if starts_with_whole_name else ", ".join(texts[:MOST_NAME_CELLS])
-    if NO_LEARNER.fullmatch(name):
+    starts_with_whole_name = texts and " " in texts[0] and len(cells) > MAX_NAME_CELLS
+    name = texts[0] if starts_with_whole_name else ", ".join(texts[:MAX_NAME_CELLS])
+    if NON_LEARNER_ROW.fullmatch(name):
         return None
     substitutes = [*logins, *ids, line]
-    return Entry(row_index, name or substitutes[0], tuple(ids), tuple(logins), has_name=bool(name))
+    return RosterEntry(row_index, name or substitutes[0], tuple(ids), tuple(logins), has_name=bool(name))
 
 
 def is_title(row: Sequence[str]) -> bool:
@@ -63,11 +63,11 @@ def is_title(row: Sequence[str]) -> bool:
     first_cell = YEAR.sub("", row[0]) if len(cells) > 1 else row[0]
     if not MAY_BE_TITLE.search(first_cell):
         return False
-    name = first_cell if " " in first_cell.strip() else " ".join(cells[:MOST_NAME_CELLS])
-    return not _is_name_like_a_title(name)
+    name = first_cell if " " in first_cell.strip() else " ".join(cells[:MAX_NAME_CELLS])
+    return not _has_title_word_as_surname(name)
 
 
-def _is_name_like_a_title(text: str) -> bool:
+def _has_title_word_as_surname(text: str) -> bool:
     """Return whether a text is the name of a person whose surname is List, Class or Course.
 
     The other words must look like given names.
@@ -76,4 +76,4 @@ def _is_name_like_a_title(text: str) -> bool:
     rest = SURNAME_OR_TITLE.sub("", name, count=1)
     if MAY_BE_TITLE.search(rest) or NO_GIVEN_NAME.search(rest):
         return False
-    return any(map(str.isalpha, rest)) and len(words_of(rest)) <= MOST_GIVEN_NAMES
+    return any(map(str.isalpha, rest)) and len(split_name(rest)) <= MAX_GIVEN_NAMES

@@ -9,19 +9,19 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.downloads.spelling import spaced
-from exercises.grader.classroom.owners.learners import MOST_LEARNERS
-from exercises.grader.classroom.rosters.export_shapes import export_of
+from exercises.grader.classroom.downloads.spelling import normalize_spaces
+from exercises.grader.classroom.owners.learners import MAX_LEARNERS
+from exercises.grader.classroom.rosters.export_shapes import recognize_export
 from exercises.grader.classroom.rosters.exports import BLACKBOARD, CANVAS, MOODLE_GRADEBOOK, WORKSHEET, Export
 from exercises.grader.classroom.rosters.name_list import guess_entry, is_title
-from exercises.grader.classroom.rosters.roster_entry import Entry
+from exercises.grader.classroom.rosters.roster_entry import RosterEntry
 from exercises.grader.classroom.rosters.roster_headings import (
     NOT_IDENTIFYING,
-    person_fields,
-    table_from_headings,
+    find_table_with_headings,
+    identify_person_columns,
 )
 from exercises.grader.classroom.rosters.roster_rows import read_entries
-from exercises.grader.classroom.rosters.tables import Table, readings
+from exercises.grader.classroom.rosters.tables import Table, read_candidate_tables
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,18 +39,18 @@ class Roster:
 
     path: Path
     table: Table
-    entries: tuple[Entry, ...]
+    entries: tuple[RosterEntry, ...]
     export: Export = field(default_factory=Export)
     titles: tuple[str, ...] = ()
     people: tuple[int, ...] = ()
 
-    def is_from(self, layout: str) -> bool:
+    def is_from_same_system(self, layout: str) -> bool:
         """Return whether the roster comes from the course system that `layout` names."""
         if self.export.system == MOODLE_GRADEBOOK:  # Moodle has two kinds of table, and one layout
             return layout == WORKSHEET
         return layout == self.export.system
 
-    def has_ids_of(self, layout: str) -> bool:
+    def has_same_ids(self, layout: str) -> bool:
         """Return whether the roster uses the same learner ids as a download from the system `layout`.
 
         If so, each entry's first id is the id in the download's file names.
@@ -68,44 +68,44 @@ def read_roster(path: Path, heading: str | None = None) -> Roster:
     Raises:
         ExerciseError: The file isn't a table, or it lists nobody or too many people.
     """
-    tables = readings(path)
-    if table_with_headings := table_from_headings(tables):
-        roster = _with_headings(path, table_with_headings)
+    tables = read_candidate_tables(path)
+    if table_with_headings := find_table_with_headings(tables):
+        roster = _read_roster_with_headings(path, table_with_headings)
     else:
         # The right separator is the one that splits the most rows.
         table = max(tables, key=lambda table: sum(len(row) > 1 for row in table.rows), default=Table([]))
-        roster = _without_known_headings(path, table, heading)
+        roster = _read_plain_name_list(path, table, heading)
 
     if not roster.entries:
         raise ExerciseError(
             f"{path} contains no names. It needs one name on each line, or a column with the heading Name."
         )
-    if len(roster.entries) > MOST_LEARNERS:
-        raise ExerciseError(f"{path} lists {len(roster.entries):,} people, but the limit is {MOST_LEARNERS:,}.")
+    if len(roster.entries) > MAX_LEARNERS:
+        raise ExerciseError(f"{path} lists {len(roster.entries):,} people, but the limit is {MAX_LEARNERS:,}.")
     return roster
 
 
-def _with_headings(path: Path, table: Table) -> Roster:
+def _read_roster_with_headings(path: Path, table: Table) -> Roster:
     """Read a table whose first row has the headings."""
-    export = export_of(table.rows)
-    fields = person_fields(table.rows[0], export)
+    export = recognize_export(table.rows)
+    fields = identify_person_columns(table.rows[0], export)
     entries = read_entries(table, fields, export)
     identifying_columns = tuple(index for index in fields if fields[index] not in NOT_IDENTIFYING)
     return Roster(path, table, tuple(entries), export, people=identifying_columns)
 
 
-def _without_known_headings(path: Path, table: Table, heading: str | None) -> Roster:
+def _read_plain_name_list(path: Path, table: Table, heading: str | None) -> Roster:
     """Read a table without known headings, treating each row as a person.
 
     If the teacher named a `heading`, only the rows below it count.
     """
     first_row = 0
     for top, row in enumerate(table.rows):
-        if heading and spaced(heading) in map(spaced, row):
+        if heading and normalize_spaces(heading) in map(normalize_spaces, row):
             table = replace(table, rows=table.rows[top:])
             first_row = 1
             break
 
-    titles = [", ".join(filter(None, map(spaced, row))) for row in table.rows if is_title(row)]
+    titles = [", ".join(filter(None, map(normalize_spaces, row))) for row in table.rows if is_title(row)]
     entries = [guess_entry(index, table.rows[index]) for index in range(first_row, len(table.rows))]
     return Roster(path, table, tuple(filter(None, entries)), titles=tuple(titles))

@@ -4,10 +4,12 @@ import re
 import unicodedata
 from dataclasses import dataclass
 
-from exercises.grader.classroom.downloads.spelling import spaced
+from exercises.grader.classroom.downloads.spelling import normalize_spaces
 
 # Rows in the list that aren't learners, such as "Points Possible" or "24 students".
-NO_LEARNER = re.compile(r"(?i)points possible|student, test|test student|(?:grand )?total\b.*|average|\d+ \w+s")
+NON_LEARNER_ROW = re.compile(
+    r"(?i)points possible|student, test|test student|(?:grand )?total\b.*|average|\d+ \w+s"
+)
 _SPREADSHEET_MARKS = re.compile(
     r"""
       ^[#']               # Brightspace's #4711, and Excel's '4711
@@ -20,7 +22,7 @@ _SPREADSHEET_MARKS = re.compile(
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class RosterEntry:
     """One person on a roster.
 
     Args:
@@ -59,4 +61,4 @@ def clean_cell(written: str) -> str:
     >>> clean_cell("#4711"), clean_cell(" 4711.0")
     ('4711', '4711')
     """
-    return _SPREADSHEET_MARKS.sub("", spaced(unicodedata.normalize("NFC", written)))
+    return _SPREADSHEET_MARKS.sub("", normalize_spaces(unicodedata.normalize("NFC", written)))

@@ -18,10 +18,10 @@ from pathlib import Path
 from typing import Literal
 
 from exercises.grader import ExerciseError
-from exercises.grader.judging.answers import read_regular
+from exercises.grader.judging.answers import read_regular_file
 
-LARGEST_TABLE_BYTES = 20_000_000
-MOST_ROWS = 50_000
+MAX_TABLE_BYTES = 20_000_000
+MAX_ROWS = 50_000
 SEPARATORS = ",;\t|"
 OLD_EXCEL = b"\xd0\xcf\x11\xe0"  # how an .xls file begins
 # What Excel saves as "CSV": by the computer's language, or on an old Mac. The likeliest comes first.
@@ -56,7 +56,7 @@ class Table:
         return text.getvalue().encode(self.encoding)
 
 
-def readings(path: Path) -> list[Table]:
+def read_candidate_tables(path: Path) -> list[Table]:
     """Return each possible reading of a file as a table.
 
     A text file gives one table for each separator, and a workbook gives one for each sheet.
@@ -64,12 +64,12 @@ def readings(path: Path) -> list[Table]:
     Raises:
         ExerciseError: The file is too large, or isn't a table.
     """
-    content = read_regular(path, LARGEST_TABLE_BYTES)
-    if len(content) > LARGEST_TABLE_BYTES:
-        raise ExerciseError(f"{path} is larger than the limit for a table, {LARGEST_TABLE_BYTES // 10**6} MB.")
+    content = read_regular_file(path, MAX_TABLE_BYTES)
+    if len(content) > MAX_TABLE_BYTES:
+        raise ExerciseError(f"{path} is larger than the limit for a table, {MAX_TABLE_BYTES // 10**6} MB.")
     if content.startswith(b"PK"):  # a zip file, as every .xlsx workbook is
-        return list(_sheets(path, content))
-    text, encoding = _decoded(content)
+        return list(_read_workbook_sheets(path, content))
+    text, encoding = _decode_text(content)
     if content.startswith((OLD_EXCEL, b"%PDF")) or "\0" in text:
         raise ExerciseError(f"{path} is neither text nor an .xlsx workbook. Save it as CSV or .xlsx.")
 
@@ -94,29 +94,29 @@ def readings(path: Path) -> list[Table]:
     return tables
 
 
-def _decoded(content: bytes) -> tuple[str, str]:
+def _decode_text(content: bytes) -> tuple[str, str]:
     """Return a file's text, and the encoding to write it back in."""
     encoding = json.detect_encoding(content)  # by the byte order mark, or by where the zero bytes are
     try:
         text = content.decode(encoding)
     except UnicodeDecodeError:
-        text = _in_a_code_page(content.removeprefix(codecs.BOM_UTF8))
+        text = _decode_legacy_encoding(content.removeprefix(codecs.BOM_UTF8))
         encoding = "utf-8"
     return text.lstrip("\ufeff").rstrip("\x1a"), encoding  # old programs end a file with Ctrl-Z
 
 
-def _in_a_code_page(content: bytes) -> str:
+def _decode_legacy_encoding(content: bytes) -> str:
     from charset_normalizer import from_bytes  # noqa: PLC0415  slow to load, and seldom needed
 
     # A few short names are too little for statistics, so cp1252 wins if it gives letters and nothing odd.
     western = content.decode("cp1252", "replace")
-    if _looks_like_names(western):
+    if _is_plausible_western_text(western):
         return western
     best = from_bytes(content, cp_isolation=CODE_PAGES).best()
     return western if best is None else str(best)
 
 
-def _looks_like_names(text: str) -> bool:
+def _is_plausible_western_text(text: str) -> bool:
     """Return whether a text's non-ASCII characters are plausible in Western European names.
 
     Text in another code page, read as cp1252, tends to show one of three signs: symbols in words, four such
@@ -129,7 +129,7 @@ def _looks_like_names(text: str) -> bool:
     return not (has_symbols or has_other_script or has_capital_inside)
 
 
-def _sheets(path: Path, content: bytes) -> Iterator[Table]:
+def _read_workbook_sheets(path: Path, content: bytes) -> Iterator[Table]:
     from openpyxl import load_workbook  # noqa: PLC0415  slow to load, and seldom needed
 
     try:
@@ -138,15 +138,17 @@ def _sheets(path: Path, content: bytes) -> Iterator[Table]:
             book = load_workbook(io.BytesIO(content), read_only=True, data_only=True)
             for sheet in book.worksheets:
                 sheet.reset_dimensions()  # some programs write a wrong size
-                rows = islice(sheet.iter_rows(values_only=True), MOST_ROWS)
-                yield Table([[_cell(value) for value in row] for row in rows], is_from_workbook=True)
+                rows = islice(sheet.iter_rows(values_only=True), MAX_ROWS)
+                yield Table(
+                    [[_format_cell_value(value) for value in row] for row in rows], is_from_workbook=True
+                )
     except (zipfile.BadZipFile, KeyError, ValueError, OSError, SyntaxError):
         raise ExerciseError(
             f"{path} isn't an .xlsx workbook, or it's damaged. Save it as CSV or .xlsx."
         ) from None
 
 
-def _cell(value: object) -> str:
+def _format_cell_value(value: object) -> str:
     if isinstance(value, float) and value.is_integer():
         value = int(value)
     return "" if value is None else str(value)

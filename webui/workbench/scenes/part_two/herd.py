@@ -6,42 +6,42 @@ from typing import NamedTuple
 from exercises.grader.judging.answer_session import AnswerSession
 from exercises.harness.queues.grown_model import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, windows
 from jobqueue import ManualClock, RetryPolicy
-from webui.workbench.scenes.answer_calls import CallError, field_of
-from webui.workbench.scenes.part_two.calls import GrownCalls
+from webui.workbench.scenes.answer_calls import CallError, read_record_field
+from webui.workbench.scenes.part_two.calls import PartTwoCalls
 from webui.workbench.scenes.world import LEASE_MILLIS
 
 POLICY = RetryPolicy(max_attempts=20, base_backoff_millis=1000, max_backoff_millis=2000)
 """No allowed delay exceeds the cap after the first failure. From the second on, the backoff is at the cap."""
 FAILURES = 4  # enough that a draw from the uncapped backoff can exceed each allowed delay
-LONGEST_WAIT = 2 * POLICY.max_backoff_millis
+MAX_DELAY_MILLIS = 2 * POLICY.max_backoff_millis
 COLUMN_MILLIS = 100
 
 
-class Wave(NamedTuple):
+class RetryWave(NamedTuple):
     """The retry delays of all jobs after they have failed together once."""
 
     title: str
     waits: list[int]
 
     @property
-    def most_alike(self) -> int:
+    def max_jobs_with_same_delay(self) -> int:
         """The largest number of jobs that have the same retry delay."""
         return max(Counter(self.waits).values())
 
     @property
-    def most_in_a_window(self) -> int:
+    def max_retries_per_window(self) -> int:
         """The largest number of jobs that are retried within any 10 ms."""
-        return max(self.columns)
+        return max(self.histogram_heights)
 
     @property
-    def has_too_many_alike(self) -> bool:
+    def has_too_many_equal_delays(self) -> bool:
         """Whether more jobs have the same retry delay than the task allows."""
-        return self.most_alike > MOST_ALIKE
+        return self.max_jobs_with_same_delay > MOST_ALIKE
 
     @property
     def is_spread(self) -> bool:
         """Whether the retries are spread out enough to meet the task's goal."""
-        return not self.has_too_many_alike and self.most_in_a_window <= MOST_IN_A_WINDOW
+        return not self.has_too_many_equal_delays and self.max_retries_per_window <= MOST_IN_A_WINDOW
 
     @property
     def is_narrow(self) -> bool:
@@ -52,12 +52,12 @@ class Wave(NamedTuple):
         return max(self.waits) - min(self.waits) <= COLUMN_MILLIS
 
     @property
-    def columns(self) -> list[int]:
+    def histogram_heights(self) -> list[int]:
         """The histogram's column heights, one for each 100 ms of delay.
 
         A height is the number of retries in the busiest 10 ms that start in that column.
         """
-        columns = [0] * (LONGEST_WAIT // COLUMN_MILLIS + 1)
+        columns = [0] * (MAX_DELAY_MILLIS // COLUMN_MILLIS + 1)
         for window in windows(self.waits):
             column = window[0] // COLUMN_MILLIS
             columns[column] = max(columns[column], len(window))
@@ -67,8 +67,8 @@ class Wave(NamedTuple):
 class Herd(NamedTuple):
     """The jobs' retry delays after their first failure, and after their last."""
 
-    first: Wave
-    at_the_cap: Wave
+    first: RetryWave
+    at_the_cap: RetryWave
 
     @property
     def is_spread(self) -> bool:
@@ -76,29 +76,29 @@ class Herd(NamedTuple):
         return all(wave.is_spread for wave in self)
 
 
-def run_herd(session: AnswerSession, *, jitter: bool) -> Herd:
+def simulate_retry_herd(session: AnswerSession, *, jitter: bool) -> Herd:
     """Make all jobs fail together several times on a new queue, and return their retry delays.
 
     This ends the session's earlier queue.
     """
     clock = ManualClock()
-    queue = GrownCalls(session, clock, POLICY, ["jitter"] if jitter else [])
+    queue = PartTwoCalls(session, clock, POLICY, ["jitter"] if jitter else [])
     job_ids = [queue.call("submit", "invoice", "", 0, None) for _ in range(HERD)]
     waves = []
     for earlier_failures in range(FAILURES):
         backoff = min(POLICY.base_backoff_millis * 2**earlier_failures, POLICY.max_backoff_millis)
         leases = [queue.call("poll", "A", LEASE_MILLIS) for _ in job_ids]
         for lease in leases:
-            job_id = field_of("poll", lease, "job_id", str)
-            queue.call("fail", job_id, field_of("poll", lease, "token", str), "the bank is down")
+            job_id = read_record_field("poll", lease, "job_id", str)
+            queue.call("fail", job_id, read_record_field("poll", lease, "token", str), "the bank is down")
         if earlier_failures in {0, FAILURES - 1}:  # the page waits for each call, and draws only these
-            waves.append([_wait_of(queue, job_id, clock.now(), backoff) for job_id in job_ids])
-        clock.advance(LONGEST_WAIT)
-    return Herd(Wave("first retry", waves[0]), Wave("max backoff", waves[-1]))
+            waves.append([_read_retry_delay(queue, job_id, clock.now(), backoff) for job_id in job_ids])
+        clock.advance(MAX_DELAY_MILLIS)
+    return Herd(RetryWave("first retry", waves[0]), RetryWave("max backoff", waves[-1]))
 
 
-def _wait_of(queue: GrownCalls, job_id: str, now: int, backoff: int) -> int:
-    delay = field_of("view", queue.call("view", job_id), "next_run_at", int) - now
+def _read_retry_delay(queue: PartTwoCalls, job_id: str, now: int, backoff: int) -> int:
+    delay = read_record_field("view", queue.call("view", job_id), "next_run_at", int) - now
     if not 0 <= delay <= 2 * backoff:
         allowed = f"The backoff is {backoff} ms, so the delay must be from 0 to {2 * backoff} ms."
         raise CallError(f"One of {HERD} failed invoices got a retry delay of {delay} ms.", allowed)

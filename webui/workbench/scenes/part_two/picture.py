@@ -5,13 +5,13 @@ from typing import Any, NamedTuple
 from jobqueue import JobStatus
 from webui.front.picture import Chip
 from webui.front.workers import SHORT_LEASE, TICK, SimulatedWorker
-from webui.workbench.scenes.answer_calls import HandOut
+from webui.workbench.scenes.answer_calls import Delivery
 from webui.workbench.scenes.part_two.calls import CYCLE
-from webui.workbench.scenes.part_two.world import CUT_MILLIS, GrownFrame, Notes, Turn
-from webui.workbench.scenes.picture import picture_of
+from webui.workbench.scenes.part_two.world import POWER_CUT_MILLIS, CycleTurn, PartTwoFrame, PictureNotes
+from webui.workbench.scenes.picture import build_scene_context
 from webui.workbench.scenes.world import WORKERS, Frame
 
-IN_LINE = 12
+MAX_JOBS_IN_LINE = 12
 _MARK_HUES = {"H": "band-h", "N": "band-n", "L": "watched", "Ann": "ann", "Bo": "bo", "Cy": "cy"}
 
 
@@ -29,7 +29,7 @@ class Bar(NamedTuple):
     dots: tuple[int, ...] = ()
 
 
-class Run(NamedTuple):
+class RunTimeline(NamedTuple):
     """The timeline of one run, with a row of bars for each of the three workers.
 
     `cuts` has the start and end of each power cut. `arrivals` maps a time to the bands or tenants whose first
@@ -43,42 +43,42 @@ class Run(NamedTuple):
     arrivals: dict[int, list[str]]
 
 
-def grown_picture_of(frames: list[Frame], position: int, dead_places: int = 1) -> dict[str, Any]:
+def build_part_two_context(frames: list[Frame], position: int, dead_places: int = 1) -> dict[str, Any]:
     """Return the template variables for a scene's frame, including part two's additions."""
     frame = frames[position]
-    picture = picture_of(frames, position, dead_places)
-    if not isinstance(frame, GrownFrame):
-        return picture | {"notes": Notes(), "runs": [], "rounds": [], "is_dark": False}
+    picture = build_scene_context(frames, position, dead_places)
+    if not isinstance(frame, PartTwoFrame):
+        return picture | {"notes": PictureNotes(), "runs": [], "rounds": [], "is_dark": False}
 
     notes = frame.notes
-    runs = [_run("Now", "", frame)]
+    runs = [_build_timeline("Now", "", frame)]
     span = frames[-1].now
     if frame.before:
-        runs.insert(0, _run("Before", frame.before.caption.headline, frame.before))
+        runs.insert(0, _build_timeline("Before", frame.before.caption.headline, frame.before))
         span = max(span, frame.before.now)
     unserved = notes.watched.keys() - {delivery.lease.job_id for delivery in frame.hand_outs} - {*notes.lost}
     return picture | {
         "notes": notes,
-        "chips": _chips(frame, list(picture["chips"])),
+        "chips": _build_job_chips(frame, list(picture["chips"])),
         "marks": notes.marks | dict.fromkeys(notes.lost, "lost"),
         "waits": {job_id: frame.now - notes.watched[job_id] for job_id in unserved},
         "overtakers": (),
-        "lease_millis": _lease_millis(frame),
-        "is_dark": any(frame.now < cut + CUT_MILLIS for cut in notes.cuts),
+        "lease_millis": _get_lease_millis(frame),
+        "is_dark": any(frame.now < cut + POWER_CUT_MILLIS for cut in notes.cuts),
         "runs": runs,
-        "rounds": [] if frame.turns is None else _rounds(frame.turns),
+        "rounds": [] if frame.turns is None else _group_turns_into_rounds(frame.turns),
         "span": max(span, 1),
     }
 
 
-def _lease_millis(frame: GrownFrame) -> int:
+def _get_lease_millis(frame: PartTwoFrame) -> int:
     worker = frame.workers[0]
     return (
         worker.lease_millis if isinstance(worker, SimulatedWorker) and not worker.has_heartbeat else SHORT_LEASE
     )
 
 
-def _chips(frame: GrownFrame, usual: list[Chip]) -> list[Chip]:
+def _build_job_chips(frame: PartTwoFrame, usual: list[Chip]) -> list[Chip]:
     """Return the chips (the jobs' icons in the picture), with the waiting jobs in order of arrival.
 
     If they were in order of delivery, no job would be seen to overtake another.
@@ -90,23 +90,23 @@ def _chips(frame: GrownFrame, usual: list[Chip]) -> list[Chip]:
             line.append(Chip(job, "line", len(line), "dead gone", job.type, is_yours=False))
         elif job.status is JobStatus.PENDING and job.next_run_at <= frame.now:
             line.append(Chip(job, "line", len(line), "ready", job.type, is_yours=False))
-    chips = sorted([*chips, *line[:IN_LINE]], key=lambda chip: chip.job.id)
-    return [chip._replace(hue=f"{chip.hue} {_hue_of(frame, chip.job.id)}") for chip in chips]
+    chips = sorted([*chips, *line[:MAX_JOBS_IN_LINE]], key=lambda chip: chip.job.id)
+    return [chip._replace(hue=f"{chip.hue} {_get_job_color_class(frame, chip.job.id)}") for chip in chips]
 
 
-def _hue_of(frame: GrownFrame, job_id: str) -> str:
+def _get_job_color_class(frame: PartTwoFrame, job_id: str) -> str:
     return _MARK_HUES.get(frame.notes.marks.get(job_id, ""), "")
 
 
-def _run(title: str, remark: str, frame: GrownFrame) -> Run:
+def _build_timeline(title: str, remark: str, frame: PartTwoFrame) -> RunTimeline:
     bars = []
     for delivery in frame.hand_outs:
-        bars += _bars_of(frame, delivery)
-    cuts = [(cut, min(cut + CUT_MILLIS, frame.now)) for cut in frame.notes.cuts]
-    return Run(title, remark, [*bars, *_idle_bars(frame)], cuts, _arrivals(frame))
+        bars += _build_lease_bars(frame, delivery)
+    cuts = [(cut, min(cut + POWER_CUT_MILLIS, frame.now)) for cut in frame.notes.cuts]
+    return RunTimeline(title, remark, [*bars, *_build_idle_bars(frame)], cuts, _group_arrivals_by_time(frame))
 
 
-def _arrivals(frame: GrownFrame) -> dict[int, list[str]]:
+def _group_arrivals_by_time(frame: PartTwoFrame) -> dict[int, list[str]]:
     first_arrivals: dict[str, int] = {}
     for job_id, at in frame.notes.watched.items():
         first_arrivals.setdefault(frame.notes.marks[job_id], at)
@@ -116,7 +116,7 @@ def _arrivals(frame: GrownFrame) -> dict[int, list[str]]:
     return arrivals
 
 
-def _rounds(turns: list[Turn]) -> list[list[tuple[str, str, str]]]:
+def _group_turns_into_rounds(turns: list[CycleTurn]) -> list[list[tuple[str, str, str]]]:
     """Group the turns so far into rounds of the cycle of bands.
 
     Each turn becomes a tuple of the band whose turn it was, the band that was served, and a CSS color class.
@@ -129,7 +129,7 @@ def _rounds(turns: list[Turn]) -> list[list[tuple[str, str, str]]]:
     return [cells[first : first + len(CYCLE)] for first in range(0, len(cells), len(CYCLE))]
 
 
-def _bars_of(frame: GrownFrame, delivery: HandOut) -> list[Bar]:
+def _build_lease_bars(frame: PartTwoFrame, delivery: Delivery) -> list[Bar]:
     """Return a lease's bar, and another for the time in which its worker was frozen."""
     notes = frame.notes
     lease = delivery.lease
@@ -141,7 +141,7 @@ def _bars_of(frame: GrownFrame, delivery: HandOut) -> list[Bar]:
         delivery.at,
         end,
         name,
-        _hue_of(frame, lease.job_id) or ("ok" if delivery.accepted else "run"),
+        _get_job_color_class(frame, lease.job_id) or ("ok" if delivery.accepted else "run"),
         dots=(bank_call,) if bank_call else delivery.heartbeats,
     )
 
@@ -149,7 +149,7 @@ def _bars_of(frame: GrownFrame, delivery: HandOut) -> list[Bar]:
         return [bar._replace(end=frozen_at), Bar(bar.lane, frozen_at, end, "frozen", "ghost")]
     if cuts := [cut for cut in notes.cuts if delivery.at <= cut < end]:
         return [bar._replace(end=cuts[0], hue="ghost")]
-    if any(entry.lease.token == lease.token for entry in frame.bank.entries_of(lease.job_id, "again")):
+    if any(entry.lease.token == lease.token for entry in frame.bank.list_pay_calls(lease.job_id, "again")):
         return [bar._replace(words="again", hue="dead")]
     if delivery.accepted == "fail":
         return [bar._replace(words="✕", hue="dead")]
@@ -158,7 +158,7 @@ def _bars_of(frame: GrownFrame, delivery: HandOut) -> list[Bar]:
     return [bar]
 
 
-def _idle_bars(frame: GrownFrame) -> list[Bar]:
+def _build_idle_bars(frame: PartTwoFrame) -> list[Bar]:
     bars: list[Bar] = []
     for worker, at in sorted(frame.notes.idle):
         lane = WORKERS.index(worker)

@@ -10,13 +10,13 @@ from typing import NamedTuple
 from exercises.course import FINALE
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.process.workspace import host
+from exercises.grader.process.workspace import open_host
 from jobqueue import ManualClock, RetryPolicy
-from webui.workbench.scenes.part_one import CANNOT_RUN, POLICY, play, why_it_cannot_run
+from webui.workbench.scenes.part_one import CANNOT_RUN_ERRORS, POLICY, build_cannot_run_caption, play_scene
 from webui.workbench.scenes.part_two import herd, scenes
-from webui.workbench.scenes.part_two.bad_day import bad_day
-from webui.workbench.scenes.part_two.calls import FEATURES, GrownCalls
-from webui.workbench.scenes.part_two.world import GrownWorld
+from webui.workbench.scenes.part_two.bad_day import play_finale
+from webui.workbench.scenes.part_two.calls import FEATURES, PartTwoCalls
+from webui.workbench.scenes.part_two.world import PartTwoWorld
 from webui.workbench.scenes.world import Caption, Frame
 
 
@@ -26,40 +26,42 @@ class Scene(NamedTuple):
     The last feature is the fix that the task adds.
     """
 
-    acts: Callable[[GrownWorld], Caption]
+    acts: Callable[[PartTwoWorld], Caption]
     features: tuple[str, ...]
     policy: RetryPolicy = POLICY
 
 
 SCENES = {
-    "1": Scene(scenes.slow_job, ("renew",)),
-    "2": Scene(scenes.flood, ("cycle",)),
-    "3": Scene(scenes.album, ("cycle", "tenant")),
-    "4": Scene(scenes.retry_herd, ("jitter",), herd.POLICY),
-    "5": Scene(scenes.lost_reply, ("tenant", "request_key")),
-    "6": Scene(scenes.power_cut, ("store",)),
-    FINALE: Scene(bad_day, FEATURES),
+    "1": Scene(scenes.play_slow_job, ("renew",)),
+    "2": Scene(scenes.play_priority_flood, ("cycle",)),
+    "3": Scene(scenes.play_album_upload, ("cycle", "tenant")),
+    "4": Scene(scenes.play_retry_herd, ("jitter",), herd.POLICY),
+    "5": Scene(scenes.play_lost_reply, ("tenant", "request_key")),
+    "6": Scene(scenes.play_power_cut, ("store",)),
+    FINALE: Scene(play_finale, FEATURES),
 }
 """The scenes, by the name of their step."""
 
 
-def record_step(exercise: Exercise, answer: Answer, step: str, paying: Answer | None = None) -> list[Frame]:
+def record_part_two_scene(
+    exercise: Exercise, answer: Answer, step: str, paying: Answer | None = None
+) -> list[Frame]:
     """Return the frames of a step's scene. `paying` is an answer whose `pay` the workers use."""
     scene = SCENES[step]
 
-    def run(features: Iterable[str]) -> GrownWorld:
+    def play_with_features(features: Iterable[str]) -> PartTwoWorld:
         clock = ManualClock()
         session.begin_check(step)
-        world = GrownWorld(GrownCalls(session, clock, scene.policy, features), clock, paying)
-        play(scene.acts, world)
+        world = PartTwoWorld(PartTwoCalls(session, clock, scene.policy, features), clock, paying)
+        play_scene(scene.acts, world)
         return world
 
-    with host() as answers_host:
+    with open_host() as answers_host:
         session = AnswerSession(exercise, answer, answers_host)
         try:
-            world = run(scene.features)
+            world = play_with_features(scene.features)
             is_compared = step == FINALE or scene.features[-1] in world.queue.features
-            before = run([]).frames[-1] if is_compared else None
-        except CANNOT_RUN as problem:
-            return [Frame(why_it_cannot_run(problem, session), printed=session.printed())]
+            before = play_with_features([]).frames[-1] if is_compared else None
+        except CANNOT_RUN_ERRORS as problem:
+            return [Frame(build_cannot_run_caption(problem, session), printed=session.printed())]
     return [replace(frame, before=before) for frame in world.frames]

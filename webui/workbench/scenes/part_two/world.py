@@ -13,16 +13,16 @@ from exercises.grader.judging.answer_session import Answer
 from jobqueue import JobStatus, Lease, ManualClock
 from webui.front.options import NewJob
 from webui.front.workers import FAILS_AFTER, TICK, Fix, Worker
-from webui.workbench.scenes.answer_calls import Call, CallError
-from webui.workbench.scenes.part_two.calls import CYCLE, GrownCalls
+from webui.workbench.scenes.answer_calls import CallError, LoggedCall
+from webui.workbench.scenes.part_two.calls import CYCLE, PartTwoCalls
 from webui.workbench.scenes.part_two.herd import Herd
 from webui.workbench.scenes.paying import AMOUNT, KeyedBank, PayingWorker
-from webui.workbench.scenes.world import Frame, World
+from webui.workbench.scenes.world import Frame, SceneWorld
 
 PRIORITIES = {"H": 5, "N": 0, "L": -1}
-BANK_RECOVERS = 800
-SLOWER_BY = 2400
-CUT_MILLIS = 1400
+BANK_RECOVERY_MILLIS = 800
+SLOW_JOB_EXTRA_MILLIS = 2400
+POWER_CUT_MILLIS = 1400
 
 
 class Arrival(NamedTuple):
@@ -32,7 +32,7 @@ class Arrival(NamedTuple):
     turn: int
 
 
-class Request(NamedTuple):
+class OrderRequest(NamedTuple):
     """The shop's request to submit an order's invoice.
 
     The order's number is the request key.
@@ -50,7 +50,7 @@ class Request(NamedTuple):
         return f"{self.tenant}'s order {self.number}"
 
 
-class Turn(NamedTuple):
+class CycleTurn(NamedTuple):
     """One turn in the cycle of bands.
 
     `letter` is the band whose turn it was. `served` is the band that got the delivery, or "" if the turn was
@@ -66,7 +66,7 @@ class Turn(NamedTuple):
         return self.served not in {"", self.letter}
 
 
-class Outcome(NamedTuple):
+class TroubleOutcome(NamedTuple):
     """The result of one problem in the finale."""
 
     words: str
@@ -74,7 +74,7 @@ class Outcome(NamedTuple):
 
 
 @dataclass
-class Notes:
+class PictureNotes:
     """The extra data that part two's picture shows.
 
     Each field is a list or a dict.
@@ -86,29 +86,29 @@ class Notes:
     frozen: dict[str, int] = field(default_factory=dict)  # by a lease's token: when its worker froze
     bank_calls: dict[str, int] = field(default_factory=dict)  # by token: when it called a fragile bank
     herds: dict[str, Herd] = field(default_factory=dict)  # "Before" and "Now"
-    requests: list[Request] = field(default_factory=list)
+    requests: list[OrderRequest] = field(default_factory=list)
     cuts: list[int] = field(default_factory=list)  # when the power failed
     lost: list[str] = field(default_factory=list)  # the unfinished jobs that a new queue doesn't know
     forgotten: list[str] = field(default_factory=list)  # the finished jobs that a new queue doesn't know
-    outcomes: dict[str, Outcome] = field(default_factory=dict)  # by trouble
+    outcomes: dict[str, TroubleOutcome] = field(default_factory=dict)  # by trouble
 
-    def copy(self) -> "Notes":
+    def copy(self) -> "PictureNotes":
         """Return a copy that later changes to these lists and dicts don't affect."""
         copies = {name: collection.copy() for name, collection in vars(self).items()}
-        return Notes(**copies)
+        return PictureNotes(**copies)
 
 
 @dataclass(frozen=True)
-class GrownFrame(Frame):
+class PartTwoFrame(Frame):
     """One instant of a scene of part two.
 
     `before` is the last frame of the same scene when it runs without the task's fix.
     """
 
     bank: KeyedBank = field(default_factory=KeyedBank)
-    notes: Notes = field(default_factory=Notes)
-    turns: list[Turn] | None = None  # in a scene that draws the cycle
-    before: "GrownFrame | None" = None
+    notes: PictureNotes = field(default_factory=PictureNotes)
+    turns: list[CycleTurn] | None = None  # in a scene that draws the cycle
+    before: "PartTwoFrame | None" = None
 
 
 class OrderBank(KeyedBank):
@@ -121,9 +121,9 @@ class OrderBank(KeyedBank):
     def pay(self, lease: Lease, key: str | None) -> None:
         """Accept a payment from a worker that doesn't use the learner's `pay` function."""
         self.connect(lease.job_id)
-        self.receive(lease, key, now=0)  # part two shows no times of payments
+        self.receive_payment(lease, key, now=0)  # part two shows no times of payments
 
-    def receive(self, lease: Lease, key: str | None, now: int) -> None:
+    def receive_payment(self, lease: Lease, key: str | None, now: int) -> None:
         """Record a payment, which is ignored if any earlier payment had the same key.
 
         An earlier payment for the same order counts as a payment for this job.
@@ -131,11 +131,11 @@ class OrderBank(KeyedBank):
         for job_id, earlier in list(self.payments.items()):
             if self.orders[job_id] == self.orders[lease.job_id]:
                 self.payments.setdefault(lease.job_id, earlier)
-        super().receive(lease, key, now)
+        super().receive_payment(lease, key, now)
 
 
 @dataclass
-class GrownWorker(PayingWorker):
+class PartTwoWorker(PayingWorker):
     """A worker in part two's scenes.
 
     Without the learner's `pay` function, it uses the job's id as the idempotency key. A job with the payload
@@ -150,7 +150,7 @@ class GrownWorker(PayingWorker):
         super().poll()
         self.polled_at = self.clock.now()
         if self.lease and self.lease.payload == "slow":
-            self.worked = -SLOWER_BY
+            self.worked = -SLOW_JOB_EXTRA_MILLIS
 
     def handle(self, lease: Lease) -> None:
         """Do one tick of the job's work, with the learner's `pay` function if there is one."""
@@ -165,21 +165,21 @@ class GrownWorker(PayingWorker):
         return max(super().progress, 0)
 
 
-class GrownWorld(World):
+class PartTwoWorld(SceneWorld):
     """The queue, clock, workers and bank of one run of a scene in part two.
 
     `paying` is the answer whose `pay` function the workers use.
     """
 
-    queue: GrownCalls
+    queue: PartTwoCalls
     bank: OrderBank
-    workers: dict[str, GrownWorker]  # type: ignore[assignment]
-    frames: list[GrownFrame]  # type: ignore[assignment]
+    workers: dict[str, PartTwoWorker]  # type: ignore[assignment]
+    frames: list[PartTwoFrame]  # type: ignore[assignment]
 
-    def __init__(self, queue: GrownCalls, clock: ManualClock, paying: Answer | None = None) -> None:
-        super().__init__(queue, clock, OrderBank(), GrownWorker)
+    def __init__(self, queue: PartTwoCalls, clock: ManualClock, paying: Answer | None = None) -> None:
+        super().__init__(queue, clock, OrderBank(), PartTwoWorker)
         self.paying = paying
-        self.notes = Notes()
+        self.notes = PictureNotes()
         self.arrivals: dict[str, Arrival] = {}  # by job id
         self.draws_cycle = False
         self.is_fragile = False  # whether three calls at the same time crash the bank
@@ -191,9 +191,9 @@ class GrownWorld(World):
 
     # -- what a scene does --------------------------------------------------------------------------------
 
-    def add(self, type: str, mark: str = "", payload: str = "fine", **options: str) -> str:
+    def submit_job(self, type: str, mark: str = "", payload: str = "fine", **options: str) -> str:
         """Submit a job, and return its id. A band's letter as its `mark` also sets its priority."""
-        job_id = self.queue.request(NewJob(type, payload, PRIORITIES.get(mark, 0)), **options)
+        job_id = self.queue.submit_with_known_options(NewJob(type, payload, PRIORITIES.get(mark, 0)), **options)
         self.notes.marks.setdefault(job_id, mark)
         self.arrivals.setdefault(job_id, Arrival(self.clock.now(), len(self.queue.hand_outs)))
         self.views[job_id] = self.queue.view(job_id)
@@ -201,13 +201,13 @@ class GrownWorld(World):
             self.bank.orders.setdefault(job_id, job_id)
         return job_id
 
-    def order(self, tenant: str, number: int, remark: str = "") -> Request:
+    def order(self, tenant: str, number: int, remark: str = "") -> OrderRequest:
         """Submit the invoice job for a shop order, and return the recorded request.
 
         Every order is for the same amount.
         """
-        job_id = self.add("invoice", payload=AMOUNT, tenant=tenant, request_key=str(number))
-        request = Request(tenant, number, job_id, remark)
+        job_id = self.submit_job("invoice", payload=AMOUNT, tenant=tenant, request_key=str(number))
+        request = OrderRequest(tenant, number, job_id, remark)
         same_order = [other for other in self.notes.requests if other.order == request.order]
         same_job = [other for other in self.notes.requests if other.job_id == job_id]
         if not same_job:
@@ -220,7 +220,7 @@ class GrownWorld(World):
         self.notes.watched[job_id] = self.clock.now()
         return job_id
 
-    def lease_for(self, millis: int) -> None:
+    def set_lease_duration(self, millis: int) -> None:
         """Set the length of the lease that workers request when they don't send heartbeats."""
         for worker in self.workers.values():
             worker.lease_millis = millis
@@ -230,15 +230,15 @@ class GrownWorld(World):
 
         Afterward, record which jobs the new queue doesn't know.
         """
-        self.say("The power is off.", "Only what your queue saved in the store will survive.")
+        self.set_caption("The power is off.", "Only what your queue saved in the store will survive.")
         self.notes.cuts.append(self.clock.now())
         for worker in self.workers.values():
             worker.crash()
-        for _ in range(CUT_MILLIS // TICK):
+        for _ in range(POWER_CUT_MILLIS // TICK):
             self.add_frame()
             self.clock.advance(TICK)
 
-        self.say("The power is back.", "Your program restarts with a new `JobQueue` object.")
+        self.set_caption("The power is back.", "Your program restarts with a new `JobQueue` object.")
         for worker in self.workers.values():
             worker.state = "awake"
         self.queue.restart()
@@ -249,56 +249,60 @@ class GrownWorld(World):
             except CallError as error:
                 if "UnknownJobError" not in error.raised:
                     raise
-                self._note_unknown(job_id)
+                self._record_unknown_job(job_id)
 
     # -- what a scene asks --------------------------------------------------------------------------------
 
-    def having(self, *statuses: JobStatus) -> list[str]:
+    def list_jobs_with_status(self, *statuses: JobStatus) -> list[str]:
         """Return the ids of the jobs that have one of these statuses."""
         return [job.id for job in self.views.values() if job.status in statuses]
 
-    def waiting(self, mark: str) -> list[str]:
+    def list_pending_jobs(self, mark: str) -> list[str]:
         """Return the ids of the pending jobs that have this mark, such as a band or a tenant."""
-        return [job_id for job_id in self.having(JobStatus.PENDING) if self.notes.marks[job_id] == mark]
+        return [
+            job_id
+            for job_id in self.list_jobs_with_status(JobStatus.PENDING)
+            if self.notes.marks[job_id] == mark
+        ]
 
-    def served(self) -> list[str]:
+    def list_delivered_marks(self) -> list[str]:
         """Return the mark (such as the band or tenant) of each delivered job, in order of delivery."""
         return [self.notes.marks[delivery.lease.job_id] for delivery in self.queue.hand_outs]
 
-    def served_before(self, job_id: str) -> list[str]:
+    def list_marks_ahead_of_job(self, job_id: str) -> list[str]:
         """Return the marks of the jobs that were delivered while this job waited for its first delivery."""
-        deliveries = self.queue.hand_outs_of(job_id)
+        deliveries = self.queue.list_deliveries(job_id)
         end = self.queue.hand_outs.index(deliveries[0]) if deliveries else None
-        return self.served()[self.arrivals[job_id].turn : end]
+        return self.list_delivered_marks()[self.arrivals[job_id].turn : end]
 
-    def turns(self) -> list[Turn]:
+    def list_cycle_turns(self) -> list[CycleTurn]:
         """Match each delivery to its turn in the cycle of bands.
 
         The cycle skips a band that has no waiting job.
         """
         letters = cycle(CYCLE)
-        served = self.served()
+        served = self.list_delivered_marks()
         turns = []
         for index, band in enumerate(served):
             arrived = [mark for job_id, mark in self.notes.marks.items() if self.arrivals[job_id].turn <= index]
             waiting = Counter(arrived) - Counter(served[:index])
             for letter in letters:
                 if letter in waiting or letter == band:
-                    turns.append(Turn(letter, band))
+                    turns.append(CycleTurn(letter, band))
                     break
-                turns.append(Turn(letter))
+                turns.append(CycleTurn(letter))
         return turns
 
-    def wait_of(self, job_id: str) -> int:
+    def measure_wait_millis(self, job_id: str) -> int:
         """Return how long a job has waited for its first delivery."""
-        deliveries = self.queue.hand_outs_of(job_id)
+        deliveries = self.queue.list_deliveries(job_id)
         end = deliveries[0].at if deliveries else self.clock.now()
         return end - self.arrivals[job_id].at
 
-    def is_quiet(self) -> bool:
+    def is_all_work_done(self) -> bool:
         """Return whether no job is pending or running, and no worker holds a lease."""
         is_busy = any(worker.lease for worker in self.workers.values())
-        return not is_busy and not self.having(JobStatus.PENDING, JobStatus.RUNNING)
+        return not is_busy and not self.list_jobs_with_status(JobStatus.PENDING, JobStatus.RUNNING)
 
     # -- one tick -----------------------------------------------------------------------------------------
 
@@ -309,17 +313,19 @@ class GrownWorld(World):
         """
         now = self.clock.now() + TICK
         if self.is_fragile:
-            self._call_the_bank(now)
-        self.bank.is_up = not self.knock_outs or now >= self.knock_outs[-1] + BANK_RECOVERS
+            self._record_bank_load(now)
+        self.bank.is_up = not self.knock_outs or now >= self.knock_outs[-1] + BANK_RECOVERY_MILLIS
         super().tick()
 
-        if any(self.views[job_id].next_run_at < now for job_id in self.having(JobStatus.PENDING)):
+        if any(
+            self.views[job_id].next_run_at < now for job_id in self.list_jobs_with_status(JobStatus.PENDING)
+        ):
             idle = [
                 name for name, worker in self.workers.items() if worker.polled_at == now and not worker.lease
             ]
             self.notes.idle += [(name, now) for name in idle]
 
-    def look(self) -> None:
+    def refresh_job_views(self) -> None:
         """Refresh the views of the jobs that may have changed in this tick.
 
         Calling the learner's `view` for every job in every tick would take too long.
@@ -330,7 +336,7 @@ class GrownWorld(World):
             for delivery in self.queue.hand_outs
             if now in {delivery.at, delivery.reported_at}
         ]
-        for job_id in dict.fromkeys([*self.having(JobStatus.RUNNING), *touched]):
+        for job_id in dict.fromkeys([*self.list_jobs_with_status(JobStatus.RUNNING), *touched]):
             self.views[job_id] = self.queue.view(job_id)
 
     def add_frame(self, button: str = "") -> None:
@@ -338,11 +344,11 @@ class GrownWorld(World):
         orders = {*self.bank.orders.values(), *(request.order for request in self.notes.requests)}
         paid = {self.bank.orders[job_id] for job_id in self.bank.payments}
         self.bank.unpaid = sorted(orders - paid)
-        self.bank.lost = self.bank.unpaid if self.is_quiet() else []
-        turns = self.turns() if self.draws_cycle else None
-        self.frames.append(GrownFrame(**vars(self.frame(button)), notes=self.notes.copy(), turns=turns))
+        self.bank.lost = self.bank.unpaid if self.is_all_work_done() else []
+        turns = self.list_cycle_turns() if self.draws_cycle else None
+        self.frames.append(PartTwoFrame(**vars(self.build_frame(button)), notes=self.notes.copy(), turns=turns))
 
-    def _call_the_bank(self, now: int) -> None:
+    def _record_bank_load(self, now: int) -> None:
         """Record which workers are about to call the bank, and crash the bank if all of them are."""
         workers = self.workers.values()
         leases = [worker.lease for worker in workers if worker.lease and worker.worked + TICK == FAILS_AFTER]
@@ -351,15 +357,15 @@ class GrownWorld(World):
         if len(leases) == len(workers):
             self.knock_outs.append(now)
 
-    def _note_unknown(self, job_id: str) -> None:
-        self.queue.calls[-1] = Call(f"view {job_id}", "unknown", "dead")
-        if self.status(job_id) in {JobStatus.PENDING, JobStatus.RUNNING}:
+    def _record_unknown_job(self, job_id: str) -> None:
+        self.queue.calls[-1] = LoggedCall(f"view {job_id}", "unknown", "dead")
+        if self.get_job_status(job_id) in {JobStatus.PENDING, JobStatus.RUNNING}:
             self.notes.lost.append(job_id)
         else:
             self.notes.forgotten.append(job_id)
         # The picture neither counts nor draws jobs with this status.
         self.views[job_id] = replace(self.views[job_id], status=JobStatus.CANCELLED)
-        for delivery in self.queue.hand_outs_of(job_id):
+        for delivery in self.queue.list_deliveries(job_id):
             if delivery.is_valid(self.clock.now()):
                 delivery.lease = replace(delivery.lease, lease_until=self.clock.now())
 
