@@ -39,7 +39,10 @@ _MAX_WAIT_SECONDS = 10.0
 
 @answers.get("/answers/<name>")
 def answer(name: str) -> Response:
-    """Show the stories that can run on the learner's queue, starting with the failing check's script."""
+    """Show the page that lists the stories that can be played on the learner's own queue.
+
+    If the query names a check that can be replayed, that check is offered first.
+    """
     exercise = _get_exercise_or_404(name)
     file = AnswerFile.of(exercise, _get_work_folder_or_404())
     check = find_replayable_check(exercise, request.args.get("check", ""))
@@ -57,7 +60,7 @@ def answer(name: str) -> Response:
 
 @answers.post("/answers/<name>/runs")
 def play(name: str) -> Response | BaseResponse:
-    """Run the learner's answer through a story or a check's script, and redirect to the recording."""
+    """Run the learner's queue through a story or a check's calls, and redirect to the animation."""
     exercise = _get_exercise_or_404(name)
     try:
         source = source_of(AnswerFile.of(exercise, _get_work_folder_or_404()).read(exercise))

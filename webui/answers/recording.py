@@ -65,9 +65,9 @@ def _list_worker_names(recording: Recording) -> tuple[str, ...]:
 
 @dataclass(slots=True)
 class _RecordingSource(Source):
-    """Gives a `BeatWriter` the contents of a recording up to `frame`.
+    """Supplies a recording's log entries and violations to the `BeatWriter` that builds its animation.
 
-    `_build_beats` advances `frame`.
+    Only those up to the current `frame` are visible. `_build_beats` advances `frame`.
     """
 
     recording: Recording

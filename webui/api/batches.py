@@ -25,7 +25,7 @@ _Arguments = TypeVar("_Arguments")
 
 
 class _Success(NamedTuple):
-    """An item for the queue's `complete_many`, which reads it by position."""
+    """One job's completion in a batch, as the tuple that the queue's `complete_many` takes."""
 
     job_id: str
     token: str
@@ -33,7 +33,7 @@ class _Success(NamedTuple):
 
 
 class _Failure(NamedTuple):
-    """An item for the queue's `fail_many`, which reads it by position."""
+    """One job's failure report in a batch, as the tuple that the queue's `fail_many` takes."""
 
     job_id: str
     token: str

@@ -13,10 +13,10 @@ from webui.api.problems import ProblemError
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """The definition of one body field or query parameter. Its description is for the OpenAPI document.
+    """The definition of one body field or query parameter.
 
-    With `required_without`, the field is optional only if the field of that name is given. A body can have one
-    such field.
+    `description` is for the OpenAPI document. If `required_without` names another field, this field is required
+    whenever that one is missing. Only one field of a body can set `required_without`.
     """
 
     name: str

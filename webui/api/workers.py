@@ -39,7 +39,8 @@ def complete(call: ApiCall) -> Response:
 def is_repeated_completion(call: ApiCall, job_id: str, token: str, result: str | None) -> bool:
     """Return whether the job was already completed with this token and this result.
 
-    A job that succeeded is never delivered again, so its generation is the one that completed it.
+    A job that succeeded is never delivered again, so the token of its last delivery is the one that completed
+    it.
     """
     try:
         job = call.queue.view(job_id)

@@ -47,8 +47,8 @@ def _get_benchmark_connection() -> TextIO:
 def job(payload: str) -> None:
     """Run one benchmark job in the worker's process, by recording its payload.
 
-    An empty payload marks the end of a round. Then send the recorded payloads to the benchmark's process, and
-    wait for the next round.
+    An empty payload marks the end of a round. That job sends the recorded payloads to the benchmark's process,
+    and blocks until the next round.
     """
     if payload != _GATE:
         _done.append(payload)
@@ -90,7 +90,10 @@ def __getattr__(name: str) -> Any:
 
 
 class Consumer:
-    """The benchmark adapter for a worker process, which is blocked between rounds by a "gate" job."""
+    """The benchmark adapter for a separate worker process.
+
+    Between rounds, the worker waits inside a "gate" job, which blocks until the next round starts.
+    """
 
     def __init__(self, submit: Callable[[str], object], channel: TextIO) -> None:
         self._submit = submit
@@ -113,7 +116,7 @@ def _start_consumer(
 ) -> Iterator[QueueAdapter]:
     """Start a worker process with `python -m ARGUMENTS`, and yield its adapter once it's ready.
 
-    The worker is ready when it blocks in the first gate job.
+    The worker is ready when it has started a first, empty job, in which it waits for the first round.
     """
     submit(_GATE)
     with create_server(("127.0.0.1", 0)) as server, open(f"{file}.log", "wb") as log:  # noqa: PTH123
@@ -151,7 +154,10 @@ def _start_huey_consumer(url: str) -> Iterator[QueueAdapter]:
 
 
 def list_contestants(*flags: str) -> list[Contestant]:
-    """Return `jobkit worker` with these flags and huey's consumer, as benchmark contestants."""
+    """Return the two worker programs to benchmark, `jobkit worker` and huey's consumer.
+
+    `flags` are command-line flags for `jobkit worker`.
+    """
     return [
         Contestant(" ".join(["jobkit worker", *flags]), partial(_start_jobkit_worker, flags=flags), "jobkit"),
         Contestant("huey's consumer", _start_huey_consumer, "huey"),

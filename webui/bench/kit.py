@@ -57,7 +57,10 @@ def build_jobkit_contestant(**options: Any) -> Contestant:
 
 
 def build_board_contestant(**options: Any) -> Contestant:
-    """Return jobkit as a contestant whose store also has the indexes that the live pages' queries create."""
+    """Return a benchmark contestant for jobkit with extra database indexes.
+
+    These are the indexes that a store gets once the live queue's web pages have queried it.
+    """
     return Contestant(
         "jobkit, once its board was open", partial(_open_jobkit, has_board=True, **options), "jobkit"
     )

@@ -122,9 +122,9 @@ class Board:
 
     @cached_property
     def recipe_so_far(self) -> Recipe:
-        """The played branch's scenario and user actions, up to the displayed step.
+        """The scenario and the user's actions up to the displayed step, as a replayable `Recipe`.
 
-        Replays and changes start from this recipe.
+        It describes the branch that is being played. Replays and changes start from this recipe.
         """
         recipe = self.recipes[0]
         # A recipe must have applied all interventions before its instant, and none after it. The story's count
@@ -138,10 +138,10 @@ class Board:
 
     @cached_property
     def at_replay_end(self) -> "Board":
-        """A copy of this board, moved to the last step that replaying `recipe_so_far` executes.
+        """A copy of this board, moved to the step at which a replay up to the displayed step really stops.
 
-        A replay executes all steps of the displayed instant up to the next intervention, so it can be some
-        steps ahead of the display.
+        A replay can't stop between any two steps. It executes all steps of the displayed instant up to the next
+        user action, so it can be some steps ahead of the display.
         """
         replay_end = (self.at, self.recipe_so_far.applied)
         replayed = [
@@ -158,9 +158,9 @@ class Board:
         return replace(self, position=len(reached), at=at)
 
     def count_steps_until(self, at: int, applied: int) -> int:
-        """Count the story's steps up to the time `at`, after `applied` user actions.
+        """Count the animation's steps up to the time `at`, when `applied` user actions have been made.
 
-        That's every step of an earlier instant, and those of this instant that need no further intervention.
+        Steps before `at` all count. A step exactly at `at` counts unless it follows a later user action.
         """
         story = self.story
         positions = range(1, len(story.steps) + 1)

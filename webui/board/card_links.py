@@ -46,9 +46,9 @@ def build_answer_url(name: str) -> str:
 
 
 def list_flawed_variant_links(shown: Scenario, main: Scenario) -> list[CardLink]:
-    """Return a link to each variant of a story that runs on a flawed queue.
+    """Return a link to each variant of a story that runs on a deliberately flawed queue.
 
-    The shown variant's link leads back to the original story.
+    If the page already shows one of these variants, its link leads back to the original story.
     """
     switches = []
     for flawed in group_variants_by_kind(main).get(FLAWED, ()):
@@ -63,7 +63,7 @@ def list_flawed_variant_links(shown: Scenario, main: Scenario) -> list[CardLink]
 def list_related_links(story: Scenario, main: Scenario) -> list[CardLink]:
     """Return links to related stories, and to the lesson, mission and exercise on the story's topic.
 
-    A related story is the story's twin (a contrasting story) or its other part.
+    A related story either contrasts with this story, or is the other part of a two-part story.
     """
     links = []
     for kind, variants in group_variants_by_kind(main).items():

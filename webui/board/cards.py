@@ -64,9 +64,9 @@ class Cards:
 
 
 def build_cards(shown: Scenario, placed: PlacedGuide, guess: int | None) -> Cards:
-    """Build the question card and the answer card for the scenario that a page shows.
+    """Build the cards that show a story's question before it plays, and the answer afterward.
 
-    A `guess` that isn't an option's index is ignored.
+    `guess` is the index of the option that the reader chose. An invalid index is ignored.
     """
     main = get_main_story(shown)
     story = SCENARIOS.get(shown.name, main)  # a stop isn't in `SCENARIOS`, and counts as its story
@@ -106,7 +106,7 @@ def _iter_endings(shown: Scenario, story: Scenario, knob: Knob | None) -> Iterat
 
 
 def _split_headline(placed: PlacedGuide) -> tuple[str, str]:
-    """Split an answer's headline into its emphasized beginning and the rest.
+    """Split the headline of a story's answer into its emphasized beginning and the rest.
 
     A comma or a colon stays with the beginning.
     """

@@ -40,9 +40,9 @@ def find_next_main_story(card: Scenario) -> str | None:
 
 
 def get_main_story(story: Scenario) -> Scenario:
-    """Return the main story under which the catalogue lists this story.
+    """Return the story of which this story is a variant, or the story itself if it isn't a variant.
 
-    For a main story, that is the story itself.
+    The catalogue lists each variant under that *main story*.
     """
     return SCENARIOS[story.guide.under] if story.guide and story.guide.under else story
 
@@ -59,7 +59,10 @@ def get_mission_main_story(mission: Mission) -> Scenario:
 
 
 def group_variants_by_kind(card: Scenario) -> dict[str, list[Scenario]]:
-    """Return the variants of a main story, grouped by kind: `TWIN`, `PART_TWO` or `FLAWED`."""
+    """Return the variants of the story `card`, grouped by kind.
+
+    The kinds are `TWIN` (a contrasting story), `PART_TWO` (a sequel) and `FLAWED` (a run on a flawed queue).
+    """
     variants: dict[str, list[Scenario]] = {}
     for name, guide in GUIDES.items():
         if guide.under == card.name:

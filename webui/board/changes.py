@@ -34,7 +34,7 @@ def apply_user_action(board: Board, verb: str, arguments: Mapping[str, object]) 
 
     `verb` names a method of `World`, such as "crash".
 
-    If the played branch has later interventions, it is kept as a fork, so that they aren't lost.
+    If the played branch has later user actions, it is kept as a fork, so that they aren't lost.
     """
     so_far = board.recipe_so_far
     if so_far.applied >= MAX_INTERVENTIONS:

@@ -80,7 +80,7 @@ def preview() -> tuple[dict[str, Any], int]:
 def _render_search_page(name: str) -> Response:
     """Render the form with the result or progress of a search for moves that break a guarantee.
 
-    `name` encodes a custom mission, as `parse_search` returns it.
+    `name` encodes the simulation's settings, the queue's flaw, and the guarantee to break.
     """
     try:
         recipe, search_form = parts_of(name)
@@ -108,9 +108,9 @@ def _read_submitted_form() -> dict[str, str]:
 
 
 def _count_steps_to_first_lease(story: Animation) -> int:
-    """Count a story's steps up to and including its first lease, or return 0 if it has no lease.
+    """Count an animation's steps up to and including its first lease, or return 0 if it has no lease.
 
-    Each step has a *beat* for each queue that is shown, and a beat's `kinds` say what happens in it.
+    If two queues are shown, only the first one's leases count.
     """
     for position, (beat, *_) in enumerate(story.steps, 1):
         if beat and "lease" in beat.kinds:

@@ -27,7 +27,7 @@ _STEPS_AHEAD = 100
 class CaptionJson(TypedDict):
     """A caption, with the position and time at which it's shown.
 
-    A story's question and its answer have only the first four keys.
+    A story's question and its answer use this form too, without the optional keys.
     """
 
     position: int
@@ -57,7 +57,7 @@ class TwinStepJson(StepJson):
 class TwinJson(TypedDict):
     """A contrasting story that plays below the main story.
 
-    Its steps aren't counted in a position.
+    The player's position counts only the main story's steps, not these.
     """
 
     steps: list[TwinStepJson]

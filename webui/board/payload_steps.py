@@ -99,9 +99,9 @@ def serialize_beat_without_text(beat: Beat) -> BeatJson:
 
 
 def _list_affected_job_ids(beat: Beat) -> list[str]:
-    """Return the ids of the jobs that a broken guarantee affects.
+    """Return the ids of the jobs that a guarantee violation in this animation step affects.
 
-    Those are the ids in the violation's message, or else the ids in the beat's moves.
+    Those are the ids in the violation's message, or else the ids of the jobs that the step's events concern.
     """
     named = re.findall(r"\bJ\d+\b", " ".join(broken.sentence for broken in beat.broken))
     moved = [move["job"] for move in beat.moves if "job" in move]

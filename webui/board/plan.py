@@ -76,7 +76,7 @@ class _OutsidePlan(TypedDict):
 
 
 class StageLayout(_JobsPlan, _QueuePlan, _WorkersPlan, _OutsidePlan):
-    """The layout of a story's picture, with the keys of all its regions in one dict."""
+    """The settings for drawing a story's jobs, queue, workers and outside service, in one dict."""
 
     subject: str  # what the story is about, as the value of a `Subject`
 
@@ -100,7 +100,7 @@ class StoryFacts:
     followed: list[str]  # the ids of the jobs that stand out
 
     def has_move(self, *kinds: str) -> bool:
-        """Return whether any move is of one of these kinds."""
+        """Return whether the animation has an event of one of these kinds, such as "lease"."""
         return any(move["kind"] in kinds for move in self.moves)
 
 
@@ -163,7 +163,7 @@ def _guess_subject(scenario: Scenario, tenants: Sequence[str], bands: Sequence[s
 
 
 def _plan_job_appearance(facts: StoryFacts) -> _JobsPlan:
-    """Return the layout keys that decide how each job is drawn."""
+    """Return the layout settings that decide how each job is drawn."""
     guide = facts.scenario.guide
     has_tenants = len(facts.tenants) > 1
     tag: JobTag = ""
@@ -190,7 +190,7 @@ def _list_poison_job_ids(story: Animation) -> list[str]:
 
 
 def _plan_queue_region(facts: StoryFacts) -> _QueuePlan:
-    """Return the layout keys for the queue's rows of ready jobs and its time scales."""
+    """Return the layout settings for the queue's rows of ready jobs and its time scales."""
     guide = facts.scenario.guide
     rows = _plan_ready_job_rows(facts)
     has_band_rows = "band" in rows[0]
@@ -222,7 +222,7 @@ def _plan_ready_job_rows(facts: StoryFacts) -> list[dict[str, str]]:
 
 
 def _plan_worker_region(facts: StoryFacts) -> _WorkersPlan:
-    """Return the layout keys that decide how the workers' leases and tokens are drawn."""
+    """Return the layout settings that decide how the workers' leases and tokens are drawn."""
     scenario = facts.scenario
     leases_matter = facts.has_move("expire", "renew") or any(habits.mishap for habits in scenario.workers)
     is_token_rejected = any(move["kind"] == "refuse" and "token" in move for move in facts.moves)
@@ -253,7 +253,7 @@ def _has_stale_report(run: QueueRun) -> bool:
 
 
 def _plan_service_region(facts: StoryFacts) -> _OutsidePlan:
-    """Return the layout keys for the outside system that the jobs call.
+    """Return the layout settings for the outside system that the jobs call.
 
     That is a service that can be down, or else a receiver of the jobs' effects.
     """

@@ -55,14 +55,14 @@ class Bookmark(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Navigation:
-    """Where the links of the page without JavaScript lead.
+    """The targets of a story page's navigation links, which work without JavaScript.
 
     Attributes:
-        marks: the list "Moments".
-        previous: the moment behind "Back"; None at the start.
-        following: the moment behind "Next"; None at the end.
-        step_back: the position behind "Step back".
-        step_forward: the position behind "Step".
+        marks: the bookmarks in the page's list "Moments".
+        previous: the moment that "Back" leads to; None at the start.
+        following: the moment that "Next" leads to; None at the end.
+        step_back: the position that "Step back" leads to.
+        step_forward: the position that "Step" leads to.
     """
 
     marks: list[Bookmark]
@@ -202,8 +202,8 @@ def _list_bookmarks(story: Animation, guide: PlacedGuide | None) -> list[Bookmar
 
 
 def _pick_one_beat_per_step(story: Animation) -> list[Beat | None]:
-    """Return one queue's part (its beat) of each animation step.
+    """Return one `Beat` for each animation step, even if two queues are shown.
 
-    That is the first queue's beat, or the second queue's if the first does nothing in that step.
+    A beat is what one queue does in a step. The first queue's beat is preferred, if it has one.
     """
     return [step[0] or step[-1] for step in story.steps]

@@ -188,9 +188,9 @@ def _build_next_task_lines(checked: CheckedAnswer, *, commands: bool) -> Iterato
 
 
 def _suggest_steps_before_task(checked: CheckedAnswer, number: int) -> Iterator[Line]:
-    """Yield lines about the course steps that come before task `number` of the learner's own queue.
+    """Yield lines that say what the learner should do before starting task `number` of the exercise.
 
-    Those can be the step "Pay once" and a lesson.
+    They can suggest a lesson, and the course step "Pay once", which is about an invoice that is paid twice.
     """
     from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - it's slow to load
 

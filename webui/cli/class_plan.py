@@ -154,7 +154,10 @@ def _group_files_by_learner(
 def _flag_if_several_students(
     download: SortedDownload, listing: DownloadListing, exercises: Mapping[str, Exercise]
 ) -> None:
-    """Flag the student given by --learner if the file names suggest the work of several students."""
+    """Add a warning for the teacher if the files seem to come from several students.
+
+    This is for --learner, which treats all files as one student's work. The guess is based on the file names.
+    """
     by_names = sort_download(listing, list(exercises.values()), only=download.assigned)
     # Outside a course system, a learner's own heap/ex01.py and list/ex04.py look like two people's too.
     is_answered_twice = any(count > 1 for count in by_names.counts.values())

@@ -226,9 +226,9 @@ def _format_points(record: Record) -> str:
 
 
 def _format_grade(grade: Grade) -> str:
-    """Format a grade like "ex03 4/10".
+    """Return a grade as text with the exercise and its points, such as "ex03 4/10".
 
-    The points read "4?" if a check is undecided, and "-" if the grading failed.
+    The points read "4?" if a check reached no verdict, and "-" if the grading failed.
     """
     points = "-" if grade.problem else grade.points
     undecided_mark = "?" if grade.undecided_message else ""

@@ -55,7 +55,8 @@ def mission(name: str | None) -> None:
 def _play_mission(mission: Mission, *, right: bool) -> tuple[Move, ...] | None:
     """Prompt for moves until the learner wins or quits.
 
-    Return the winning moves, or None if the learner quit. With `right`, the opponent is the correct queue.
+    Return the winning moves, or None if the learner quit. If `right` is true, the moves are played on the
+    correct queue instead of the mission's flawed queue.
     """
     moves: list[Move] = []
     previous_input = ""

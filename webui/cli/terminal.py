@@ -37,7 +37,7 @@ def say(text: str = "") -> None:
 
 
 def say_lines(text: str) -> None:
-    """Print text of several lines, with other control characters escaped."""
+    """Print text with its line breaks intact, and all other control characters escaped."""
     _print(_escape_lines(text))
 
 
@@ -102,7 +102,8 @@ def _escape_click_errors() -> Iterator[None]:
 def _hide_password(message: str) -> str:
     """Return a Click error message with any password in it hidden.
 
-    An extra argument can be any piece of a URL that the shell has split, so no part of it is safe to show.
+    If the error quotes an unexpected argument that may be part of a URL, the whole argument is left out. The
+    shell may have split the URL anywhere, so no part of it is safe to show.
     """
     if match := _STRAY_URL.match(message):
         return (

@@ -11,11 +11,13 @@ from jobqueue.simulation.missions.proofs import FILE, NotProvenError, Proof, as_
 
 
 def verify_missions(progress: Callable[[str], object], *, write: bool = False) -> list[str]:
-    """Prove each mission, and return the problems found, one sentence each.
+    """Verify that each mission can be won against its flawed queue, but not against the correct one.
+
+    Return the problems found, one sentence each.
 
     Args:
         progress: receives the result of each mission.
-        write: save the proofs, if there are no problems.
+        write: save the search results (the *proofs*), if there are no problems.
     """
     problems: list[str] = []
     proven: dict[str, tuple[Proof, float]] = {}  # by mission: its proof, and the seconds that it took

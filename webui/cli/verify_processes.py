@@ -102,7 +102,8 @@ def _estimate_verify_time(exercise: Exercise) -> int:
 def _pin_to_a_processor(thread_numbers: Iterator[int]) -> None:
     """Pin this thread and its child processes to one processor, on Linux with at most two processors.
 
-    The grader and an answer's threads take turns, again and again. That's cheaper on a single processor.
+    Control switches very often between the grader and the threads of the graded code, and those switches are
+    cheaper on a single processor.
     """
     if sys.platform == "linux":
         this_thread = 0

@@ -47,7 +47,7 @@ def _is_open(descriptor: int) -> bool:
 
 
 def _new_protected_stream(descriptor: int, name: str) -> TextIO:
-    """Return a stream in place of one that was closed when the process started."""
+    """Open a text stream that ignores write errors, to replace a standard stream that was closed at startup."""
     file = io.FileIO(descriptor, "w", closefd=False)
     file.name = name
     stream = io.TextIOWrapper(file, "utf-8", "backslashreplace")

@@ -80,7 +80,10 @@ def work(should_stop: Callable[[], bool] = lambda: False) -> str:
 
 
 def _wait_to_be_frozen() -> None:
-    """In the first attempt, block just before the effect until the driver has frozen and woken this worker."""
+    """Block until the experiment's driver process has suspended and resumed this worker.
+
+    Only the job's first attempt blocks. The job calls this just before its side effect.
+    """
     try:
         Path(READY_TO_FREEZE_FILE).touch(exist_ok=False)  # only the first attempt can create it
     except FileExistsError:

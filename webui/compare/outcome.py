@@ -104,9 +104,10 @@ class Run:
 
     @property
     def stored_result_owner(self) -> str:
-        """Which worker's result the system stored, if both a zombie and another worker ran the job.
+        """Whose result the system stored, if a frozen worker (a zombie) and its replacement both ran the job.
 
-        It's "the zombie's" or "the new holder's", and "" in any other case.
+        The value is "the zombie's" or "the new holder's". It's "" if that didn't happen, or no result was
+        stored.
         """
         frozen = self.of_kind("frozen")
         workers = {line.who for line in self.of_kind("start")}
@@ -116,7 +117,10 @@ class Run:
 
     @property
     def brief(self) -> str:
-        """The outcome as a table cell, with an asterisk if the system stored the zombie's result."""
+        """The outcome as short text for a table cell.
+
+        An asterisk means that the system stored the result of the frozen worker (the zombie).
+        """
         return f"{self.outcome} *" if self.stored_result_owner == "the zombie's" else self.outcome
 
     @property

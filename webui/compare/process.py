@@ -33,7 +33,10 @@ class Adapter(Protocol):
 
 
 class _Broker(NamedTuple):
-    """The detail of a broker's "ready" entry: its URL, and which Redis server it is, if any."""
+    """The information that a broker process reports once it's ready.
+
+    `url` is its address. `server` says which Redis implementation runs, and is "" for any other broker.
+    """
 
     url: str
     server: str

@@ -45,7 +45,8 @@ class Processes:
     def start(self, who: str, role: str, name: str, experiment: Mapping[str, object]) -> None:
         """Start a subprocess under the name `who`, such as "producer" or "A".
 
-        process.py explains `role` and `name`, and job.py reads `experiment`.
+        `role` is "broker", "worker" or "producer". `name` is the broker or queue system to run, such as "redis"
+        or "celery". `experiment` is passed in an environment variable, which job.py reads.
         """
         environment = {key: os.environ[key] for key in _INHERITED_VARIABLES if key in os.environ} | {
             "JOBKIT_RUN": json.dumps({"who": who, **experiment}),

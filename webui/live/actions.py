@@ -128,7 +128,7 @@ def redrive(job_id: str) -> Response:
 
 
 def _read_form_version() -> int | None:
-    """Return the `redrive_generation` that the job had when the submitted form was rendered.
+    """Return the job's redrive count (`redrive_generation`) from when the submitted form was rendered.
 
     Return None if the form doesn't include it.
     """
@@ -136,7 +136,10 @@ def _read_form_version() -> int | None:
 
 
 def _list_redrives_since(job_id: str, version: int | None) -> list[Redrive]:
-    """Return the job's redrives whose `redrive_generation` is greater than `version`."""
+    """Return the job's redrives that happened after its redrive count was `version`.
+
+    The list is empty if `version` is None.
+    """
     if version is None:
         return []
     return [redrive for redrive in get_service().queue.redrives(job_id) if redrive.redrive_generation > version]

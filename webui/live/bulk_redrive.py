@@ -140,9 +140,10 @@ def redrive_many() -> Response:
 
 
 def _compute_first_start_time(ids: list[str], spread_millis: int) -> int | None:
-    """Return the time at which the first job of a bulk redrive should start, or None for now.
+    """Return the time at which the first job of a bulk redrive should start, or None to start immediately.
 
-    A redrive that is spread over time starts after earlier ones, because their rates would otherwise add up.
+    If the jobs' starts are spread over time, they follow the last start of an earlier bulk redrive. Otherwise
+    the two redrives' rates would add up.
     """
     if not spread_millis or request.form.get("now") == "yes":
         return None
@@ -163,8 +164,8 @@ def _list_earlier_round_starts(jobs: Iterable[JobView]) -> list[int]:
 def _select_redrive_batch(numbers: list[int]) -> tuple[list[Redrivable], bool]:
     """Select the newest dead letters for one bulk redrive, given their job numbers.
 
-    Return them oldest first, and whether all were selected. Only jobs that can be redriven count toward the
-    limit. The others stay dead, so they would hide the older jobs each time.
+    Return the selected jobs, oldest first, and whether all were selected. Jobs that can't be redriven don't
+    count toward `MAX_REDRIVEN_JOBS`. They stay dead, so they could otherwise fill every later batch too.
     """
     rows: list[Redrivable] = []
     remaining = MAX_REDRIVEN_JOBS

@@ -76,9 +76,10 @@ class DeadLetters:
         self._selection = lru_cache(MAX_CACHED_FILTERS)(_FilterCache)
 
     def matching(self, filters: Mapping[str, str], stats: Stats | None = None) -> Matches:
-        """Return the dead letters that match the filters `type`, `tenant` and `q`, grouped by cause.
+        """Return the dead letters that match the filters `type`, `tenant` and `q` (a search text), by cause.
 
-        With `stats`, a cached result is reused if it's at least as recent as those statistics.
+        If the queue's statistics are passed as `stats`, a cached result is reused while they show no change to
+        the dead letters.
         """
         selection = self._selection(filters.get("type"), filters.get("tenant"), filters.get("q"))
         state = None if stats is None else _compute_change_marker(stats)

@@ -44,9 +44,9 @@ class Feed:
         self.lines: list[FeedLine] = []
 
     def add_attempt_counts(self, at: int, done: int, failed: int, since: int) -> None:
-        """Add counts of successful and failed attempts to the feed.
+        """Add a line such as "3 done, 1 failed" to the feed.
 
-        They are merged into the newest line if that line only counts attempts too, unless the last update was
+        If the newest line is such a count too, the two are merged, unless the previous update (`since`) was
         long ago.
         """
         if done <= 0 and failed <= 0:
@@ -71,7 +71,10 @@ class Feed:
         self._insert_line(line)
 
     def add_dead_letters(self, at: int, count: int, since: int) -> None:
-        """Add a line for new dead letters, if there are any. The template links a "dead" line to their page."""
+        """Add a line that says how many jobs became dead letters, unless `count` is 0.
+
+        The page links that line to the list of dead letters.
+        """
         if count > 0:
             phrase = "job became a dead letter" if count == 1 else "jobs became dead letters"
             self._insert_line(FeedLine(at, "dead", f"{count:,} {phrase}{_describe_update_gap(since, at)}"))

@@ -80,9 +80,9 @@ def read_integer_field(field: str, default: int) -> int:
 
 
 def read_job_versions() -> list[int]:
-    """Read the `redrive_generation` that each job had when the submitted form was rendered.
+    """Read each job's redrive count (`redrive_generation`) from when the submitted form was rendered.
 
-    They come from a hidden field, which can be empty.
+    The counts come from a hidden field, which can be empty.
     """
     versions = request.form.get("version", "").split()
     if not all(re.fullmatch(r"[0-9]{1,15}", version) for version in versions):

@@ -80,9 +80,10 @@ def iter_transitions(job: JobView, history: Sequence[Attempt], redrives: Sequenc
 def _iter_era_transitions(
     job: JobView, attempts: Sequence[Attempt], ended_by: Redrive | None
 ) -> Iterator[Step]:
-    """Yield a job's state transitions between two redrives.
+    """Yield a job's state transitions in one period of its life, which redrives divide into periods.
 
-    `ended_by` is the redrive that ended this period, if any. The transitions then end in a dead letter.
+    `ended_by` is the redrive that ended this period, or None for the current period. A period that a redrive
+    ended always finishes with the job as a dead letter.
     """
     died_at = job.failed_at if ended_by is None else None  # known only for the last era
     for number, attempt in enumerate(attempts, 1):

@@ -103,10 +103,8 @@ def describe_running_time(job: JobView, now: int) -> str:
 
 
 def _build_state_note(job: JobView, now: int) -> _StateNote:
-    """Return a short description of a job's state, with the time that it refers to.
-
-    Each status has its time set, so the `or` is only for the type checker.
-    """
+    """Return a short description of a job's state, such as "due in 4.0 s", and the time that it refers to."""
+    # Each status has its time set, so the `or` defaults are only for the type checker.
     if job.status is JobStatus.RUNNING:
         until = job.lease_until or now
         return _StateNote(f"held by {job.worker_id}, {describe_running_time(job, now)}", until)

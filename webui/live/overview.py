@@ -160,8 +160,8 @@ class _Shares(NamedTuple):
 def _compute_band_shares(snapshot: Snapshot) -> _Shares:
     """Return each priority band's share of the deliveries.
 
-    This process's own counts are used if it has any. Workers that open the store themselves count their own
-    deliveries, so the shares are then estimated from the leases that snapshots have seen.
+    The shares are exact counts if this process has delivered jobs. It can't count the deliveries of workers
+    that open the store directly, so it otherwise estimates the shares from the leases seen in snapshots.
     """
     counted = snapshot.stats.actual_share
     sampled = sum(snapshot.leases_by_band.values())

@@ -94,7 +94,7 @@ class RecentActivity:
         return expired
 
     def count_leases_by_band(self) -> Counter[str]:
-        """Return how many of the latest leases that a snapshot saw were in each band."""
+        """Count the recently observed leases in each priority band."""
         return Counter(self._bands)
 
     def _add_sample(self, current: _SnapshotState) -> None:
@@ -110,8 +110,8 @@ class RecentActivity:
     def _list_ended_leases(self, previous: _SnapshotState, current: _SnapshotState) -> list[_EndedLease]:
         """Return the leases that ended between two snapshots, each with its attempt.
 
-        Return none if there was no new failure. If many leases ended, only those past their expiry time are
-        looked up.
+        To save queries, the list is empty unless an attempt failed in that time. If many leases ended, only
+        those past their expiry time are included.
         """
         if (
             current.failure_count <= previous.failure_count

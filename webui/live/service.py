@@ -45,8 +45,8 @@ PAGE_RESULT_BUDGET_CHARS = 1024 * 1024
 class JobPage(NamedTuple):
     """One page of a list of jobs, newest first.
 
-    `cursor` is the `after` of the next page; None if this is the last. If a text search has ended before the
-    next page or the oldest job, `unsearched` is the `after` that searches the rest.
+    To get the next page, pass `cursor` as `after`. It's None on the last page. A text search can stop before it
+    has read all jobs. To search the rest, pass `unsearched` as `after`.
     """
 
     jobs: list[JobView]
@@ -137,9 +137,9 @@ class Service:
 
 
 def _list_tenant_filters(grant: Grant, wanted: str | None) -> Sequence[str | None]:
-    """Return the `tenant` argument for each `list_jobs` call that is needed to cover a grant.
+    """Return the tenants whose jobs to list, given the caller's permissions and the tenant they asked for.
 
-    `list_jobs` takes only one tenant, or None for all.
+    Each item is the `tenant` argument for one call of the queue's `list_jobs`, where None means all tenants.
     """
     if wanted is not None:
         return [wanted] if grant.covers_tenant(wanted) else []

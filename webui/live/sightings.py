@@ -38,7 +38,10 @@ class LastSeen:
 
 @dataclass(frozen=True, slots=True)
 class _Sighting:
-    """The stored form of a `LastSeen`, with a clock time instead of an age."""
+    """The record of when a worker was last seen.
+
+    It has the fields of `LastSeen`, but with a clock time instead of an age.
+    """
 
     at: int
     polls: bool

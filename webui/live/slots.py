@@ -45,13 +45,14 @@ class Slots:
 
 
 class SubmitSlots:
-    """Stops stalled submits from using a server's last threads, which renewals and reports need.
+    """Limits the server threads that submit requests use, so that some stay free for workers' requests.
 
-    Submits share `limit` threads with the requests in `beside`; None means no limit. Further submits wait.
-    They are rejected only in a *stall*: when no submit ends for `STALL_SECONDS`, or the store fails one.
+    `limit` is the number of threads for submits and the requests in `beside` together, or None for no limit.
+    Further submits wait for a slot. They are rejected only during a *stall*, which begins when no submit ends
+    for `STALL_SECONDS`, or the store fails one.
 
-    A submit that gets a slot in a stall can have waited for a whole timeout already, unseen, in the server's
-    backlog. So it gets only a share of `busy_timeout_millis`, and gets its response before its client gives up.
+    During a stall, a submit may already have waited a whole timeout in the server's backlog. So it may wait for
+    the store for only part of `busy_timeout_millis`, and is answered before its client gives up.
     """
 
     def __init__(self, limit: int | None = None, beside: tuple[Slots, ...] = ()) -> None:

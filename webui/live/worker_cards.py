@@ -36,7 +36,10 @@ class WorkerState(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class LeaseBar:
-    """One lease of a worker. `note` says for how long its job has been running, and how much is left."""
+    """The progress bar for one lease on a worker's card.
+
+    `note` says how long the job has been running, and how much of the lease is left.
+    """
 
     job_id: str
     type: str
@@ -71,7 +74,10 @@ class WorkerCard:
 
 
 def build_worker_cards(snapshot: Snapshot, seen: Mapping[str, LastSeen]) -> list[WorkerCard]:
-    """Return up to `MAX_CARDS` cards, preferring workers with a lease. `seen` has the sightings by name."""
+    """Return up to `MAX_CARDS` cards, preferring workers with a lease.
+
+    `seen` says when each worker was last seen, by name.
+    """
     leases = _group_leases_by_worker(snapshot)
     cards = [WorkerCard(name, WorkerState.WORKING, leases=leases[name]) for name in sorted(leases)]
     cards += [_build_card_without_lease(name, seen[name], snapshot) for name in seen if name not in leases]

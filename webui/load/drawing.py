@@ -160,9 +160,10 @@ def _render_dot_grids(run: LoadRun, second: int, per_dot: int) -> dict[str, str]
 
 
 def _render_small_tenant_dots(sample: Sample, new_dots: range, per_dot: int, *, takes_turns: bool) -> str:
-    """Return the SVG outline of the dots that represent the new jobs of the small tenant, bo.
+    """Return the SVG outline around the dots that represent the small tenant's new jobs.
 
-    Bo's jobs are ahead of acme's burst and behind it, or all ahead if tenants take turns.
+    The small tenant (bo) has jobs both ahead of and behind the large tenant's burst. If tenants take turns, all
+    its jobs are drawn ahead.
     """
     jobs_ahead = sample.bo_early + sample.bo_late if takes_turns else sample.bo_early
     jobs_behind = 0 if takes_turns else sample.bo_late

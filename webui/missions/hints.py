@@ -125,10 +125,12 @@ class Hints:
 
 
 def find_hint(play: Play, *, search: bool = True) -> Hint | None:
-    """Return the hint for a play's position, or None after a win or against the correct queue.
+    """Return the hint for the next moves in a mission.
+
+    Return None if the mission is already won, or is being played on the correct queue.
 
     Args:
-        play: the position.
+        play: the mission's current state.
         search: begin a search if this position's hint isn't cached.
     """
     if play.is_won or play.right:

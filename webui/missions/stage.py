@@ -21,7 +21,7 @@ class _MissionPlan(StageLayout):
 
 
 class MissionPayload(Payload):
-    """A story's payload, and the texts that only a mission has."""
+    """The data for the JavaScript animation player, with the extra texts that a mission needs."""
 
     summary: Mapping[str, str]  # a sentence on each job and each worker
     setup: str  # the caption before the first move; empty after it
@@ -65,9 +65,10 @@ def build_mission_payload(
 
 
 def _choose_token_check_mode(rule: Sequence[Line]) -> TokenCheck:
-    """Return when the picture shows two tokens being compared, given the lines of the queue's code.
+    """Decide whether the animation draws the queue's comparison of lease tokens.
 
-    The result is "always", "if wrong", or "" for never.
+    `rule` has the displayed lines of the queue's code. The result is "always", "if wrong" (only for a wrong
+    token), or "" for never.
     """
     token_lines = [line for line in rule if "token" in line.text and not line.text.startswith("def ")]
     if any(line.change != "missing" for line in token_lines):
