@@ -67,8 +67,8 @@ def build_mission_payload(
 def _choose_token_check_mode(rule: Sequence[Line]) -> TokenCheck:
     """Decide whether the animation draws the queue's comparison of lease tokens.
 
-    `rule` has the displayed lines of the queue's code. The result is "always", "if wrong" (only for a wrong
-    token), or "" for never.
+    `rule` has the displayed lines of the queue's code. The result is "always", "if wrong" (only where the queue
+    misbehaves), or "" for never.
     """
     token_lines = [line for line in rule if "token" in line.text and not line.text.startswith("def ")]
     if any(line.change != "missing" for line in token_lines):
