@@ -106,7 +106,10 @@ def _reject_duplicate_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
 
 
 def no_connection(where: str) -> ValueError:
-    """Return the error to raise if `connection=` is passed to a queue that can't join a transaction."""
+    """Return the error to raise if `connection=` is passed to a queue that can't join a transaction.
+
+    `where` describes that queue in the message, after the words "a queue".
+    """
     return ValueError(
         f"connection: a queue {where} can't join your transaction; pass a database URL to open_queue instead"
     )

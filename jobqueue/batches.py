@@ -42,7 +42,9 @@ class Report(NamedTuple):
 
 
 def checked(name: str, items: Iterable[Any], read: Callable[[Any], T]) -> list[T | ValueError]:
-    """Validate each item with `read`, and return the results with a `ValueError` for each invalid item.
+    """Validate each item with `read`, and return a list of the results.
+
+    An invalid item has its `ValueError` in place of a result.
 
     Raises:
         TypeError: a value is of a wrong type.
@@ -119,7 +121,10 @@ def failure_of(item: tuple[Any, ...], default_millis: int | None = None) -> Repo
 
 
 def _unpack_item(item: tuple[Any, ...], *more: str) -> Iterable[Any]:
-    """Return an item's job id, token and the optional values named in `more`, padded with None."""
+    """Return a batch item's job id, token and optional values, with None for each missing value.
+
+    `more` has the names of the optional values.
+    """
     names = "job_id", "token", *more
     if not isinstance(item, tuple | list):
         raise TypeError(f"expected ({', '.join(names)}), found {type(item).__name__}")

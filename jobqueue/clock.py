@@ -124,7 +124,8 @@ def check_clock(clock: object) -> None:
 def after_going_back(clock: TimeSource, latest: int, reading: int) -> int:
     """Return the time that a queue should use when its clock has gone back from `latest` to `reading`.
 
-    That is `latest`, unless a wall clock was far ahead and has been corrected.
+    That is normally `latest`. If a `SystemClock` went back by more than `MAX_STANDSTILL_MILLIS`, log a warning
+    and return `reading`.
     """
     if not isinstance(clock, SystemClock) or reading >= latest - MAX_STANDSTILL_MILLIS:
         return latest

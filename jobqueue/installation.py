@@ -70,7 +70,8 @@ def program(name: str, folder: Path | str | None = None) -> str:
 def with_programs(text: str, after: str = "`") -> str:
     """Rewrite the jobkit, pytest and python commands in a text so that they work in the user's shell.
 
-    Only a command that follows `after` is rewritten. Pass a fixed or stored text, never a user's input.
+    Only a command that directly follows the delimiter `after`, by default a backtick, is rewritten. Pass a
+    fixed or stored text, never a user's input.
     """
     return re.sub(rf"(?<={after})(jobkit|pytest|python)(?= )", lambda name: program(name[0]), text)
 

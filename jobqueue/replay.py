@@ -52,7 +52,10 @@ def redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts
 
 
 def _advance_time(store: Store, now: int) -> None:
-    """Make jobs ready, or move them up a band, where that is due by `now`. These changes have no events."""
+    """Make delayed jobs ready, and move long-waiting jobs up a priority band, as far as that is due by `now`.
+
+    The event log doesn't record these changes.
+    """
     # `due` makes them on its way to the first expired job. Stop there: an expiry has an event of its own.
     for _expired in store.due(now):
         break

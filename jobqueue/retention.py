@@ -17,9 +17,10 @@ from jobqueue.scheduling.indexed_heap import IndexedHeap
 
 
 class Retention:
-    """The finished jobs, by number. A job's "place" is its position in the order of finishing.
+    """Tracks the finished jobs by number, to decide which of them can be deleted.
 
-    Each job is in one of three collections: `_never_protected`, `_protected`, or after that `_once_protected`.
+    A job is "protected" from deletion while its request key is valid. Its "place" is its position in the order
+    of finishing. Each job is in `_never_protected`, in `_protected`, or after that in `_once_protected`.
     """
 
     def __init__(self, key_life_millis: int) -> None:
@@ -54,7 +55,10 @@ class Retention:
             self._protected_places.append(place)
 
     def drop(self, number: int) -> None:
-        """Stop tracking a job, even if its request key still protects it, as a replay requires."""
+        """Stop tracking a job, even if its request key is still valid.
+
+        Replaying an event log can require that.
+        """
         if number in self._place_of:
             self._end_protection(number)
             self._once_protected.drop(number)
@@ -76,7 +80,7 @@ class Retention:
             yield oldest
 
     def _find_oldest_deletable(self) -> int | None:
-        """Return the number of the earliest finished job that isn't protected, or None."""
+        """Return the number of the earliest finished job without a valid request key, or None."""
         while self._never_protected and self._never_protected[0] not in self._place_of:
             self._never_protected.popleft()
         candidates = []
@@ -90,7 +94,8 @@ class Retention:
     def _count_newer_jobs(self, oldest_deletable: int) -> int:
         """Return how many jobs finished after the oldest deletable job.
 
-        Any older job is protected. If those counted toward `keep`, they would push out the new ones.
+        Older jobs remain only because their request keys are still valid. If they counted toward the number of
+        finished jobs to keep, newer jobs would be deleted in their place.
         """
         older = bisect_left(self._protected_places, self._place_of[oldest_deletable])
         return len(self) - 1 - older
@@ -99,7 +104,7 @@ class Retention:
         return job.submitted_at + self._key_life_millis
 
     def _end_protection(self, number: int) -> None:
-        """Remove a job from `_protected`, if it's there."""
+        """Remove a job, if present, from the jobs that a request key protects from deletion."""
         if self._protected.key_of(number) is not None:
             self._protected.drop(number)
             del self._protected_places[bisect_left(self._protected_places, self._place_of[number])]

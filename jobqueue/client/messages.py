@@ -44,9 +44,10 @@ _ERROR_OF_STATUS: dict[int, type[Exception]] = {
 
 
 def failure_fields(report: Report, reports: int) -> dict[str, Any]:
-    """Return the JSON fields for one failure report, truncated to fit a request with `reports` such reports.
+    """Return the JSON fields for one failure report, with its error and traceback truncated to fit the request.
 
-    An older server knows only `error` and `permanent`.
+    `reports` is the number of reports that share the request. An older server knows only the fields `error` and
+    `permanent`.
     """
     error = _truncate_error(str(report.text), reports)
     fields: dict[str, Any] = {"error": error, "permanent": report.permanent}
@@ -104,10 +105,11 @@ def path_of(job_id: str, place: str, *verb: str) -> str:
 
 
 def about_token(refusal: errors.StaleTokenError, job_id: str, token: str) -> None:
-    """Change a `StaleTokenError` in place, so that it names the caller's token.
+    """Change a `StaleTokenError` from the server in place, so that it names the caller's token.
 
-    The server saw only a generation. If that was `_NO_GENERATION`, its message names a token that the caller
-    never had, so the first 40 characters of the real one replace it.
+    The client sends only the token's generation, or the placeholder `_NO_GENERATION` for a token that isn't
+    this job's. In the message, the first 40 characters of the real token replace a token built from that
+    placeholder.
     """
     refusal.token = token
     message = str(refusal).replace(token_of(job_id, _NO_GENERATION), ascii(token[:40]))
@@ -160,7 +162,8 @@ def lease_of(row: Mapping[str, Any]) -> Lease:
 def payload_of(row: Mapping[str, Any]) -> str:
     """Return the payload in a response, in the form in which the queue stores it.
 
-    For a `payloadRef`, that's an encoded reference.
+    If the response has only the payload's location (`payloadRef`), return that location, encoded by
+    `reference`.
     """
     location = row["payloadRef"]
     return str(row["payload"]) if location is None else reference(location)

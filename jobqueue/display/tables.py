@@ -77,7 +77,7 @@ def _join_first_items(items: Iterable[str], count: int) -> str:
 def record_line(record: object, subject: str, *facts: str | None) -> str:
     """Format a record as one line for a list in a notebook, leaving out empty `facts`.
 
-    IPython asks `_repr_pretty_` for it, but only if the dataclass itself defines that, and not a base class.
+    Each dataclass calls this from its own `_repr_pretty_`, because IPython ignores that method in a base class.
     """
     shown = ", ".join(excerpt(fact, _MAX_FACT_CHARS) for fact in facts if fact)
     return f"<{type(record).__name__} {excerpt(subject, _MAX_FACT_CHARS)}: {shown}>"

@@ -168,7 +168,7 @@ class DeadLetterCalls(CoreQueue):
     def _list_death_causes(self, numbers: list[int], text: str | None) -> list[Death]:
         """Return the cause of death of each DEAD job among `numbers` that matches the search `text`.
 
-        `text` works like the `q` of `list_jobs`. The live pages use this.
+        `text` works like the `q` of `list_jobs`. The web UI uses this.
         """
         with self._delivery, self._queue_lock, self._transaction(READING):
             self._read_clock_and_expire()
@@ -177,7 +177,7 @@ class DeadLetterCalls(CoreQueue):
     def _list_latest_redrive_times(self, type_: str) -> list[int]:
         """Return the two latest `run_at` times of a type's redriven jobs that are still delayed.
 
-        The latest comes first. The live pages use this.
+        The latest comes first. The web UI uses this.
         """
         with self._delivery, self._queue_lock, self._transaction(READING):
             self._read_clock_and_expire()

@@ -106,14 +106,17 @@ class OperatorCalls(CoreQueue):
     def _list_job_views(self, ids: Iterable[str]) -> list[JobView]:
         """Return a view of each existing job among `ids`, in submission order.
 
-        The views leave out `hold`. The live pages use this.
+        `JobView.hold`, the reason why a ready job is held back, isn't filled in. The web UI uses this.
         """
         with self._delivery, self._queue_lock, self._transaction(LISTING):
             self._read_clock_and_expire()
             return list(map(view_of, self._store.find(ids)))
 
     def _list_redrive_generations(self, search: Search) -> list[tuple[int, int]]:
-        """Return the number and `redrive_generation` of each matching job, newest first, for the live pages."""
+        """Return a (job number, redrive count) pair for each job that matches `search`, newest first.
+
+        The web UI uses this.
+        """
         with self._delivery, self._queue_lock, self._transaction(LISTING):
             self._read_clock_and_expire()
             return self._store.versions(search)

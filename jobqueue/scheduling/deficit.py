@@ -143,9 +143,10 @@ class Race:
         self.stale = {name for group in groups for name in group.names}
 
     def goes_on_with(self, groups: Sequence[Group]) -> bool:
-        """Switch to these eligible groups, or return False if the tenant order must be rebuilt instead.
+        """Switch to these groups of eligible jobs, and return whether the current order of tenants can be kept.
 
-        That's the case if the groups that were added or removed have more than `MAX_CHANGED_TENANTS` lanes.
+        It must be rebuilt instead if the added and removed groups together have more than `MAX_CHANGED_TENANTS`
+        per-tenant heaps (lanes).
         """
         toggled = self._groups.symmetric_difference(groups)
         if sum(len(group.lanes) for group in toggled) > MAX_CHANGED_TENANTS:

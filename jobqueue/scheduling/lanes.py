@@ -51,9 +51,10 @@ class Ticket:
 
 
 class Group:
-    """The lanes of one (band, type, is_retry), one per tenant.
+    """The ready jobs that share a band, type and retry flag, in one heap (a "lane") per tenant.
 
-    Tenants that can be served are indexed twice: by name in `names`, and by their best job's rank in `heads`.
+    Tenants that can be served are indexed twice: by name in `names`, and by their best job's sort key in
+    `heads`.
     """
 
     def __init__(self) -> None:
@@ -62,9 +63,9 @@ class Group:
         self.heads: IndexedHeap[str] = IndexedHeap()
 
     def show(self, tenant: str) -> None:
-        """Make a tenant available to picks, indexed by the rank of its first job.
+        """Let the scheduler pick this tenant's jobs, by indexing the tenant under its first job's sort key.
 
-        If the tenant's lane is empty, remove the tenant instead.
+        If the tenant has no job in this group, remove it from the indexes instead.
         """
         head = self.lanes[tenant].first() if tenant in self.lanes else None
         if head is None:
@@ -78,7 +79,7 @@ class Group:
             self.heads.put(tenant, best_rank)
 
     def only(self, tenants: Iterable[str]) -> "Group":
-        """Return a temporary group that has only the lanes of these tenants."""
+        """Return a temporary group that has only these tenants' jobs."""
         part = Group()
         for tenant in sorted(tenants):
             head = self.heads.key_of(tenant)
@@ -96,12 +97,12 @@ class Group:
 
 
 class Lanes:
-    """All ready jobs of a queue, sorted into lanes.
+    """All ready jobs of a queue, in one heap (a "lane") per band, tenant, type and retry flag.
 
     This class doesn't track time, limits or turns. Its caller closes and opens tenants.
 
     Args:
-        uses_summaries: whether many polls will come, so that summaries of many groups pay off.
+        uses_summaries: whether many polls will come, so that one merged index per band pays off.
     """
 
     def __init__(self, *, uses_summaries: bool = True) -> None:
@@ -116,7 +117,7 @@ class Lanes:
         self._summaries: dict[str, Group] | None = None
 
     def add(self, ticket: Ticket) -> None:
-        """Add a ready job to its lane."""
+        """Add a ready job to the heap for its band, tenant, type and retry flag."""
         self.tickets[ticket.number] = ticket
         self.ready[ticket.group.band, ticket.tenant] += 1
         group = self._groups.setdefault(ticket.group, Group())
@@ -126,7 +127,7 @@ class Lanes:
             self._index_tenant(ticket.group, ticket.tenant)
 
     def remove(self, number: int) -> Ticket | None:
-        """Remove a job from its lane and return its ticket, or None if the job is in no lane."""
+        """Remove a ready job and return its `Ticket`, or None if no ready job has this number."""
         ticket = self.tickets.pop(number, None)
         if ticket is None:
             return None
@@ -159,12 +160,15 @@ class Lanes:
             self._index_tenant(key, tenant)
 
     def _index_tenant(self, key: GroupKey, tenant: str) -> None:
-        """Index a tenant by the rank of its first job, in the group and in the band's merged group."""
+        """Index a tenant by its first job's sort key, both in the group `key` and in the whole band's index."""
         self._groups[key].show(tenant)
         self._update_summary(key, tenant)
 
     def _update_summary(self, key: GroupKey, tenant: str) -> None:
-        """Update a band's merged group (see `summaries`) after a tenant's lane in it has changed."""
+        """Update the merged index of a band's jobs after a tenant's jobs in the group `key` have changed.
+
+        Do nothing if `summaries` hasn't built that index.
+        """
         if self._summaries is None:
             return
         summary = self._summaries.setdefault(key.band, Group())
@@ -178,13 +182,13 @@ class Lanes:
     # -- finding -----------------------------------------------------------------------------------------
 
     def all(self) -> Iterator[tuple[GroupKey, str]]:
-        """Yield the group key and the tenant of every lane, including those of closed tenants."""
+        """Yield (group key, tenant) for every heap of ready jobs, even for tenants excluded from picks."""
         for key, group in self._groups.items():
             for tenant in group.lanes:
                 yield key, tenant
 
     def groups(self, types: NameFilter = None) -> list[tuple[GroupKey, Group]]:
-        """Return the groups that have jobs of an open tenant, with their keys.
+        """Return the groups that have jobs of a tenant that isn't excluded from picks, with their keys.
 
         If `types` is given, return only the groups of those job types.
         """
@@ -231,7 +235,7 @@ class Lanes:
         return self.tickets[min(ranks)[-1]] if ranks else None
 
     def _forget_lane(self, group: Group, ticket: Ticket) -> None:
-        """Delete an empty lane and its index entries, so that past tenants and types don't use memory."""
+        """Delete a tenant's empty heap and its index entries, so that past tenants and types use no memory."""
         group.hide(ticket.tenant)
         self._update_summary(ticket.group, ticket.tenant)
         del group.lanes[ticket.tenant]

@@ -46,7 +46,10 @@ class LaneSnapshot(NamedTuple):
 
 
 class LaneSchedule:
-    """A schedule that keeps ready jobs in lanes (heaps), and picks from those that no limit holds back."""
+    """A schedule that picks among the ready jobs that no pause or limit holds back.
+
+    It keeps them in one heap (a "lane") per band, tenant, type and retry flag.
+    """
 
     def __init__(self, scheduler: Scheduler, active: ActiveLimits) -> None:
         self.active = active
@@ -71,7 +74,7 @@ class LaneSchedule:
     # -- the ready jobs ----------------------------------------------------------------------------------
 
     def add(self, job: Job, now: int) -> None:
-        """Add a ready job to its lane, or move it if aging has changed its band by `now`."""
+        """Add a ready job, or move it to another priority band if it has aged into that band by `now`."""
         moved = self._lanes.remove(job.number)
         ticket = ticket_for(job, now, self.aging_millis)
         self._lanes.add(ticket)
@@ -82,7 +85,7 @@ class LaneSchedule:
         self._turns.changed(ticket.group.band, job.tenant)
 
     def remove(self, job: Job) -> None:
-        """Remove a job from its lane, if it is in one."""
+        """Remove a job from the ready jobs, if it's among them."""
         ticket = self._lanes.remove(job.number)
         if ticket is not None:
             self._notify_job_left(ticket)
@@ -123,7 +126,7 @@ class LaneSchedule:
         return ticket.number
 
     def started(self, job: Job) -> None:
-        """Count a job as running, and hide its tenant's lanes if the tenant has reached its limit."""
+        """Count a job as running, and stop picking its tenant's jobs if the tenant has reached its limit."""
         # There is no ticket when a store rebuilds its indexes. `attempts` already counts this delivery.
         ticket = self._picked.pop(job.number, None)
         group = ticket.group if ticket else GroupKey(band_of(job.priority), job.type, job.attempts > 1)
@@ -134,7 +137,7 @@ class LaneSchedule:
             self._notify_tenant_changed(job.tenant)
 
     def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
-        """Stop counting a job as running, and reopen its tenant's lanes if it is now below its limit."""
+        """Stop counting a job as running, and let its tenant be picked again if it's below its limit."""
         tenant = self.active.end(job.number, outcome, permanent=permanent)
         if not self.active.is_full(tenant):
             self._lanes.open(tenant)
@@ -176,7 +179,7 @@ class LaneSchedule:
         return [ticket.number for ticket in taken]
 
     def _undo_trial_picks(self, taken: list[Ticket], skipped: list[Ticket]) -> None:
-        """Return the jobs that `next_up` picked to their lanes, and stop counting `taken` as running."""
+        """Make the jobs that `next_up` picked ready again, and stop counting `taken` as running."""
         for ticket in skipped:
             self._lanes.add(ticket)
         for ticket in reversed(taken):
@@ -311,9 +314,10 @@ class LaneSchedule:
             self._maybe_emptied.add(band_and_tenant)
 
     def _iter_jobs_ahead(self, ticket: Ticket, is_exhausted: IsExhausted) -> Iterator[int]:
-        """Yield the numbers of the jobs ahead of `ticket`.
+        """Yield the numbers of the ready jobs that are ahead of the job `ticket`.
 
-        Under strict priority these come from all open lanes; otherwise from its tenant's lanes in its band.
+        Under strict priority, any job that no pause or limit holds back can be ahead. Otherwise only the same
+        tenant's jobs in the same band count.
         """
         for key, group in self._lanes.groups():
             competes = self.is_strict or key.band == ticket.group.band
@@ -325,7 +329,7 @@ class LaneSchedule:
                 yield from (number for number in earlier if not (key.is_retry and is_exhausted(number)))
 
     def _collect_eligible_groups(self, types: NameFilter, tenants: NameFilter) -> Mapping[str, list[Group]]:
-        """Return the groups of lanes that match the filters and that no pause or limit holds back, by band.
+        """Return, by band, the groups of ready jobs that match the filters and aren't paused or limited.
 
         Their number grows with the types, not with jobs or tenants. If there are many and no limit depends on
         the type, each band has one merged group instead.
@@ -351,7 +355,7 @@ class LaneSchedule:
 
 
 def ticket_for(job: Job, now: int, aging_millis: int | None) -> Ticket:
-    """Build a ready job's `Ticket`, with its lane and its sort key at the time `now`, after aging."""
+    """Build the scheduler's record of a ready job, with its band and sort key at `now`, after aging."""
     original_band = band_of(job.priority)
     band = band_at(original_band, job.ready_since, now, aging_millis)
     # Aged jobs come first in their tenant's lane, the longest ready first: else an old one would still wait

@@ -40,7 +40,7 @@ class Aging:
     def on_open(self) -> None:
         """Write this queue's aging setting to a store that has none and has never been polled.
 
-        The first poll then doesn't have to rank a backlog again.
+        Otherwise the first poll would have to recompute the order of all waiting jobs.
         """
         if self._own_millis is not None and self._session.ranking.stored_aging is None:
             self._store_own_aging(polls=False)

@@ -28,7 +28,7 @@ class JobCache:
         self.by_number[stored.job.number] = stored
 
     def keep_prefetched(self, found: Found) -> None:
-        """Cache the result of the transaction's prefetch query, including its jobs."""
+        """Cache the result of the transaction's first query (the prefetch), including its jobs."""
         self.has_prefetched = True
         self.found = found
         for stored in found.jobs:

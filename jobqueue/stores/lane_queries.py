@@ -65,7 +65,7 @@ HAS_READY = first_head("band = :band AND tenant = :tenant")
 
 
 class Lane(NamedTuple):
-    """The four column values that identify a lane, a group of ready jobs that are scheduled together."""
+    """The band, tenant, type and retry flag shared by a set of ready jobs that are scheduled together."""
 
     band: str
     tenant: str
@@ -74,14 +74,15 @@ class Lane(NamedTuple):
 
 
 def lane_of(ticket: Ticket) -> Lane:
-    """Return the lane that a ticket's job is in."""
+    """Return the band, tenant, type and retry flag of a ready job, which together identify its lane."""
     return Lane(ticket.group.band, ticket.tenant, ticket.group.type, int(ticket.group.is_retry))
 
 
 def in_lane(lane: str) -> str:
     """Return the WHERE condition and the ORDER BY that select one lane's ready jobs in order.
 
-    `lane` is the prefix of the lane's values: ":" for parameters, or a table's name and a dot.
+    A lane is identified by a band, tenant, type and retry flag. `lane` is the prefix of those four values: ":"
+    for parameters, or a table's name and a dot.
     """
     # Two bounds rather than the last `=`, and that column in the order: else a planner may walk all ready jobs.
     return f"""is_ready = 1 AND band = {lane}band AND tenant = {lane}tenant AND type = {lane}type
@@ -165,7 +166,10 @@ def ready_types(*, has_lanes: bool) -> str:
 
 
 def _build_tenant_lanes_sql(table: str) -> str:
-    """Return recursive SQL that finds the first job of each lane, for each band and tenant in `table`."""
+    """Return recursive SQL that finds the first ready job of each type and retry flag.
+
+    It does so for each band and tenant in `table`.
+    """
     # Without the casts, the query planner can ignore the index's order and sort the tenant's whole backlog.
     of_tenant = f"jobs.band = CAST({table}.band AS TEXT) AND jobs.tenant = CAST({table}.tenant AS TEXT)"
     return f"SELECT ({first_head(of_tenant)}) FROM {table} UNION ALL {next_head(within=['band', 'tenant'])}"
@@ -188,7 +192,7 @@ def _build_next_tenant_sql(band: str, after: str) -> str:
     """Return the query for the next tenant in `band`, alphabetically after `after`, with an eligible job.
 
     A tenant that is at its limit can be returned too. Usually the result is the very next tenant. Otherwise
-    it's the first among the next tenants of each open group.
+    it's the first among the next tenants of each type and retry flag that no pause or limit holds back.
     """
     return f"""
         SELECT CASE WHEN {_IS_OPEN} OR (:all_open = 0 AND jobs.tenant IN ({{names:full_tenants}}))
@@ -229,7 +233,7 @@ _LAST_SERVED_TENANTS = " UNION ALL ".join(
 
 
 def _build_next_heads_query(next_turn: str) -> str:
-    """Return the query for the first job in each lane of the tenants whose turn is next.
+    """Return the query for the first ready job, per type and retry flag, of the tenants whose turn is next.
 
     `next_turn` is the SQL for a band's next tenant.
     """
@@ -272,7 +276,8 @@ NEXT_TICKETS = f"""
 def _build_first_jobs_query(walk: str, only: str = "true") -> str:
     """Return the query for the first `:most` jobs of each eligible lane that the SQL in `walk` visits.
 
-    A lane is read only as far as its jobs meet the condition `only`.
+    A lane is the ready jobs that share a band, tenant, type and retry flag. It's read only as far as its jobs
+    meet the SQL condition `only`.
     """
     return f"""
         WITH RECURSIVE head(number) AS ({walk}),

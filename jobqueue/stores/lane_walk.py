@@ -57,14 +57,17 @@ def next_in_group(table: str, band: str, after: str) -> str:
 
 
 def first_head(where: str = "true") -> str:
-    """Return the query for the first job of the first lane, among the ready jobs that match `where`."""
+    """Return the query for the first ready job that matches `where`, in the order of lanes.
+
+    A lane is the ready jobs that share a band, tenant, type and retry flag.
+    """
     return f"SELECT number FROM jobs WHERE is_ready = 1 AND {where} ORDER BY {LANE}, {ORDER} LIMIT 1"
 
 
 def next_head(*, within: Sequence[str] = ()) -> str:
     """Return the recursive SQL step that goes from one lane's first job to the next lane's first job.
 
-    The step gives NULL after the last lane.
+    A lane is the ready jobs that share a band, tenant, type and retry flag. The step gives NULL after the last.
 
     Args:
         within: the leading columns that keep their values: none, or `["band", "tenant"]`.
@@ -80,9 +83,9 @@ def next_head(*, within: Sequence[str] = ()) -> str:
 
 
 def next_in_lane() -> str:
-    """Return the SQL for the number of the job that follows the current row of `jobs` in its lane.
+    """Return the SQL for the number of the next ready job with the same band, tenant, type and retry flag.
 
-    The value is NULL after the lane's last job.
+    "Next" is relative to the current row of `jobs`. The value is NULL after the last such job.
     """
     return _build_next_ready_job_sql(_LANE_COLUMNS, after={name: f"jobs.{name}" for name in _ORDER_COLUMNS})
 

@@ -53,7 +53,7 @@ class Picker(Protocol):
         ...
 
     def left(self, tenant: str, place: Position) -> None:
-        """Record that a tenant's ready job has left its lane, whose band is in `place`."""
+        """Record that one of a tenant's jobs has stopped being ready in the priority band `place.band`."""
         ...
 
 

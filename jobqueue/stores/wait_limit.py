@@ -46,7 +46,7 @@ class WaitLimit:
         """Acquire the connection's lock for a call that has been waiting since the time `began`.
 
         The lock isn't fair, so a later call can overtake this call and block the connection for a whole
-        timeout. With `can_give_up`, that raises `StoreError`.
+        timeout. If that happens and `can_give_up` is true, raise `StoreError` instead of waiting longer.
         """
         seconds = self._timeout_millis / 1000 + _SLACK_SECONDS
         while not lock.acquire(timeout=seconds):

@@ -252,7 +252,7 @@ class HandlerThreads:
 
 
 def _keep_decimal_context(variables: Variables) -> None:
-    """Copy the `decimal` context that a job has set to its thread, so that later jobs use it too.
+    """If a job has set a `decimal` context, make it the thread's context, so that later jobs use it too.
 
     Each job has its own context variables, but Python documents the `decimal` context as per thread.
     """

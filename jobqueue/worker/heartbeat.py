@@ -114,7 +114,7 @@ class Heartbeat:
         return held.is_refused or self._time.now() >= held.confirmed_until - self._margin_millis
 
     def was_held_up(self, held: HeldLease) -> bool:
-        """Return whether a lease's renewals have waited for responses for at least a third of the lease."""
+        """Return whether a lease's renewals have waited for the queue for a third of its duration or more."""
         asked_at = held.asked_at
         waiting_millis = 0 if asked_at is None else self._time.now() - asked_at
         return held.waited_millis + waiting_millis >= self._interval_millis

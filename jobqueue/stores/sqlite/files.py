@@ -54,8 +54,8 @@ class SqliteFiles:
     def fault_before_connecting(self) -> str | None:
         """Return a message if the database file that was first opened is gone or replaced, or else None.
 
-        In the second case, also forget the files recorded in `known`. SQLite deletes the log when its last
-        connection closes, so a new connection can have new files.
+        Before returning None, forget the files that were recorded for the previous connection. SQLite deletes
+        the write-ahead log when its last connection closes, so a new connection can have new files.
         """
         if fault := self.fault_of_first_file():
             return fault
