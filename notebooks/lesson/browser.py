@@ -103,10 +103,10 @@ def _run_jobkit_cli(arguments: Sequence[str]) -> int:
 
 @contextmanager
 def limit_demo_time(answer: Path) -> Iterator[None]:
-    """In a browser, stop an answer's top-level demo code if it runs for too long.
+    """In a browser, stop the `with` block if the learner's answer file runs in it for too long.
 
-    No check runs the demo, so no check can catch an endless loop in it. Outside a browser, the learner can use
-    Jupyter's stop button.
+    The block runs the answer's demo, which is its top-level code. No check runs that code, so no check can
+    catch an endless loop in it. Outside a browser, the learner can use Jupyter's stop button.
     """
     if not grader.IN_BROWSER:
         yield
@@ -159,7 +159,10 @@ def render_report_footer(exercise: Exercise, answer: Path) -> Shown:
 
 
 def _render_build_page_notice(step: str, note: str) -> str:
-    """Return an HTML card that says that a step runs on the build page, and how to move the code there."""
+    """Return an HTML card that sends the learner to the page "Build your own queue" for this step.
+
+    The card also says how to move the code there.
+    """
     page = render_site_link("build", "Build your own queue")
     where = f"{step} runs on the page {page}. {note}"
     how = (

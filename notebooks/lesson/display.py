@@ -45,8 +45,8 @@ _COLOURS = {
 class Shown:
     """A cell's output, as `html` for a web page and as `text` for a terminal.
 
-    The lesson's page on the board, where no cell can be run, shows `essay` instead. If that is None, the page
-    shows `html`, and if it's "", nothing.
+    `essay` is alternative HTML for the lesson's read-only web page, where no cell can be run. With None, that
+    page shows `html`. With "", it shows nothing.
     """
 
     def __init__(self, html: str, text: str, *, essay: str | None = None) -> None:
@@ -64,7 +64,8 @@ class Shown:
 def render_scroll_trigger(place: Literal["start", "center"] = "start") -> str:
     """Return HTML that scrolls its parent element into view once.
 
-    After Shift+Enter, a verdict could otherwise be off the screen. `place` is the position in the window.
+    A check's result could otherwise be off the screen after Shift+Enter. `place` is where in the window the
+    element ends up.
     """
     return tag("style", id=f"report-{time.time_ns()}", onload=_SCROLL % place, raw="/**/")
 

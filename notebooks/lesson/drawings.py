@@ -50,7 +50,9 @@ def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
 
 
 def _assign_jobs_to_slots(cycle: str, bands: str) -> list[int | None]:
-    """Return for each slot the index in `bands` of the job that took it, or None if it was skipped.
+    """Return the job that took each slot of a repeating priority cycle, or None for a skipped slot.
+
+    `bands` has one priority letter for each delivered job, and a job is given as its index in `bands`.
 
     >>> _assign_jobs_to_slots("HHL", "HLH")
     [0, None, 1, 2]
@@ -81,7 +83,8 @@ def crashes(orders: Mapping[str, Sequence[str]], survived: int, effect: str = "s
     """Draw worker A crashing after some of its steps, what B does then, and how many emails go out.
 
     Args:
-        orders: a worker's steps, by the name of their order. One is "report": without it, B gets the job.
+        orders: the sequences of worker steps to compare, by name. If A crashes before the step "report",
+            B gets the job.
         survived: how many steps A finishes.
         effect: the step that sends the email.
     """

@@ -86,11 +86,11 @@ class FailedCheck(CheckReport):
     Args:
         notes: messages to show above the report.
         feedback: the report.
-        short: the exercise, such as "ex03".
-        hint: returns the hints so far, and one more.
+        short: the exercise's short name, such as "ex03".
+        hint: reveals the next hint, and returns it together with the earlier ones.
         task: the current task's Markdown, if the exercise is shown task by task. Only a new task is expanded.
         lesson: the lesson to read before a new task.
-        pay_once: the line that offers "Pay once" before that lesson.
+        pay_once: a report line that suggests doing the course step "Pay once" before that lesson.
     """
 
     def __init__(
@@ -152,7 +152,10 @@ class FailedCheck(CheckReport):
 
 
 def _list_steps_before_task(pay_once: Line | None, lesson: Idea | None) -> list[Shown]:
-    """Return links to whichever of "Pay once" and a lesson the learner should do before a new task."""
+    """Return links to the course steps that the learner should do before a new task.
+
+    These are the step called "Pay once" and then a lesson. Each is left out if its argument is None.
+    """
     steps = []
     if pay_once:
         steps.append(Shown(render_listing("", [pay_once]), pay_once.text))
@@ -167,7 +170,10 @@ def _list_steps_before_task(pay_once: Line | None, lesson: Idea | None) -> list[
 
 
 def build_collapsed_report(notes: str, feedback: Feedback, task: str) -> Shown:
-    """Return a collapsed report, for an exercise whose pinned page already shows the task and the checks."""
+    """Return a check's report in collapsed form.
+
+    Use it when the exercise's page is pinned beside the notebook, and already shows the task and the checks.
+    """
     message = "Saved. The pinned page shows your task and its checks."
     details = _render_collapsible(
         "Show the report and the current task here", render_listing("", feedback.lines) + render_markdown(task)
@@ -263,5 +269,5 @@ def _render_notebook_link(label: str, notebook: str) -> str:
 
 
 def _shorten_exercise_id(exercise_id: str) -> str:
-    """Return the part of an exercise's id before its first underscore, such as "ex03"."""
+    """Return "ex03" for an id like "ex03_name", by cutting it at its first underscore."""
     return exercise_id.partition("_")[0]

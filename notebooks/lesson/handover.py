@@ -13,8 +13,9 @@ from pathlib import Path
 
 
 def hand_over(notebooks: Path) -> bool:
-    """Replace this `lesson` package with the installed kit's, if `notebooks` lies outside a kit.
+    """Replace this `lesson` package in `sys.modules` with the one from the installed jobkit.
 
+    This happens only if the folder `notebooks` lies outside a jobkit source tree, and jobkit is installed.
     Return whether the package was replaced.
     """
     package = _find_installed_package()

@@ -86,10 +86,11 @@ def _pad_empty_exercise_cell(lines: list[str]) -> list[str]:
 
 
 def exercise(line: str, cell: str) -> Shown:
-    """Write a cell into the answer file of the exercise named behind `%%exercise`, and check it.
+    """Handle `%%exercise NAME` by saving the cell as the learner's answer to that exercise, and checking it.
 
-    An empty cell is filled instead: with the answer so far, or else with the starter. The starter itself never
-    replaces an answer that was begun elsewhere: the cell gets that answer, which is then checked.
+    An empty cell is instead filled with the saved answer, or with the starter code if there is none. A cell
+    with unchanged starter code never overwrites an answer that was begun elsewhere. That answer is put into the
+    cell and checked.
     """
     try:
         chosen = find(line)
@@ -208,13 +209,13 @@ def _run_jobkit_in_subprocess(arguments: tuple[str, ...]) -> tuple[str, int]:
 
 
 def _is_starter(text: str, exercise: Exercise) -> bool:
-    """Return whether a text is the untouched starter, as worded for a file or for a cell."""
+    """Return whether a text is an exercise's unchanged starter code, in its file or its notebook version."""
     starter = exercise.text("starter.py")
     return text.strip() in {starter.strip(), for_a_cell(starter).strip()}
 
 
 def _has_work_from_elsewhere(answer: AnswerFile, exercise: Exercise) -> bool:
-    """Return whether the answer file holds code that is neither the starter nor saved by this kernel."""
+    """Return whether the answer file was edited outside this kernel, and differs from the starter code."""
     if not answer.path.exists():
         return False
     text = _read_answer_text(answer)

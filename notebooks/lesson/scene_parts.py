@@ -55,12 +55,13 @@ _STYLE = f".jk-scene{{{_COLOURS}}}" + " ".join(Path(__file__).with_name("scene.c
 
 
 def setup(facts: Mapping[str, Any]) -> Shown:
-    """Draw the situation that a question is about, from the rows of facts in its feedback file.
+    """Draw the situation that a question is about, with the queue on the left and the workers on the right.
 
     Args:
-        facts: `left` has rows of an icon, a title and boxes; a box such as "ready: 12 photos" names its color,
-            and "→" is an arrow. `right` has rows of a worker's state or an icon, a title and a remark.
-            `titles` can replace the headings of the two halves.
+        facts: the picture's description, from the question's TOML file. Each row under the key "left" has an
+            icon, a title and boxes. A box is "color: label", as in "ready: 12 photos", or "→" for an arrow.
+            Each row under "right" has a worker's state or an icon, then a title and a remark. The optional
+            key "titles" replaces the two headings.
     """
     rows = [_draw_row_of_boxes(icon, title, boxes) for icon, title, *boxes in facts["left"]]
     left = Shown("".join(row.html for row in rows), "\n".join(row.text for row in rows))

@@ -28,9 +28,9 @@ _JOBLESS_STATES = {"idle", "polls", "empty_poll"}
 
 
 class Claim(NamedTuple):
-    """The state and remark that a `scene` call gives for a worker or a receiver.
+    """The state and remark that a cell asks `scene` to draw for a worker, or for a service such as a bank.
 
-    A receiver's `state` is the name of its icon.
+    A service's `state` is the name of its icon.
     """
 
     state: str
@@ -54,7 +54,11 @@ def scene(log: Source, now: int | None = None, *, leases: bool = False, **others
 def draw_scene(
     log: Source, now: int | None, others: Mapping[str, str | Sequence[str]], *, leases: bool
 ) -> Shown:
-    """Draw a `scene` with the workers and receivers in a mapping, so that even "log" or "now" can be a name."""
+    """Draw each job's timeline beside the workers and the services that they call.
+
+    This implements `scene`. It takes the workers and services as the mapping `others` instead of as keyword
+    arguments, so their names can't clash with "log" or "now".
+    """
     past = read_event_history(log, now)
     events = [event for event in past.events if event.at <= past.now]
     history = past._replace(events=events).timeline()
@@ -74,10 +78,10 @@ def draw_scene(
 
 
 def _match_claims_to_log(others: Mapping[str, str | Sequence[str]], history: Timeline) -> dict[str, Claim]:
-    """Return the state given for each worker or receiver, using the workers' names from the log.
+    """Return the state to draw for each worker or service, with workers renamed to match the event log.
 
-    Say the cell claims `A="working"`, but the learner has changed the poll above, so the log has only "Ada".
-    Then Ada gets A's claim. Any other worker of the log is added while it holds a job.
+    For example, a cell passes `A="working"`, but the learner has renamed that worker, so the log has only
+    "Ada". Then Ada gets A's state. Any other worker in the log is added while it holds a job.
     """
     logged = list(dict.fromkeys(attempt.worker for attempt in history.bars))
     unclaimed = [worker for worker in logged if worker not in others]
@@ -113,10 +117,10 @@ def _draw_worker_row(
 
 
 def _infer_worker_state(claimed: str, latest: Attempt | None, now: int) -> str:
-    """Return a worker's claimed state, corrected wherever the log contradicts it.
+    """Return the state in which to draw a worker, which is `claimed` unless the event log contradicts it.
 
-    The log can't show that a worker froze or crashed. "working" and "zombie" both claim that the worker is
-    still running its `latest` attempt, and the lease decides which applies.
+    The log can't show that a worker froze or crashed. "working" and "zombie" both mean that the worker is still
+    running its `latest` attempt. It's "working" if its lease is still valid, and otherwise "zombie".
     """
     if latest is None:
         return "idle" if claimed in {"working", "zombie", "reports", "failed"} else claimed

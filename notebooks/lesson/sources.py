@@ -58,7 +58,7 @@ class EventHistory(NamedTuple):
 
 
 def require_event_log(source: Source) -> EventLog:
-    """Return the event log of a queue or a world, or `source` itself if it's a log.
+    """Return the event log of a queue or a simulation (`World`), or `source` itself if it's a log.
 
     Raise `TypeError` if the queue has no log.
     """
@@ -74,7 +74,7 @@ def require_event_log(source: Source) -> EventLog:
 
 
 def read_event_history(source: Source, now: int | None = None) -> EventHistory:
-    """Return the events of a queue, a log or a world, together with the current time.
+    """Return the events of a queue, a log or a simulation (`World`), together with the current time.
 
     `now` defaults to a queue's own time, or to the time of a log's last event. Unless a queue has a manual
     clock, times are counted from its first event.

@@ -106,7 +106,7 @@ def _describe_broken_guarantees(violations: Iterable[Violation]) -> list[str]:
 
 
 def _explain_stopped_rule(stop: guard.Stop, now: int) -> list[str]:
-    """Return the lines that explain that a learner's method raised an error or would never have returned."""
+    """Return message lines about a learner's queue method that raised an error or would never return."""
     error = stop.__cause__
     if error is None:
         return [f"✗ At {seconds(now)} the queue stops.", str(stop)]
@@ -117,7 +117,7 @@ def _explain_stopped_rule(stop: guard.Stop, now: int) -> list[str]:
 
 
 def _suggest_rule_fix(error: BaseException) -> str:
-    """Return advice for an exception that the learner's rule raised."""
+    """Return advice for an exception raised in a `TinyQueue` method that the learner has overridden."""
     if isinstance(error, AttributeError) and isinstance(error.obj, TinyJob):
         names = ["id", "token", *(field.name for field in fields(TinyJob))]
         return f"A job has these fields: {', '.join(names)}."
@@ -125,7 +125,7 @@ def _suggest_rule_fix(error: BaseException) -> str:
 
 
 def _wrap_with_millis_check(rule: Callable[..., Any]) -> Callable[..., int]:
-    """Wrap a learner's rule so that it raises an error unless it returns a time in milliseconds."""
+    """Wrap a learner's method so that it raises `TypeError` unless it returns whole milliseconds."""
 
     def call_and_check_result(*arguments: Any) -> int:
         millis = rule(*arguments)

@@ -50,9 +50,10 @@ _IMPORT_SHIM_FIRST_LINE = _IMPORT_SHIM.partition("\n")[0]
 
 
 def list_original_lessons(folder: Path) -> list[Path]:
-    """Return the paths of the kit's own notebooks in `folder`.
+    """Return the paths of the notebooks in `folder` that come with jobkit.
 
-    The notebook for ex18 is left out, because in a JupyterHub a learner's own ex18 can be in the same folder.
+    Exercise ex18's notebook is skipped, because on a JupyterHub a learner's own copy of it can be in the same
+    folder.
     """
     return sorted(path for path in folder.glob("*.ipynb") if path.stem != OWN_QUEUE_ID)
 
@@ -120,7 +121,7 @@ def _add_glossary_tooltips(original: Path) -> bytes:
 
 
 def _read_hashes(hashes_file: Path) -> dict[str, str]:
-    """Return the recorded hash of each copy's original, by file name.
+    """Return the hash that each lesson had when it was copied for the learner, by file name.
 
     The result is empty if the file is missing or damaged.
     """

@@ -63,7 +63,7 @@ class JupyterFailedError(Exception):
 
 
 class SignInLinks(NamedTuple):
-    """Two URLs that sign a browser in to Jupyter with its token."""
+    """The URLs of the front page and of the lessons, each of which signs a browser in with Jupyter's token."""
 
     front_page: str
     lessons: str

@@ -92,9 +92,10 @@ def _download_wheels(requirements: list[str], folder: Path, python_version: str)
 
 
 def _write_jobkit_wheel(folder: Path, exercises: Sequence[Exercise] = ()) -> None:
-    """Write the kit as a wheel, in which the packages that lessons import, such as `lesson`, are top-level.
+    """Write a jobkit wheel for JupyterLite into `folder`.
 
-    Those `exercises` that are a teacher's own are added, without their solutions.
+    The packages that lessons import, such as `lesson`, are top-level in it. Any teacher-made exercises among
+    `exercises` that a browser can check are included, without their solutions.
     """
     name = f"jobkit-{version('jobkit')}"
     with zipfile.ZipFile(folder / f"{name}-py3-none-any.whl", "w", zipfile.ZIP_DEFLATED) as wheel:

@@ -72,7 +72,7 @@ def mark_glossary_terms(cells: list[Cell], lesson: str, mark: TermFormatter) -> 
 
 
 class _FirstUseMarker:
-    """Marks each term once, in the first of the texts that uses it."""
+    """Marks up the first occurrence of each glossary term in a series of texts."""
 
     def __init__(self, terms: list[str], mark: TermFormatter) -> None:
         self._terms = terms

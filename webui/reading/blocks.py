@@ -116,9 +116,9 @@ class JupyterTask(Block):
 
 @dataclass(frozen=True)
 class PlayableTask(Block):
-    """An optional topic, or an optional task with guesses, that works on the page without Jupyter.
+    """An optional section of a lesson that works on the web page without Jupyter, shown collapsed.
 
-    It's shown collapsed.
+    It's either an extra topic, or a task that asks the reader to predict a result.
     """
 
     kind = "optional"

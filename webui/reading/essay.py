@@ -21,7 +21,10 @@ from webui.reading.prose import LinkResolver, highlight_python, render_markdown
 
 
 def build_lesson_blocks(cells: list[Cell], outputs: Outputs, resolve: LinkResolver) -> Iterator[Block]:
-    """Yield the blocks for a lesson's cells after its title."""
+    """Convert a lesson's cells into the blocks of its web page, such as prose, code and outputs.
+
+    `cells` are the cells after the lesson's title.
+    """
     # `pair_cells_with_tasks` pairs each cell with the title of the optional task that it's in; "" outside of
     # any.
     for task_title, pairs in groupby(pair_cells_with_tasks(cells), key=lambda pair: pair[0]):

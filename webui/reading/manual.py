@@ -43,7 +43,7 @@ _MOVED_PAGES = {"docs/limits": "docs/reference/limits", "docs/performance": "doc
 def manual_folder() -> Path | None:
     """Return the folder that has README.md and docs/, or None if this installation has no manual.
 
-    That folder is the clone, or else the copy inside the installed wheel.
+    That folder is the root of the Git checkout, or else the copy inside the installed wheel.
     """
     clone = NOTEBOOKS.parent
     if (clone / "hatch_build.py").is_file() and (clone / "docs").is_dir():

@@ -67,7 +67,7 @@ class StoredFile(TypedDict):
 
 
 class _StoredSnapshot(NamedTuple):
-    """The files in the page's storage, and the progress that they record for this board's exercise."""
+    """The learner's files in the browser's storage, and the saved progress in this tab's exercise."""
 
     files: dict[str, StoredFile]
     state: ExerciseProgress

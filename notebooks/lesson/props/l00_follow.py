@@ -125,7 +125,7 @@ def _build_moment(queue: JobQueue, view: JobView) -> Moment:
 def _describe_attempt(attempt: Attempt, *, is_last: bool, view: JobView) -> str:
     """Return a sentence on how an attempt ended, and what the queue did next.
 
-    It saves the latest attempt's backoff in `_BACKOFFS`, so that the sentence stays the same after the retry.
+    The latest attempt's retry delay is cached, so that the sentence stays the same after the retry.
     """
     if attempt.error is None:
         return f"attempt {attempt.attempt} {attempt.outcome}."

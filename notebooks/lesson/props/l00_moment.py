@@ -27,7 +27,7 @@ class Moment(NamedTuple):
 
     Attributes:
         remark: the text beside the job's id, such as its result.
-        worker: three texts: its state, such as "idle", which chooses its icon; a title; and a remark.
+        worker: the worker's state, title and remark. The state, such as "idle", selects the icon.
         attempts: a sentence for each attempt that has ended.
         log: what the workers have printed about the job.
     """

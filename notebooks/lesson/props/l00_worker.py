@@ -217,7 +217,7 @@ def _close_open_queues() -> None:
 
 @cache
 def _choose_lesson_folder() -> Path:
-    """Return lesson 00's working folder inside `answers/`, or a temporary one if a program runs the lesson."""
+    """Return lesson 00's working folder inside `answers/`, or a temporary folder in an automated run."""
     if has_reader():
         return folder() / FOLDER / "first_job"
     scratch = tempfile.TemporaryDirectory(prefix="jobkit-first-job-", ignore_cleanup_errors=True)

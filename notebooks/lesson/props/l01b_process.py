@@ -55,7 +55,10 @@ STEPS: list[ShopStep] = []
 
 
 def record_step(look: StepLook, text: str) -> None:
-    """Add a step to `STEPS`, as the view's in the main thread and otherwise as the worker's."""
+    """Record an action for the lesson's picture, with `look` as its color.
+
+    An action in the main thread is attributed to the Django view, and any other to the Celery worker.
+    """
     who = "view" if threading.current_thread() is threading.main_thread() else "worker"
     STEPS.append(ShopStep(who, look, text))
 

@@ -26,7 +26,7 @@ class ThreadCalls:
     Attributes:
         runner: runs the threads by a schedule.
         test: describes their calls, for a trace.
-        source_lines: of the cell that defines the method, which the class can have inherited.
+        source_lines: the lines of the cell that defines the method, even if the method is inherited.
     """
 
     def __init__(self, kind: type, method: str, threads: str) -> None:
@@ -83,7 +83,7 @@ def has_only_none_results(outcome: Outcome) -> bool:
 
 
 def is_undecided(outcome: Outcome) -> bool:
-    """Return whether the run says nothing about races, for example because the code started its own threads."""
+    """Return whether a race test was inconclusive, for example because the code started its own threads."""
     return outcome.end is not None and outcome.end.get("kind") == "undecided"
 
 

@@ -75,8 +75,8 @@ class Cache:
 def without_advice(report: "Report") -> "Report":
     """Return a copy of a crash test's report without its advice and its line numbers.
 
-    After a failure, the advice would give the lesson's fix away. After a pass, it's about the lesson's own
-    fakes. The line numbers can be those of a folded cell.
+    The advice on a failed test would give away the lesson's fix, and the advice on a passed test is only about
+    the lesson's fake services. The line numbers may refer to a collapsed cell.
     """
     from jobqueue.testing import Report  # noqa: PLC0415 - every lesson imports this module
 

@@ -29,9 +29,9 @@ _REWORDINGS = {
 
 
 class ProducerReport(Report):
-    """A crash test's report with the columns "request" and "relay".
+    """A crash test's report on a web request and its outbox relay, with a column for each.
 
-    It has no advice, which would give the fix away.
+    It omits the usual advice, which would give away the lesson's fix.
     """
 
     @classmethod
@@ -67,7 +67,10 @@ class ProducerReport(Report):
 
 
 def _relabel_story_lines(story: Story) -> Story:
-    """Return a copy of a crash test's run, with each line reworded and put in its program's column."""
+    """Return a copy of a crash test's trace, reworded for a web request and its outbox relay.
+
+    Each line is assigned to the column of the program that ran it.
+    """
     has_two_relays = ZOMBIE in faults_of(story.plan)  # a frozen relay continues beside its replacement
     lines = []
     for line in story.lines:

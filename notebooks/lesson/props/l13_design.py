@@ -59,7 +59,8 @@ class InterviewStage:
     """One stage of the design interview: its texts, and the learner's time and results.
 
     Attributes:
-        right: whether the first value given for each estimate was right. Later values may be copied.
+        right: whether the learner's first try at each estimate was right. Later tries don't count, since they
+            may be copied from the worked answer.
         covered: the numbers of the worked answer's points that the learner has checked.
     """
 

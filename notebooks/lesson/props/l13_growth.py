@@ -61,7 +61,7 @@ class _Machines:
 
 
 class Design(Shown):
-    """A design's picture, with its jobs done per second and the parts that can't keep up."""
+    """A diagram of a queue deployment, with its throughput and a list of its overloaded components."""
 
     def __init__(self, shown: Shown, done_per_second: int, overloaded: list[str]) -> None:
         super().__init__(shown.html, shown.text)

@@ -83,5 +83,8 @@ def _is_near(given: float, answer: float) -> bool:
 
 
 def _find_matching_remark(given: float, remarks: Iterable[tuple[float, str]]) -> str:
-    """Return the remark for the first value that is near `given`, plus a space, or "" if there is none."""
+    """Return the feedback for an estimate, given pairs of a value and its remark.
+
+    The result is the remark of the first value near `given`, with a trailing space, or "" if no value is near.
+    """
     return next((f"{remark} " for value, remark in remarks if _is_near(given, value)), "")

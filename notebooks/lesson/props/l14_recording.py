@@ -31,7 +31,7 @@ _NOTICE = (
 
 
 class RecordedIdeas(list[tuple[str, str, str]]):
-    """The label, the code and the verdict's HTML of each prepared worker."""
+    """The worker puzzle's sample solutions, each as its label, its code and its recorded result in HTML."""
 
 
 def is_recorded(cell_id: str, source: str) -> bool:

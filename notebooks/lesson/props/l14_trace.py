@@ -46,8 +46,8 @@ class TraceNote:
     Times are the system time in milliseconds.
 
     Attributes:
-        at: when the run passed the call on.
-        what: a method's name, or a key of `_PHASES`.
+        at: when the call was forwarded to the server.
+        what: a method's name, or "start", "wake", "freeze", "kill" or "exit".
         outcome: "ok", "rejected", "error", or "down" if the server wasn't there.
         value: the call's result or error; for "start", the process id.
         ended_at: when the server had responded.
@@ -82,7 +82,7 @@ class Trace:
         invoices: by job id.
         broken: the name of each job whose payload is no valid invoice, by job id.
         statuses: what the queue's `view` said of each job at the end.
-        paid: the invoice's name for each of the bank's payments.
+        paid: the names of the paid invoices, with one entry for each payment.
         printed: each process's output.
         problem: why the run ended early; empty if it didn't.
     """

@@ -80,9 +80,9 @@ def call_for_millis(function: Callable[..., Any], arguments: Iterable[object], *
 
 
 class _Guard:
-    """Traces the learner's lines during one call.
+    """Watches the learner's code line by line during one call, to stop endless loops and fatal errors.
 
-    Once `reason` is set, each further line raises `Stop`.
+    Once its attribute `reason` is set, each further line raises `Stop`.
     """
 
     def __init__(self, clock: ManualClock | None, until: float) -> None:
@@ -114,9 +114,9 @@ class _Guard:
         return self.trace
 
     def _stop_on_fatal_error(self, error: BaseException) -> None:
-        """Set the reason to stop if the exception is a `Stop` or looks like a typo.
+        """Mark the learner's code to be stopped if the exception is a `Stop` or looks like a typo.
 
-        The learner's bare `except` then can't hide a typo or survive a simulated power cut.
+        A bare `except` in that code then can't hide a typo or survive a simulated power cut.
         """
         if isinstance(error, Stop):
             self.reason = str(error)

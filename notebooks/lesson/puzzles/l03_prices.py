@@ -51,9 +51,10 @@ def play(work: Callable[..., object]) -> Iterator[Round]:
 
 
 def _fails_after_redrive(work: Callable[..., object]) -> bool:
-    """Return whether the old price comes back if the job dies and is redriven while the zombie is frozen.
+    """Return whether a redrive lets a stale worker overwrite the new price with the old one.
 
-    This causes only a remark and not a failure, because the lesson hasn't taught redrives yet.
+    The job dies and is redriven while the first worker is frozen. A True result only adds a remark to the
+    puzzle's verdict, because the lesson hasn't taught redrives yet.
     """
     site = _Site(work, ("A", "B"), "render", ("tea: €2", "tea: €3"))
     site.use_all_attempts_but_one()

@@ -78,27 +78,36 @@ class Payment:
 
 
 class BankSecond(NamedTuple):
-    """The number of calls to the bank in one second, and the bank's response, which is a key of `_LOOKS`."""
+    """The number of calls to the bank in one second, and the bank's response to them.
+
+    `answer` is "bank down", "bank overloaded" or "paid".
+    """
 
     calls: int
     answer: str
 
 
 def play_rush(wait: Callable[..., object]) -> Iterator[Round]:
-    """Play the round in which 1,000 payments fail at the same time, which jitter alone can solve."""
+    """Test the learner's retry delay function `wait` on 1,000 payments that fail at the same time.
+
+    Jitter is enough to pass this round.
+    """
     return _play_outage_rounds(wait, [_RUSH])
 
 
 def play_outages(wait: Callable[..., object]) -> Iterator[Round]:
-    """Play the round of `play_rush`, and then outages that need a short first delay, growth, and a cap."""
+    """Test the learner's retry delay function `wait` on a series of bank outages, one for each round.
+
+    In the first, 1,000 payments fail at the same time. The others require a short first delay, growing delays,
+    and a maximum delay.
+    """
     return _play_outage_rounds(wait, _OUTAGES)
 
 
 def _play_outage_rounds(wait: Callable[..., object], outages: Sequence[Outage]) -> Iterator[Round]:
-    """Yield a round for each outage.
+    """Test the learner's retry delay function `wait` on each outage, and yield the results.
 
-    If the learner's code uses `^`, the verdict points that out even after a win, since XOR can grow enough by
-    accident.
+    Code that uses `^` (XOR) gets a remark even if it passes, since its delays can grow enough by accident.
     """
     for outage in outages:
         played = _play_outage_round(wait, outage)

@@ -68,7 +68,7 @@ _OLD_STYLE_CLASSES: dict[type[Box], type[Box]] = {Box: KeyedBox, Quiz: KeyedQuiz
 
 
 def add_old_names() -> None:
-    """Give modules and classes the names that the old lessons use."""
+    """Add aliases to modules and classes, so that notebooks from earlier releases keep working."""
     keep_old_names({f"lesson.{home}": "lesson.released" for home in _FORMER_MODULES}, moved_whole=_MOVED_WHOLE)
     _add_attribute(Sessions, "pages", pages)
     _add_attribute(Sessions, "claims_per_second", claims_per_second)
