@@ -21,9 +21,10 @@ from jobqueue.simulation.scenario import Scenario
 def record_story(
     scenario: Scenario, make_queue: Callable[[ManualClock], AnswerQueue], recorder: Recorder
 ) -> str:
-    """Run a story, and add a frame to the recorder for each step. Return why it was cut short, or "".
+    """Simulate a scenario on the learner's queue, and add a frame to the recorder for each step.
 
-    If the answer fails, this raises, and the recorder keeps the steps up to there.
+    Return a message if the recording stopped at `MAX_FRAMES`, or else "". If the learner's code fails, this
+    raises, and the recorder keeps the steps up to there.
     """
     world = _AnswerWorld(scenario, make_queue)
     recorder.watch = world.watch

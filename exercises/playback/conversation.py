@@ -36,7 +36,10 @@ class _Script:
 
 
 class CheckCallListener:
-    """Divides a check's calls into scripts, and picks the script that the board shows."""
+    """Records a check's calls to the learner's queues, and picks one queue's calls for the board to replay.
+
+    The sequence of calls to one queue is called a script.
+    """
 
     def __init__(self, interface: QueueInterface) -> None:
         self._interface = interface
@@ -45,7 +48,10 @@ class CheckCallListener:
         self.shown = self._build_script_recorder(_Script())  # what the board shows; empty until `choose_script`
 
     def record(self, command: dict[str, Any], reply: Reply, trace: Sequence[str]) -> None:
-        """Record one command to the answer's process and its reply. `trace` is the check's trace so far."""
+        """Record one command that was sent to the process running the learner's code, and its reply.
+
+        `trace` is the check's log of calls so far, one line per call.
+        """
         script = self._scripts[-1]
         # A call that adds no line to the trace isn't a step of the script.
         is_step = len(trace) > self._lines_before + len(script.steps)
@@ -66,9 +72,10 @@ class CheckCallListener:
             script.actions.append(_Call(command["method"], command["args"], reply))
 
     def choose_script(self, trace: Sequence[str]) -> None:
-        """Choose the sequence of calls that the board shows, and store its recording in `shown`.
+        """Choose the sequence of calls that the board replays, and store its recording in `self.shown`.
 
-        It's the script that matches the end of the check's final trace. The trace's lines become its captions.
+        `trace` is the check's final log of calls. The longest sequence that matches the log's last lines is
+        chosen, and those lines become its captions.
         """
         matching = [script for script in self._scripts if _trace_ends_with_steps(trace, script.steps)]
         if not matching:
@@ -94,7 +101,7 @@ class CheckCallListener:
 
 
 def _trace_ends_with_steps(trace: Sequence[str], steps: list[str]) -> bool:
-    """Return whether the trace's last lines contain these steps, one step in each line."""
+    """Return whether the last lines of `trace` contain the texts in `steps`, in order and one per line."""
     if len(steps) > len(trace):
         return False
     last_lines = trace[len(trace) - len(steps) :]

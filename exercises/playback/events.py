@@ -105,7 +105,10 @@ class EventWriter:
         self._by_token: dict[tuple[str, str], _LeaseState] = {}  # every lease so far, by job id and token
 
     def submitted(self, at: int, job_id: str, type_: str, payload: str, **more: int | None) -> None:
-        """Record that a job was submitted. `more` overrides the event's default details."""
+        """Record that a job was submitted.
+
+        Keyword arguments, such as `priority`, override the event's default details.
+        """
         self._jobs[job_id] = _LeaseState()
         detail = {
             "type": type_,
@@ -272,7 +275,10 @@ class EventWriter:
         self._emit_event(at, EventKind.RETRY_SCHEDULED, job_id, job, {"run_at": run_at})
 
     def _record_dead_letter(self, job_id: str, job: _LeaseState, reason: object) -> None:
-        """Record a dead letter. An unknown reason becomes "permanent", which is valid at any attempt count."""
+        """Record that a failed job has become a dead letter.
+
+        An unknown `reason` is recorded as "permanent", since that reason is valid after any number of attempts.
+        """
         known = str(reason) if reason in (PERMANENT, ATTEMPTS_EXHAUSTED, DEADLINE) else PERMANENT
         at = job.pop_failure_time()
         self._emit_event(at, EventKind.DEAD_LETTERED, job_id, job, {"reason": known})

@@ -29,9 +29,9 @@ class PlaybackEnd(NamedTuple):
 
 
 def run_with_answer(exercise: Exercise, source: str, play: Callable[[Asks], str]) -> PlaybackEnd:
-    """Load the answer in a new process, call `play`, and end the process.
+    """Load the learner's code in a new process, call `play`, and end the process.
 
-    `play` gets a function that sends a command to the answer. It returns why it stopped early, or "".
+    `play` is given a function that sends a command to that process. It must return why it stopped early, or "".
     """
     try:
         with working_folder() as folder, closing(AnswerProcess(exercise.folder, LIMITS, folder)) as process:

@@ -181,12 +181,11 @@ class Payers:
         self._calls: list[tuple[str, object]] = []
 
     def pay(self, process: str, fields: list[Any], fate: str, *known: Any) -> tuple[list[Any], bool, str]:
-        """Run the learner's `pay` for one attempt.
+        """Run the learner's `pay` function for one attempt at a job.
 
-        `known` has the `was_paid`, `is_paid` and `keys` of the attempt's `Bank`.
-
-        Return its calls to the bank, whether it failed because the bank was down, and the name of a collection
-        in which `pay` looks something up, if any.
+        `known` has the `was_paid`, `is_paid` and `keys` arguments of the attempt's `Bank`. The result has three
+        items: the function's calls to the bank, whether it failed because the bank was down, and the name of a
+        global collection in which it looks something up (or "").
         """
         was_paid, is_paid, keys = known
         lease = Lease(*fields)
@@ -206,13 +205,13 @@ class Payers:
         return self._calls, has_failed, memory
 
     def last_calls(self) -> list[Any]:
-        """Return the latest attempt's calls to the bank, also if it has ended with an error."""
+        """Return the calls that the latest attempt made to the fake bank, even if that attempt raised."""
         return self._calls
 
     def keys_sent(self, attempts: list[list[Any]]) -> list[list[str | None]]:
-        """Run `pay` for several attempts on unpaid invoices, and return the keys that each sent to the bank.
+        """Run the learner's `pay` once per attempt, and return the idempotency keys that each sent to the bank.
 
-        Each attempt is given as its process, its lease's fields and its `Fate`.
+        Each attempt is given as its process, its lease's fields and its `Fate`. Its invoice is unpaid.
         """
         keys = []
         with redirect_stdout(StringIO()):  # the scene doesn't show these attempts

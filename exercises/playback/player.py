@@ -80,7 +80,7 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
 
 
 def _build_recording_case(source: str, ask: Asks, listener: CheckCallListener) -> Case:
-    """Return a check's `Case` that also passes each command and reply to the listener."""
+    """Return a `Case` for running a check, which reports each command and its reply to `listener`."""
 
     def ask_and_record(command: dict[str, Any], serve: Serve | None = None, /) -> dict[str, Any]:
         reply = ask(command, serve)
@@ -92,7 +92,10 @@ def _build_recording_case(source: str, ask: Asks, listener: CheckCallListener) -
 
 
 def _run_check(check: Check, case: Case, listener: CheckCallListener) -> str:
-    """Run a check, and tell the listener which script to show. Return why it failed, or ""."""
+    """Run a check, and return its failure message, or "" if it passed.
+
+    Afterward, `listener` chooses which of the recorded calls the board replays.
+    """
     try:
         check.run(case)
     except _NotShownError as reason:

@@ -49,7 +49,7 @@ def _get_work_millis_by_lease_or_type(
 
 
 def _set_legacy_attribute(owner: object, name: str, value: object) -> None:
-    """Set an attribute in a way that mypy can't see, so that the kit's own code can't start using it."""
+    """Set a legacy attribute with `setattr`, so that mypy rejects any use of it in jobkit's own code."""
     setattr(owner, name, value)
 
 

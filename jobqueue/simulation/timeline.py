@@ -230,7 +230,8 @@ class _AttemptKey(NamedTuple):
 def _build_bars_and_marks(entries: Sequence[Entry]) -> tuple[list[Bar], list[Mark]]:
     """Return a `Bar` for each attempt and a `Mark` for each notable event, both oldest first.
 
-    An attempt whose key is used again is out of order. It comes right before the attempt that reuses the key.
+    There is one exception to that order. If a flawed queue reuses an attempt's job, generation and worker, the
+    earlier attempt is listed right before the later one.
     """
     bars: dict[_AttemptKey, Bar] = {}
     marks: list[Mark] = []

@@ -231,7 +231,7 @@ class SimulatedWorker:
     def _try_queue_call(self, call: Callable[[], object]) -> bool:
         """Make a call to the queue, and return whether the queue accepted the token.
 
-        If the token is stale, the error message is stored in `error`.
+        If the token is stale, the error message is stored in `self.refusal`.
         """
         try:
             call()

@@ -60,7 +60,7 @@ class Animation:
     def of_one_queue(
         cls, scenario: Scenario, beats: Sequence[Beat], *, queue_name: str, ending: str, log: EventLog
     ) -> "Animation":
-        """Build an animation directly from one queue's beats, with one step per beat and no questions."""
+        """Build an animation of a single queue, with one step for each of `beats` and no questions."""
         steps = tuple((beat,) for beat in beats)
         return cls(scenario, (queue_name,), steps, diverging_step=None, questions={}, ending=ending, log=log)
 
@@ -97,12 +97,15 @@ class Animation:
         return 0 if position == 0 else max(beat.user_actions for beat in self.steps[position - 1] if beat)
 
     def beats(self, position: int | None = None, queue_index: int = 0) -> list[Beat]:
-        """Return one queue's beats from the first `position` steps, or by default from all steps."""
+        """Return what one queue shows in each of the first `position` steps, as a list of `Beat` objects.
+
+        By default, all steps are included. Steps in which this queue shows nothing are left out.
+        """
         beats = (step[queue_index] for step in self.steps[:position])
         return [beat for beat in beats if beat is not None]
 
     def first_queue_beats(self) -> dict[int, Beat]:
-        """Return the first queue's beats in order, keyed by their step's number, counted from 1."""
+        """Return what the first queue shows in each step (a `Beat`), by step number, counted from 1."""
         return {position: beat for position, (beat, *_) in enumerate(self.steps, 1) if beat}
 
     def first_broken_step(self) -> int | None:
@@ -205,9 +208,9 @@ def _build_questions_by_step(scenario: Scenario, steps: Sequence[Step]) -> dict[
 
 
 def _align_beats_into_steps(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
-    """Merge two queues' beats into steps that play side by side.
+    """Pair up the animation steps (beats) of two queues, so that they can play side by side.
 
-    Beats with the same instant and similar moves share a step.
+    Two beats are paired if they have the same instant and similar events.
     """
     own_at = _group_beats_by_instant(own)
     other_at = _group_beats_by_instant(other)
@@ -243,7 +246,10 @@ def _list_comparable_moves(beat: Beat) -> list[Move]:
 
 
 def _build_alignment_key(beat: Beat) -> tuple[object, ...]:
-    """Return the key by which two queues' beats are matched, a (kind, job, worker) for each move."""
+    """Return the (kind, job, worker) of each event in an animation step.
+
+    Two queues' steps are matched by this key.
+    """
     return tuple((move["kind"], move.get("job"), move.get("worker")) for move in beat.moves)
 
 

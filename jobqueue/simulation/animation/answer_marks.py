@@ -26,7 +26,10 @@ from jobqueue.simulation.units import brief
 
 
 class MarkedAnswer(NamedTuple):
-    """The label of the answer's mark, such as "3 crashes", and the events that still need numbers."""
+    """The result of marking a story's answer in its picture.
+
+    `words` is the mark's label, such as "3 crashes". `counted` has the events that still have to be numbered.
+    """
 
     words: str
     counted: list[Happening]
@@ -44,7 +47,7 @@ class AnswerMarker:
     is_twin: bool
 
     def mark(self) -> MarkedAnswer:
-        """Draw the answer's flags and lines, and return its label and the events that it counts.
+        """Mark the story's answer in the timeline, and return its label and the events to number.
 
         The result is empty if this row doesn't show the answer.
         """
@@ -75,7 +78,7 @@ class AnswerMarker:
             self.story.row.lines.append(Line(at, (reference.words, short)))
 
     def _mark_compared_values(self) -> None:
-        """Mark each value that the story's question compares the answer with."""
+        """Draw the second value in the timeline if the story's question compares two values."""
         answer = self.story.guide.answer
         for measure in answer.decided_by:
             if isinstance(measure, measures.Compared) and answer.compared_mark:
@@ -84,7 +87,10 @@ class AnswerMarker:
                 self._draw_measure(other, (filled(answer.compared_mark, value), value))
 
     def _draw_measure(self, measure: Measure, label: Words) -> list[Happening]:
-        """Draw one measure in the picture, and return the counted events that still need numbers."""
+        """Mark a measured value, such as an instant, a duration or a count, in the timeline picture.
+
+        Return the events that the caller still has to number, such as those that make up a count.
+        """
         match measure:
             case measures.When(on):
                 self._add_instant_flag(self._get_event_time(on), label)
@@ -103,9 +109,10 @@ class AnswerMarker:
         return []
 
     def _add_instant_flag(self, at: int, label: Words) -> None:
-        """Mark an instant with a labeled flag.
+        """Mark an instant in the timeline with a labeled flag.
 
-        In the row of the story's own queue, also add a vertical line at each instant that a wrong option names.
+        Each wrong multiple-choice option that is an instant also gets a vertical line, except in the comparison
+        queue's row.
         """
         row = self.story.row
         row.flags.append(Flag(at, at, label))
@@ -142,7 +149,11 @@ class AnswerMarker:
     def _list_counting_instants(
         self, measure: measures.Count | measures.InLine | measures.AtOnce | measures.Overlap
     ) -> list[int]:
-        """Return the instant at which a measure takes its count, or the bounds of its counting period."""
+        """Return the instants at which to draw vertical lines for a count of events.
+
+        They are the start and end of the period that is counted, or the single instant at which the count is
+        taken.
+        """
         if isinstance(measure, measures.Count):
             return [self._get_event_time(bound) for bound in (measure.after, measure.by) if bound]
         if isinstance(measure, measures.InLine):
@@ -164,9 +175,9 @@ class AnswerMarker:
 
 
 def _copy_measure_for_twin(measure: Any) -> Any:
-    """Return a copy of a measure that selects events from the comparison queue (the twin).
+    """Return a copy of a `Measure` that reads the comparison queue's events instead of the main queue's.
 
-    The measure must be a dataclass. Each of its `On` fields is changed.
+    The measure must be a dataclass. `twin=True` is set on each of its event filters (`On`).
     """
     values = {field.name: getattr(measure, field.name) for field in fields(measure)}
     filters = {name: replace(value, twin=True) for name, value in values.items() if isinstance(value, On)}

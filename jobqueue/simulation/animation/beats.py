@@ -100,7 +100,7 @@ class BeatWriter:
         return self._beats
 
     def update(self, user_actions: int = 0) -> list[Beat]:
-        """Append and return the beats for everything that has happened since the last update.
+        """Append and return the animation steps (beats) for everything that has happened since the last update.
 
         `user_actions` is the number of actions that the user has taken so far.
         """
@@ -123,16 +123,16 @@ class BeatWriter:
         return new_beats
 
     def add_extra(self, beat: Beat) -> None:
-        """Append a ready-made beat, for something that the source didn't record."""
+        """Append an animation step that the caller has built, for something that caused no recorded event."""
         self._beats.append(beat)
 
     def extend_last_text(self, sentence: str) -> None:
-        """Add a sentence to the text of the latest beat."""
+        """Add a sentence to the narration of the latest animation step."""
         last = self._beats[-1]
         self._beats[-1] = replace(last, text=f"{last.text} {sentence}")
 
     def finish(self) -> list[Beat]:
-        """Fill in when each series of empty polls ended, and return all beats.
+        """Fill in when each series of empty polls ended, and return all animation steps (beats).
 
         Call this once the run is over, since those end times aren't known earlier.
         """
@@ -144,7 +144,7 @@ class BeatWriter:
         self._beats.append(replace(beat, last_seq=self._last_seq))
 
     def _add_due_job_beats(self) -> None:
-        """Add a beat for each instant at which waiting jobs became ready."""
+        """Add an animation step (beat) for each instant at which delayed jobs became ready."""
         now = self._source.now()
         for at in sorted({at for at in self._due_at.values() if at <= now}):
             ready = [job_id for job_id, due_at in self._due_at.items() if due_at == at]
@@ -169,7 +169,7 @@ class BeatWriter:
         )
 
     def _add_empty_poll_beats(self, polls: Sequence[EmptyPolls], user_actions: int) -> None:
-        """Add one beat for all series of empty polls that begin at the same instant for the same reason."""
+        """Add animation steps for polls that got no job, grouping the series by start time and reason."""
         for at, why in sorted({(series.at, series.why) for series in polls}):
             together = [series for series in polls if series.at == at and series.why == why]
             moves = tuple(empty_move(series) for series in together)
@@ -179,7 +179,7 @@ class BeatWriter:
             self._append_beat(Beat(at, actions_then, moves, beat_texts.empty_polls_text(together, why)))
 
     def _add_entry(self, entry: Entry, user_actions: int) -> None:
-        """Add an event or a note to the last beat if it belongs there, or else as a new beat."""
+        """Add an event or a `Note` to the latest animation step if it belongs there, or to a new step."""
         now = self._source.now()
         previous = self._beats[-1] if self._beats and self._beats[-1].at == now else None
         move = self._build_move(entry, previous)
@@ -199,7 +199,7 @@ class BeatWriter:
             self._append_beat(Beat(now, user_actions, (move,), text, sentence.rule, beat_texts.mark_of(move)))
 
     def _build_move(self, entry: Entry, previous: Beat | None) -> Move:
-        """Convert an event or a note to a move, adding details that the entry itself lacks.
+        """Convert a queue event or a `Note` to the JSON object that the board animates, adding missing details.
 
         `previous` is the latest beat if it has the same instant, or else None.
         """
@@ -225,7 +225,7 @@ class BeatWriter:
         return move
 
     def _add_aging_beats(self, user_actions: int) -> None:
-        """Add a beat for each ready job that aging has moved to a higher priority band."""
+        """Add an animation step (beat) for each ready job that aging has moved to a higher priority band."""
         for job_id, band, ready_millis in self._source.aging_jobs():
             band_before = self._band.get(job_id, band)
             self._band[job_id] = band
@@ -235,7 +235,10 @@ class BeatWriter:
                 self._append_beat(Beat(self._source.now(), user_actions, (move,), text, mark="ages"))
 
     def _add_violation(self, violation: Violation, first_new: int, user_actions: int) -> None:
-        """Attach a violation to the new beat whose event caused it, or add a beat if no event did."""
+        """Show a broken guarantee in the animation step whose event caused it, or else in a new step.
+
+        Only the steps from the index `first_new` on are searched.
+        """
         sentence = beat_texts.in_stage_words(violation.sentence)
         broken = BrokenGuarantee(violation.invariant.name, sentence)
 
@@ -249,7 +252,7 @@ class BeatWriter:
 
 
 def _find_reporting_worker(report: Move, beat: Beat) -> str | None:
-    """Return the worker that performed the reported job's side effect in this beat, or None."""
+    """Return the worker that does the work of the job in `report` during this animation step, or None."""
     for move in beat.moves:
         if move["kind"] == "effect" and move["job"] == report.get("job"):
             return str(move["worker"])
@@ -257,7 +260,7 @@ def _find_reporting_worker(report: Move, beat: Beat) -> str | None:
 
 
 def _can_join_beat(move: Move, beat: Beat) -> bool:
-    """Return whether a move should be shown as part of an existing beat.
+    """Return whether an event (`move`) should be shown as part of an existing animation step (`beat`).
 
     A submit joins other submits. A retry or a dead letter joins the end of the same job's attempt.
     """
@@ -271,14 +274,14 @@ def _can_join_beat(move: Move, beat: Beat) -> bool:
 
 
 def _add_move_to_beat(beat: Beat, move: Move, text: str) -> Beat:
-    """Return a copy of a beat with one more move, and with its text updated to cover that move."""
+    """Return a copy of an animation step (`beat`) with one more event (`move`) and an updated narration."""
     moves = (*beat.moves, move)
     joined_text = beat_texts.submits_text(moves) if move["kind"] == "submit" else f"{beat.text} {text}"
     return replace(beat, moves=moves, text=joined_text, mark=beat_texts.mark_of(move) or beat.mark)
 
 
 def _fill_in_ready_jobs(beats: Sequence[Beat], line: list[str]) -> list[Beat]:
-    """Return the beats with `Beat.line` set to the jobs that are ready after each beat.
+    """Return the animation steps (beats), each with the ids of the jobs that are ready after it.
 
     `line` lists the ready jobs after the last beat. The queue knows only that current list, so this undoes one
     beat after another to get the earlier lists.

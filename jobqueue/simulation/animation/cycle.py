@@ -50,7 +50,11 @@ class SlotTracker:
         self._next_slot = 0  # where the scheduler stood after the previous step
 
     def with_slots(self, new_beats: Sequence[Beat]) -> list[Beat]:
-        """Return the beats with `Beat.slots` set to the band cycle's slots that each delivery passed."""
+        """Return the animation steps, with each delivery's position in the band cycle filled in.
+
+        `Beat.slots` gets the positions in the cycle that the delivery skipped, and then the position that it
+        used.
+        """
         beats = list(new_beats)
         if not self._cycle:
             return beats
@@ -73,7 +77,7 @@ class SlotTracker:
         return beats
 
     def _get_delivered_job_bands(self, beats: Sequence[Beat]) -> dict[int, str]:
-        """Return the priority band of each delivered job, keyed by the index of its beat.
+        """Return the priority band of each delivered job, keyed by its animation step's index in `beats`.
 
         Jobs whose band isn't in the cycle are left out.
         """

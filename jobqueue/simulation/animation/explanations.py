@@ -52,7 +52,7 @@ def _mark_late_first_polls(story: StoryRow, world: World) -> None:
 
 
 def _add_deadlines_and_redrives(story: StoryRow) -> None:
-    """Add a vertical line at each deadline and at each redrive of a job that has a lane."""
+    """Add a vertical line to the timeline at each deadline and each redrive of the jobs that it shows."""
     jobs = story.shown_jobs()
     for at in sorted({job.deadline for job in jobs if job.deadline is not None}):
         story.row.lines.append(Line(at, (f"deadline at {brief(at)}", "deadline")))
@@ -90,9 +90,7 @@ def _label_early_dead_letters(story: StoryRow, world: World) -> None:
 
 
 def _label_unaccepted_effects(story: StoryRow) -> None:
-    """Label each side effect whose report was lost or rejected with what the worker did.
-
-    An example is "A sends the mail".
+    """Add a label such as "A sends the mail" to each side effect whose report was lost or rejected.
 
     `drawing/outside_lane.py` labels an effect with its report, and leaves it "plain" if none arrived.
     "Rejected" alone would read as if the mail hadn't gone out.

@@ -78,7 +78,7 @@ def empty_move(polls: EmptyPolls) -> Move:
 
 
 def one_empty_poll(worker: str, at: int) -> list[Move]:
-    """Return the moves for a poll that gets no job, and isn't repeated."""
+    """Return the animation events (moves) that show a single poll that gets no job."""
     return [{"kind": "empty", "worker": worker, "every": 0, "until": at}]
 
 
@@ -88,15 +88,15 @@ def forgotten_job(job_id: str) -> list[Move]:
 
 
 def forgotten_lease(job_id: str) -> list[Move]:
-    """Return the animation moves that end a job's lease and make the job ready immediately.
+    """Return the animation events (moves) that show a job losing its lease and becoming ready immediately.
 
-    They are an expiry, and a backoff without "until".
+    They are a lease expiry, followed by a backoff that has no end time.
     """
     return [{"kind": "expire", "job": job_id}, {"kind": "rest", "job": job_id}]
 
 
 def begins_delay(move: Move) -> bool:
-    """Return whether a move delays its job until the instant `move["until"]`."""
+    """Return whether an animation event (move) delays its job until the instant `move["until"]`."""
     return move["kind"] in {"submit", "rest", "redrive"} and "until" in move
 
 
@@ -115,7 +115,10 @@ def types_down(planned: Iterable[Outage], moves_so_far: Iterable[Move], now: int
 
 
 def comparable(move: Move) -> Move:
-    """Return a move without the end time of any empty polls, so that two runs can be compared."""
+    """Return an animation event (move) in a form that can be compared between two runs.
+
+    A series of empty polls loses its end time. Any other event is unchanged.
+    """
     return move | {"until": None} if move["kind"] == "empty" else move
 
 

@@ -26,7 +26,7 @@ _MAX_NUMBERED_DISCS = 12
 
 
 def add_lane_for(story: StoryRow, run: Run, counted: Sequence[Happening]) -> bool:
-    """Give the counted events their own lane at the top of the picture, if they need one.
+    """Add a timeline lane for the events that a story's answer counts, if they need their own lane.
 
     Return whether a lane was added.
     """
@@ -75,7 +75,7 @@ def _add_token_lane(story: StoryRow, run: Run, deliveries: Sequence[Happening]) 
 
 
 def number_events(story: StoryRow, counted: Sequence[Happening]) -> set[Bar]:
-    """Number the counted events in the picture, from 1.
+    """Draw the numbers 1, 2, 3, ... on the `counted` events in a story's timeline picture.
 
     Return the attempts that had no room for a number and were colored instead.
     """

@@ -30,9 +30,10 @@ class _SeriesKey(NamedTuple):
 
 
 def add_piles(story: StoryRow, coloured: Collection[Bar]) -> None:
-    """Add a count to each series of attempts whose bars are too thin to count in the picture.
+    """Label each series of attempts with its length if its bars are too thin to count in the timeline.
 
-    `coloured` has the attempts that the answer counts but that have no number. Their series get a count too.
+    `coloured` has the attempts that are highlighted because there was no room to number them. Their series are
+    labeled too.
     """
     job_types = {job.job_id: job.type for job in story.timeline.jobs}
 

@@ -93,9 +93,9 @@ def place_guide(story: animation.Animation) -> PlacedGuide | None:
 
 @cache
 def placed_guide_of(name: str) -> PlacedGuide:
-    """Return the question, positioned captions and answer of the named story, played unchanged.
+    """Return a story's question, captions and answer, with their positions in its default animation.
 
-    `name` can also be the name of a knob's variant of a story.
+    `name` is a story, or a variant of a story in which one setting has another value.
     """
     guide = guide_of(name)
     run = original_run(name)
@@ -146,9 +146,10 @@ def _locate_caption(name: str, caption: Caption) -> Pin:
 
 
 def _list_caption_subjects(event: Happening, run: Run) -> tuple[str, ...]:
-    """Return the job and the worker that an event's caption highlights by default.
+    """Return the names of the job and the worker that a caption about this event highlights by default.
 
-    "outside", the receiver, is added if the job's work takes effect or fails at the same instant.
+    If the job's work takes effect or fails at the same instant, the name "outside" is added, for the external
+    service.
     """
     job = event.move.get("job", "")
     worker = event.move.get("worker", "")
@@ -163,7 +164,7 @@ def _list_caption_subjects(event: Happening, run: Run) -> tuple[str, ...]:
 
 @cache
 def original_run(name: str) -> Run:
-    """Return the events of a story without any user's changes, and those of its comparison queue."""
+    """Return the events of the named story when no user intervenes, for its queue and any comparison queue."""
     return Run(_build_animation_with_twin(name).steps)
 
 
@@ -181,6 +182,6 @@ def guide_of(name: str) -> Guide:
 
 
 def _list_comparable_events(story: animation.Animation) -> list[tuple[int, Move]]:
-    """Return the instant and the move of each event, for comparing two runs."""
+    """Return each event of an animation as an (instant, event) pair that can be compared between runs."""
     run = Run(story.steps)
     return [(event.beat.at, comparable(event.move)) for event in run.own + run.twin]

@@ -38,7 +38,7 @@ class _CandidateQuestion(NamedTuple):
 
 
 def questions_about(scenario: Scenario, beats: Sequence[Beat]) -> dict[int, Question]:
-    """Return prediction questions about one queue's beats, keyed by the answering beat's index."""
+    """Return "what happens next?" questions about an animation, keyed by the index of the answering step."""
     questions: dict[int, Question] = {}
     asked = Counter[str]()
     for beat_index, topic, question in _iter_candidate_questions(scenario, beats):
@@ -49,7 +49,7 @@ def questions_about(scenario: Scenario, beats: Sequence[Beat]) -> dict[int, Ques
 
 
 def _iter_candidate_questions(scenario: Scenario, beats: Sequence[Beat]) -> Iterator[_CandidateQuestion]:
-    """Yield every prediction question that could be asked about the beats, in order."""
+    """Yield every "what happens next?" question that could be asked about these animation steps, in order."""
     workers = [worker.name for worker in scenario.workers]
     deliveries_with_choice = _find_deliveries_with_choice(workers, beats)
     has_jitter = scenario.options.jitter is not None  # then nobody can predict when a retry is due
@@ -85,9 +85,10 @@ class _JobClass(NamedTuple):
 
 
 def _find_deliveries_with_choice(workers: Sequence[str], beats: Sequence[Beat]) -> set[int]:
-    """Return the indexes of the beats in which the scheduler chose between different kinds of job.
+    """Return the indexes of the animation steps in which the scheduler chose between different kinds of job.
 
-    A delivery is left out if it repeats the previous choice, from a set of kinds that was seen before.
+    Jobs differ in kind by band, tenant, or being a retry. A step is left out if the same kind won last time,
+    and the same set of kinds has competed before.
     """
     notable = set()
     last_chosen: _JobClass | None = None
@@ -113,7 +114,7 @@ def _find_deliveries_with_choice(workers: Sequence[str], beats: Sequence[Beat]) 
 
 
 def _pair_beats_with_prior_scene(workers: Sequence[str], beats: Sequence[Beat]) -> Iterator[tuple[Scene, Beat]]:
-    """Yield each beat together with the state of the jobs and workers right before it.
+    """Yield each animation step (beat) together with the state of the jobs and workers right before it.
 
     Every pair has the same `Scene` object, which changes in place.
     """

@@ -113,7 +113,7 @@ class Scene:
         return scene
 
     def play(self, beat: Beat) -> None:
-        """Apply one beat's moves to the scene."""
+        """Update the jobs and workers with the events of one animation step."""
         for move in beat.moves:
             self._update_workers(move)  # first, since it needs the jobs as they were before the move
             self._update_job(move, beat.at)
@@ -151,7 +151,7 @@ class Scene:
         return " ".join(sentences)
 
     def _update_job(self, move: Move, at: int) -> None:
-        """Update the job that a move is about, if there is one."""
+        """Update the job that an animation event (move) is about, if there is one."""
         job_id = move.get("job", "")
         if move["kind"] == "submit":
             job = StagedJob(job_id, move["type"], move["band"], move.get("tenant", ""))
@@ -162,7 +162,7 @@ class Scene:
             self.jobs[job_id] = _apply_move_to_job(self.jobs[job_id], move, at)
 
     def _update_workers(self, move: Move) -> None:
-        """Update the worker that a move is about, and every worker that loses its job through the move."""
+        """Update the worker that an animation event is about, and any worker whose job it takes away."""
         if self._ends_other_leases(move):
             for name, worker in self.workers.items():
                 self.workers[name] = _set_lease_lost(worker, move["job"], lost=True)
@@ -172,7 +172,10 @@ class Scene:
             self.workers[name] = _apply_move_to_worker(self.workers[name], move)
 
     def _ends_other_leases(self, move: Move) -> bool:
-        """Return whether a move turns every worker that still works on its job into a zombie."""
+        """Return whether an event takes its job away from any worker that is still working on it.
+
+        That is an expiry, a completion, or a delivery of a running job to another worker.
+        """
         if move["kind"] == "lease":  # a flawed queue gives one job to two workers
             job = self.jobs[move["job"]]
             return job.state == RUNNING and job.worker != move.get("worker")
@@ -185,7 +188,7 @@ _STATE_AFTER: dict[str, StagedJobState] = {"due": READY, "done": SUCCEEDED, "dea
 
 
 def _apply_move_to_job(job: StagedJob, move: Move, at: int) -> StagedJob:
-    """Return a job's new state after a move at the instant `at`."""
+    """Return a job's new state after an animation event (move) at the instant `at`."""
     unheld = replace(job, worker="", token="")
     match move["kind"]:
         case "lease":
@@ -218,7 +221,7 @@ def _copy_job_as_pending(job: StagedJob, move: Move, at: int) -> StagedJob:
 
 
 def _apply_move_to_worker(worker: StagedWorker, move: Move) -> StagedWorker:
-    """Return a worker's new state after a move that is about this worker."""
+    """Return a worker's new state after an animation event (move) that is about this worker."""
     job_id = move.get("job", "")
     other_tasks = tuple(task for task in worker.tasks if task.job != job_id)
     match move["kind"]:

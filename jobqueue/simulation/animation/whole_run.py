@@ -87,7 +87,10 @@ def runs_of(name: str, stops: int = 1) -> list[MarkedRun]:
 
 
 def _mark_answer_and_fit_row(story: StoryRow, run: Run, height: int, *, is_twin: bool, is_alone: bool) -> str:
-    """Mark the answer in a row, fit the row to about `height` pixels, and return the mark's label."""
+    """Mark a story's answer in one queue's timeline, and resize the timeline to about `height` pixels.
+
+    Return the mark's label, such as "3 crashes".
+    """
     mark_label, counted = AnswerMarker(story, run, is_twin=is_twin).mark()
     has_own_lane = add_lane_for(story, run, counted)
 

@@ -24,7 +24,7 @@ class Beat(Protocol):
 
     @property
     def at(self) -> int:
-        """The beat's instant, in milliseconds."""
+        """The instant of this animation step, in milliseconds."""
 
     @property
     def moves(self) -> Sequence[Move]:
@@ -219,7 +219,10 @@ class Count(_CountingMeasure):
     after: On | None = None
 
     def events(self, run: Run) -> list[Happening]:
-        """Return the matching events after `after`, up to and including the step of `by`."""
+        """Return the matching events in the counted period.
+
+        The period starts after the event `self.after`, and includes the step of the event `self.by`.
+        """
         first = self.after.one(run).position if self.after else 0
         found = [event for event in self.on.all(run) if event.position > first]
         if self.by is None or not found:
@@ -288,7 +291,7 @@ class Ahead:
     on: On
 
     def of(self, run: Run) -> int:
-        """Return how many ready jobs are ahead of the event's job in this run."""
+        """Return how many ready jobs are ahead of the selected event's job, right after that event."""
         found = self.on.one(run)
         return found.beat.line.index(found.move["job"])
 
@@ -314,7 +317,7 @@ class Which:
     on: On
 
     def of(self, run: Run) -> str:
-        """Return the event's `field` in this run, as text."""
+        """Return the selected event's job, worker or other field (`self.field`) in this run, as text."""
         return str(self.on.one(run).move[self.field])
 
 
@@ -326,7 +329,7 @@ class Compared:
     other: Measure
 
     def of(self, run: Run) -> str:
-        """Return whether `one` is "less" than, the "same" as, or "more" than `other` in this run."""
+        """Compare the measure `self.one` with `self.other` in this run, and return "less", "same" or "more"."""
         difference = int(self.one.of(run)) - int(self.other.of(run))
         if difference == 0:
             return "same"

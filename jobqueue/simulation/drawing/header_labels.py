@@ -39,7 +39,10 @@ def header_labels(canvas: Canvas) -> Iterator[str]:
 
 
 def _render_band_labels(canvas: Canvas) -> Iterator[str]:
-    """Yield the SVG of the flags' badges, and then of the vertical lines' names where they still fit."""
+    """Yield the SVG of the labels in the strip directly above a timeline's lanes.
+
+    The flags' badges are placed first. The vertical lines' names follow where they still fit.
+    """
     row = canvas.row
     room = Room(canvas.left + EDGE_GAP, canvas.right - _BAND_RIGHT_GAP)
     for flag in row.flags:
@@ -101,9 +104,9 @@ def _render_line_name(canvas: Canvas, line: Line, room: Room) -> str:
 
 
 def _render_guess_labels(canvas: Canvas) -> Iterator[str]:
-    """Yield the SVG label of each answer that the reader can guess.
+    """Yield the SVG label of each vertical line that marks an option of a multiple-choice question.
 
-    A page shows only one guess, so each label can use the whole strip.
+    A page shows only the option that the reader picked, so the labels are allowed to overlap.
     """
     y = canvas.row.guess_top + _STRIP_TEXT_Y
     for line in canvas.row.lines:

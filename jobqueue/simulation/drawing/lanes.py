@@ -239,7 +239,7 @@ def _add_attempt_bar(lane: Lane, bar: Bar, now: int, look: str, label: Words) ->
 
 
 def _build_lease_label(bar: Bar, *, has_tokens: bool) -> Words:
-    """Return the alternative labels that name the worker on a bar in a job's lane."""
+    """Return the wordings for the label of an attempt's bar in a job's lane, such as "A's lease" and "A"."""
     lease = f"{bar.worker}'s lease"
     if bar.outcome == "failed":
         wordings = [f"{bar.worker} fails"]
@@ -256,7 +256,7 @@ def _build_lease_label(bar: Bar, *, has_tokens: bool) -> Words:
 
 
 def _build_job_label(bar: Bar) -> Words:
-    """Return the alternative labels that name the job on a bar in a worker's lane."""
+    """Return the wordings for the label of an attempt's bar in a worker's lane, such as "J1, attempt 2"."""
     if bar.attempt <= 1:
         return (bar.job_id,)
     return (

@@ -95,7 +95,10 @@ def _add_effect_pins(lane: Lane, timeline: Timeline, effects: Sequence[Effect]) 
 def _add_incident_pins(
     lane: Lane, timeline: Timeline, jobs: Collection[str], effects: Sequence[Effect]
 ) -> None:
-    """Add a marker to the lane for each crash, and for each other incident that `effects` doesn't cover."""
+    """Add a marker to the lane for each crash, rejected report, and report accepted from a zombie.
+
+    A report is skipped if its job isn't shown, or if one of `effects` already marks that job and instant.
+    """
     already_pinned = {(effect.at, effect.job_id) for effect in effects}
     for mark in timeline.marks:
         if mark.kind == "restarted":

@@ -51,7 +51,10 @@ def pins_with_text_beside(canvas: Canvas, lane: Lane, room: Room, y: float) -> I
 
 
 def _center_pin_on_short_bar(canvas: Canvas, pin: Pin, lane: Lane) -> Pin:
-    """Return the pin centered on its bar if it doesn't fit inside the bar's end, and otherwise unchanged."""
+    """Return an event marker (pin) moved to the middle of its bar if it's too wide for that bar.
+
+    Only a marker that is drawn inside the end of a bar is moved.
+    """
     if pin.side != BEFORE:
         return pin
     for span in lane.spans:
@@ -82,10 +85,10 @@ def pins_with_text_below(canvas: Canvas, lane: Lane, room: Room, y: float) -> It
 def _render_text_below_pin(
     place: PlacedPin, room: Room, *, origin: float, unlabelled: Sequence[PlacedPin]
 ) -> str:
-    """Render the first of a pin's wordings that fits below the pin, or return "" if none fits.
+    """Render the label below an event marker as SVG, or return "" if no wording of the label fits.
 
-    The position is relative to the pixel `origin`. Space is left for the texts of the `unlabelled` pins, which
-    are labeled later.
+    The position is relative to the pixel `origin`. Space is left for the labels of the markers in `unlabelled`,
+    which are rendered later.
     """
     pin = place.pin
     sign_x = _compute_sign_center_x(place)
@@ -112,7 +115,7 @@ def _render_text_below_pin(
 
 
 def _compute_sign_center_x(place: PlacedPin) -> float:
-    """Return the x coordinate of the center of a pin's icon or badge, which is right of the pin's number."""
+    """Return the x coordinate of the center of an event marker's icon or badge."""
     return place.right - place.pin.sign_width * place.pin.scale / 2
 
 

@@ -82,7 +82,7 @@ def _push_pins_apart(canvas: Canvas, pins: Sequence[Pin]) -> list[PlacedPin]:
 
 
 def _push_pins_right(placed: Sequence[PlacedPin], edge: float) -> list[PlacedPin]:
-    """Move each pin right until it's clear of the pixel `edge` and of the pin before it."""
+    """Move each event marker right until it's clear of the x coordinate `edge` and of the previous marker."""
     pushed = []
     for pin, left in placed:
         moved = PlacedPin(pin, max(edge, left))
@@ -92,7 +92,7 @@ def _push_pins_right(placed: Sequence[PlacedPin], edge: float) -> list[PlacedPin
 
 
 def _push_pins_left(placed: Sequence[PlacedPin], edge: float) -> list[PlacedPin]:
-    """Move each pin left until it's clear of the pixel `edge` and of the pin after it."""
+    """Move each event marker left until it overlaps neither the x coordinate `edge` nor the next marker."""
     pushed: list[PlacedPin] = []
     for pin, left in reversed(placed):
         moved = PlacedPin(pin, min(left, edge - pin.width - _PIN_GAP))

@@ -125,9 +125,9 @@ class Pin:
 
     @property
     def sign_width(self) -> float:
-        """The width of the pin's icon or badge, in pixels.
+        """The width of the event marker's icon or badge, in pixels.
 
-        A minor pin has bare text instead of a badge.
+        If `is_minor` is set, the marker has bare text instead of a badge.
         """
         if self.pile:
             return ceil(self.pile / PILE_ROWS) * PILE_PITCH
@@ -214,9 +214,9 @@ class Row:
 
     @property
     def guess_top(self) -> int:
-        """The y coordinate of the top of the strip that labels the reader's guess.
+        """The y coordinate of the top of the strip that labels the reader's answer to a story's question.
 
-        No vertical line goes higher, where it would cross an outage's label.
+        Vertical lines don't reach above it, so that they don't cross an outage's label.
         """
         return STRIP if any(outage.words for outage in self.outages) else 0
 

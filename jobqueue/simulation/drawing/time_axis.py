@@ -235,9 +235,10 @@ class TimeAxis:
 
 
 def _render_for_all_widths(labels_at: Callable[[int], Iterable[str]]) -> str:
-    """Render the labels for each of `WIDTHS`, in SVG groups whose CSS classes select the widths.
+    """Render a timeline's labels once for each picture width in `WIDTHS`, so that CSS can show one set.
 
-    A label that is the same at the first two widths is written once, in `<g class="tl-some tl-0 tl-1">`.
+    `labels_at` returns the labels for one width. A label that is the same at several widths is written once:
+    for the first two, in `<g class="tl-some tl-0 tl-1">`.
     """
     classes_by_label = defaultdict[str, list[str]](list)
     for index, width in enumerate(WIDTHS):
@@ -272,9 +273,9 @@ def _choose_wide_gutter(named_lanes: Sequence[Lane]) -> int:
 
 
 def _choose_narrow_gutter(named_lanes: Sequence[Lane], *, keeps_words: bool) -> int:
-    """Return the width in pixels for the lanes' names in a narrow picture, which shows their shortest forms.
+    """Return the width in pixels of the left margin that holds the lanes' names in a narrow picture.
 
-    There is room only for a name as short as "J1", unless the picture `keeps_words`, as a story's does.
+    The margin fits only a name as short as "J1". If `keeps_words` is true, it's widened for longer names.
     """
     shortest = [lane.name[-1] for lane in named_lanes if not lane.is_outside and lane.name[-1]]
     if keeps_words and not all(_fits_short_gutter(name) for name in shortest):

@@ -55,7 +55,7 @@ def tenants_take_turns(ledger: Ledger, event: Event, promises: Promises) -> str 
 
 
 def _find_delivered_job(ledger: Ledger, event: Event) -> JobRecord | None:
-    """Return the delivered job if the event is a delivery that counts for fairness, or else None."""
+    """Return the job that an event delivers, or None if it's no delivery or the fairness checks don't apply."""
     if event.kind is EventKind.LEASED and ledger.counts_for_fairness(event):
         return ledger.job_of(event)
     return None

@@ -86,7 +86,10 @@ def one_worker(ledger: Ledger, event: Event, _: Promises) -> str | None:
 
 
 def current_lease(ledger: Ledger, event: Event, promises: Promises) -> str | None:
-    """Return a message if the queue accepts a report without the current lease, or rejects one with it."""
+    """Return a violation message if the queue misjudges a worker's lease.
+
+    That is, it accepts a report without the job's current lease, or rejects a call from that lease's holder.
+    """
     job = ledger.job_of(event)
     if job is None:
         return None

@@ -192,7 +192,7 @@ class Ledger:
             self.times_passed_over[band] = self.times_passed_over[band] + 1 if band in passed_over else 0
 
     def _update_tenant_shares(self, served: JobRecord, waiting: list[JobRecord]) -> None:
-        """Record a delivery against each other tenant that is waiting in the same band.
+        """Add a delivered job to the total that its tenant got while each other tenant of its band was waiting.
 
         Tenants that have stopped waiting are removed from the record.
         """

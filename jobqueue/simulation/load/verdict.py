@@ -115,7 +115,7 @@ def _find_backlog_cleared_second(run: LoadRun) -> int | None:
 
 
 def _is_backlog_from_other_tenant(run: LoadRun) -> bool:
-    """Return whether the second tenant's burst is larger than the steady tenant's peak backlog."""
+    """Return whether another tenant submits a burst of jobs that exceeds the steady tenant's peak backlog."""
     bo_peak_backlog = max(sample.bo_early + sample.bo_late for sample in run.samples)
     return run.settings.neighbour and run.settings.burst > bo_peak_backlog
 
@@ -129,7 +129,7 @@ def _describe_dead_letter_count(dead: int) -> str:
 def _describe_recovery_time(settings: LoadSettings, cleared_second: int) -> str:
     """Return a phrase for when the backlog cleared, such as "12 s after the outage".
 
-    The time is counted from the end of the outage or from the burst, if that came earlier.
+    The time is counted from the outage's end if that has passed, or else from the burst, or else from 0.
     """
     bank_back = settings.outage.stop // 1000
     if settings.outage and cleared_second > bank_back:

@@ -70,7 +70,7 @@ def _build_queue_state_key(job: JobView, now: int) -> Hashable:
 
 
 def _build_history_key(play: Play) -> Hashable:
-    """Return the part of a play's event history that can still affect its future.
+    """Return a hashable summary of the past events that can still affect how a mission continues.
 
     With fair scheduling or restarts, that's all events. Otherwise it's how each job's last attempt ended, and
     the events of the current instant: the flawed queue that claims a job after a delay hasn't seen those yet.

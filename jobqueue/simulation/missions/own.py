@@ -113,7 +113,9 @@ def own_name(recipe: Recipe, flaw: str, promise: str, bound: str) -> str:
 
 
 def parts_of(name: str) -> tuple[Recipe, dict[str, str]]:
-    """Decode the name of a learner's own mission into its recipe, and its flaw, promise and bound.
+    """Decode the name of a learner-made mission into its `Recipe` and a dict of its other settings.
+
+    Those are the queue's flaw, the guarantee to break ("promise"), and the search's move limit ("bound").
 
     Raises:
         LookupError: a part is missing or invalid.

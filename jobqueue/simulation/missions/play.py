@@ -283,9 +283,10 @@ class Play:
         return None
 
     def _record_if_stale_lease(self, lease: Lease) -> str | None:
-        """Record a violation if the queue has accepted a call with a lease that isn't its job's latest.
+        """Record a violation if `lease`, which the queue has just accepted, isn't its job's latest lease.
 
-        Events alone can't show that when tokens repeat. In that case, return a remark that says so.
+        If both leases have the same token, the events can't show the violation. In that case, return a sentence
+        that explains it to the learner.
         """
         latest = self._latest_leases[lease.job_id]
         if latest is lease:
@@ -301,7 +302,10 @@ class Play:
     # -- records and set-up ------------------------------------------------------------------------------
 
     def _record_violation(self, guarantee: str, sentence: str) -> None:
-        """Record the first violation that the play detects itself, if it breaks the mission's guarantee."""
+        """Record a violation that was detected by this class rather than by the `GuaranteeChecker`.
+
+        Only the first violation of the guarantee that the mission is about is kept.
+        """
         if guarantee == self.mission.flaw.lamp and self._own_violation is None:
             seq = max((event.seq for event in self.chronicle.events), default=0)
             self._own_violation = Violation(LAMPS[guarantee], seq, self.now(), sentence)

@@ -47,9 +47,10 @@ def rules() -> dict[str, str]:
 
 
 class _ListedLine(NamedTuple):
-    """A parsed line of a listing in `rules.toml`.
+    """A parsed line of a code listing in `rules.toml`.
 
-    The line counts as executed if all triggers in any one of its `causes` occur.
+    `causes` has sets of names from `_list_last_move_triggers`. The line is highlighted as executed if all names
+    of any one set occur.
     """
 
     text: str
@@ -111,9 +112,9 @@ def rule_of(staged_play: StagedPlay) -> list[Line]:
 
 
 def _list_last_move_triggers(staged_play: StagedPlay) -> set[str]:
-    """Return the names that select which lines of the listing to highlight after the learner's last move.
+    """Return the verb of the learner's last move, and the kinds of event that the move caused.
 
-    They are the move's verb, and the kinds of the animation's motions that the move caused.
+    These names select which lines of the code listing are highlighted.
     """
     if not staged_play.play.steps:
         return set()

@@ -98,7 +98,7 @@ def _build_eventless_beat(play: Play, beat_motions: Iterable[Motion], text: str)
 
 
 def _animate_lost_state(scene: Scene, play: Play) -> list[Motion]:
-    """Return the motions that remove from the picture each job and lease that the queue lost in a restart."""
+    """Return the animation events that remove each job and lease that the queue lost in a restart."""
     statuses = {job.id: job.status for job in play.jobs()}
     forgotten = []
     for job in scene.jobs.values():

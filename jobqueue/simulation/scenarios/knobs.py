@@ -83,7 +83,7 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
 
 
 def _build_variant_guide(stop: Stop, answer: Answer, knob: Knob, guide: Guide, variant: Scenario) -> Guide:
-    """Return a copy of a story's guide with the captions and the answer for another value of its knob.
+    """Return a story's `Guide` with the captions and the answer for another value of its adjustable setting.
 
     The copy doesn't ask the reader to guess, and has no card in the catalog.
     """
