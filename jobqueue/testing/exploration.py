@@ -40,9 +40,10 @@ _REPLAYS_WITH_RANDOM_DATA = 8
 
 
 class _CandidatePlan(NamedTuple):
-    """A plan of faults to try, with the points that its run must reach up to the plan's last move.
+    """A plan of faults that the search has yet to try.
 
-    A deterministic test always repeats those points.
+    `expected_points` lists the places for a fault that the run must pass, up to the plan's last fault or worker
+    switch. A deterministic test always passes the same ones.
     """
 
     plan: Plan
@@ -219,7 +220,11 @@ class Search:
 
 
 def _extend_plan(plan: Plan, points: list[Point], moves: list[str]) -> Iterator[_CandidatePlan]:
-    """Yield copies of `plan` that add one of `moves`, at each later point where that move is possible."""
+    """Yield each plan that appends one more fault or worker switch to `plan`.
+
+    Each of `moves` is tried at each of the `points` that comes after the plan's last entry and allows that
+    move.
+    """
     start = max((index + 1 for index, _ in plan), default=0)
     for move in moves:
         for index in range(start, len(points)):

@@ -54,9 +54,10 @@ class Run(NamedTuple):
     changed_moves: dict[int, str | None]
 
     def misfits(self) -> list[int]:
-        """Return the point indexes at which the plan asks for a fault or switch that isn't possible there.
+        """Return the positions of the planned faults and worker switches that weren't possible in this run.
 
-        A move that an earlier release could have made there counts as possible.
+        Each position is an index in `story.points`. A fault that an earlier release could have injected there
+        counts as possible.
         """
         points = self.story.points
         return [
@@ -103,7 +104,7 @@ class Player:
         return Run(world.story, outcome, world.delivery.first_steps, world.delivery.changed_moves)
 
     def fits_with_dropped_errors(self, plan: Plan) -> bool:
-        """Return whether every move of a plan is possible when errors from earlier releases are injected too.
+        """Return whether a plan can be replayed in full if the errors of earlier releases are allowed too.
 
         A dropped error is one that only an earlier release injected. This runs the test with the step's usual
         error in its place.

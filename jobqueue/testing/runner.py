@@ -98,7 +98,7 @@ class Runner:
     def run(self, world: World, shift_seconds: int = 0) -> Outcome:
         """Call the test function once, with the clock set ahead by `shift_seconds`.
 
-        With `auto`, return the run's effects. Otherwise the returned `Outcome` is empty.
+        With `crash_test(auto=True)`, return the run's effects. Otherwise the returned `Outcome` is empty.
         """
         story = world.story
         started = time.time()

@@ -77,7 +77,7 @@ class CrashTestError(ValueError):
 
 
 class UnwatchedError(CrashTestError):
-    """Raised with `auto` if the job does I/O that the crash test can't watch or undo.
+    """Raised with `crash_test(auto=True)` if the job does I/O that the crash test can't watch or undo.
 
     The message names the source line.
     """

@@ -139,8 +139,8 @@ class Trial:
     def _check_run_without_faults(self) -> None:
         """Do the checks that apply only to a run without faults.
 
-        Without `auto`, record the fakes that no assertion can read. With `auto`, raise `CrashTestError` if a
-        job failed.
+        Without `crash_test(auto=True)`, record the fakes that no assertion can read. With `auto`, raise
+        `CrashTestError` if a job failed.
         """
         world = self._world
         if not world.auto and world.fakes.by_name:

@@ -63,7 +63,7 @@ class ClaimDriver(Protocol):
         """Return the action in which time passes until `instant`."""
 
     def meets(self, by: str, place: int, call: Callable[[], Any], *actions: Action) -> tuple[bool, list[Any]]:
-        """Run `call`, and run the `actions` just before its SQL statement number `place`.
+        """Run `call`, and interrupt it with other clients' `actions` before SQL statement number `place`.
 
         Return whether the call reached that statement, and the actions' results.
         """

@@ -201,9 +201,9 @@ class Database(FailingStatement):
             )
 
     def begin_wait(self, name: str, job_id: str, millis: int, *, takes: bool = False) -> None:
-        """Lock a row until the named client waits for it, and let that wait seem to last `millis`.
+        """Lock a job's row, so that the named client's next call waits a simulated `millis` milliseconds.
 
-        With `takes`, the holder claims the job. Otherwise it leaves the row unchanged.
+        With `takes`, the lock's holder also claims the job. Otherwise it leaves the row unchanged.
         """
         self._run_admin_sql("SELECT setval('jumped_at', 0), setval('jump_millis', %s)", (millis,))
         client = _opened[name]
@@ -218,7 +218,7 @@ class Database(FailingStatement):
         )
 
     def note(self, entry: Logged) -> None:
-        """Log a statement, followed by its wait for a lock if the simulated wait happened during it."""
+        """Log a statement, and then a "has waited" entry if it waited for the lock from `begin_wait`."""
         super().note(entry)
         if self.log and self._coming_wait and self._run_admin_sql("SELECT last_value FROM jumped_at") != [(0,)]:
             super().note(self._coming_wait)
@@ -275,7 +275,7 @@ class Database(FailingStatement):
             return self._wait_and_detect_deadlock([call_a, call_b])
 
     def overlap(self) -> list[Act]:
-        """Return the steps that the last `cancels_deadlock` recorded, for a picture."""
+        """Return the steps of the two concurrent calls in the latest `cancels_deadlock`, to draw them."""
         return self._overlap
 
     def _record_blocked_client(self, name: str) -> None:
@@ -350,7 +350,7 @@ class Database(FailingStatement):
             continue
 
     def writes_after(self) -> bool:
-        """Return whether the watched client updated the table after the other clients' actions ran."""
+        """Return whether the interrupted client updated the table after the other clients' calls ran."""
         return self._has_updated_since
 
     def held_while_waiting(self) -> list[str]:
@@ -358,11 +358,14 @@ class Database(FailingStatement):
         return self._locked_by_others
 
     def on_lock_timeout(self) -> None:
-        """Record a lock timeout, so that `held_while_waiting` keeps the rows locked just before it."""
+        """Record that a statement has timed out on a lock, which freezes the result of `held_while_waiting`."""
         self._has_waited = True
 
     def statement(self, caller: str, text: str) -> None:
-        """Record a statement and the row locks around it, and run the actions if it is the chosen statement."""
+        """Record an SQL statement that is about to run, and track which rows are locked.
+
+        If `arm` has chosen this statement, run the other clients' calls first.
+        """
         self.raise_if_due(text, caller)
         # While the actions run, any statement may be the one that times out, so note the locks before each.
         if self.are_actions_running and not self._has_waited:

@@ -149,7 +149,7 @@ class ServerDriver(DatabaseDriver):
         )
 
     def writes_after(self) -> bool:
-        """Return whether the watched client updated the table after the other clients' actions ran."""
+        """Return whether the interrupted client updated the table after the other clients' calls ran."""
         return bool(self.case.glance(self.object, "writes_after"))
 
     def held_while_waiting(self) -> list[str]:
@@ -216,9 +216,9 @@ class ServerDriver(DatabaseDriver):
         return bool(found)
 
     def _call_database(self, words: str, method: str, *args: Any, tell: Callable[[Any], str] = str) -> Any:
-        """Call a method of the kit's database as one trace step.
+        """Call a method of the harness's own `Database` object as one trace step, and return its result.
 
-        The report keeps pointing at the answer's last line.
+        A failure report still points at the line of the learner's code that ran last.
         """
         line = self.case.line
         got = self.call(words, method, *args, tell=tell)

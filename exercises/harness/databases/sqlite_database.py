@@ -56,7 +56,7 @@ class _Cursor(sqlite3.Cursor):
             raise
 
     def _execute_logged(self, connection: "_Connection", sql: str, parameters: Any) -> Self:
-        """Run a statement, and add its result to the entry that the trace callback makes."""
+        """Run an SQL statement, and store its result or error in the statement's log entry."""
         untraced = connection.latest = Logged(sql, connection.client)
         try:
             super().execute(sql, parameters)

@@ -65,7 +65,8 @@ def _find_line_index(marked: Line, lines: list[Line]) -> int:
 def report_rows(lines: list[Line], marked: Line, harm: Harm) -> tuple[list[str], int, list[int]]:
     """Return the report's rows, the marked row's index, and the indexes of the rows that explain it.
 
-    A long start without faults becomes one row. Teachers have recorded that row in verdicts.toml.
+    If many steps precede the first fault, the early ones are collapsed into one row. Teachers have recorded
+    that row's text in verdicts.toml.
     """
     rows = [
         _format_report_row(line, MAX_MARKED_STEP_CHARS if line is marked else MAX_STEP_CHARS) for line in lines

@@ -77,7 +77,7 @@ def act_of_line(line: Line, words: str, outcome: str) -> Act:
 
 
 def note(act: Act, *, after_this_step: bool = False) -> None:
-    """In a watched run, log an event that isn't one of the crash test's own steps."""
+    """Log an event that isn't one of the crash test's own steps, if a `RunLog` is active."""
     if log := current_log.get():
         index = len(log.story.lines)
         log.notes[index + 1 if after_this_step else index].append(act)
@@ -91,7 +91,7 @@ def note_rollback() -> None:
 
 
 def note_statement(sql: str, cursor: Any = None) -> None:
-    """In a watched run, log the SQL statement of the running step.
+    """Log the SQL statement of the running step, if a `RunLog` is active.
 
     `cursor` is None if the statement has raised.
     """

@@ -20,7 +20,7 @@ POLICY = {"max_attempts": 3, "base_backoff_millis": 1_000, "max_backoff_millis":
 
 
 class CodingRound(WholeQueue):
-    """Drives an answer to ex17 beside the oracle, passing every argument explicitly."""
+    """Makes each call on both an answer to ex17 and the reference queue, passing every argument explicitly."""
 
     declared = replace(
         QUEUE, settings=POLICY, settings_class="RetryPolicy", error=ILLEGAL, lacks=("renew", "worker_id")
@@ -41,23 +41,29 @@ class CodingRound(WholeQueue):
         self.oracle.expire_due(instant)
 
     def poll(self, worker_id: str = "A", lease_millis: int = 10_000, called: str = "") -> HeldLease:
-        """Let a worker poll, which has to expire every lease that is due."""
+        """Poll as this worker, and expect the answer to expire every overdue lease during the call."""
         self._overdue.clear()
         return super().poll(worker_id, lease_millis, called)
 
     def report(self, held: str | HeldLease, error: str | None = None, number: int | None = None) -> None:
-        """Let a worker complete or fail a job, which has to expire every lease that is due."""
+        """Complete or fail a job, and expect the answer to expire every overdue lease during the call."""
         self._overdue.clear()
         super().report(held, error, number)
 
     def view(self, *numbers: int) -> None:
-        """View jobs and compare them with the oracle, allowing for a lease that isn't expired yet."""
+        """View jobs, and compare them with the reference queue.
+
+        The answer may be late in expiring an overdue lease.
+        """
         for number in numbers:
             self._expire_before_view(number)
             super().view(number)
 
     def view_run_at(self, number: int) -> None:
-        """Require a job's `next_run_at` to match the oracle's, allowing for a lease that isn't expired yet."""
+        """Require a job's `next_run_at` to match the reference queue's.
+
+        The answer may be late in expiring an overdue lease.
+        """
         self._expire_before_view(number)
         super().view_run_at(number)
 
@@ -66,7 +72,10 @@ class CodingRound(WholeQueue):
         self.queue.view(f"J{number}", type=type)
 
     def dead(self) -> None:
-        """Require the dead letters to match the oracle's, allowing for leases that aren't expired yet."""
+        """Require the dead letters to match the reference queue's.
+
+        The answer may be late in expiring an overdue lease.
+        """
         died = [number for number in self._overdue if self.oracle.jobs[number].status == DEAD]
         views = self.queue.case.glance(self.queue.object, "dead_letters") if died else None
         if isinstance(views, list):
@@ -76,11 +85,17 @@ class CodingRound(WholeQueue):
         super().dead()
 
     def cancel(self, number: int) -> None:
-        """Cancel a job in both the answer and the oracle, allowing for a lease that isn't expired yet."""
+        """Cancel a job in both the answer and the reference queue.
+
+        The answer may be late in expiring an overdue lease.
+        """
         self._call_allowing_late_expiry("cancel", self._map_to_existing_job(number), PENDING, super().cancel)
 
     def retry_dead(self, number: int) -> None:
-        """Redrive a job in both the answer and the oracle, allowing for a lease that isn't expired yet."""
+        """Redrive a job in both the answer and the reference queue.
+
+        The answer may be late in expiring an overdue lease.
+        """
         self._call_allowing_late_expiry(
             "retry_dead", self._map_to_existing_job(number), DEAD, super().retry_dead
         )

@@ -92,7 +92,7 @@ class Crowd:
 
 
 def crowded_walks(case: Case, new_queue: NewQueue, crowds: Sequence[Crowd], *, sweeps: bool = False) -> None:
-    """Run each crowd's scripts, and fail the check with a shrunken copy of the first that fails.
+    """Run random scripts with many jobs, and fail the check with a shrunken copy of the first that fails.
 
     Args:
         case: The running check.
@@ -126,9 +126,10 @@ def _play_crowd_script(
 def _find_shorter_failure(
     case: Case, run: Callable[[Crowd, int], _ScriptResult], crowd: Crowd, failure: Failure
 ) -> Failure:
-    """Search scaled-down copies of a crowd for a shorter failure, and return it or else `failure`.
+    """Run random scripts with fewer jobs, and return a shorter failure if one occurs, or else `failure`.
 
-    Leaving a job out of a large heap moves the others, and often hides the bug. So shrinking alone gets stuck.
+    Shrinking the failing script alone gets stuck: leaving a job out of a large heap moves the others, and often
+    hides the bug.
     """
     for share in SMALL_SHARES:
         small = _scale_crowd(crowd, share)
@@ -144,7 +145,7 @@ def _find_shorter_failure(
 
 
 def _scale_crowd(crowd: Crowd, share: float) -> Crowd:
-    """Return a copy of the crowd with each action's count multiplied by `share`, rounded up."""
+    """Return a copy of the script settings with each action's count multiplied by `share`, rounded up."""
     rounds = [{act: math.ceil(count * share) for act, count in actions.items()} for actions in crowd.rounds]
     return replace(crowd, rounds=rounds)
 

@@ -135,7 +135,7 @@ class Model:
         return None
 
     def use_turn(self, job: Job) -> None:
-        """Advance the band cycle and the tenants' turns for a job that is about to be delivered."""
+        """Record that a job is about to be delivered, using up the turn of its priority band and its tenant."""
         self._slots = {slot + 1 for slot in self._find_next_cycle_slots() if self.cycle[slot] == job.band}
         for other in self.ready():
             if other.band == job.band:

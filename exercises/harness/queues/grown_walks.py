@@ -47,9 +47,10 @@ class _WalkFailure(NamedTuple):
 
 
 def walks(case: Case, family: str, arguments: Collection[str], count: int) -> None:
-    """Run `count` random walks that use the named `arguments`, out of those that ex19 adds.
+    """Run `count` random sequences of calls, and fail the check with a shrunken copy of the first that fails.
 
-    Some walks leave out the cycle or the jitter. `family` is the hidden check's name in a report.
+    `arguments` names the arguments that ex19 adds to the queue and that the sequences may use. Some sequences
+    leave out `cycle` or `jitter`. `family` is the hidden check's name in a report.
     """
     chance = case.hide(family)
     weights = WEIGHTS | {"power_cut": 2} if "store" in arguments else WEIGHTS

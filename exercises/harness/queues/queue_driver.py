@@ -94,7 +94,8 @@ class QueueDriver(Driver):
     def __init__(self, declared: AnswerClass, case: Case, *args: int, **more: Any) -> None:
         """Create the answer's queue.
 
-        The trace shows the creation if the queue has settings, or follows another queue.
+        The constructor call appears in the trace if the queue has settings, or if it takes a clock and the
+        trace already has steps.
         """
         super().__init__(declared, case, *args, **more)
         if self.settings or (declared.clock and case.trace):

@@ -237,7 +237,10 @@ def _find_half_updated_view(calls: Sequence[Played]) -> Wrong | None:
 
 
 def _find_wrongly_empty_poll(calls: Sequence[Played]) -> Wrong | None:
-    """Return a failure if a racing poll got nothing, and the results are right without such polls."""
+    """Return a failure if a concurrent poll got no job although one was ready.
+
+    That is assumed if the results are linearizable once the empty concurrent polls are left out.
+    """
     empty_polls = [
         played
         for played in calls

@@ -106,7 +106,7 @@ def require_results(
 
 
 def require(case: Case, queue: AnswerClass, race: Race, judge: Judge) -> None:
-    """Require `judge` to find nothing wrong with any interleaving."""
+    """Run the two threads' calls in many interleavings, and fail the check if `judge` rejects a result."""
     arguments = constructor_arguments(queue, race.clock, race.max_attempts, race.backoff)
     threads = {"A": race.a, "B": race.b}
     holds(case, RaceTest(queue.name, threads, race.before, race.after, describer(queue), arguments), judge)

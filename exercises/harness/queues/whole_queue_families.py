@@ -60,7 +60,10 @@ def run_hidden(
     script: Callable[[WholeQueue, random.Random], None],
     **limits: int,
 ) -> None:
-    """Run a hidden family's script several times, each time on a new queue with new random values."""
+    """Run a hidden check's script several times, each time on a new queue with new random values.
+
+    `family` is the name of that check.
+    """
     chance = case.hide(family)
     for _ in range(RUNS_PER_FAMILY):
         try:

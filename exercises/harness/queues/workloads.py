@@ -118,7 +118,10 @@ class ManyFailures(LongRun):
 
 
 class _CountedInt(int):
-    """An int subclass that survives addition, so that comparisons inside `min` or `heapq` can be counted."""
+    """An int subclass whose comparisons can be counted, even inside `min` or `heapq`.
+
+    Addition and negation return a `_CountedInt` again.
+    """
 
     __slots__ = ()
 

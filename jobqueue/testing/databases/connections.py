@@ -38,7 +38,8 @@ def open_connection(
 ) -> "Connection":
     """Open a connection with the user's `connect`, and return a proxy that reports refer to as `name`.
 
-    A job's connection is closed when its attempt ends, and the test's when `tests_cleanup` does.
+    If a job opens the connection, it's closed when the job's attempt ends. If the test opens it, it's closed by
+    `tests_cleanup`.
     """
     attempt = stepping_attempt.get()
     with hooks_off():
@@ -59,7 +60,7 @@ def open_connection(
 
 
 def _build_database_record(engine: Engine, connect: Callable[[], Any]) -> Database:
-    """Describe the database behind a connection, so that `auto` can compare and restore it."""
+    """Build the `Database` record with which the crash test compares and restores a connection's data."""
     with hooks_off():
         vendor, name = engine.database_name()
     return Database(

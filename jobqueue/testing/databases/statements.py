@@ -160,7 +160,7 @@ def _run_control_statement(connection: OrmConnection, verb: str, sql: str, run: 
 def _report_unsupported_sql(connection: OrmConnection, verb: str, sql: str) -> None:
     """Report a job's statement as unsupported if it changes more than rows, as CREATE TABLE does.
 
-    With `auto`, that raises an error and ends the test.
+    With `crash_test(auto=True)`, that raises an error and ends the test.
     """
     notifies = "pg_notify" in sql
     if connection.attempt and (notifies or (verb and verb not in _ROW_STATEMENTS)):

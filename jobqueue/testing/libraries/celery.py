@@ -282,7 +282,7 @@ def _intercept_send_task(
 ) -> Any:
     """Replace `Celery.send_task`, which every message goes through, to make sending a step.
 
-    With `auto`, a job's message goes to the run's queue instead of a broker.
+    With `crash_test(auto=True)`, a job's message goes to the run's queue instead of a broker.
     """
     positional_names = ("args", "kwargs", "countdown", "eta", "task_id")  # as in Celery's signature
     options = dict(zip(positional_names, given, strict=False)) | named

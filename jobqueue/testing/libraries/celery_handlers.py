@@ -68,7 +68,7 @@ def _run_handler(
 def _report_broken_handler(world: World, attempt: Attempt, task_name: str, name: str, error: Exception) -> None:
     """Warn that a Celery task's handler raised an error.
 
-    With `auto`, an error in `on_retry` or `on_failure` also marks the run as unsafe.
+    With `crash_test(auto=True)`, an error in `on_retry` or `on_failure` also marks the run as unsafe.
     """
     problem = f"The hook {name} of {task_name} raises {error_text(error)}, at {line_of(error)}."
     if world.auto and name in _ERROR_HANDLERS and world.delivery.live.has_lease(attempt):

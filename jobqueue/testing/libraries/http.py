@@ -96,7 +96,7 @@ def _record_response(world: World, line: Line, sent: Request, response: Any) -> 
 
 
 def _is_job_step_in_auto_mode(world: World, line: Line) -> bool:
-    """Return whether `auto` is on and a job, rather than the test, made this request as a step.
+    """Return whether a job made this request as a step, in a test with `crash_test(auto=True)`.
 
     The test's own requests have no `where`.
     """

@@ -117,7 +117,7 @@ def _intercept_connection_init(
 ) -> None:
     """Replace `Connection.__init__`, to track the new connection.
 
-    With `auto`, the connection is closed when its attempt ends.
+    With `crash_test(auto=True)`, the connection is closed when its attempt ends.
     """
     real(connection, *args, **kwargs)
     _track_connection(world, connection)
@@ -166,7 +166,7 @@ def _find_tracked_connection(world: World, connection: object) -> OrmConnection 
 def _get_caller_connection(world: World, connection: Connection) -> OrmConnection:
     """Return the calling job's or test's `OrmConnection` for a SQLAlchemy connection.
 
-    With `auto`, abort the crash test if a job uses a connection that it didn't open.
+    With `crash_test(auto=True)`, abort the crash test if a job uses a connection that it didn't open.
     """
     tracked = _get_tracked_connections(world).get(connection.connection.dbapi_connection)
     if tracked is not None and tracked.attempt is running_attempt.get():

@@ -65,7 +65,7 @@ def give_up(world: World, queue: str, name: str, error: BaseException, *, retrie
 def _handle_failure_without_fault(world: World, name: str, error: BaseException) -> None:
     """Handle a task that fails although no fault was injected.
 
-    With `auto`, abort the crash test. Otherwise only warn.
+    With `crash_test(auto=True)`, abort the crash test. Otherwise only warn.
     """
     problem = CrashTestError(f"{name} fails without any fault: {error_text(error)}")
     problem.__cause__ = error

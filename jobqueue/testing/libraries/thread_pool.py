@@ -21,7 +21,7 @@ Function = Callable[..., Any]
 
 
 def install(hooks: Hooks) -> None:
-    """With `auto`, hook `ThreadPool.__init__`."""
+    """With `crash_test(auto=True)`, hook `ThreadPool.__init__`."""
     if hooks.auto:
         hooks.wrap(ThreadPool, "__init__", _intercept_pool_init, any_thread=True)
 

@@ -43,7 +43,7 @@ class Effect:
 
 
 class Field(NamedTuple):
-    """One field of all effects on a subject, such as a table's column."""
+    """The name of a field, such as a column, together with the table or service that it belongs to."""
 
     subject: str
     name: str

@@ -35,7 +35,7 @@ _OPEN_DEFAULTS = {"mode": "r", "buffering": -1, "closefd": True}  # the others a
 
 
 def install(hooks: Hooks) -> None:
-    """With `auto`, hook `open` and `flock`."""
+    """With `crash_test(auto=True)`, hook `open` and `flock`."""
     if hooks.auto:
         tempfile.gettempdir()  # its first call writes a file, which mustn't become a job's step
         hooks.wrap(builtins, "open", _intercept_open, any_thread=True)

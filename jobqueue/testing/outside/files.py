@@ -44,7 +44,7 @@ PLUMBING = ("logging.", "importlib._bootstrap", "_frozen_importlib", "_pytest.as
 def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
     """Handle the audit event of a file operation that is about to happen, by making the operation a step.
 
-    With `auto`, also save the affected paths so that they can be restored.
+    With `crash_test(auto=True)`, also save the affected paths so that they can be restored.
     """
     frame = inspect.currentframe()
     if not _is_watched_file_event(world, event, args, frame):
@@ -136,9 +136,10 @@ def is_unwatched(file: io.IOBase, frame: FrameType) -> bool:
 
 
 def _save_paths_for_undo(world: World, event: str, paths: list[Path]) -> None:
-    """With `auto`, save the contents of these paths so that they can be restored after the run.
+    """Save the contents of these paths so that they can be restored after the run.
 
-    That includes everything inside a folder that is moved or deleted.
+    That includes everything inside a folder that is moved or deleted. Nothing is saved without
+    `crash_test(auto=True)`.
     """
     if not world.auto:
         return

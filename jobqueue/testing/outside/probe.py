@@ -64,7 +64,10 @@ def _on_c_call(world: World, caller: FrameType, function: Any) -> None:
 
 
 def _is_job_code_in_auto_mode(world: World) -> bool:
-    """Return whether `auto` is on and a job's own code is running, outside any of its steps."""
+    """Return whether a job's own code is running, outside any watched call.
+
+    The result is always False without `crash_test(auto=True)`.
+    """
     return world.auto and calls_are_steps()
 
 

@@ -79,7 +79,10 @@ def helper_threads(world: World) -> set[threading.Thread]:
 
 
 def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
-    """With `auto`, abort the crash test if the test or a job makes a socket call to another machine."""
+    """Abort the crash test if the test or a job makes a socket call to another machine.
+
+    This applies only with `crash_test(auto=True)`.
+    """
     if not world.auto or not _is_caller_part_of_run(world):
         return
     if event == "socket.getaddrinfo":

@@ -45,7 +45,8 @@ def _intercept_pool_submit(
 ) -> Any:
     """Replace `ThreadPoolExecutor.submit`, to handle work that a job gives to a pool.
 
-    With `auto`, the work runs immediately in the job's thread. Otherwise it's reported as unwatched.
+    With `crash_test(auto=True)`, the work runs immediately in the job's thread. Otherwise it's reported as
+    unwatched.
     """
     # `asyncio.to_thread` takes the attempt along, so calls that the test watches by hand are steps there too.
     keeps_attempt = isinstance(work, partial) and isinstance(getattr(work.func, "__self__", None), Context)

@@ -20,7 +20,10 @@ from jobqueue.testing.workers.call_sites import called_through, is_users, users_
 
 
 class _SendCall(NamedTuple):
-    """A call in progress that seems to send a message, and the length of the run's record when it began."""
+    """A library call in progress that seems to send a message.
+
+    `lines_before` is the number of lines that the run had recorded when the call began.
+    """
 
     library: str
     lines_before: int

@@ -113,7 +113,7 @@ class World:
 
     @contextmanager
     def entered(self) -> Iterator[None]:
-        """Make this `World.active` during the block, and afterwards restore everything that the run wrote."""
+        """Make this the active `World` during the block, and afterwards undo all of the run's writes."""
         outer = World.active
         World.active = self
         try:
@@ -133,7 +133,7 @@ class World:
     def running(self) -> Iterator[None]:
         """Mark the jobs of one `trial.run` call as running during the block.
 
-        With `auto`, collect their effects in `outcome` when the block ends.
+        With `crash_test(auto=True)`, collect their effects in `outcome` when the block ends.
         """
         if not self._jobs_have_started:
             with hooks_off():
@@ -222,7 +222,7 @@ class World:
     def _should_record_as_step(self, attempt: Attempt, name: str) -> bool:
         """Return whether a job's library call counts as a step.
 
-        Without `auto`, also record the call as unwatched.
+        Without `crash_test(auto=True)`, also record the call as unwatched.
         """
         outer_step = attempt.open_step
         is_in_orm_call = outer_step is not None and Tag.ORM in outer_step.tags
@@ -310,8 +310,8 @@ class World:
     def report_unwatched(self, what: str, cure: str = WATCH_IT) -> None:
         """Report I/O at which no fault can be injected.
 
-        With `auto`, this aborts the crash test. Otherwise the report lists the I/O. `what` describes the I/O,
-        and `cure` tells the user how to fix the test.
+        With `crash_test(auto=True)`, this aborts the crash test. Otherwise the report lists the I/O. `what`
+        describes the I/O, and `cure` tells the user how to fix the test.
         """
         frame = inspect.currentframe()
         where = users_line(frame) or place(frame) or "an unknown line"
@@ -324,8 +324,8 @@ class World:
     def report_unsupported(self, what: str, cure: str = WATCH_IT) -> None:
         """Report a library call whose effect can't be compared or undone.
 
-        With `auto`, this aborts the crash test. `what` describes the call, and `cure` tells the user how to fix
-        the test.
+        With `crash_test(auto=True)`, this aborts the crash test. `what` describes the call, and `cure` tells
+        the user how to fix the test.
         """
         if self.auto:
             where = users_line(inspect.currentframe())

@@ -19,7 +19,8 @@ from jobqueue.testing.verdict.idioms import IDIOMS, idioms_of
 def advice_for(story: Story, plain: Story) -> list[str]:
     """Return the advice for a failing run's report.
 
-    It comes from this file's rules, or from those of advice.py if the job uses no hooked library.
+    The advice comes from `cures` if the job calls a library that the crash test hooks, and otherwise from
+    `advice`.
     """
     uses_libraries = any(step.subject for step in plain.steps)  # a fake's step has no subject
     messages = cures(story, plain) if uses_libraries else advice(story, plain)

@@ -122,7 +122,7 @@ class UncheckedCalls:
 def _list_calls_to_unread_fakes(world: World, calls: list[Line]) -> list[Line]:
     """Return the calls that have no idempotency key and go to fakes that the rest of the test can't read.
 
-    This is used only without `auto`.
+    This is used only without `crash_test(auto=True)`.
     """
     # A fake that reads the clock ends in a different state in each run.
     reading_the_clock = {call.fake for call in calls if Tag.TIMED in call.tags}

@@ -144,9 +144,10 @@ class Delivery:
             line.fault, _, line.error_class = move.partition(":")
 
     def _translate_legacy_move(self, old_moves: dict[str, str | None]) -> str | None:
-        """Return the current equivalent of the planned fault, if only an earlier release had that fault here.
+        """Translate a planned fault's name from an earlier release, and return its current name.
 
-        Return None if the plan has no such move at the latest point, or if the move has no equivalent.
+        `old_moves` maps old names to current ones. Return None if the plan has no such fault at the current
+        step, or if the fault has no equivalent.
         """
         point = len(self.story.points) - 1
         planned = self._planned_moves.get(point, "")

@@ -74,11 +74,11 @@ class FaultErrors(NamedTuple):
         return {old: new for old, new in moves.items() if old.partition(":")[0] in faults}
 
     def is_doubtful(self, step: Line) -> bool:
-        """Return whether a step's injected error is in `doubtful`, so that a failure only causes a warning."""
+        """Return whether a step's injected error can fail even a safe job, and so only causes a warning."""
         return step.error_class in map(_format_error_name, self.doubtful)
 
     def is_provoked(self, step: Line) -> bool:
-        """Return whether a step's injected error is in `provoked`, so that the real call has to raise it."""
+        """Return whether a step's error must be provoked in the real call, instead of being raised directly."""
         return step.error_class in map(_format_error_name, self.provoked)
 
     def exception_for(self, step: Line) -> BaseException:
