@@ -8,7 +8,7 @@ _COMMAND = re.compile(r" +jobkit check ex\d\d\.?")
 
 
 def for_a_cell(starter: str, checking_cell: str = "this cell") -> str:
-    """Return a starter without its mentions of the task's file and of `jobkit check`.
+    """Reword an exercise's starter code for a notebook cell, where there is no task file or `jobkit check`.
 
     >>> for_a_cell("Your answer. Rules: ex03_tokens.md, beside this file. Then: jobkit check ex03")
     'Your answer. The rules are in the task. Then: run this cell.'

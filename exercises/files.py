@@ -25,8 +25,8 @@ _given_up_on: set[Path] = set()  # the files whose last operation was still deni
 def retry_while_in_use(path: Path, operation: Callable[[Path], T]) -> T:
     """Return `operation(path)`, retrying for about two seconds while it raises `PermissionError`.
 
-    A file that stays denied isn't waited for again until an operation on it succeeds. Otherwise a page, which
-    reads the progress many times for each request, would hang.
+    Once the retries for a path have run out, later calls for that path don't retry until one succeeds.
+    Otherwise a web page, which reads the progress file many times for each request, would hang.
     """
     retries_left = 0 if path in _given_up_on else RETRIES
     while True:

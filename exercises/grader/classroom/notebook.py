@@ -45,8 +45,8 @@ points("{short}")"""
 def build_notebook(exercise: Exercise, *, source: bool = False) -> dict[str, Any]:
     """Return an exercise's nbgrader notebook, as a dictionary to save as JSON.
 
-    With `source`, nbgrader's solution marks surround each stub, for `nbgrader generate_assignment`. Without
-    the marks, the notebook is the version that learners get.
+    By default, it's the version that learners get. With `source=True`, it's the input for `nbgrader
+    generate_assignment`, with BEGIN and END SOLUTION comments around each stub.
     """
     starter = for_a_cell(exercise.text("starter.py"), "the last cell").rstrip("\n")
     cells = [

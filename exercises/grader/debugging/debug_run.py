@@ -64,20 +64,23 @@ class _StopController:
 
     @property
     def is_in_debugged_script(self) -> bool:
-        """Whether the current step is part of the script that the learner is debugging."""
+        """Whether the check has reached the sequence of calls to debug, and the learner hasn't quit."""
         return self._step_index >= len(self._plan.earlier_steps) and not self._debugger.has_quit
 
     @property
     def reply_from_dry_run(self) -> Message | None:
-        """The reply that the dry run recorded for the current step, or None.
+        """The current step's reply from the earlier run without a debugger, or None.
 
-        Only the steps before the debugged script reuse a recorded reply.
+        Replies are reused only until the check reaches the sequence of calls to debug.
         """
         earlier_steps = self._plan.earlier_steps
         return earlier_steps[self._step_index].reply if self._step_index < len(earlier_steps) else None
 
     def begin_step(self, step: CheckStep) -> None:
-        """Advance to the next step, and announce its call if it's part of the debugged script."""
+        """Advance to the check's next step.
+
+        Once the sequence of calls to debug is reached, also switch breakpoints on and announce the step's call.
+        """
         self._step_index += 1
         if self.is_in_debugged_script:
             self._debugger.switch_breakpoints(on=True)
@@ -93,7 +96,10 @@ class _StopController:
             self._debugger.stop_in_frame(sys._getframe(1))  # noqa: SLF001  the documented way to the caller
 
     def wrap_with_debugger_stop(self, function: Function) -> Function:
-        """Return the function, wrapped so that the debugger stops before it if the plan stops at this step."""
+        """Wrap a function so that the debugger stops just before it's called.
+
+        Return the function unchanged if no stop is planned at the current step.
+        """
         if self._debugger.has_quit:
             raise BdbQuit  # the crash test retries a job, and nothing would end an endless one
         stop_at = self._plan.stop_at

@@ -76,9 +76,10 @@ class LocalAnswer(LoadedAnswer):
         self._job_name: str | None = None  # the job function's, once a crash test has begun
 
     def _call_and_record_line(self, function: Function, args: list[Any], options: dict[str, Any]) -> Any:
-        """Call one of the learner's functions through the `wrap` hook.
+        """Call one of the learner's functions, wrapped so that the debugger can stop before it.
 
-        An argument can be a handle that stands for one of the learner's objects.
+        An argument can be a handle that stands for one of the learner's objects. Without a `wrap` hook, the
+        base class makes the call.
         """
         if self._wrap is None:
             return super()._call_and_record_line(function, args, options)
@@ -94,10 +95,10 @@ class LocalAnswer(LoadedAnswer):
         self._on_job_run(CheckStep(trace=(), is_call=True, is_job=True))
 
     def _execute_as_module(self, code: CodeType) -> dict[str, Any]:
-        """Execute the learner's file, and return its global names with the job function wrapped.
+        """Execute the learner's file, and return its globals, with the job function wrapped for the debugger.
 
-        The crash test executes the file for each attempt, and calls the job directly instead of through
-        `_call_and_record_line`.
+        The job is wrapped here because the crash test calls it directly, after executing the file for each
+        attempt.
         """
         names = super()._execute_as_module(code)
         if self._wrap and self._job_name is not None and self._job_name in names:

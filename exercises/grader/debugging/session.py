@@ -155,8 +155,8 @@ def _has_failed(check: CheckResult) -> bool:
 def _find_script_start(steps: list[CheckStep], index: int) -> int:
     """Return the index of the first step in the script (sequence of calls) that contains step `index`.
 
-    A script's trace starts empty and only grows. So go back until the step before has a longer trace, or until
-    a call with an empty trace, such as a constructor or one run of a job.
+    Each step has a trace of its script's calls so far, which starts empty and only grows. So a script starts
+    where the trace gets shorter, or at a call with an empty trace, such as a constructor.
     """
     while index > 0 and len(steps[index - 1].trace) <= len(steps[index].trace):
         if steps[index].is_call and not steps[index].trace:

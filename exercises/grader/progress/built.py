@@ -64,7 +64,7 @@ def has_solved_worker(project: Path) -> bool:
 def count_rounds_won(project: Path) -> int:
     """Return how many rounds of lesson 14's puzzle the project's current worker.py has won.
 
-    The result is 8, 7, or 0 if this version of the worker hasn't solved the puzzle.
+    The puzzle has a version with 7 rounds and one with 8. The result is 0 if this worker.py has solved neither.
     """
     digests = _read_digests(project)
     try:
@@ -77,7 +77,10 @@ def count_rounds_won(project: Path) -> int:
 
 
 def count_best_rounds_won(project: Path) -> int:
-    """Return how many rounds of lesson 14's puzzle the best version of the worker has won (8, 7 or 0)."""
+    """Return the most rounds of lesson 14's puzzle that any version of the project's worker.py has won.
+
+    The puzzle has a version with 7 rounds and one with 8. The result is 0 if neither was solved.
+    """
     digests = _read_digests(project)
     if SOLVED_EIGHT in digests:
         return 8
@@ -100,9 +103,10 @@ def _load_begun_exercises(progress: Progress) -> Iterator[Exercise]:
 
 
 def _describe_passed_work(exercise: Exercise, progress: Progress) -> str:
-    """Return a title for the passed part of an exercise, or "" if nothing has passed.
+    """Return an exercise's title if the exercise has passed, or else "".
 
-    Only the exercises of the learner's own queue can pass in part.
+    The exercises in which learners build their own queue can pass in part, so their titles also list the passed
+    tasks.
     """
     if exercise.id not in QUEUE_IDS.values():
         return exercise.title if progress.has_passed(exercise.id) else ""

@@ -57,9 +57,9 @@ def strip_hints(result: Result) -> Result:
 
 
 def record_timed_result(state: ExerciseProgress, exercise: Exercise, result: Result, now: int) -> None:
-    """Record a check's result in a timed challenge.
+    """Update a timed challenge with the result of checking the learner's answer.
 
-    Its points count toward `in_time` if the time isn't up. A pass stops the timer.
+    Until the time is up, `state.in_time` keeps the best score. A pass stops the timer.
     """
     if state.clock is None:
         return

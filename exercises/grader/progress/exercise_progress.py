@@ -80,9 +80,9 @@ class ExerciseProgress:
         self.has_passed = self.has_passed or 0 < self.possible <= self.best
 
     def record_mistakes(self, *names: str) -> None:
-        """Add ids of diagnosed mistakes and names of failed checks to the list `met`.
+        """Remember that the learner has made these mistakes or failed these checks.
 
-        The list keeps its order, and has no duplicates.
+        The names are appended to `self.met`, without duplicates.
         """
         self.met = list(dict.fromkeys([*self.met, *names]))[:MAX_MISTAKES_MET]
 

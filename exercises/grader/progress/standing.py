@@ -29,8 +29,8 @@ class Standing:
         path: the name of the chosen path.
         begun: the numbers of the lessons in which a question was answered.
         finished: the numbers of the finished lessons.
-        watched: the stories that were played to their answer.
-        missed: the questions whose guess was wrong and hasn't been answered right since, oldest first.
+        watched: the animated stories that were watched until their question was answered.
+        missed: the questions that the learner last answered wrongly, oldest first.
     """
 
     path: str = FIRST_HOUR
@@ -112,8 +112,8 @@ class Standing:
     def next_idea(self, after: Idea | None = None) -> Idea | None:
         """Return the next unfinished lesson on the chosen path, or None.
 
-        Without `after`, only required lessons count. With `after`, all lessons count, and later lessons come
-        first.
+        If the lesson `after` is given, the search starts behind it and wraps around. Otherwise the search
+        starts at the beginning, and skips lessons that aren't required.
         """
         unfinished = [
             idea for idea in _rotate_ideas(self.chosen.ideas, after) if idea.number not in self.finished
@@ -123,9 +123,10 @@ class Standing:
         return unfinished[0] if unfinished else None
 
     def find_next_exercise(self, after: str, left: Collection[str]) -> str | None:
-        """Return the exercise in `left` to do after the exercise `after`, or None.
+        """Choose the next exercise among the unfinished ones in `left`, or return None.
 
-        The names are short names, such as "ex03".
+        `after` is the exercise that was just done. The arguments and the result use short names, such as
+        "ex03".
         """
         current = find_idea_for_exercise(after)
         # Practice exercises build on each other in the order of their lessons' numbers.
@@ -161,7 +162,7 @@ def _rotate_ideas(ideas: Sequence[Idea], after: Idea | None) -> list[Idea]:
 
 
 def _append_missing(names: list[str], *more: str) -> None:
-    """Append those names that aren't in the list yet."""
+    """Append each of `more` to the list `names`, unless it's already there."""
     names[:] = dict.fromkeys([*names, *more])
 
 

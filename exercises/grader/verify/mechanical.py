@@ -48,7 +48,7 @@ def build_mechanical_mutants(source: str) -> list[MechanicalMutant]:
 def build_ordering_mutants(source: str) -> list[MechanicalMutant]:
     r"""Return mutants that break the ordering of a heap or a sorted list, in source order.
 
-    A missing `heapify` is a dropped call, which `build_mechanical_mutants` makes.
+    Removing a `heapify` call isn't included, because `build_mechanical_mutants` already removes calls.
 
     >>> [slip.change for slip in build_ordering_mutants("heappush(ready, job)\nbest = heappop(ready)")]
     ['module: heappush(ready, job) -> ready.append(job)',

@@ -52,7 +52,7 @@ def verify(
         tell: Called with each part's name as it begins.
         write: Whether to write the checks that each mistake fails to verdicts.toml, instead of comparing them
             with that file. Nothing is written if there is any other problem.
-        quick: Whether most wrong answers skip the checks that they're known to pass. Ignored when writing.
+        quick: Whether to save time by skipping most checks that a known mistake passes. `write` overrides it.
     """
     if exercise.server and (problem := postgres_server.describe_server_problem()):
         return [f"{exercise.id}: {problem}"]
@@ -94,7 +94,10 @@ def _list_right_answer_problems(exercise: Exercise) -> Iterator[str]:
 
 
 def _list_unmatched_equivalents(exercise: Exercise) -> Iterator[str]:
-    """Yield a message for each entry in the list of equivalent mutants that matches no generated mutant."""
+    """Yield a message for each mutant that the exercise lists as equivalent, but that is never generated.
+
+    An equivalent mutant is a small change to the code that doesn't affect its behavior.
+    """
     if not exercise.equivalents:
         return
     if exercise.kind == "tests":  # there the queue is changed, and the solution has to notice
@@ -110,7 +113,10 @@ def _list_unmatched_equivalents(exercise: Exercise) -> Iterator[str]:
 
 
 def _build_exercise_mutants(exercise: Exercise) -> list[MechanicalMutant]:
-    """Return the mutants of the solution, and those of each alternative with a heap or a sorted list."""
+    """Return mutants (copies with one small change) of an exercise's solution.
+
+    Alternative solutions that use a heap or a sorted list are mutated too, unless the exercise sets `ends_as`.
+    """
     mutants = build_mechanical_mutants(exercise.text("solution.py"))
     if exercise.ends_as:  # the alternatives are tried there
         return mutants
@@ -123,9 +129,10 @@ def _build_exercise_mutants(exercise: Exercise) -> list[MechanicalMutant]:
 
 
 def list_mutant_problems(exercise: Exercise) -> Iterator[str]:
-    """Yield a message for each mechanical mutant that no check fails, unless it's listed as equivalent.
+    """Yield a message for each generated mutant (code with one small change) that passes all checks.
 
-    A listed mutant is reported if a check does fail it. `make check-long` runs this, and `verify` doesn't.
+    Mutants that the exercise lists as equivalent must pass, and are reported if they fail. `make check-long`
+    runs this function, and `verify` doesn't.
     """
     if exercise.kind == "tests":
         yield from verify_flaws.list_mutant_problems(exercise)

@@ -44,7 +44,7 @@ class _GradedVariant(NamedTuple):
 
     @property
     def failures(self) -> dict[str, str]:
-        """The label that says how each failed check failed, by the check's name."""
+        """A mapping from each failed check's name to a short label for the way it failed."""
         return {check.name: check.how for check in self.result.checks if check.verdict is Verdict.FAIL}
 
 
@@ -86,7 +86,8 @@ def list_mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterato
 def list_verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """Yield a diff if verdicts.toml differs from the checks that the known mistakes really fail.
 
-    In the kit's exercises, the reports must match too. A teacher's reports can be from an earlier release.
+    For the kit's exercises, the recorded report texts are compared too. For a teacher's exercise they aren't,
+    because an earlier release may have written them.
     """
     try:
         found = generate_verdicts_text(exercise, quick=quick, ignore_chance=True)
@@ -183,12 +184,11 @@ def generate_verdicts_text(exercise: Exercise, *, quick: bool = False, ignore_ch
 
 
 def _differs_only_by_chance(variant: _GradedVariant) -> bool:
-    """Return whether a variant's failures differ from the recorded ones only because schedules are sampled.
+    """Return whether random thread scheduling explains why a mistake's failures differ from verdicts.toml.
 
-    That is the case if it fails its `killed_by` check by a gap, as recorded, and differs only in other races.
-
-    A *gap* is a race that needs several thread switches. Only a sample of such schedules is tried, and the
-    sample depends on a Python's bytecode.
+    The check that is meant to catch the mistake must still fail as recorded, on a race that needs several
+    thread switches. Only other schedule-dependent checks may differ. Such schedules are sampled, and the sample
+    depends on the Python version's bytecode.
     """
     recorded = variant.form.fails
     found = variant.failures
@@ -218,7 +218,10 @@ def _list_mistake_variants(exercise: Exercise) -> Iterator[tuple[Misconception, 
 
 
 def _grade_variants(exercise: Exercise, *, quick: bool) -> list[_GradedVariant]:
-    """Grade each variant of each known mistake. With `quick`, most skip the checks they are known to pass."""
+    """Grade each variant of each known mistake.
+
+    With `quick`, most variants skip the checks that verdicts.toml says they pass.
+    """
     solution = exercise.text("solution.py")
     forms = list(_list_mistake_variants(exercise))
     texts = []

@@ -121,10 +121,8 @@ class Notebook:
     def _join_partial_answers(self, parts: Sequence[CellAnswer]) -> list[CellAnswer]:
         """Build complete answers by joining cells that each hold one class or test.
 
-        If two cells define the same name, each of them gives a separate answer.
-
-        Cells with `class Queue` and `class Receiver` give one answer. With a second `class Queue` they give
-        two, each with the `Receiver` and with another `Queue` that wins.
+        For example, a `class Queue` cell and a `class Receiver` cell give one answer. If two cells define
+        `Queue`, there are two answers, one for each version of `Queue`, and both include `Receiver`.
         """
         repeated_names = _find_duplicate_names(self.names[part.cell] for part in parts)
         alternatives = [part for part in parts if self.names[part.cell] & repeated_names]

@@ -97,7 +97,11 @@ def _choose_by_points_and_order(notebook: Notebook, points: Mapping[CellAnswer, 
 
 
 def _was_answer_abandoned(better: CellAnswer, points: int, last: CellAnswer, cells: Sequence[Cell]) -> bool:
-    """Return whether the learner saw a better answer's points, and still moved on to a worse answer."""
+    """Return whether the learner seems to have deliberately replaced the answer `better` with `last`.
+
+    `better` earns more (`points`). The learner must have run it, and nothing may suggest an accident such as
+    Jupyter's Run All.
+    """
     were_both_checked = better.is_marked and last.is_marked and better.cell.count is not None
     reasons_to_doubt = (
         better.cell.shown_points not in {None, points},  # it was edited after its last run

@@ -152,7 +152,7 @@ class _TooLargeError(Exception):
 class _DownloadReader:
     """Reads folders and zip files into a `DownloadListing`, and enforces the limits on their number and size.
 
-    With `only_measures`, it reads nothing but zip files, and its listing is incomplete.
+    A reader created with `only_measures=True` opens only zip files, so its listing is incomplete.
     """
 
     def __init__(self, listing: DownloadListing, max_files: int, *, only_measures: bool) -> None:

@@ -170,9 +170,10 @@ def _build_exercise_section(course: Course, answers: list[LearnerGrade]) -> Exer
 
 
 def _list_names_without_work(records: Iterable[Record]) -> list[str]:
-    """Return the learners' names, for a list of those who handed in no answer.
+    """Return the names to list as having handed in nothing, given the records of learners without grades.
 
-    A flagged learner who has ungraded files is left out, because the answer may be in one of those files.
+    A learner who is flagged for review and has ungraded files is left out, because the answer may be in one of
+    those files.
     """
     return [record.full_name for record in records if not (record.not_graded and record.flags)]
 

@@ -26,7 +26,7 @@ def table(
 
     The text has no byte order mark, so Excel would misread its accented letters.
 
-    The arguments are the fields of a `Course`; `assigned` is its `exercises`.
+    `assigned` has the ids of the assigned exercises. The other arguments are the same as a `Course`'s fields.
     """
     written = io.StringIO()
     writer = csv.writer(written, lineterminator="\n")

@@ -19,7 +19,7 @@ IMPLAUSIBLE_MAXIMUM = 10_000  # no assignment has as many points, so 10.000 is t
 
 
 def resolve_column_maximum(column: Column, max_points: float | None, gradebook: Roster) -> Column:
-    """Return the column with the maximum that its points are scaled to.
+    """Determine a gradebook column's maximum points, and return the column with that maximum set.
 
     `max_points` is the value of --max-points.
 

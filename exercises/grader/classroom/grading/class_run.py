@@ -121,10 +121,10 @@ class ClassRun:
         at_once: int,
         on_graded: Callable[[Outcome], None],
     ) -> None:
-        """Grade the submissions that are the keys of `batch`.
+        """Grade the submissions that are the keys of `batch`, and write each finished learner's results.
 
-        Each key maps to the submission that counts for the learner. That is the key itself, unless the key is
-        an alternative answer.
+        A key can be a learner's main submission or an alternative to it. Its value is always the main
+        submission.
         """
         # Closing the generator ends the grader processes that still run.
         with closing(pool.grade(list(batch), at_once)) as outcomes:
@@ -213,7 +213,10 @@ class ClassRun:
         )
 
     def _list_review_flags(self, label: str) -> list[str]:
-        """Return a learner's review flags, adding each file's points to flags about different answers."""
+        """Return the messages that ask the teacher to review the learner with this label.
+
+        If the learner handed in competing answers, the message about them includes each answer's points.
+        """
         flags = self.found.learners[label].flags
         for submission in self._by_learner.get(label, []):
             if submission in self.grades and (

@@ -24,8 +24,8 @@ BROKEN = {Verdict.FAIL, Verdict.STOPPED}
 class CheckMark:
     """The graded result of one check.
 
-    The answer `earned` some of the possible `points`. `finding` has the lines that explain a failure, and
-    `promise` is the sentence that says what the check tests.
+    `points` is the check's maximum, and `earned` is the learner's score. `finding` has the lines that explain a
+    failure, and `promise` is the sentence that says what the check tests.
     """
 
     name: str
@@ -93,7 +93,10 @@ class Grade:
 
     @property
     def skipped_checks_advice(self) -> str:
-        """Advice for the teacher if a check fails and skipped checks hold most of the points, or ""."""
+        """Advice to read the learner's code, or "" if the advice doesn't apply.
+
+        It applies if a check has failed, and the skipped checks are worth more than half of the points.
+        """
         skipped = sum(check.points for check in self.checks if check.verdict == Verdict.SKIPPED)
         if 2 * skipped > self.possible and any(check.verdict in BROKEN for check in self.checks):
             return (

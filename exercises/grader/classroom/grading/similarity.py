@@ -131,7 +131,10 @@ def _build_similarity_groups(
 
 
 def _find_connected_bags(first: Bag, similar_to: Mapping[Bag, set[Bag]]) -> set[Bag]:
-    """Return all statement bags that are linked to `first` by a chain of similarity, including `first`."""
+    """Return `first` and all bags that are similar to it, directly or through other bags.
+
+    A bag is the multiset of one answer's statements.
+    """
     reached = {first}
     to_visit = [first]
     while to_visit:

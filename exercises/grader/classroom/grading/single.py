@@ -152,7 +152,8 @@ class _Grader:
     def _grade_with_other_cells(self, notebook: Notebook, answer: CellAnswer) -> Grade:
         """Grade a notebook's answer both alone and together with the cells that extend it.
 
-        The extended version counts if it earns more points, or if it includes a patch and earns as many.
+        Return the combined grade if it's higher. On a tie, return it only if one of those cells modifies the
+        answer's class.
         """
         origin = _NotebookOrigin(notebook, answer)
         alone = self._grade_text(answer.source, origin)
@@ -283,7 +284,10 @@ def _alias_misspelled_names(exercise: Exercise, source: str) -> tuple[str, str]:
 
 
 def _describe_standalone_error(result: Result, origin: _NotebookOrigin) -> str:
-    """Return the error if an answer fails to load or lacks a name that another cell defines, or ""."""
+    """Return the error from running a notebook's answer cell without the other cells, or "".
+
+    Only a failure to load counts, or a `NameError` for a name that another cell defines.
+    """
     for check in result.checks:
         missing = re.search(r"NameError: name '(\w+)'", check.got)
         if missing and _defines_global_name(join_other_cells(origin.notebook, origin.answer), missing[1]):

@@ -67,11 +67,11 @@ def find_similar_bags(bags: Collection[Bag]) -> dict[Bag, set[Bag]]:
 
 
 def _find_candidate_bags(bag: Bag, bags_with: Mapping[StatementOccurrence, list[Bag]]) -> set[Bag]:
-    """Return a small set of statement bags that includes all bags similar to `bag`.
+    """Return a small set of bags (multisets of statements) that includes all bags similar to `bag`.
 
-    This avoids comparing every pair in a large class. A similar bag can lack only a small share of this bag's
-    tokens. So it contains at least one of any statements that together exceed that share. Choosing the rarest
-    statements leaves the fewest bags.
+    This avoids comparing every pair in a large class. It picks the rarest statements of `bag` until they hold
+    more tokens than a similar bag may lack. Every similar bag must then contain one of those statements.
+    `bags_with` maps each statement to the bags that contain it.
     """
     max_missing = (1 - SIMILAR_SHARE) * count_tokens(bag)
     candidates: set[Bag] = set()

@@ -218,13 +218,16 @@ class AnswerRecognizer:
         return exercise_id in self._match_by_class(read_python_source(path, content))
 
     def _list_declared_exercises(self, path: PurePosixPath, source: str) -> set[str]:
-        """Return the short ids of the exercises that a file's name mentions, or else its headings."""
+        """Return the short ids of the exercises in a file's name.
+
+        If the name mentions none, return those in the headings of the file's source.
+        """
         return set(map(shorten_exercise_id, self.names.file(path.name).exercises)) or set(
             HEADING.findall(source)
         )
 
     def _list_sequels_and_origins(self, exercise_ids: Collection[str]) -> list[str]:
-        """Return the ids of the exercises that continue these exercises, or that these continue."""
+        """Return the ids of the follow-up exercises and the predecessors of these exercises."""
         parts = []
         for sequel in self._sequels:
             if sequel.grows_from in exercise_ids:
@@ -279,7 +282,10 @@ class AnswerRecognizer:
         return self._resolve_shared_classes(matches, source)
 
     def _is_excluded_by_heading(self, exercise_id: str, matches: Sequence[str], source: str) -> bool:
-        """Return whether a file's heading names a different matching exercise that requires the same class."""
+        """Return whether a file's heading shows that the file answers another exercise than `exercise_id`.
+
+        The other exercise must be among `matches`, and require the same classes.
+        """
         headings = set(HEADING.findall(source))
         if headings & self._headings[exercise_id]:
             return False

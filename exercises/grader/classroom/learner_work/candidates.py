@@ -75,7 +75,7 @@ class CandidateFile:
 
     @property
     def is_starter(self) -> bool:
-        """Whether the file is empty, is the unchanged starter code, or only copies the previous part."""
+        """Whether the file is empty, is the starter code, or only copies the previous exercise's answer."""
         starter = self.exercise.text("starter.py")
         return (
             self.code_fingerprint in {dump_normalized_tree(starter), dump_normalized_tree("")}
@@ -84,9 +84,9 @@ class CandidateFile:
 
     @property
     def starter_description(self) -> str:
-        """The phrase that messages use for a file for which `is_starter` is true.
+        """A phrase for messages about a file without new work, such as "the unchanged starter code".
 
-        A copy of the previous exercise's answer is the learner's own work, so it isn't called starter code.
+        A copy of the previous exercise's answer is the learner's own work, so it gets a different phrase.
         """
         return (
             f"a file with no work on {self.exercise.short}"

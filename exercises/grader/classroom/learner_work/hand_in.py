@@ -68,7 +68,10 @@ class HandIn:
         return flags
 
     def flag_wrong_exercise(self) -> list[str]:
-        """Flag the first file whose content answers a different exercise than the named or assigned one."""
+        """Return a warning about the first file that seems to answer the wrong exercise, or an empty list.
+
+        Either the file is named after another exercise, or an assigned exercise has no answer.
+        """
         answered = set(self.candidates)
         unanswered = set(self.only) - answered
         # In a whole answers folder, the answer to another exercise is no sign that the wrong file was picked.

@@ -24,9 +24,10 @@ NodeKey = tuple[str, ...]
 
 @dataclass(frozen=True, slots=True)
 class NameNode:
-    """A folder, or a name that several files share, with the files below it.
+    """A node in the tree of names in a download's paths, with the files that belong to it.
 
-    The root's key is empty.
+    A node stands for a folder, or for a name within file names, like `ada` in ada_ex01.py. The root's `key` is
+    empty.
     """
 
     key: NodeKey

@@ -114,9 +114,9 @@ def _guess_sections(level: Sequence[NameNode]) -> list[NameNode]:
 
 
 def _build_section_warnings(sections: Sequence[NameNode]) -> dict[NodeKey, str]:
-    """Return a warning for each presumed class section that it may be a learner's folder.
+    """Warn that each of these folders, although treated as a class section, may belong to one learner.
 
-    Return no warnings if any of the folders is clearly a section.
+    Return the warnings by folder, or none if any of the folders is clearly a section.
     """
     for node in sections:
         if (
@@ -131,9 +131,9 @@ def _build_section_warnings(sections: Sequence[NameNode]) -> dict[NodeKey, str]:
 
 
 def _build_learner_warnings(learners: Sequence[NameNode]) -> dict[NodeKey, str]:
-    """Return a warning for each presumed learner's folder that it may be a class section.
+    """Warn that each of these folders, although treated as one learner's, may be a class section.
 
-    Return warnings only if all of the folders could be sections with one person each.
+    Return the warnings by folder, but only if all of the folders could be sections with one person each.
     """
     warnings = {}
     inner_names_seen = set()

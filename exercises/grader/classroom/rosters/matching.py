@@ -166,9 +166,10 @@ def _undo_unclear_login_matches(
 
 
 def _find_possible_submitters(unclear: Mapping[str, list[RosterEntry]]) -> set[RosterEntry]:
-    """Return the roster entries not to count as missing, because ambiguous submissions may be theirs.
+    """Return the roster entries that may own an ambiguous submission, and so don't count as missing.
 
-    If the entries are identical, only one is returned for each learner who fits them.
+    `unclear` maps each such learner to the entries that fit. Of several identical entries, only as many are
+    returned as there are learners who fit them.
     """
     possibly_present: set[RosterEntry] = set()
     for entries, learner_count in Counter(map(tuple, unclear.values())).items():

@@ -189,7 +189,10 @@ def _build_learner_id_name_keys(learner: Learner) -> set[str]:
 
 
 def _list_exact_learner_logins(learner: Learner) -> set[str]:
-    """Return a learner's possible logins, which are their email address and their id or else their name."""
+    """Return a learner's email address and id in lower case, as possible logins.
+
+    If the learner has no id, the name is used instead. Plain numbers are left out.
+    """
     possible = (learner.email, learner.id or learner.name)
     return {login.casefold() for login in possible if login and not login.isdecimal()}
 
