@@ -76,7 +76,7 @@ def _is_valid_field(name: str, value: object) -> bool:
 
 
 def _is_location(value: object) -> bool:
-    """Return whether a value is a line's number, its function's name, and then more line numbers."""
+    """Return whether a value is a source location, as a list `[line number, function name, *line numbers]`."""
     if not isinstance(value, list) or len(value) > MAX_LOCATION_ITEMS:
         return False
     types = [type(item) for item in value]

@@ -10,7 +10,7 @@ from typing import Any, Literal, NamedTuple
 
 
 class ActKind(StrEnum):
-    """What kind of thing happens in a step."""
+    """The kinds of step in a check's trace, such as an SQL statement or a wait for a lock."""
 
     PLAIN = "plain"
     BEGIN = "begin"  # the start of a call whose statements follow
@@ -27,13 +27,13 @@ class ActKind(StrEnum):
 
 
 class Act(NamedTuple):
-    """Who acted in a step, and what happened.
+    """The structured fields of one step in a check's trace, such as the worker, its action and the result.
 
     Attributes:
         who: The worker's name; empty if the step is no worker's.
         rows: How many rows a statement has read or written.
         in_full: The call with all its arguments, if `what` leaves some out.
-        inside: In a watched run, the statements of this call.
+        inside: The statements of this call, if the check was rerun to draw its picture.
         takes: The number of the job that the worker takes in this step. Its next steps belong to that job.
         method: The name of the answer's method that this step calls, if it calls one directly.
     """
@@ -60,7 +60,7 @@ class Act(NamedTuple):
 
 
 class _StepText(str):  # noqa: SLOT000  it has an attribute
-    """A step's text with its `Act` attached.
+    """The text of a trace step, with the step's structured fields (`Act`) attached.
 
     It's a `str`, so that a step keeps its act when a check slices and concatenates traces.
     """
@@ -118,7 +118,9 @@ class ServiceItem(NamedTuple):
 
 @dataclass
 class Watch:
-    """The data that a check records when `runner.rerun_for_picture` runs it again.
+    """The traces and other data from which the exercise's page draws a picture of one check.
+
+    `runner.rerun_for_picture` reruns the check to record them.
 
     Attributes:
         has_passed: Whether the check passed when it was graded.

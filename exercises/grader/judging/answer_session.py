@@ -66,7 +66,7 @@ class OutOfTime(Exception):  # noqa: N818  a verdict, not a fault
 
 
 class AnswerSession:
-    """One answer in its process, for one pass through an exercise's checks.
+    """The connection to the process that runs one answer, for one pass through an exercise's checks.
 
     The time limits start to run when the session is created.
     """
@@ -253,7 +253,7 @@ def _read_clock_seconds() -> float:
 
 
 def get_stop_label(stop: Stop | Stopped) -> str:
-    """Return the `How` label that says why the answer was stopped, or "" if no label applies.
+    """Return the label for why the answer was stopped, such as `How.OUT_OF_MEMORY`, or "" if none applies.
 
     A report chooses its advice by this label.
     """
@@ -304,7 +304,7 @@ def _find_field_without_default(reply: Reply, line: SourceLine | None, source: s
 
 
 def _describe_import_caller(reply: Reply, line: SourceLine | None, source: str) -> str:
-    """Return a note on the top-level statement whose call made the import fail, or "".
+    """Return a note that names the top-level line whose call failed while the answer was imported, or "".
 
     The line that raised the error can be correct, for example if it rejects an invalid call.
     """

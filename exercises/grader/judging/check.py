@@ -41,10 +41,10 @@ class Check:
     hidden: str = ""
 
     def describe(self, case: Case) -> str:
-        """Return the description of what the check did in this run.
+        """Return a sentence that says what the check tested in this run.
 
-        If the script was shortened, `about` can mention jobs and steps that are gone, so `promise` is returned
-        instead.
+        That is normally the scenario in `self.about`. If the check's calls were cut short, it's the requirement
+        in `self.promise`, because the scenario can mention jobs and steps that are gone.
         """
         return self.promise if case.is_cut else self.about
 

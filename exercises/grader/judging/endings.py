@@ -52,7 +52,7 @@ class Hole(CannotJudge):
 
 
 class Stub(Hole):
-    """The answer raised `NotImplementedError`, as the starter does in each part that is still to write."""
+    """The answer raised `NotImplementedError`, as the starter code does in each unwritten function."""
 
 
 class Stop(CannotJudge):

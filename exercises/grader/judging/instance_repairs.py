@@ -18,7 +18,7 @@ from exercises.grader.judging.syntax import (
 
 
 class ClassForObject(NamedTuple):
-    """An attribute of a class, like `Job.status`, and the code for the object that is probably meant."""
+    """An attribute read from a class, as in `Job.status`, and the instance that was probably meant."""
 
     use: ast.Attribute
     meant: str

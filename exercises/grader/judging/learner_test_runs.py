@@ -113,14 +113,14 @@ class LearnersTests:
     def calls_the_queue(self, test: str) -> bool:
         """Return whether the named test made any call to its queue.
 
-        The test must be sound.
+        The test must be one that passes on the correct queues.
         """
         return bool(self._get_recorded_queue(test).asked)
 
     def find_calls_until_difference(self, test: str, make: Maker) -> tuple[RemoteCallRecord, ...] | None:
-        """Return a test's recorded calls, up to the first call for which this queue gives a wrong result.
+        """Return a test's recorded calls, up to the first that the queue from `make` answers wrongly.
 
-        Return None if every result is correct. The test must be sound.
+        Return None if every result is correct. The test must be one that passes on the correct queues.
         """
         if self._case.seconds_left() <= 0:
             raise Undecided(f"The time limit was reached before {test} could run on this queue.")
@@ -130,7 +130,7 @@ class LearnersTests:
         return self._findings.on_correct_queues[test][self._main_queue].queue
 
     def find_failing_tests(self, make: Maker) -> Iterator[str]:
-        """Yield the names of the sound tests that fail on the queue that `make` creates.
+        """Yield the names of the tests that pass on the correct queues but fail on the one from `make`.
 
         A test is run only if one of its recorded calls gives a different result on that queue.
         """

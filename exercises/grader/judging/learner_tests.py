@@ -95,12 +95,12 @@ class Trials:
             )
 
     def catches(self, flaw: Flaw) -> bool:
-        """Return whether one of the learner's sound tests reliably fails on the queue with this flaw."""
+        """Return whether some test passes on the correct queues and reliably fails with this flaw."""
         make = self._subjects.flawed(flaw)
         return any(self._tests.confirm_failure(test, make) for test in self.catching(make))
 
     def catching(self, make: Maker) -> Iterator[str]:
-        """Yield the names of the learner's sound tests that fail on the queue that `make` creates."""
+        """Yield the names of the tests that pass on the correct queues but fail on the queue from `make`."""
         return self._tests.find_failing_tests(make)
 
     def end(self, name: str, make: Maker) -> End:
@@ -136,7 +136,10 @@ class Trials:
             raise Hole("There's no test in the file yet. A test is a function whose name starts with test_.")
 
     def _fail_on_correct_queue(self, not_passed: Sequence[Outcome]) -> NoReturn:
-        """End the check with the first test that failed, or else with the first that was stopped."""
+        """End the check by reporting a test that doesn't pass on a correct queue.
+
+        That is the first test that failed, or else the first that was stopped.
+        """
         shown = next((outcome for outcome in not_passed if outcome.end is End.FAILED), not_passed[0])
         self._case.line = shown.line
         self._case.retell(_build_test_trace(shown.test, shown.queue.asked))
@@ -151,7 +154,7 @@ class Trials:
     def _describe_counted_tests(self) -> Iterator[str]:
         """Yield trace lines that say why some tests are ignored, and how many tests remain.
 
-        They are shown for a flaw that no test reaches.
+        They are shown if no test makes a call that the flawed queue answers wrongly.
         """
         sound = self._tests.list_sound_tests()
         for test, outcomes in self._tests.run_on_correct_queues().items():

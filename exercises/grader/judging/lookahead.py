@@ -24,7 +24,7 @@ class _EarlyResult(NamedTuple):
 
 
 class Lookahead:
-    """Runs one task's checks early, until one of them doesn't pass.
+    """Runs one task's checks ahead of those of earlier tasks, until one of them doesn't pass.
 
     `on_result` is called with each result.
     """
@@ -48,7 +48,7 @@ class Lookahead:
     def in_turn(self, check: Check) -> CheckResult | None:
         """Return the stored result of a check that was run early, or None if the check still has to run.
 
-        Before a check of an earlier task, this first runs some checks early.
+        If `check` belongs to an earlier task, some of this task's checks are run first, as time allows.
         """
         if check.task < self._task:
             while (

@@ -122,9 +122,10 @@ class Form:
 class Misconception:
     """A known mistake of learners, with its explanation, hints and variants in code (`forms`).
 
-    The first form is the usual one. It passes the happy path, while the others may fail early. The sentence
-    and the hints must be true of every form. If they describe the code itself, that code must match the pattern
-    `code_has`, and not match `code_lacks`. If they explain one value, the key check must have got that: `got`.
+    The first variant is the usual one. It passes the happy path, while the others may fail early. `sentence`
+    and `hints` must be true of every variant. If they describe the code itself, an answer must match the
+    pattern `code_has`, and not match `code_lacks`. If they explain one wrong value, `got` is that value, as the
+    check `killed_by` must report it.
     """
 
     id: str

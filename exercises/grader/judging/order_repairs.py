@@ -70,9 +70,10 @@ def _unparse_without_keys(node: ast.expr) -> str:
 
 
 class ReplaceIfWithWhile(ast.NodeTransformer):
-    """Turns each `if` that looks at a list's first entry, and takes it out, into a `while`.
+    """Turns each `if` that tests and pops a list's first entry into a `while`.
 
-    With `of_leases`, it changes those that mention leases or expiry; without, the others.
+    If `of_leases` is true, only statements that mention leases or expiry are changed. Otherwise only the others
+    are.
     """
 
     def __init__(self, *, of_leases: bool) -> None:
@@ -88,7 +89,7 @@ class ReplaceIfWithWhile(ast.NodeTransformer):
 
 
 def _pops_first_entry(branch: ast.If) -> bool:
-    """Return whether an `if` tests a first entry and removes an entry, without leaving the function."""
+    """Return whether an `if` tests item `[0]`, removes an item, and doesn't end by returning or raising."""
     if "[0]" not in ast.unparse(branch.test) or isinstance(branch.body[-1], ast.Return | ast.Raise):
         return False
     for node in ast.walk(branch):
@@ -100,7 +101,7 @@ def _pops_first_entry(branch: ast.If) -> bool:
 
 
 def insert_in_order(tree: ast.Module) -> None:
-    """Repair a plain `append` to a list that another function keeps sorted, so that it keeps the order."""
+    """Replace each `append` to a list that another function keeps sorted with an insertion in order."""
     functions = [node for node in ast.walk(tree) if isinstance(node, FUNCTIONS)]
     orderings: dict[str, ast.Call] = {}  # by a list's name, a call that keeps it in order
     for function in functions:

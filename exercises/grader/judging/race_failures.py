@@ -37,7 +37,7 @@ def _classify_deadlock(waits: list[Wait]) -> How:
 
 
 def format_label_with_lock_use(wrong: Wrong, events: Sequence[Event]) -> str:
-    """Return a failure's label, extended by how locks were used when it happened.
+    """Return a race failure's label, with a suffix about locking such as ", without a lock".
 
     >>> kinds = [EventKind.CALLS, EventKind.ACQUIRES, EventKind.RELEASES, EventKind.IS_INTERRUPTED]
     >>> format_label_with_lock_use(Wrong("one lease", "two", how="twice"), [Event(kind, "A") for kind in kinds])

@@ -217,7 +217,7 @@ class CheckResult:
     def purpose(self) -> str:
         """A description of what this failed check tests.
 
-        A caveat is appended if the script may have failed for another reason.
+        A caveat is appended if the check may have failed for a reason that this doesn't cover.
         """
         if any(step.startswith(NEW_OBJECT) for step in self.trace[1:]):
             return (
@@ -359,12 +359,14 @@ class Undo:
 
 @dataclass(frozen=True, slots=True)
 class CloserLook:
-    """The findings from running the reported check a second time.
+    """The findings from running a failed check a second time, such as the edit that broke it.
+
+    A *setback* is the failure of a check that an earlier version of the answer passed.
 
     Attributes:
-        afterwards: What the answer's `view` says after the failing step, for each job that it's about.
-        edit: The changes since the version that first passed the task `since_task`; 0 without such a version.
-        setback_in: The learner's task, if the check has passed on that version, which is a *setback*; else 0.
+        afterwards: What the answer's `view` returns after the failing step, for each job involved.
+        edit: The changes since the version that first passed the task `since_task`, which is 0 without one.
+        setback_in: After a setback, the number of the learner's current task; else 0.
         loss: A sentence that says that the learner's code is gone from the file; else empty.
         latest_copy: After a loss, the path of the latest version or backup that has code; empty without one.
         undos: After a setback, the changes without which the check passes.
@@ -387,7 +389,7 @@ class CloserLook:
 
     @property
     def finding(self) -> list[str]:
-        """A few lines that summarize these findings, for `Result.finding`."""
+        """Summary lines that give the jobs' state after the failure and the numbers of the edited lines."""
         found = [f"afterwards {view}" for view in self.afterwards]
         for listed in self.edit.labeled_line_lists:
             if listed.are_present and not self.has_cause:
@@ -400,7 +402,7 @@ class CloserLook:
 class Result:
     """The result of grading one answer, with each check's result and the diagnosis, if there is one.
 
-    Only a learner's own check, which knows their earlier versions, takes a `closer_look`.
+    `closer_look` is set only when learners check their own answers, because it needs their earlier versions.
     """
 
     exercise: str
@@ -426,14 +428,14 @@ class Result:
 
     @property
     def is_unloadable(self) -> bool:
-        """Whether all checks ended for one reason, as they do if the file can't be executed."""
+        """Whether all checks ended with the same error, as they do if the file can't be executed."""
         return len({check.reason for check in self.checks}) == 1 and bool(self.checks[0].reason)
 
     @property
     def open_task(self) -> int:
         """The number of the first task that the answer doesn't pass, or 0 if it passes them all.
 
-        Undecided races don't count as failures. If only they remain, this is the last task.
+        Race checks that a browser couldn't decide aren't failures. If only they remain, this is the last task.
         """
         if self._blocking_tasks:
             return min(self._blocking_tasks)

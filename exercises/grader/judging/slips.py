@@ -273,7 +273,10 @@ class _SlipFinder:
                     yield Slip("returned_error", node.lineno, text)
 
     def _find_loops(self) -> Iterator[tuple[ast.expr, ast.expr | None]]:
-        """Yield what each loop iterates over, and its variable if it has one."""
+        """Yield the iterable and the variable of each loop, unless the variable is used as a key.
+
+        A call that iterates over its argument counts as a loop, with None as its variable.
+        """
         for node in self._nodes:
             match node:
                 case ast.For(variable, iterable) if not _is_used_as_a_key(variable, node):
@@ -291,7 +294,10 @@ class _SlipFinder:
                 yield from (method for method in list_methods(owner) if method.name == name)
 
     def _build_replacing_slip(self, mistake_id: str, nodes: Sequence[ast.expr], text: str) -> Slip:
-        """Return the slip whose repair puts `text` in place of these expressions, which share a line."""
+        """Return a one-line mistake whose repair replaces the expressions `nodes` with `text`.
+
+        The expressions must be on the same line.
+        """
         number = nodes[0].lineno
         line = self._lines[number - 1].encode()  # a node's columns count bytes
         for node in sorted(nodes, key=lambda node: node.col_offset, reverse=True):

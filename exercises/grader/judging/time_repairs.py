@@ -39,7 +39,8 @@ def _make_divisions_exact(tree: ast.Module, division: str) -> None:
 class _ExactDivisions(ast.NodeTransformer):
     """Replaces each rounding division by 1,000 with the template `division`, in which {} is the dividend.
 
-    A key is left alone: a bucket for each second rounds no time, and finer buckets would hide a slip in them.
+    A division that computes a key is left alone. It groups jobs by the second without rounding their times, and
+    finer groups would hide a mistake in that grouping.
     """
 
     def __init__(self, division: str) -> None:

@@ -133,7 +133,10 @@ def _find_relevant_changes(old_code: list[CodeLine], new_code: list[CodeLine], e
 def _find_changes_in_block(
     dropped: list[CodeLine], added: list[CodeLine], above: CodeLine
 ) -> Iterator[_Change]:
-    """Yield the replaced, the deleted and the new lines of a block that differs, and then the whole block."""
+    """Yield the changes to try undoing in a block in which the lines `added` replaced the lines `dropped`.
+
+    Changes to single lines come first, and the whole block comes last. `above` is the line before the block.
+    """
     replaced_lines: dict[CodeLine, CodeLine] = {}
     for line in added:
         old = max(dropped, key=lambda old: _compute_similarity(old, line), default=None)

@@ -24,9 +24,9 @@ MAX_STOPPED_CHECKS = 3  # each costs a whole time limit, and one endless loop ca
 def retry_skipped_checks(
     session: AnswerSession, results: Sequence[CheckResult], printed: dict[str, str] | None = None
 ) -> Iterator[CheckResult]:
-    """Run the eligible skipped checks despite their failed prerequisites, and yield the results that pass.
+    """Run skipped checks where possible, although their prerequisites failed, and yield the results that pass.
 
-    `run_checks` explains `printed`.
+    `printed` receives the answer's output, by the check's name.
     """
     passed = {result.name for result in results if result.verdict is Verdict.PASS}
     stops = 0

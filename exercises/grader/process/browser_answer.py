@@ -59,8 +59,8 @@ class BrowserPage:
     Attributes:
         can_race: Whether the race finder can run here; see races/stacks.py.
         no_races: The message that a check shows if the race finder can't run.
-        call_slowdown: How many seconds count as one in a call's limit.
-        slowdown_after_a_stop: What that becomes once a call is stopped. One endless loop can stop ten checks.
+        call_slowdown: The factor by which a call's time limit is multiplied.
+        slowdown_after_a_stop: That factor once a call has been stopped. One endless loop can stop ten checks.
         between_commands: Lets the page go on during a check. It can use other answers meanwhile.
         on_answer_runs: Called several times a second while an answer is active, unless it hangs in C code.
         on_answer_leaves: Called when the active answer is deactivated.

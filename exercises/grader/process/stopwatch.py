@@ -106,9 +106,8 @@ class Stopwatch:
 class _SleepDetector:
     """Detects whether a process is sleeping, or only waiting for a processor.
 
-    On Windows and macOS, psutil reports both as "running". A process is *quiet* for as long as it hardly
-    computes. It was asleep if a processor was idle meanwhile, or if it stays quieter than a busy machine would
-    make it.
+    On Windows and macOS, psutil reports both as "running". A process that hardly uses the CPU counts as asleep
+    if a processor was idle meanwhile, or if it uses less CPU time than even a busy machine would give it.
     """
 
     def __init__(self) -> None:

@@ -32,7 +32,7 @@ class EventKind(StrEnum):
 class Event(NamedTuple):
     """One recorded action of a thread.
 
-    Each field with a default is set only for the kinds named beside it.
+    The comment beside each optional field lists the kinds of event that set it.
     """
 
     kind: EventKind

@@ -30,7 +30,10 @@ Item = TypeVar("Item")
 
 
 class CriticalSection(NamedTuple):
-    """One critical section of a thread, identified by its number in the run of the schedule `seen_in`."""
+    """A stretch of one thread's steps during which it holds a lock.
+
+    `number` is the section's number in the run that used the schedule `seen_in`.
+    """
 
     seen_in: Schedule
     thread: str
@@ -40,7 +43,7 @@ class CriticalSection(NamedTuple):
 class Planner:
     """Chooses and runs the thread schedules of one race test.
 
-    `tried` counts a schedule once the caller asks for the next outcome.
+    The counts in `self.tried` include a schedule once the caller asks for the outcome after it.
 
     Args:
         threads: The threads' names, one letter each.
@@ -99,7 +102,7 @@ class Planner:
                 self.tried.one += 1
 
     def _sample_switches_per_line(self, serial: Schedule, switches: list[Step]) -> set[Step]:
-        """Return a sample of the switches for each source line of each critical section.
+        """Return a sample of `switches`, with a few for each source line in each critical section.
 
         The sample includes each line's first and last switch.
         """
@@ -191,8 +194,8 @@ class Planner:
     def _equals_serial_run(self, schedule: Schedule) -> bool:
         """Return whether a two-thread schedule would behave like one without switches.
 
-        That is the case if each switch of the first thread is futile, because the other thread blocks
-        immediately.
+        That is the case if the other thread would block immediately each time that the first thread is
+        interrupted.
         """
         starter, *others = list(schedule.order)
         if len(others) != 1:

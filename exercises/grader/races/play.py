@@ -149,7 +149,10 @@ class RaceRunner:
         )
 
     def _run_phases(self, caller: "_Caller", concurrent: ScheduledRun) -> Reply | None:
-        """Make the setup calls, the concurrent calls and the final calls. Return the outcome's `end`."""
+        """Make the race test's setup calls, concurrent calls and final calls.
+
+        Return None if the run finished normally, or else a dict that says why it deadlocked or can't be judged.
+        """
         end: Reply | None = None
         try:
             run_single_threaded(BEFORE, caller.set_up, self.points.paths)

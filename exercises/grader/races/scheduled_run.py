@@ -42,7 +42,7 @@ STUCK_CHECKS = 6  # how often the progress is checked within `STUCK_SECONDS`
 class _ThreadCounters:
     """The planned switches and the progress counters of one thread during a run.
 
-    Tracing each instruction is slow. So it can stop one step past the last planned switch, which is enough to
+    Tracing is slow, so it can be turned off one step past the last planned switch. That step is enough to
     show whether the thread could continue there. `progress` is counted to the end.
     """
 

@@ -74,7 +74,7 @@ class Explanation:
     """The sentences that explain a check that didn't pass, any of which can be empty.
 
     Attributes:
-        setback: That the check has passed before. It stands above the headline.
+        setback: A note that the check has passed before, shown above the headline.
         calls: The call that failed, and those whose effect it shows. It stands before the headline.
         headline: What went wrong.
         states_values: Whether the headline is the expected and the actual value.
@@ -89,7 +89,7 @@ class Explanation:
         afterwards: What the answer's `view` says after the failing step.
         since: Since when the lines of `edit` have changed; empty if there are none to show.
         edit: The learner's changes.
-        caveat: That those lines are no diagnosis.
+        caveat: A warning that the changed lines needn't contain the mistake.
         debugging: How to look into the failure, unless a repair has settled it.
         without_the_page: How to follow `lead` in a terminal or a notebook, if it names a button of the page.
     """
@@ -229,7 +229,7 @@ def list_advice_after_hints(result: Result, exercise: Exercise) -> list[str]:
 
 
 def describe_debugging_if_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
-    """Return debugging advice for a task that looks unstarted, in case the learner has written it.
+    """Return debugging advice for a task that looks unstarted, but may in fact be implemented.
 
     A small mistake can behave just like missing code.
     """
@@ -244,7 +244,7 @@ def describe_diagnosis(title: str, *, is_proved: bool) -> str:
 
 
 def get_plain_headline(check: CheckResult) -> str:
-    """Return a check's obvious cause, or else its promise or its reason.
+    """Return a headline for a check, which is its failure's obvious cause, or else its requirement or reason.
 
     Teachers' verdicts.toml files have recorded this text.
     """
@@ -254,8 +254,8 @@ def get_plain_headline(check: CheckResult) -> str:
 def describe_failed_requirement(check: CheckResult, exercise: Exercise) -> str:
     """Return the requirement that a failed check tests, as a headline.
 
-    In an exercise about tests it gets a prefix, because "One of your tests fails on ..." alone would read as a
-    finding.
+    If the learner writes tests, it's prefixed with "Not true yet". Otherwise a requirement such as "One of your
+    tests fails on ..." would read like a statement of fact.
     """
     return f"Not true yet: {check.promise}" if exercise.kind == "tests" else check.promise
 
@@ -270,8 +270,8 @@ def can_step_through(exercise: Exercise, check: CheckResult) -> bool:
 def _build_headline_and_rule(check: CheckResult, result: Result, exercise: Exercise) -> Explanation:
     """Return an `Explanation` with the headline for a failed check and the rule that the check tests.
 
-    A script can fail on something simpler than its promise. So the promise leads only if this is the check
-    that was chosen to show the diagnosed mistake.
+    A check can fail on something simpler than its requirement. So an ordinary check's requirement is the
+    headline only if that check best demonstrates the diagnosed mistake.
     """
     diagnosis = result.diagnosis
     mistake = exercise.find_mistake(diagnosis.misconception) if diagnosis and not diagnosis.rivals else None

@@ -22,5 +22,8 @@ _TWO_ARGUMENTS = re.compile(r"__init__\(\) takes (from \d to )?3 positional argu
 
 
 def is_pasted_ex18_queue(check: CheckResult, exercise: Exercise) -> bool:
-    """Return whether a check of ex07 has failed on a constructor that takes two arguments, as ex18's does."""
+    """Return whether a failure in exercise 7 suggests that the learner pasted their queue from exercise 18.
+
+    The sign is a constructor that takes two arguments, as that queue's does.
+    """
     return exercise.id == "ex07_whole_queue" and _TWO_ARGUMENTS.search(check.got) is not None

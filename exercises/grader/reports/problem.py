@@ -36,7 +36,7 @@ MAX_REMOVED_LINES = 4
 def build_problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints: bool) -> list[Line]:
     """Return the report lines about the first problem, shortened to `room` lines unless `room` is None.
 
-    The deciding steps, the learner's changed lines and the hint stay, even if they need more room.
+    The most important steps, the learner's changed lines and the hint stay, even if they need more room.
     """
     check = result.reported_check
     if check is None:
