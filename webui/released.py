@@ -34,7 +34,10 @@ def register(app: Flask) -> None:
 @_old.get("/labs/<lab_id>/<part>")
 @_old.post("/labs/<lab_id>/<part>")
 def _lab(lab_id: str, part: str = "") -> Response | BaseResponse:  # noqa: ARG001 - the state says it all
-    """Redirect an old `/labs` URL to the simulation that its state describes, or to a download of it."""
+    """Redirect an old `/labs` URL to the simulation that is encoded in its query or form.
+
+    A request for an action or a download goes to that action or download.
+    """
     state = request.args.get("s") or request.form.get("state")
     if not state:
         words = (

@@ -67,9 +67,9 @@ def load_progress() -> Progress:
 
 
 def migrate_cookie_progress() -> None:
-    """Merge in the progress that a shared board at the same address has left in cookies.
+    """Move the learner's progress from cookies into the progress file, on a POST request.
 
-    A POST request also saves that progress to the file, and deletes the cookies.
+    A shared board at the same address has left the cookies. Other requests only note that they exist.
     """
     g.has_old_cookies = COURSE_COOKIE in request.cookies or WINS_COOKIE in request.cookies
     if not g.has_old_cookies or request.method != "POST":
@@ -85,12 +85,15 @@ def migrate_cookie_progress() -> None:
 
 
 def build_outlook(after: Idea | None = None) -> Outlook:
-    """Return the current learner's next steps, as seen from the course map or the end of the lesson `after`."""
+    """Return the steps that the current learner can take next.
+
+    `after` is the lesson whose end the learner has reached, or None on the course map.
+    """
     return outlook(load_progress(), after, sees_answers=not is_shared_board(), can_pay=True)
 
 
 def find_chosen_path() -> CoursePath | None:
-    """Return the current learner's path; None if they have never chosen one."""
+    """Return the course path that the current learner has chosen, or None if they haven't chosen one."""
     standing = load_progress().course
     has_chosen = standing.path != FIRST_HOUR or CHOICE_COOKIE in request.cookies
     return standing.chosen if has_chosen else None
@@ -210,7 +213,10 @@ def _set_cookie(name: str, text: str, seconds: int = _YEAR_SECONDS) -> None:
 
 
 def _read_wins_cookie() -> dict[str, int]:
-    """Return the number of moves of each mission won, from the cookie. Invalid entries are skipped."""
+    """Return the missions that the learner has won, each with its number of moves, from the cookie.
+
+    Invalid entries are skipped.
+    """
     won: dict[str, int] = {}
     for part in request.cookies.get(WINS_COOKIE, "").split("."):
         name, _, moves = part.partition("-")
@@ -220,7 +226,7 @@ def _read_wins_cookie() -> dict[str, int]:
 
 
 def _read_course_cookie() -> Standing:
-    """Return the learner's standing in the course, from the cookie; a new one if that's missing or damaged."""
+    """Return the learner's course progress from the cookie, or empty progress if it's missing or damaged."""
     with suppress(ValueError, zlib.error, RecursionError):
         packed = urlsafe_b64decode(request.cookies.get(COURSE_COOKIE, ""))
         text = zlib.decompressobj().decompress(packed, _MAX_DECOMPRESSED_BYTES)

@@ -88,13 +88,13 @@ def list_exercise_load_errors() -> list[str]:
 
 @course.app_template_global()
 def lesson_title(name: str) -> str:
-    """Return the title of a lesson, such as "03_zombies_and_fencing"."""
+    """Return a lesson's title. `name` is the lesson's full name, such as "03_zombies_and_fencing"."""
     return IDEAS[name.partition("_")[0]].title
 
 
 @course.app_template_global()
 def exercise_title(name: str) -> str:
-    """Return the title of an exercise, such as "ex03"."""
+    """Return an exercise's title. `name` is the exercise's short name, such as "ex03"."""
     return load_exercises()[name].title
 
 
@@ -306,7 +306,7 @@ def _record_guess() -> tuple[Question, str]:
 
 @course.post("/progress/watched")
 def watched() -> Response:
-    """Record that the learner has watched a story up to the answer to its question."""
+    """Record that the learner has watched a story far enough to see its question answered."""
     story = request.form.get("story", "")
     if story not in SCENARIOS:
         abort(422, "There is no such story.")
@@ -319,7 +319,7 @@ def watched() -> Response:
 def finished() -> BaseResponse:
     """Mark a lesson as finished, and redirect to the next step.
 
-    That step is the form's `exercise`, `task` or `next` lesson, or else the course map.
+    The form names that step in its field `exercise`, `task` or `next`. Without any, redirect to the course map.
     """
     idea = IDEAS.get(request.form.get("lesson", ""))
     if idea is None:

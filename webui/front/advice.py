@@ -58,12 +58,12 @@ class Advice:
 
     @property
     def kind(self) -> NewsKind:
-        """The kind of news that the caption shows."""
+        """The kind of message that the caption shows, such as "zombie" or "crashed"."""
         return "forgotten" if self.is_forgotten else self.news.kind
 
     @property
     def worker_name(self) -> str:
-        """The name of the worker that the news is about."""
+        """The name of the worker that the caption's message is about."""
         return self.news.lease.worker_id if self.news.lease else self.news.worker
 
     @property
@@ -84,33 +84,30 @@ class Advice:
 
     @property
     def is_between_troubles(self) -> bool:
-        """Whether the queue runs normally, and there is no news."""
+        """Whether the simulation runs normally, so that the caption has no event to report."""
         needs_repair = not self.world.bank.is_up or self.crashed_workers or self.is_flooded
         return self.news.kind == "next" and not needs_repair and not self.waits_for_python
 
     @property
     def suggested_trouble(self) -> OptionalTrouble:
-        """The trouble that the visitor should cause now, if any."""
+        """The failure scenario that the caption suggests trying next, or "" if there is none."""
         return self.world.discoveries.next_trouble if self.is_between_troubles else ""
 
     @property
     def should_welcome_back(self) -> bool:
-        """Whether the caption greets a returning learner, and suggests the course before a trouble."""
+        """Whether the caption greets a returning learner, and suggests continuing the course."""
         return self.is_returning and not self.world.has_played and bool(self.suggested_trouble)
 
     @property
     def has_tour_ended(self) -> bool:
-        """Whether the caption shows the tour's results, because no trouble is left to suggest."""
+        """Whether the visitor has caused and fixed every failure, so that the caption shows the results."""
         return self.is_between_troubles and not self.suggested_trouble and not self.is_forgotten
 
     # -- 2. letting it unfold ----------------------------------------------------------------------------
 
     @property
     def should_watch_picture(self) -> bool:
-        """Whether the visitor's next action is in the picture, rather than in the caption.
-
-        That action is to watch, or to press one of the picture's buttons.
-        """
+        """Whether the visitor should next watch or use the simulation, rather than the caption's buttons."""
         return (
             self.waits_for_python
             or self.is_between_troubles
@@ -120,12 +117,12 @@ class Advice:
         )
 
     def _is_trouble_building_up(self) -> bool:
-        """Return whether the news is about a retry storm or a backlog that will soon stop the clock."""
+        """Return whether the caption is about a retry storm or backlog that will soon pause the clock."""
         due_at = self.world.discoveries.due_at.get(self.kind, 0)
         return self.world.is_guided and self.world.clock.now() < due_at + MAX_OVERDUE_MILLIS
 
     def _is_waiting_for_worker(self) -> bool:
-        """Return whether the news is about a worker whose job's outcome is still open."""
+        """Return whether the caption is about a worker whose job has no outcome yet."""
         lease = self.news.lease
         match self.kind:
             case "frozen" | "crashed" | "woke":
@@ -140,7 +137,7 @@ class Advice:
                 return False
 
     def _is_waiting_for_jobs(self) -> bool:
-        """Return whether the news is about a move whose effect on the jobs isn't visible yet."""
+        """Return whether the caption is about a visitor's action whose effect on the jobs isn't visible yet."""
         match self.kind:
             case "broken" | "replay":
                 return True
@@ -155,7 +152,7 @@ class Advice:
 
     @property
     def trouble_to_fix(self) -> OptionalTrouble:
-        """The trouble for which the caption shows a switch that turns its fix on, or ""."""
+        """The failure scenario whose fix the caption offers as a switch, or "" if there is none."""
         shows_working_fix = self.world.caption.spotlight and self.news.is_fixed
         if self.should_watch_picture or shows_working_fix:
             return ""
@@ -181,7 +178,7 @@ class Advice:
 
     @property
     def can_replay(self) -> bool:
-        """Whether the caption offers the fix of a trouble that "Try again" can replay."""
+        """Whether the button "Try again" can replay the failure whose fix the caption offers."""
         trouble = self.trouble_to_fix
         return trouble != "" and trouble == self.world.replayable_trouble
 

@@ -15,10 +15,10 @@ FLOOD_JOBS = 4 * BACKLOG_JOBS  # from this many pending jobs on, the caption sto
 
 
 def list_current_news(world: FrontWorld, pending_jobs: int) -> list[News]:
-    """Return the news that is still true, the most important first.
+    """Return the caption's messages that are still true, the most important first.
 
-    The caption shows the first in full, and only names the other troubles. If there is nothing to show,
-    the news is "next", which suggests what to try.
+    The caption shows the first in full, and only names the other failures. If there is nothing to report,
+    return one message of the kind "next", which suggests what to try.
     """
     caption = world.caption
     if caption.spotlight or world.is_replaying:
@@ -59,7 +59,7 @@ def _find_frozen_zombie_lease(world: FrontWorld) -> Lease | None:
 
 
 def _is_still_true(news: News, world: FrontWorld, pending_jobs: int) -> bool:
-    """Return whether the picture still shows what the news says."""
+    """Return whether a caption's message still matches the state of the simulation."""
     if news.lease:
         return _is_lease_news_current(news.kind, news.lease, world)
 

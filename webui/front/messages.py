@@ -81,7 +81,7 @@ def _format_job_name(news: News) -> str:
 
 
 def _describe_other_news(advice: Advice) -> str:
-    """Return the message for a kind of news that has no function of its own in `_DESCRIBERS`."""
+    """Return the caption's text for the kinds of message that have no function of their own."""
     news, who, job = advice.news, advice.worker_name, _format_job_name(advice.news)
     delay = YOUR_JOBS["delayed"].delay_millis // 1000
     attempts = advice.world.rules.attempts

@@ -39,7 +39,7 @@ class Move(NamedTuple):
 
 
 class Aftermath(NamedTuple):
-    """The last part of a replay, which waits for the jobs that show the fix's cost."""
+    """The last phase of a replay, which runs until the jobs that the fix delays or loses have ended."""
 
     news: News
     results: dict[str, float]  # as measured when that news came
@@ -49,7 +49,7 @@ class Aftermath(NamedTuple):
 
 @dataclass
 class Journal:
-    """The fixes that a queue began with, and the moves since."""
+    """A record for replaying a simulation, with the fixes that were on at its start and all moves since."""
 
     fixes: set[Fix]
     moves: list[Move] = field(default_factory=list)
@@ -81,17 +81,17 @@ class FixTrial:
     aftermath: Aftermath | None = None
 
     def ends_with(self, news: News) -> bool:
-        """Return whether this news ends the trial's current run.
+        """Return whether this event ends the run that is being measured.
 
-        The news must be about the trial's trouble and job.
+        The event must be about the failure and the job that the trial compares.
         """
         is_under_way = self.is_replaying or not (self.without_fix or news.is_fixed)
         return is_under_way and not self.aftermath and (news.kind, news.job_id) == (self.trouble, self.job_id)
 
     def measure_run(self, news: News, queue: JobQueue, bank: Bank, totals: dict[str, int]) -> dict[str, float]:
-        """Return the measurements of a run that ends with this news.
+        """Return a run's measurements by name, such as the numbers of payments and attempts.
 
-        `Trouble.measures` picks the measurements to show.
+        `news` is the event that ends the run. `Trouble.measures` picks the measurements to show.
         """
         added = {name: total - self.totals[name] for name, total in totals.items()}
         pending = queue.list_jobs(status="PENDING", limit=1000)
@@ -119,7 +119,7 @@ class FixTrial:
         self.is_replaying = False
 
     def list_moves_with_fix(self) -> list[Move]:
-        """Return the trial's moves, plus a move that switches the fix on before the trouble's cause."""
+        """Return the recorded moves, plus one that switches the fix on before the failure is caused."""
         *earlier, cause = self.moves
         fix = Move(max(0, cause.at - TROUBLES[self.trouble].head_start), f"cure {self.trouble} on")
         before = [move for move in earlier if move.at <= fix.at]

@@ -37,9 +37,9 @@ COOKIE_MAX_AGE_SECONDS = 365 * 86_400
 @front.get("/")
 @front.get("/play", endpoint="bare_page")
 def page() -> str:
-    """Show the front page with the world that the address or the cookie names, or with a new world.
+    """Show the front page with the simulation that the URL or the cookie names, or else with a new one.
 
-    The bare page, which a lesson embeds, ignores the cookie. The address `?world=new` always shows a new world.
+    The version of the page that lessons embed ignores the cookie. `?world=new` always shows a new simulation.
     """
     requested = request.args.get("world", "")
     is_bare = request.endpoint == "front.bare_page"

@@ -71,7 +71,10 @@ class Banner(NamedTuple):
 
 
 def choose_banner(situation: Situation, report: FailureReport | None, earned_tasks: set[int]) -> Banner:
-    """Return the page's verdict. `earned_tasks` are the tasks that any version has passed."""
+    """Return the banner that shows the checks' verdict on an exercise's page.
+
+    `earned_tasks` are the tasks that any version of the learner's answer has passed.
+    """
     status = situation.status
     if status.state is TaskState.CHECKING:
         return Banner(BannerKind.CHECKING, "Checking…", _describe_progress(status))
@@ -105,7 +108,7 @@ def _build_pass_banner(situation: Situation) -> Banner:
 
 
 def _describe_progress(status: TaskStatus) -> str:
-    """Say how many of the page's own checks have run."""
+    """Return a progress message for the current task, such as "2 of 5 checks have run"."""
     ended = {result.name for result in status.findings.all_results}
     count = sum(check.name in ended for check in status.page_checks)
     if status.is_earlier or count == len(status.page_checks):

@@ -72,7 +72,7 @@ class Workbench:
         return not os.path.lexists(self.file.path) or self.file.holds_a_placeholder(self.exercise)
 
     def waits_for_part_one(self) -> bool:
-        """Return whether part two can't begin yet, because the queue to copy hasn't passed its checks."""
+        """Return whether ex19 can't begin yet, because the learner's ex18, which it copies, hasn't passed."""
         return self.part_one is not None and self.is_unstarted() and not self.part_one.has_passed()
 
     def read_file_state(self) -> FileState:
@@ -86,7 +86,7 @@ class Workbench:
         return FileState.PRESENT if self.file.path.exists() and not is_unbegun else FileState.MISSING
 
     def check_part_one(self) -> None:
-        """Run part one's checks, if part two needs their result before it can start.
+        """Run the checks of the learner's ex18, if ex19 needs their result before it can start.
 
         This runs the learner's code, and waits for it.
         """
@@ -117,10 +117,10 @@ class Workbench:
             answer.save(pay_once.append_pay_stub(answer.text), answer.version)
 
     def load_revision(self, *, in_cell: bool = False, again: bool = False) -> Revision | None:
-        """Return the revision of what is in the file now; None if there is nothing to run.
+        """Return the `Revision` for the answer file's current content, or None if there is nothing to run.
 
         `again` means that the learner pressed Run. Then even an unchanged file is checked, and the result
-        counts as work.
+        is saved as progress.
 
         Raises:
             ExerciseError: The file can't be read.
@@ -166,7 +166,7 @@ class Workbench:
         self._progress_after_save = self.progress()
 
     def list_progress_warnings(self, progress: Progress) -> list[str]:
-        """Return the warnings about reading this progress, or else about the last save.
+        """Return the warning from reading the progress file, or else the warnings from last saving it.
 
         A save's warnings apply only until the progress file changes.
         """
@@ -188,7 +188,7 @@ class Workbench:
         return reached[-1] if reached else next(iter(self.steps))
 
     def record_pay_once_result(self, revision: Revision, last_frame: Frame) -> None:
-        """Save in the progress whether the scene of "Pay once" has passed.
+        """Save in the learner's progress whether their `pay` function has passed the step "Pay once".
 
         Nothing is saved unless the learner's queue passes the task that adds tokens.
         """

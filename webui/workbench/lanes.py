@@ -19,7 +19,7 @@ MAX_SHOWN_CREDIT = 9_999  # a longer number doesn't fit into a column
 
 
 class SubmittedJob(NamedTuple):
-    """A submitted job. Its owner is its band in ex08, and its tenant in ex09."""
+    """A job that a check has submitted. Its `owner` is its priority band in ex08, and its tenant in ex09."""
 
     owner: str
     band: str  # the band that a poll must ask for to get this job; empty in ex08
@@ -50,7 +50,7 @@ class LaneColumn:
 
 
 class Lanes:
-    """The table of the deliveries in one check's script.
+    """A table of which priority band or tenant was served by each poll that a check made.
 
     `mistake` describes the first wrong poll. It's empty if no poll was wrong.
     """
@@ -87,7 +87,7 @@ class Lanes:
 
     @property
     def polls(self) -> list[LaneColumn]:
-        """The columns that are polls."""
+        """The table's columns that show a poll, rather than a job's completion."""
         return [column for column in self.columns if column.number]
 
     @property
@@ -98,17 +98,20 @@ class Lanes:
 
     @property
     def owners(self) -> list[str]:
-        """The bands or tenants that have a lane, from top to bottom."""
+        """The priority bands or tenants that each have a row in the table, from top to bottom."""
         return sorted({job.owner for job in self.jobs.values()}) if self.has_tenants else list("HNL")
 
     @property
     def has_bands(self) -> bool:
-        """Whether it matters which band a poll asks for."""
+        """Whether the check's jobs and polls involve more than one priority band."""
         return len({job.band for job in self.jobs.values()} | {poll.band for poll in self.polls}) > 1
 
     @property
     def submission_labels(self) -> dict[int, list[str]]:
-        """Labels for the submitted jobs, such as "J1 to J6 for A, cost 10", by the number of earlier polls."""
+        """Labels for the submitted jobs, such as "J1 to J6 for A, cost 10".
+
+        Each key is the number of polls that came before those jobs were submitted.
+        """
         has_priorities = any(abs(job.priority) > 1 for job in self.jobs.values())
         groups: dict[int, list[str]] = {}
         for job, ids in groupby(self.jobs, key=self.jobs.__getitem__):

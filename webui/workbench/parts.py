@@ -70,7 +70,7 @@ class PartWithScenes(ExercisePart):
     crumb = ("Course", "course.home")
 
     def find_task_lesson(self, task: int) -> Idea | None:
-        """Return a task's lesson, or None unless the task is the first one for that lesson."""
+        """Return the lesson that a task belongs to if this is that lesson's first task, or else None."""
         idea = idea_for_task(task, self.exercise.short)
         return idea if task == idea.get_queue_tasks(self.exercise.short)[0] else None
 

@@ -171,7 +171,7 @@ class FailureReport:
 
     @property
     def introduction(self) -> str:
-        """The exercise's summary, or "" unless this is the first task of an exercise that goes task by task."""
+        """The exercise's summary if this report is about task 1 and each task has its own page, or else ""."""
         exercise = self.status.findings.exercise
         return exercise.summary if self.check.task == 1 and exercise.task_by_task else ""
 
@@ -203,7 +203,7 @@ class FailureReport:
 
     @property
     def has_short_lead(self) -> bool:
-        """Whether the explanation's opening can be shown apart from its details, which follow the hints."""
+        """Whether the report can show just the explanation's opening first, and any details after the hints."""
         return bool(self.explanation.hints) or not self.explanation.details
 
     @property
@@ -234,7 +234,7 @@ class FailureReport:
 
     @property
     def shows_values(self) -> bool:
-        """Whether to print the expected and the actual value, because no headline has them."""
+        """Whether the report lists the expected and actual values, because its headline doesn't state them."""
         if not self.check.expected:
             return False
         if self.has_caption:
@@ -273,7 +273,7 @@ class FailureReport:
 
     @property
     def note(self) -> str:
-        """The check's note about anything that its list of calls doesn't show, or "" for a race."""
+        """The check's extra remark on its list of calls, or "" if the check tests a race condition."""
         return "" if self.check.schedule else self.check.note
 
     @property

@@ -47,21 +47,21 @@ class Findings:
 
     @cached_property
     def undecided_races(self) -> dict[str, CheckResult]:
-        """The results of the race checks that this browser couldn't decide, by name."""
+        """The results of the race-condition checks that reached no verdict in this browser, by name."""
         return {name: result for name, result in self.results.items() if result.is_undecided_race}
 
     @cached_property
     def unpassed_tasks(self) -> set[int]:
-        """The numbers of the tasks that have a check that hasn't passed so far.
+        """The numbers of the tasks with at least one check that hasn't passed so far.
 
-        A race check that this browser couldn't decide doesn't count.
+        A race-condition check that reached no verdict in this browser doesn't count.
         """
         checks = [check for check in self.exercise.checks if check.name not in self.undecided_races]
         return {check.task for check in checks if self.find_verdict(check) is not Verdict.PASS}
 
     @property
     def undecided_tasks(self) -> set[int]:
-        """The numbers of the tasks that pass, except for race checks that this browser couldn't decide."""
+        """The numbers of the tasks that pass, except that a race-condition check reached no verdict."""
         return {race.task for race in self.undecided_races.values()} - self.unpassed_tasks
 
     @property
@@ -129,7 +129,8 @@ class TaskStatus:
     def passes(self) -> bool:
         """Whether the checks let the learner continue past this task.
 
-        This includes an undecided task, which no text may describe as passed.
+        This is also true if a race-condition check reached no verdict. The page must not call such a task
+        passed.
         """
         open_tasks = self.findings.unpassed_tasks
         return not open_tasks or (self.findings.exercise.task_by_task and self.task.number < min(open_tasks))
@@ -178,7 +179,7 @@ class TaskStatus:
 
     @property
     def undecided_reason(self) -> str:
-        """The reason why this browser couldn't decide the task's race checks, or "" if the task is decided."""
+        """The reason why a race-condition check of this task reached no verdict in this browser, or ""."""
         if self.state is not TaskState.UNDECIDED:
             return ""
         return next(

@@ -61,7 +61,7 @@ ReportMethod = Literal["complete", "fail"]
 class Delivery:
     """A poll that returned a job.
 
-    The worker's `lease` has a token of the kit's form, because the learner's `token` needn't be unique yet.
+    `token` came from the learner's queue, and needn't be unique yet. So `lease` has a token that the kit made.
     """
 
     at: int

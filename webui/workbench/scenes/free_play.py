@@ -85,12 +85,12 @@ class FreePlaySimulation:
 
     @property
     def is_over(self) -> bool:
-        """Whether the minute has passed."""
+        """Whether the simulation has reached its time limit of one minute."""
         return self.world.clock.now() >= MINUTE_MILLIS
 
     @property
     def is_result_still_unread(self) -> bool:
-        """Whether the latest result caption is too recent for the learner to have read it."""
+        """Whether the latest outcome's caption appeared too recently for the learner to have read it."""
         return self.world.clock.now() < self._result_at + READING_MILLIS
 
     def begin(self) -> None:

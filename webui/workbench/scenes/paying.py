@@ -96,8 +96,7 @@ class _PayStart(NamedTuple):
 class PayingWorker(Worker):
     """A worker that pays invoices with the learner's `pay` function.
 
-    The function counts as starting early in the job, and as waiting inside `bank.pay` until the payment
-    arrives.
+    In simulated time, `pay` starts early in the job, and waits inside `bank.pay` until the payment arrives.
     """
 
     bank: KeyedBank
@@ -192,7 +191,7 @@ class PayingWorld(SceneWorld):
         self.bank.lost = [job_id for job_id in ended if job_id not in held_job_ids]
 
     def add_frame(self, button: str = "") -> None:
-        """Append a snapshot of the current state to `frames`, with the number of cases that have passed."""
+        """Append a snapshot of the current state to `frames`, including the progress through "Pay once"."""
         super().add_frame(button)
         self.frames[-1] = replace(self.frames[-1], held=self.held, has_paid_once=self.has_paid_once)
 

@@ -76,7 +76,7 @@ def _add_lease_to_view(job: JobView, delivery: Delivery) -> JobView:
 
 
 def shorten_tokens(*tokens: str) -> list[str]:
-    """Shorten tokens to the part in which they begin to differ.
+    """Shorten long lease tokens for display, keeping the characters at which they begin to differ.
 
     >>> shorten_tokens("T1", "T2"), shorten_tokens("lease-J1-1", "lease-J1-2")
     (['T1', 'T2'], ['…J1-1', '…J1-2'])

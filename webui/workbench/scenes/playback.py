@@ -107,7 +107,7 @@ class FreePlayback(Playback):
 
     @property
     def is_over(self) -> bool:
-        """Whether the minute has passed, or an error has ended it."""
+        """Whether free play has reached its time limit of one minute, or an error has ended it."""
         return self.play.is_over
 
     @property

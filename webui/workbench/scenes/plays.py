@@ -77,7 +77,7 @@ class FreePlayRun:
 
     @property
     def is_over(self) -> bool:
-        """Whether the minute has passed, or an error has ended it."""
+        """Whether the simulation has reached its time limit of one minute, or an error has ended it."""
         return not self._end.alive
 
     def apply_action(self, action: Callable[[FreePlaySimulation], None]) -> None:

@@ -32,7 +32,7 @@ _HEADLINES = {
 
 
 class ShownRow(NamedTuple):
-    """A row of a race that the picture shows."""
+    """One displayed row in the table of how two racing threads took turns."""
 
     row: RaceRow
     is_after_gap: bool  # whether lines that ran just before it are left out

@@ -55,7 +55,7 @@ class RetryWave(NamedTuple):
     def histogram_heights(self) -> list[int]:
         """The histogram's column heights, one for each 100 ms of delay.
 
-        A height is the number of retries in the busiest 10 ms that start in that column.
+        A column's height is the most retries in any 10 ms window that starts within the column.
         """
         columns = [0] * (MAX_DELAY_MILLIS // COLUMN_MILLIS + 1)
         for window in windows(self.waits):

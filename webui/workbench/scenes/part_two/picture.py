@@ -117,7 +117,7 @@ def _group_arrivals_by_time(frame: PartTwoFrame) -> dict[int, list[str]]:
 
 
 def _group_turns_into_rounds(turns: list[CycleTurn]) -> list[list[tuple[str, str, str]]]:
-    """Group the turns so far into rounds of the cycle of bands.
+    """Group the priority bands' turns into rounds, each of which is one pass through the round-robin cycle.
 
     Each turn becomes a tuple of the band whose turn it was, the band that was served, and a CSS color class.
     """

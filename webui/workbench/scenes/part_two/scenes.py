@@ -133,7 +133,7 @@ def play_priority_flood(world: PartTwoWorld) -> Caption:
 
 
 def _find_band_order_problem(world: PartTwoWorld) -> Caption | None:
-    """Return a caption about the first delivery that doesn't follow the cycle of bands, or None."""
+    """Return a caption about the first delivery that breaks the priority bands' round-robin order, or None."""
     served = ""
     for turn in world.list_cycle_turns():
         served += turn.served

@@ -51,7 +51,7 @@ class OrderRequest(NamedTuple):
 
 
 class CycleTurn(NamedTuple):
-    """One turn in the cycle of bands.
+    """One priority band's turn in the weighted round-robin cycle.
 
     `letter` is the band whose turn it was. `served` is the band that got the delivery, or "" if the turn was
     skipped.
@@ -62,7 +62,7 @@ class CycleTurn(NamedTuple):
 
     @property
     def is_wrong(self) -> bool:
-        """Whether another band has taken the turn."""
+        """Whether the queue delivered a job of another priority band than the one whose turn it was."""
         return self.served not in {"", self.letter}
 
 
@@ -192,7 +192,11 @@ class PartTwoWorld(SceneWorld):
     # -- what a scene does --------------------------------------------------------------------------------
 
     def submit_job(self, type: str, mark: str = "", payload: str = "fine", **options: str) -> str:
-        """Submit a job, and return its id. A band's letter as its `mark` also sets its priority."""
+        """Submit a job, and return its id.
+
+        `mark` labels the job with its tenant or its priority band's letter. A band's letter also sets the
+        priority.
+        """
         job_id = self.queue.submit_with_known_options(NewJob(type, payload, PRIORITIES.get(mark, 0)), **options)
         self.notes.marks.setdefault(job_id, mark)
         self.arrivals.setdefault(job_id, Arrival(self.clock.now(), len(self.queue.hand_outs)))
@@ -270,13 +274,16 @@ class PartTwoWorld(SceneWorld):
         return [self.notes.marks[delivery.lease.job_id] for delivery in self.queue.hand_outs]
 
     def list_marks_ahead_of_job(self, job_id: str) -> list[str]:
-        """Return the marks of the jobs that were delivered while this job waited for its first delivery."""
+        """Return the label (priority band or tenant) of each job that was delivered while this job waited.
+
+        Only the wait for its first delivery counts.
+        """
         deliveries = self.queue.list_deliveries(job_id)
         end = self.queue.hand_outs.index(deliveries[0]) if deliveries else None
         return self.list_delivered_marks()[self.arrivals[job_id].turn : end]
 
     def list_cycle_turns(self) -> list[CycleTurn]:
-        """Match each delivery to its turn in the cycle of bands.
+        """Return the turns of the priority bands' round-robin cycle, each with the band that was really served.
 
         The cycle skips a band that has no waiting job.
         """
