@@ -6,14 +6,14 @@ Reports and every command use this module, so it imports nothing: an import woul
 MAX_CHARACTERS = 400
 
 
-def escape_text(text: str, most: int = MAX_CHARACTERS) -> str:
+def escape_and_truncate(text: str, most: int = MAX_CHARACTERS) -> str:
     r"""Return a text as one visible line, with control characters escaped, and cut after `most` characters.
 
     Escape sequences could repaint the screen, and a line break could begin a line that looks like ours.
 
-    >>> escape_text("All pass.\x1b[2J\n")
+    >>> escape_and_truncate("All pass.\x1b[2J\n")
     'All pass.\\x1b[2J\\n'
-    >>> escape_text("too long a text", most=8)
+    >>> escape_and_truncate("too long a text", most=8)
     'too long... (7 more characters)'
     """
     cut = text if len(text) <= most else f"{text[:most]}... ({len(text) - most} more characters)"

@@ -46,7 +46,7 @@ def retry_while_in_use(path: Path, operation: Callable[[Path], T]) -> T:
             return result
 
 
-def read_when_free(path: Path) -> bytes:
+def read_bytes_with_retry(path: Path) -> bytes:
     """Read a file's bytes, retrying briefly while another program has it open."""
     return retry_while_in_use(path, Path.read_bytes)
 

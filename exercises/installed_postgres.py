@@ -41,7 +41,7 @@ def list_installations() -> list[Installation]:
     folders += Path("/usr/lib/postgresql").glob("*/bin")  # Debian's, which has no server on the PATH
 
     installations = []
-    for programs in filter(_has_server, folders):
+    for programs in filter(_has_postgres_binary, folders):
         with suppress(OSError, subprocess.SubprocessError):
             command: list[str | Path] = [programs / "pg_ctl", "--version"]
             output = subprocess.run(command, capture_output=True, text=True, check=True).stdout  # noqa: S603
@@ -51,13 +51,13 @@ def list_installations() -> list[Installation]:
     return sorted(installations, reverse=True)
 
 
-def _has_server(programs: Path) -> bool:
+def _has_postgres_binary(programs: Path) -> bool:
     """Return whether a folder's `pg_ctl` has `postgres` beside it. Homebrew's libpq has only the clients."""
     pg_ctl = programs / "pg_ctl"
     return pg_ctl.with_name("postgres").exists() or pg_ctl.resolve().with_name("postgres").exists()
 
 
-def can_server_access(folder: Path) -> bool:
+def can_server_access_folder(folder: Path) -> bool:
     """Return whether an installed PostgreSQL server would be able to access a folder.
 
     A server that root starts runs as the user `postgres`.

@@ -23,10 +23,10 @@ from exercises.installed_postgres import (
     CONNECT_SECONDS,
     SHORT_FOLDER,
     InstalledServer,
-    can_server_access,
+    can_server_access_folder,
     list_installations,
 )
-from exercises.process_groups import build_detached_options
+from exercises.process_groups import build_detached_popen_options
 from jobqueue.installation import install_command, module_command
 
 DSN_VARIABLE = "JOBKIT_PG_DSN"  # the environment variable that names a server
@@ -128,7 +128,7 @@ def build_server(folder: Path) -> Server:
     version_file = folder / "PG_VERSION"
     data_version = version_file.read_text().strip() if version_file.exists() else None
     for version, programs in list_installations():
-        if str(version) == data_version or (data_version is None and can_server_access(folder)):
+        if str(version) == data_version or (data_version is None and can_server_access_folder(folder)):
             return InstalledServer(programs, folder)
     return _build_bundled_server(folder, data_version)
 
@@ -187,7 +187,7 @@ def _start_watchdog(folder: str) -> subprocess.Popen[bytes]:
         stdout=subprocess.DEVNULL,
         stderr=subprocess.DEVNULL,
         env=environment,
-        **build_detached_options(),  # so that Ctrl-C doesn't reach it
+        **build_detached_popen_options(),  # so that Ctrl-C doesn't reach it
     )
 
 

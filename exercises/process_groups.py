@@ -8,7 +8,7 @@ import sys
 from typing import Any
 
 
-def build_new_group_options() -> dict[str, Any]:
+def build_new_process_group_options() -> dict[str, Any]:
     """Return the `Popen` options that start a child in its own process group, out of Ctrl-C's reach.
 
     Use them for a child that its parent ends. On Windows, the child's own children ignore Ctrl-C too.
@@ -18,7 +18,7 @@ def build_new_group_options() -> dict[str, Any]:
     return {"start_new_session": True}
 
 
-def build_detached_options() -> dict[str, Any]:
+def build_detached_popen_options() -> dict[str, Any]:
     """Return the `Popen` options for a child that must keep running after the terminal is closed.
 
     Use them for a child that cleans up after its parent.

@@ -141,12 +141,12 @@ def check_string(name: str, value: str) -> str:
         return value
     if not isinstance(value, str):
         raise TypeError(
-            f"{name}: expected a str, found {type(value).__name__}{_suggest_record_field(name, value)}"
+            f"{name}: expected a str, found {type(value).__name__}{_format_wrong_argument_hint(name, value)}"
         )
     return str.__str__(value)  # unlike `str(value)`, this runs none of a subclass's code
 
 
-def _suggest_record_field(name: str, value: object) -> str:
+def _format_wrong_argument_hint(name: str, value: object) -> str:
     """Return advice such as "; pass its .token" if a whole record was passed as an id or a token.
 
     An example of such a record is a `Lease`. For any other value, return "".

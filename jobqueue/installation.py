@@ -78,7 +78,7 @@ def with_programs(text: str, after: str = "`") -> str:
 
 def is_for_powershell() -> bool:
     """Return whether printed commands must use PowerShell's syntax."""
-    return _WINDOWS and not _uses_plain_commands()
+    return _WINDOWS and not _should_print_generic_commands()
 
 
 @contextmanager
@@ -98,9 +98,9 @@ def can_advise_make() -> bool:
     """Return whether a message may tell the user to run `make`."""
     from shutil import which  # noqa: PLC0415 - only advice needs it
 
-    if _uses_plain_commands():
+    if _should_print_generic_commands():
         return True
-    return not _WINDOWS and _is_clone() and not _is_run_by_uv() and which("make") is not None
+    return not _WINDOWS and _is_source_checkout() and not _is_run_by_uv() and which("make") is not None
 
 
 def lab_command() -> str:
@@ -128,7 +128,7 @@ def install_command(extra: str) -> str:
     In a clone it names the clone. An installed wheel may have lost its file, so there the command names the
     extra's packages. It does on Windows too, where a new install can't replace a running jobkit.exe.
     """
-    if _is_clone() and not _WINDOWS:
+    if _is_source_checkout() and not _WINDOWS:
         targets = ["-e", f"{_ROOT}[{extra}]"]
     elif packages := _list_extra_requirements(extra):
         targets = packages
@@ -142,11 +142,11 @@ def argument(value: object) -> str:
     return _quote_for_shell(str(value)) if _WINDOWS else shlex.quote(str(value))
 
 
-def _uses_plain_commands() -> bool:
+def _should_print_generic_commands() -> bool:
     return _plain.get() or PLAIN_COMMANDS in os.environ
 
 
-def _is_clone() -> bool:
+def _is_source_checkout() -> bool:
     return (_ROOT / "pyproject.toml").is_file() and (_ROOT / "hatch_build.py").is_file()
 
 

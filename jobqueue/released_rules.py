@@ -17,7 +17,7 @@ F = TypeVar("F", bound=Callable[..., Any])
 _RULES = Lifecycle(RetryRule(RetryPolicy(1, 0, 0)))  # for the rules that use no policy
 
 
-def _shown_as(rule: Callable[..., Any]) -> Callable[[F], F]:
+def _borrow_source_code(rule: Callable[..., Any]) -> Callable[[F], F]:
     """Return a decorator that makes `inspect.getsource` show `rule` in place of the decorated function.
 
     Learners' copies of old lessons print the source of these functions.
@@ -36,13 +36,13 @@ def follow(job: Job, verb: str, **changes: Any) -> Job:
     return replace(job, status=_follow_transition(verb, job), **changes)
 
 
-@_shown_as(Lifecycle.leased)
+@_borrow_source_code(Lifecycle.leased)
 def leased(job: Job, now: int, worker_id: str, lease_millis: int, max_run_millis: int | None = None) -> Job:
     """Return a copy of the job after its delivery to a worker, by the rule `Lifecycle.leased`."""
     return replace(job, **Lifecycle(_RULES.retry, max_run_millis).leased(job, now, worker_id, lease_millis))
 
 
-@_shown_as(Lifecycle.renewed)
+@_borrow_source_code(Lifecycle.renewed)
 def renewed(
     job: Job, now: int, lease_millis: int, checkpoint: str | None = None, max_run_millis: int | None = None
 ) -> Job:
@@ -50,7 +50,7 @@ def renewed(
     return replace(job, **Lifecycle(_RULES.retry, max_run_millis).renewed(job, now, lease_millis, checkpoint))
 
 
-@_shown_as(Lifecycle.failed)
+@_borrow_source_code(Lifecycle.failed)
 def failed(
     job: Job,
     at: int,
@@ -64,13 +64,13 @@ def failed(
     return replace(job, **Lifecycle(rule).failed(job, at, error, outcome, permanent=permanent))
 
 
-@_shown_as(Lifecycle.expired)
+@_borrow_source_code(Lifecycle.expired)
 def expired(job: Job, rule: RetryRule) -> Job:
     """Return a copy of the job after its lease has expired, by the rule `Lifecycle.expired`."""
     return replace(job, **Lifecycle(rule).expired(job, job.lease_until or 0))
 
 
-def _applying(rule: Callable[..., Any]) -> Callable[..., Job]:
+def _wrap_rule_to_return_job(rule: Callable[..., Any]) -> Callable[..., Job]:
     """Wrap a rule that returns changes as a function that returns a changed copy of the job."""
 
     def apply(job: Job, *args: Any, **options: Any) -> Job:
@@ -80,12 +80,12 @@ def _applying(rule: Callable[..., Any]) -> Callable[..., Job]:
     return apply
 
 
-brought_back = _applying(_RULES.redriven)
-cancelled = _applying(_RULES.cancelled)
-completed = _applying(_RULES.completed)
-missed = _applying(_RULES.missed)
-released = _applying(_RULES.released)
-to_bury = _applying(_RULES.to_bury)
-to_retry = _applying(_RULES.to_retry)
+brought_back = _wrap_rule_to_return_job(_RULES.redriven)
+cancelled = _wrap_rule_to_return_job(_RULES.cancelled)
+completed = _wrap_rule_to_return_job(_RULES.completed)
+missed = _wrap_rule_to_return_job(_RULES.missed)
+released = _wrap_rule_to_return_job(_RULES.released)
+to_bury = _wrap_rule_to_return_job(_RULES.to_bury)
+to_retry = _wrap_rule_to_return_job(_RULES.to_retry)
 check_token = _RULES.check_token
 due_at = _RULES.due_at

@@ -32,7 +32,7 @@ def redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts
     """
     previous = None
     for event in events:
-        _advance_time(store, event.at)
+        _promote_due_jobs(store, event.at)
         job = None if event.job_id is None else store.get(event.job_id)
         _replay_store_effects(event, job, store, counts)
         changes = None if job is None else changes_of(event, job, previous, lifecycle)
@@ -47,11 +47,11 @@ def redo_all(events: Iterable[Event], store: Store, lifecycle: Lifecycle, counts
 
     if previous is None:
         return None
-    _advance_time(store, previous.at)
+    _promote_due_jobs(store, previous.at)
     return previous.at
 
 
-def _advance_time(store: Store, now: int) -> None:
+def _promote_due_jobs(store: Store, now: int) -> None:
     """Make delayed jobs ready, and move long-waiting jobs up a priority band, as far as that is due by `now`.
 
     The event log doesn't record these changes.

@@ -60,7 +60,7 @@ class Retention:
         Replaying an event log can require that.
         """
         if number in self._place_of:
-            self._end_protection(number)
+            self._end_deletion_protection(number)
             self._once_protected.drop(number)
             del self._place_of[number]
 
@@ -73,7 +73,7 @@ class Retention:
             (protected_until, _), number = first
             if protected_until > now:
                 break
-            self._end_protection(number)
+            self._end_deletion_protection(number)
             self._once_protected.put(number, self._place_of[number])
 
         while (oldest := self._find_oldest_deletable()) is not None and self._count_newer_jobs(oldest) >= keep:
@@ -103,7 +103,7 @@ class Retention:
     def _compute_key_expiry(self, job: Job) -> int:
         return job.submitted_at + self._key_life_millis
 
-    def _end_protection(self, number: int) -> None:
+    def _end_deletion_protection(self, number: int) -> None:
         """Remove a job, if present, from the jobs that a request key protects from deletion."""
         if self._protected.key_of(number) is not None:
             self._protected.drop(number)

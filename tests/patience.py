@@ -31,4 +31,4 @@ def until(condition, seconds=PATIENCE):
 def pytest_configure():
     """Raise the grader's limit on the wall clock. The limits on an answer's own time stay as they are."""
     for module in (answer_session, stopwatch):
-        module.NET *= 10
+        module.WALL_LIMIT_FACTOR *= 10

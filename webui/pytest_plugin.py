@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from exercises import OWN_EXERCISES
-from exercises.escaping import escape_text
+from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, PROJECT
@@ -99,7 +99,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
         # Beside a checked answer, a file with any other name is probably its helper module.
         if CHECKED_ANSWERS not in config.stash or re.match(r"(?i)ex\d", path.name):
             advice = "Use the name that `jobkit start` gives it; for a teacher's exercise, add --exercises=DIR."
-            terminalreporter.line(escape_text(f"{FOLDER}/{path.name} matches no exercise. {advice}"))
+            terminalreporter.line(escape_and_truncate(f"{FOLDER}/{path.name} matches no exercise. {advice}"))
     if CHECKED_ANSWERS not in config.stash:
         return
     terminalreporter.section("jobkit")
@@ -113,7 +113,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
             terminalreporter.line(tasks.format_task_done_line(exercise, result.open_task).text, green=True)
             score += f" The next task: {jobkit()} start {exercise.as_argument}"
         for text in filter(None, [score, *checked.notes]):
-            terminalreporter.line(escape_text(text))
+            terminalreporter.line(escape_and_truncate(text))
 
 
 @pytest.fixture

@@ -20,7 +20,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from exercises.files import read_when_free, remove
+from exercises.files import read_bytes_with_retry, remove
 from jobqueue.arguments import check_name
 from webui.auth import Access, Grant, Role, hash_token, new_token
 
@@ -88,7 +88,7 @@ def read_tokens(path: Path, *, is_configured: bool = True) -> Access:
         TokenFileError: the file can't be read or is malformed.
     """
     try:
-        content = read_when_free(path)
+        content = read_bytes_with_retry(path)
         # Notepad writes a byte order mark, and PowerShell's `>` writes UTF-16.
         document = tomllib.loads(content.decode(json.detect_encoding(content)))
     except (OSError, UnicodeDecodeError, tomllib.TOMLDecodeError) as error:

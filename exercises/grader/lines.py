@@ -4,7 +4,7 @@ import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from exercises.escaping import escape_text
+from exercises.escaping import escape_and_truncate
 
 WIDTH = 100
 
@@ -23,7 +23,7 @@ class Line:
 
     def __post_init__(self) -> None:
         """Escape control characters, so that a terminal displays quoted text instead of acting on it."""
-        object.__setattr__(self, "text", escape_text(self.text))
+        object.__setattr__(self, "text", escape_and_truncate(self.text))
 
 
 def wrap_lines(text: str, tone: str = "plain", indent: str = "") -> Iterator[Line]:

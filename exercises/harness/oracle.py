@@ -183,14 +183,14 @@ class Oracle:
 
     def cancel(self, now: int, number: int) -> bool:
         """Cancel the job if it is PENDING, even during a backoff, and return whether it was."""
-        return self._change_status(now, number, PENDING, CANCELLED)
+        return self._try_change_status(now, number, PENDING, CANCELLED)
 
     def retry_dead(self, now: int, number: int, run_at: int | None = None) -> bool:
         """Redrive the job if it is DEAD, and return whether it was.
 
         The job's attempts are reset, and it becomes ready at `run_at`, or else now.
         """
-        if not self._change_status(now, number, DEAD, PENDING):
+        if not self._try_change_status(now, number, DEAD, PENDING):
             return False
         job = self.jobs[number]
         job.run_at_before = job.run_at
@@ -227,7 +227,7 @@ class Oracle:
     def _poll_order_key(self, job: Job) -> tuple[int, ...]:
         return (job.number,) if self._keeps_place else (-job.priority, job.run_at, job.number)
 
-    def _change_status(self, now: int, number: int, before: str, after: str) -> bool:
+    def _try_change_status(self, now: int, number: int, before: str, after: str) -> bool:
         """Change a job's status from `before` to `after`, and return whether it had `before`."""
         self.expire_due(now)
         job = self.jobs[number]

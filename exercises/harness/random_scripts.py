@@ -24,7 +24,7 @@ LOG = logging.getLogger(__name__)
 MAX_SHRINK_TRIES = 200  # keeps shrinking short, since the learner is waiting
 SPARE_SECONDS = 0.5  # shrinking stops with this much time left, since a timeout would lose the failure
 FRESH_REPEATS = 8  # an answer that uses random values rarely repeats its result this often
-MAX_STEPS_TO_DROP_PAIRS = 12  # longer scripts skip `drop_pairs`
+MAX_STEPS_TO_DROP_PAIRS = 12  # longer scripts skip `drop_pairs_of_steps`
 SAME_INSTANT_SHARE = 0.4  # the share of steps before which no time passes
 
 Step = TypeVar("Step")
@@ -137,13 +137,13 @@ def shortest(
     """
     shrinker = _Shrinker(case, tell, list(script), broken, case.trace)
     how = broken.how if same else None
-    shrinker.drop_chunks(how)
-    shrinker.drop_pairs(how)
+    shrinker.drop_chunks_of_steps(how)
+    shrinker.drop_pairs_of_steps(how)
     if timed is not None:
-        shrinker.shorten_gaps(timed)
+        shrinker.shorten_time_between_steps(timed)
     # Run the result once more, so that the report shows only what the answer prints during this script.
     case.begin_output()
-    shrinker.try_script(shrinker.kept, shrinker.broken.how)
+    shrinker.keep_if_still_failing(shrinker.kept, shrinker.broken.how)
     case.depends_on_earlier_runs = shrinker.differs_after_reload
     return shrinker.kept, shrinker.broken, shrinker.trace
 
@@ -152,8 +152,8 @@ def shortest(
 class _Shrinker(Generic[Step]):
     """The shortest failing script so far, with its failure and trace, and the ways to make it shorter.
 
-    `kept`, `broken` and `trace` always describe the same run, and only `try_script` replaces them. A method's
-    `how` is the label that the failure must keep (`Broken.how`); with None, any failure will do.
+    `kept`, `broken` and `trace` always describe the same run, and only `keep_if_still_failing` replaces them. A
+    method's `how` is the label that the failure must keep (`Broken.how`); with None, any failure will do.
     """
 
     case: Case
@@ -163,7 +163,7 @@ class _Shrinker(Generic[Step]):
     trace: tuple[str, ...]
     tries: int = 0
 
-    def try_script(self, script: list[Step], how: str | None) -> bool:
+    def keep_if_still_failing(self, script: list[Step], how: str | None) -> bool:
         """Run a candidate script, store it as `kept` if it still fails, and return whether it did.
 
         With too little time left, nothing is run, and the shortest script so far stays.
@@ -191,7 +191,7 @@ class _Shrinker(Generic[Step]):
         ending = reload_and_run()
         return ending != str(self.broken) and all(reload_and_run() == ending for _ in range(FRESH_REPEATS))
 
-    def drop_chunks(self, how: str | None) -> None:
+    def drop_chunks_of_steps(self, how: str | None) -> None:
         """Try dropping each half of the script, then each quarter, and so on down to single steps."""
         size = max(len(self.kept) // 2, 1)
         while self.tries < MAX_SHRINK_TRIES:
@@ -199,28 +199,30 @@ class _Shrinker(Generic[Step]):
             # From the end, so that dropping a chunk doesn't move those still to try. The last one tried
             # can start before index 0, and is then shorter.
             for start in range(length_before - size, -size, -size):
-                self.try_script(self.kept[: max(start, 0)] + self.kept[start + size :], how)
+                self.keep_if_still_failing(self.kept[: max(start, 0)] + self.kept[start + size :], how)
             if size == 1 and len(self.kept) == length_before:
                 return
             size = max(size // 2, 1)
 
-    def drop_pairs(self, how: str | None) -> None:
+    def drop_pairs_of_steps(self, how: str | None) -> None:
         """Try dropping each pair of steps from a short script.
 
         Two steps may depend on each other, while the failure needs neither.
         """
         while self.tries < MAX_SHRINK_TRIES and len(self.kept) <= MAX_STEPS_TO_DROP_PAIRS:
             for pair in combinations(range(len(self.kept)), 2):
-                if self.try_script([step for index, step in enumerate(self.kept) if index not in pair], how):
+                if self.keep_if_still_failing(
+                    [step for index, step in enumerate(self.kept) if index not in pair], how
+                ):
                     break
             else:  # no pair can be dropped
                 return
 
-    def shorten_gaps(self, timed: Timed[Step]) -> None:
+    def shorten_time_between_steps(self, timed: Timed[Step]) -> None:
         """Shorten the time before each step as far as possible while the script still fails."""
         for index in range(len(self.kept)):
             for sooner in _generate_shorter_gaps(self.kept, index, timed):
-                if self.try_script(sooner, self.broken.how):
+                if self.keep_if_still_failing(sooner, self.broken.how):
                     break
 
 

@@ -45,9 +45,11 @@ class CheckCallListener:
         self._interface = interface
         self._scripts = [_Script()]  # the last is the current one
         self._lines_before = 0  # how many lines of the trace come before the current script's first step
-        self.shown = self._build_script_recorder(_Script())  # what the board shows; empty until `choose_script`
+        self.shown = self._convert_calls_to_recording(
+            _Script()
+        )  # what the board shows; empty until `choose_calls_to_replay`
 
-    def record(self, command: dict[str, Any], reply: Reply, trace: Sequence[str]) -> None:
+    def record_command(self, command: dict[str, Any], reply: Reply, trace: Sequence[str]) -> None:
         """Record one command that was sent to the process running the learner's code, and its reply.
 
         `trace` is the check's log of calls so far, one line per call.
@@ -71,7 +73,7 @@ class CheckCallListener:
             script.steps.append(trace_line)
             script.actions.append(_Call(command["method"], command["args"], reply))
 
-    def choose_script(self, trace: Sequence[str]) -> None:
+    def choose_calls_to_replay(self, trace: Sequence[str]) -> None:
         """Choose the sequence of calls that the board replays, and store its recording in `self.shown`.
 
         `trace` is the check's final log of calls. The longest sequence that matches the log's last lines is
@@ -79,22 +81,22 @@ class CheckCallListener:
         """
         matching = [script for script in self._scripts if _trace_ends_with_steps(trace, script.steps)]
         if not matching:
-            self.shown = self._build_script_recorder(self._scripts[-1])  # without captions
+            self.shown = self._convert_calls_to_recording(self._scripts[-1])  # without captions
             return
 
         # A short script can fit by chance, so take the longest. `reversed` makes the latest win a tie.
         script = max(reversed(matching), key=lambda script: len(script.steps))
         captions = trace[len(trace) - len(script.steps) :]
-        recorder = self._build_script_recorder(script)
+        recorder = self._convert_calls_to_recording(script)
         frames = zip(recorder.frames, captions, strict=False)  # a recorder keeps only the first frames
         self.shown = replace(recorder, frames=[replace(frame, words=caption) for frame, caption in frames])
 
-    def _build_script_recorder(self, script: _Script) -> Recorder:
+    def _convert_calls_to_recording(self, script: _Script) -> Recorder:
         """Return a recorder with the events and frames for a script's calls, without captions."""
         player = ScriptRecorder(self._interface, script.start)
         for action in script.actions:
             if isinstance(action, RetryPolicy):
-                player.use_policy(action)
+                player.set_retry_policy(action)
             else:
                 player.record_step(*action)
         return player.recorder

@@ -60,7 +60,7 @@ class _LeaseState:
     is_open: bool = False
 
     @property
-    def is_undecided(self) -> bool:
+    def is_awaiting_retry_decision(self) -> bool:
         """Whether the attempt has failed, and it isn't known yet whether the job is retried or dead."""
         return self.failed_at is not None
 
@@ -128,7 +128,9 @@ class EventWriter:
         if self._is_lease_overdue(job, at):
             # No view showed the expiry, but the new lease implies it.
             self._record_expiry(job_id, job, job.until)
-        if job.is_undecided:  # the new lease also implies a retry, which was due by now at the latest
+        if (
+            job.is_awaiting_retry_decision
+        ):  # the new lease also implies a retry, which was due by now at the latest
             self._record_retry(job_id, job, min(self._compute_retry_time(job), at))
 
         lease = _LeaseState(
@@ -178,7 +180,7 @@ class EventWriter:
         job = self._jobs.get(job_id)
         if job is None:
             return
-        if job.is_undecided:  # no view showed the dead letter, but the redrive implies it
+        if job.is_awaiting_retry_decision:  # no view showed the dead letter, but the redrive implies it
             self._record_dead_letter(job_id, job, None)
         job.counted_attempts = 0
         self._emit_event(at, EventKind.REDRIVEN, job_id, None, {"run_at": run_at})
@@ -229,10 +231,10 @@ class EventWriter:
                 expired_at = shown_at
             self._record_expiry(job_id, job, expired_at)
 
-        if job.is_undecided and status == "PENDING":
+        if job.is_awaiting_retry_decision and status == "PENDING":
             run_at = shown.get("run_at", shown.get("next_run_at"))  # exercises differ in this name
             self._record_retry(job_id, job, get_int_or_default(run_at, self._compute_retry_time(job)))
-        elif job.is_undecided and status == "DEAD":
+        elif job.is_awaiting_retry_decision and status == "DEAD":
             self._record_dead_letter(job_id, job, shown.get("dead_reason", ATTEMPTS_EXHAUSTED))
 
     def holder(self, job_id: str) -> LeaseHolder | None:
@@ -246,7 +248,7 @@ class EventWriter:
 
     def is_undecided(self, job_id: str) -> bool:
         """Return whether a job has failed, and it isn't known yet whether it is retried or dead."""
-        return job_id in self._jobs and self._jobs[job_id].is_undecided
+        return job_id in self._jobs and self._jobs[job_id].is_awaiting_retry_decision
 
     def _is_lease_overdue(self, job: _LeaseState, at: int) -> bool:
         """Return whether a job's lease is past its expiry time, although no expiry has been recorded yet."""

@@ -28,7 +28,7 @@ class PlaybackEnd(NamedTuple):
     printed: str = ""
 
 
-def run_with_answer(exercise: Exercise, source: str, play: Callable[[Asks], str]) -> PlaybackEnd:
+def play_on_learner_code(exercise: Exercise, source: str, play: Callable[[Asks], str]) -> PlaybackEnd:
     """Load the learner's code in a new process, call `play`, and end the process.
 
     `play` is given a function that sends a command to that process. It must return why it stopped early, or "".

@@ -94,7 +94,7 @@ class Bank:
 
     def pay(self, lease: Lease, key: object = None) -> None:
         """Pay the lease's invoice, unless an earlier payment had this key."""
-        text = _format_key(key)
+        text = _format_idempotency_key(key)
         self._record_call("pay", lease, text)
         if self._fate is Fate.OUTAGE:
             self._answer = None
@@ -201,7 +201,9 @@ class Payers:
             has_failed = _call_pay(pay, bank, lease)
 
         used = getattr(getattr(pay, "__code__", None), "co_names", ())
-        memory = next((name for name in used if self._is_lookup_collection(name, names.get(name))), "")
+        memory = next(
+            (name for name in used if self._is_collection_searched_in_source(name, names.get(name))), ""
+        )
         return self._calls, has_failed, memory
 
     def last_calls(self) -> list[Any]:
@@ -220,7 +222,7 @@ class Payers:
                 keys.append([key for method, key in calls if method == "pay"])
         return keys
 
-    def _is_lookup_collection(self, name: str, value: object) -> bool:
+    def _is_collection_searched_in_source(self, name: str, value: object) -> bool:
         looks_into_it = re.search(rf"\b(if|while|not)\b.*\b(in {name}\b|{name}\.get\()", self._source)
         return isinstance(value, set | list | dict) and bool(looks_into_it)
 
@@ -275,7 +277,7 @@ def _raise_uncatchable(error: BaseException) -> NoReturn:
     raise error
 
 
-def _format_key(key: object) -> str | None:
+def _format_idempotency_key(key: object) -> str | None:
     if key is None:
         return None
     text = repr(key)

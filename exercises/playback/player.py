@@ -15,7 +15,7 @@ from exercises.playback.answer_queue import AnswerQueue
 from exercises.playback.answer_world import record_story
 from exercises.playback.conversation import CheckCallListener
 from exercises.playback.interfaces import INTERFACES, STORIES
-from exercises.playback.limited_run import run_with_answer
+from exercises.playback.limited_run import play_on_learner_code
 from exercises.playback.recording import Recorder, Recording
 from jobqueue import ManualClock
 from jobqueue.simulation import find_scenario
@@ -46,7 +46,7 @@ def play_scenario(exercise: Exercise, source: str, name: str) -> Recording:
 
         return record_story(scenario, make_queue, recorder)
 
-    ending, printed = run_with_answer(exercise, source, play)
+    ending, printed = play_on_learner_code(exercise, source, play)
     return recorder.finish(
         exercise.id, title=scenario.title, question=scenario.question, ending=ending, printed=printed
     )
@@ -67,24 +67,24 @@ def play_check(exercise: Exercise, source: str, name: str) -> Recording:
 
     def play(ask: Asks) -> str:
         nonlocal about
-        case = _build_recording_case(source, ask, listener)
+        case = _build_case_with_call_listener(source, ask, listener)
         ending = _run_check(check, case, listener)
         if case.is_cut:
             about = "These are the steps of the check that lead to the failure."
         return ending
 
-    ending, printed = run_with_answer(exercise, source, play)
+    ending, printed = play_on_learner_code(exercise, source, play)
     return listener.shown.finish(
         exercise.id, title=check.promise, question=about, ending=ending, printed=printed
     )
 
 
-def _build_recording_case(source: str, ask: Asks, listener: CheckCallListener) -> Case:
+def _build_case_with_call_listener(source: str, ask: Asks, listener: CheckCallListener) -> Case:
     """Return a `Case` for running a check, which reports each command and its reply to `listener`."""
 
     def ask_and_record(command: dict[str, Any], serve: Serve | None = None, /) -> dict[str, Any]:
         reply = ask(command, serve)
-        listener.record(command, reply, case.trace)
+        listener.record_command(command, reply, case.trace)
         return reply
 
     case = _ReplayCase(ask_and_record, source)
@@ -105,7 +105,7 @@ def _run_check(check: Check, case: Case, listener: CheckCallListener) -> str:
     except (Hole, Stop) as problem:
         return problem.reason
     finally:
-        listener.choose_script(case.trace)
+        listener.choose_calls_to_replay(case.trace)
     return ""
 
 

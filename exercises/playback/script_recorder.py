@@ -43,11 +43,11 @@ class ScriptRecorder:
         self._interface = interface
         self._now = now
         self._statuses: dict[str, str] = {}  # each job's state, as far as the calls have shown it
-        # The clock is made before the queue, so the policy is unknown until `use_policy`.
+        # The clock is made before the queue, so the policy is unknown until `set_retry_policy`.
         self._writer = EventWriter(self._on_event)
         self.recorder = Recorder(GuaranteeChecker(Promises(policy=RETRY_IMMEDIATELY)))
 
-    def use_policy(self, policy: RetryPolicy) -> None:
+    def set_retry_policy(self, policy: RetryPolicy) -> None:
         """Set the retry policy that the script's queue was created with."""
         leases_end = self._interface.leases_end
         self.recorder.watch = GuaranteeChecker(Promises(policy=policy, leases_end=leases_end))

@@ -112,7 +112,7 @@ class OperatorCalls(CoreQueue):
             self._read_clock_and_expire()
             return list(map(view_of, self._store.find(ids)))
 
-    def _list_redrive_generations(self, search: Search) -> list[tuple[int, int]]:
+    def _list_job_redrive_counts(self, search: Search) -> list[tuple[int, int]]:
         """Return a (job number, redrive count) pair for each job that matches `search`, newest first.
 
         The web UI uses this.

@@ -139,7 +139,7 @@ class Lanes:
         lane = group.lanes[ticket.tenant]
         lane.drop(number)
         if not lane:
-            self._forget_lane(group, ticket)
+            self._delete_empty_lane(group, ticket)
         elif ticket.tenant not in self._closed:
             self._index_tenant(ticket.group, ticket.tenant)
         return ticket
@@ -149,7 +149,7 @@ class Lanes:
         self._closed.add(tenant)
         for key in self._groups_of.get(tenant, ()):
             self._groups[key].hide(tenant)
-            self._update_summary(key, tenant)
+            self._update_merged_band_index(key, tenant)
 
     def open(self, tenant: str) -> None:
         """Make a closed tenant's jobs available to picks again."""
@@ -162,9 +162,9 @@ class Lanes:
     def _index_tenant(self, key: GroupKey, tenant: str) -> None:
         """Index a tenant by its first job's sort key, both in the group `key` and in the whole band's index."""
         self._groups[key].show(tenant)
-        self._update_summary(key, tenant)
+        self._update_merged_band_index(key, tenant)
 
-    def _update_summary(self, key: GroupKey, tenant: str) -> None:
+    def _update_merged_band_index(self, key: GroupKey, tenant: str) -> None:
         """Update the merged index of a band's jobs after a tenant's jobs in the group `key` have changed.
 
         Do nothing if `summaries` hasn't built that index.
@@ -208,7 +208,7 @@ class Lanes:
             self._summaries = {}
             for key, group in self._groups.items():
                 for tenant in group.names:
-                    self._update_summary(key, tenant)
+                    self._update_merged_band_index(key, tenant)
         return self._summaries
 
     @staticmethod
@@ -234,10 +234,10 @@ class Lanes:
         ranks = [rank for group in groups if (rank := group.heads.key_of(tenant)) is not None]
         return self.tickets[min(ranks)[-1]] if ranks else None
 
-    def _forget_lane(self, group: Group, ticket: Ticket) -> None:
+    def _delete_empty_lane(self, group: Group, ticket: Ticket) -> None:
         """Delete a tenant's empty heap and its index entries, so that past tenants and types use no memory."""
         group.hide(ticket.tenant)
-        self._update_summary(ticket.group, ticket.tenant)
+        self._update_merged_band_index(ticket.group, ticket.tenant)
         del group.lanes[ticket.tenant]
         if not group.lanes:
             del self._groups[ticket.group]

@@ -79,7 +79,7 @@ class LaneSchedule:
         ticket = ticket_for(job, now, self.aging_millis)
         self._lanes.add(ticket)
         if moved is not None:
-            self._notify_job_left(moved)  # aging may have moved its tenant's last job out of a band
+            self._notify_job_left_band(moved)  # aging may have moved its tenant's last job out of a band
         if self.active.is_full(job.tenant):  # needed for a limit of 0, which `started` never sees
             self._lanes.close(job.tenant)
         self._turns.changed(ticket.group.band, job.tenant)
@@ -88,7 +88,7 @@ class LaneSchedule:
         """Remove a job from the ready jobs, if it's among them."""
         ticket = self._lanes.remove(job.number)
         if ticket is not None:
-            self._notify_job_left(ticket)
+            self._notify_job_left_band(ticket)
 
     def begin_instant(self, at: int) -> None:
         """Start a group of changes that all happen at the time `at`.
@@ -134,14 +134,14 @@ class LaneSchedule:
         self.active.start(job.number, group, job.tenant)
         if self.active.is_full(job.tenant):
             self._lanes.close(job.tenant)
-            self._notify_tenant_changed(job.tenant)
+            self._notify_tenant_limit_crossed(job.tenant)
 
     def ended(self, job: Job, outcome: Outcome, *, permanent: bool) -> None:
         """Stop counting a job as running, and let its tenant be picked again if it's below its limit."""
         tenant = self.active.end(job.number, outcome, permanent=permanent)
         if not self.active.is_full(tenant):
             self._lanes.open(tenant)
-            self._notify_tenant_changed(tenant)
+            self._notify_tenant_limit_crossed(tenant)
 
     # -- questions, which change nothing -----------------------------------------------------------------
 
@@ -164,14 +164,14 @@ class LaneSchedule:
             if ticket.group.is_retry and is_exhausted(number):
                 self._turns.load(turns_before_pick)
                 skipped.append(ticket)
-                self._notify_job_left(ticket)
+                self._notify_job_left_band(ticket)
                 continue
             taken.append(ticket)
-            self._notify_job_left(ticket)
+            self._notify_job_left_band(ticket)
             self.active.start(number, ticket.group, ticket.tenant)
             if self.active.is_full(ticket.tenant):
                 self._lanes.close(ticket.tenant)
-                self._notify_tenant_changed(ticket.tenant)
+                self._notify_tenant_limit_crossed(ticket.tenant)
             turns_before_pick = self._turns.save()
 
         self._undo_trial_picks(taken, skipped)
@@ -208,11 +208,11 @@ class LaneSchedule:
         original_band = band_of(job.priority)
         band = ticket.group.band
         band_label = band if original_band == band else f"{original_band}, aged to {band}"
-        return self._describe_wait_for_slot(band, band_label) or self._describe_wait_in_band(
+        return self._describe_wait_for_band_turn(band, band_label) or self._describe_wait_in_band(
             ticket, band_label, is_exhausted
         )
 
-    def _describe_wait_for_slot(self, band: str, label: str) -> str | None:
+    def _describe_wait_for_band_turn(self, band: str, label: str) -> str | None:
         """Return a message that says how far a band is from its turn in the cycle of bands.
 
         Return None if the band is next, or if the scheduler has no cycle.
@@ -294,13 +294,13 @@ class LaneSchedule:
 
     # -- shared steps ------------------------------------------------------------------------------------
 
-    def _notify_tenant_changed(self, tenant: str) -> None:
+    def _notify_tenant_limit_crossed(self, tenant: str) -> None:
         """Tell the scheduler that a tenant reached or left its limit, in each band where it has ready jobs."""
         for band in BANDS:
             if self._lanes.ready[band, tenant]:
                 self._turns.changed(band, tenant)
 
-    def _notify_job_left(self, ticket: Ticket) -> None:
+    def _notify_job_left_band(self, ticket: Ticket) -> None:
         """Tell the scheduler that a ready job has left its band.
 
         If that was its tenant's last job in the band, the tenant loses its credit.

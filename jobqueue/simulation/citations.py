@@ -71,7 +71,7 @@ def rule_behind(entry: Entry, flaw: Flaw | None) -> Rule | None:
 
     Return None if no rule applies, or if the queue's flaw breaks the rule.
     """
-    rule = _find_correct_queue_rule(entry)
+    rule = _find_rule_explaining_entry(entry)
     if rule is None or flaw is None:
         return rule
     overridden = flaw.wrong.__name__
@@ -79,7 +79,7 @@ def rule_behind(entry: Entry, flaw: Flaw | None) -> Rule | None:
     return None if rule.source.__name__ in broken else rule
 
 
-def _find_correct_queue_rule(entry: Entry) -> Rule | None:
+def _find_rule_explaining_entry(entry: Entry) -> Rule | None:
     if isinstance(entry, Note):
         return _SIDE_EFFECT_RULE if entry.kind == "effect" else None
     if entry.kind is EventKind.REFUSED:

@@ -249,7 +249,7 @@ def _build_bars_and_marks(entries: Sequence[Entry]) -> tuple[list[Bar], list[Mar
                 bars[key._replace(reused_at=entry.at)] = bars.pop(key)
             bars[key] = _build_attempt_bar(entry, index)
         elif key in bars:
-            if mark := _find_report_mark(entry, bars[key], index):
+            if mark := _find_rejected_or_late_report(entry, bars[key], index):
                 marks.append(mark)
             bars[key] = _apply_event_to_bar(entry, bars[key])
     return list(bars.values()), marks
@@ -267,7 +267,7 @@ def _build_attempt_bar(delivery: Event, entry_index: int) -> Bar:
     )
 
 
-def _find_report_mark(event: Event, bar: Bar, entry_index: int) -> Mark | None:
+def _find_rejected_or_late_report(event: Event, bar: Bar, entry_index: int) -> Mark | None:
     """Return a `Mark` if the queue rejected a report, or accepted one after the attempt had ended."""
     if event.kind is EventKind.REFUSED:
         return Mark(bar.worker, event.at, "refused", event.job_id, entry_index)

@@ -218,7 +218,7 @@ class SimulatedWorker:
 
         # The effect comes before the report: that order is what makes a lost report repeat the effect.
         self._record_worker_event("effect")
-        mishap = self._find_current_mishap()
+        mishap = self._find_planned_failure_for_job()
         if mishap is not None and mishap.kind is MishapKind.CRASH_BEFORE_REPORT:
             self._crash_or_freeze(mishap)
             return
@@ -268,11 +268,11 @@ class SimulatedWorker:
             self._schedule_action(self.habits.renew_millis, self._renew_lease)
 
     def _schedule_crash_or_freeze(self) -> None:
-        mishap = self._find_current_mishap()
+        mishap = self._find_planned_failure_for_job()
         if mishap is not None and mishap.kind in {MishapKind.CRASH, MishapKind.FREEZE}:
             self._schedule_action(mishap.after_millis, lambda: self._crash_or_freeze(mishap))
 
-    def _find_current_mishap(self) -> Mishap | None:
+    def _find_planned_failure_for_job(self) -> Mishap | None:
         """Return the planned failure that applies to the current job, or None."""
         mishap = self.habits.mishap
         if mishap is None or self.lease is None:

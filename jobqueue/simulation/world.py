@@ -39,7 +39,9 @@ P = ParamSpec("P")
 R = TypeVar("R")
 
 
-def _repeat_in_twin_world(method: Callable[Concatenate["World", P], R]) -> Callable[Concatenate["World", P], R]:
+def _repeat_in_comparison_world(
+    method: Callable[Concatenate["World", P], R],
+) -> Callable[Concatenate["World", P], R]:
     """Decorate a `World` method so that a user's action is also applied to the correct comparison queue.
 
     The scenario's own scripted actions aren't repeated, since both worlds play those themselves.
@@ -99,7 +101,9 @@ class World:
         self.queue.subscribe(self.chronicle.add)
         self.queue.subscribe(self.watch.see)
 
-        self.is_running_script = False  # whether the scenario itself is acting; see `_repeat_in_twin_world`
+        self.is_running_script = (
+            False  # whether the scenario itself is acting; see `_repeat_in_comparison_world`
+        )
         self._is_down_by_user: dict[str, bool] = {}  # by job type; overrides the scenario's outages
         self._jobs_submitted = 0
         # Cached because each step needs these values several times.
@@ -230,7 +234,7 @@ class World:
 
     # -- what a user can do; `saved_runs/recipe.py` lists these by name ---------------------------------
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def submit(
         self,
         type: str,
@@ -254,47 +258,47 @@ class World:
         self._jobs_submitted += 1
         return job_id
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def cancel(self, job_id: str) -> None:
         """Cancel a PENDING job."""
         self.queue.cancel(job_id)
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def redrive(self, job_id: str) -> None:
         """Redrive a dead letter."""
         self.queue.redrive(job_id, actor="operator", note="looked at it, and wants it tried again")
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def pause_type(self, type: str) -> None:
         """Pause a job type, so that none of its jobs is delivered."""
         self.queue.pause(type)
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def resume_type(self, type: str) -> None:
         """Resume a paused job type."""
         self.queue.resume(type)
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def crash(self, worker: str) -> bool:
         """Crash a worker, or return False if it had already crashed."""
         return self._get_worker(worker).crash()
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def restart(self, worker: str) -> bool:
         """Restart a crashed worker."""
         return self._get_worker(worker).restart()
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def freeze(self, worker: str) -> bool:
         """Freeze a worker, or return False if it's already frozen or has crashed."""
         return self._get_worker(worker).freeze()
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def thaw(self, worker: str) -> bool:
         """Wake a frozen worker, or return False if it wasn't frozen."""
         return self._get_worker(worker).thaw()
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def fail(self, job_id: str) -> bool:
         """Make the worker that holds a job report the job as failed now.
 
@@ -312,7 +316,7 @@ class World:
         """Return whether a job type is in an outage, in which all its jobs fail."""
         return self._find_outage_error(type) is not None
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def take_down(self, type: str) -> bool:
         """Start an outage, in which all jobs of this type fail until `bring_up` is called.
 
@@ -320,7 +324,7 @@ class World:
         """
         return self._set_outage(type, down=True)
 
-    @_repeat_in_twin_world
+    @_repeat_in_comparison_world
     def bring_up(self, type: str) -> bool:
         """End a job type's outage, or return False if the type isn't in one.
 

@@ -43,18 +43,18 @@ class Aging:
         Otherwise the first poll would have to recompute the order of all waiting jobs.
         """
         if self._own_millis is not None and self._session.ranking.stored_aging is None:
-            self._store_own_aging(polls=False)
+            self._save_aging_setting(polls=False)
 
     def before_look(self) -> None:
         """Apply this queue's aging setting to an unpolled store, before the first `next_up` or `why_not`."""
         if not self._has_looked and not self._session.ranking.has_polled:
-            self._store_own_aging(polls=False)
+            self._save_aging_setting(polls=False)
             self._has_looked = True
 
     def before_poll(self) -> None:
         """Write this queue's aging setting to the store, if the queue is about to make its first poll."""
         if not self._session.ranking.has_polled:
-            self._store_own_aging(polls=True)
+            self._save_aging_setting(polls=True)
             self._session.ranking.has_polled = True
 
     def after_poll(self) -> None:
@@ -64,7 +64,7 @@ class Aging:
             self._has_warned = True
             _warn_about_aging_change("Another worker process has changed", self._own_millis, stored_millis)
 
-    def _store_own_aging(self, *, polls: bool) -> None:
+    def _save_aging_setting(self, *, polls: bool) -> None:
         """Save this queue's aging setting, and mark the ready jobs to be ranked again if it has changed.
 
         `polls` is true if a poll follows. Otherwise, a store that has already been polled keeps its setting.

@@ -232,7 +232,7 @@ _LAST_SERVED_TENANTS = " UNION ALL ".join(
 )
 
 
-def _build_next_heads_query(next_turn: str) -> str:
+def _build_next_tenants_jobs_query(next_turn: str) -> str:
     """Return the query for the first ready job, per type and retry flag, of the tenants whose turn is next.
 
     `next_turn` is the SQL for a band's next tenant.
@@ -245,8 +245,10 @@ def _build_next_heads_query(next_turn: str) -> str:
     """
 
 
-NEXT_HEADS = _build_next_heads_query(_build_next_turn_sql("served"))
-NEXT_HEADS_UNDER_LIMITS = _build_next_heads_query(_build_next_turn_sql("served", _build_tenant_below_limit_sql))
+NEXT_HEADS = _build_next_tenants_jobs_query(_build_next_turn_sql("served"))
+NEXT_HEADS_UNDER_LIMITS = _build_next_tenants_jobs_query(
+    _build_next_turn_sql("served", _build_tenant_below_limit_sql)
+)
 
 # For a batch of `:most` jobs.
 #   turns   the tenants of each band's next `:most` turns; `turn` has each of them once

@@ -62,12 +62,12 @@ COLUMNS_OF = {operation: _split_unique_names(f"{_ALWAYS} {used}") for operation,
 _LONG_TEXTS = {"payload", "checkpoint", "traceback"}
 
 
-def _add_short_columns(used: tuple[str, ...]) -> tuple[str, ...]:
+def _add_all_but_long_text_columns(used: tuple[str, ...]) -> tuple[str, ...]:
     return tuple(name for name in COLUMNS if name in used or name not in _LONG_TEXTS)
 
 
-WIDE_COLUMNS_OF = {operation: _add_short_columns(used) for operation, used in COLUMNS_OF.items()}
+WIDE_COLUMNS_OF = {operation: _add_all_but_long_text_columns(used) for operation, used in COLUMNS_OF.items()}
 """The columns that each operation reads with listeners or other options: all but unneeded long texts."""
 
-SWEPT_COLUMNS = _add_short_columns(())
+SWEPT_COLUMNS = _add_all_but_long_text_columns(())
 """The columns that the sweep reads: no long texts."""

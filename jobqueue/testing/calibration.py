@@ -86,11 +86,11 @@ def _build_judge_from_runs(runner: Runner, first: Run, second: Run, shifted: Out
 
 def _list_extra_effect_steps(story: Story, other: Story) -> list[Line]:
     """Return the steps with an effect that occur more often in `story` than in `other`."""
-    extra_counts = _count_effects(story) - _count_effects(other)
+    extra_counts = _count_effects_by_call_site(story) - _count_effects_by_call_site(other)
     return [step for step in story.steps if (step.name, step.where) in extra_counts]
 
 
-def _count_effects(story: Story) -> Counter[tuple[str, str]]:
+def _count_effects_by_call_site(story: Story) -> Counter[tuple[str, str]]:
     return Counter((step.name, step.where) for step in story.steps if step.changed)
 
 

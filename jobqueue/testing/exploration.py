@@ -71,8 +71,8 @@ class Search:
         failed: dict[frozenset[str], Story] = {}  # the first failing run with each set of faults
         tried = 1
         # A branch yields the extensions of one run that passed. The loop adds branches while it drains them.
-        branches = deque([self._iter_longer_plans(baseline)])
-        for plan, expected_points in _drain_branches(branches):
+        branches = deque([self._iter_extended_fault_plans(baseline)])
+        for plan, expected_points in _drain_plan_iterators(branches):
             fault_kinds = frozenset(faults_of(plan))
             has_failing_faults = any(known <= fault_kinds for known in failed)
             if has_failing_faults:  # it would only show a known failure again
@@ -83,7 +83,7 @@ class Search:
             run = self._play_plan(plan, expected_points)
             tried += 1
             if run.story.failure is None:
-                branches.append(self._iter_longer_plans(run))
+                branches.append(self._iter_extended_fault_plans(run))
             else:
                 failed[fault_kinds] = run.story
 
@@ -92,7 +92,7 @@ class Search:
                 f"{self.name}: there is no step at which the test can inject "
                 f"{' or '.join(self.bounds.faults)}. An overlap needs two jobs."
             )
-        self._try_error_variants(plain, failed)
+        self._try_other_exception_classes(plain, failed)
         if not failed and CRASH in self.bounds.faults and self.player.findings.reads_clock_at:
             midnight.check(self.player.runner, plain)
         return self._build_report(plain, list(failed.values()), tried)
@@ -103,14 +103,16 @@ class Search:
             raise self.player.other_steps_error()
         return run
 
-    def _try_error_variants(self, plain: Story, failed: dict[frozenset[str], Story]) -> None:
+    def _try_other_exception_classes(self, plain: Story, failed: dict[frozenset[str], Story]) -> None:
         """Repeat each single error and lost reply with the library's other exception classes.
 
         Add the failing runs to `failed`. These runs repeat runs that were already counted, so they aren't
         counted again.
         """
         moves = dict.fromkeys(chain.from_iterable(point.moves for point in plain.points))
-        for plan, expected_points in _extend_plan((), plain.points, [move for move in moves if ":" in move]):
+        for plan, expected_points in _iter_plan_extensions(
+            (), plain.points, [move for move in moves if ":" in move]
+        ):
             kinds = frozenset(faults_of(plan))
             if kinds.issubset(self.bounds.faults) and kinds not in failed:
                 story = self._play_plan(plan, expected_points).story
@@ -164,17 +166,17 @@ class Search:
         plain.failure = AssertionError(plain.harm)
         return Report(self.name, self.bounds, stories=1, plain=plain, story=plain, unsafe_with=((),))
 
-    def _iter_longer_plans(self, run: Run) -> Iterator[_CandidatePlan]:
+    def _iter_extended_fault_plans(self, run: Run) -> Iterator[_CandidatePlan]:
         """Return an iterator over the plans that add one fault or worker switch to this run's plan.
 
         The plans are built lazily.
         """
-        moves = self._list_allowed_moves(run)
+        moves = self._list_allowed_faults_and_switches(run)
         if not moves:
             return iter(())  # this keeps none of the run's points in memory
-        return _extend_plan(run.story.plan, run.story.points, moves)
+        return _iter_plan_extensions(run.story.plan, run.story.points, moves)
 
-    def _list_allowed_moves(self, run: Run) -> list[str]:
+    def _list_allowed_faults_and_switches(self, run: Run) -> list[str]:
         """Return the faults and worker switches that can be added to a run's plan within the bounds."""
         plan = run.story.plan
         faults = faults_of(plan)
@@ -219,7 +221,7 @@ class Search:
         )
 
 
-def _extend_plan(plan: Plan, points: list[Point], moves: list[str]) -> Iterator[_CandidatePlan]:
+def _iter_plan_extensions(plan: Plan, points: list[Point], moves: list[str]) -> Iterator[_CandidatePlan]:
     """Yield each plan that appends one more fault or worker switch to `plan`.
 
     Each of `moves` is tried at each of the `points` that comes after the plan's last entry and allows that
@@ -232,7 +234,7 @@ def _extend_plan(plan: Plan, points: list[Point], moves: list[str]) -> Iterator[
                 yield _CandidatePlan((*plan, (index, move)), expected_points=points[: index + 1])
 
 
-def _drain_branches(branches: deque[Iterator[_CandidatePlan]]) -> Iterator[_CandidatePlan]:
+def _drain_plan_iterators(branches: deque[Iterator[_CandidatePlan]]) -> Iterator[_CandidatePlan]:
     """Yield all candidate plans from a queue of iterators, including iterators that are appended meanwhile."""
     while branches:
         yield from branches.popleft()

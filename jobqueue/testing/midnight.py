@@ -51,14 +51,14 @@ def check(runner: Runner, plain: Story) -> None:
         zones.append(None)  # local time
 
     for zone in zones:
-        midnight = _find_usable_midnight(runner, plain, zone)
+        midnight = _find_midnight_with_same_steps(runner, plain, zone)
         if midnight is None:
             findings.note(
                 f"The job reads the clock ({where}), but the test couldn't try a retry after midnight."
             )
             continue
         for plan in _iter_crash_plans(plain):
-            if extra := _list_extra_effect_subjects(runner, midnight, plan):
+            if extra := _list_services_with_extra_effects(runner, midnight, plan):
                 findings.warnings["midnight"] = (
                     f"If midnight passes before a retry, the job has an extra effect: {', '.join(extra)}. The "
                     f"job reads the clock at {where}. Derive keys and names from the job's arguments, and "
@@ -67,13 +67,15 @@ def check(runner: Runner, plain: Story) -> None:
                 return
 
 
-def _find_usable_midnight(runner: Runner, plain: Story, zone: datetime.tzinfo | None) -> _Midnight | None:
+def _find_midnight_with_same_steps(
+    runner: Runner, plain: Story, zone: datetime.tzinfo | None
+) -> _Midnight | None:
     """Find a past midnight at which the job makes the same steps as in the run without faults.
 
     The job is tried just before each midnight. Return None if no midnight fits.
     """
     for midnight in _iter_past_midnights(zone):
-        run = _play_from_time(runner, midnight - _JUST_BEFORE_SECONDS, ())
+        run = _run_test_with_clock_at(runner, midnight - _JUST_BEFORE_SECONDS, ())
         if run is not None and run.story.points == plain.points:
             return _Midnight(midnight, usual_effects=run.effects)
     return None
@@ -100,20 +102,20 @@ def _iter_crash_plans(plain: Story) -> Iterator[Plan]:
             yield ((index, CRASH),)
 
 
-def _list_extra_effect_subjects(runner: Runner, midnight: _Midnight, plan: Plan) -> list[str]:
+def _list_services_with_extra_effects(runner: Runner, midnight: _Midnight, plan: Plan) -> list[str]:
     """Return the tables or services that get extra effects only if midnight passes before the retry."""
-    across = _play_from_time(runner, midnight.seconds - _JUST_BEFORE_SECONDS, plan)
+    across = _run_test_with_clock_at(runner, midnight.seconds - _JUST_BEFORE_SECONDS, plan)
     if across is None or across.effects <= midnight.usual_effects:
         return []
 
     # A repeated email or a dead worker's lock is extra on the same day too, so midnight isn't its cause.
-    same_day = _play_from_time(runner, midnight.seconds - _WELL_BEFORE_SECONDS, plan)
+    same_day = _run_test_with_clock_at(runner, midnight.seconds - _WELL_BEFORE_SECONDS, plan)
     if same_day is None:
         return []
     return list(across.effects - (same_day.effects | midnight.usual_effects))
 
 
-def _play_from_time(runner: Runner, start_seconds: float, plan: Plan) -> _DatedRun | None:
+def _run_test_with_clock_at(runner: Runner, start_seconds: float, plan: Plan) -> _DatedRun | None:
     """Run the test with its clock starting at `start_seconds`. Return None if the jobs didn't finish."""
     if runner.clocks is not None:
         runner.clocks.patch_calendar()

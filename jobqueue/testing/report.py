@@ -126,7 +126,7 @@ class Report:
 
         parts = [tag("b", self._headline())]
         if self.story is None:
-            paragraphs = [self._coverage(), *self._list_pass_paragraphs()]
+            paragraphs = [self._coverage(), *self._list_warnings_and_assumptions()]
         else:
             repeated = repeats(self.story, self.plain)
             message = _format_failure_message(self.story)
@@ -153,7 +153,7 @@ class Report:
 
     def _describe_success(self) -> str:
         summary = f"{self._headline()} {self._coverage()}"
-        paragraphs = self._list_pass_paragraphs()
+        paragraphs = self._list_warnings_and_assumptions()
         if not paragraphs:
             return summary
         return escape_control_characters("\n".join(map(_wrap_paragraph, [summary, *paragraphs])))
@@ -208,7 +208,7 @@ class Report:
 
     # -- a pass -------------------------------------------------------------------------------------------
 
-    def _list_pass_paragraphs(self) -> list[str]:
+    def _list_warnings_and_assumptions(self) -> list[str]:
         """Return the warnings and assumptions that qualify a passing result."""
         doubts = [f"Warning: {doubt}" for doubt in self.doubts]
         return _drop_empty_texts(self._describe_unwatched_calls(), *doubts, *self.notes)
@@ -230,7 +230,7 @@ class Report:
 
         # An unlocked read and then a write can lose an update, which only an overlap would show.
         skipped_overlap = len(tried) < len(self.bounds.faults)
-        resource = self._find_read_then_write()
+        resource = self._find_resource_read_then_changed()
         if skipped_overlap and resource:
             text += (
                 f" The job reads {resource} and then writes to it. To test whether overlapping jobs lose an "
@@ -241,7 +241,7 @@ class Report:
             text += f" {self._describe_early_stop(self.stopped_at)}"
         return text
 
-    def _find_read_then_write(self) -> str | None:
+    def _find_resource_read_then_changed(self) -> str | None:
         """Return the name of the first table or fake that the job reads without a lock and then changes."""
         read_without_lock = set()
         for step in self.plain.steps:
@@ -289,13 +289,13 @@ class Report:
         failed = set(chain.from_iterable(self.unsafe_with))
         passed = [fault for fault in self._list_tried_faults() if fault not in failed]
         if passed:
-            sentences.append(f"{self._choose_pass_label()} with: {', '.join(passed)}.")
+            sentences.append(f"{self._choose_label_for_passed_faults()} with: {', '.join(passed)}.")
 
         if self.stopped_at is not None:
             sentences.append(self._describe_early_stop(self.stopped_at))
         return " ".join(sentences)
 
-    def _choose_pass_label(self) -> str:
+    def _choose_label_for_passed_faults(self) -> str:
         """Return the label for the faults that caused no failure, such as "Safe" or "No failure so far".
 
         The label is the strongest claim that the search supports.

@@ -95,7 +95,7 @@ class _Options:
     bounds: Bounds
     hang_millis: int
     plan_to_replay: Plan | None
-    replays_unwatched_calls: bool  # whether that plan was found by `_search_unwatched_calls`
+    replays_unwatched_calls: bool  # whether that plan was found by `_crash_test_unwatched_calls`
 
 
 def _decorate_test(test: Callable[..., object], options: _Options) -> Any:
@@ -134,7 +134,7 @@ def _run_crash_test(test: UsersTest, options: _Options, /, *args: object, **kwar
         report = Search(Player(runner), bounds).run()
         if report.is_unsafe:
             return report
-        return _search_unwatched_calls(runner, bounds) or report
+        return _crash_test_unwatched_calls(runner, bounds) or report
 
 
 def _parse_faults_option(faults: Iterable[str] | None, *, auto: bool) -> tuple[str, ...]:
@@ -147,7 +147,7 @@ def _parse_faults_option(faults: Iterable[str] | None, *, auto: bool) -> tuple[s
     return tuple(fault for fault in ALL_FAULTS if fault in chosen)
 
 
-def _search_unwatched_calls(runner: Runner, bounds: Bounds) -> Report | None:
+def _crash_test_unwatched_calls(runner: Runner, bounds: Bounds) -> Report | None:
     """Search again, with crashes and zombies at the library calls that the test doesn't watch.
 
     Returns:

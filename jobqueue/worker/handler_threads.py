@@ -74,7 +74,7 @@ class Run:
         close_old_connections()
         if self._is_stopped and ending.error is not None and not ending.permanent:
             ending = ending._replace(is_released=True)
-        return self._set_ending_once(ending)
+        return self._set_outcome_if_unset(ending)
 
     def _remember_asyncio_task(self, task: "Task[Any]") -> None:
         self._task = task
@@ -88,7 +88,7 @@ class Run:
         """
         stack = stack_of(sys._current_frames().get(self._thread_id), self._task)  # noqa: SLF001 - the documented way
         error = f"TimeoutError: the handler was still running after {millis} ms"
-        if not self._set_ending_once(Ending(error=error, traceback=stack)):
+        if not self._set_outcome_if_unset(Ending(error=error, traceback=stack)):
             return False
         self.context.stop()
         self.cancel()
@@ -110,7 +110,7 @@ class Run:
                 task.get_loop().call_soon_threadsafe(task.cancel)
         return task is not None
 
-    def _set_ending_once(self, ending: Ending) -> bool:
+    def _set_outcome_if_unset(self, ending: Ending) -> bool:
         """Store the run's outcome unless it already has one, and return whether this call stored it."""
         if is_first := self._ended.acquire(blocking=False):
             self.ending = ending

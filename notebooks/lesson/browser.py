@@ -97,12 +97,12 @@ def _run_jobkit_cli(arguments: Sequence[str]) -> int:
     try:
         main.main(arguments, prog_name="jobkit")
     except SystemExit as end:
-        share_progress(Progress.read(folder()))
+        send_progress_to_site(Progress.read(folder()))
         return int(end.code or 0)
 
 
 @contextmanager
-def limit_demo_time(answer: Path) -> Iterator[None]:
+def limit_answer_run_time(answer: Path) -> Iterator[None]:
     """In a browser, stop the `with` block if the learner's answer file runs in it for too long.
 
     The block runs the answer's demo, which is its top-level code. No check runs that code, so no check can
@@ -195,7 +195,7 @@ def _read_site_url() -> str:
     return urljoin(f"{worker.rpartition('/extensions/')[0]}/", "..")
 
 
-def share_progress(progress: Progress, *, with_path: bool = False) -> None:
+def send_progress_to_site(progress: Progress, *, with_path: bool = False) -> None:
     """Send the list of the learner's finished pages to the course's site.
 
     A kernel can't reach the site's storage, so this broadcasts a message that visitor.js receives. With

@@ -12,7 +12,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from lesson.browser import limit_demo_time
+from lesson.browser import limit_answer_run_time
 
 _MISSING = object()
 """The default for looking up a variable, whose value can be None."""
@@ -51,7 +51,7 @@ def _run_answer(shell: Any, source: str, file: Path) -> dict[str, Any]:
     # The shell's cache keeps these lines for tracebacks, also after the file has changed.
     cached_name = shell.compile.cache(source)
     try:
-        with _allow_imports_from(file.parent), limit_demo_time(file):
+        with _allow_imports_from(file.parent), limit_answer_run_time(file):
             code = compile(source, cached_name, "exec", dont_inherit=True)
             exec(code, namespace)  # noqa: S102 - the learner's cell
     except SystemExit:  # a demo can end with it

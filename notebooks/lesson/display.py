@@ -61,7 +61,7 @@ class Shown:
         return self.html
 
 
-def render_scroll_trigger(place: Literal["start", "center"] = "start") -> str:
+def render_scroll_into_view(place: Literal["start", "center"] = "start") -> str:
     """Return HTML that scrolls its parent element into view once.
 
     A check's result could otherwise be off the screen after Shift+Enter. `place` is where in the window the

@@ -41,7 +41,7 @@ def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
         y = 14 + _ROUND_SPACING * row
         if column == 0:
             shapes.append(draw_text(f"round {row + 1}", x=16, y=y + 28, look="dr-quiet"))
-        shapes += _draw_slot(cycle[column], job_index, x, y)
+        shapes += _draw_priority_slot(cycle[column], job_index, x, y)
         if yours is not None and job_index == yours:
             shapes.append(draw_box(x=x - 3, y=y - 3, width=56, height=52, look="dr-ring"))
             shapes.append(draw_text("yours", x=104 + row_width, y=y + 28, look="dr-bold dr-pink"))
@@ -65,7 +65,7 @@ def _assign_jobs_to_slots(cycle: str, bands: str) -> list[int | None]:
     return slots
 
 
-def _draw_slot(band: str, job_index: int | None, x: int, y: int) -> list[str]:
+def _draw_priority_slot(band: str, job_index: int | None, x: int, y: int) -> list[str]:
     if job_index is None:
         return [
             draw_box(x=x, y=y, width=50, height=46, look="dr-never"),

@@ -19,7 +19,7 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.feedback import Feedback
 from jobqueue.installation import with_programs
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import PRE, Shown, card, coloured, render_scroll_trigger
+from lesson.display import PRE, Shown, card, coloured, render_scroll_into_view
 from lesson.kernel import widgets_work
 from lesson.references import read_more
 from lesson.widgets import show_widget
@@ -134,7 +134,7 @@ class FailedCheck(CheckReport):
             return
         import ipywidgets  # noqa: PLC0415 - the lessons work without it
 
-        scroll = render_scroll_trigger()
+        scroll = render_scroll_into_view()
         still = Shown(self.html.removeprefix(self._links), self.text)
         if self._links:  # inside a widget, a link to a notebook would reload JupyterLab
             display({"text/html": scroll + self._links}, raw=True)
@@ -202,7 +202,7 @@ def build_success_report(notes: str, feedback: Feedback, done: Exercise, work: P
     elif progress.is_at_last_step() and not any(line.tone == "link" for line in feedback.lines):  # no board
         link = _build_lesson_link(idea_for_task(1, PART_TWO))
         step = Shown(f"Continue to part two: {link.html}", f"Continue to part two: {link.text}")
-    html = render_scroll_trigger() + card([*parts, tag("div", raw=step.html)], right=True)
+    html = render_scroll_into_view() + card([*parts, tag("div", raw=step.html)], right=True)
     return CheckReport(html, plain_text + step.text)
 
 

@@ -12,7 +12,7 @@ from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
 
 
-def hand_over(notebooks: Path) -> bool:
+def switch_to_installed_package(notebooks: Path) -> bool:
     """Replace this `lesson` package in `sys.modules` with the one from the installed jobkit.
 
     This happens only if the folder `notebooks` lies outside a jobkit source tree, and jobkit is installed.

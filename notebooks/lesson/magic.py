@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from exercises.cell_starter import for_a_cell
 from exercises.course import OWN_QUEUE_ID, QUEUE_IDS
-from exercises.files import read_when_free, write_whole
+from exercises.files import read_bytes_with_retry, write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import about_the_copy
 from exercises.grader.judging.answer_session import needs_the_kit
@@ -101,13 +101,13 @@ def exercise(line: str, cell: str) -> Shown:
             )
         answer = AnswerFile.of(chosen, folder())
         is_empty = not cell.strip()
-        if chosen.grows_from and (is_empty or _is_starter(cell, chosen)):
+        if chosen.grows_from and (is_empty or _is_starter_code(cell, chosen)):
             return (
                 _fill_cell_with_code(answer, chosen, with_task=True)
-                if answer.read_work(chosen)
+                if answer.read_learner_code(chosen)
                 else _fill_cell_from_prior_answer(answer, chosen)
             )
-        if is_empty or (_is_starter(cell, chosen) and _has_work_from_elsewhere(answer, chosen)):
+        if is_empty or (_is_starter_code(cell, chosen) and _has_external_edits(answer, chosen)):
             return _fill_cell_with_code(answer, chosen, with_task=is_empty)
         notes = _write_answer(answer, cell, chosen)
     except (ExerciseError, OSError) as problem:
@@ -208,18 +208,20 @@ def _run_jobkit_in_subprocess(arguments: tuple[str, ...]) -> tuple[str, int]:
     return done.stdout + done.stderr, done.returncode
 
 
-def _is_starter(text: str, exercise: Exercise) -> bool:
+def _is_starter_code(text: str, exercise: Exercise) -> bool:
     """Return whether a text is an exercise's unchanged starter code, in its file or its notebook version."""
     starter = exercise.text("starter.py")
     return text.strip() in {starter.strip(), for_a_cell(starter).strip()}
 
 
-def _has_work_from_elsewhere(answer: AnswerFile, exercise: Exercise) -> bool:
+def _has_external_edits(answer: AnswerFile, exercise: Exercise) -> bool:
     """Return whether the answer file was edited outside this kernel, and differs from the starter code."""
     if not answer.path.exists():
         return False
     text = _read_answer_text(answer)
-    return not _is_starter(text, exercise) and text.strip() != _LAST_WRITTEN_TEXT.get(answer.path, "").strip()
+    return (
+        not _is_starter_code(text, exercise) and text.strip() != _LAST_WRITTEN_TEXT.get(answer.path, "").strip()
+    )
 
 
 def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
@@ -229,14 +231,14 @@ def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
     """
     backup: Path | None = None
 
-    def back_up_other_work() -> None:
+    def back_up_external_edits() -> None:
         nonlocal backup
-        if _has_work_from_elsewhere(answer, exercise) and _read_answer_text(answer).strip() != cell.strip():
+        if _has_external_edits(answer, exercise) and _read_answer_text(answer).strip() != cell.strip():
             backup = answer.keep()
 
     try:
         # The backup waits until the new text is written, so that a full disk leaves the old file in place.
-        write_whole(answer.path, cell, before_replacing=back_up_other_work)
+        write_whole(answer.path, cell, before_replacing=back_up_external_edits)
     except OSError as problem:
         moved = f"\n\nThe previous {answer.path.name} was saved as {backup.name}." if backup else ""
         raise ExerciseError(f"Your code wasn't saved or checked: {problem}{moved}") from problem
@@ -246,7 +248,7 @@ def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
 
 def _read_answer_text(answer: AnswerFile) -> str:
     """Return the answer file's text, in whichever encoding an editor has saved it."""
-    content = read_when_free(answer.path)
+    content = read_bytes_with_retry(answer.path)
     try:
         return source_of(content)
     except ValueError:  # its coding line is wrong, which the check reports
@@ -260,7 +262,7 @@ def _fill_cell_from_prior_answer(answer: AnswerFile, exercise: Exercise) -> Show
     """
     text = answer.read_starter(exercise)
     message = about_the_copy(exercise, answer, in_cell=True)
-    if _is_starter(text, exercise):
+    if _is_starter_code(text, exercise):
         return Shown(card([render_markdown(message)]), message)
     shell = kernel.find_ipython_shell()
     if shell is None:
@@ -280,7 +282,7 @@ def _fill_cell_with_code(answer: AnswerFile, exercise: Exercise, *, with_task: b
     """
     starter = exercise.text("starter.py")
     text = _read_answer_text(answer) if answer.path.exists() else starter
-    if _is_starter(text, exercise):
+    if _is_starter_code(text, exercise):
         text = for_a_cell(starter)
     what = "your code so far" if answer.path.exists() else "the starter"
     shell = kernel.find_ipython_shell()
@@ -288,7 +290,7 @@ def _fill_cell_with_code(answer: AnswerFile, exercise: Exercise, *, with_task: b
         instructions = f"Here is {what}. Put it into the cell.\n\n{text}"
         return Shown(card([render_listing(instructions)]), instructions)
     shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
-    if not _is_starter(text, exercise):
+    if not _is_starter_code(text, exercise):
         return _check_saved_answer(answer, exercise, text, "The cell now has your saved code.\n\n")
     message = "The cell now has the starter. Fill in the missing code, then run the cell again."
     if exercise.task_by_task:

@@ -19,8 +19,8 @@ from jobqueue.simulation.drawing.svg import tag
 from jobqueue.simulation.timeline import Bar as Attempt
 from jobqueue.simulation.timeline import Timeline
 from lesson.display import NO_JOBS, Shown, build_empty_log_card, build_message_card
-from lesson.job_lanes import build_job_lanes
-from lesson.lanes import Lane, draw_lanes
+from lesson.job_lanes import build_job_timeline_rows
+from lesson.lanes import Lane, draw_timeline_rows
 from lesson.scene_parts import WORKER_STATES, draw_actor_row, draw_scene_halves, render_icon
 from lesson.sources import Source, read_event_history
 
@@ -62,10 +62,10 @@ def draw_scene(
     past = read_event_history(log, now)
     events = [event for event in past.events if event.at <= past.now]
     history = past._replace(events=events).timeline()
-    lanes_by_job = build_job_lanes(events, history, leases=leases)
+    lanes_by_job = build_job_timeline_rows(events, history, leases=leases)
 
     actors = []
-    for name, claim in _match_claims_to_log(others, history).items():
+    for name, claim in _match_states_to_logged_workers(others, history).items():
         if claim.state in WORKER_STATES:
             actors.append(_draw_worker_row(name, claim, history, lanes_by_job, shows_token=leases))
         else:
@@ -74,10 +74,12 @@ def draw_scene(
         return draw_scene_halves(
             build_message_card([NO_JOBS]) if isinstance(log, JobQueue) else build_empty_log_card(), actors
         )
-    return draw_scene_halves(draw_lanes(list(lanes_by_job.values()), past.now), actors)
+    return draw_scene_halves(draw_timeline_rows(list(lanes_by_job.values()), past.now), actors)
 
 
-def _match_claims_to_log(others: Mapping[str, str | Sequence[str]], history: Timeline) -> dict[str, Claim]:
+def _match_states_to_logged_workers(
+    others: Mapping[str, str | Sequence[str]], history: Timeline
+) -> dict[str, Claim]:
     """Return the state to draw for each worker or service, with workers renamed to match the event log.
 
     For example, a cell passes `A="working"`, but the learner has renamed that worker, so the log has only

@@ -55,7 +55,7 @@ def play(
         try:
             guard.call_learner_code(methodcaller(method, now, *arguments), queue)
         except guard.Stop as stop:
-            return build_message_card(_explain_stopped_rule(stop, now), right=False)
+            return build_message_card(_explain_learner_code_failure(stop, now), right=False)
         for event in queue.log.since(logged_before):
             checker.see(event)
         checker.look(now, {job.id: job.status for job in queue.jobs})
@@ -105,18 +105,18 @@ def _describe_broken_guarantees(violations: Iterable[Violation]) -> list[str]:
     return lines
 
 
-def _explain_stopped_rule(stop: guard.Stop, now: int) -> list[str]:
+def _explain_learner_code_failure(stop: guard.Stop, now: int) -> list[str]:
     """Return message lines about a learner's queue method that raised an error or would never return."""
     error = stop.__cause__
     if error is None:
         return [f"✗ At {seconds(now)} the queue stops.", str(stop)]
     return [
         f"✗ At {seconds(now)} the queue stops with {type(error).__name__}: {error}.",
-        _suggest_rule_fix(error),
+        _suggest_fix_for_error(error),
     ]
 
 
-def _suggest_rule_fix(error: BaseException) -> str:
+def _suggest_fix_for_error(error: BaseException) -> str:
     """Return advice for an exception raised in a `TinyQueue` method that the learner has overridden."""
     if isinstance(error, AttributeError) and isinstance(error.obj, TinyJob):
         names = ["id", "token", *(field.name for field in fields(TinyJob))]

@@ -12,7 +12,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parents[2]))
 
 from exercises.grader.classroom.downloads.download import read_download
-from exercises.grader.classroom.owners.submissions import sort_download
+from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.classroom.rosters.matching import match_learners
 from exercises.grader.classroom.rosters.roster import read_roster
 from tests.exercises.classes import EXERCISES, FILES, RIGHT, downloaded
@@ -28,7 +28,7 @@ def seconds(layout: str, learners: int, folder: Path) -> float:
     spent = []
     for _ in range(3):
         begin = time.process_time()
-        found = sort_download(read_download(download), EXERCISES)
+        found = sort_download_by_learner(read_download(download), EXERCISES)
         match_learners(found, read_roster(folder / "roster.txt"))
         spent.append(time.process_time() - begin)
         assert len(found.learners) == learners

@@ -7,7 +7,7 @@ import zipfile
 from click.testing import CliRunner
 
 from exercises.grader.classroom.downloads.download import read_download
-from exercises.grader.classroom.owners.submissions import sort_download
+from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging import catalogue
 from webui.cli import main
 
@@ -70,7 +70,7 @@ def downloaded(folder, files):
 
 
 def sorted_out(folder, files, **options):
-    return sort_download(read_download(downloaded(folder, files)), EXERCISES, **options)
+    return sort_download_by_learner(read_download(downloaded(folder, files)), EXERCISES, **options)
 
 
 def jobkit(*words):

@@ -28,7 +28,7 @@ from exercises.grader.judging.records import (
 from exercises.grader.judging.repaired_lines import find_repaired_lines
 from exercises.grader.judging.repairs import LOCK_REPAIRS, REPAIRS, apply_repairs
 from exercises.grader.judging.shown_lines import choose_line_to_show, get_statement_text
-from exercises.grader.judging.time_repairs import keep_millis_as_floats
+from exercises.grader.judging.time_repairs import make_millis_division_float
 from exercises.grader.reports import interview, report
 from exercises.grader.reports.explanation import list_advice_after_hints
 from exercises.grader.reports.trace import shorten_race_trace
@@ -352,7 +352,7 @@ def test_a_call_that_ends_at_its_functions_head_shows_the_last_statement():
 )
 def test_the_repair_of_whole_seconds_gives_whole_milliseconds_and_changes_nothing_else(source, repaired_source):
     tree = ast.parse(source)
-    keep_millis_as_floats(tree)
+    make_millis_division_float(tree)
     assert ast.unparse(tree) == repaired_source
 
 

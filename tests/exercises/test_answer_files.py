@@ -90,16 +90,16 @@ def test_a_link_that_leads_nowhere_is_named_with_what_to_do(answer):
 
 
 def test_the_previous_task_is_the_furthest_unless_the_learner_has_gone_back(answer):
-    assert answer.get_previous_task() == 0
-    answer.set_previous_task(0)
+    assert answer.get_last_passed_task() == 0
+    answer.set_last_passed_task(0)
     for task in 1, 2:
         answer.save_passing_version(task, b"text")
-    assert answer.get_previous_task() == 2
-    answer.set_previous_task(1)
-    assert answer.get_previous_task() == 1
-    answer.set_previous_task(2)
+    assert answer.get_last_passed_task() == 2
+    answer.set_last_passed_task(1)
+    assert answer.get_last_passed_task() == 1
+    answer.set_last_passed_task(2)
     answer.save_passing_version(3, b"text")
-    assert answer.get_previous_task() == 3
+    assert answer.get_last_passed_task() == 3
 
 
 @pytest.mark.parametrize(

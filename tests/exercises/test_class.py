@@ -18,7 +18,7 @@ from exercises.grader.classroom.grading import worker_pool
 from exercises.grader.classroom.grading.class_run import NOT_REACHED, ClassRun
 from exercises.grader.classroom.grading.similarity import SimilarityGroup, SubmittedAnswer, find_similar_answers
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
-from exercises.grader.classroom.owners.submissions import sort_download
+from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging import catalogue
 from tests.exercises.classes import EX01, RIGHT, table_in
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
@@ -76,7 +76,7 @@ def jobkit_grade(*words: object) -> Result:
 def a_run(folder: Path, *learners: str) -> ClassRun:
     for learner in learners:
         (folder / f"{learner}_ex03.py").touch()
-    found = sort_download(read_download(folder), [EXERCISE])
+    found = sort_download_by_learner(read_download(folder), [EXERCISE])
     run = ClassRun(
         found, EXERCISES, ResultsFolder(folder.with_name("out"), assign_file_names(list(found.learners)))
     )

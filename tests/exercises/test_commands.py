@@ -238,8 +238,8 @@ def test_a_hint_says_that_the_file_has_changed_since_the_check() -> None:
 def test_no_line_of_a_hint_is_wider_than_a_report(wrong: Misconception) -> None:
     """All three hints at once, broken into lines like the report."""
     state = ExerciseProgress(check=wrong.killed_by, misconception=wrong.id)
-    state.count_hint_shown(3)
-    state.count_hint_shown(3)
+    state.increment_hints_shown(3)
+    state.increment_hints_shown(3)
     said = [line.text for line in build_hint_output(EXERCISE, state, changed=False)]
     assert max(len(text) for text in said) <= 100
     hints = [f"Hint {number} of 3: {text}" for number, text in enumerate(wrong.hints, 1)]

@@ -13,7 +13,7 @@ from exercises.grader.classroom.grading.class_run import ClassRun
 from exercises.grader.classroom.grading.record import CheckMark, Grade
 from exercises.grader.classroom.grading.single import grade
 from exercises.grader.classroom.grading.worker_pool import Outcome
-from exercises.grader.classroom.owners.submissions import sort_download
+from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find, load
 from tests.exercises import grown_queue_stages
@@ -370,7 +370,7 @@ def test_a_folder_can_name_the_exercise(tmp_path):
 
 def test_part_two_is_graded_where_a_teachers_exercise_has_replaced_part_one(tmp_path):
     listing = read_download(downloaded(tmp_path, {"ada/ex19.py": PART_TWO}))
-    assert sort_download(listing, [EX01, EX19]).assigned == [EX19.id]
+    assert sort_download_by_learner(listing, [EX01, EX19]).assigned == [EX19.id]
 
 
 @pytest.mark.parametrize(
@@ -390,7 +390,7 @@ def test_the_lessons_are_not_graded_but_can_hold_the_only_work(tmp_path, name, t
 def test_a_teachers_copy_of_an_exercise_can_keep_the_heading(tmp_path):
     own = load(Path(shutil.copytree(EX01.folder, tmp_path / "ex51_mine")))
     listing = read_download(downloaded(tmp_path, {"ada/mine.py": f'"""ex01, who is next."""\n{RIGHT}'}))
-    found = sort_download(listing, [*EXERCISES, own], only=[own.id])
+    found = sort_download_by_learner(listing, [*EXERCISES, own], only=[own.id])
     assert ([submission.exercise for submission in found.submissions], found.flags) == ([own.id], [])
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from exercises.files import RETRIES, create_if_missing, read_when_free, write_whole
+from exercises.files import RETRIES, create_if_missing, read_bytes_with_retry, write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import save
 from exercises.grader.judging.answers import LESSON_COPIES_MARKER, PREVIOUS_TASK_FILE, AnswerFile
@@ -101,7 +101,7 @@ def test_a_save_that_stays_refused_names_the_likely_cause_and_leaves_all_as_it_w
 
 def test_other_errors_are_not_waited_for(other):
     with pytest.raises(FileNotFoundError):
-        read_when_free(Path("missing"))
+        read_bytes_with_retry(Path("missing"))
     assert other.waits == 0
 
 
@@ -132,15 +132,15 @@ def test_a_reset_waits_for_what_it_moves(other, held):
 
 def test_a_step_back_outlives_a_read_error_and_its_end_waits_for_the_file(other):
     ANSWER.save_passing_version(3, b"passed")
-    ANSWER.set_previous_task(1)
+    ANSWER.set_last_passed_task(1)
     other.hold(Path(PREVIOUS_TASK_FILE), OPENING, FOREVER, errno.EIO)
-    assert ANSWER.get_previous_task() == 3
+    assert ANSWER.get_last_passed_task() == 3
     with pytest.raises(OSError, match=os.strerror(errno.EIO)):
         ANSWER.advance_to(1)
     other.hold(Path(PREVIOUS_TASK_FILE), MOVING)
-    assert ANSWER.get_previous_task() == 1
+    assert ANSWER.get_last_passed_task() == 1
     ANSWER.advance_to(3)
-    assert ANSWER.get_previous_task() == 3
+    assert ANSWER.get_last_passed_task() == 3
 
 
 def test_a_copy_is_not_outdated_because_its_original_is_unreadable(other):

@@ -15,7 +15,7 @@ from exercises.grader.judging.catalogue import Exercise, find, load
 from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.process.answer_process import Limits
 from exercises.grader.verify import cache, grading_pool
-from exercises.grader.verify.cache import GradingCache, add_imported_files, compute_version_hash
+from exercises.grader.verify.cache import GradingCache, collect_files_with_imports, compute_version_hash
 from exercises.grader.verify.grading_pool import AnswerSource, detect_failing_answers, grade_answers
 from exercises.grader.verify.verify import Tell
 from webui.cli import verify as verify_command
@@ -135,7 +135,7 @@ def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
         found.add(compute_version_hash(load(copy)))
     assert len(found) == 4
     roots = [find("ex03").folder / name for name in ("checks.py", "starter.py")]
-    files = {path.relative_to(cache.KIT).as_posix() for path in add_imported_files(roots)}
+    files = {path.relative_to(cache.KIT).as_posix() for path in collect_files_with_imports(roots)}
     assert {
         "exercises/grader/judging/case.py",
         "exercises/harness/queues/queue_driver.py",

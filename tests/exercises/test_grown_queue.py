@@ -293,7 +293,7 @@ def test_a_browser_leaves_races_undecided_and_agrees_with_the_kit_on_every_other
     assert not missing_feature(EXERCISE)
     source = EXERCISE.find_mistake("renew_without_lock").applied_to(EXERCISE.text("solution.py"))
     result = graded_in_browser(EXERCISE, source)
-    assert (result.passed, result.lacks_only_races) == (False, True)
+    assert (result.passed, result.passes_except_undecided_races) == (False, True)
     assert (result.undecided_tasks, result.open_task) == ({1, 3, 5, 6}, 6)
     assert result.points == result.possible - len(result.list_checks_with_verdict(Verdict.INCONCLUSIVE))
     assert "a race check couldn't be decided" in report.build_task_done_lines(result, EXERCISE)[0].text

@@ -175,7 +175,7 @@ def test_the_next_exercise_is_an_open_one_and_on_the_path_if_possible(
     progress.course.path = path
     for exercise in catalogue():
         progress.of(exercise.id).has_passed = exercise.short not in still_open
-    found = progress.find_next_open_exercise(catalogue(), find(after))
+    found = progress.find_next_unpassed_exercise(catalogue(), find(after))
     assert (found.short if found else None) == following
 
 

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.provenance import find_objection
+from exercises.grader.judging.provenance import find_borrowed_code
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.syntax import parse
 from tests.exercises import newcomers
@@ -72,7 +72,7 @@ def test_a_wrapper_around_the_library_is_refused_in_one_plain_line() -> None:
 )
 def test_an_import_that_does_the_work_is_refused_wherever_it_stands(text: str, says: str) -> None:
     """Only the clocks and what the starter imports may come from the library; nothing from the exercises."""
-    found = find_objection(EXERCISE, text)
+    found = find_borrowed_code(EXERCISE, text)
     assert found is not None
     assert found[0] == says
     assert found[1] is not None
@@ -113,7 +113,7 @@ def test_the_kits_own_answer_is_called_what_it_is(text: str) -> None:
 )
 def test_what_a_learner_may_write_meets_no_objection(text: str) -> None:
     """One place that differs is enough to be somebody's own work."""
-    assert find_objection(EXERCISE, text) is None
+    assert find_borrowed_code(EXERCISE, text) is None
 
 
 @pytest.mark.slow
@@ -160,7 +160,7 @@ def test_an_answers_random_values_follow_from_the_seed() -> None:
 )
 def test_a_text_that_cannot_be_looked_at_is_left_to_the_run(text: str) -> None:
     """Reading must neither raise, nor crash, nor warn in the grader's own process."""
-    assert find_objection(EXERCISE, text) is None
+    assert find_borrowed_code(EXERCISE, text) is None
 
 
 THREADS, TIMES = 4, 200
@@ -227,5 +227,5 @@ def test_the_kits_queue_is_refused_however_it_was_found() -> None:
 @pytest.mark.parametrize("line", ["from exercises.examples import shop", "from exercises import examples"])
 def test_a_pasted_example_is_told_where_it_can_stay(line):
     guard = 'if __name__ == "__main__":'
-    assert find_objection(EXERCISE, line).reason.endswith(guard)
-    assert find_objection(EXERCISE, f"{guard}\n    {line}") is None
+    assert find_borrowed_code(EXERCISE, line).reason.endswith(guard)
+    assert find_borrowed_code(EXERCISE, f"{guard}\n    {line}") is None

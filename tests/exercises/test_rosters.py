@@ -15,7 +15,7 @@ from openpyxl import load_workbook
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.grading import worker_pool
 from exercises.grader.classroom.learner_work.answer_files import AnswerRecognizer
-from exercises.grader.classroom.rosters.enrolment import flag_unmatched
+from exercises.grader.classroom.rosters.enrolment import flag_unmatched_learners
 from exercises.grader.classroom.rosters.export_shapes import recognize_export
 from exercises.grader.classroom.rosters.matching import match_learners
 from exercises.grader.classroom.rosters.roster import read_roster
@@ -154,7 +154,7 @@ def test_a_roster_without_names_that_fits_nobody_asks_for_names(tmp_path):
     (tmp_path / "roster").write_text("ID\n71\n72", encoding="utf-8")
     download = sorted_out(tmp_path, CLASS)
     roster = read_roster(tmp_path / "roster")
-    flag_unmatched(download, roster, match_learners(download, roster), needs_all=True)
+    flag_unmatched_learners(download, roster, match_learners(download, roster), needs_all=True)
     assert "add a column with the heading Name" in download.learners["Ada Quill"].flags[-1]
 
 

@@ -16,9 +16,9 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.edits import compare_versions
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.judging.replies import source_line
-from exercises.grader.judging.undoing import find_undos_that_pass
+from exercises.grader.judging.undoing import find_breaking_changes
 from exercises.grader.progress.progress_file import Progress
-from exercises.grader.reports.report import format_recorded_report
+from exercises.grader.reports.report import format_report_for_verdicts_file
 from tests.exercises.newcomers import changed
 from tests.exercises.own_queue_stages import STARTER, after_task
 from webui.cli import main
@@ -470,7 +470,7 @@ def function_with(body):
 
 def undos_of(before, after, passes):
     before, after = function_with(before), function_with(after)
-    found = find_undos_that_pass(before, after, compare_versions(before, after, None), passes)
+    found = find_breaking_changes(before, after, compare_versions(before, after, None), passes)
     return [(undo.place.number, undo.earlier, undo.is_cause) for undo in found]
 
 
@@ -538,7 +538,7 @@ def test_a_long_statement_is_quoted_to_its_end(slip, gap):
 def test_a_long_statement_is_recorded_as_in_earlier_releases(gap, ending):
     line = source_line((1, "poll"), f"f(1,{gap}{'x' * 100})".splitlines())
     result = Result("ex18", "", (CheckResult("a", 1, 1, "", Verdict.FAIL, line=line),))
-    assert format_recorded_report(result).endswith(ending)
+    assert format_report_for_verdicts_file(result).endswith(ending)
     assert list(result.as_json()["checks"][0]["line"]) == ["number", "function", "text"]
 
 

@@ -45,7 +45,7 @@ def test_a_mistake_in_each_exercise_does_what_is_written(exercise: Exercise) -> 
     assert failed == wrong.forms[0].fails
     assert result.diagnosis is not None
     assert (result.diagnosis.misconception, result.diagnosis.exact) == (wrong.id, True)
-    assert report.format_recorded_report(result) == wrong.forms[0].written.report
+    assert report.format_report_for_verdicts_file(result) == wrong.forms[0].written.report
     assert 0 < result.points < exercise.points
 
 
@@ -65,7 +65,7 @@ def test_only_the_message_of_a_builtin_error_may_differ(monkeypatch, short, writ
     monkeypatch.setattr(
         verify_mistakes, "generate_verdicts_text", lambda *_, **__: recorded.replace(written, found)
     )
-    assert bool(list(verify_mistakes.list_verdicts_problems(exercise))) is is_a_problem
+    assert bool(list(verify_mistakes.list_verdicts_file_problems(exercise))) is is_a_problem
 
 
 GAP = "one id twice, by a gap"
@@ -108,7 +108,7 @@ def test_only_the_further_races_of_a_gap_may_differ(monkeypatch, tmp_path, key_l
     }
     checks = [CheckResult(name, 1, 1, "", **fields) for name, fields in (outcomes | changes).items() if fields]
     monkeypatch.setattr(verify_mistakes, "grade_answers", lambda *_: [Result("ex06", "", tuple(checks))])
-    monkeypatch.setattr(report, "format_recorded_report", lambda _: "")
+    monkeypatch.setattr(report, "format_report_for_verdicts_file", lambda _: "")
 
     flag = Misconception("flag", "", "", (), (Form((), "key", RecordedVerdicts(recorded)),))
     exercise = replace(find("ex06"), folder=tmp_path, misconceptions=(flag,))
@@ -116,7 +116,7 @@ def test_only_the_further_races_of_a_gap_may_differ(monkeypatch, tmp_path, key_l
     (tmp_path / "solution.py").touch()
     (tmp_path / "verdicts.toml").write_text(written, encoding="utf-8")
 
-    assert bool(list(verify_mistakes.list_verdicts_problems(exercise))) is is_a_problem
+    assert bool(list(verify_mistakes.list_verdicts_file_problems(exercise))) is is_a_problem
     assert verify_mistakes.generate_verdicts_text(exercise) != written
 
 

@@ -128,7 +128,7 @@ def test_every_draw_must_be_caught_not_only_one(copy: Path, new: str, says: str)
     both = [flaw for flaw in known.flaws if "no_cap" in {flaw.id, flaw.variant_of}]
     assert len(both) == 2
     assert says in list(
-        verify_flaws._list_detection_problems(
+        verify_flaws._list_missed_bug_problems(
             replace(EXERCISE, folder=copy, misconceptions=tuple(wrong)), known, both
         )
     )

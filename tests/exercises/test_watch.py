@@ -67,7 +67,9 @@ def watched(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Result]:
     monkeypatch.setattr(watching, "DEBOUNCE_SECONDS", 0.0)
 
     def play(scene: Scene, typed: str = "") -> Result:
-        monkeypatch.setattr(watch_command, "choose_watcher", lambda *, poll: (scene, f"a scene, poll={poll}"))
+        monkeypatch.setattr(
+            watch_command, "choose_file_watcher", lambda *, poll: (scene, f"a scene, poll={poll}")
+        )
         return jobkit("watch", typed=typed)
 
     return play
@@ -177,10 +179,10 @@ def test_the_next_exercise_is_the_first_open_one_after_this() -> None:
     progress = Progress(Path("progress.json"))
     progress.exercises["ex03_c"] = ExerciseProgress(best=EXERCISE.points, possible=EXERCISE.points)
     progress.exercises["ex01_a"] = ExerciseProgress(best=EXERCISE.points - 1, possible=EXERCISE.points)
-    assert progress.find_next_open_exercise([a, b, c], a) is b
-    assert progress.find_next_open_exercise([a, b, c], b) is a
+    assert progress.find_next_unpassed_exercise([a, b, c], a) is b
+    assert progress.find_next_unpassed_exercise([a, b, c], b) is a
     progress.exercises["ex01_a"].has_passed = True
-    assert progress.find_next_open_exercise([a, b, c], b) is None
+    assert progress.find_next_unpassed_exercise([a, b, c], b) is None
 
 
 def test_once_checks_once_like_check() -> None:
@@ -267,6 +269,6 @@ def test_ctrl_c_ends_watching_cleanly(watching_process: _Watching) -> None:
 def test_without_the_library_watching_says_that_it_looks_itself(monkeypatch: pytest.MonkeyPatch) -> None:
     """And how to get the other way."""
     monkeypatch.setattr(importlib.util, "find_spec", lambda _: None)
-    looks, words = watching.choose_watcher(poll=False)
+    looks, words = watching.choose_file_watcher(poll=False)
     assert looks is watching.watch_by_polling
     assert install_command("watch") in words

@@ -5,7 +5,7 @@ import re
 import pytest
 from lesson.props import l14_project
 from lesson.puzzles import l14_worker
-from lesson.puzzles.judging import load_prepared_ideas
+from lesson.puzzles.judging import load_sample_solutions
 
 from exercises.grader.judging.catalogue import EXERCISES
 from tests.notebooks.conftest import code_cells, read
@@ -19,7 +19,7 @@ STARTER = CELLS["worker"].removeprefix("%%worker rounds=8\n") + "\n"
 HEAD = STARTER[: STARTER.index("while True")]
 (_FOLDED,) = [cell.source for cell in read(NAME).cells if cell.id == "solution"]
 SOLUTION = HEAD + re.search(r"(?s)```python\n(.*?)```", _FOLDED)[1]
-WINS_SEVEN = HEAD + load_prepared_ideas("worker")["Use the name as the key"] + "\n"
+WINS_SEVEN = HEAD + load_sample_solutions("worker")["Use the name as the key"] + "\n"
 
 
 @pytest.fixture

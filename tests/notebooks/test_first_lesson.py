@@ -96,7 +96,7 @@ def test_without_a_kernel_the_run_is_recorded_and_says_so_once():
 
 def test_an_older_copy_in_a_browser_still_replays_its_own_cells():
     released = json.loads((NOTEBOOKS / "recorded/00_released.json").read_text(encoding="utf-8"))
-    assert all(l00_recording.is_recorded(cell_id, cell["source"]) for cell_id, cell in released.items())
+    assert all(l00_recording.has_recorded_output(cell_id, cell["source"]) for cell_id, cell in released.items())
 
     shown = {cell_id: list(l00_recording.load_recorded_outputs(cell_id)) for cell_id in released}
     assert "FileNotFoundError. Next try in 2 s.\nattempt 3 succeeded." in shown["outage"][-1].text

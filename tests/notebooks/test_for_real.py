@@ -17,12 +17,12 @@ from lesson.props import l14_recording, l14_run
 from lesson.props.l14_relay import Relay
 from lesson.props.l14_run import ProjectRun
 from lesson.puzzles import l14_worker
-from lesson.puzzles.judging import load_prepared_ideas
+from lesson.puzzles.judging import load_sample_solutions
 from lesson.puzzles.l14_worker import ROUNDS, Played, build_verdict, play, play_round
 from lesson.runner import NotebookSession, run_notebook
 from nbclient import NotebookClient
 
-from exercises.grader.progress.built import count_rounds_won
+from exercises.grader.progress.built import count_puzzle_rounds_won
 from tests.cases import weekly
 from tests.children import Child
 from tests.notebooks.conftest import NOTEBOOKS, read
@@ -161,7 +161,7 @@ def test_the_walk_shows_what_its_text_and_its_recording_say(rewrite):
 @pytest.mark.usefixtures("answer")
 def test_each_prepared_worker_gets_its_recorded_verdict(rewrite):
     fresh = {}
-    for label, loop in load_prepared_ideas("worker").items():
+    for label, loop in load_sample_solutions("worker").items():
         project = project_with(f"{HEAD}{loop}\n")
         numbers, phrase = DECIDING_ROUNDS[label]
         rounds = [decided(project, number) for number in numbers]
@@ -212,7 +212,7 @@ def test_the_page_of_an_older_copy_shows_seven_rounds():
     verdicts = {label: html for label, _code, html in session.shown["worker"][0]}
     assert "Round 7 of 7" in verdicts["Use the name as the key"]
     assert "Solved!" in verdicts["Use the name as the key"]
-    assert not l14_recording.is_recorded("worker", "%%worker\npass")
+    assert not l14_recording.has_recorded_output("worker", "%%worker\npass")
 
 
 # -- verdicts ----------------------------------------------------------------------------------------------
@@ -403,7 +403,7 @@ def test_a_worker_that_changes_during_a_round_does_not_pass(monkeypatch, change)
 
     monkeypatch.setattr(l14_worker, "play_round", change_and_win)
     assert "Undecided: worker.py was saved or deleted" in l14_worker.worker("rounds=8", SOLUTION).text
-    assert count_rounds_won(lesson.Project().folder) == 0
+    assert count_puzzle_rounds_won(lesson.Project().folder) == 0
 
 
 @pytest.mark.usefixtures("answer")
@@ -413,8 +413,8 @@ def test_a_worker_from_another_notebook_does_not_inherit_the_pass(monkeypatch):
     for played in play(project):
         if played.number == ROUNDS[-1]:
             project_with(WINS_SEVEN)
-    assert count_rounds_won(project.folder) == 0
-    assert count_rounds_won(project_with(SOLUTION).folder) == 8
+    assert count_puzzle_rounds_won(project.folder) == 0
+    assert count_puzzle_rounds_won(project_with(SOLUTION).folder) == 8
 
 
 # -- processes ---------------------------------------------------------------------------------------------

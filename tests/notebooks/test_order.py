@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 import pytest
-from lesson.cell_errors import describe_wrong_order, find_order_cause
+from lesson.cell_errors import describe_cell_order_problem, describe_wrong_order
 
 from tests.notebooks.conftest import IDEAS, NAMES, NOTEBOOKS, Session, cells_without_steps, code_cells
 
@@ -21,7 +21,7 @@ def reasons(*sources):
     for place, source in enumerate(sources):
         session.run(str(place), source)
         if str(place) in session.failed:
-            found.append(find_order_cause(session.failed[str(place)], sources[: place + 1]))
+            found.append(describe_cell_order_problem(session.failed[str(place)], sources[: place + 1]))
     return found
 
 

@@ -16,7 +16,7 @@ from lesson.props import l14_project
 from lesson.puzzles import l14_worker
 from lesson.runner import NotebookSession
 
-from exercises.grader.progress.built import count_rounds_won, digest
+from exercises.grader.progress.built import count_puzzle_rounds_won, digest
 from exercises.grader.progress.progress_file import Progress, hash_answer
 from tests.notebooks.for_real import CELLS, EX19, QUEUE, SOLUTION, STARTER, answer, answers, edited  # noqa: F401
 from tests.patience import PATIENCE
@@ -130,7 +130,7 @@ def test_an_edited_file_stays_until_it_is_deleted(answer, name, digests):
 def test_a_pass_claims_only_the_rounds_that_this_worker_played(tmp_path, record, rounds):
     (tmp_path / "worker.py").write_text("mine")
     (tmp_path / ".written.json").write_text(json.dumps(record))
-    assert count_rounds_won(tmp_path) == rounds
+    assert count_puzzle_rounds_won(tmp_path) == rounds
 
 
 def test_the_puzzles_cell_is_the_starter():
@@ -206,8 +206,8 @@ def test_pytest_leaves_the_project_out_unless_it_is_named(answers, monkeypatch):
 def test_a_file_waits_only_for_an_edit_of_an_older_version(monkeypatch):
     folder = lesson.Project().folder
     (folder / "serving.py").write_text("# mine")
-    given = l14_project.read_given_files()
-    monkeypatch.setattr(l14_project, "read_given_files", lambda: given)
+    given = l14_project.read_project_template_files()
+    monkeypatch.setattr(l14_project, "read_project_template_files", lambda: given)
     given["server.py"] = "# second"
     assert text_of("server.py") == "# second"
     given["server.py"] = given["serving.py"] = "# third"

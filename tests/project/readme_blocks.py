@@ -8,7 +8,7 @@ from itertools import chain
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from exercises.course import IDEAS, PATHS, PAY_ONCE_FOLLOWS, find_idea_for_exercise, get_part_title, task_words
+from exercises.course import IDEAS, PATHS, PAY_ONCE_FOLLOWS, find_topic_for_exercise, get_part_title, task_words
 from exercises.course.pace import format_path_duration
 from exercises.grader.judging.catalogue import catalogue
 from jobqueue import ManualClock, RetryPolicy, open_queue
@@ -154,7 +154,7 @@ def _exercises() -> str:
     """Return the exercises, for the README in their folder."""
     rows = []
     for exercise in catalogue():
-        idea = find_idea_for_exercise(exercise.short)
+        idea = find_topic_for_exercise(exercise.short)
         lesson = f"[{idea.number} {idea.title}](../notebooks/{idea.lesson}.ipynb)" if idea else ""
         rows.append((f"[{exercise.short} {exercise.title}]({exercise.id}/task.md)", lesson))
     return reference.table(("Exercise", "Its lesson"), rows) + "\n"

@@ -18,7 +18,7 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from exercises.escaping import escape_text
+from exercises.escaping import escape_and_truncate
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, run
 from jobqueue.simulation.trace import trace
@@ -366,7 +366,7 @@ def test_every_command_is_asked() -> None:
     assert set(main.commands) == WITHOUT_FOREIGN_TEXT | {case[0] for case in CASES} - {HOSTILE}
 
 
-@pytest.mark.parametrize("arguments", CASES, ids=lambda case: escape_text(" ".join(case)[:40]))
+@pytest.mark.parametrize("arguments", CASES, ids=lambda case: escape_and_truncate(" ".join(case)[:40]))
 def test_no_argument_reaches_the_terminal_as_it_is(
     arguments, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -141,8 +141,7 @@ def flags():
 
 def routes():
     create_app = importlib.import_module("webui").create_app
-    home = "webui.live.service" if Path("webui/live/service.py").exists() else "webui.opening"
-    with importlib.import_module(home).serving_queue("memory:", None) as (service, _):
+    with importlib.import_module("webui.live.service").open_service("memory:", None) as (service, _):
         app = create_app(service=service)
         paths = json.loads(app.test_client().get("/api/v1/openapi.json").text)["paths"]
     for rule in app.url_map.iter_rules():

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from lesson.props.l14_project import read_given_files
+from lesson.props.l14_project import read_project_template_files
 
 from exercises.grader.classroom.grading.record import Record
 from exercises.grader.judging import runner
@@ -261,7 +261,7 @@ def test_what_has_passed_stays_passed_when_there_are_new_checks(learner):
     progress.record_reset(ex02.id)
     progress.write()
     assert row("ex02").endswith(f"done{note}")
-    assert Progress.read(Path()).find_next_open_exercise(catalogue(), find("ex01")).short == "ex03"
+    assert Progress.read(Path()).find_next_unpassed_exercise(catalogue(), find("ex01")).short == "ex03"
 
 
 @pytest.mark.parametrize("release", releases_with("grade_record.json"))
@@ -284,7 +284,7 @@ def test_an_answer_opens_with_all_its_versions(release, tmp_path):
     answer = OpenAnswer(find("ex18"), file)
 
     assert answer.text == files["answers/ex18_your_own_queue.py"]
-    assert file.get_previous_task() == 3
+    assert file.get_last_passed_task() == 3
     assert [text.name for text in answer.list_earlier_texts()] == [
         "task-4",
         "task-3",
@@ -323,7 +323,7 @@ def test_a_project_keeps_its_code_its_pass_and_its_jobs(release, edited, held_ba
     monkeypatch.chdir(tmp_path)
     project = Project()  # brings the given files up to date
     assert project.edited == edited
-    for name, text in read_given_files().items():
+    for name, text in read_project_template_files().items():
         assert (folder / name).read_bytes() == (files[name] if name in edited + held_back else text.encode())
         assert (f"`{name}` wasn't updated" in project.text) == (name in held_back)
     assert "It has passed rounds 1 to 7" in project.summary().text

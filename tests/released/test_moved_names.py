@@ -22,10 +22,10 @@ def test_each_old_name_leads_somewhere():
     for module, places in released.MOVED.items():
         old = import_module(module)
         assert not hasattr(old, "never_offered")
-        assert all(vars(released._resolved(place)) for place in places.split())
+        assert all(vars(released._import_object(place)) for place in places.split())
     for name, place in released.RENAMED.items():
         module, _, attribute = name.rpartition(".")
-        assert getattr(import_module(module), attribute) == released._resolved(place)
+        assert getattr(import_module(module), attribute) == released._import_object(place)
 
 
 def test_a_file_that_has_moved_is_the_same_module_under_both_paths():

@@ -10,7 +10,7 @@ from exercises.grader.judging.catalogue import find, load
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.verify.grading_pool import grade_answers
-from exercises.grader.verify.verify_mistakes import list_mistake_problems, list_verdicts_problems
+from exercises.grader.verify.verify_mistakes import list_known_mistake_problems, list_verdicts_file_problems
 from tests.exercises.graded_answers import need_server_for
 from tests.released.sources import RELEASES, sources
 
@@ -84,8 +84,8 @@ def test_a_copy_grades_and_names_a_mistake_whose_label_has_a_new_detail(copy):
 
 @pytest.mark.parametrize(("release", "name"), [("36bba253", "ex08_hhhnnl_and_borrowing")])
 def test_the_verdicts_of_a_copy_are_verified(copy):
-    assert list(list_mistake_problems(copy, quick=True)) == []
-    assert list(list_verdicts_problems(copy, quick=True)) == []
+    assert list(list_known_mistake_problems(copy, quick=True)) == []
+    assert list(list_verdicts_file_problems(copy, quick=True)) == []
 
 
 @pytest.mark.parametrize(("release", "name"), [("36bba253", "ex08_hhhnnl_and_borrowing")])

@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from exercises import OWN_EXERCISES
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import catalogue, find, load
-from exercises.grader.judging.stubs import find_starting_method
+from exercises.grader.judging.stubs import find_first_method_to_write
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from tests.cases import weekly_except
@@ -97,8 +97,8 @@ def test_an_example_that_fails_drops_its_schema(work):
 def test_the_editor_opens_at_a_function_of_the_starter():
     for exercise in catalogue():
         for task in exercise.tasks:
-            assert f"def {find_starting_method(exercise, task)}(" in exercise.text("starter.py")
-    assert [find_starting_method(find("ex11"), task) for task in find("ex11").tasks] == [
+            assert f"def {find_first_method_to_write(exercise, task)}(" in exercise.text("starter.py")
+    assert [find_first_method_to_write(find("ex11"), task) for task in find("ex11").tasks] == [
         "claim",
         "claim",
         "complete",

@@ -307,9 +307,9 @@ def test_lanes_find_no_mistake_in_a_right_answer(short, number):
 
 
 def test_lanes_show_bands_limits_and_credit():
-    assert [bool(poll.waiting) for poll in of_pass("ex09", 1).lanes.polls[:3]] == [False, True, False]
-    assert [poll.at_limit for poll in of_pass("ex09", 3).lanes.polls[3:5]] == [{"A", "B"}, {"A"}]
-    assert [poll.credit["B"] for poll in of_pass("ex09", 4).lanes.polls[:5]] == [0, 10, 20, 30, 0]
+    assert [bool(poll.waiting) for poll in of_pass("ex09", 1).lanes.poll_columns[:3]] == [False, True, False]
+    assert [poll.at_limit for poll in of_pass("ex09", 3).lanes.poll_columns[3:5]] == [{"A", "B"}, {"A"}]
+    assert [poll.credit["B"] for poll in of_pass("ex09", 4).lanes.poll_columns[:5]] == [0, 10, 20, 30, 0]
 
 
 @pytest.mark.slow

@@ -179,7 +179,7 @@ def test_the_comparison_is_shown_only_while_the_replays_end_is_held(moves, is_co
 def test_a_new_world_asks_for_the_next_trouble_and_has_no_button(cards, page, asked, has_ended, said):
     picture = picture_after("", cards, **page)
     advice = picture["advice"]
-    assert advice.is_between_troubles == (asked is not None)
+    assert advice.is_running_normally == (asked is not None)
     assert (advice.suggested_trouble, advice.has_tour_ended, advice.button) == (asked or "", has_ended, "")
     assert said in picture["message"]
 

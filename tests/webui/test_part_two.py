@@ -22,7 +22,7 @@ from webui.workbench.scenes.part_two import bad_day
 from webui.workbench.scenes.part_two.herd import RetryWave
 from webui.workbench.scenes.part_two.picture import build_part_two_context
 from webui.workbench.scenes.part_two.recording import SCENES, record_part_two_scene
-from webui.workbench.scenes.pay_once import STUB, find_answer_with_pay
+from webui.workbench.scenes.pay_once import STUB, find_answer_defining_pay
 
 EXERCISE = find("ex19")
 KEYED_PAY = "\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
@@ -34,7 +34,7 @@ def answer_of(source):
 
 def frames_of(source, step):
     answer = answer_of(source)
-    return record_part_two_scene(EXERCISE, answer, step, find_answer_with_pay(answer))
+    return record_part_two_scene(EXERCISE, answer, step, find_answer_defining_pay(answer))
 
 
 def ending(source, step):

@@ -27,7 +27,7 @@ from tests.webui.pages import words
 from webui import create_app
 from webui.cli import board_link, main
 from webui.workbench.bench import Workbench
-from webui.workbench.scenes.pay_once import STUB, get_pay_end_line
+from webui.workbench.scenes.pay_once import STUB, get_pay_function_end_line
 from webui.workbench.scenes.picture import build_scene_context
 
 MARK = "mark = Path(lease.job_id)\n"
@@ -268,7 +268,7 @@ def test_a_wrong_pay_costs_no_points():
     ],
 )
 def test_only_a_pay_at_the_top_of_the_file_counts(source, line):
-    assert get_pay_end_line(source) == line
+    assert get_pay_function_end_line(source) == line
 
 
 def press(tab, button):

@@ -43,12 +43,12 @@ class _JobkitLoad:
     def _submit_arriving_jobs(self) -> None:
         for _ in range(JOBS_PER_MILLI):
             self._queue.submit("mail")
-        self._fill_slots()
+        self._start_jobs_in_free_slots()
         next_arrival = self._clock.now() + 1
         if next_arrival < self._millis:
             self._engine.plan(next_arrival, self._submit_arriving_jobs)
 
-    def _fill_slots(self) -> None:
+    def _start_jobs_in_free_slots(self) -> None:
         while self._free_slots and (lease := self._queue.poll("w", LEASE_MILLIS)):
             self._free_slots -= 1
             self._engine.plan(self._clock.now() + WORK_MILLIS, partial(self._complete_job, lease))
@@ -57,7 +57,7 @@ class _JobkitLoad:
         self._queue.complete(lease.job_id, lease.token)
         self._free_slots += 1
         self._done += 1
-        self._fill_slots()
+        self._start_jobs_in_free_slots()
 
 
 def simulate_with_jobkit(millis: int) -> int:

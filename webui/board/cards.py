@@ -87,7 +87,7 @@ def _iter_endings(shown: Scenario, story: Scenario, knob: Knob | None) -> Iterat
     pictures = draw_compared_scenarios(tuple(values), is_shared=knob is None or knob.shares_axis)
     for (name, value), drawn in zip(values.items(), pictures, strict=True):
         placed = placed_guide_of(name)
-        lead, headline = _split_headline(placed)
+        lead, headline = _split_headline_at_emphasis(placed)
         label = knob.label(value) if knob else ""
         yield StoryEnding(
             name=name,
@@ -105,7 +105,7 @@ def _iter_endings(shown: Scenario, story: Scenario, knob: Knob | None) -> Iterat
         )
 
 
-def _split_headline(placed: PlacedGuide) -> tuple[str, str]:
+def _split_headline_at_emphasis(placed: PlacedGuide) -> tuple[str, str]:
     """Split the headline of a story's answer into its emphasized beginning and the rest.
 
     A comma or a colon stays with the beginning.

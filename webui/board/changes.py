@@ -112,7 +112,7 @@ def switch_branch(board: Board, index: int) -> Board:
 
     The previously played branch is shown beside it.
     """
-    _check_is_other_branch(board, index)
+    _require_unplayed_branch(board, index)
     recipes = (board.recipes[index], *_omit_branch(board.recipes, index))
     return Board.at_start(recipes, beside=1).seek_to_time(board.at)
 
@@ -123,13 +123,13 @@ def compare_with_branch(board: Board, index: int) -> Board:
     Index 0 ends the comparison.
     """
     if index:
-        _check_is_other_branch(board, index)
+        _require_unplayed_branch(board, index)
     return Board.at_start(board.recipes, beside=index).seek_to_time(board.at)
 
 
 def delete_branch(board: Board, index: int) -> Board:
     """Delete the branch at `index`, which must not be the branch that is being played."""
-    _check_is_other_branch(board, index)
+    _require_unplayed_branch(board, index)
     return Board.at_start(_omit_branch(board.recipes, index)).seek_to_time(board.at)
 
 
@@ -157,6 +157,6 @@ def _check_link_limits(recipes: tuple[Recipe, ...]) -> None:
         raise RefusedError("The simulation's link would be too long. Delete a fork or start again.")
 
 
-def _check_is_other_branch(board: Board, index: int) -> None:
+def _require_unplayed_branch(board: Board, index: int) -> None:
     if not 1 <= index < len(board.recipes):
         raise RefusedError("There is no such fork.")

@@ -20,7 +20,7 @@ from jobqueue.simulation.saved_runs.link import BadLinkError, decode
 from webui.board.boards import Board
 from webui.board.forms import build_fields
 from webui.board.free_form import DEFAULT_RECIPE, build_sections, describe_first_error, format_recipe_as_form
-from webui.board.free_parser import BadFormError, parse_recipe, parse_search
+from webui.board.free_parser import BadFormError, parse_custom_mission_name, parse_recipe
 from webui.board.free_stage import build_preview
 from webui.board.story_page import build_board_url
 from webui.missions.hints import SEARCH_SECONDS, find_hint
@@ -55,7 +55,7 @@ def submit() -> Response | BaseResponse:
     form = _read_submitted_form()
     try:
         if "search" in form:
-            return redirect(url_for("free_lab.page", search=parse_search(form)), 303)
+            return redirect(url_for("free_lab.page", search=parse_custom_mission_name(form)), 303)
         recipe = parse_recipe(form)
     except BadFormError as invalid:
         return make_response(_render_form_page(form, invalid.errors), 422)

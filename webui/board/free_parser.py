@@ -89,7 +89,7 @@ def parse_rules(form: Mapping[str, str]) -> RuleSettings:
         raise BadFormError({_FIELD_OF_RULE.get(name, "max_attempts"): message}) from error
 
 
-def parse_search(form: Mapping[str, str]) -> str:
+def parse_custom_mission_name(form: Mapping[str, str]) -> str:
     """Parse the form into a string that names a custom mission.
 
     The name encodes the lab's settings, a flaw, and a guarantee to break.

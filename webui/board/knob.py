@@ -36,7 +36,7 @@ def draw_single_scenario(name: str) -> DrawnStop:
     """Draw one scenario's run at full size, on a time axis of its own."""
     runs = runs_of(name)
     axis = TimeAxis([run.row for run in runs], shortens_lull=True)
-    return DrawnStop(axis.axis_html(), _draw_rows(axis, runs))
+    return DrawnStop(axis.axis_html(), _draw_runs_on_time_axis(axis, runs))
 
 
 @cache
@@ -52,11 +52,11 @@ def draw_compared_scenarios(names: tuple[str, ...], *, is_shared: bool) -> tuple
     for index, runs in enumerate(stops):
         axis = shared if is_shared else TimeAxis([run.row for run in runs])
         shows_axis = index == 0 or not is_shared
-        drawn.append(DrawnStop(axis.axis_html() if shows_axis else "", _draw_rows(axis, runs)))
+        drawn.append(DrawnStop(axis.axis_html() if shows_axis else "", _draw_runs_on_time_axis(axis, runs)))
     return tuple(drawn)
 
 
-def _draw_rows(axis: TimeAxis, runs: Sequence[MarkedRun]) -> tuple[DrawnRun, ...]:
+def _draw_runs_on_time_axis(axis: TimeAxis, runs: Sequence[MarkedRun]) -> tuple[DrawnRun, ...]:
     return tuple(
         DrawnRun(run.label, "" if run.row.flags else run.words, axis.row_html(run.row, run.description))
         for run in runs

@@ -140,7 +140,7 @@ def _collect_story_facts(stories: Sequence[Animation]) -> StoryFacts:
         tenants=tenants,
         bands=bands,
         has_costs=len(costs) > 1 or any(has_credit(story.scenario) for story in stories),
-        subject=guide.subject if guide else _guess_subject(scenario, tenants, bands),
+        subject=guide.subject if guide else _guess_story_topic(scenario, tenants, bands),
         # If a story follows all of its jobs, none stands out.
         followed=list(guide.follow) if guide and len(guide.follow) < len(submitted) else [],
     )
@@ -154,7 +154,7 @@ def _convert_to_submit_move(task: Task) -> Move:
     return move
 
 
-def _guess_subject(scenario: Scenario, tenants: Sequence[str], bands: Sequence[str]) -> Subject:
+def _guess_story_topic(scenario: Scenario, tenants: Sequence[str], bands: Sequence[str]) -> Subject:
     if len(bands) > 1 and not isinstance(scenario.options.scheduler, StrictPriority):
         return Subject.BANDS
     if len(tenants) > 1:

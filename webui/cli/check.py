@@ -89,7 +89,9 @@ def check(
         show(report.build_replay_report(replayed))
         context.exit(0 if replayed.passed else 1)
 
-    checked = check_and_save(exercise, answer, text, shows_task=not as_json and not every, in_cell=in_cell)
+    checked = check_answer_and_save_progress(
+        exercise, answer, text, shows_task=not as_json and not every, in_cell=in_cell
+    )
     result = checked.result
     if as_json:
         say_lines(json.dumps(result.as_json(), indent=2))
@@ -105,7 +107,7 @@ def check(
     context.exit(0 if result.passed else 1)
 
 
-def check_and_save(
+def check_answer_and_save_progress(
     exercise: Exercise, answer: AnswerFile, text: bytes, *, shows_task: bool = True, in_cell: bool = False
 ) -> CheckedAnswer:
     """Check an answer and save the learner's progress.
@@ -153,7 +155,7 @@ def _build_report_lines(checked: CheckedAnswer, *, every: bool, commands: bool, 
         yield from _build_next_task_lines(checked, commands=commands)
     else:
         yield from checked.report(_format_board_link(checked), every=every, commands=commands)
-    yield from map(Line, filter(None, [checked.breakpoint_note, checked.clock_note]))
+    yield from map(Line, filter(None, [checked.breakpoint_note, checked.challenge_timer_note]))
     if checked.result.passed:
         yield from _build_interview_lines(checked, pauses=pauses)
         yield from _suggest_steps_after_pass(checked, commands=commands)

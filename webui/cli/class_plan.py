@@ -23,11 +23,11 @@ from exercises.grader.classroom.gradebooks.gradebook import Gradebook
 from exercises.grader.classroom.grading.assigned_tasks import format_tasks_label
 from exercises.grader.classroom.owners.layouts import PLAIN
 from exercises.grader.classroom.owners.learners import SortedDownload
-from exercises.grader.classroom.owners.submissions import sort_download
+from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.classroom.rosters.enrolment import (
     apply_roster_matches,
     flag_missing_submissions,
-    flag_unmatched,
+    flag_unmatched_learners,
 )
 from exercises.grader.classroom.rosters.matching import RosterMatches, build_enrollment_check, match_learners
 from exercises.grader.classroom.rosters.roster import Roster, read_roster
@@ -98,7 +98,7 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Gr
     download = _group_files_by_learner(options, exercises, rosters)
 
     # The steps from here on add learners, flags and doubts to `download`.
-    matched = _match_learners(download, rosters, export_path=options.gradebook)
+    matched = _match_learners_to_rosters(download, rosters, export_path=options.gradebook)
     class_list = None
     if matched:
         class_list = matched[-1].matches  # those of --roster, if both lists are given
@@ -132,7 +132,7 @@ def _group_files_by_learner(
     """
     assigned = [find(name).id for name in options.only]
     listing = read_download(options.folder)
-    download = sort_download(
+    download = sort_download_by_learner(
         listing,
         list(exercises.values()),
         learner=options.learner,
@@ -158,7 +158,7 @@ def _flag_if_several_students(
 
     This is for --learner, which treats all files as one student's work. The guess is based on the file names.
     """
-    by_names = sort_download(listing, list(exercises.values()), only=download.assigned)
+    by_names = sort_download_by_learner(listing, list(exercises.values()), only=download.assigned)
     # Outside a course system, a learner's own heap/ex01.py and list/ex04.py look like two people's too.
     is_answered_twice = any(count > 1 for count in by_names.counts.values())
     if len(by_names.learners) < 2 or (by_names.layout == PLAIN and not is_answered_twice):  # noqa: PLR2004
@@ -179,7 +179,7 @@ def _build_no_submissions_error(folder: Path, download: SortedDownload) -> Exerc
     return ExerciseError(f"No submission in {folder} was recognized. Use file names like {names}.")
 
 
-def _match_learners(
+def _match_learners_to_rosters(
     download: SortedDownload, rosters: Sequence[Roster], export_path: Path | None
 ) -> list[MatchedRoster]:
     """Match the learners with each roster in turn, and flag the learners who don't match."""
@@ -187,7 +187,7 @@ def _match_learners(
     matched = [MatchedRoster(roster, match_learners(download, roster)) for roster in rosters]
     for roster, matches in matched:
         # A learner without a row in the gradebook would get no points.
-        flag_unmatched(download, roster, matches, needs_all=roster.path == export_path)
+        flag_unmatched_learners(download, roster, matches, needs_all=roster.path == export_path)
     return matched
 
 

@@ -198,7 +198,7 @@ def summarize_grades(run: ClassRun) -> Iterator[Line]:
             for grade in record.grades
             if grade.skipped_checks_advice
         ]
-        flags += [f"{record.label}: {flag}" for flag in record.all_flags]
+        flags += [f"{record.label}: {flag}" for flag in record.all_review_flags]
 
     yield from build_item_lines("Note", notes, "quiet")
     yield from build_item_lines("Similar", list(_format_similar_groups(run)), "plain")

@@ -11,7 +11,7 @@ from typing import ParamSpec, TypeVar
 import click
 
 from exercises.course import OWN_QUEUE
-from exercises.escaping import escape_text
+from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.checking import is_in_no_hints_challenge, read_epoch_seconds, save
 from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
@@ -48,7 +48,7 @@ def with_one_line_errors(command: Callable[P, R]) -> Callable[P, R]:
         except BrokenPipeError:
             raise  # `jobkit check | head` is no mistake; click ends quietly
         except (ExerciseError, OSError) as problem:
-            raise OneLineError(escape_text(str(problem))) from None
+            raise OneLineError(escape_and_truncate(str(problem))) from None
 
     return run
 
@@ -68,7 +68,7 @@ def warn(text: str | None) -> None:
 def find_named_or_last_exercise(name: str | None) -> Exercise:
     """Return the exercise called `name`, or the learner's most recent exercise if `name` is None."""
     if name is not None:
-        exercise = _find_by_name_or_file(name)
+        exercise = _find_exercise_by_name_or_file(name)
         _reject_non_answer_file(name, exercise)
         return exercise
     progress = Progress.read(find_relative_work_folder())
@@ -83,7 +83,7 @@ def find_named_or_last_exercise(name: str | None) -> Exercise:
     return find(progress.last)
 
 
-def _find_by_name_or_file(name: str) -> Exercise:
+def _find_exercise_by_name_or_file(name: str) -> Exercise:
     try:
         return find(name)
     except ExerciseError as error:

@@ -36,7 +36,9 @@ def copy(*, name: str, folder: Path | None, replace: bool) -> None:
     if answer.path.exists():
         contents[target / answer.path.name] = answer.read(exercise)
 
-    conflicts = [path for path, text in contents.items() if path.exists() and not _has_content(path, text)]
+    conflicts = [
+        path for path, text in contents.items() if path.exists() and not _file_content_equals(path, text)
+    ]
     if conflicts and not replace:
         names = ", ".join(str(path) for path in conflicts)
         raise ExerciseError(
@@ -56,5 +58,5 @@ def copy(*, name: str, folder: Path | None, replace: bool) -> None:
         say(f"You haven't started this exercise yet. Begin with: {jobkit()} start {exercise.as_argument}")
 
 
-def _has_content(path: Path, text: bytes) -> bool:
+def _file_content_equals(path: Path, text: bytes) -> bool:
     return path.is_file() and path.read_bytes() == text

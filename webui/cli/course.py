@@ -27,7 +27,7 @@ from exercises.grader.progress.built import built_in_words
 from exercises.grader.progress.ending import find_readme, summarize_course
 from exercises.grader.progress.outlook import (
     Outlook,
-    describe_for_terminal,
+    describe_next_step_for_terminal,
     find_optional_exercise,
     group_exercise_folders,
     outlook,
@@ -159,7 +159,7 @@ def _describe_next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
             f"One lesson is left, “{ahead.lesson.title}” ({ahead.lesson.number}): {jobkit()} lab", "strong"
         )
     elif ahead.step:
-        yield Line(describe_for_terminal(ahead.work or [ahead.step]), "strong")
+        yield Line(describe_next_step_for_terminal(ahead.work or [ahead.step]), "strong")
         if ahead.step.task == PAY_ONCE and ahead.lesson:  # not everybody can run that step
             yield Line(f"Or skip to lesson {ahead.lesson.number}, {ahead.lesson.title}: {jobkit()} lab")
         if optional_step := find_optional_exercise(saved, ahead.step):

@@ -22,7 +22,7 @@ Watcher = Callable[[Path], Iterator[None]]
 """An endless generator that blocks until it's time to read the file again."""
 
 
-def choose_watcher(*, poll: bool) -> tuple[Watcher, str]:
+def choose_file_watcher(*, poll: bool) -> tuple[Watcher, str]:
     """Return the function that watches a file, by polling or by notifications, and a description of it."""
     if poll:
         return watch_by_polling, f"looking every {POLL_SECONDS} s"

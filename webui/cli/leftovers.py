@@ -2,7 +2,7 @@
 
 At exit, Python waits for pools, and for threads and processes that aren't daemons. Abandoned work would keep
 the worker alive, and run beside the job's retry. So `worker.py` compares `list_background_work()` before and
-after, and calls `exit_soon` if something is left, or `exit_now` if a handler itself still runs.
+after, and calls `schedule_forced_exit` if something is left, or `exit_now` if a handler itself still runs.
 """
 
 import multiprocessing
@@ -37,7 +37,7 @@ def run_with_timeout(call: Callable[[], None]) -> bool:
     return not thread.is_alive()
 
 
-def exit_soon(exit_code: int) -> None:
+def schedule_forced_exit(exit_code: int) -> None:
     """Start a timer that calls `exit_now` if the process hasn't ended within `NORMAL_EXIT_SECONDS`."""
     timer = threading.Timer(NORMAL_EXIT_SECONDS, exit_now, [exit_code])
     timer.daemon = True

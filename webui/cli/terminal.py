@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, TextIO
 
 import click
 
-from exercises.escaping import escape_text
+from exercises.escaping import escape_and_truncate
 from jobqueue.installation import jobkit
 from jobqueue.wording import masked
 
@@ -33,7 +33,7 @@ _STRAY_URL = re.compile(r"(?P<error>Got unexpected extra arguments?) \(.*(?:[@=]
 
 def say(text: str = "") -> None:
     """Print text as exactly one line, with line breaks and control characters escaped."""
-    _print(escape_text(text, len(text)))
+    _print(escape_and_truncate(text, len(text)))
 
 
 def say_lines(text: str) -> None:
@@ -49,7 +49,7 @@ def show(lines: Iterable["Line"]) -> None:
 
 def print_to_stderr(text: str) -> None:
     """Print one line to standard error, so that it doesn't mix with output that a program reads."""
-    click.echo(escape_text(text), err=True)
+    click.echo(escape_and_truncate(text), err=True)
 
 
 def print_if_open(text: str, out: TextIO) -> None:
@@ -68,7 +68,7 @@ def _print(text: str, out: TextIO | None = None) -> None:
 
 
 def _escape_lines(text: str) -> str:
-    return "\n".join(escape_text(line, len(line)) for line in text.removesuffix("\n").split("\n"))
+    return "\n".join(escape_and_truncate(line, len(line)) for line in text.removesuffix("\n").split("\n"))
 
 
 class EscapingGroup(click.Group):
@@ -95,7 +95,7 @@ def _escape_click_errors() -> Iterator[None]:
         raise  # its message is our own help, which has many lines
     except click.ClickException as error:
         # Set through `vars`, because Click declares `message` as final.
-        vars(error)["message"] = escape_text(_hide_password(error.message), MAX_ERROR_CHARS)
+        vars(error)["message"] = escape_and_truncate(_hide_password(error.message), MAX_ERROR_CHARS)
         raise
 
 

@@ -14,7 +14,7 @@ import click
 from exercises.grader.judging.catalogue import Exercise, catalogue, find, find_teacher_folder
 from exercises.grader.lines import Line
 from exercises.grader.verify.verify import describe_skip_reason, verify
-from exercises.grader.verify.verify_mistakes import list_wording_notes
+from exercises.grader.verify.verify_mistakes import list_outdated_wording_notes
 from jobqueue.installation import with_programs
 from webui.cli.common import with_one_line_errors
 from webui.cli.own_exercises import own_exercises
@@ -126,7 +126,11 @@ def _verify_exercise(exercise: Exercise, options: _VerifyOptions) -> Verificatio
         problems = verify(
             exercise, lambda part: options.progress(f"  {part}"), write=options.write, quick=options.quick
         )
-        notes = () if problems or options.write else tuple(list_wording_notes(exercise, quick=options.quick))
+        notes = (
+            ()
+            if problems or options.write
+            else tuple(list_outdated_wording_notes(exercise, quick=options.quick))
+        )
         result = VerificationResult(skipped="", problems=tuple(problems), notes=notes)
     _show_result(exercise, result, options)
     return result

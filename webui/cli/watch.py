@@ -11,7 +11,7 @@ from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import after_pass
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.installation import jobkit
-from webui.cli.check import check_and_save, show_report
+from webui.cli.check import check_answer_and_save_progress, show_report
 from webui.cli.common import (
     NO_SANDBOX,
     find_exercise_to_continue,
@@ -20,7 +20,7 @@ from webui.cli.common import (
     with_one_line_errors,
 )
 from webui.cli.exercises import begin_exercise
-from webui.cli.file_changes import Watcher, choose_watcher, read_when_stable
+from webui.cli.file_changes import Watcher, choose_file_watcher, read_when_stable
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import format_examples, say, show
 from webui.stopping import interrupt_on_stop_signals
@@ -55,28 +55,28 @@ def watch(context: click.Context, *, name: str | None, once: bool, poll: bool) -
     if should_continue or not once:
         begin_exercise(first)
     if once:
-        checked = check_and_save(first, answer, answer.read(first))
+        checked = check_answer_and_save_progress(first, answer, answer.read(first))
         show_report(checked)
         context.exit(0 if checked.result.passed else 1)
 
-    watcher, watcher_description = choose_watcher(poll=poll)
+    watcher, watcher_description = choose_file_watcher(poll=poll)
     interrupt_on_stop_signals()
     say(f"Watching {answer.path} ({watcher_description}). Ctrl-C stops it.")
     exercise: Exercise | None = first
     try:
         while exercise is not None:
-            _check_until_passed(exercise, watcher)
+            _check_each_save_until_passed(exercise, watcher)
             exercise = _offer_next_exercise(exercise)
     except KeyboardInterrupt:
         say("Stopped.")
 
 
-def _check_until_passed(exercise: Exercise, watcher: Watcher) -> None:
+def _check_each_save_until_passed(exercise: Exercise, watcher: Watcher) -> None:
     """Check the answer each time its file changes, and return when all checks pass."""
     answer = AnswerFile.of(exercise, find_relative_work_folder())
     for text in _watch_file_versions(answer.path, watcher):
         say()
-        checked = check_and_save(exercise, answer, text)
+        checked = check_answer_and_save_progress(exercise, answer, text)
         show_report(checked)
         if checked.result.passed:
             return

@@ -2,8 +2,8 @@
 
 In `jobkit worker | head`, the reader goes away, and each later `print` in a handler would raise. A worker can
 also be started with a stream closed, or a handler can close one. In all these cases the output is dropped, and
-the jobs go on. `worker.py` calls `protect_streams` once, and the log calls `replace_broken_streams` for each
-job.
+the jobs go on. `worker.py` calls `suppress_stream_write_errors` once, and the log calls
+`replace_broken_streams` for each job.
 """
 
 import io
@@ -16,7 +16,7 @@ from typing import Any, TextIO
 _STDIN, _STDOUT, _STDERR = 0, 1, 2  # file descriptors
 
 
-def protect_streams() -> None:
+def suppress_stream_write_errors() -> None:
     """Patch the standard streams, so that writing to them never raises.
 
     Call this before the store is opened.
@@ -28,8 +28,8 @@ def protect_streams() -> None:
 
     # Python sets a stream to None if its descriptor was closed when the process started.
     sys.stdin = sys.stdin or open(_STDIN, encoding="utf-8", closefd=False)  # noqa: SIM115 - it stays open
-    sys.stdout = sys.stdout or _new_protected_stream(_STDOUT, "<stdout>")
-    sys.stderr = sys.stderr or _new_protected_stream(_STDERR, "<stderr>")
+    sys.stdout = sys.stdout or _open_error_ignoring_stream(_STDOUT, "<stdout>")
+    sys.stderr = sys.stderr or _open_error_ignoring_stream(_STDERR, "<stderr>")
 
     # Any other stream than Python's original is one of those new ones, or a test's.
     if sys.stdout is sys.__stdout__:
@@ -46,7 +46,7 @@ def _is_open(descriptor: int) -> bool:
     return True
 
 
-def _new_protected_stream(descriptor: int, name: str) -> TextIO:
+def _open_error_ignoring_stream(descriptor: int, name: str) -> TextIO:
     """Open a text stream that ignores write errors, to replace a standard stream that was closed at startup."""
     file = io.FileIO(descriptor, "w", closefd=False)
     file.name = name

@@ -57,11 +57,11 @@ def notebook_address(name: str) -> str:
 def load_progress() -> Progress:
     """Return the current learner's progress."""
     if is_shared_board():
-        return Progress(Path(), missions=_read_wins_cookie(), course=_read_course_cookie())
+        return Progress(Path(), missions=_read_won_missions_cookie(), course=_read_course_progress_cookie())
     saved = Progress.read(Path(current_app.config["WORK_FOLDER"]))
     if g.get("has_old_cookies"):
-        saved.course.merge(_read_course_cookie())
-        for name, moves in _read_wins_cookie().items():
+        saved.course.merge(_read_course_progress_cookie())
+        for name, moves in _read_won_missions_cookie().items():
             record_win(saved.missions, name, moves)
     return saved
 
@@ -84,7 +84,7 @@ def migrate_cookie_progress() -> None:
         _set_cookie(name, "", seconds=0)
 
 
-def build_outlook(after: Idea | None = None) -> Outlook:
+def build_next_steps(after: Idea | None = None) -> Outlook:
     """Return the steps that the current learner can take next.
 
     `after` is the lesson whose end the learner has reached, or None on the course map.
@@ -110,10 +110,10 @@ def finish_lesson(idea: Idea) -> None:
     """Save that the current learner has finished a lesson on its page."""
     with edit_progress(f"Lesson {idea.number}") as current:
         current.course.note_finished(idea.number)
-    save_page_preference(prefers_pages=True)
+    save_lesson_format_preference(prefers_pages=True)
 
 
-def save_page_preference(*, prefers_pages: bool) -> None:
+def save_lesson_format_preference(*, prefers_pages: bool) -> None:
     """Remember whether this browser's links open lessons as pages, or as notebooks."""
     if not is_shared_board():
         _set_cookie(READ_COOKIE, _get_last_finished_lesson(), seconds=_YEAR_SECONDS if prefers_pages else 0)
@@ -212,7 +212,7 @@ def _set_cookie(name: str, text: str, seconds: int = _YEAR_SECONDS) -> None:
         return response
 
 
-def _read_wins_cookie() -> dict[str, int]:
+def _read_won_missions_cookie() -> dict[str, int]:
     """Return the missions that the learner has won, each with its number of moves, from the cookie.
 
     Invalid entries are skipped.
@@ -225,7 +225,7 @@ def _read_wins_cookie() -> dict[str, int]:
     return won
 
 
-def _read_course_cookie() -> Standing:
+def _read_course_progress_cookie() -> Standing:
     """Return the learner's course progress from the cookie, or empty progress if it's missing or damaged."""
     with suppress(ValueError, zlib.error, RecursionError):
         packed = urlsafe_b64decode(request.cookies.get(COURSE_COOKIE, ""))

@@ -21,14 +21,14 @@ from exercises.course import (
     WHOLE_COURSE,
     CourseStep,
     Idea,
-    find_idea_for_exercise,
+    find_topic_for_exercise,
     get_part_title,
 )
 from exercises.course.pace import format_path_duration
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.progress import ending
-from exercises.grader.progress.built import list_built_work
+from exercises.grader.progress.built import list_passed_work
 from exercises.grader.progress.outlook import find_optional_exercise, group_exercise_folders, outlook, titled
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import STORY
@@ -41,7 +41,7 @@ from webui.course.map import (
     MapItem,
     build_exercise_item,
     build_lesson_item,
-    build_rows_by_part,
+    build_rows_by_course_part,
     build_step_item,
     can_build,
     can_take,
@@ -75,7 +75,7 @@ course.add_app_template_global(learner.can_open_notebooks)
 
 
 @course.app_errorhandler(BadExerciseError)
-def _show_bad_exercise(error: BadExerciseError) -> Response:
+def _render_exercise_load_error(error: BadExerciseError) -> Response:
     return render_error_page(500, "An exercise can't be loaded", str(error))
 
 
@@ -113,16 +113,16 @@ def list_further_reading() -> dict[str, str]:
 
 
 @course.app_template_global()
-def onward_address() -> str:
+def next_step_address() -> str:
     """Return the URL of the learner's next step, or of the course map if their path is finished."""
-    step = learner.build_outlook().step
+    step = learner.build_next_steps().step
     return step_address(step) if step else url_for("course.home")
 
 
 @course.app_template_global()
 def next_lesson() -> Idea | None:
     """Return the learner's next step if it's a lesson."""
-    step = learner.build_outlook().step
+    step = learner.build_next_steps().step
     return step.idea if step and not step.exercise else None
 
 
@@ -135,7 +135,7 @@ def home() -> str:
 def render_map(progress: Progress) -> str:
     """Render the course's map for a learner's progress, as HTML."""
     standing = progress.course
-    rows = build_rows_by_part(progress)
+    rows = build_rows_by_course_part(progress)
     ahead = outlook(progress, sees_answers=not learner.is_shared_board())
     knows_the_work = ahead.ends_course and not learner.is_shared_board()
     return render_template(
@@ -148,9 +148,9 @@ def render_map(progress: Progress) -> str:
         ahead=ahead,
         following=build_step_item(ahead.step, progress) if ahead.step else None,
         offer=find_optional_exercise(progress, ahead.step),
-        built=list_built_work(progress) if knows_the_work else [],
+        built=list_passed_work(progress) if knows_the_work else [],
         summary=ending.describe_passed_work(progress) if knows_the_work else [],
-        feats=ending.list_built_features(progress),
+        feats=ending.list_finished_queue_features(progress),
         all_feats=ending.QUEUE_FEATURES,
         readme=_render_readme(progress) if knows_the_work else "",
         last_lesson=IDEAS[REAL_PROCESSES_LESSON],
@@ -235,7 +235,7 @@ def all_exercises() -> str:
 
 
 def _build_exercise_entry(exercise: Exercise, progress: Progress) -> ListEntry:
-    idea = None if exercise.is_teacher_made else find_idea_for_exercise(exercise.short)
+    idea = None if exercise.is_teacher_made else find_topic_for_exercise(exercise.short)
     after = f" It follows the lesson “{idea.title}”." if idea else ""
     return ListEntry(build_exercise_item(exercise, progress), exercise.summary + after)
 
@@ -340,7 +340,7 @@ def choose_lessons_form() -> Response:
     form = request.form.get("as")
     if form not in {"page", "notebook"}:
         abort(422, "A lesson can only be opened as a page or as a notebook.")
-    learner.save_page_preference(prefers_pages=form == "page")
+    learner.save_lesson_format_preference(prefers_pages=form == "page")
     return Response(status=204)
 
 

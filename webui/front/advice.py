@@ -83,7 +83,7 @@ class Advice:
     # -- 1. suggesting a trouble -------------------------------------------------------------------------
 
     @property
-    def is_between_troubles(self) -> bool:
+    def is_running_normally(self) -> bool:
         """Whether the simulation runs normally, so that the caption has no event to report."""
         needs_repair = not self.world.bank.is_up or self.crashed_workers or self.is_flooded
         return self.news.kind == "next" and not needs_repair and not self.waits_for_python
@@ -91,7 +91,7 @@ class Advice:
     @property
     def suggested_trouble(self) -> OptionalTrouble:
         """The failure scenario that the caption suggests trying next, or "" if there is none."""
-        return self.world.discoveries.next_trouble if self.is_between_troubles else ""
+        return self.world.discoveries.next_trouble if self.is_running_normally else ""
 
     @property
     def should_welcome_back(self) -> bool:
@@ -101,7 +101,7 @@ class Advice:
     @property
     def has_tour_ended(self) -> bool:
         """Whether the visitor has caused and fixed every failure, so that the caption shows the results."""
-        return self.is_between_troubles and not self.suggested_trouble and not self.is_forgotten
+        return self.is_running_normally and not self.suggested_trouble and not self.is_forgotten
 
     # -- 2. letting it unfold ----------------------------------------------------------------------------
 
@@ -110,13 +110,13 @@ class Advice:
         """Whether the visitor should next watch or use the simulation, rather than the caption's buttons."""
         return (
             self.waits_for_python
-            or self.is_between_troubles
-            or self._is_trouble_building_up()
+            or self.is_running_normally
+            or self._is_storm_or_backlog_growing()
             or self._is_waiting_for_worker()
             or self._is_waiting_for_jobs()
         )
 
-    def _is_trouble_building_up(self) -> bool:
+    def _is_storm_or_backlog_growing(self) -> bool:
         """Return whether the caption is about a retry storm or backlog that will soon pause the clock."""
         due_at = self.world.discoveries.due_at.get(self.kind, 0)
         return self.world.is_guided and self.world.clock.now() < due_at + MAX_OVERDUE_MILLIS
@@ -132,7 +132,7 @@ class Advice:
             case "twice" if lease:
                 # The tour stops the clock once the worker that paid again has reported.
                 will_stop_clock = self.world.is_guided and not self.world.caption.spotlight
-                return will_stop_clock and self.world.workers[self.worker_name].believes_it_holds(lease)
+                return will_stop_clock and self.world.workers[self.worker_name].believes_it_holds_lease(lease)
             case _:
                 return False
 

@@ -87,6 +87,6 @@ class Bank:
             self.ledger.appendleft(earlier)
         self.ledger.appendleft(payment)
 
-    def forget_other_payments(self, job_ids: Container[str]) -> None:
+    def keep_only_payments_for_jobs(self, job_ids: Container[str]) -> None:
         """Forget the payments of all jobs that aren't in `job_ids`."""
         self.payments = {job_id: payment for job_id, payment in self.payments.items() if job_id in job_ids}

@@ -82,7 +82,7 @@ def _is_lease_news_current(kind: NewsKind, lease: Lease, world: FrontWorld) -> b
         case "frozen" | "crashed":
             return lease.lease_until > world.clock.now()
         case "woke" | "zombie":
-            return world.workers[lease.worker_id].believes_it_holds(lease)
+            return world.workers[lease.worker_id].believes_it_holds_lease(lease)
         case "twice":
             return any(payment.lease.token == lease.token for payment in world.bank.ledger)
         case _:  # the other kinds describe past events

@@ -40,7 +40,7 @@ SHOWN: dict[str, tuple[list[Callable[..., object]], str]] = {
     Fix.FAIL_FAST: ([Worker.work, Lifecycle.failed], r"Fix\.FAIL_FAST|if permanent|PERMANENT"),
     Fix.BREAKER: ([Worker.work, FrontWorld.resume_invoices_if_due], r"Fix\.BREAKER|queue\.pause|queue\.resume"),
     Fix.BACKPRESSURE: (
-        [FrontWorld.submit_due_jobs, FrontWorld.is_turning_jobs_away],
+        [FrontWorld.submit_due_jobs, FrontWorld.is_rejecting_new_jobs],
         r"Fix\.BACKPRESSURE|turn\w+_away",
     ),
 }

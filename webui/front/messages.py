@@ -146,7 +146,7 @@ def _describe_next_trouble(advice: Advice) -> str:
     return "**You broke the queue in six ways, and saw all six fixes work.** Each fix links to its lesson."
 
 
-def _describe_lost_world(advice: Advice) -> str:
+def _describe_lost_simulation(advice: Advice) -> str:
     text = "Your previous queue is gone, because the server restarted or had too many visitors."
     if advice.is_on_site:
         text = "Your browser stopped Python, so your previous queue is gone."
@@ -169,7 +169,7 @@ def _describe_replay(advice: Advice) -> str:
 # -- the responses to a move -----------------------------------------------------------------------------
 
 
-def _describe_switched_fix(advice: Advice) -> str:
+def _describe_fix_toggle(advice: Advice) -> str:
     trouble = cast("TroubleKey", advice.news.trouble)  # this kind of news always names one
     fix = TROUBLES[trouble].fix_title
     step = describe_how_to_cause(trouble, advice.world)
@@ -360,9 +360,9 @@ def _describe_backlog(advice: Advice) -> str:
 
 _DESCRIBERS: dict[NewsKind, Callable[[Advice], str]] = {
     "next": _describe_next_action,
-    "forgotten": _describe_lost_world,
+    "forgotten": _describe_lost_simulation,
     "replay": _describe_replay,
-    "switched": _describe_switched_fix,
+    "switched": _describe_fix_toggle,
     "frozen": _describe_frozen_worker,
     "crashed": _describe_crashed_worker,
     "woke": _describe_woken_worker,

@@ -94,7 +94,7 @@ def move() -> Response:
                 response.headers["HX-Replace-Url"] = address
         else:
             response = redirect(address, 303)
-        cookie = f"{name}:{world.discoveries.cards_text}"  # `page` reads it
+        cookie = f"{name}:{world.discoveries.progress_cookie_text}"  # `page` reads it
 
     if not is_bare and cookie != request.cookies.get(COOKIE):
         response.set_cookie(

@@ -10,7 +10,7 @@ from hashlib import sha256
 from pathlib import Path
 
 from exercises.course import OWN_QUEUE_ID
-from exercises.files import create_if_missing, read_when_free, write_whole
+from exercises.files import create_if_missing, read_bytes_with_retry, write_whole
 from exercises.grader.judging.answers import LESSON_COPIES_MARKER
 from webui.jupyter.terms import mark_glossary_terms, render_tooltip, strip_tooltips
 
@@ -87,7 +87,7 @@ def copy_lessons(folder: Path) -> list[str]:
 
 def _write_lesson_import_shim(folder: Path) -> None:
     shim = folder / "lesson.py"
-    if shim.exists() and not read_when_free(shim).startswith(_IMPORT_SHIM_FIRST_LINE.encode()):
+    if shim.exists() and not read_bytes_with_retry(shim).startswith(_IMPORT_SHIM_FIRST_LINE.encode()):
         raise FileExistsError(f"{shim} is a file of your own; choose another folder")
     write_whole(shim, _IMPORT_SHIM)
 
@@ -126,7 +126,7 @@ def _read_hashes(hashes_file: Path) -> dict[str, str]:
     The result is empty if the file is missing or damaged.
     """
     try:
-        hashes = json.loads(read_when_free(hashes_file).decode())
+        hashes = json.loads(read_bytes_with_retry(hashes_file).decode())
     except (FileNotFoundError, ValueError):
         return {}
     return hashes if isinstance(hashes, dict) else {}
@@ -135,7 +135,7 @@ def _read_hashes(hashes_file: Path) -> dict[str, str]:
 def _read_cell_sources(notebook: Path) -> list[str] | None:
     """Return the source text of each cell without tooltips, or None if the notebook is damaged."""
     try:
-        cells = json.loads(read_when_free(notebook).decode())["cells"]
+        cells = json.loads(read_bytes_with_retry(notebook).decode())["cells"]
         return [strip_tooltips("".join(cell["source"])) for cell in cells]
     except (ValueError, KeyError, TypeError):
         return None

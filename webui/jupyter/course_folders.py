@@ -73,15 +73,17 @@ def _list_lesson_folders(root: Path) -> list[str]:
         for usual_folder in _USUAL_FOLDERS:
             matches = glob(parent_pattern + usual_folder or ".", root_dir=root)  # noqa: PTH207 - it raises no errors
             candidates += sorted(map(Path, matches))
-    with_lessons = [path for path in candidates if _contains_any(root / path, FIRST_LESSON, *_COURSE_MARKERS)]
+    with_lessons = [
+        path for path in candidates if _contains_any_file(root / path, FIRST_LESSON, *_COURSE_MARKERS)
+    ]
     return ["".join(f"{part}/" for part in path.parts) for path in with_lessons]
 
 
 def _is_course_folder(lessons: Path) -> bool:
-    return _contains_any(lessons, *_COURSE_MARKERS)
+    return _contains_any_file(lessons, *_COURSE_MARKERS)
 
 
-def _contains_any(folder: Path, *names: str) -> bool:
+def _contains_any_file(folder: Path, *names: str) -> bool:
     return any(os.path.exists(folder / name) for name in names)  # noqa: PTH110 - it raises no errors
 
 
@@ -91,7 +93,7 @@ def _resolve_work_folder(lessons: Path) -> Path:
 
 def _rank_work_folder(work: Path) -> _WorkFolderRank:
     answers = work / FOLDER
-    has_answers = _contains_any(work, FOLDER)
+    has_answers = _contains_any_file(work, FOLDER)
     if not os.access(answers if has_answers else work, os.R_OK | os.W_OK | os.X_OK):
         return _WorkFolderRank(is_writable=False)  # such as a teacher's shared folder
     if not has_answers:

@@ -80,7 +80,7 @@ EXAMPLES: dict[str, str] = tomllib.loads((files("exercises.course") / "examples.
 def write_exercise_notebooks(lessons: Path) -> None:
     """Write a notebook for each exercise into the folder `lessons`, without overwriting any."""
     for folder in folders():
-        _write_if_missing(folder, lessons)
+        _write_notebook_if_missing(folder, lessons)
 
 
 def write_contents_notebook(lessons: Path) -> None:
@@ -108,7 +108,7 @@ def write_contents_notebook(lessons: Path) -> None:
         lines += [_format_exercise_link(folder) for folder in group]
     notebook = _build_notebook([_build_text_cell("contents", "\n".join(lines))])
     file = lessons / "00_contents.ipynb"
-    write = write_whole if _is_outdated_contents(file) else create_if_missing
+    write = write_whole if _is_unedited_old_contents_page(file) else create_if_missing
     write(file, json.dumps(notebook, indent=1))
 
 
@@ -119,7 +119,7 @@ def _format_exercise_link(folder: Path) -> str:
     return f"- [{title}]({folder.name}.ipynb) <small>{short}</small>"
 
 
-def _is_outdated_contents(file: Path) -> bool:
+def _is_unedited_old_contents_page(file: Path) -> bool:
     try:
         (cell,) = json.loads(file.read_bytes())["cells"]
         lessons, _, exercises = "".join(cell["source"]).partition("\n## The exercises")
@@ -136,10 +136,12 @@ def write_own_queue_notebook() -> None:
     """
     if (lessons := find_lessons_folder()) is not None:
         with suppress(OSError):  # `%%exercise ex18` works in any other notebook
-            _write_if_missing(EXERCISES / OWN_QUEUE_ID, Path(lessons), has_board=False, has_threads=True)
+            _write_notebook_if_missing(
+                EXERCISES / OWN_QUEUE_ID, Path(lessons), has_board=False, has_threads=True
+            )
 
 
-def _write_if_missing(folder: Path, lessons: Path, **surroundings: bool) -> None:
+def _write_notebook_if_missing(folder: Path, lessons: Path, **surroundings: bool) -> None:
     if not (file := lessons / f"{folder.name}.ipynb").exists():
         create_if_missing(file, json.dumps(build_exercise_notebook(folder, **surroundings), indent=1))
 

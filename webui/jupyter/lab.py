@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from exercises.grader.judging.answers import FOLDER
-from exercises.process_groups import build_detached_options
+from exercises.process_groups import build_detached_popen_options
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.lab_settings import EXTENSIONS, LAB_EXTENSIONS, prepend_to_search_path, write_settings
 from webui.jupyter.proxy import ADDRESS_VARIABLE, LESSONS_VARIABLE, SIGN_IN_PATH, SIGNED_IN_VARIABLE
@@ -149,7 +149,7 @@ def _run_child_process(
             stdin=subprocess.PIPE,
             stdout=output,
             stderr=output,
-            **build_detached_options(),
+            **build_detached_popen_options(),
         )
         try:
             yield process

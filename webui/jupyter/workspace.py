@@ -8,7 +8,7 @@ import json
 from pathlib import Path
 from typing import Any
 
-from exercises.files import read_when_free, write_whole
+from exercises.files import read_bytes_with_retry, write_whole
 from webui.jupyter.proxy import FIRST_LESSON, NAME
 
 _BOARD_TAB = f"server-proxy:server-proxy:{NAME}"  # the tab that the launcher's tile opens, too
@@ -35,7 +35,7 @@ def write_workspace(lessons: Path, lessons_path: str, board_url: str) -> Path:
     folder.mkdir(parents=True, exist_ok=True)
     file = folder / _FILE_NAME
     try:
-        workspace = json.loads(read_when_free(file))
+        workspace = json.loads(read_bytes_with_retry(file))
         data = workspace["data"]
     except (FileNotFoundError, ValueError, KeyError, TypeError):  # there is none yet, or it's damaged
         data = _build_default_workspace(lessons_path)

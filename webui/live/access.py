@@ -100,7 +100,7 @@ def leave() -> BaseResponse:
 
 
 @live.errorhandler(StoreError)
-def _show_outage(error: StoreError) -> Response:
+def _render_store_outage_page(error: StoreError) -> Response:
     response = render_error_page(503, "The queue isn't responding", f"{error}.")
     if request.method == "GET":
         response.headers["Refresh"] = "5"  # an error page has no script that reloads it

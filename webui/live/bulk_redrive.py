@@ -88,7 +88,7 @@ def confirm() -> str:
         ids=[job.id for job in jobs],
         versions=[job.redrive_generation for job in jobs],
         total=len(rows),
-        skipped=_count_skipped(row.reason for row in rows),
+        skipped=_count_skipped_jobs_by_reason(row.reason for row in rows),
         filters=filters,
         matching=None if group is None else len(group.numbers),
         cause=None if group is None else build_cause_row(group),
@@ -125,7 +125,7 @@ def redrive_many() -> Response:
         return redirect_with_notice(url, describe_error(error), is_refusal=True)
 
     # A deadline that hadn't passed at the confirmation can still lie before the job's start.
-    skipped = _count_skipped("late" if row.reason == "deadline" else row.reason for row in rows)
+    skipped = _count_skipped_jobs_by_reason("late" if row.reason == "deadline" else row.reason for row in rows)
     done = len(rows) - sum(skipped.values())
     details = "".join(f" Skipped: {count} {why}" for why, count in skipped.items())
     starts = [row.redrive.run_at for row in rows if row.redrive]
@@ -192,7 +192,7 @@ def _validate_job_ids(given: list[str]) -> list[str]:
     return ids
 
 
-def _count_skipped(reasons: Iterable[str | None]) -> dict[str, int]:
+def _count_skipped_jobs_by_reason(reasons: Iterable[str | None]) -> dict[str, int]:
     """Count the skipped jobs by reason, keyed by the reason's message.
 
     A reason of None means that the job wasn't skipped.

@@ -113,7 +113,7 @@ class _FilterCache:
 
         If the store fails halfway, the cache is unchanged.
         """
-        versions = dict(queue._list_redrive_generations(self._search))  # noqa: SLF001 - it isn't public
+        versions = dict(queue._list_job_redrive_counts(self._search))  # noqa: SLF001 - it isn't public
         if versions == self._versions:
             return
         new = [number for number, version in versions.items() if self._versions.get(number) != version]

@@ -13,7 +13,7 @@ from jobqueue.model import BANDS
 from webui.live.feed import FeedLine
 from webui.live.instants import format_duration
 from webui.live.labels import SCHEDULED_CLASS, STATUS_CLASSES, STATUS_LABELS, format_count
-from webui.live.scheduled import MAX_SCHEDULED_JOBS, ScheduledChart, summarize_scheduled
+from webui.live.scheduled import MAX_SCHEDULED_JOBS, ScheduledChart, build_scheduled_jobs_chart
 from webui.live.sightings import LastSeen
 from webui.live.snapshots import Snapshot
 from webui.live.trend import Trend, build_trend_charts
@@ -105,7 +105,7 @@ def build_overview(snapshot: Snapshot, seen: Mapping[str, LastSeen]) -> Overview
         is_empty=not any(stats.by_status.values()),
         untaken=snapshot.untaken,
         tiles=_build_status_tiles(snapshot),
-        scheduled=summarize_scheduled(snapshot.waiting_until, stats.at),
+        scheduled=build_scheduled_jobs_chart(snapshot.waiting_until, stats.at),
         next_up=snapshot.next_up,
         has_ready=bool(stats.oldest_ready_millis_by_band),
         holds=snapshot.holds,

@@ -21,12 +21,12 @@ class ScheduledChart:
     summary: str
 
 
-def summarize_scheduled(due_times: Sequence[int], now: int) -> ScheduledChart | None:
+def build_scheduled_jobs_chart(due_times: Sequence[int], now: int) -> ScheduledChart | None:
     """Build the chart of scheduled jobs from their ascending due times, or None if there are none.
 
-    >>> summarize_scheduled([5_000, 61_000, 99_000], 1_000).summary
+    >>> build_scheduled_jobs_chart([5_000, 61_000, 99_000], 1_000).summary
     'The next job is due in 4.0 s. 2 jobs are due in more than a minute.'
-    >>> summarize_scheduled([5_000] * MAX_SCHEDULED_JOBS, 1_000).summary
+    >>> build_scheduled_jobs_chart([5_000] * MAX_SCHEDULED_JOBS, 1_000).summary
     'The next job is due in 4.0 s. Only the next 1000 jobs are counted.'
     """
     if not due_times:

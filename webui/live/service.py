@@ -132,7 +132,7 @@ class Service:
 
     def _find_oldest_searched_job(self, search: store.Search) -> int:
         """Return the number of the oldest job that a text search reads, or 0 if it reads all jobs."""
-        rows = self.queue._list_redrive_generations(replace(search, limit=store.MAX_SEARCHED_JOBS + 1))  # noqa: SLF001
+        rows = self.queue._list_job_redrive_counts(replace(search, limit=store.MAX_SEARCHED_JOBS + 1))  # noqa: SLF001
         return rows[-2][0] if len(rows) > store.MAX_SEARCHED_JOBS else 0
 
 

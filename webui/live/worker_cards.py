@@ -68,7 +68,7 @@ class WorkerCard:
         return {WorkerState.WORKING: "run", WorkerState.LOST: "dead"}.get(self.state, "wait")
 
     @property
-    def percent_left(self) -> int:
+    def lease_percent_left(self) -> int:
         """The smallest remaining percentage among the worker's leases, or 0 if it has no lease."""
         return min((lease.left_millis * 100 // lease.length_millis for lease in self.leases), default=0)
 

@@ -30,7 +30,7 @@ class Control:
         return BOUNDS.get(self.name)
 
     @property
-    def divisor(self) -> int:
+    def display_divisor(self) -> int:
         """The number to divide a value by for display, so that milliseconds are shown as seconds."""
         return 1000 if self.name.endswith("_millis") else 1
 
@@ -39,7 +39,7 @@ class Control:
         value = getattr(settings, self.name)
         if self.bounds is None:
             return "on" if value else "off"
-        return f"{value / self.divisor:g}{self.note}"
+        return f"{value / self.display_divisor:g}{self.note}"
 
     def parse(self, text: str) -> int | bool:
         """Parse this control's value from a URL parameter. Raise `ValueError` if it isn't allowed."""

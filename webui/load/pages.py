@@ -33,7 +33,7 @@ def lab() -> Response | str:
     except ValueError as error:
         abort(422, str(error))
 
-    # `create_app` sets up this `Background`, with the functions of `runs.py`.
+    # `create_app` sets up this `BackgroundCache`, with the functions of `runs.py`.
     runs: list[LoadRun] | None = current_app.extensions["runs"].find_or_compute(chosen, earlier)
     if runs is None:
         response = make_response(render_template("waiting.html", what="This run is being computed"), 202)

@@ -78,24 +78,26 @@ class Hints:
 
         Return `NOT_YET` until that search finishes.
         """
-        self._cache_recorded_win(play.mission)
+        self._cache_recorded_solution(play.mission)
         finished = self._get_search_pool(play.mission).find_or_compute(_Position.from_play(play))
         return finished[0] if finished else NOT_YET
 
     def get_cached(self, play: Play) -> Hint:
         """Return the cached hint for a position, or `NOT_YET`. No search is started."""
-        self._cache_recorded_win(play.mission)
+        self._cache_recorded_solution(play.mission)
         return self._get_search_pool(play.mission).find_cached(_Position.from_play(play)) or NOT_YET
 
     def _get_search_pool(self, mission: Mission) -> BackgroundCache[_Position, Hint]:
         return self._built_in if mission.name in MISSIONS else self._custom
 
-    def _cache_recorded_win(self, mission: Mission) -> None:
+    def _cache_recorded_solution(self, mission: Mission) -> None:
         """Put a mission's recorded shortest win into the cache, the first time that the mission is played."""
         with self._lock:
             if (proof := self._recorded_wins.pop(mission.name, None)) is not None:
                 moves_by_text = {move.text: move for move in mission.moves}
-                self._cache_win(mission, (), tuple(moves_by_text[text] for text in proof.way))
+                self._cache_hints_for_winning_moves(
+                    mission, (), tuple(moves_by_text[text] for text in proof.way)
+                )
 
     def _search(self, position: _Position) -> Hint:
         """Search for a hint from this position.
@@ -103,7 +105,7 @@ class Hints:
         This runs in a thread of the pool, which caches the result.
         """
         hint = search_in_subprocess(position.mission, position.made)
-        self._cache_win(position.mission, position.made, hint.way or ())
+        self._cache_hints_for_winning_moves(position.mission, position.made, hint.way or ())
         if hint == GAVE_UP and not IN_BROWSER:  # Python in a browser has no threads for a timer
             self._schedule_cache_eviction(position)
         return hint
@@ -114,7 +116,9 @@ class Hints:
         timer.daemon = True
         timer.start()
 
-    def _cache_win(self, mission: Mission, made: tuple[Move, ...], way: tuple[Move, ...]) -> None:
+    def _cache_hints_for_winning_moves(
+        self, mission: Mission, made: tuple[Move, ...], way: tuple[Move, ...]
+    ) -> None:
         """Cache a hint for each position that the winning moves `way` pass through.
 
         Each hint holds the remaining moves. `made` has the moves that come before `way`.

@@ -18,7 +18,12 @@ from jobqueue.simulation.missions.staged import StagedPlay, staged
 from webui.board.catalogue import get_mission_main_story
 from webui.board.forms import parse_query_number
 from webui.course import learner
-from webui.missions.play_page import build_mission_url, list_moves_made, render_outlook, render_play
+from webui.missions.play_page import (
+    build_mission_url,
+    list_moves_made,
+    render_can_still_win_note,
+    render_mission_page,
+)
 
 missions = Blueprint("missions", __name__)
 
@@ -50,13 +55,13 @@ def mission(name: str) -> str:
         name, request.args.get("made", ""), right=request.args.get("queue") == "right"
     )
     hint_level = min(parse_query_number(request.args.get("hint", "")) or 0, _MAX_HINT_LEVEL)
-    return render_play(staged_play, hint_level)
+    return render_mission_page(staged_play, hint_level)
 
 
 @missions.get("/missions/<name>/outlook")
 def outlook(name: str) -> str:
     """Return the HTML fragment that says whether the mission can still be won from this position."""
-    return render_outlook(_replay_or_abort(name, request.args.get("made", "")).play)
+    return render_can_still_win_note(_replay_or_abort(name, request.args.get("made", "")).play)
 
 
 @missions.post("/missions/<name>/moves")

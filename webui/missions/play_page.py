@@ -65,7 +65,7 @@ def list_moves_made(play: Play) -> tuple[Move, ...]:
     return tuple(step.move for step in play.steps)
 
 
-def render_play(staged_play: StagedPlay, hint_level: int) -> str:
+def render_mission_page(staged_play: StagedPlay, hint_level: int) -> str:
     """Render a mission's whole page."""
     play = staged_play.play
     rule = rule_of(staged_play)
@@ -83,7 +83,7 @@ def render_play(staged_play: StagedPlay, hint_level: int) -> str:
     )
 
 
-def render_outlook(play: Play) -> str:
+def render_can_still_win_note(play: Play) -> str:
     """Render the note on whether the mission can still be won, and start the search for that if needed."""
     return render_template(
         "missions/outlook.html", mission=play.mission, **_build_hint_context(play, 0, search=True)

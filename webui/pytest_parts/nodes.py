@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from exercises.escaping import escape_text
+from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.checking import CheckedAnswer, check_answer
 from exercises.grader.judging import catalogue
@@ -21,7 +21,7 @@ from exercises.grader.judging.answers import FOLDER, AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.lines import Line
-from exercises.grader.reports.explanation import can_step_through, describe_failed_requirement
+from exercises.grader.reports.explanation import can_debug_failure, describe_failed_requirement
 from webui.cli.terminal import say_lines
 from webui.pytest_parts.debugger import rerun_in_debugger, wants_debugger
 from webui.pytest_parts.failure import build_failure_report
@@ -180,7 +180,7 @@ class CheckItem(pytest.Item):
             lines += build_failure_report(self.parent.graded_answer, result)
         if wants_debugger(self.config, has_passed=has_passed):
             rerun_in_debugger(self, self.parent.graded_answer, result, lines)
-        elif can_step_through(self.parent.exercise, result):
+        elif can_debug_failure(self.parent.exercise, result):
             lines.append(Line("To step through the check, run pytest again with --pdb."))
         if not has_passed:
             self.parent.has_failed_check = True
@@ -195,7 +195,7 @@ class CheckItem(pytest.Item):
         crash = getattr(failure, "reprcrash", None)  # the one line for that list, and its place
         if crash is not None and excinfo.errisinstance(pytest.fail.Exception):
             promise = describe_failed_requirement(self.result, self.parent.exercise)
-            crash.message = escape_text(self.result.reason or self.result.cause or promise)
+            crash.message = escape_and_truncate(self.result.reason or self.result.cause or promise)
             crash.path = str(self.path)
             crash.lineno = self.result.line.number if self.result.line else 1
         return failure

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, url_for
 
-from exercises.course import IDEAS, OWN_QUEUE_ID, find_idea_for_exercise
+from exercises.course import IDEAS, OWN_QUEUE_ID, find_topic_for_exercise
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import folders, load
 from jobqueue.installation import jobkit, with_programs
@@ -94,7 +94,7 @@ def lesson(name: str) -> Response:
         jupyter=build_jupyter_lesson_url(name),
         is_finished=idea.number in standing.finished,
         path=standing.path,
-        ahead=learner.build_outlook(after=idea),
+        ahead=learner.build_next_steps(after=idea),
         is_shared=learner.is_shared_board(),
         prose=render_markdown,
     )
@@ -109,7 +109,7 @@ def lesson(name: str) -> Response:
 def _start_or_get_lesson_run(name: str) -> LessonRun:
     """Return the state of a lesson's background run, after starting it if needed and waiting briefly.
 
-    `create_app` sets up the `Background` object that runs the lessons.
+    `create_app` sets up the `BackgroundCache` that runs the lessons.
     """
     try:
         finished = current_app.extensions["lesson_outputs"].find_or_compute(name)
@@ -161,7 +161,7 @@ def exercise(name: str) -> str:
         title=title,
         task=html,
         about=extract_description(html),
-        idea=None if loaded_exercise.is_teacher_made else find_idea_for_exercise(name),
+        idea=None if loaded_exercise.is_teacher_made else find_topic_for_exercise(name),
         is_own_queue=path.parent.name == OWN_QUEUE_ID,
         is_shared=learner.is_shared_board(),
     )

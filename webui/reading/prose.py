@@ -54,11 +54,11 @@ def render_markdown(text: str, resolve: LinkResolver = lambda _: None, *, has_an
     for token in _walk_tokens(tokens):
         _adapt_token_to_site(token, resolve)
     if has_anchors:
-        add_anchors(tokens)
+        add_heading_ids(tokens)
 
     html = parser.renderer.render(tokens, parser.options, {})
     html = _restore_allowed_tags(html)
-    html = _FLAG_OUTSIDE_MARKUP.sub(_keep_flag_on_one_line, html)
+    html = _FLAG_OUTSIDE_MARKUP.sub(_render_unbreakable_cli_flag, html)
     html = html.replace("<pre>", '<pre tabindex="0">')  # so that a keyboard can scroll it
     return Markup(html)  # noqa: S704 - the parser escapes all HTML
 
@@ -114,11 +114,11 @@ def _restore_allowed_tags(html: str) -> str:
     return _ESCAPED_DETAILS.sub(r"<details><summary>\1</summary>\2</details>", html)
 
 
-def _keep_flag_on_one_line(match: re.Match[str]) -> str:
+def _render_unbreakable_cli_flag(match: re.Match[str]) -> str:
     return f'<span class="flag-name">{match["flag"]}</span>' if match["flag"] else match[0]
 
 
-def add_anchors(tokens: list[Token]) -> None:
+def add_heading_ids(tokens: list[Token]) -> None:
     """Give each heading the id that GitHub would give it.
 
     "The `poll`" gets "the-poll", and a second heading with that text gets "the-poll-1".

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from markdown_it.token import Token
 
-from webui.reading.prose import add_anchors, get_markdown_parser
+from webui.reading.prose import add_heading_ids, get_markdown_parser
 
 _CELL_SEPARATOR = " · "
 _TEXT_AFTER = {
@@ -48,7 +48,7 @@ def sections(text: str) -> tuple[Section, ...]:
     """
     # The tokens are a flat list: an opening tag, an "inline" token with the text, a closing tag, and so on.
     tokens = get_markdown_parser().parse(text)
-    add_anchors(tokens)
+    add_heading_ids(tokens)
     boundaries = [index for index, token in enumerate(tokens) if token.type == "heading_open"] + [len(tokens)]
 
     result = [Section(level=0, anchor="", heading="", text=_join_plain_text(tokens[: boundaries[0]]))]

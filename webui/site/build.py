@@ -44,7 +44,7 @@ def build_site(out: Path, site: Site, report: Callable[[str], None]) -> int:
         old.mkdir()
         if site.has_lite:  # first: it needs npm and the network, so it is the likeliest part to fail
             site = replace(site, static_folder=compute_static_folder_name(site))
-            _write_python_for_browsers(new_site, site, report)
+            _write_jupyterlite_and_bundle(new_site, site, report)
 
         writer = SiteWriter(create_static_board(site, _collect_lesson_outputs(report)), site, new_site)
         start_urls = ["/"]
@@ -81,7 +81,7 @@ def _list_relative_paths(folder: Path) -> list[str]:
     return sorted(path.relative_to(folder).as_posix() for path in folder.rglob("*"))
 
 
-def _write_python_for_browsers(folder: Path, site: Site, report: Callable[[str], None]) -> None:
+def _write_jupyterlite_and_bundle(folder: Path, site: Site, report: Callable[[str], None]) -> None:
     report("Building the lessons that run in the browser; this takes a minute or two ...")
     try:
         lite.build_lite_site(

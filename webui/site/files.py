@@ -80,7 +80,7 @@ class SiteWriter:
         if not self._site.has_lite:  # the lite site has a Python that runs in the browser
             text = _LINK_TO_PYTHON.sub(r'\1 <small class="needs">needs Python</small>\2', text)
         self._write_file(file, rewrite_board_urls(text, partial(self._build_link_url, file)).encode())
-        return [link for link in list_board_urls(text) if _is_page_to_write(link)]
+        return [link for link in list_board_urls(text) if _needs_own_page_file(link)]
 
     def _build_link_url(self, source: str, target: str) -> str:
         """Return the URL by which the file `source` links to the file `target`."""
@@ -122,6 +122,6 @@ class SiteWriter:
         path.write_bytes(content)
 
 
-def _is_page_to_write(address: str) -> bool:
+def _needs_own_page_file(address: str) -> bool:
     is_copied_whole = address.startswith(("/static/", f"/{LITE_FOLDER}/"))
     return not is_copied_whole and not _HAS_NO_FILE.fullmatch(address)

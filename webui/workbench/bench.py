@@ -69,7 +69,7 @@ class Workbench:
         if self.part_one and self.file.is_an_untouched_copy(self.exercise):
             # `jobkit start` copies part one even if it's unfinished.
             return self.file.is_an_outdated_copy(self.exercise) or not self.part_one.has_passed()
-        return not os.path.lexists(self.file.path) or self.file.holds_a_placeholder(self.exercise)
+        return not os.path.lexists(self.file.path) or self.file.is_starter_instead_of_copy(self.exercise)
 
     def waits_for_part_one(self) -> bool:
         """Return whether ex19 can't begin yet, because the learner's ex18, which it copies, hasn't passed."""

@@ -86,7 +86,7 @@ class Lanes:
                     self._record_poll(arguments.get("band", ""), got, NOBODY if due is None else due)
 
     @property
-    def polls(self) -> list[LaneColumn]:
+    def poll_columns(self) -> list[LaneColumn]:
         """The table's columns that show a poll, rather than a job's completion."""
         return [column for column in self.columns if column.number]
 
@@ -97,14 +97,14 @@ class Lanes:
         return self.columns[: max(wrong + 3, MAX_COLUMNS)][-MAX_COLUMNS:]
 
     @property
-    def owners(self) -> list[str]:
+    def bands_or_tenants(self) -> list[str]:
         """The priority bands or tenants that each have a row in the table, from top to bottom."""
         return sorted({job.owner for job in self.jobs.values()}) if self.has_tenants else list("HNL")
 
     @property
-    def has_bands(self) -> bool:
+    def has_several_bands(self) -> bool:
         """Whether the check's jobs and polls involve more than one priority band."""
-        return len({job.band for job in self.jobs.values()} | {poll.band for poll in self.polls}) > 1
+        return len({job.band for job in self.jobs.values()} | {poll.band for poll in self.poll_columns}) > 1
 
     @property
     def submission_labels(self) -> dict[int, list[str]]:
@@ -117,7 +117,7 @@ class Lanes:
         for job, ids in groupby(self.jobs, key=self.jobs.__getitem__):
             first, *others = ids
             label = f"{first} to {others[-1]} for {job.owner}" if others else f"{first} for {job.owner}"
-            if self.has_bands:
+            if self.has_several_bands:
                 label += f" in band {job.band}"
             if self.quantum:
                 label += f", cost {job.cost:,}"
@@ -127,15 +127,15 @@ class Lanes:
         return groups
 
     @property
-    def starved_owner(self) -> str:
+    def starved_band_or_tenant(self) -> str:
         """The band or tenant that has a job waiting at every poll but never gets a delivery, or "".
 
         It counts only if the check expects or allows more than one poll to serve it.
         """
-        polls = self.polls
+        polls = self.poll_columns
         if not all(poll.owner for poll in polls) or len({poll.job for poll in polls}) < len(polls):
             return ""  # something more basic is wrong
-        for owner in self.owners:
+        for owner in self.bands_or_tenants:
             waits = all(owner in poll.waiting and owner != poll.owner for poll in polls)
             if waits and sum(poll.due in {owner, ""} for poll in polls) > 1:
                 return owner
@@ -144,12 +144,15 @@ class Lanes:
     @property
     def headline(self) -> str:
         """A sentence about the starved owner or the first wrong poll, or "" if there is neither."""
-        if self.starved_owner:
-            return f"{self.starved_owner} has jobs waiting, but none of the {len(self.polls)} polls returns one"
+        if self.starved_band_or_tenant:
+            return (
+                f"{self.starved_band_or_tenant} has jobs waiting, "
+                f"but none of the {len(self.poll_columns)} polls returns one"
+            )
         return self.mistake
 
     def _record_submit(self, arguments: dict[str, Any]) -> None:
-        polls = len(self.polls)
+        polls = len(self.poll_columns)
         if self.has_tenants:
             job = SubmittedJob(
                 arguments["tenant"], arguments["band"], arguments["cost"], priority=0, after_poll=polls
@@ -163,7 +166,9 @@ class Lanes:
 
     def _record_poll(self, band: str, returned: object, due: str) -> None:
         job = self.jobs.get(returned) if isinstance(returned, str) else None
-        poll = LaneColumn(len(self.polls) + 1, "" if returned is None else repr(returned), "", band, due=due)
+        poll = LaneColumn(
+            len(self.poll_columns) + 1, "" if returned is None else repr(returned), "", band, due=due
+        )
         if job:
             poll.job = str(returned)
             poll.owner = job.owner
@@ -198,12 +203,12 @@ class Lanes:
         elif poll.owner == poll.due:
             problem = f"returns {poll.job} before {next_job}"
         elif next_job:
-            problem = f"serves {poll.owner}, {self._describe_wrong_owner(poll)}"
+            problem = f"serves {poll.owner}, {self._describe_wrong_band_or_tenant(poll)}"
         else:
             problem = "returns one more job than the batch asked for"
         return f"Poll {poll.number} {problem}"
 
-    def _describe_wrong_owner(self, poll: LaneColumn) -> str:
+    def _describe_wrong_band_or_tenant(self, poll: LaneColumn) -> str:
         """Return a clause that says why the poll shouldn't have served this band or tenant."""
         if not self.has_tenants:  # the turn may belong to an empty band
             return f"but should serve {poll.due}"
@@ -233,9 +238,9 @@ class Lanes:
         self._served_last[poll.band] = poll.due
 
 
-def build_lanes(script: Script) -> Lanes | None:
+def build_delivery_table(script: Script) -> Lanes | None:
     """Return the table of deliveries for a check's script, or None if it can't be drawn."""
     if script.class_name not in {"BandedQueue", "TenantQueue"}:
         return None
     lanes = Lanes(script)
-    return lanes if lanes.polls and lanes.jobs and len(lanes.owners) <= MAX_LANES else None
+    return lanes if lanes.poll_columns and lanes.jobs and len(lanes.bands_or_tenants) <= MAX_LANES else None

@@ -11,7 +11,7 @@ from exercises.course import (
     PART_TWO_ID,
     PAY_ONCE,
     Idea,
-    find_idea_for_exercise,
+    find_topic_for_exercise,
     idea_for_task,
 )
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, load
@@ -59,7 +59,7 @@ class ExercisePart:
 
     def find_task_lesson(self, task: int) -> Idea | None:  # noqa: ARG002
         """Return the lesson to link beside a task's text."""
-        return None if self.exercise.is_teacher_made else find_idea_for_exercise(self.exercise.short)
+        return None if self.exercise.is_teacher_made else find_topic_for_exercise(self.exercise.short)
 
 
 class PartWithScenes(ExercisePart):

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
-from exercises.grader.judging.acts import ActKind, get_act
+from exercises.grader.judging.acts import ActKind, get_step_fields
 from exercises.grader.judging.records import SEEN_AT_THE_END, CheckResult, How, Result, SourceLine, Verdict
 from exercises.grader.judging.runner import FAILING_VERDICTS
 from exercises.grader.reports.explanation import Explanation, describe_broken_task_hint, explain
@@ -83,7 +83,7 @@ class FailureReport:
     @cached_property
     def explanation(self) -> Explanation:
         """The explanation of the failure, which the terminal's report also uses."""
-        return explain(self.check, self.result, self.status.findings.exercise, hints=self._gives_hints)
+        return explain(self.check, self.result, self.status.findings.exercise, hints=self._are_hints_enabled)
 
     @property
     def id(self) -> str:
@@ -151,7 +151,7 @@ class FailureReport:
         return is_final and self.check.verdict in FAILING_VERDICTS and not self.status.is_task_unstarted
 
     @property
-    def labeled_rule(self) -> str:
+    def checked_rule_text(self) -> str:
         """The rule that the check tests, after a label such as "Goal:"."""
         if self.status.state is TaskState.UNLOADABLE or self.status.is_task_unstarted:
             return ""
@@ -202,7 +202,7 @@ class FailureReport:
         return f"{self.explanation.calls} {headline}".lstrip()
 
     @property
-    def has_short_lead(self) -> bool:
+    def shows_opening_separately(self) -> bool:
         """Whether the report can show just the explanation's opening first, and any details after the hints."""
         return bool(self.explanation.hints) or not self.explanation.details
 
@@ -229,11 +229,13 @@ class FailureReport:
 
         A crash that the check itself injects at that line is no evidence of a mistake there.
         """
-        faults = [index for index, step in enumerate(self.check.trace) if get_act(step).kind == ActKind.FAULT]
+        faults = [
+            index for index, step in enumerate(self.check.trace) if get_step_fields(step).kind == ActKind.FAULT
+        ]
         return self.check.here not in faults or self.check.how == How.CRASHED
 
     @property
-    def shows_values(self) -> bool:
+    def shows_expected_and_actual(self) -> bool:
         """Whether the report lists the expected and actual values, because its headline doesn't state them."""
         if not self.check.expected:
             return False
@@ -247,7 +249,11 @@ class FailureReport:
 
         The list is empty if a race or a figure already shows the steps.
         """
-        if self.check.schedule or self.result.is_code_missing or (self.figure and self.figure.shows_calls):
+        if (
+            self.check.schedule
+            or self.result.is_code_missing
+            or (self.figure and self.figure.shows_all_check_calls)
+        ):
             return []
         failing = len(self.check.trace) - 1 if self.check.here is None else self.check.here
         return [(step, index == failing) for index, step in enumerate(self.check.trace)]
@@ -277,7 +283,7 @@ class FailureReport:
         return "" if self.check.schedule else self.check.note
 
     @property
-    def is_worth_another_try(self) -> bool:
+    def may_differ_on_recheck(self) -> bool:
         """Whether checking the same code again could give a different verdict."""
         return self.status.findings.checked is not None and self.check.verdict in _RETRYABLE_VERDICTS
 
@@ -291,7 +297,7 @@ class FailureReport:
             return [Hint(f"Hint for task {task.number}", describe_broken_task_hint(task))]
 
         texts = tuple(map(with_programs, self.explanation.hints))
-        if not self._gives_hints or result.is_unloadable:
+        if not self._are_hints_enabled or result.is_unloadable:
             return []
         if not texts and self.explanation.undos:  # part two's first task has broken part one
             return [Hint("Hint: the broken rule", self.check.note or self.check.promise)]
@@ -326,7 +332,7 @@ class FailureReport:
         return "" if self.status.is_task_unstarted or self.explanation.hints else self.explanation.debugging
 
     @property
-    def _gives_hints(self) -> bool:
+    def _are_hints_enabled(self) -> bool:
         checked = self.status.findings.checked
         return checked is not None and checked.hints
 

@@ -46,7 +46,7 @@ class Findings:
         return result.verdict if result else None
 
     @cached_property
-    def undecided_races(self) -> dict[str, CheckResult]:
+    def inconclusive_race_checks(self) -> dict[str, CheckResult]:
         """The results of the race-condition checks that reached no verdict in this browser, by name."""
         return {name: result for name, result in self.results.items() if result.is_undecided_race}
 
@@ -56,13 +56,13 @@ class Findings:
 
         A race-condition check that reached no verdict in this browser doesn't count.
         """
-        checks = [check for check in self.exercise.checks if check.name not in self.undecided_races]
+        checks = [check for check in self.exercise.checks if check.name not in self.inconclusive_race_checks]
         return {check.task for check in checks if self.find_verdict(check) is not Verdict.PASS}
 
     @property
     def undecided_tasks(self) -> set[int]:
         """The numbers of the tasks that pass, except that a race-condition check reached no verdict."""
-        return {race.task for race in self.undecided_races.values()} - self.unpassed_tasks
+        return {race.task for race in self.inconclusive_race_checks.values()} - self.unpassed_tasks
 
     @property
     def warnings(self) -> list[str]:
@@ -94,7 +94,7 @@ class Findings:
         return list({**self.results, **self.early_results}.values())
 
     @property
-    def has_stopped_a_call(self) -> bool:
+    def has_check_stopped_at_limit(self) -> bool:
         """Whether any check was stopped because the learner's code hit a limit."""
         return any(result.verdict is Verdict.STOPPED for result in self.all_results)
 
@@ -183,5 +183,7 @@ class TaskStatus:
         if self.state is not TaskState.UNDECIDED:
             return ""
         return next(
-            race.reason for race in self.findings.undecided_races.values() if race.task == self.task.number
+            race.reason
+            for race in self.findings.inconclusive_race_checks.values()
+            if race.task == self.task.number
         )

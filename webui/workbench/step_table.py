@@ -141,9 +141,9 @@ def _build_step_row(act: Act, *, is_race: bool) -> StepRow:
     is_sql = act.kind == ActKind.SQL or bool(act.in_full)
     text = shorten_sql(act.what, is_race=is_race) if is_sql else _truncate(act.what, MAX_CALL_CHARS)
     result = _truncate(act.result, MAX_RESULT_CHARS)
-    details = [_format_act_with_result(part) for part in act.inside]
+    details = [_format_step_with_result(part) for part in act.inside]
     if (text, result) != (act.what, act.result):
-        details.append(_format_act_with_result(act))
+        details.append(_format_step_with_result(act))
     if act.in_full and "?" in text:
         details = [act.in_full]
 
@@ -162,7 +162,7 @@ def _build_step_row(act: Act, *, is_race: bool) -> StepRow:
     )
 
 
-def _format_act_with_result(act: Act) -> str:
+def _format_step_with_result(act: Act) -> str:
     return f"{act.what} → {act.result}" if act.result else act.what
 
 

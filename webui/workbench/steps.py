@@ -9,7 +9,7 @@ from markupsafe import Markup
 from exercises.course import FINALE, FINALE_STORY, OWN_QUEUE_ID, PAY_ONCE, PAY_ONCE_FOLLOWS
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import Task, find
-from exercises.grader.judging.stubs import find_starting_method
+from exercises.grader.judging.stubs import find_first_method_to_write
 from exercises.grader.progress.outlook import after_pass, list_steps_after_exercise
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.tasks import read_runnable_example
@@ -53,7 +53,7 @@ class TaskStep(PageStep):
         exercise = self.part.exercise
         task = status.task
         return StepText(
-            find_starting_method(exercise, task),
+            find_first_method_to_write(exercise, task),
             rules=texts.render_task_rules(exercise, task.number, status.findings.checked),
             example=highlight_python(read_runnable_example(exercise, task.number).rstrip()),
             reference=texts.render_shared_rules(exercise),
@@ -236,7 +236,7 @@ class Finale(PageStep):
         def record_frames() -> list[Frame]:
             part_one = Answer(revision.content.part_one, answer.path.with_name(f"{OWN_QUEUE_ID}.py"))
             return record_part_two_scene(
-                self.part.exercise, answer, self.name, pay_once.find_answer_with_pay(answer, part_one)
+                self.part.exercise, answer, self.name, pay_once.find_answer_defining_pay(answer, part_one)
             )
 
         return revision.compute_once(f"scene {self.name}", record_frames)

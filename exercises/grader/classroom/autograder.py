@@ -24,7 +24,7 @@ from exercises.grader.classroom.grading.assigned_tasks import narrow_to_tasks, p
 from exercises.grader.classroom.grading.class_run import ClassRun
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
 from exercises.grader.classroom.owners.learners import Learner
-from exercises.grader.classroom.owners.submissions import sort_download
+from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue
 from exercises.grader.process.interpreter import PACKAGE_ROOT
 from exercises.grader.process.workspace import working_folder
@@ -133,7 +133,7 @@ def grade_submission(root: Path) -> str:
         exercises[assigned[0]] = narrow_to_tasks(exercises[assigned[0]], tasks)
 
     try:
-        download = sort_download(
+        download = sort_download_by_learner(
             read_download(root / "submission"), list(exercises.values()), LEARNER, only=assigned
         )
     except ExerciseError as problem:

@@ -54,7 +54,7 @@ def run_check(
 
     def send_command(command: Message, _serve: object = None, /) -> Message:
         if command["do"] == "meet":  # a command for the race finder
-            raise CannotDebugError(_describe_thread_limitation(answer.exercise, result))
+            raise CannotDebugError(_describe_undebuggable_threads(answer.exercise, result))
         if command.get("from_library"):
             kits_handles.add(command["handle"])
         step = _build_step(command, case.trace)
@@ -90,7 +90,7 @@ def _build_step(command: Message, trace: tuple[str, ...]) -> CheckStep:
     return step
 
 
-def _describe_thread_limitation(exercise: Exercise, result: CheckResult) -> str:
+def _describe_undebuggable_threads(exercise: Exercise, result: CheckResult) -> str:
     advice = "Add print(...) to your code instead, and the report will show the output."
     if result.schedule:
         schedule = f"{result.name}/{result.schedule}"

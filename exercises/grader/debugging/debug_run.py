@@ -33,7 +33,7 @@ def run_under_debugger(answer: AnswerCode, plan: DebugPlan, announce: Callable[[
                 return reply  # in this process, no limit would end an endless call
 
             # Hide what earlier scripts print. The crash test keeps only its last run's output anyway.
-            shows_output = stops.is_in_debugged_script or step.is_job
+            shows_output = stops.has_reached_calls_to_debug or step.is_job
             with redirect_stdout(sys.stdout if shows_output else io.StringIO()):
                 reply = local_answer.execute_command(command)
             if debugger.has_quit:  # the debugger's own exception has become a reply
@@ -63,7 +63,7 @@ class _StopController:
         self._step_index = -1  # of the current step; none has begun yet
 
     @property
-    def is_in_debugged_script(self) -> bool:
+    def has_reached_calls_to_debug(self) -> bool:
         """Whether the check has reached the sequence of calls to debug, and the learner hasn't quit."""
         return self._step_index >= len(self._plan.earlier_steps) and not self._debugger.has_quit
 
@@ -82,7 +82,7 @@ class _StopController:
         Once the sequence of calls to debug is reached, also switch breakpoints on and announce the step's call.
         """
         self._step_index += 1
-        if self.is_in_debugged_script:
+        if self.has_reached_calls_to_debug:
             self._debugger.switch_breakpoints(on=True)
             if step.is_call and step.words:
                 self._announce(step.words)
@@ -92,7 +92,7 @@ class _StopController:
 
         The learner's code calls this method in place of `breakpoint`.
         """
-        if self.is_in_debugged_script:
+        if self.has_reached_calls_to_debug:
             self._debugger.stop_in_frame(sys._getframe(1))  # noqa: SLF001  the documented way to the caller
 
     def wrap_with_debugger_stop(self, function: Function) -> Function:
@@ -103,7 +103,7 @@ class _StopController:
         if self._debugger.has_quit:
             raise BdbQuit  # the crash test retries a job, and nothing would end an endless one
         stop_at = self._plan.stop_at
-        if not self.is_in_debugged_script or stop_at is None or self._step_index < stop_at:
+        if not self.has_reached_calls_to_debug or stop_at is None or self._step_index < stop_at:
             return function
         # A dry run in another process lists a crash test as one step. Here, each run of the job follows it.
         if self._step_index > stop_at and not self._plan.is_job:

@@ -85,7 +85,7 @@ class DebugSession:
             steps = dry_run_in_subprocess(self._build_answer_code(), check)
         else:
             steps = dry_run(self._build_answer_code(), check)
-        return _plan_from_steps(check, steps)
+        return _build_debug_plan(check, steps)
 
     def run(self, plan: DebugPlan, announce: Callable[[str], None]) -> str | None:
         """Run the planned check under the debugger, and call `announce` with each call being debugged.
@@ -115,7 +115,7 @@ class DebugSession:
             raise CannotDebugError(f"No check can run yet. {check.reason}")
 
 
-def _plan_from_steps(check: CheckResult, steps: list[CheckStep]) -> DebugPlan:
+def _build_debug_plan(check: CheckResult, steps: list[CheckStep]) -> DebugPlan:
     """Return a plan that says which of a check's steps to debug, and at which step to stop."""
     calls = [index for index, step in enumerate(steps) if step.is_call]
     if not calls:
@@ -130,7 +130,7 @@ def _plan_from_steps(check: CheckResult, steps: list[CheckStep]) -> DebugPlan:
     else:
         target = calls_of_the_answer[0]
 
-    script_start = _find_script_start(steps, target)
+    script_start = _find_call_sequence_start(steps, target)
     # A breakpoint of the learner's replaces our own stop.
     reaches_breakpoint = any(index >= script_start for index in breakpoints)
     return DebugPlan(
@@ -152,7 +152,7 @@ def _has_failed(check: CheckResult) -> bool:
     return check.verdict in {Verdict.FAIL, Verdict.STOPPED}
 
 
-def _find_script_start(steps: list[CheckStep], index: int) -> int:
+def _find_call_sequence_start(steps: list[CheckStep], index: int) -> int:
     """Return the index of the first step in the script (sequence of calls) that contains step `index`.
 
     Each step has a trace of its script's calls so far, which starts empty and only grows. So a script starts

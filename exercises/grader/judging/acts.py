@@ -68,20 +68,22 @@ class _StepText(str):  # noqa: SLOT000  it has an attribute
     act: Act
 
 
-def attach_act(text: str, act: Act) -> str:
+def attach_step_fields(text: str, act: Act) -> str:
     """Return a trace step that is equal to `text` and also carries the structured fields in `act`."""
     step = _StepText(text)
     step.act = act
     return step
 
 
-def get_act(step: str) -> Act:
+def get_step_fields(step: str) -> Act:
     """Return the structured fields of a trace step.
 
     A plain string gives an `Act` without a worker, whatever the string says.
 
-    >>> get_act("A new job arrives").who, get_act(attach_act("A polls", Act("polls", who="A"))).who
-    ('', 'A')
+    >>> get_step_fields("A new job arrives").who
+    ''
+    >>> get_step_fields(attach_step_fields("A polls", Act("polls", who="A"))).who
+    'A'
     """
     return step.act if isinstance(step, _StepText) else Act(step)
 

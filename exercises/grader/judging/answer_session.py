@@ -21,7 +21,7 @@ from exercises.grader import IN_BROWSER
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.endings import Hole, Stop, Undecided
 from exercises.grader.judging.records import UNREADABLE, How, SourceLine, Verdict
-from exercises.grader.judging.replies import Reply, problem_of, source_line
+from exercises.grader.judging.replies import Reply, find_check_ending_error, source_line
 from exercises.grader.judging.syntax import split_lines
 from exercises.grader.process.answer_process import NoAnswer, OutOfMemory, Serve, Starved, Stopped
 from exercises.grader.process.browser_answer import CALL_SLOWDOWN, PAGE, start_answer
@@ -274,8 +274,8 @@ def needs_the_kit(what: str, feature: str) -> str:
 
 def _raise_unless_loaded(reply: Reply, source: str) -> None:
     line = source_line(reply["line"], split_lines(source))
-    caller = _describe_import_caller(reply, line, source)
-    problem = problem_of(reply, line)
+    caller = _describe_failed_top_level_call(reply, line, source)
+    problem = find_check_ending_error(reply, line)
     if problem is not None:
         verdict = Verdict.NOT_ATTEMPTED if isinstance(problem, Hole) else Verdict.STOPPED
         raise Unloadable(verdict, problem.reason + caller, problem.line, problem.how)
@@ -303,7 +303,7 @@ def _find_field_without_default(reply: Reply, line: SourceLine | None, source: s
     return None
 
 
-def _describe_import_caller(reply: Reply, line: SourceLine | None, source: str) -> str:
+def _describe_failed_top_level_call(reply: Reply, line: SourceLine | None, source: str) -> str:
     """Return a note that names the top-level line whose call failed while the answer was imported, or "".
 
     The line that raised the error can be correct, for example if it rejects an invalid call.

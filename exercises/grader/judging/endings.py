@@ -31,7 +31,7 @@ class Broken(Exception):  # noqa: N818  a verdict, not a fault
         self.line = line
         self.how = how
         self.gave_none = gave_none
-        self.subject: object = None  # see `Case.find_failed_subject`
+        self.subject: object = None  # see `Case.find_failed_object`
 
 
 class CannotJudge(Exception):  # noqa: N818  a verdict, not a fault

@@ -22,7 +22,7 @@ from exercises.grader.judging.case import Case
 from exercises.grader.judging.endings import Stop, Stub, Undecided
 from exercises.grader.judging.queues_under_test import Maker, Subjects
 from exercises.grader.judging.records import SourceLine
-from exercises.grader.judging.replies import problem_of, source_line
+from exercises.grader.judging.replies import find_check_ending_error, source_line
 from exercises.grader.judging.syntax import FUNCTIONS, parse
 from exercises.grader.process.answer_process import Stopped
 from exercises.grader.process.remote_objects import RemoteCallRecord, RemoteObjects
@@ -98,7 +98,7 @@ class LearnersTests:
             known[test] = outcomes  # stored last, so that an exception in `run` leaves no partial entry
         return known
 
-    def list_sound_tests(self) -> list[str]:
+    def list_reliably_passing_tests(self) -> list[str]:
         """Return the names of the tests that pass on every correct queue and aren't flaky."""
         sound = []
         for test, outcomes in self.run_on_correct_queues().items():
@@ -134,7 +134,7 @@ class LearnersTests:
 
         A test is run only if one of its recorded calls gives a different result on that queue.
         """
-        for test in self.list_sound_tests():
+        for test in self.list_reliably_passing_tests():
             if self.find_calls_until_difference(test, make) and self.run(test, make).end is not End.PASSED:
                 yield test
 
@@ -164,7 +164,7 @@ class LearnersTests:
             return Outcome(test, End.STOPPED, queue, stopped.reason, self.get_definition_line(test))
 
         line = self._case.line
-        problem = problem_of(reply, line)
+        problem = find_check_ending_error(reply, line)
         if isinstance(problem, Stop):
             self._case.begin_again(new_process=True)
             return Outcome(test, End.STOPPED, queue, problem.reason, line)

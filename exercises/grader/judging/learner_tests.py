@@ -46,15 +46,15 @@ class Trials:
         """Require that every test that the learner has written passes on the correct queues of these names."""
         not_passed = self._list_runs_by_ending({End.FAILED, End.STOPPED}, queues=rights)
         if not_passed:
-            self._fail_on_correct_queue(not_passed)
+            self._report_wrongly_failing_test(not_passed)
 
         are_all_stubs = len(self._list_runs_by_ending({End.HOLE})) == len(self._tests.run_on_correct_queues())
         if are_all_stubs:
             self._require_no_stub()
         if not self._does_any_test_call_queue():
             if stopped := self._list_runs_by_ending({End.STOPPED}):  # on another correct queue
-                self._fail_on_correct_queue(stopped)
-            got = f"{', '.join(self._tests.list_sound_tests())}: no call"
+                self._report_wrongly_failing_test(stopped)
+            got = f"{', '.join(self._tests.list_reliably_passing_tests())}: no call"
             self._case.broken("a test that calls a method of the queue", got, "asks nothing")
         self.demand_tried()
 
@@ -65,7 +65,8 @@ class Trials:
         make = self._subjects.flawed(flaw)
         self._require_no_stub(task)
         differences = {
-            test: self._tests.find_calls_until_difference(test, make) for test in self._tests.list_sound_tests()
+            test: self._tests.find_calls_until_difference(test, make)
+            for test in self._tests.list_reliably_passing_tests()
         }
         # A test that wasn't tried, or was stopped, might have caught this flaw.
         self.demand_tried()
@@ -79,7 +80,7 @@ class Trials:
                 self._case.retell(_build_test_trace(test, calls))
                 got = f"a different result than the correct queue gives, but {test} passes anyway"
                 self._case.broken(expected, got, NOT_NOTICED)
-        self._case.retell(tuple(self._describe_counted_tests()))
+        self._case.retell(tuple(self._describe_which_tests_count()))
         self._case.line = None
         got = "for every call in your tests, this queue gives the same result as the correct queue"
         self._case.broken(expected, got, NOT_MET)
@@ -108,7 +109,7 @@ class Trials:
         return self._tests.run(name, make).end
 
     def _does_any_test_call_queue(self) -> bool:
-        return any(self._tests.calls_the_queue(test) for test in self._tests.list_sound_tests())
+        return any(self._tests.calls_the_queue(test) for test in self._tests.list_reliably_passing_tests())
 
     def _list_runs_by_ending(self, ends: Container[End], queues: Container[str] | None = None) -> list[Outcome]:
         """Return the test runs on correct queues whose ending is in `ends`.
@@ -135,7 +136,7 @@ class Trials:
         if not self._tests.run_on_correct_queues():
             raise Hole("There's no test in the file yet. A test is a function whose name starts with test_.")
 
-    def _fail_on_correct_queue(self, not_passed: Sequence[Outcome]) -> NoReturn:
+    def _report_wrongly_failing_test(self, not_passed: Sequence[Outcome]) -> NoReturn:
         """End the check by reporting a test that doesn't pass on a correct queue.
 
         That is the first test that failed, or else the first that was stopped.
@@ -151,12 +152,12 @@ class Trials:
         expected = f"{shown.test} passes, because this queue follows every rule"
         self._case.broken(expected, shown.message + also, shown.how)
 
-    def _describe_counted_tests(self) -> Iterator[str]:
+    def _describe_which_tests_count(self) -> Iterator[str]:
         """Yield trace lines that say why some tests are ignored, and how many tests remain.
 
         They are shown if no test makes a call that the flawed queue answers wrongly.
         """
-        sound = self._tests.list_sound_tests()
+        sound = self._tests.list_reliably_passing_tests()
         for test, outcomes in self._tests.run_on_correct_queues().items():
             is_stub = all(outcome.end is End.HOLE for outcome in outcomes.values())
             if self._tests.is_flaky(test):

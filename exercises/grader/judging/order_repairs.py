@@ -100,7 +100,7 @@ def _pops_first_entry(branch: ast.If) -> bool:
     return False
 
 
-def insert_in_order(tree: ast.Module) -> None:
+def replace_appends_to_sorted_lists(tree: ast.Module) -> None:
     """Replace each `append` to a list that another function keeps sorted with an insertion in order."""
     functions = [node for node in ast.walk(tree) if isinstance(node, FUNCTIONS)]
     orderings: dict[str, ast.Call] = {}  # by a list's name, a call that keeps it in order

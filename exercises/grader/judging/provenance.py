@@ -16,7 +16,7 @@ from exercises.grader.judging.copies import dump_normalized_tree, is_copy
 from exercises.grader.judging.records import SourceLine
 from exercises.grader.judging.syntax import UNREADABLE, get_unqualified_name, parse, split_lines
 
-__all__ = ["Objection", "dump_normalized_tree", "find_objection"]
+__all__ = ["Objection", "dump_normalized_tree", "find_borrowed_code"]
 
 LIBRARY = "jobqueue"
 KIT = "exercises"
@@ -39,7 +39,7 @@ class _Import(NamedTuple):
     name: str = WHOLE_MODULE
 
 
-def find_objection(exercise: Exercise, source: str, *, copies: bool = True) -> Objection | None:
+def find_borrowed_code(exercise: Exercise, source: str, *, copies: bool = True) -> Objection | None:
     """Return why an answer isn't the learner's own work, or None.
 
     Args:

@@ -21,7 +21,7 @@ from exercises.grader.judging.race_failures import (
     find_line_to_blame,
     format_label_with_lock_use,
 )
-from exercises.grader.judging.replies import problem_of, source_line
+from exercises.grader.judging.replies import find_check_ending_error, source_line
 from exercises.grader.races.events import Event, EventKind
 from exercises.grader.races.race_test import Got, Judge, RaceTest, Seen, Wrong
 from exercises.grader.races.schedules import Bounds, ScheduleCounts
@@ -101,7 +101,9 @@ class RaceSearch:
         """Set the race test up in the answer's process."""
         self._case.retell((f"{' and '.join(self.test.threads)} at the same time -> {NO_REPLY}",))
         test = self.test
-        reply = self._case.meet("begin", test.kind, test.made_with, test.packed(), bounds, test.packed_options)
+        reply = self._case.meet(
+            "begin", test.kind, test.made_with, test.packed(), bounds, test.constructor_kwargs_json
+        )
         if reply.get("blind"):  # a race that is found still counts
             self._doubts.append(UNSEEN_ACCESS_REASON.format(python=python_version(), access=reply["blind"][0]))
 
@@ -174,7 +176,7 @@ class RaceSearch:
         if got.kind == "too large":
             raise Stop("Your code returned a value that is too large to check.", None)
         reply = {"kind": got.kind, "ancestors": got.ancestors, "message": got.message}
-        problem = problem_of(reply, source_line(got.line, self._case.source))
+        problem = find_check_ending_error(reply, source_line(got.line, self._case.source))
         if problem is not None:
             raise problem
 

@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, field
 from enum import StrEnum
 from typing import Any, NamedTuple
 
-from exercises.grader.judging.acts import Act, ActKind, get_act
+from exercises.grader.judging.acts import Act, ActKind, get_step_fields
 
 JOB_ID = re.compile(r"\bJ\d+\b")
 # In an error or a value that comes from using a class in place of its object, as in `Lease.token`.
@@ -198,7 +198,7 @@ class CheckResult:
 
         A race check has `rows` instead.
         """
-        return tuple(get_act(step) for step in self.trace)
+        return tuple(get_step_fields(step) for step in self.trace)
 
     @property
     def is_undecided_race(self) -> bool:
@@ -209,7 +209,7 @@ class CheckResult:
         return self.how == How.UNDECIDED_RACE
 
     @property
-    def hides_its_script(self) -> bool:
+    def are_calls_hidden(self) -> bool:
         """Whether this check has hidden inputs and its report omits the calls that it made."""
         return self.hidden and not self.expected
 
@@ -383,7 +383,7 @@ class CloserLook:
     mistake: Diagnosis | None = None
 
     @property
-    def has_cause(self) -> bool:
+    def is_breaking_edit_known(self) -> bool:
         """Whether one specific change is known to have broken a check that passed before."""
         return any(undo.is_cause for undo in self.undos)
 
@@ -392,7 +392,7 @@ class CloserLook:
         """Summary lines that give the jobs' state after the failure and the numbers of the edited lines."""
         found = [f"afterwards {view}" for view in self.afterwards]
         for listed in self.edit.labeled_line_lists:
-            if listed.are_present and not self.has_cause:
+            if listed.are_present and not self.is_breaking_edit_known:
                 numbers = ", ".join(str(line.number) for line in listed.lines)
                 found.append(f"{listed.label}, since task {self.since_task} first passed: {numbers}")
         return found
@@ -437,22 +437,22 @@ class Result:
 
         Race checks that a browser couldn't decide aren't failures. If only they remain, this is the last task.
         """
-        if self._blocking_tasks:
-            return min(self._blocking_tasks)
+        if self._unpassed_task_numbers:
+            return min(self._unpassed_task_numbers)
         return self.checks[-1].task if self.undecided_tasks else 0
 
     @property
     def undecided_tasks(self) -> set[int]:
         """The tasks in which every check passes, except for races that a browser couldn't decide."""
-        return {check.task for check in self.checks if check.is_undecided_race} - self._blocking_tasks
+        return {check.task for check in self.checks if check.is_undecided_race} - self._unpassed_task_numbers
 
     @property
-    def lacks_only_races(self) -> bool:
+    def passes_except_undecided_races(self) -> bool:
         """Whether every check passes, except for one or more race checks that couldn't be decided."""
-        return bool(self.undecided_tasks) and not self._blocking_tasks
+        return bool(self.undecided_tasks) and not self._unpassed_task_numbers
 
     @property
-    def _blocking_tasks(self) -> set[int]:
+    def _unpassed_task_numbers(self) -> set[int]:
         not_passed = [check for check in self.checks if check.verdict is not Verdict.PASS]
         return {check.task for check in not_passed if not check.is_undecided_race}
 
@@ -468,7 +468,7 @@ class Result:
         It can differ from `diagnosis` if the edit that broke an earlier check is known.
         """
         look = self.closer_look
-        return look.mistake if look and look.has_cause else self.diagnosis
+        return look.mistake if look and look.is_breaking_edit_known else self.diagnosis
 
     @property
     def is_code_missing(self) -> bool:
@@ -512,7 +512,9 @@ class Result:
         if check.note and not check.schedule:
             found.append(check.note)
         look = self.closer_look
-        has_better_line = look and look.setback_in and (look.has_cause or check.is_line_only_a_return)
+        has_better_line = (
+            look and look.setback_in and (look.is_breaking_edit_known or check.is_line_only_a_return)
+        )
         if self.diagnosis and self.diagnosis.is_proved:
             line = self.diagnosis.repaired[0].line
             found.append(f"your line {self.path}:{line.number}: {line.text}")
@@ -553,7 +555,11 @@ class TaskByTaskResult(Result):
         The choice is among all checks if there is a diagnosis or a grader fault, or if only undecided races
         remain.
         """
-        if self.diagnosis or self.list_checks_with_verdict(Verdict.GRADER_FAULT) or self.lacks_only_races:
+        if (
+            self.diagnosis
+            or self.list_checks_with_verdict(Verdict.GRADER_FAULT)
+            or self.passes_except_undecided_races
+        ):
             return super().reported_check
         open_task = self.open_task
         checks = tuple(check for check in self.checks if check.task == open_task)

@@ -10,7 +10,11 @@ from typing import NamedTuple
 
 from exercises.grader.judging.instance_repairs import replace_classes_with_objects
 from exercises.grader.judging.lock_repairs import lock_every_method, share_one_lock
-from exercises.grader.judging.order_repairs import ReplaceIfWithWhile, insert_in_order, restore_heap_order
+from exercises.grader.judging.order_repairs import (
+    ReplaceIfWithWhile,
+    replace_appends_to_sorted_lists,
+    restore_heap_order,
+)
 from exercises.grader.judging.syntax import (
     FUNCTIONS,
     UNREADABLE,
@@ -19,7 +23,7 @@ from exercises.grader.judging.syntax import (
     parse,
     parse_expression,
 )
-from exercises.grader.judging.time_repairs import keep_millis_as_floats, keep_millis_as_fractions
+from exercises.grader.judging.time_repairs import make_millis_division_exact, make_millis_division_float
 
 CONTAINERS = {"dict", "list", "set", "deque", "defaultdict", "OrderedDict", "Counter"}
 BY_VALUE: dict[type[ast.cmpop], ast.cmpop] = {ast.Is: ast.Eq(), ast.IsNot: ast.NotEq()}
@@ -54,14 +58,16 @@ def apply_repairs(source: str, repairs: Sequence[Repair]) -> Iterator[tuple[str,
         return
 
 
-def _compare_by_value(tree: ast.Module) -> None:
+def _replace_is_with_equals(tree: ast.Module) -> None:
     """Replace `is` with `==`, except beside None, a bool or a name in capitals, such as an enum's member."""
     for node in ast.walk(tree):
-        if isinstance(node, ast.Compare) and not any(map(_is_singleton, [node.left, *node.comparators])):
+        if isinstance(node, ast.Compare) and not any(
+            map(_is_safe_to_compare_with_is, [node.left, *node.comparators])
+        ):
             node.ops = [BY_VALUE.get(type(operator), operator) for operator in node.ops]
 
 
-def _is_singleton(node: ast.expr) -> bool:
+def _is_safe_to_compare_with_is(node: ast.expr) -> bool:
     if isinstance(node, ast.Constant):
         return not isinstance(node.value, str)
     return get_unqualified_name(node).isupper()
@@ -91,7 +97,7 @@ def _compares_status_and_token(test: ast.BoolOp, operators: tuple[type[ast.cmpop
     return "running" in compared and ("token" in compared or "generation" in compared)
 
 
-def _add_running_test_to_expiry(tree: ast.Module) -> None:
+def _add_status_check_to_expiry(tree: ast.Module) -> None:
     """Add a missing test for RUNNING to each loop that begins with `if now >= job.lease_until`."""
     for node in ast.walk(tree):
         match node:
@@ -220,7 +226,7 @@ def _redirect_access_to_self(class_node: ast.ClassDef, names: set[str]) -> None:
 
 
 # For an answer that consists of tests. The other repairs are about a queue's code.
-TEST_REPAIRS = (Repair("compared_with_is", _compare_by_value),)
+TEST_REPAIRS = (Repair("compared_with_is", _replace_is_with_equals),)
 # They are tried in this order, and the first that helps is reported.
 REPAIRS = (
     *TEST_REPAIRS,
@@ -230,16 +236,16 @@ REPAIRS = (
     Repair("class_for_object", replace_classes_with_objects),
     Repair("and_for_or", _use_or_in_token_check),
     Repair("or_for_and", _use_and_in_token_check),
-    Repair("expires_without_a_lease", _add_running_test_to_expiry),
+    Repair("expires_without_a_lease", _add_status_check_to_expiry),
     Repair("caret_for_a_power", lambda _: None, edit=_replace_xor_with_power),
     Repair("shared_by_the_class", _unshare_class_containers, is_model=False),
     Repair("shared_default", _unshare_mutable_defaults, is_model=False),
     Repair("one_container_repeated", _UnshareRepeated().visit),
     Repair("trailing_comma", _drop_trailing_commas),
-    Repair("cut_to_seconds", keep_millis_as_fractions, is_model=False),
-    Repair("cut_to_seconds", keep_millis_as_floats, is_model=False),
+    Repair("cut_to_seconds", make_millis_division_exact, is_model=False),
+    Repair("cut_to_seconds", make_millis_division_float, is_model=False),
     Repair("broken_heap", restore_heap_order, is_model=False),
-    Repair("appended_out_of_order", insert_in_order, is_model=False),
+    Repair("appended_out_of_order", replace_appends_to_sorted_lists, is_model=False),
     Repair("one_due_lease", ReplaceIfWithWhile(of_leases=True).visit),
     Repair("one_entry_of_the_front", ReplaceIfWithWhile(of_leases=False).visit),
 )

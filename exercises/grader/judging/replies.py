@@ -33,7 +33,7 @@ SLIPS_WHERE_ALL_IS_WELL = CRASH_ERRORS | {"ArithmeticError", "LookupError"}
 LOCK_NEVER_RELEASED = re.compile(rf"taken in line (\d{{1,7}}) {NEVER_RELEASED}")
 
 
-def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
+def find_check_ending_error(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
     """Return the exception that must end the check after this reply, or None for a value or an ordinary error.
 
     That is a `Hole` for missing or forbidden code, and a `Stop` if the answer ran out of memory or tried to
@@ -64,7 +64,7 @@ def problem_of(reply: Reply, line: SourceLine | None) -> Hole | Stop | None:
 def parse_missing_name(reason: str) -> str:
     """Extract the name from a "There is no ... in the file yet" message, or return "" for any other message.
 
-    >>> problem = problem_of({"kind": "missing", "name": "JobQueue.renew", "present": []}, None)
+    >>> problem = find_check_ending_error({"kind": "missing", "name": "JobQueue.renew", "present": []}, None)
     >>> parse_missing_name(problem.reason)
     'JobQueue.renew'
     """

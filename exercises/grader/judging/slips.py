@@ -80,14 +80,14 @@ class Slip(NamedTuple):
         return RepairedLine(line, self.text.strip())
 
 
-def find_confirmed_slip(
+def find_confirmed_line_mistake(
     source: str, failed: CheckResult, rerun: Callable[[str], CheckResult], further: int = MAX_FURTHER_SLIPS
 ) -> Slip | None:
     """Return a one-line mistake whose repair gets the failed check past its error, or None.
 
     `rerun` runs the check on a given source.
     """
-    for slip in _list_possible_slips(source, failed)[:MAX_TRIES]:
+    for slip in _list_possible_line_mistakes(source, failed)[:MAX_TRIES]:
         repaired = slip.repair(source)
         again = rerun(repaired)
         if _gets_past_error(failed, again):
@@ -95,7 +95,7 @@ def find_confirmed_slip(
         has_another_error = again.verdict is Verdict.FAIL and _get_error_and_line(again) != _get_error_and_line(
             failed
         )
-        if has_another_error and further and find_confirmed_slip(repaired, again, rerun, further - 1):
+        if has_another_error and further and find_confirmed_line_mistake(repaired, again, rerun, further - 1):
             return slip
     return None
 
@@ -141,7 +141,7 @@ def _crashes_at_later_line(failed: CheckResult, again: CheckResult) -> bool:
     return again.line.function == failed.line.function and again.line.number > failed.line.number
 
 
-def _list_possible_slips(source: str, failed: CheckResult) -> list[Slip]:
+def _list_possible_line_mistakes(source: str, failed: CheckResult) -> list[Slip]:
     """Return the one-line mistakes that could explain a failure, nearest to the failing line first."""
     if failed.line is None:
         return []
@@ -210,17 +210,17 @@ class _SlipFinder:
             return  # in `return view`, a variable is missing that only shares the method's name
 
         if any(get_unqualified_name(base).endswith("Enum") for base in owner.bases):
-            yield self._build_replacing_slip("member_without_its_enum", uses, f"{owner.name}.{name}")
+            yield self._build_replacement_fix("member_without_its_enum", uses, f"{owner.name}.{name}")
         for method in list_methods(owner):
             is_local = any(target.lineno != first_line for target in _find_assignments(method, name))
             if contains_line(method, first_line) and takes_self(method) and not is_local:
-                yield self._build_replacing_slip("missing_self", uses, f"self.{name}")
+                yield self._build_replacement_fix("missing_self", uses, f"self.{name}")
 
     def find_assignments_without_self(self, class_name: str, name: str) -> Iterator[Slip]:
         """Yield a repair for each `count = 0` in `__init__` that should be `self.count = 0`."""
         for method in self._find_methods(class_name, "__init__"):
             for target in _find_assignments(method, name):
-                yield self._build_replacing_slip("missing_self", [target], f"self.{name}")
+                yield self._build_replacement_fix("missing_self", [target], f"self.{name}")
 
     def find_methods_without_self(self, class_name: str, name: str) -> Iterator[Slip]:
         """Yield a repair for a method such as `def expire():` that lacks the parameter `self`."""
@@ -234,11 +234,11 @@ class _SlipFinder:
         """Yield a repair for each method that is used without being called, as in `self.time.now`."""
         names = set(CALLED_WITHOUT_ARGUMENTS)
         for owner in self._classes:
-            names |= {method.name for method in list_methods(owner) if _needs_only_self(method)}
+            names |= {method.name for method in list_methods(owner) if _is_callable_without_args(method)}
         for node in self._nodes:
             match node:
                 case ast.Attribute(_, name, ast.Load()) if name in names and node not in self._called:
-                    yield self._build_appending_slip("missing_call", node, "()")
+                    yield self._build_appended_text_fix("missing_call", node, "()")
 
     def find_loops_over_keys(self) -> Iterator[Slip]:
         """Yield a repair for each loop over a dict's keys that may need `.values()` or `.items()`."""
@@ -248,11 +248,11 @@ class _SlipFinder:
             mistake_id, method = ("missing_items", "items") if is_pair else ("missing_values", "values")
             match iterable:
                 case ast.Name() | ast.Attribute() if get_unqualified_name(iterable) in dicts:
-                    yield self._build_appending_slip(mistake_id, iterable, f".{method}()")
+                    yield self._build_appended_text_fix(mistake_id, iterable, f".{method}()")
                 case ast.Call(ast.Attribute(mapping, "keys" | "items")) if (
                     iterable.lineno == iterable.end_lineno
                 ):
-                    yield self._build_replacing_slip(
+                    yield self._build_replacement_fix(
                         mistake_id, [iterable], f"{ast.unparse(mapping)}.{method}()"
                     )
 
@@ -262,7 +262,7 @@ class _SlipFinder:
         for use, meant in find_classes_used_as_objects(self._tree):
             names[use.value.lineno, meant].append(use.value)
         for (_, meant), in_one_line in names.items():
-            yield self._build_replacing_slip("class_for_object", in_one_line, meant)
+            yield self._build_replacement_fix("class_for_object", in_one_line, meant)
 
     def find_returned_errors(self, name: str) -> Iterator[Slip]:
         """Yield a repair for each line like `return UnknownJobError(job_id)` that should use `raise`."""
@@ -293,7 +293,7 @@ class _SlipFinder:
             if owner.name == class_name:
                 yield from (method for method in list_methods(owner) if method.name == name)
 
-    def _build_replacing_slip(self, mistake_id: str, nodes: Sequence[ast.expr], text: str) -> Slip:
+    def _build_replacement_fix(self, mistake_id: str, nodes: Sequence[ast.expr], text: str) -> Slip:
         """Return a one-line mistake whose repair replaces the expressions `nodes` with `text`.
 
         The expressions must be on the same line.
@@ -304,14 +304,14 @@ class _SlipFinder:
             line = line[: node.col_offset] + text.encode() + line[node.end_col_offset :]
         return Slip(mistake_id, number, line.decode())
 
-    def _build_appending_slip(self, mistake_id: str, node: ast.expr, text: str) -> Slip:
+    def _build_appended_text_fix(self, mistake_id: str, node: ast.expr, text: str) -> Slip:
         number = node.end_lineno or node.lineno
         line = self._lines[number - 1].encode()
         line = line[: node.end_col_offset] + text.encode() + line[node.end_col_offset :]
         return Slip(mistake_id, number, line.decode())
 
 
-def _needs_only_self(method: ast.FunctionDef) -> bool:
+def _is_callable_without_args(method: ast.FunctionDef) -> bool:
     return len(method.args.args) - len(method.args.defaults) == 1
 
 

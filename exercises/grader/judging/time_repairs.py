@@ -19,12 +19,12 @@ METHODS_WITH_A_KEY = {"setdefault", "get", "pop"}  # of a dict
 SQL_DIVISION = re.compile(r"/\s*1000(?![\d.])")  # "/ 1000", but neither "/ 10000" nor "/ 1000.0"
 
 
-def keep_millis_as_fractions(tree: ast.Module) -> None:
+def make_millis_division_exact(tree: ast.Module) -> None:
     """Make divisions by 1,000 give a `Fraction`, which compares exactly."""
     _make_divisions_exact(tree, "__import__('fractions').Fraction({}) / 1000")
 
 
-def keep_millis_as_floats(tree: ast.Module) -> None:
+def make_millis_division_float(tree: ast.Module) -> None:
     """Make divisions by 1,000 give a float, since `timedelta` and the databases don't accept a `Fraction`."""
     _make_divisions_exact(tree, "{} / 1000")
 

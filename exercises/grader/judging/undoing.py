@@ -44,7 +44,7 @@ class _Change(NamedTuple):
         return not self.old or bool(_find_variable_names(self.new) - _find_variable_names(self.old))
 
 
-def find_undos_that_pass(
+def find_breaking_changes(
     before: str, after: str, edit: Edit, passes: Callable[[str], bool | None]
 ) -> tuple[Undo, ...]:
     """Return the changes that make the failed check pass when they are undone.

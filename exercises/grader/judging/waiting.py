@@ -30,7 +30,7 @@ def retry_skipped_checks(
     """
     passed = {result.name for result in results if result.verdict is Verdict.PASS}
     stops = 0
-    for check, result in _sort_independent_first(session.exercise, results):
+    for check, result in _sort_independent_checks_first(session.exercise, results):
         if result.verdict is not Verdict.SKIPPED or not _can_run_skipped_check(check, passed, session.exercise):
             continue
         (tried,) = run_checks(session, checks=[replace(check, needs=())], printed=printed)
@@ -43,7 +43,7 @@ def retry_skipped_checks(
             return
 
 
-def _sort_independent_first(
+def _sort_independent_checks_first(
     exercise: Exercise, results: Sequence[CheckResult]
 ) -> list[tuple[Check, CheckResult]]:
     pairs = zip(exercise.checks, results, strict=True)
@@ -59,7 +59,7 @@ def _can_run_skipped_check(check: Check, passed: set[str], exercise: Exercise) -
     return task_works and awaited.isdisjoint(of_its_task)
 
 
-def merge_late_passes(
+def merge_retried_check_passes(
     exercise: Exercise, results: Sequence[CheckResult], passes: Sequence[CheckResult]
 ) -> tuple[CheckResult, ...]:
     """Return the results, with each skipped check that passed on a retry replaced by that pass.

@@ -26,9 +26,9 @@ from exercises.grader.process.command_writer import CommandWriter
 from exercises.grader.process.interpreter import (
     close_quietly,
     get_pipes,
+    get_signal_name,
     has_ended,
     kill_with_descendants,
-    signal_name,
     spawn,
 )
 from exercises.grader.process.loaded_answer import find_needed_kit_module
@@ -204,7 +204,7 @@ class AnswerProcess:
 
     def begin_output(self) -> None:
         """Make `printed` return only what the answer prints from now on."""
-        self._output_start = self._print_separator()
+        self._output_start = self._print_output_separator()
 
     def printed(self) -> str:
         """Return the first part of the output that the learner's code has printed since `begin_output`.
@@ -213,12 +213,12 @@ class AnswerProcess:
         """
         if self.ended:
             return "" if self._output_start is None else self._output.after(self._output_start)
-        end = self._print_separator()
+        end = self._print_output_separator()
         if self._output_start is None or end is None:
             return ""
         return self._output.read_between_separators(self._output_start, end, PIPE_SECONDS)
 
-    def _print_separator(self) -> bytes | None:
+    def _print_output_separator(self) -> bytes | None:
         """Make the process print a new output separator, and return the separator.
 
         Return None if the answer has closed its output.
@@ -292,7 +292,7 @@ class AnswerProcess:
             self._request_stack_dump()
         if not is_over:
             return
-        self._close_after_dump(ENDING_SECONDS)
+        self._close_after_stack_dump(ENDING_SECONDS)
         if stopwatch.seconds_left > 0:
             raise Starved("The machine was too busy to run your code.", self._replies.dump.frames)
         raise self._build_timeout_error(stopwatch)
@@ -306,10 +306,10 @@ class AnswerProcess:
             return
         if reply is None:
             self._request_stack_dump()
-        self._close_after_dump(MEMORY_DUMP_SECONDS)
+        self._close_after_stack_dump(MEMORY_DUMP_SECONDS)
         raise OutOfMemory(TOO_MUCH_MEMORY, self._replies.dump.frames)
 
-    def _close_after_dump(self, max_wait_seconds: float) -> None:
+    def _close_after_stack_dump(self, max_wait_seconds: float) -> None:
         if self._replies.dump.is_requested:
             self._replies.dump.complete.wait(max_wait_seconds)
         self.close()
@@ -348,5 +348,5 @@ class AnswerProcess:
         if exit_code == KILLED_EXIT_CODE:
             return "Your code closed the pipe to the grader, or the operating system killed the process."
         if exit_code < 0:
-            return f"Your code crashed Python ({signal_name(-exit_code)})."
+            return f"Your code crashed Python ({get_signal_name(-exit_code)})."
         return f"Your code ended the Python process itself (exit code {exit_code})."

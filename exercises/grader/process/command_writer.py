@@ -21,7 +21,7 @@ class CommandWriter:
     def __init__(self, pipe: IO[bytes]) -> None:
         self._pipe = pipe
         self._long_lines: queue.SimpleQueue[bytes | None] = queue.SimpleQueue()  # None ends the thread
-        self.thread = threading.Thread(target=self._write_long_lines, daemon=True)
+        self.thread = threading.Thread(target=self._write_queued_commands, daemon=True)
         self.thread.start()
 
     def send(self, command: dict[str, Any]) -> None:
@@ -37,7 +37,7 @@ class CommandWriter:
         """Tell the writer thread to exit."""
         self._long_lines.put(None)
 
-    def _write_long_lines(self) -> None:
+    def _write_queued_commands(self) -> None:
         with suppress(*CLOSED_PIPE_ERRORS):
             while line := self._long_lines.get():
                 self._pipe.write(line)

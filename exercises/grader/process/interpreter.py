@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import IO
 
 from exercises.grader.process.process_tree import MARK, end_process_tree
-from exercises.process_groups import build_new_group_options
+from exercises.process_groups import build_new_process_group_options
 from jobqueue.installation import NO_COLORS, module_command
 
 PACKAGE_ROOT = Path(__file__).resolve().parents[3]
@@ -55,7 +55,7 @@ def spawn(working_folder: Path, mark: str) -> subprocess.Popen[bytes]:
             stderr=pipe,
             cwd=working_folder,
             env=environment,
-            **build_new_group_options(),
+            **build_new_process_group_options(),
         )
 
 
@@ -122,10 +122,10 @@ def _signal_group(process: subprocess.Popen[bytes], number: int) -> None:
         process.send_signal(number)
 
 
-def signal_name(number: int) -> str:
+def get_signal_name(number: int) -> str:
     """Return a signal's name, or "signal N" for a real-time signal, which has no name.
 
-    >>> signal_name(11), signal_name(40)
+    >>> get_signal_name(11), get_signal_name(40)
     ('SIGSEGV', 'signal 40')
     """
     try:

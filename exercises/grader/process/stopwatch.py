@@ -83,7 +83,9 @@ class Stopwatch:
             self._sleep_detector.reset()
         elif self._clock is None:
             # Detecting a sleep can take longer than the limit. The excess must not count for other calls.
-            self.counted += min(self._sleep_detector.add_slice(passed, used), max(self.seconds_left, 0.0))
+            self.counted += min(
+                self._sleep_detector.measure_sleep_in_interval(passed, used), max(self.seconds_left, 0.0)
+            )
         elif used < passed * IDLE_SHARE and not _has_runnable_thread(self._pid):
             # Little CPU time means either sleeping or waiting for a processor. Only the second is runnable.
             self.counted += passed - used
@@ -122,7 +124,7 @@ class _SleepDetector:
         self._quiet_seconds = 0.0
         self._cpu_seconds = 0.0  # used in that time
 
-    def add_slice(self, passed: float, used: float) -> float:
+    def measure_sleep_in_interval(self, passed: float, used: float) -> float:
         """Record one sampling interval, and return the seconds of newly detected sleep, which is usually 0.
 
         `passed` is the interval's wall time, and `used` is its CPU time.

@@ -101,10 +101,10 @@ class Watchdog:
             return
         if not self.frames:
             self.frames = frames
-            self._interrupt_each_line()
+            self._raise_timeout_on_every_line()
         raise TooSlow("your code took too long, and was stopped")
 
-    def _interrupt_each_line(self) -> None:
+    def _raise_timeout_on_every_line(self) -> None:
         """Raise `TooSlow` at every further line, so that a bare `except` can't keep a loop running."""
         if sys.version_info >= (3, 12):
             tool = next(tool for tool in _TOOL_IDS if sys.monitoring.get_tool(tool) is None)

@@ -32,7 +32,7 @@ class BuiltWork(NamedTuple):
     file: str
 
 
-def list_built_work(progress: Progress) -> list[BuiltWork]:
+def list_passed_work(progress: Progress) -> list[BuiltWork]:
     """Return the exercises and tasks that have passed, in the course's order, and then lesson 14's project."""
     answers = progress.path.parent
     built = []
@@ -41,7 +41,7 @@ def list_built_work(progress: Progress) -> list[BuiltWork]:
         if title:
             built.append(BuiltWork(title, _get_name_if_file_exists(answers / f"{exercise.id}.py")))
     if (answers / PROJECT).is_dir():
-        rounds = count_rounds_won(answers / PROJECT)
+        rounds = count_puzzle_rounds_won(answers / PROJECT)
         worker = (
             f"your worker, which has passed {rounds} rounds"
             if rounds
@@ -58,15 +58,15 @@ def digest(text: str) -> str:
 
 def has_solved_worker(project: Path) -> bool:
     """Return whether the project's current worker.py has solved either version of lesson 14's puzzle."""
-    return count_rounds_won(project) > 0
+    return count_puzzle_rounds_won(project) > 0
 
 
-def count_rounds_won(project: Path) -> int:
+def count_puzzle_rounds_won(project: Path) -> int:
     """Return how many rounds of lesson 14's puzzle the project's current worker.py has won.
 
     The puzzle has a version with 7 rounds and one with 8. The result is 0 if this worker.py has solved neither.
     """
-    digests = _read_digests(project)
+    digests = _read_saved_file_hashes(project)
     try:
         worker = digest((project / WORKER).read_text(encoding="utf-8"))
     except (OSError, ValueError):
@@ -76,18 +76,18 @@ def count_rounds_won(project: Path) -> int:
     return 7 if digests.get(SOLVED) == worker else 0
 
 
-def count_best_rounds_won(project: Path) -> int:
+def count_most_puzzle_rounds_won(project: Path) -> int:
     """Return the most rounds of lesson 14's puzzle that any version of the project's worker.py has won.
 
     The puzzle has a version with 7 rounds and one with 8. The result is 0 if neither was solved.
     """
-    digests = _read_digests(project)
+    digests = _read_saved_file_hashes(project)
     if SOLVED_EIGHT in digests:
         return 8
     return 7 if SOLVED in digests else 0
 
 
-def _read_digests(project: Path) -> dict[str, str]:
+def _read_saved_file_hashes(project: Path) -> dict[str, str]:
     try:
         return dict(json.loads((project / DIGESTS).read_bytes()))
     except (OSError, ValueError, TypeError):
@@ -127,7 +127,7 @@ def _get_name_if_file_exists(file: Path) -> str:
 
 def built_in_words(progress: Progress) -> tuple[str, list[str]]:
     """Return a heading and one line for each piece of passed work, for a terminal or a notebook."""
-    built = list_built_work(progress)
+    built = list_passed_work(progress)
     if not built:
         return f"None of your exercises has passed yet. To start building your own queue: {jobkit()} build", []
     lines = [f"{work.title} ({work.file or 'its file is missing here'})" for work in built]

@@ -40,7 +40,7 @@ def start_timer(
     state.took = None
 
 
-def is_rehearsal(state: ExerciseProgress, exercise: Exercise, now: int) -> bool:
+def is_in_no_hints_challenge(state: ExerciseProgress, exercise: Exercise, now: int) -> bool:
     """Return whether a timed challenge without hints is in progress.
 
     Such a rehearsal ends with a pass, or when its time is up.

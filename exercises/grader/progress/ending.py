@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from exercises.course import OWN_QUEUE, PART_TWO, CourseStep, idea_for_task
 from exercises.grader.judging.answers import PROJECT
-from exercises.grader.progress.built import count_best_rounds_won, count_rounds_won
+from exercises.grader.progress.built import count_most_puzzle_rounds_won, count_puzzle_rounds_won
 from exercises.grader.progress.progress_file import Progress
 
 
@@ -46,7 +46,7 @@ SAFE_JOBS = {
 }
 
 
-def list_built_features(progress: Progress) -> list[QueueFeature]:
+def list_finished_queue_features(progress: Progress) -> list[QueueFeature]:
     """Return the queue features whose tasks have passed."""
     return [feat for feat in QUEUE_FEATURES if progress.has_done(feat.step)]
 
@@ -55,7 +55,7 @@ def describe_passed_work(progress: Progress) -> list[str]:
     """Return one sentence each about the learner's queue, jobs and worker, for those that have passed."""
     sentences = []
     if progress.has_built(1) or progress.has_built(1, PART_TWO):
-        features = [feat.feature for feat in list_built_features(progress)]
+        features = [feat.feature for feat in list_finished_queue_features(progress)]
         sentences.append(
             f"You built a job queue with {_join_with_and(features)}." if features else "You built a job queue."
         )
@@ -65,9 +65,9 @@ def describe_passed_work(progress: Progress) -> list[str]:
         sentences.append(f"You wrote {_join_with_and(jobs)} that passed the crash test.")
 
     project = progress.path.parent / PROJECT
-    if rounds := count_rounds_won(project):
+    if rounds := count_puzzle_rounds_won(project):
         sentences.append(f"You wrote a worker that passed {rounds} rounds with real processes.")
-    elif rounds := count_best_rounds_won(project):
+    elif rounds := count_most_puzzle_rounds_won(project):
         sentences.append(f"An earlier version of your worker passed {rounds} rounds with real processes.")
     return sentences
 
@@ -75,7 +75,7 @@ def describe_passed_work(progress: Progress) -> list[str]:
 def summarize_course(progress: Progress) -> list[str]:
     """Return sentences about the learner's passed work, and about the failures that their queue survived."""
     sentences = describe_passed_work(progress)
-    if troubles := [feat.trouble for feat in list_built_features(progress)]:
+    if troubles := [feat.trouble for feat in list_finished_queue_features(progress)]:
         sentences.append(f"In its checks, your queue has survived {_join_with_and(troubles)}.")
     return sentences
 

@@ -94,7 +94,7 @@ class ExerciseProgress:
         """
         return self.hints.get(self._hint_key, 1)
 
-    def count_hint_shown(self, top: int) -> None:
+    def increment_hints_shown(self, top: int) -> None:
         """Count one more hint as shown for the last diagnosed mistake, up to a count of `top`."""
         self.hints[self._hint_key] = min(self.shown + 1, top)
         while len(self.hints) > MAX_HINT_COUNTS:

@@ -38,7 +38,7 @@ def record_win(wins: dict[str, int], name: str, moves: int) -> bool:
     return is_best
 
 
-def build_wins_line(wins: Collection[str]) -> Line:
+def build_missions_won_line(wins: Collection[str]) -> Line:
     """Return the report line that says how many missions the learner has won."""
     from jobqueue.simulation.missions import MISSIONS  # noqa: PLC0415 - a check would wait for all the stories
 

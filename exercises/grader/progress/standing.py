@@ -11,7 +11,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Self
 
-from exercises.course import FIRST_HOUR, IDEAS, PATHS, WHOLE_COURSE, CoursePath, Idea, find_idea_for_exercise
+from exercises.course import FIRST_HOUR, IDEAS, PATHS, WHOLE_COURSE, CoursePath, Idea, find_topic_for_exercise
 
 STORY = "story"
 """The prefix in the names of a story's questions, as in "story/zombie". A lesson's look like "03/lease_end"."""
@@ -77,15 +77,15 @@ class Standing:
         if not is_right:
             self.missed.append(question)
         if (lesson := question.partition("/")[0]) in IDEAS:
-            _append_missing(self.begun, lesson)
+            _append_without_duplicates(self.begun, lesson)
 
     def note_finished(self, lesson: str) -> None:
         """Record that the lesson with this number is finished."""
-        _append_missing(self.finished, lesson)
+        _append_without_duplicates(self.finished, lesson)
 
     def note_story_watched(self, story: str) -> None:
         """Record that the learner has watched a story up to the answer to its question."""
-        _append_missing(self.watched, story)
+        _append_without_duplicates(self.watched, story)
 
     def merge(self, other: Self) -> None:
         """Merge in the course progress from another machine.
@@ -95,10 +95,10 @@ class Standing:
         # Either of these can mean "not chosen": FIRST_HOUR is the default, and older files have WHOLE_COURSE.
         if self.path in {FIRST_HOUR, WHOLE_COURSE} and other.path != FIRST_HOUR:
             self.path = other.path
-        _append_missing(self.begun, *other.begun)
-        _append_missing(self.finished, *other.finished)
-        _append_missing(self.watched, *other.watched)
-        _append_missing(self.missed, *other.missed)
+        _append_without_duplicates(self.begun, *other.begun)
+        _append_without_duplicates(self.finished, *other.finished)
+        _append_without_duplicates(self.watched, *other.watched)
+        _append_without_duplicates(self.missed, *other.missed)
 
     def list_missed_questions(self, idea: Idea) -> list[str]:
         """Return the questions that the learner got wrong in one course topic's lesson and stories."""
@@ -116,7 +116,9 @@ class Standing:
         starts at the beginning, and skips lessons that aren't required.
         """
         unfinished = [
-            idea for idea in _rotate_ideas(self.chosen.ideas, after) if idea.number not in self.finished
+            idea
+            for idea in _order_lessons_starting_after(self.chosen.ideas, after)
+            if idea.number not in self.finished
         ]
         if after is None:
             unfinished = [idea for idea in unfinished if idea.is_required]
@@ -128,10 +130,10 @@ class Standing:
         `after` is the exercise that was just done. The arguments and the result use short names, such as
         "ex03".
         """
-        current = find_idea_for_exercise(after)
+        current = find_topic_for_exercise(after)
         # Practice exercises build on each other in the order of their lessons' numbers.
         by_number = sorted([*self.way.ideas, *self.way.optional], key=lambda idea: idea.number)
-        ideas = _rotate_ideas(by_number, current)
+        ideas = _order_lessons_starting_after(by_number, current)
         if current is not None:
             ideas.insert(0, current)
         for idea in ideas:
@@ -145,13 +147,13 @@ class Standing:
 
         Return None if both belong to the same lesson, or if that lesson is finished.
         """
-        idea = find_idea_for_exercise(following)
-        if idea is None or idea == find_idea_for_exercise(done) or idea.number in self.finished:
+        idea = find_topic_for_exercise(following)
+        if idea is None or idea == find_topic_for_exercise(done) or idea.number in self.finished:
             return None
         return idea
 
 
-def _rotate_ideas(ideas: Sequence[Idea], after: Idea | None) -> list[Idea]:
+def _order_lessons_starting_after(ideas: Sequence[Idea], after: Idea | None) -> list[Idea]:
     """Return the lessons that come after `after`, followed by the earlier lessons."""
     if after in ideas:
         position = ideas.index(after)
@@ -161,7 +163,7 @@ def _rotate_ideas(ideas: Sequence[Idea], after: Idea | None) -> list[Idea]:
     return sorted(ideas, key=lambda idea: idea.number < number)
 
 
-def _append_missing(names: list[str], *more: str) -> None:
+def _append_without_duplicates(names: list[str], *more: str) -> None:
     """Append each of `more` to the list `names`, unless it's already there."""
     names[:] = dict.fromkeys([*names, *more])
 

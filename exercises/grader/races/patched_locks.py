@@ -168,10 +168,10 @@ class Lock:
         # has just been started may not be counted yet.
         is_alone = running_threads() <= 1 and not CONTROL.own_threads_started
         if seconds == NO_LIMIT and self._owner_id == get_ident() and is_alone and not self.is_condition_waiter:
-            self._raise_endless_wait()
+            self._raise_deadlock_error()
         return self._real_lock.acquire(timeout=seconds)
 
-    def _raise_endless_wait(self) -> NoReturn:
+    def _raise_deadlock_error(self) -> NoReturn:
         """Raise `WaitsForEver` instead of blocking on a lock that can never be released.
 
         If the call that holds the lock is still running, the error is `WaitsForItself`.

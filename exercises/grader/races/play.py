@@ -132,7 +132,7 @@ class RaceRunner:
             on_event=caller.record_event if watch else None,
         )
         with _show_or_discard_prints(shown=watch):
-            end = self._run_phases(caller, concurrent)
+            end = self._run_setup_race_and_final_calls(caller, concurrent)
         has_timed_wait = CONTROL.has_timed_wait
         return Outcome(
             schedule=Schedule(schedule.order, tuple(concurrent.switches_made)),
@@ -148,7 +148,7 @@ class RaceRunner:
             events=caller.events,
         )
 
-    def _run_phases(self, caller: "_Caller", concurrent: ScheduledRun) -> Reply | None:
+    def _run_setup_race_and_final_calls(self, caller: "_Caller", concurrent: ScheduledRun) -> Reply | None:
         """Make the race test's setup calls, concurrent calls and final calls.
 
         Return None if the run finished normally, or else a dict that says why it deadlocked or can't be judged.

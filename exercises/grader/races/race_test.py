@@ -154,7 +154,7 @@ class RaceTest:
         return [asdict(arg) if isinstance(arg, Library) else arg for arg in self.make]
 
     @property
-    def packed_options(self) -> dict[str, Any]:
+    def constructor_kwargs_json(self) -> dict[str, Any]:
         """The constructor's keyword arguments, as JSON values for the answer's process."""
         return {name: asdict(arg) if isinstance(arg, Library) else arg for name, arg in self.options.items()}
 

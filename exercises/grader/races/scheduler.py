@@ -119,7 +119,7 @@ class Thread:
             frame = frame.f_back
         return frame.f_lineno
 
-    def describe_wait(self) -> Wait:
+    def build_wait_record(self) -> Wait:
         """Return what this blocked thread waits for."""
         wait: Wait = {"thread": self.name, "line": self.line, "holder": "", "since": 0, "for": "time"}
         if self.waits_for is not None:
@@ -201,7 +201,7 @@ class Scheduler:
         thread.waits_for = lock
         thread.wakes_at = None if seconds == NO_LIMIT else CONTROL.skipped_seconds + seconds
         thread.has_timed_out = False
-        self.record_event(Event(EventKind.WAITS, thread.name, wait=thread.describe_wait()))
+        self.record_event(Event(EventKind.WAITS, thread.name, wait=thread.build_wait_record()))
 
         other = self.find_next_runnable(thread) or self._skip_to_next_timeout()
         if other is None:
@@ -269,7 +269,7 @@ class Scheduler:
     def _build_all_blocked_error(self) -> Deadlock | Undecided:
         if CONTROL.own_threads_started:  # one of those might still release a lock
             return Undecided(OWN_THREADS)
-        return Deadlock([thread.describe_wait() for thread in self.threads if thread.is_blocked])
+        return Deadlock([thread.build_wait_record() for thread in self.threads if thread.is_blocked])
 
     def fail(self, failure: Deadlock | Undecided) -> None:
         """Record why the run ends early, unless it has failed already."""

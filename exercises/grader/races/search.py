@@ -28,7 +28,7 @@ class Progress:
     """The result of searching one batch of thread schedules."""
 
     outcomes: list[Outcome]  # only the new ones
-    tried: dict[str, int]  # how many schedules of each kind the whole search has tried; see `Tried`
+    tried: dict[str, int]  # how many schedules of each kind the whole search has tried; see `ScheduleCounts`
     done: bool
     nested: bool  # whether a thread has acquired a lock while holding another
 
@@ -61,7 +61,7 @@ class Exploration:
             # An outer section is a critical section that leads straight into another.
             if any(find_outer_lock_sections(sections) for sections in outcome.sections.values()):
                 self._has_nested_locks = True
-            for variant in self._add_timeout_variant(outcome):
+            for variant in self._add_rerun_with_lock_timeouts(outcome):
                 variant.number = self._planner.tried.total + 1  # the planner counts a run only when it goes on
                 results = repr((variant.calls, variant.end))
                 if results not in self._seen_results:
@@ -79,7 +79,7 @@ class Exploration:
         """
         return self._runner.run(schedule, all_steps=_has_at_most_one_switch(schedule))
 
-    def _add_timeout_variant(self, outcome: Outcome) -> Iterator[Outcome]:
+    def _add_rerun_with_lock_timeouts(self, outcome: Outcome) -> Iterator[Outcome]:
         """Yield an outcome, and then possibly a rerun of its schedule in which lock waits time out.
 
         A wait with a timeout can end in two ways, so both are tried for a finished run with at most one switch.

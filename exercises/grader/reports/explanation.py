@@ -260,7 +260,7 @@ def describe_failed_requirement(check: CheckResult, exercise: Exercise) -> str:
     return f"Not true yet: {check.promise}" if exercise.kind == "tests" else check.promise
 
 
-def can_step_through(exercise: Exercise, check: CheckResult) -> bool:
+def can_debug_failure(exercise: Exercise, check: CheckResult) -> bool:
     """Return whether a check has gone wrong in a way that a debugger can show."""
     if exercise.kind == "tests" or check.hidden or check.schedule:
         return False
@@ -294,8 +294,8 @@ def _add_rerun_findings(explanation: Explanation, look: CloserLook, check: Check
     if look.setback_in:
         setback = f"Task {check.task} has passed before. This check still passes on {version}."
         explanation = replace(explanation, setback=setback)
-    if look.has_cause:
-        return replace(explanation, lead=_describe_cause(look.undos[0]), undos=look.undos)
+    if look.is_breaking_edit_known:
+        return replace(explanation, lead=_describe_breaking_edit(look.undos[0]), undos=look.undos)
     if look.undos and not check.cause:  # an exception's own line is the better lead
         changes = "this change" if len(look.undos) == 1 else "any one of these changes"
         helper = look.undos[0].helper
@@ -308,7 +308,7 @@ def _add_rerun_findings(explanation: Explanation, look: CloserLook, check: Check
     return replace(explanation, since=since, edit=look.edit, caveat=_EDIT_CAVEAT)
 
 
-def _describe_cause(undo: Undo) -> str:
+def _describe_breaking_edit(undo: Undo) -> str:
     number = undo.place.number
     owner = f"`{undo.place.function}`" if undo.place.function else "your file"
     if not undo.earlier:
@@ -385,7 +385,7 @@ def _describe_how_to_debug(check: CheckResult, result: Result, exercise: Exercis
         return ""
     if _has_failed_to_load(check, result):
         return "No check can run until that is fixed."
-    if has_terminal and can_step_through(exercise, check):
+    if has_terminal and can_debug_failure(exercise, check):
         return f"Step through the check in a terminal: {jobkit()} check {exercise.as_argument} --debug"
     if has_terminal and exercise.kind == "tests":
         lead = "To debug" if is_for_powershell() else "To debug, activate jobkit's venv, then"
@@ -399,7 +399,7 @@ def _describe_manual_debugging(check: CheckResult) -> str:
             "A debugger can't stop these threads. Follow the trace instead. At each step, what has each "
             "thread read, and which locks does it hold?"
         )
-    if check.hides_its_script or not check.trace:
+    if check.are_calls_hidden or not check.trace:
         return "Test that rule with your own examples, including edge cases."
     return "Follow these calls through your code, one line at a time."
 

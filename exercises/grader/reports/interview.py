@@ -119,13 +119,13 @@ def _format_step_counts(steps: Mapping[int, int], problem: str) -> Iterator[Line
         counted = f"{steps[jobs]:>9,} steps" if jobs in steps else "not counted"
         yield Line(f"  {jobs:>6,} jobs waiting  {counted:>15}")
     yield from wrap_lines(
-        problem or _describe_step_growth(steps[SIZES[-1]] / max(steps[SIZES[0]], 1)), indent="  "
+        problem or _describe_poll_cost_growth(steps[SIZES[-1]] / max(steps[SIZES[0]], 1)), indent="  "
     )
     if steps:
         yield from wrap_lines(METHOD_NOTE, "quiet", indent="  ")
 
 
-def _describe_step_growth(times: float) -> str:
+def _describe_poll_cost_growth(times: float) -> str:
     measured = f"With 100 times as many jobs, a poll takes {times:.1f} times as many steps."
     if times < FLAT_BELOW:
         return f"{measured} The work hardly grows, which is typical of a heap or an index."

@@ -18,7 +18,7 @@ from exercises.grader.reports.trace import (
     FAILURE_MARKER,
     FAULT_OR_NEW_OBJECT,
     OPENING_STEPS,
-    find_deciding_steps,
+    find_most_relevant_steps,
     format_failed_check,
     format_labeled_value,
     format_source_line,
@@ -88,7 +88,7 @@ def _shorten_trace_to_fit(check: CheckResult, result: Result, room: int) -> list
     if check.schedule and len(lines) > room:
         check = shorten_race_trace(check)
     min_steps = OPENING_STEPS + 1 if check.deciding else MIN_STEPS
-    check = replace(check, deciding=find_deciding_steps(check))
+    check = replace(check, deciding=find_most_relevant_steps(check))
     for max_steps in range(max(len(check.trace), MIN_STEPS), min_steps - 1, -1):
         if len(lines) <= room:
             break
@@ -122,7 +122,7 @@ def _format_earlier_task_note(result: Result, check: CheckResult) -> Iterator[Li
     first = min((other.task for other in result.checks if other.verdict is Verdict.FAIL), default=check.task)
     if not result.diagnosis or first >= check.task:
         return
-    why = "" if check.hides_its_script else f" This check from task {check.task} shows the cause most clearly."
+    why = "" if check.are_calls_hidden else f" This check from task {check.task} shows the cause most clearly."
     yield Line(f"(Task {first} fails too.{why})", "quiet")
 
 

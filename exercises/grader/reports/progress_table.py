@@ -5,7 +5,7 @@ from itertools import chain
 
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line
-from exercises.grader.progress.mission_wins import build_wins_line
+from exercises.grader.progress.mission_wins import build_missions_won_line
 from exercises.grader.progress.progress_file import ExerciseProgress, Progress
 from jobqueue.installation import jobkit
 
@@ -33,7 +33,7 @@ def build_progress_table(
             )
             total += reached.best
     possible = sum(exercise.points for exercise in exercises)
-    sums = [Line(f"{total} of {possible} points.", "strong"), build_wins_line(progress.missions)]
+    sums = [Line(f"{total} of {possible} points.", "strong"), build_missions_won_line(progress.missions)]
     unrehearsed = [exercise for exercise in exercises if exercise.id not in rehearsed]
     return [*rows, *sums, *_format_past_mistakes(unrehearsed, progress)]
 

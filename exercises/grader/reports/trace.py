@@ -126,7 +126,7 @@ def _format_steps(
         failing = next(index for index, step in enumerate(steps) if step.is_failing)
         kept = [index for index in range(failing) if keeps.search(steps[index].text)]
         opening = 0 if is_race else OPENING_STEPS  # in a race test, the setup steps matter least
-        shown = _choose_steps(len(steps), failing, max_steps, opening, kept[-MAX_FAULT_STEPS:])
+        shown = _choose_step_indexes_to_show(len(steps), failing, max_steps, opening, kept[-MAX_FAULT_STEPS:])
     if check.deciding:
         shown |= {index for index, step in enumerate(steps) if step.is_deciding}
         # The note on a gap of one step would take as much room as the step.
@@ -144,7 +144,7 @@ def _format_steps(
                 yield Line(f"  {step.text}")
 
 
-def find_deciding_steps(check: CheckResult) -> tuple[int, ...]:
+def find_most_relevant_steps(check: CheckResult) -> tuple[int, ...]:
     """Return the indexes of the trace steps that matter most for understanding a failure.
 
     A job's crash test names them. In a race, they're the thread switches. In a script, they're the latest
@@ -260,18 +260,18 @@ def _collapse_repeats(steps: Sequence[TraceStep]) -> Iterator[TraceStep]:
         yield TraceStep(f"{call.text}, {len(repeats)} times -> {results}", is_deciding=is_deciding)
 
 
-def _choose_steps(
+def _choose_step_indexes_to_show(
     count: int, failing: int, max_steps: int, opening: int, required: Sequence[int] = ()
 ) -> set[int]:
     """Return the indexes of the first `opening` steps and of the steps that lead up to the failing step.
 
     There are `count` steps, and about `max_steps` lines for them. The steps in `required` are always shown.
 
-    >>> sorted(_choose_steps(9, failing=8, max_steps=5, opening=2))
+    >>> sorted(_choose_step_indexes_to_show(9, failing=8, max_steps=5, opening=2))
     [0, 1, 6, 7, 8]
-    >>> sorted(_choose_steps(9, failing=3, max_steps=5, opening=2))
+    >>> sorted(_choose_step_indexes_to_show(9, failing=3, max_steps=5, opening=2))
     [0, 1, 2, 3, 4]
-    >>> sorted(_choose_steps(12, failing=11, max_steps=5, opening=2, required=[4]))
+    >>> sorted(_choose_step_indexes_to_show(12, failing=11, max_steps=5, opening=2, required=[4]))
     [0, 4, 10, 11]
     """
     opening = min(opening, failing)

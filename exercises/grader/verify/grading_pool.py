@@ -79,7 +79,7 @@ def grade_answers(
         with grading_pool(exercise, hosts) as pool:
             for text, checks in zip(missing, pool.grade(missing), strict=True):
                 known[text] = checks
-                if not _has_verdict(checks, UNSETTLED):
+                if not _any_check_has_verdict(checks, UNSETTLED):
                     cache.put(text.cache_key, text.source, [asdict(check) for check in checks])
 
     path = str(get_displayed_path(exercise))
@@ -114,7 +114,7 @@ def _parse_cached_checks(cached: Any) -> tuple[CheckResult, ...] | None:
         return None
 
 
-def _has_verdict(checks: Iterable[CheckResult], verdicts: set[Verdict]) -> bool:
+def _any_check_has_verdict(checks: Iterable[CheckResult], verdicts: set[Verdict]) -> bool:
     return any(check.verdict in verdicts for check in checks)
 
 
@@ -180,7 +180,7 @@ class GradingPool:
 
             return self._run_with_retries(partial(_run_selected_checks, text.only, run) if text.only else run)
 
-        return self._map_on_free_hosts(grade_on_host, texts)
+        return self._map_on_idle_processes(grade_on_host, texts)
 
     def detect_failing_answers(self, texts: Iterable[str]) -> Iterator[bool | None]:
         """Yield, for each answer, whether any check fails or is stopped, or None if that is inconclusive."""
@@ -189,22 +189,24 @@ class GradingPool:
             checks = self._run_with_retries(
                 lambda exercise: runner.run_until_failure(exercise, text, self._path, answer_host)
             )
-            if _has_verdict(checks, runner.FAILING_VERDICTS):
+            if _any_check_has_verdict(checks, runner.FAILING_VERDICTS):
                 return True
-            return None if _has_verdict(checks, UNSETTLED) else False
+            return None if _any_check_has_verdict(checks, UNSETTLED) else False
 
-        return self._map_on_free_hosts(fails_on_host, texts)
+        return self._map_on_idle_processes(fails_on_host, texts)
 
     def _run_with_retries(self, run: GradeFunction) -> tuple[CheckResult, ...]:
         """Run the checks, and rerun them with higher time limits if any was stopped or inconclusive."""
         checks = run(self._exercise)
-        if _has_verdict(checks, UNSETTLED | {Verdict.STOPPED}):
+        if _any_check_has_verdict(checks, UNSETTLED | {Verdict.STOPPED}):
             checks = run(self._with_more_time)
-        if _has_verdict(checks, UNSETTLED):  # a stop is accepted once it repeats, but this gets a third run
+        if _any_check_has_verdict(
+            checks, UNSETTLED
+        ):  # a stop is accepted once it repeats, but this gets a third run
             checks = run(self._with_more_time)
         return checks
 
-    def _map_on_free_hosts(
+    def _map_on_idle_processes(
         self, work: Callable[[Input, Host], Output], texts: Iterable[Input]
     ) -> Iterator[Output]:
         """Call `work` on each text in parallel, each time with a `Host` that no other thread is using."""

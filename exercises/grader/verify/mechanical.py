@@ -80,13 +80,13 @@ def _build_mutant(source: str, rules: Rules, node_index: int, change_index: int)
     node = _get_node_by_index(tree, node_index)
     statement = _find_enclosing_statement(node, parents)
     before = _format_first_line(statement)
-    breaks_before = _count_breaks(statement)
+    breaks_before = _count_break_statements(statement)
 
     make_change = list(rules(node, parents))[change_index]
     make_change()
 
     # Adding a `break` to the statement, or removing the statement, leaves its first line as it was.
-    if _count_breaks(statement) > breaks_before:
+    if _count_break_statements(statement) > breaks_before:
         after = "break"
     elif _format_first_line(statement) == before:
         after = "dropped"
@@ -241,5 +241,5 @@ def _format_first_line(statement: ast.AST) -> str:
     return ast.unparse(statement).partition("\n")[0]
 
 
-def _count_breaks(statement: ast.AST) -> int:
+def _count_break_statements(statement: ast.AST) -> int:
     return len([node for node in ast.walk(statement) if isinstance(node, ast.Break)])

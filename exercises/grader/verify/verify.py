@@ -30,8 +30,8 @@ from exercises.grader.verify.mechanical import (
 from exercises.grader.verify.verify_files import list_file_problems, list_hint_problems, list_text_mismatches
 from exercises.grader.verify.verify_mistakes import (
     generate_verdicts_text,
-    list_mistake_problems,
-    list_verdicts_problems,
+    list_known_mistake_problems,
+    list_verdicts_file_problems,
 )
 
 STARTER_VERDICTS = {
@@ -59,7 +59,7 @@ def verify(
     found: list[str] = []
     parts = QUICK_PARTS if quick and not write else PARTS
     for name, part in parts.items():
-        if write and part is list_verdicts_problems:
+        if write and part is list_verdicts_file_problems:
             continue
         tell(name)
         found += [f"{exercise.id}, {name}: {problem}" for problem in part(exercise)]
@@ -84,7 +84,7 @@ def _list_starter_problems(exercise: Exercise) -> Iterator[str]:
     yield from (f"{name} is neither 'not attempted' nor 'skipped'" for name in wrong)
 
 
-def _list_right_answer_problems(exercise: Exercise) -> Iterator[str]:
+def _list_solution_problems(exercise: Exercise) -> Iterator[str]:
     paths = [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]
     results = grade_answers(exercise, [path.read_text(encoding="utf-8") for path in paths])
     for path, result in zip(paths, results, strict=True):
@@ -93,7 +93,7 @@ def _list_right_answer_problems(exercise: Exercise) -> Iterator[str]:
                 yield f"{path.name}: {check.name}: {check.verdict.value}: {check.reason or check.got}"
 
 
-def _list_unmatched_equivalents(exercise: Exercise) -> Iterator[str]:
+def _list_stale_equivalent_mutants(exercise: Exercise) -> Iterator[str]:
     """Yield a message for each mutant that the exercise lists as equivalent, but that is never generated.
 
     An equivalent mutant is a small change to the code that doesn't affect its behavior.
@@ -154,14 +154,14 @@ PARTS: dict[str, Callable[[Exercise], Iterator[str]]] = {
     "files": list_file_problems,
     "texts": list_text_mismatches,
     "starter": _list_starter_problems,
-    "right answers": _list_right_answer_problems,
-    "misconceptions": list_mistake_problems,
+    "right answers": _list_solution_problems,
+    "misconceptions": list_known_mistake_problems,
     "flaws": verify_flaws.list_flaw_problems,
-    "equivalents": _list_unmatched_equivalents,
+    "equivalents": _list_stale_equivalent_mutants,
     "hints": list_hint_problems,
-    "written verdicts": list_verdicts_problems,
+    "written verdicts": list_verdicts_file_problems,
 }
 QUICK_PARTS = PARTS | {
-    "misconceptions": partial(list_mistake_problems, quick=True),
-    "written verdicts": partial(list_verdicts_problems, quick=True),
+    "misconceptions": partial(list_known_mistake_problems, quick=True),
+    "written verdicts": partial(list_verdicts_file_problems, quick=True),
 }

@@ -79,10 +79,10 @@ def list_flaw_problems(exercise: Exercise) -> Iterator[str]:
     )
     yield from problems
     yield from (f"{name} does not even pass the worked example" for name in failing)
-    yield from _list_detection_problems(exercise, queues, usable)
+    yield from _list_missed_bug_problems(exercise, queues, usable)
 
 
-def _list_detection_problems(exercise: Exercise, queues: Subjects, usable: list[Flaw]) -> Iterator[str]:
+def _list_missed_bug_problems(exercise: Exercise, queues: Subjects, usable: list[Flaw]) -> Iterator[str]:
     """Yield a message for each deliberate bug that a correct answer's tests miss.
 
     Also report a bug if tests with a known mistake catch only some of its variants.

@@ -1,7 +1,8 @@
 """Verifies that each known mistake of an exercise fails its check, and is diagnosed and recorded correctly.
 
 Each variant (`Form`) of each mistake is built into the solution, and graded like a learner's answer. Both
-`list_mistake_problems` and `list_verdicts_problems` do that; the second gets its results from `cache.py`.
+`list_known_mistake_problems` and `list_verdicts_file_problems` do that; the second gets its results from
+`cache.py`.
 
     killed_by   the check that a variant must fail; if it passes, the variant *survives*
     happy_path  the exercise's basic check, which a mistake's first variant must still pass
@@ -48,7 +49,7 @@ class _GradedVariant(NamedTuple):
         return {check.name: check.how for check in self.result.checks if check.verdict is Verdict.FAIL}
 
 
-def list_mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
+def list_known_mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """Yield a message for each known mistake that the checks don't catch or don't identify.
 
     That covers a mistake that passes its check, is misdiagnosed, or fails in the same way as another mistake.
@@ -83,7 +84,7 @@ def list_mistake_problems(exercise: Exercise, *, quick: bool = False) -> Iterato
         mistake_by_failures[failures] = name
 
 
-def list_verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
+def list_verdicts_file_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """Yield a diff if verdicts.toml differs from the checks that the known mistakes really fail.
 
     For the kit's exercises, the recorded report texts are compared too. For a teacher's exercise they aren't,
@@ -92,13 +93,13 @@ def list_verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterat
     try:
         found = generate_verdicts_text(exercise, quick=quick, ignore_chance=True)
     except BadExerciseError:
-        return  # an edit doesn't apply, which `list_mistake_problems` reports
+        return  # an edit doesn't apply, which `list_known_mistake_problems` reports
     path = exercise.folder / VERDICTS_FILE
     written = path.read_text(encoding="utf-8-sig") if path.is_file() else ""
     if exercise.is_teacher_made:
-        found = _strip_reports(found, exercise.short)
-        written = _strip_reports(written, exercise.short)
-    if strip_builtin_messages(found) == strip_builtin_messages(written):
+        found = _strip_report_texts(found, exercise.short)
+        written = _strip_report_texts(written, exercise.short)
+    if strip_builtin_error_messages(found) == strip_builtin_error_messages(written):
         return
     changes = difflib.unified_diff(
         written.splitlines(),
@@ -115,7 +116,7 @@ def list_verdicts_problems(exercise: Exercise, *, quick: bool = False) -> Iterat
     )
 
 
-def list_wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
+def list_outdated_wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
     """Yield a note if the report texts in a teacher's verdicts.toml differ from the current ones.
 
     Call this only for an exercise in which `verify` has found no problem.
@@ -125,8 +126,8 @@ def list_wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[s
     found = parse_verdicts(generate_verdicts_text(exercise, quick=quick, ignore_chance=True))
     reworded = 0
     for mistake in exercise.misconceptions:
-        recorded = strip_builtin_messages(mistake.forms[0].written.report)
-        if recorded != strip_builtin_messages(found[mistake.id][0].report):
+        recorded = strip_builtin_error_messages(mistake.forms[0].written.report)
+        if recorded != strip_builtin_error_messages(found[mistake.id][0].report):
             reworded += 1
     if not reworded:
         return
@@ -142,7 +143,7 @@ def list_wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[s
         yield f"{finding} The same checks still catch each mistake.\nTo record the new text: {command} --write"
 
 
-def _strip_reports(text: str, short: str) -> str:
+def _strip_report_texts(text: str, short: str) -> str:
     """Return the text of a verdicts.toml with only the failures, in alphabetical order."""
     verdicts = {}
     for mistake, variants in sorted(parse_verdicts(text).items()):
@@ -150,12 +151,12 @@ def _strip_reports(text: str, short: str) -> str:
     return format_verdicts_file(short, verdicts)
 
 
-def strip_builtin_messages(text: str) -> str:
+def strip_builtin_error_messages(text: str) -> str:
     """Cut each line after the name of a built-in error: its message differs between Pythons and systems.
 
-    >>> strip_builtin_messages("got ValueError: min() arg is an empty sequence")
+    >>> strip_builtin_error_messages("got ValueError: min() arg is an empty sequence")
     'got ValueError'
-    >>> strip_builtin_messages("got StaleTokenError: J1:1 is stale")
+    >>> strip_builtin_error_messages("got StaleTokenError: J1:1 is stale")
     'got StaleTokenError: J1:1 is stale'
     """
     names = "|".join(name for name in vars(builtins) if name.endswith("Error"))
@@ -173,17 +174,17 @@ def generate_verdicts_text(exercise: Exercise, *, quick: bool = False, ignore_ch
     for variant in variants:
         head = ""
         if variant.is_first_variant:
-            head = report.format_recorded_report(
+            head = report.format_report_for_verdicts_file(
                 replace(variant.result, diagnosis=diagnose(variant.result.checks, known))
             )
         failures: Mapping[str, str] = variant.failures
-        if ignore_chance and _differs_only_by_chance(variant):
+        if ignore_chance and _differs_only_by_thread_timing(variant):
             failures = variant.form.fails
         verdicts.setdefault(variant.mistake.id, []).append(RecordedVerdicts(failures, head))
     return format_verdicts_file(exercise.short, verdicts)
 
 
-def _differs_only_by_chance(variant: _GradedVariant) -> bool:
+def _differs_only_by_thread_timing(variant: _GradedVariant) -> bool:
     """Return whether random thread scheduling explains why a mistake's failures differ from verdicts.toml.
 
     The check that is meant to catch the mistake must still fail as recorded, on a race that needs several
@@ -196,10 +197,10 @@ def _differs_only_by_chance(variant: _GradedVariant) -> bool:
     key_check = variant.form.killed_by
     if key_check in differing or BY_A_GAP not in found.get(key_check, ""):
         return False
-    return differing <= {check.name for check in variant.result.checks if _depends_on_schedules(check)}
+    return differing <= {check.name for check in variant.result.checks if _depends_on_thread_schedules(check)}
 
 
-def _depends_on_schedules(check: CheckResult) -> bool:
+def _depends_on_thread_schedules(check: CheckResult) -> bool:
     """Return whether a check's result can depend on which thread schedules were tried.
 
     That holds if the check searched for a race, or was skipped and so may depend on a check that did.

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from itertools import count, takewhile
 from typing import Any, Protocol
 
-from exercises.grader.judging.acts import Act, ActKind, attach_act, get_act
+from exercises.grader.judging.acts import Act, ActKind, attach_step_fields, get_step_fields
 from exercises.grader.judging.case import Case
 from exercises.grader.wire import Handle
 from exercises.harness.driver import HeldLease, seconds
@@ -131,7 +131,7 @@ def with_actions(
         statements = []
         while (entry := next(entries)).kind != ActKind.END:
             statements.append(entry)
-        act = get_act(action.words)._replace(result=entry.result or action.tell(outcome))
+        act = get_step_fields(action.words)._replace(result=entry.result or action.tell(outcome))
 
         if act.who:
             yield Act(act.what, act.who, kind=ActKind.BEGIN)
@@ -156,7 +156,7 @@ def with_actions(
 def time_words(instant: int) -> str:
     """Return the trace text for advancing the time to `instant`, such as "it is 60.0 s"."""
     words = f"it is {seconds(instant)} s"
-    return attach_act(words, Act(words, kind=ActKind.TIME))
+    return attach_step_fields(words, Act(words, kind=ActKind.TIME))
 
 
 def complete_words(held: HeldLease) -> str:

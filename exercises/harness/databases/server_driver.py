@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from exercises import postgres_server
-from exercises.grader.judging.acts import Act, attach_act
+from exercises.grader.judging.acts import Act, attach_step_fields
 from exercises.grader.judging.case import Broken, Case, Hole
 from exercises.grader.judging.records import TIME_PASSES, SourceLine
 from exercises.harness.databases import database_driver
@@ -22,7 +22,7 @@ from exercises.harness.queues.queue_words import several
 
 WAITS_FOR_A_ROW = "waits for a row"
 LEFT_OPEN = database_driver.LEFT_OPEN
-# The columns of `postgres_database.LOOK`, in its order.
+# The columns of `postgres_database.SELECT_JOB`, in its order.
 FIELDS = ("status", "attempts", "last_error", "worker_id", "ready_in", "lease_until", "run_at", "generation")
 MODULE = "exercises.harness.databases.postgres_database"
 
@@ -205,7 +205,7 @@ class ServerDriver(DatabaseDriver):
         )
         if found and self.case.watch:
             acts = [Act(**entry.fields) for entry in self.case.glance(self.object, "overlap")]
-            self.case.retell((*earlier, *(attach_act(act.what, act) for act in acts)))
+            self.case.retell((*earlier, *(attach_step_fields(act.what, act) for act in acts)))
             self.draw_finding("deadlock: A and B wait for each other")
         # The calls ran in other threads, so the latest line is the constructor's.
         self.case.line = None

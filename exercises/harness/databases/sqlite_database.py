@@ -48,14 +48,14 @@ class _Cursor(sqlite3.Cursor):
         try:
             if connection.database.log is None:
                 return super().execute(sql, parameters)
-            return self._execute_logged(connection, sql, parameters)
+            return self._execute_and_log(connection, sql, parameters)
         except sqlite3.OperationalError as error:
             if LOCKED in str(error) and connection.database.are_actions_running:
                 connection.database.waiting.add(connection)
                 raise _WouldWait from None
             raise
 
-    def _execute_logged(self, connection: "_Connection", sql: str, parameters: Any) -> Self:
+    def _execute_and_log(self, connection: "_Connection", sql: str, parameters: Any) -> Self:
         """Run an SQL statement, and store its result or error in the statement's log entry."""
         untraced = connection.latest = Logged(sql, connection.client)
         try:

@@ -7,7 +7,7 @@ in this order: choose the line to mark, cut the run, and format the rows.
 import re
 from collections.abc import Iterator
 
-from exercises.grader.judging.acts import attach_act
+from exercises.grader.judging.acts import attach_step_fields
 from exercises.harness.jobs.run_log import act_of_line
 from exercises.harness.jobs.world import Harm
 from jobqueue.testing.story import CHECKPOINT, COMPLETES, FAILS, TAKES, Line
@@ -127,4 +127,4 @@ def _format_report_row(line: Line, width: int) -> str:
         tail = room // 3
         head = room - tail - len("...")
         words = f"{words[:head]}...{words[-tail:]}"
-    return attach_act(f"{worker}{words} {outcome}".rstrip(), act_of_line(line, words, outcome))
+    return attach_step_fields(f"{worker}{words} {outcome}".rstrip(), act_of_line(line, words, outcome))

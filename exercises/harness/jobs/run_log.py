@@ -48,7 +48,7 @@ class RunLog:
             if line.fault == ZOMBIE:
                 frozen.add(line.worker)
             acts += [(act, None) for act in self.notes[index]]
-            act = self._build_act(line)
+            act = self._convert_line_to_trace_step(line)
             takes_the_job = act.kind == ActKind.PLAIN and (line.job, line.attempt) not in begun
             begun.add((line.job, line.attempt))
             if takes_the_job:
@@ -60,7 +60,7 @@ class RunLog:
             acts += [(act, None) for act in self.notes[len(self.story.lines)]]
         return acts
 
-    def _build_act(self, line: Line) -> Act:
+    def _convert_line_to_trace_step(self, line: Line) -> Act:
         act = act_of_line(line, line.words[:MAX_TEXT_CHARS], line.outcome[:MAX_TEXT_CHARS])
         if line.words in self.sql:
             kind = ActKind.FAULT if line.fault else ActKind.SQL

@@ -102,10 +102,10 @@ def crowded_walks(case: Case, new_queue: NewQueue, crowds: Sequence[Crowd], *, s
     """
     for crowd in crowds:
         new_empty_queue = partial(new_queue, case, *crowd.policy)
-        run = partial(_play_crowd_script, case, new_empty_queue, sweeps=sweeps)
+        run = partial(_run_many_jobs_script, case, new_empty_queue, sweeps=sweeps)
         for seed in crowd.seeds:
             if failure := run(crowd, seed).failure:
-                raise shrunk(case, new_empty_queue, _find_shorter_failure(case, run, crowd, failure))
+                raise shrunk(case, new_empty_queue, _find_shorter_failing_script(case, run, crowd, failure))
 
 
 class _ScriptResult(NamedTuple):
@@ -115,7 +115,7 @@ class _ScriptResult(NamedTuple):
     failure: Failure | None
 
 
-def _play_crowd_script(
+def _run_many_jobs_script(
     case: Case, new_empty_queue: Callable[[], Queue], crowd: Crowd, seed: int, *, sweeps: bool
 ) -> _ScriptResult:
     player = Player(case, new_empty_queue)
@@ -123,7 +123,7 @@ def _play_crowd_script(
     return _ScriptResult(len(player.steps), failure)
 
 
-def _find_shorter_failure(
+def _find_shorter_failing_script(
     case: Case, run: Callable[[Crowd, int], _ScriptResult], crowd: Crowd, failure: Failure
 ) -> Failure:
     """Run random scripts with fewer jobs, and return a shorter failure if one occurs, or else `failure`.
@@ -132,7 +132,7 @@ def _find_shorter_failure(
     hides the bug.
     """
     for share in SMALL_SHARES:
-        small = _scale_crowd(crowd, share)
+        small = _scale_action_counts(crowd, share)
         seed = 0
         steps_played = 0
         while steps_played < SEARCH_STEPS and case.seconds_left() > SPARE_SECONDS:
@@ -144,7 +144,7 @@ def _find_shorter_failure(
     return failure
 
 
-def _scale_crowd(crowd: Crowd, share: float) -> Crowd:
+def _scale_action_counts(crowd: Crowd, share: float) -> Crowd:
     """Return a copy of the script settings with each action's count multiplied by `share`, rounded up."""
     rounds = [{act: math.ceil(count * share) for act, count in actions.items()} for actions in crowd.rounds]
     return replace(crowd, rounds=rounds)

@@ -63,19 +63,19 @@ def walks(case: Case, family: str, arguments: Collection[str], count: int) -> No
         if "store" in arguments:
             options["store"] = True
 
-        run = partial(_run_walk, case, POLICIES[number % len(POLICIES)], options, arguments)
+        run = partial(_run_random_script, case, POLICIES[number % len(POLICIES)], options, arguments)
         kinds = chance.choices(list(weights), list(weights.values()), k=STEPS)
         if number % 2 == 0:  # turns matter only while several jobs wait
             kinds = ["submit"] * BACKLOG + kinds
         if failure := run([_WalkStep(kind, chance.random()) for kind in kinds]):
-            failure = _shrink_failing_walk(failure, run)
+            failure = _shrink_failing_script(failure, run)
             case.begin_output()  # what was printed belongs to another try
             case.retell(failure.trace)
             case.shows_hidden = True
             raise failure.broken
 
 
-def _shrink_failing_walk(
+def _shrink_failing_script(
     failure: _WalkFailure, run: Callable[[list[_WalkStep]], _WalkFailure | None]
 ) -> _WalkFailure:
     """Drop smaller and smaller chunks of steps, as long as the walk fails in the same way."""
@@ -92,7 +92,7 @@ def _shrink_failing_walk(
     return failure
 
 
-def _run_walk(
+def _run_random_script(
     case: Case, policy: Policy, options: dict[str, Any], arguments: Collection[str], steps: list[_WalkStep]
 ) -> _WalkFailure | None:
     start_over(case)

@@ -186,7 +186,7 @@ class QueueDriver(Driver):
         The job is the lease's own, unless `job` is given. `by` names the worker in the trace, if it isn't the
         one that got the lease.
         """
-        held, job_id, words = self._prepare_report("completes", held, job, by)
+        held, job_id, words = self._resolve_lease_and_trace_text("completes", held, job, by)
         if refusal := expected_refusal(gives):
             effect = partial(self._classify_status_change, job_id, stays=refusal.status, becomes="SUCCEEDED")
             self.refuses(words, "complete", job_id, held.token, error=self.declared.error, effect=effect)
@@ -231,9 +231,9 @@ class QueueDriver(Driver):
 
         The job is the lease's own, unless `job` is given.
         """
-        held, job_id, words = self._prepare_report("fails", held, job)
+        held, job_id, words = self._resolve_lease_and_trace_text("fails", held, job)
         if refusal := expected_refusal(gives):
-            effect = partial(self._classify_late_fail, job_id, stays=refusal.status)
+            effect = partial(self._classify_unrejected_fail, job_id, stays=refusal.status)
             self.refuses(words, "fail", job_id, held.token, TOO_LATE, error=self.declared.error, effect=effect)
             return
         words += f", error {error!r}"
@@ -248,7 +248,7 @@ class QueueDriver(Driver):
 
         That is the new expiry time, "whatever" for any expiry time, or a `Refusal` tuple.
         """
-        held, job_id, words = self._prepare_report("renews", held, job)
+        held, job_id, words = self._resolve_lease_and_trace_text("renews", held, job)
         words += f" for {lease_millis / 1_000:g} s"
         renew = partial(self.call, words, "renew", job_id, held.token, lease_millis, tell=until_in_words)
         if isinstance(gives, int):
@@ -269,7 +269,7 @@ class QueueDriver(Driver):
 
         If the call returns a value instead, the failure gets the label `A_NEW_END`.
         """
-        effect = partial(self._classify_late_renewal, job_id, stays=stays)
+        effect = partial(self._classify_unrejected_renewal, job_id, stays=stays)
         try:
             self.refuses(words, "renew", job_id, token, lease_millis, error=self.declared.error, effect=effect)
         except Broken as broken:
@@ -359,7 +359,7 @@ class QueueDriver(Driver):
         """Return the lease that is stored under the name `held`, or `held` itself if it is a lease."""
         return self.leases[held] if isinstance(held, str) else held
 
-    def _prepare_report(
+    def _resolve_lease_and_trace_text(
         self, verb: str, held: str | HeldLease, job: str, by: str = ""
     ) -> tuple[HeldLease, str, str]:
         """Return the lease, the job id and the trace text for a complete, fail or renew call."""
@@ -411,13 +411,13 @@ class QueueDriver(Driver):
         # A lease that is over may still look RUNNING in a queue that notices late: that is no change.
         return How.SILENT if (stays, status) == ("PENDING", "RUNNING") else How.CHANGED
 
-    def _classify_late_fail(self, job_id: str, *, stays: str) -> How:
+    def _classify_unrejected_fail(self, job_id: str, *, stays: str) -> How:
         # The status can be PENDING either way, but an accepted fail leaves its error.
         if self.glance("view", job_id).get("last_error") == TOO_LATE:
             return How.ACCEPTED
         return self._classify_status_change(job_id, stays=stays, becomes="PENDING")
 
-    def _classify_late_renewal(self, job_id: str, *, stays: str) -> How:
+    def _classify_unrejected_renewal(self, job_id: str, *, stays: str) -> How:
         status = self.glance("view", job_id).get("status")
         if status == stays:
             return How.NO_ERROR  # a lease that was made longer does not show in the view

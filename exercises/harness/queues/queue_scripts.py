@@ -192,14 +192,14 @@ class _ScriptWriter:
 
     def pick_step_details(self, act: str) -> tuple[int, dict[str, Any]]:
         """Pick a random job for an action, and return its number with the step's other fields."""
-        job = self._pick_job()
+        job = self._pick_job_number()
         details = dict[str, Any]()
         if act in {"poll", "renew"} and self.kind.leases:
             details["lease_millis"] = self.chance.choice(self.kind.leases)
         if act == "poll":
             details["worker"] = self.chance.choice(WORKERS)
         if act in REPORTS:
-            details |= {"job": self.submits[job - 1], "token_from": self._pick_token(job)}
+            details |= {"job": self.submits[job - 1], "token_from": self._pick_poll_to_take_token_from(job)}
         return job, details
 
     def add_call(self, act: str, job: int, details: Mapping[str, Any]) -> None:
@@ -237,7 +237,7 @@ class _ScriptWriter:
         """Return the number of the job that a step is about."""
         return self.submits.index(step.job or 0) + 1
 
-    def _pick_job(self) -> int:
+    def _pick_job_number(self) -> int:
         """Pick a random job's number, preferring running jobs, including those whose lease has just expired."""
         jobs = self.oracle.jobs
         held = [number for number, job in jobs.items() if job.status == "RUNNING"]
@@ -246,7 +246,7 @@ class _ScriptWriter:
         chosen = self.chance.choices([others, due, []], [5, 2, 2])[0]  # an empty list stands for any job
         return self.chance.choice(chosen or list(jobs))
 
-    def _pick_token(self, job: int) -> int | None:
+    def _pick_poll_to_take_token_from(self, job: int) -> int | None:
         """Return the number of a random poll step whose token a report will use.
 
         That is the job's latest poll, an older one, or another job's. None stands for a made-up token.

@@ -73,12 +73,12 @@ class Shop:
         if gives == "refused":
             before = self.case.glance(self._queue.object, "waiting")
 
-            def classify_missing_error() -> How:
+            def classify_unrejected_submit() -> How:
                 """Return ACCEPTED if the submit was taken for a repeat, and CHANGED if it made a new job."""
                 same = self.case.glance(self._queue.object, "waiting") == before
                 return How.ACCEPTED if same else How.CHANGED
 
-            self._queue.refuses(words, *request, error=CONFLICT, effect=classify_missing_error)
+            self._queue.refuses(words, *request, error=CONFLICT, effect=classify_unrejected_submit)
         elif not gives:
             self._queue.call(words, *request, expected="J1", tell=repr)
         else:
@@ -115,12 +115,12 @@ class Shop:
             receiver = self._receiver.object
             before = self.case.glance(receiver, "balance", account)
 
-            def classify_missing_error() -> How:
+            def classify_unrejected_job() -> How:
                 """Return SILENT if the delivery has left the balance alone, and ACCEPTED if it was booked."""
                 same = self.case.glance(receiver, "balance", account) == before
                 return How.SILENT if same else How.ACCEPTED
 
-            self._receiver.step(*delivery, gives=gives, effect=classify_missing_error)
+            self._receiver.step(*delivery, gives=gives, effect=classify_unrejected_job)
 
     def others_are_paid(self, number: int) -> None:
         """Deliver `number` unrelated payment jobs to the receiver, each once."""

@@ -102,7 +102,7 @@ def require_results(
     """
     # A last poll shows in the trace which job the race has left ready.
     with_last_poll = replace(race, after=(*race.after, poll("C")))
-    require(case, queue, with_last_poll, partial(_judge_results, queue, race, allowed, label))
+    require(case, queue, with_last_poll, partial(_find_disallowed_results, queue, race, allowed, label))
 
 
 def require(case: Case, queue: AnswerClass, race: Race, judge: Judge) -> None:
@@ -125,7 +125,7 @@ def constructor_arguments(
     return clock, *policy
 
 
-def _judge_results(
+def _find_disallowed_results(
     queue: AnswerClass, race: Race, allowed: Sequence[Results], label: str, seen: Seen
 ) -> Wrong | None:
     results = Results(a=describer(queue)(seen.of("A")[-1]), b=describer(queue)(seen.of("B")[-1]))
@@ -142,7 +142,7 @@ def _judge_results(
         return Wrong(wanted, str(results), GETS_NOTHING, by="B", calls=(last_of_b,))
     if crashed := crash(seen, label):
         return crashed
-    return Wrong(wanted, str(results), label + _format_label_suffix(seen), calls=(last_of_a, last_of_b))
+    return Wrong(wanted, str(results), label + _format_race_failure_suffix(seen), calls=(last_of_a, last_of_b))
 
 
 def _is_wrongly_empty_poll(call: Call, result: str, allowed: Sequence[str]) -> bool:
@@ -164,7 +164,7 @@ def crash(seen: Seen, label: str) -> Wrong | None:
     return None
 
 
-def _format_label_suffix(seen: Seen) -> str:
+def _format_race_failure_suffix(seen: Seen) -> str:
     """Return a suffix for the failure label that tells apart mistakes with the same result.
 
     "after a sweep": a lease expired although the clock stood still, so a sweep ran in the middle of a poll. "by

@@ -111,7 +111,7 @@ class WholeQueue:
         """
         job = self.oracle.poll(self.now, lease_millis, len(self.handed_out))
         gives = None if job is None else job.id
-        with self._label_missed_job(gives):
+        with self._add_status_to_empty_poll_error(gives):
             held = self.queue.poll(worker_id, lease_millis, gives=gives, called=called)
         if job is not None:
             if self._about_tokens:
@@ -292,7 +292,7 @@ class WholeQueue:
         return label
 
     @contextmanager
-    def _label_missed_job(self, gives: str | None) -> Iterator[None]:
+    def _add_status_to_empty_poll_error(self, gives: str | None) -> Iterator[None]:
         """If a poll in the `with` block misses a ready job, add that job's status to the failure label."""
         try:
             yield

@@ -183,10 +183,10 @@ def seen_and_had(case: Case, queue: AnswerClass) -> None:
     require_results(case, queue, race, [Results(a=GETS_J2, b=NOTHING)], label="nothing while one is ready")
 
     race = Race(before=J1_RUNNING, a=(FAIL,), b=(VIEW, poll("B")))
-    require(case, queue, race, _judge_poll_after_view)
+    require(case, queue, race, _find_poll_missing_viewed_job)
 
 
-def _judge_poll_after_view(seen: Seen) -> Wrong | None:
+def _find_poll_missing_viewed_job(seen: Seen) -> Wrong | None:
     """Return a failure if B saw J1 as PENDING but its poll missed J1, or if a thread crashed."""
     view, lease = seen.of("B")
     if view.field("status") == "PENDING" and lease.field("job_id") != "J1":

@@ -191,7 +191,7 @@ class Workload:
         while self._submitted < jobs:
             self._submitted += 1
             self._submit_job(self._submitted, later=self._submitted % 2 == 0)
-        self._poll_uncounted()
+        self._poll_and_detect_sqlite()
         counts: list[int] = []
         while len(counts) < POLLS and sum(counts) < MAX_COUNTED_STEPS:
             counts.append(self._count_poll_steps(len(counts) + 1))
@@ -213,14 +213,14 @@ class Workload:
             "mail", "", _CountedInt(priority), _CountedInt(NEVER_REACHED_RUN_AT + number) if later else None
         )
 
-    def _poll_uncounted(self) -> None:
+    def _poll_and_detect_sqlite(self) -> None:
         """Poll once, and note whether that calls SQLite."""
         sys.setprofile(self._detect_sqlite_call)
         try:
             lease = self._queue.poll("A", LEASE_MILLIS)
         finally:
             sys.setprofile(None)
-        self._replace_job(lease, 0)
+        self._complete_and_submit_job(lease, 0)
 
     def _detect_sqlite_call(self, _: FrameType, event: str, function: Any) -> None:
         if event != "c_call":
@@ -229,7 +229,7 @@ class Workload:
         if any(kind.__module__ == "sqlite3" for kind in type(owner).__mro__):
             self._calls_sqlite = True
 
-    def _replace_job(self, lease: Any, number: int) -> None:
+    def _complete_and_submit_job(self, lease: Any, number: int) -> None:
         """Complete a job and submit another, so that the queue keeps its size."""
         self._queue.complete(lease.job_id, lease.token)
         self._submit_job(number, later=False)
@@ -249,7 +249,7 @@ class Workload:
             sys.settrace(None)
             for name in COMPARISONS:
                 delattr(_CountedInt, name)
-        self._replace_job(lease, number)
+        self._complete_and_submit_job(lease, number)
         return self._steps
 
     def _wrap_with_step_counter(self, compare: Any) -> Any:

@@ -157,18 +157,18 @@ def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
     if beside is not None:
         other = Playback(beside.at_the_start())
         names = ("This fork", "The other fork")
-        beats_by_queue = _play_and_collect_beats(playback, [world]) + _play_and_collect_beats(
-            other, [other.world]
-        )
+        beats_by_queue = _play_and_collect_animation_steps(
+            playback, [world]
+        ) + _play_and_collect_animation_steps(other, [other.world])
     elif world.twin is not None:
         names = (own_name, "The correct queue")
-        beats_by_queue = _play_and_collect_beats(playback, [world, world.twin])
+        beats_by_queue = _play_and_collect_animation_steps(playback, [world, world.twin])
     else:
         names = (own_name,)
-        beats_by_queue = _play_and_collect_beats(playback, [world])
+        beats_by_queue = _play_and_collect_animation_steps(playback, [world])
 
     steps = (
-        _align_beats_into_steps(*beats_by_queue)
+        _pair_steps_of_two_queues(*beats_by_queue)
         if len(beats_by_queue) > 1
         else [(beat,) for beat in beats_by_queue[0]]
     )
@@ -185,7 +185,7 @@ def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
     )
 
 
-def _play_and_collect_beats(playback: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
+def _play_and_collect_animation_steps(playback: Playback, worlds: Sequence[World]) -> list[list[Beat]]:
     """Play a story to its end, and return a list of animation beats for each world."""
     writers = [
         BeatWriter(WorldSource(world), [SlotTracker(world).with_slots, CreditTracker(world).with_credit])
@@ -207,7 +207,7 @@ def _build_questions_by_step(scenario: Scenario, steps: Sequence[Step]) -> dict[
     return {step_indexes[beat_index]: question for beat_index, question in questions.items()}
 
 
-def _align_beats_into_steps(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
+def _pair_steps_of_two_queues(own: Sequence[Beat], other: Sequence[Beat]) -> list[Step]:
     """Pair up the animation steps (beats) of two queues, so that they can play side by side.
 
     Two beats are paired if they have the same instant and similar events.
@@ -219,8 +219,8 @@ def _align_beats_into_steps(own: Sequence[Beat], other: Sequence[Beat]) -> list[
         here = own_at.get(at, [])
         there = other_at.get(at, [])
         matcher = SequenceMatcher(
-            a=[_build_alignment_key(beat) for beat in here],
-            b=[_build_alignment_key(beat) for beat in there],
+            a=[_build_step_matching_key(beat) for beat in here],
+            b=[_build_step_matching_key(beat) for beat in there],
             autojunk=False,
         )
         # Each opcode is a stretch of both lists, equal or not. Pair its beats, and fill up with None.
@@ -236,16 +236,20 @@ def _group_beats_by_instant(beats: Sequence[Beat]) -> dict[int, list[Beat]]:
 def _find_first_differing_step(steps: Sequence[Step]) -> int | None:
     """Return the index of the first step in which the two queues differ, or None."""
     for index, (here, there) in enumerate(steps):
-        if here is None or there is None or _list_comparable_moves(here) != _list_comparable_moves(there):
+        if (
+            here is None
+            or there is None
+            or _list_events_without_poll_ends(here) != _list_events_without_poll_ends(there)
+        ):
             return index
     return None
 
 
-def _list_comparable_moves(beat: Beat) -> list[Move]:
+def _list_events_without_poll_ends(beat: Beat) -> list[Move]:
     return [comparable(move) for move in beat.moves]
 
 
-def _build_alignment_key(beat: Beat) -> tuple[object, ...]:
+def _build_step_matching_key(beat: Beat) -> tuple[object, ...]:
     """Return the (kind, job, worker) of each event in an animation step.
 
     Two queues' steps are matched by this key.

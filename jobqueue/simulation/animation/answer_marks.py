@@ -60,7 +60,7 @@ class AnswerMarker:
             self._add_vertical_line(self._get_event_time(measure.first))
             return MarkedAnswer("", [])
 
-        measure = self._adapt_measure_to_queue(measure)
+        measure = self._copy_measure_if_comparison_row(measure)
         try:
             value = as_read(measure.of(self.run))
         except LookupError:  # the measured event doesn't happen in this queue
@@ -82,7 +82,7 @@ class AnswerMarker:
         answer = self.story.guide.answer
         for measure in answer.decided_by:
             if isinstance(measure, measures.Compared) and answer.compared_mark:
-                other = self._adapt_measure_to_queue(measure.other)
+                other = self._copy_measure_if_comparison_row(measure.other)
                 value = as_read(other.of(self.run))
                 self._draw_measure(other, (filled(answer.compared_mark, value), value))
 
@@ -101,7 +101,7 @@ class AnswerMarker:
             case measures.Which(on=on):
                 return replace(on, attempt=0).all(self.run)  # 0 matches every attempt
             case measures.Count() | measures.InLine() | measures.AtOnce() | measures.Overlap():
-                for at in self._list_counting_instants(measure):
+                for at in self._list_count_boundary_times(measure):
                     self._add_vertical_line(at)
                 return measure.events(self.run)
             case _:
@@ -146,7 +146,7 @@ class AnswerMarker:
             text = self.story.guide.answer.line
             lines.append(Line(at, (text,) if text else (), look="mark"))
 
-    def _list_counting_instants(
+    def _list_count_boundary_times(
         self, measure: measures.Count | measures.InLine | measures.AtOnce | measures.Overlap
     ) -> list[int]:
         """Return the instants at which to draw vertical lines for a count of events.
@@ -170,11 +170,11 @@ class AnswerMarker:
     def _get_event_time(self, on: On) -> int:
         return on.one(self.run).beat.at
 
-    def _adapt_measure_to_queue(self, measure: Measure) -> Measure:
-        return _copy_measure_for_twin(measure) if self.is_twin else measure
+    def _copy_measure_if_comparison_row(self, measure: Measure) -> Measure:
+        return _copy_measure_for_comparison_queue(measure) if self.is_twin else measure
 
 
-def _copy_measure_for_twin(measure: Any) -> Any:
+def _copy_measure_for_comparison_queue(measure: Any) -> Any:
     """Return a copy of a `Measure` that reads the comparison queue's events instead of the main queue's.
 
     The measure must be a dataclass. `twin=True` is set on each of its event filters (`On`).

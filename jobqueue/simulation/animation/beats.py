@@ -105,9 +105,9 @@ class BeatWriter:
         `user_actions` is the number of actions that the user has taken so far.
         """
         first_new = len(self._beats)
-        self._add_due_job_beats()  # first, since a job must be ready before it can be delivered
-        self._add_entries_and_polls(user_actions)
-        self._add_aging_beats(user_actions)
+        self._animate_jobs_becoming_ready()  # first, since a job must be ready before it can be delivered
+        self._animate_new_events_and_polls(user_actions)
+        self._animate_priority_aging(user_actions)
         # Last, since they are attached to the beats above.
         for violation in self._source.violations()[self._violations_read :]:
             self._add_violation(violation, first_new, user_actions)
@@ -143,7 +143,7 @@ class BeatWriter:
     def _append_beat(self, beat: Beat) -> None:
         self._beats.append(replace(beat, last_seq=self._last_seq))
 
-    def _add_due_job_beats(self) -> None:
+    def _animate_jobs_becoming_ready(self) -> None:
         """Add an animation step (beat) for each instant at which delayed jobs became ready."""
         now = self._source.now()
         for at in sorted({at for at in self._due_at.values() if at <= now}):
@@ -155,20 +155,20 @@ class BeatWriter:
             # It has the old count of actions: at one instant, jobs become due before the user acts.
             self._append_beat(Beat(shown_at, self._previous_actions, moves, due(ready)))
 
-    def _add_entries_and_polls(self, user_actions: int) -> None:
+    def _animate_new_events_and_polls(self, user_actions: int) -> None:
         """Add the new events, notes and empty polls, in the order in which they happened."""
         polls = self._source.empty_polls()[len(self._polls_read) :]
         for entry in self._source.entries_after(self._entries_read):
-            self._add_empty_poll_beats(
+            self._animate_empty_polls(
                 [series for series in polls if series.entries_before == self._entries_read], user_actions
             )
-            self._add_entry(entry, user_actions)
+            self._animate_log_entry(entry, user_actions)
             self._entries_read += 1
-        self._add_empty_poll_beats(
+        self._animate_empty_polls(
             [series for series in polls if series.entries_before >= self._entries_read], user_actions
         )
 
-    def _add_empty_poll_beats(self, polls: Sequence[EmptyPolls], user_actions: int) -> None:
+    def _animate_empty_polls(self, polls: Sequence[EmptyPolls], user_actions: int) -> None:
         """Add animation steps for polls that got no job, grouping the series by start time and reason."""
         for at, why in sorted({(series.at, series.why) for series in polls}):
             together = [series for series in polls if series.at == at and series.why == why]
@@ -178,11 +178,11 @@ class BeatWriter:
             actions_then = user_actions if at == self._source.now() else self._previous_actions
             self._append_beat(Beat(at, actions_then, moves, beat_texts.empty_polls_text(together, why)))
 
-    def _add_entry(self, entry: Entry, user_actions: int) -> None:
+    def _animate_log_entry(self, entry: Entry, user_actions: int) -> None:
         """Add an event or a `Note` to the latest animation step if it belongs there, or to a new step."""
         now = self._source.now()
         previous = self._beats[-1] if self._beats and self._beats[-1].at == now else None
-        move = self._build_move(entry, previous)
+        move = self._build_animation_event(entry, previous)
         sentence = self._source.sentence(entry)
         text = beat_texts.move_text(move, sentence)
 
@@ -193,12 +193,12 @@ class BeatWriter:
         elif move["kind"] in {"lease", "cancel", "dead", "done", "drop"}:
             self._due_at.pop(move["job"], None)
 
-        if previous and previous.user_actions == user_actions and _can_join_beat(move, previous):
-            self._beats[-1] = replace(_add_move_to_beat(previous, move, text), last_seq=self._last_seq)
+        if previous and previous.user_actions == user_actions and _can_add_event_to_step(move, previous):
+            self._beats[-1] = replace(_copy_step_with_event(previous, move, text), last_seq=self._last_seq)
         else:
             self._append_beat(Beat(now, user_actions, (move,), text, sentence.rule, beat_texts.mark_of(move)))
 
-    def _build_move(self, entry: Entry, previous: Beat | None) -> Move:
+    def _build_animation_event(self, entry: Entry, previous: Beat | None) -> Move:
         """Convert a queue event or a `Note` to the JSON object that the board animates, adding missing details.
 
         `previous` is the latest beat if it has the same instant, or else None.
@@ -224,7 +224,7 @@ class BeatWriter:
             move["worker"] = worker
         return move
 
-    def _add_aging_beats(self, user_actions: int) -> None:
+    def _animate_priority_aging(self, user_actions: int) -> None:
         """Add an animation step (beat) for each ready job that aging has moved to a higher priority band."""
         for job_id, band, ready_millis in self._source.aging_jobs():
             band_before = self._band.get(job_id, band)
@@ -259,7 +259,7 @@ def _find_reporting_worker(report: Move, beat: Beat) -> str | None:
     return None
 
 
-def _can_join_beat(move: Move, beat: Beat) -> bool:
+def _can_add_event_to_step(move: Move, beat: Beat) -> bool:
     """Return whether an event (`move`) should be shown as part of an existing animation step (`beat`).
 
     A submit joins other submits. A retry or a dead letter joins the end of the same job's attempt.
@@ -273,7 +273,7 @@ def _can_join_beat(move: Move, beat: Beat) -> bool:
     return follows_an_ending and last.get("job") == move.get("job")
 
 
-def _add_move_to_beat(beat: Beat, move: Move, text: str) -> Beat:
+def _copy_step_with_event(beat: Beat, move: Move, text: str) -> Beat:
     """Return a copy of an animation step (`beat`) with one more event (`move`) and an updated narration."""
     moves = (*beat.moves, move)
     joined_text = beat_texts.submits_text(moves) if move["kind"] == "submit" else f"{beat.text} {text}"

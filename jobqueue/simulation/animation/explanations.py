@@ -20,16 +20,16 @@ from jobqueue.simulation.world import World
 
 def add_explanations(story: StoryRow, world: World) -> None:
     """Add labels for outages, deadlines, duplicates and the like to a story's final picture."""
-    _mark_late_first_polls(story, world)
-    _add_deadlines_and_redrives(story)
+    _mark_late_worker_starts(story, world)
+    _draw_deadline_and_redrive_lines(story)
     _shade_outages(story, world)
     _label_early_dead_letters(story, world)
-    _label_unaccepted_effects(story)
+    _label_unacknowledged_side_effects(story)
     _highlight_duplicate_effects(story)
     _outline_unused_lease_time(story)
 
 
-def _mark_late_first_polls(story: StoryRow, world: World) -> None:
+def _mark_late_worker_starts(story: StoryRow, world: World) -> None:
     """Mark the first poll of each worker that starts after time 0.
 
     This applies only if the picture shows one job and the story's answer is an instant.
@@ -51,7 +51,7 @@ def _mark_late_first_polls(story: StoryRow, world: World) -> None:
             outside.pins.append(Pin(at, "wait", "face-idle", (f"{polls}, gets nothing", polls)))
 
 
-def _add_deadlines_and_redrives(story: StoryRow) -> None:
+def _draw_deadline_and_redrive_lines(story: StoryRow) -> None:
     """Add a vertical line to the timeline at each deadline and each redrive of the jobs that it shows."""
     jobs = story.shown_jobs()
     for at in sorted({job.deadline for job in jobs if job.deadline is not None}):
@@ -89,7 +89,7 @@ def _label_early_dead_letters(story: StoryRow, world: World) -> None:
             pins[-1] = replace(pins[-1], words=("its retry would start after the deadline", "retry too late"))
 
 
-def _label_unaccepted_effects(story: StoryRow) -> None:
+def _label_unacknowledged_side_effects(story: StoryRow) -> None:
     """Add a label such as "A sends the mail" to each side effect whose report was lost or rejected.
 
     `drawing/outside_lane.py` labels an effect with its report, and leaves it "plain" if none arrived.

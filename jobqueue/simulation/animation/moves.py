@@ -133,7 +133,7 @@ def _build_move_details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one
         case "submit":
             return {
                 "type": detail["type"],
-                "until": _keep_if_after_event(detail["run_at_millis"], event),
+                "until": _get_time_if_after_event(detail["run_at_millis"], event),
                 "band": band_of(detail["priority"]),
                 "tenant": detail["tenant"] if detail["tenant"] != "default" else None,
                 "cost": detail["cost"] if detail.get("cost", 1) != 1 else None,
@@ -149,9 +149,9 @@ def _build_move_details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one
         case "renew":
             return {"token": token_of(str(event.job_id), event.generation), "until": detail["lease_until"]}
         case "rest":
-            return {"until": _keep_if_after_event(detail["run_at"], event)}
+            return {"until": _get_time_if_after_event(detail["run_at"], event)}
         case "redrive":
-            until = _keep_if_after_event(detail["run_at"], event)
+            until = _get_time_if_after_event(detail["run_at"], event)
             return {"until": until, "attempt": event.attempt or None}  # a flawed queue keeps the old attempts
         case "dead":
             return {"reason": detail.get("reason")}
@@ -164,6 +164,6 @@ def _build_move_details(kind: str, event: Event) -> Move:  # noqa: PLR0911 - one
     return {}
 
 
-def _keep_if_after_event(at: int | None, event: Event) -> int | None:
+def _get_time_if_after_event(at: int | None, event: Event) -> int | None:
     """Return the instant `at` if it's later than the event, or else None."""
     return at if at is not None and at > event.at else None

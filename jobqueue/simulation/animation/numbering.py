@@ -83,8 +83,8 @@ def number_events(story: StoryRow, counted: Sequence[Happening]) -> set[Bar]:
     for number, event in enumerate(counted, 1):
         if story.lane_by_job and event.move["job"] not in story.lane_by_job:
             continue  # the picture doesn't show this job
-        if not _is_numbered_on_bar(story, event):
-            _add_number_to_pin(story, event, number)
+        if not _is_number_drawn_on_attempt_bar(story, event):
+            _number_event_marker(story, event, number)
             continue
 
         bar = _get_attempt_bar(story, event)
@@ -99,11 +99,11 @@ def number_events(story: StoryRow, counted: Sequence[Happening]) -> set[Bar]:
             colored.add(bar)
 
     if counted:
-        _keep_numbered_pin_visible(story.row, number=len(counted))  # the last number is the answer
+        _keep_numbered_marker_visible(story.row, number=len(counted))  # the last number is the answer
     return colored
 
 
-def _is_numbered_on_bar(story: StoryRow, event: Happening) -> bool:
+def _is_number_drawn_on_attempt_bar(story: StoryRow, event: Happening) -> bool:
     """Return whether an event's number is drawn on its attempt's bar rather than on a marker."""
     if event.move["kind"] == "done" and not story.lane_by_job:
         return story.is_sliver(_get_attempt_bar(story, event))
@@ -118,7 +118,7 @@ def _has_room_for_number(story: StoryRow, bar: Bar, discs: int) -> bool:
     return discs <= _MAX_NUMBERED_DISCS and not story.is_sliver(bar)
 
 
-def _add_number_to_pin(story: StoryRow, event: Happening, number: int) -> None:
+def _number_event_marker(story: StoryRow, event: Happening, number: int) -> None:
     """Put a number on an event's marker (pin), or on a new marker if the event has none."""
     at = event.beat.at
     kind = event.move["kind"]
@@ -128,14 +128,14 @@ def _add_number_to_pin(story: StoryRow, event: Happening, number: int) -> None:
         lane = story.lane_by_job.get(event.move["job"]) or story.lane_by_bar[_get_attempt_bar(story, event)]
 
     for index, pin in enumerate(lane.pins):
-        if pin.at == at and not pin.number and _is_sign_for_event_kind(pin.sign, kind):
+        if pin.at == at and not pin.number and _is_symbol_for_event_kind(pin.sign, kind):
             lane.pins[index] = replace(pin, number=number)
             return
     side = AFTER if kind == "fail" else CENTRED  # a failure's cross comes before its instant
     lane.pins.append(Pin(at, "mark", number=number, side=side, is_minor=True))
 
 
-def _is_sign_for_event_kind(sign: str, kind: str) -> bool:
+def _is_symbol_for_event_kind(sign: str, kind: str) -> bool:
     """Return whether `sign` is the symbol that is drawn for this kind of event.
 
     `drawing/lanes.py` and `drawing/outside_lane.py` choose the symbols.
@@ -145,7 +145,7 @@ def _is_sign_for_event_kind(sign: str, kind: str) -> bool:
     return sign == {"crash": "face-crashed", "done": "✓", "dead": "dead", "fail": "dead"}.get(kind)
 
 
-def _keep_numbered_pin_visible(row: Row, number: int) -> None:
+def _keep_numbered_marker_visible(row: Row, number: int) -> None:
     """Make the marker (pin) with this number stay visible even if it overlaps other markers."""
     for lane in row.lanes:
         lane.pins = [replace(pin, is_minor=False) if pin.number == number else pin for pin in lane.pins]

@@ -87,7 +87,9 @@ def place_guide(story: animation.Animation) -> PlacedGuide | None:
     name = story.scenario.name
     original = animation.animation_of(Recipe(name))
     return (
-        placed_guide_of(name) if _list_comparable_events(story) == _list_comparable_events(original) else None
+        placed_guide_of(name)
+        if _list_timed_events_for_diff(story) == _list_timed_events_for_diff(original)
+        else None
     )
 
 
@@ -100,7 +102,7 @@ def placed_guide_of(name: str) -> PlacedGuide:
     guide = guide_of(name)
     run = original_run(name)
     story = animation.animation_of(Recipe(name))
-    pins = tuple(_locate_caption(name, caption) for caption in guide.captions)
+    pins = tuple(_locate_caption_in_animation(name, caption) for caption in guide.captions)
     run_end = Moment(len(story.steps), story.end)
     # One millisecond later, so that the answer has a moment of its own.
     after_last_caption = Moment(pins[-1].position, pins[-1].at + 1)
@@ -128,12 +130,12 @@ def as_read(value: int | str) -> str:
     return f"{round(value / 1000, 1):g} s" if isinstance(value, Millis) else str(value)
 
 
-def _locate_caption(name: str, caption: Caption) -> Pin:
+def _locate_caption_in_animation(name: str, caption: Caption) -> Pin:
     """Return a caption together with the step and instant at which it appears in the named story."""
     found = caption.on.one(original_run(name))
     at = found.beat.at - caption.before_millis
 
-    steps = _build_animation_with_twin(name).steps[: found.position]
+    steps = _animate_with_comparison_queue(name).steps[: found.position]
     if guide_of(name).beside:  # the twin is another story, whose steps don't count in this one's positions
         beats = [own_beat for own_beat, _ in steps]
     else:  # every step counts, also one in which only the correct queue acts
@@ -141,11 +143,11 @@ def _locate_caption(name: str, caption: Caption) -> Pin:
     # A caption that appears before its event leaves out the steps in between.
     position = len([beat for beat in beats if beat is not None and beat.at <= at])
 
-    about = tuple(caption.about.split()) or _list_caption_subjects(found, original_run(name))
+    about = tuple(caption.about.split()) or _list_names_to_highlight(found, original_run(name))
     return Pin(caption, position, at, about)
 
 
-def _list_caption_subjects(event: Happening, run: Run) -> tuple[str, ...]:
+def _list_names_to_highlight(event: Happening, run: Run) -> tuple[str, ...]:
     """Return the names of the job and the worker that a caption about this event highlights by default.
 
     If the job's work takes effect or fails at the same instant, the name "outside" is added, for the external
@@ -165,10 +167,10 @@ def _list_caption_subjects(event: Happening, run: Run) -> tuple[str, ...]:
 @cache
 def original_run(name: str) -> Run:
     """Return the events of the named story when no user intervenes, for its queue and any comparison queue."""
-    return Run(_build_animation_with_twin(name).steps)
+    return Run(_animate_with_comparison_queue(name).steps)
 
 
-def _build_animation_with_twin(name: str) -> animation.Animation:
+def _animate_with_comparison_queue(name: str) -> animation.Animation:
     """Return the named story's animation, including the queue that it's compared with, if any."""
     beside = guide_of(name).beside
     return animation.animation_of(Recipe(name), Recipe(beside) if beside else None)
@@ -181,7 +183,7 @@ def guide_of(name: str) -> Guide:
     return guide
 
 
-def _list_comparable_events(story: animation.Animation) -> list[tuple[int, Move]]:
+def _list_timed_events_for_diff(story: animation.Animation) -> list[tuple[int, Move]]:
     """Return each event of an animation as an (instant, event) pair that can be compared between runs."""
     run = Run(story.steps)
     return [(event.beat.at, comparable(event.move)) for event in run.own + run.twin]

@@ -51,10 +51,10 @@ def questions_about(scenario: Scenario, beats: Sequence[Beat]) -> dict[int, Ques
 def _iter_candidate_questions(scenario: Scenario, beats: Sequence[Beat]) -> Iterator[_CandidateQuestion]:
     """Yield every "what happens next?" question that could be asked about these animation steps, in order."""
     workers = [worker.name for worker in scenario.workers]
-    deliveries_with_choice = _find_deliveries_with_choice(workers, beats)
+    deliveries_with_choice = _find_scheduler_choice_steps(workers, beats)
     has_jitter = scenario.options.jitter is not None  # then nobody can predict when a retry is due
 
-    for index, (scene, beat) in enumerate(_pair_beats_with_prior_scene(workers, beats)):
+    for index, (scene, beat) in enumerate(_pair_steps_with_prior_state(workers, beats)):
         if beat.moves:
             # After a failure, the beat's last move says what becomes of the job.
             move, last = beat.moves[0], beat.moves[-1]
@@ -84,7 +84,7 @@ class _JobClass(NamedTuple):
     is_retry: bool
 
 
-def _find_deliveries_with_choice(workers: Sequence[str], beats: Sequence[Beat]) -> set[int]:
+def _find_scheduler_choice_steps(workers: Sequence[str], beats: Sequence[Beat]) -> set[int]:
     """Return the indexes of the animation steps in which the scheduler chose between different kinds of job.
 
     Jobs differ in kind by band, tenant, or being a retry. A step is left out if the same kind won last time,
@@ -93,7 +93,7 @@ def _find_deliveries_with_choice(workers: Sequence[str], beats: Sequence[Beat]) 
     notable = set()
     last_chosen: _JobClass | None = None
     choices_seen: set[frozenset[_JobClass]] = set()
-    for index, (scene, beat) in enumerate(_pair_beats_with_prior_scene(workers, beats)):
+    for index, (scene, beat) in enumerate(_pair_steps_with_prior_state(workers, beats)):
         if "lease" not in beat.kinds:
             continue
         classes = {
@@ -113,7 +113,7 @@ def _find_deliveries_with_choice(workers: Sequence[str], beats: Sequence[Beat]) 
     return notable
 
 
-def _pair_beats_with_prior_scene(workers: Sequence[str], beats: Sequence[Beat]) -> Iterator[tuple[Scene, Beat]]:
+def _pair_steps_with_prior_state(workers: Sequence[str], beats: Sequence[Beat]) -> Iterator[tuple[Scene, Beat]]:
     """Yield each animation step (beat) together with the state of the jobs and workers right before it.
 
     Every pair has the same `Scene` object, which changes in place.
@@ -176,7 +176,7 @@ def _build_retry_time_question(beat: Beat, later: Sequence[Beat]) -> Question:
 
     # The wrong options leave the backoff out, start it at the next delivery, or double it.
     doubled = beat.at + 2 * backoff
-    next_delivery = next((other.at for other in later if _is_job_delivered_in_beat(other, job_id)), doubled)
+    next_delivery = next((other.at for other in later if _is_job_delivered_in_step(other, job_id)), doubled)
     distinct = list(dict.fromkeys([due_at, beat.at, next_delivery, next_delivery + backoff, doubled]))
     instants = sorted(distinct[:_MAX_OPTIONS])
 
@@ -189,7 +189,7 @@ def _build_retry_time_question(beat: Beat, later: Sequence[Beat]) -> Question:
     return Question(text, tuple(seconds(at) for at in instants), instants.index(due_at))
 
 
-def _is_job_delivered_in_beat(beat: Beat, job_id: str) -> bool:
+def _is_job_delivered_in_step(beat: Beat, job_id: str) -> bool:
     return any(move["kind"] == "lease" and move["job"] == job_id for move in beat.moves)
 
 

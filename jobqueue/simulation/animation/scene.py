@@ -163,7 +163,7 @@ class Scene:
 
     def _update_workers(self, move: Move) -> None:
         """Update the worker that an animation event is about, and any worker whose job it takes away."""
-        if self._ends_other_leases(move):
+        if self._takes_job_from_its_workers(move):
             for name, worker in self.workers.items():
                 self.workers[name] = _set_lease_lost(worker, move["job"], lost=True)
 
@@ -171,7 +171,7 @@ class Scene:
         if name in self.workers:
             self.workers[name] = _apply_move_to_worker(self.workers[name], move)
 
-    def _ends_other_leases(self, move: Move) -> bool:
+    def _takes_job_from_its_workers(self, move: Move) -> bool:
         """Return whether an event takes its job away from any worker that is still working on it.
 
         That is an expiry, a completion, or a delivery of a running job to another worker.

@@ -93,7 +93,9 @@ def story_row(world: World, guide: Guide, *, is_cramped: bool) -> StoryRow:
     timeline = world.timeline()
     is_shared_by_default = not guide.lanes and guide.subject in _LANE_GROUPING_BY_SUBJECT
     if guide.lanes == WORKERS or is_shared_by_default:
-        lanes, by_job, by_bar = _build_shared_lanes(timeline, _build_band_or_tenant_labels(world, guide))
+        lanes, by_job, by_bar = _build_tenant_or_band_lanes(
+            timeline, _build_band_or_tenant_labels(world, guide)
+        )
     else:
         lanes, by_job, by_bar = _build_job_lanes(timeline, guide)
         if guide.crowd_as:
@@ -145,7 +147,7 @@ def _build_background_job_lanes(timeline: Timeline, guide: Guide, *, is_cramped:
     return [*lanes.values(), Lane(height=_CROWD_GAP // shrink)]
 
 
-def _build_shared_lanes(timeline: Timeline, caps: dict[str, Cap]) -> _Lanes:
+def _build_tenant_or_band_lanes(timeline: Timeline, caps: dict[str, Cap]) -> _Lanes:
     """Return one lane for each tenant or band, which its jobs share.
 
     If the jobs have no such labels, or if attempts overlap, the lanes are the workers' instead.

@@ -77,7 +77,7 @@ def runs_of(name: str, stops: int = 1) -> list[MarkedRun]:
         if is_twin or is_cramped:  # another row or picture names the outages
             story.row.outages = [replace(outage, words=()) for outage in story.row.outages]
 
-        mark_label = _mark_answer_and_fit_row(
+        mark_label = _mark_answer_and_resize_row(
             story, original_run(name), row_height, is_twin=is_twin, is_alone=is_alone
         )
         sentences = [label, mark_label, TimelinePicture(story.timeline).summary()]
@@ -86,7 +86,9 @@ def runs_of(name: str, stops: int = 1) -> list[MarkedRun]:
     return runs
 
 
-def _mark_answer_and_fit_row(story: StoryRow, run: Run, height: int, *, is_twin: bool, is_alone: bool) -> str:
+def _mark_answer_and_resize_row(
+    story: StoryRow, run: Run, height: int, *, is_twin: bool, is_alone: bool
+) -> str:
     """Mark a story's answer in one queue's timeline, and resize the timeline to about `height` pixels.
 
     Return the mark's label, such as "3 crashes".

@@ -33,12 +33,12 @@ _MAX_BADGE_GAP = 4  # any further away, and a badge no longer seems to belong to
 
 def header_labels(canvas: Canvas) -> Iterator[str]:
     """Yield the SVG of each label above a timeline's lanes."""
-    yield from _render_band_labels(canvas)
-    yield from _render_guess_labels(canvas)
+    yield from _render_flag_and_line_labels(canvas)
+    yield from _render_quiz_option_labels(canvas)
     yield from _render_outage_labels(canvas)
 
 
-def _render_band_labels(canvas: Canvas) -> Iterator[str]:
+def _render_flag_and_line_labels(canvas: Canvas) -> Iterator[str]:
     """Yield the SVG of the labels in the strip directly above a timeline's lanes.
 
     The flags' badges are placed first. The vertical lines' names follow where they still fit.
@@ -103,7 +103,7 @@ def _render_line_name(canvas: Canvas, line: Line, room: Room) -> str:
     return text_beside(line.words, f"tl-{line.look}", room, left=x - 1, right=x + 1, origin=x)
 
 
-def _render_guess_labels(canvas: Canvas) -> Iterator[str]:
+def _render_quiz_option_labels(canvas: Canvas) -> Iterator[str]:
     """Yield the SVG label of each vertical line that marks an option of a multiple-choice question.
 
     A page shows only the option that the reader picked, so the labels are allowed to overlap.

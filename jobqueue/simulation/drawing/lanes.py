@@ -67,7 +67,7 @@ def worker_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[WorkerLane
             label = _build_job_label(bar)
         else:
             job_type = job_types.get(bar.job_id, "job")
-            look, label = _choose_bar_look_and_label(cap, job_type, show_type=show_type)
+            look, label = _choose_bar_color_and_label(cap, job_type, show_type=show_type)
 
         lane = lanes.setdefault(place, Lane(name=(bar.worker,)))
         _add_attempt_bar(lane, bar, timeline.now, look, label)
@@ -92,7 +92,7 @@ def _has_unique_type_per_tenant(caps: Mapping[str, Cap], job_types: Mapping[str,
     return is_one_to_one and len(tenants) > 1
 
 
-def _choose_bar_look_and_label(cap: Cap, job_type: str, *, show_type: bool) -> tuple[str, Words]:
+def _choose_bar_color_and_label(cap: Cap, job_type: str, *, show_type: bool) -> tuple[str, Words]:
     """Return the color class and the label for a bar that shows its job's priority band or tenant."""
     kind = kind_of(job_type)
     label: Words = (cap.word,)
@@ -117,7 +117,7 @@ def cap_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[str, Lane]:
     lanes = {}
     for cap in sorted(dict.fromkeys(caps.values()), key=_get_band_sort_key):
         jobs = [job for job in timeline.jobs if caps[job.job_id] == cap]
-        name = _name_band_or_tenant_lane(cap, jobs, all_types=set(job_types.values()))
+        name = _build_band_or_tenant_lane_name(cap, jobs, all_types=set(job_types.values()))
         lanes[cap.word] = Lane(name, spans=_build_waiting_spans(timeline, jobs))
 
     for bar in timeline.bars:
@@ -129,7 +129,7 @@ def cap_lanes(timeline: Timeline, caps: Mapping[str, Cap]) -> dict[str, Lane]:
     return lanes
 
 
-def _name_band_or_tenant_lane(cap: Cap, jobs: Sequence[Life], all_types: set[str]) -> Words:
+def _build_band_or_tenant_lane_name(cap: Cap, jobs: Sequence[Life], all_types: set[str]) -> Words:
     """Return the alternative names for the lane of a priority band or a tenant.
 
     An example is "high", or "high: emails" if all of the lane's jobs are emails and other lanes have other

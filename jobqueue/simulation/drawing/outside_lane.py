@@ -34,14 +34,14 @@ def outside_lanes(timeline: Timeline, jobs: Collection[str] = (), *, has_effects
     """
     effects = [effect for effect in timeline.effects if _is_job_shown(effect.job_id, jobs)]
     if not has_effects:
-        troubled = _list_jobs_with_bad_reports(timeline)
+        troubled = _list_jobs_with_report_problems(timeline)
         effects = [effect for effect in effects if effect.job_id in troubled]
 
     lane = Lane(name=("really happens",), is_outside=True)
     _add_frozen_periods(lane, timeline)
     _add_zombie_periods(lane, timeline, jobs)
-    _add_effect_pins(lane, timeline, effects)
-    _add_incident_pins(lane, timeline, jobs, effects)
+    _add_side_effect_markers(lane, timeline, effects)
+    _add_incident_markers(lane, timeline, jobs, effects)
     return [lane] if lane.pins else []
 
 
@@ -49,7 +49,7 @@ def _is_job_shown(job_id: str | None, jobs: Collection[str]) -> bool:
     return not jobs or job_id in jobs
 
 
-def _list_jobs_with_bad_reports(timeline: Timeline) -> set[str]:
+def _list_jobs_with_report_problems(timeline: Timeline) -> set[str]:
     """Return the ids of the jobs for which a worker's report wasn't accepted, or was accepted from a zombie."""
     not_accepted = {effect.job_id for effect in timeline.effects if effect.fate != "accepted"}
     from_zombies = {mark.job_id for mark in timeline.marks if mark.kind == "believed" and mark.job_id}
@@ -84,15 +84,15 @@ def _add_zombie_periods(lane: Lane, timeline: Timeline, jobs: Collection[str]) -
             lane.pins.append(Pin(bar.end, "ghost", "face-zombie", label))
 
 
-def _add_effect_pins(lane: Lane, timeline: Timeline, effects: Sequence[Effect]) -> None:
+def _add_side_effect_markers(lane: Lane, timeline: Timeline, effects: Sequence[Effect]) -> None:
     job_types = {job.job_id: job.type for job in timeline.jobs}
     has_several_jobs = len({effect.job_id for effect in effects}) > 1
     for effect in effects:
         icon = kind_of(job_types[effect.job_id]).icon
-        lane.pins += _build_effect_pins(effect, icon, show_job=has_several_jobs)
+        lane.pins += _build_side_effect_markers(effect, icon, show_job=has_several_jobs)
 
 
-def _add_incident_pins(
+def _add_incident_markers(
     lane: Lane, timeline: Timeline, jobs: Collection[str], effects: Sequence[Effect]
 ) -> None:
     """Add a marker to the lane for each crash, rejected report, and report accepted from a zombie.
@@ -106,10 +106,10 @@ def _add_incident_pins(
 
         is_new = (mark.at, mark.job_id) not in already_pinned
         if mark.kind == "crashed" or (is_new and _is_job_shown(mark.job_id, jobs)):
-            lane.pins.append(_build_incident_pin(mark))
+            lane.pins.append(_build_incident_marker(mark))
 
 
-def _build_effect_pins(effect: Effect, icon: str, *, show_job: bool) -> list[Pin]:
+def _build_side_effect_markers(effect: Effect, icon: str, *, show_job: bool) -> list[Pin]:
     """Return the timeline markers for a side effect, labeled with what happened to the worker's report.
 
     The label names the report, because rejecting a report doesn't undo the effect.
@@ -135,7 +135,7 @@ def _build_effect_pins(effect: Effect, icon: str, *, show_job: bool) -> list[Pin
     return [replace(pin, look="ghost", words=(*wordings, short, effect.worker))]
 
 
-def _build_incident_pin(mark: Mark) -> Pin:
+def _build_incident_marker(mark: Mark) -> Pin:
     look, symbol, verb = _MARK_STYLES[mark.kind]
     label = (f"{mark.worker} {verb}", verb.removeprefix("is "), mark.worker)
     return Pin(mark.at, look, symbol, label)

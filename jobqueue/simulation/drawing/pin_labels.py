@@ -40,7 +40,7 @@ def pins_with_text_beside(canvas: Canvas, lane: Lane, room: Room, y: float) -> I
     The pixels of the markers and the labels are reserved in `room`.
     """
     halo = "tl-halo tl-light" if lane.is_outside else "tl-halo"
-    pins = [_center_pin_on_short_bar(canvas, pin, lane) for pin in lane.pins]
+    pins = [_center_marker_on_short_bar(canvas, pin, lane) for pin in lane.pins]
     for place in place_pins(canvas, pins, room):
         pin = place.pin
         x = canvas.x(pin.at)
@@ -50,7 +50,7 @@ def pins_with_text_beside(canvas: Canvas, lane: Lane, room: Room, y: float) -> I
         yield canvas.anchored(pin.at, y, signs.sign_of(pin, place.left - x) + text)
 
 
-def _center_pin_on_short_bar(canvas: Canvas, pin: Pin, lane: Lane) -> Pin:
+def _center_marker_on_short_bar(canvas: Canvas, pin: Pin, lane: Lane) -> Pin:
     """Return an event marker (pin) moved to the middle of its bar if it's too wide for that bar.
 
     Only a marker that is drawn inside the end of a bar is moved.
@@ -78,11 +78,11 @@ def pins_with_text_below(canvas: Canvas, lane: Lane, room: Room, y: float) -> It
     for index, place in enumerate(placed):
         pin = place.pin
         x = canvas.x(pin.at)
-        text = _render_text_below_pin(place, text_room, origin=x, unlabelled=placed[index + 1 :])
+        text = _render_text_below_marker(place, text_room, origin=x, unlabelled=placed[index + 1 :])
         yield canvas.anchored(pin.at, y, signs.sign_of(pin, place.left - x) + text)
 
 
-def _render_text_below_pin(
+def _render_text_below_marker(
     place: PlacedPin, room: Room, *, origin: float, unlabelled: Sequence[PlacedPin]
 ) -> str:
     """Render the label below an event marker as SVG, or return "" if no wording of the label fits.
@@ -91,10 +91,10 @@ def _render_text_below_pin(
     which are rendered later.
     """
     pin = place.pin
-    sign_x = _compute_sign_center_x(place)
-    neighbor_xs = [_compute_sign_center_x(other) for other in unlabelled if other.pin.words]
+    sign_x = _compute_icon_center_x(place)
+    neighbor_xs = [_compute_icon_center_x(other) for other in unlabelled if other.pin.words]
     # The icons of side effects matter most, so the room right below them stays free.
-    effect_xs = [_compute_sign_center_x(other) for other in unlabelled if other.pin.sign.startswith("icon")]
+    effect_xs = [_compute_icon_center_x(other) for other in unlabelled if other.pin.sign.startswith("icon")]
     left_limits = [x + _GAP_BETWEEN_TEXTS / 2 for x in effect_xs if x < sign_x]
     right_limits = [x - _GAP_BETWEEN_TEXTS / 2 for x in effect_xs if x > sign_x]
 
@@ -114,7 +114,7 @@ def _render_text_below_pin(
     return ""
 
 
-def _compute_sign_center_x(place: PlacedPin) -> float:
+def _compute_icon_center_x(place: PlacedPin) -> float:
     """Return the x coordinate of the center of an event marker's icon or badge."""
     return place.right - place.pin.sign_width * place.pin.scale / 2
 

@@ -66,14 +66,16 @@ class TimeAxis:
         self._lull = find_lull(rows, self._begin, self._end) if shortens_lull else None
 
         lanes = [lane for row in rows for lane in row.lanes if lane.name]
-        self._wide_gutter = _choose_wide_gutter(lanes)
-        self._narrow_gutter = _choose_narrow_gutter(lanes, keeps_words=any(row.stretches for row in rows))
+        self._wide_gutter = _choose_margin_for_wide_layout(lanes)
+        self._narrow_gutter = _choose_margin_for_narrow_layout(
+            lanes, keeps_words=any(row.stretches for row in rows)
+        )
 
     def axis_html(self) -> str:
         """Render the axis with its ticks as HTML, for a page that includes the CSS in `STYLE`."""
         return tag(
             "div",
-            raw=self._render_plot_html(_render_for_all_widths(self._render_ticks), _AXIS_HEIGHT),
+            raw=self._render_plot_html(_render_responsive_labels(self._render_ticks), _AXIS_HEIGHT),
             cls="tl",
         )
 
@@ -82,7 +84,7 @@ class TimeAxis:
 
         `description` is for screen readers.
         """
-        labels = _render_for_all_widths(lambda width: self._render_labels(row, width))
+        labels = _render_responsive_labels(lambda width: self._render_labels(row, width))
         plot = self._render_plot_html(self._render_shapes(row) + labels, row.height)
         if not description:
             return tag("div", raw=plot, cls="tl")
@@ -115,9 +117,11 @@ class TimeAxis:
 
     def _compute_axis_fraction(self, at: int) -> float:
         """Return the position of the time `at` on the axis, clamped to the range from 0 to 1."""
-        return min(max(self._count_drawn_millis(at) / self._count_drawn_millis(self._end), 0), 1)
+        return min(
+            max(self._compute_axis_offset_millis(at) / self._compute_axis_offset_millis(self._end), 0), 1
+        )
 
-    def _count_drawn_millis(self, at: int) -> int:
+    def _compute_axis_offset_millis(self, at: int) -> int:
         """Return the milliseconds from the start of the axis to `at`, minus any idle time that is left out."""
         return at - self._begin - (self._lull.left_out_before(at) if self._lull else 0)
 
@@ -148,7 +152,7 @@ class TimeAxis:
 
     def _build_default_ticks(self, plot: int) -> list[Line]:
         """Return evenly spaced ticks at round instants, as many as an axis of `plot` pixels has room for."""
-        step = _choose_tick_step_millis(self._count_drawn_millis(self._end), plot)
+        step = _choose_tick_step_millis(self._compute_axis_offset_millis(self._end), plot)
         first = (self._begin + step - 1) // step * step  # rounded up to a multiple of `step`
         ticks = [Line(at, (brief(at),), "quiet") for at in range(first, self._end + 1, step)]
         if not (lull := self._lull):
@@ -234,7 +238,7 @@ class TimeAxis:
         )
 
 
-def _render_for_all_widths(labels_at: Callable[[int], Iterable[str]]) -> str:
+def _render_responsive_labels(labels_at: Callable[[int], Iterable[str]]) -> str:
     """Render a timeline's labels once for each picture width in `WIDTHS`, so that CSS can show one set.
 
     `labels_at` returns the labels for one width. A label that is the same at several widths is written once:
@@ -261,23 +265,25 @@ def _choose_tick_step_millis(duration: int, pixels: int) -> int:
         magnitude *= 10
 
 
-def _fits_short_gutter(name: str) -> bool:
+def _fits_short_left_margin(name: str) -> bool:
     return width_of(name) <= _SHORT_GUTTER - NAME_GAP
 
 
-def _choose_wide_gutter(named_lanes: Sequence[Lane]) -> int:
+def _choose_margin_for_wide_layout(named_lanes: Sequence[Lane]) -> int:
     """Return the width in pixels for the lanes' names in a wide picture, which shows their longest forms."""
     if not named_lanes:
         return _NO_GUTTER
-    return _SHORT_GUTTER if all(_fits_short_gutter(lane.name[0]) for lane in named_lanes) else WIDEST_GUTTER
+    return (
+        _SHORT_GUTTER if all(_fits_short_left_margin(lane.name[0]) for lane in named_lanes) else WIDEST_GUTTER
+    )
 
 
-def _choose_narrow_gutter(named_lanes: Sequence[Lane], *, keeps_words: bool) -> int:
+def _choose_margin_for_narrow_layout(named_lanes: Sequence[Lane], *, keeps_words: bool) -> int:
     """Return the width in pixels of the left margin that holds the lanes' names in a narrow picture.
 
     The margin fits only a name as short as "J1". If `keeps_words` is true, it's widened for longer names.
     """
     shortest = [lane.name[-1] for lane in named_lanes if not lane.is_outside and lane.name[-1]]
-    if keeps_words and not all(_fits_short_gutter(name) for name in shortest):
+    if keeps_words and not all(_fits_short_left_margin(name) for name in shortest):
         return _WORD_GUTTER
-    return _SHORT_GUTTER if any(_fits_short_gutter(name) for name in shortest) else _NO_GUTTER
+    return _SHORT_GUTTER if any(_fits_short_left_margin(name) for name in shortest) else _NO_GUTTER

@@ -173,7 +173,7 @@ class Ledger:
         waiting = []
         if self.counts_for_fairness(event):
             waiting = [other for other in self.ready(event.at) if other is not job]
-        self._count_skipped_bands(job, waiting)
+        self._update_band_skip_counts(job, waiting)
         self._update_tenant_shares(job, waiting)
 
         job.status = JobStatus.RUNNING
@@ -185,7 +185,7 @@ class Ledger:
         job.lease_until = event.detail["lease_until"]
         self.tokens.add(job.token)
 
-    def _count_skipped_bands(self, served: JobRecord, waiting: list[JobRecord]) -> None:
+    def _update_band_skip_counts(self, served: JobRecord, waiting: list[JobRecord]) -> None:
         """Increase the skip count of each waiting band that a delivery passed over, and reset the others."""
         passed_over = {job.band for job in waiting} - {served.band}
         for band in BANDS:

@@ -42,17 +42,17 @@ def verdict_of(run: LoadRun) -> Verdict:
 
     The verdict also counts the dead letters, since a fix can cause some.
     """
-    if _is_stuck(run):
+    if _is_queue_stuck(run):
         return _build_stuck_verdict(run)
     last = run.samples[-1]
     # A backlog that cleared because most jobs died counts as stuck, unless a deadline dropped them on purpose.
-    if last.dead > last.done and not _is_deadline_main_death_cause(run):
+    if last.dead > last.done and not _did_most_jobs_die_of_deadline(run):
         claim = f"The backlog clears, but {last.dead:,} jobs die and only {last.done:,} succeed"
         return Verdict(STUCK, claim, _describe_dead_letter_cause(run))
-    return _build_unstuck_verdict(run)
+    return _build_verdict_when_not_stuck(run)
 
 
-def _build_unstuck_verdict(run: LoadRun) -> Verdict:
+def _build_verdict_when_not_stuck(run: LoadRun) -> Verdict:
     """Return the verdict on a run that isn't stuck: "Keeps up", "Recovers" or "Unfair"."""
     settings = run.settings
     last = run.samples[-1]
@@ -90,7 +90,7 @@ def _build_unstuck_verdict(run: LoadRun) -> Verdict:
     return Verdict(RECOVERS, claim, _describe_recovery_cause(run, longest))
 
 
-def _is_stuck(run: LoadRun) -> bool:
+def _is_queue_stuck(run: LoadRun) -> bool:
     """Return whether, at the run's end, jobs keep dying or there is a backlog that doesn't shrink."""
     noticeable = _MIN_TREND_FRACTION * run.settings.arrivals
     keeps_dying = run.rate("dead", SECONDS, _LAST_SECONDS) > noticeable
@@ -151,7 +151,7 @@ def _describe_recovery_cause(run: LoadRun, longest_wait: str) -> str:
     return reason
 
 
-def _is_deadline_main_death_cause(run: LoadRun) -> bool:
+def _did_most_jobs_die_of_deadline(run: LoadRun) -> bool:
     """Return whether most dead letters must have been caused by the deadline.
 
     That is the case if failed attempts can explain fewer than half of the dead letters.
@@ -162,7 +162,7 @@ def _is_deadline_main_death_cause(run: LoadRun) -> bool:
 
 def _describe_dead_letter_cause(run: LoadRun) -> str:
     settings = run.settings
-    if _is_deadline_main_death_cause(run):
+    if _did_most_jobs_die_of_deadline(run):
         return "the deadline drops the jobs that are too late"
     out_of = (
         "jobs run out of attempts or miss their deadline" if settings.deadline else "jobs run out of attempts"

@@ -35,12 +35,12 @@ def fingerprint(play: Play) -> Hashable:
     in_due_order = sorted(jobs, key=lambda job: job.next_run_at)
     return (
         tuple(_list_lease_tokens(leases) for leases in play.hands.values()),
-        tuple(_build_ledger_state_key(job, now) for job in ledger.jobs.values()),
-        tuple(_build_queue_state_key(job, now) for job in jobs),
+        tuple(_build_job_key_from_events(job, now) for job in ledger.jobs.values()),
+        tuple(_build_job_key_from_queue(job, now) for job in jobs),
         tuple(job.id for job in in_due_order),
         frozenset(ledger.tokens),
         tuple(sorted(play.receiver.accepted)),
-        _build_history_key(play),
+        _build_event_history_key(play),
     )
 
 
@@ -48,7 +48,7 @@ def _list_lease_tokens(leases: Sequence[Lease]) -> Hashable:
     return tuple(lease.token for lease in leases)
 
 
-def _build_ledger_state_key(job: JobRecord, now: int) -> Hashable:
+def _build_job_key_from_events(job: JobRecord, now: int) -> Hashable:
     """Return a job's state according to the recorded events, with times relative to `now`."""
     until = job.lease_until - now if job.has_open_attempt else None
     return (
@@ -62,14 +62,14 @@ def _build_ledger_state_key(job: JobRecord, now: int) -> Hashable:
     )
 
 
-def _build_queue_state_key(job: JobView, now: int) -> Hashable:
+def _build_job_key_from_queue(job: JobView, now: int) -> Hashable:
     """Return a job's state according to the queue, with times relative to `now`."""
     until = None if job.lease_until is None else job.lease_until - now
     due = max(0, job.next_run_at - now) if job.status is JobStatus.PENDING else None
     return job.status, job.attempts, job.generation, job.worker_id, until, due
 
 
-def _build_history_key(play: Play) -> Hashable:
+def _build_event_history_key(play: Play) -> Hashable:
     """Return a hashable summary of the past events that can still affect how a mission continues.
 
     With fair scheduling or restarts, that's all events. Otherwise it's how each job's last attempt ended, and

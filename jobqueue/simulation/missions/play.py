@@ -4,7 +4,7 @@ A play is determined entirely by its list of moves. The same moves lead to the s
 and searching all work by replaying a list.
 
 `make` carries out one move. A new verb needs a method here with a row in `_dispatch_move`, a case in
-`_is_possible`, and a text in `mission.py`.
+`_is_move_possible`, and a text in `mission.py`.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -69,7 +69,7 @@ class Play:
         self.watch = GuaranteeChecker(Promises.of(mission.scenario()))
         self.hands: dict[str, tuple[Lease, ...]] = dict.fromkeys(mission.workers, ())
         self.steps: list[Step] = []
-        self.receiver = self._choose_implementation(Receiver)()
+        self.receiver = self._choose_flawed_or_base_class(Receiver)()
         self._surviving_events: tuple[Event, ...] = ()  # the events logged before the last crash
         self._latest_leases: dict[str, Lease] = {}  # by job id
         self._own_violation: Violation | None = None  # not visible in events, so `watch` misses it
@@ -110,7 +110,7 @@ class Play:
 
         After a win, the list is empty.
         """
-        return [] if self.is_won else [move for move in self.mission.moves if self._is_possible(move)]
+        return [] if self.is_won else [move for move in self.mission.moves if self._is_move_possible(move)]
 
     def timeline(self) -> Timeline:
         """Return a `Timeline` that shows which worker held which job, and when."""
@@ -138,7 +138,7 @@ class Play:
         self.steps.append(step)
         return step
 
-    def _is_possible(self, move: Move) -> bool:
+    def _is_move_possible(self, move: Move) -> bool:
         match move.verb:
             case "polls" | "polls_for_two" | "works":
                 return not self.hands[move.who]
@@ -156,12 +156,12 @@ class Play:
             "redrives": self._redrive,
             "restarts": self._restart_queue,
             "polls": self._poll,
-            "polls_for_two": self._poll_for_two,
-            "works": self._poll_and_succeed,
+            "polls_for_two": self._poll_for_two_jobs,
+            "works": self._poll_and_complete_job,
             "succeeds": self._report_success,
             "fails": self._report_failure,
             "renews": self._renew_lease,
-            "loses": self._lose_report,
+            "loses": self._do_job_without_reporting,
             "crashes": self._crash_worker,
         }
         return methods[move.verb](move)
@@ -202,12 +202,12 @@ class Play:
         lease = self.queue.poll(move.who, LEASE_MILLIS)
         return self._give_leases_to_worker(move.who, [lease] if lease else [], asked_for=1)
 
-    def _poll_for_two(self, move: Move) -> str | None:
+    def _poll_for_two_jobs(self, move: Move) -> str | None:
         return self._give_leases_to_worker(
             move.who, self.queue.poll_many(move.who, LEASE_MILLIS, 2), asked_for=2
         )
 
-    def _poll_and_succeed(self, move: Move) -> str | None:
+    def _poll_and_complete_job(self, move: Move) -> str | None:
         remark = self._poll(move)
         if not self.hands[move.who]:
             return remark
@@ -216,12 +216,12 @@ class Play:
 
     def _report_success(self, move: Move) -> str | None:
         lease = self._pop_oldest_lease(move.who)
-        remark = self._send_to_receiver(move.who, lease.job_id)
+        remark = self._perform_side_effect(move.who, lease.job_id)
         try:
             self.queue.complete(lease.job_id, lease.token)
         except JobQueueError:  # here and below: the rejection is in the chronicle, as an event
             return remark
-        return self._record_if_stale_lease(lease) or remark
+        return self._record_violation_if_stale(lease) or remark
 
     def _report_failure(self, move: Move) -> str | None:
         lease = self._pop_oldest_lease(move.who)
@@ -229,7 +229,7 @@ class Play:
             self.queue.fail(lease.job_id, lease.token, "it did not work")
         except JobQueueError:
             return None
-        return self._record_if_stale_lease(lease)
+        return self._record_violation_if_stale(lease)
 
     def _renew_lease(self, move: Move) -> str | None:
         lease = self.hands[move.who][0]
@@ -238,17 +238,17 @@ class Play:
         except JobQueueError:
             self._pop_oldest_lease(move.who)
             return None
-        return self._record_if_stale_lease(lease)
+        return self._record_violation_if_stale(lease)
 
-    def _lose_report(self, move: Move) -> str | None:
+    def _do_job_without_reporting(self, move: Move) -> str | None:
         lease = self._pop_oldest_lease(move.who)
-        remark = self._send_to_receiver(move.who, lease.job_id)
-        self._add_chronicle_note("report_lost", move.who, lease.job_id)
+        remark = self._perform_side_effect(move.who, lease.job_id)
+        self._record_worker_event("report_lost", move.who, lease.job_id)
         return remark
 
     def _crash_worker(self, move: Move) -> None:
-        self._add_chronicle_note("crashed", move.who, self.hands[move.who][0].job_id)
-        self._add_chronicle_note("restarted", move.who)
+        self._record_worker_event("crashed", move.who, self.hands[move.who][0].job_id)
+        self._record_worker_event("restarted", move.who)
         self.hands[move.who] = ()
 
     def _give_leases_to_worker(self, worker: str, leases: Sequence[Lease], asked_for: int) -> str | None:
@@ -269,7 +269,7 @@ class Play:
         self.hands[worker] = tuple(rest)
         return oldest
 
-    def _send_to_receiver(self, worker: str, job_id: str) -> str | None:
+    def _perform_side_effect(self, worker: str, job_id: str) -> str | None:
         """Send a job's side effect to the simulated outside system.
 
         If that system ignores the effect as a duplicate, return a remark that says so.
@@ -277,12 +277,12 @@ class Play:
         if not self.receiver.accept(job_id):
             return f"The receiver has already handled {job_id}, so it ignores the second delivery."
         times = self.receiver.accepted.count(job_id)
-        self._add_chronicle_note("effect", worker, job_id, times)
+        self._record_worker_event("effect", worker, job_id, times)
         if times > 1:
             self._record_violation(ONE_EFFECT.name, f"{job_id} has taken effect {times} times")
         return None
 
-    def _record_if_stale_lease(self, lease: Lease) -> str | None:
+    def _record_violation_if_stale(self, lease: Lease) -> str | None:
         """Record a violation if `lease`, which the queue has just accepted, isn't its job's latest lease.
 
         If both leases have the same token, the events can't show the violation. In that case, return a sentence
@@ -310,7 +310,7 @@ class Play:
             seq = max((event.seq for event in self.chronicle.events), default=0)
             self._own_violation = Violation(LAMPS[guarantee], seq, self.now(), sentence)
 
-    def _add_chronicle_note(self, kind: str, worker: str, job_id: str | None = None, times: int = 1) -> None:
+    def _record_worker_event(self, kind: str, worker: str, job_id: str | None = None, times: int = 1) -> None:
         self.chronicle.add(Note(self.now(), kind, worker, job_id, times))
 
     def _get_job_statuses(self) -> dict[str, JobStatus]:
@@ -319,7 +319,7 @@ class Play:
     def _check_guarantees(self) -> None:
         self.watch.look(self.now(), self._get_job_statuses())
 
-    def _choose_implementation(self, base: type[T]) -> type[T]:
+    def _choose_flawed_or_base_class(self, base: type[T]) -> type[T]:
         """Return the mission's flawed subclass of `base`, which is the receiver's or the log's class.
 
         Return `base` itself if the flaw is elsewhere, or if the play is against the correct queue.
@@ -339,7 +339,7 @@ class Play:
     def _attach_queue(self, queue: JobQueue) -> None:
         """Make a new or rebuilt queue the play's current queue, and record its events in a new log."""
         self.queue = queue
-        self.log = self._choose_implementation(EventLog)()
+        self.log = self._choose_flawed_or_base_class(EventLog)()
         for listen in (self.log.append, self.chronicle.add, self.watch.see):
             self.queue.subscribe(listen)
 

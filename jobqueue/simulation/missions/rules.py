@@ -49,8 +49,8 @@ def rules() -> dict[str, str]:
 class _ListedLine(NamedTuple):
     """A parsed line of a code listing in `rules.toml`.
 
-    `causes` has sets of names from `_list_last_move_triggers`. The line is highlighted as executed if all names
-    of any one set occur.
+    `causes` has sets of names from `_list_last_move_verb_and_events`. The line is highlighted as executed if
+    all names of any one set occur.
     """
 
     text: str
@@ -58,7 +58,7 @@ class _ListedLine(NamedTuple):
     causes: list[set[str]]
 
 
-def _load_rule_listing(mission: Mission) -> list[_ListedLine]:
+def _load_code_listing(mission: Mission) -> list[_ListedLine]:
     """Return the code listing of the built-in mission that has the same flaw, or [] if there is none."""
     for name, built_in in MISSIONS.items():
         if built_in.flaw.changed is mission.flaw.changed:
@@ -80,7 +80,7 @@ def is_about_tokens(mission: Mission) -> bool:
     It does if a wrong or missing line of its listing mentions a token. If the mission has no listing, the
     flawed method's whole source is searched.
     """
-    changed = [line.text for line in _load_rule_listing(mission) if line.change]
+    changed = [line.text for line in _load_code_listing(mission) if line.change]
     if not changed:
         return "token" in code_of(mission.flaw.wrong).text
     return any("token" in text for text in changed)
@@ -93,12 +93,12 @@ def rule_of(staged_play: StagedPlay) -> list[Line]:
     """
     play = staged_play.play
     flaw = play.mission.flaw
-    listing = _load_rule_listing(play.mission)
+    listing = _load_code_listing(play.mission)
     if not listing:
         method = flaw.right if play.right else flaw.wrong
         return [Line(text) for text in code_of(method).text.splitlines()]
 
-    triggers = _list_last_move_triggers(staged_play)
+    triggers = _list_last_move_verb_and_events(staged_play)
     other_queue_change = "wrong" if play.right else "missing"
     lines = []
     for text, change, causes in listing:
@@ -111,7 +111,7 @@ def rule_of(staged_play: StagedPlay) -> list[Line]:
     return lines
 
 
-def _list_last_move_triggers(staged_play: StagedPlay) -> set[str]:
+def _list_last_move_verb_and_events(staged_play: StagedPlay) -> set[str]:
     """Return the verb of the learner's last move, and the kinds of event that the move caused.
 
     These names select which lines of the code listing are highlighted.

@@ -58,7 +58,7 @@ def staged(mission: Mission, moves: Iterable[Move], *, on_right_queue: bool = Fa
         beats_before_last_move = len(writer.beats)
         _make_and_animate_move(move, play, writer)
 
-    beats = _cut_beats_after_violation(writer.beats)
+    beats = _drop_steps_after_violation(writer.beats)
     animation = Animation.of_one_queue(
         mission.scenario(),
         beats,
@@ -78,7 +78,9 @@ def _make_and_animate_move(move: Move, play: Play, writer: BeatWriter) -> None:
         # No event records a restart. Its beat comes before the update's: if the restart has broken the
         # guarantee, the update writes the beat that says so, and the animation ends there.
         before_restart = Scene.after(play.mission.workers, writer.beats)
-        writer.add_extra(_build_eventless_beat(play, _animate_lost_state(before_restart, play), remark))
+        writer.add_extra(
+            _build_step_without_queue_event(play, _animate_state_lost_in_restart(before_restart, play), remark)
+        )
         writer.update(user_actions=moves_made)
         return
 
@@ -86,18 +88,18 @@ def _make_and_animate_move(move: Move, play: Play, writer: BeatWriter) -> None:
     if not new_beats:
         beat_motions = motions.one_empty_poll(move.who, play.now()) if move.verb in POLLING_VERBS else []
         text = remark or f"{as_sentence(move.text)} Nothing else happens."
-        writer.add_extra(_build_eventless_beat(play, beat_motions, text))
+        writer.add_extra(_build_step_without_queue_event(play, beat_motions, text))
     elif remark:
         writer.extend_last_text(remark)
 
 
-def _build_eventless_beat(play: Play, beat_motions: Iterable[Motion], text: str) -> Beat:
+def _build_step_without_queue_event(play: Play, beat_motions: Iterable[Motion], text: str) -> Beat:
     """Return an animation step (beat) at the current time, for a move that caused no queue event."""
     ready_jobs = tuple(play.queue.next_up(MAX_JOBS_IN_LINE))
     return Beat(play.now(), user_actions=len(play.steps), moves=tuple(beat_motions), text=text, line=ready_jobs)
 
 
-def _animate_lost_state(scene: Scene, play: Play) -> list[Motion]:
+def _animate_state_lost_in_restart(scene: Scene, play: Play) -> list[Motion]:
     """Return the animation events that remove each job and lease that the queue lost in a restart."""
     statuses = {job.id: job.status for job in play.jobs()}
     forgotten = []
@@ -109,7 +111,7 @@ def _animate_lost_state(scene: Scene, play: Play) -> list[Motion]:
     return forgotten
 
 
-def _cut_beats_after_violation(beats: Sequence[Beat]) -> list[Beat]:
+def _drop_steps_after_violation(beats: Sequence[Beat]) -> list[Beat]:
     """Return the animation steps up to and including the first one that breaks the guarantee.
 
     That step's text is replaced by a description of the violation. Without a violation, all steps are returned.

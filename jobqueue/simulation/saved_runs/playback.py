@@ -83,7 +83,7 @@ class Playback:
         advance(self.world, at)
         # The world's own event is a step by itself; an intervention at the same instant is the next one.
         if not has_own_event:
-            self._apply_next_intervention()
+            self._apply_next_user_action()
         return True
 
     def advance_to(self, instant: int) -> None:
@@ -95,7 +95,7 @@ class Playback:
             advance(self.world, intervention.at)
             if self.world.now() < intervention.at:  # the world reached its event limit first
                 return
-            self._apply_next_intervention()
+            self._apply_next_user_action()
         advance(self.world, instant)
 
     def seek(self, instant: int) -> None:
@@ -106,7 +106,7 @@ class Playback:
         else:
             self.world, self._applied = _replay_recipe(self._start.at_instant(instant))
 
-    def _apply_next_intervention(self) -> None:
+    def _apply_next_user_action(self) -> None:
         self.ahead[0].apply(self.world)
         self._applied += 1
 
@@ -119,15 +119,15 @@ class Playback:
         Raises:
             JobQueueError, LookupError, ValueError: the world rejects the action.
         """
-        entries_before = _count_entries(self.world)
+        entries_before = _count_log_entries(self.world)
         try:
             return getattr(self.world, verb)(**arguments)
         finally:
             # Also after an exception: the queue logs rejected calls, so a replay has to repeat them.
-            if _count_entries(self.world) > entries_before:
-                self._record_intervention(Intervention.of(self.world.now(), verb, arguments))
+            if _count_log_entries(self.world) > entries_before:
+                self._record_user_action(Intervention.of(self.world.now(), verb, arguments))
 
-    def _record_intervention(self, intervention: Intervention) -> None:
+    def _record_user_action(self, intervention: Intervention) -> None:
         """Record a user action that was just carried out, and discard any later recorded actions."""
         earlier = self._start.interventions[: self._applied]
         self._start = replace(self._start, interventions=(*earlier, intervention))
@@ -142,7 +142,7 @@ def _replay_recipe(recipe: Recipe) -> tuple[World, int]:
     return world, min(recipe.applied, recipe.made_by(world.now()))
 
 
-def _count_entries(world: World) -> int:
+def _count_log_entries(world: World) -> int:
     """Return the total number of events and notes in a world and its comparison world (twin).
 
     Both are counted because an action can change just one of them.

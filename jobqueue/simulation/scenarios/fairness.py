@@ -648,7 +648,7 @@ _LONG_TASKS = (
 _LONG_WORKERS = (Habits("A", lease_millis=60_000, poll_millis=1000),)
 
 
-def _copy_with_film_length(scenario: Scenario, millis: int) -> Scenario:
+def _copy_with_film_job_duration(scenario: Scenario, millis: int) -> Scenario:
     """Return a copy of the scenario in which each "film" job takes `millis` to run.
 
     A film job's cost is 1 for each second.
@@ -738,7 +738,7 @@ LONG_JOBS = story(
             "Make a film take {}",
             1000,
             "Is one job per turn fair now?",
-            _copy_with_film_length,
+            _copy_with_film_job_duration,
             (
                 Stop(
                     1000,

@@ -69,7 +69,7 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
         if stop.answer is None:  # the story's own value
             continue
         variant = knob.turn(story, stop.value)
-        stop_guide = _build_variant_guide(stop, stop.answer, knob, guide, variant)
+        stop_guide = _build_guide_for_story_variant(stop, stop.answer, knob, guide, variant)
         yield replace(
             variant,
             name=knob.name_at(story.name, stop),
@@ -82,7 +82,9 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
             yield replace(knob.turn(known[guide.beside], stop.value), name=stop_guide.beside, guide=None)
 
 
-def _build_variant_guide(stop: Stop, answer: Answer, knob: Knob, guide: Guide, variant: Scenario) -> Guide:
+def _build_guide_for_story_variant(
+    stop: Stop, answer: Answer, knob: Knob, guide: Guide, variant: Scenario
+) -> Guide:
     """Return a story's `Guide` with the captions and the answer for another value of its adjustable setting.
 
     The copy doesn't ask the reader to guess, and has no card in the catalog.

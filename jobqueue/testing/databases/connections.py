@@ -105,17 +105,19 @@ class Session:
         call_text = call_words(name, (" ".join(sql.split()), *args[1:]), kwargs)
         try:
             with self._get_step_watcher(is_commit=False).step(attempt, name, call_text) as line:
-                cursor = self._run_step_statement(
+                cursor = self._run_sql_or_provoke_error(
                     attempt, line, sql, partial(self.engine.without_waiting, sql, run)
                 )
                 watched = self.watched_cursor(cursor)
-                self._record_writes(line, first_word(sql), cursor or target)  # some drivers return no cursor
+                self._record_written_rows(
+                    line, first_word(sql), cursor or target
+                )  # some drivers return no cursor
         except Exception as error:
             self.engine.after_error(error)
             raise
         return watched
 
-    def _run_step_statement(self, attempt: Attempt, line: Line, sql: str, run: Callable[[], Any]) -> Any:
+    def _run_sql_or_provoke_error(self, attempt: Attempt, line: Line, sql: str, run: Callable[[], Any]) -> Any:
         """Run a statement, and retry it while the other worker holds a lock that it needs.
 
         If the step's fault is an error, try to make the database itself raise that error instead.
@@ -130,7 +132,7 @@ class Session:
                 attempt.injected_errors.append(error)
             raise
 
-    def _record_writes(self, line: Line, verb: str, cursor: object) -> None:
+    def _record_written_rows(self, line: Line, verb: str, cursor: object) -> None:
         """Record how many rows a statement has written.
 
         The rows count as a change only after they are committed.
@@ -157,7 +159,7 @@ class Session:
         watcher = self._get_step_watcher(is_commit=True)
         with watcher.step(attempt, f"{self.name}.commit", f"{self.name}.commit()") as line:
             if isinstance(self.engine, Sqlite):  # elsewhere a failed commit has rolled back
-                self._run_step_statement(attempt, line, "COMMIT", self.engine.connection.commit)
+                self._run_sql_or_provoke_error(attempt, line, "COMMIT", self.engine.connection.commit)
             else:
                 self.engine.connection.commit()
             self._mark_writes_committed()

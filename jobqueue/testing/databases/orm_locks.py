@@ -31,7 +31,7 @@ def run_when_unlocked(connection: OrmConnection, run: Callable[[], Any], table: 
         return retry_while_locked(
             connection.world.delivery,
             attempt,
-            run=partial(_run_without_waiting, connection, run),
+            run=partial(_run_without_waiting_for_locks, connection, run),
             on_lock=partial(_handle_lock_wait, connection, attempt, table),
         )
     except Exception as error:
@@ -41,7 +41,7 @@ def run_when_unlocked(connection: OrmConnection, run: Callable[[], Any], table: 
         raise
 
 
-def _run_without_waiting(connection: OrmConnection, run: Callable[[], Any]) -> Any:
+def _run_without_waiting_for_locks(connection: OrmConnection, run: Callable[[], Any]) -> Any:
     """Run a statement so that it fails instead of waiting for the other worker's lock."""
     if not connection.world.delivery.is_contested:
         return run()

@@ -77,15 +77,15 @@ class PostgresTables(Tables):
 
     def _restore_rows(self, changes: list[Change]) -> None:
         try:
-            self._restore_in_place(changes)
+            self._restore_in_one_statement(changes)
         except Exception:
             # An UPDATE fails if rows have swapped unique values, so delete and insert them instead. That
             # needs foreign keys off, which the role `replica` does. Setting it takes a superuser.
             self.connection.rollback()
             self.connection.execute("SET LOCAL session_replication_role = replica")
-            self._restore_in_place([_turn_updates_into_reinserts(change) for change in changes])
+            self._restore_in_one_statement([_turn_updates_into_reinserts(change) for change in changes])
 
-    def _restore_in_place(self, changes: list[Change]) -> None:
+    def _restore_in_one_statement(self, changes: list[Change]) -> None:
         """Restore the changed rows in a single statement.
 
         Foreign keys are checked only at the statement's end, so a cascade can't delete a row that should stay.

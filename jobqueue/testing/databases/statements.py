@@ -93,7 +93,7 @@ def run_statement(
             if verb in {"COMMIT", "END"}:
                 connection.end_transaction(is_committed=True)
             elif writes:
-                _record_write(connection, line, sql, cursor, in_transaction=in_transaction)
+                _record_written_rows(connection, line, sql, cursor, in_transaction=in_transaction)
             return result
     except Killed:  # a crashed worker's transaction ends, and frees its locks
         _roll_back_quietly(connection)
@@ -188,7 +188,7 @@ def _build_statement_step(
     return connection.world.step(name, text, connection.errors, subject=table, tags=tags, faults=faults)
 
 
-def _record_write(
+def _record_written_rows(
     connection: OrmConnection, line: Line, sql: str, cursor: Any, *, in_transaction: bool
 ) -> None:
     """Record how many rows a statement has written.

@@ -82,7 +82,7 @@ def _intercept_api_call(
         advice = "Test the function that handles the message instead."
         world.report_unsupported(f"the job calls {name}, which can't be undone,", advice)
 
-    subject = _choose_effect_subject(service, operation)
+    subject = _choose_effect_group_name(service, operation)
     token = next((params[key] for key in _TOKEN_PARAMETERS if key in params), None)
     is_read = operation.startswith(_READ_PREFIXES)
     tags = {Tag.READ} if is_read else {Tag.AWS}
@@ -146,7 +146,7 @@ def _build_500_response(code: str) -> dict[str, Any]:
     return {"Error": {"Code": code, "Message": ""}, "ResponseMetadata": metadata}
 
 
-def _choose_effect_subject(service: str, operation: str) -> str:
+def _choose_effect_group_name(service: str, operation: str) -> str:
     """Return the name under which a call's effects are compared, such as "s3" or "sqs.SendMessage".
 
     The test's `ignore` option uses the same name.

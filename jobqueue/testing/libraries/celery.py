@@ -133,11 +133,11 @@ class _QueuedTask:
         message = self._message
         attempt = running_attempt.get()
         self._attempts.append(attempt)
-        _note_unsafe_settings(world, message.task)
+        _note_if_crash_loses_task(world, message.task)
 
         running = _RunningTask(message)
         _running_task.set(running)  # each attempt has its own context, so a zombie keeps its own value
-        state, value = _run_in_tracer(world, message, deliveries=len(self._attempts))
+        state, value = _run_task_as_worker(world, message, deliveries=len(self._attempts))
 
         if (retry := running.retry_message) is not None and state != _HANDLER_FAILED:
             is_zombie = attempt is not self._attempts[-1]
@@ -156,7 +156,7 @@ class _QueuedTask:
         return value if state == states.SUCCESS else None
 
 
-def _note_unsafe_settings(world: World, task: Any) -> None:
+def _note_if_crash_loses_task(world: World, task: Any) -> None:
     """Add a note to the report if the task's settings would make Celery lose it in a crash.
 
     Only a run with a crash adds the note.
@@ -169,7 +169,7 @@ def _note_unsafe_settings(world: World, task: Any) -> None:
         )
 
 
-def _run_in_tracer(world: World, message: Message, deliveries: int) -> _TaskResult:
+def _run_task_as_worker(world: World, message: Message, deliveries: int) -> _TaskResult:
     """Run a message's task with Celery's `build_tracer`, as a worker does, and return its result."""
     if world.auto:
         message = _copy_through_serializer(message)

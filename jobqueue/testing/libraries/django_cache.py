@@ -95,7 +95,7 @@ def _build_cache_entry(values: dict[str, bytes], timeouts: dict[str, float | Non
     def read_fields() -> list[Fields]:
         return [flat(pickle.loads(values[key]), "value")] if key in values else []  # noqa: S301 - test data
 
-    def skip_saving() -> Callable[[], None]:
+    def build_no_op_undo() -> Callable[[], None]:
         return lambda: None  # `_save_dicts_for_undo` restores the whole cache
 
     label = key.split(":", 2)[-1]  # "hits" for "prefix:1:hits", where 1 is the version
@@ -104,7 +104,7 @@ def _build_cache_entry(values: dict[str, bytes], timeouts: dict[str, float | Non
         label,
         store=id(values),
         read=read_fields,
-        save=skip_saving,
+        save=build_no_op_undo,
         expires=lambda: timeouts.get(key) is not None,
     )
 

@@ -67,8 +67,8 @@ def install(hooks: Hooks) -> None:
     hooks.wrap(redis.asyncio.client.Pipeline, "immediate_execute_command", _intercept_command_async)
     hooks.wrap(redis.asyncio.client.Pipeline, "execute", _intercept_pipeline_async)
     # The garbage collector resets a pipeline too, in any thread.
-    hooks.wrap(redis.client.Pipeline, "reset", _intercept_reset, any_thread=True)
-    hooks.wrap(redis.asyncio.client.Pipeline, "reset", _intercept_reset_async, any_thread=True)
+    hooks.wrap(redis.client.Pipeline, "reset", _intercept_pipeline_reset, any_thread=True)
+    hooks.wrap(redis.asyncio.client.Pipeline, "reset", _intercept_async_pipeline_reset, any_thread=True)
     hooks.wrap(Script, "__call__", _intercept_script)
     hooks.wrap(AsyncScript, "__call__", _intercept_script_async)
 
@@ -108,12 +108,12 @@ async def _intercept_pipeline_async(
         await pipeline.reset()
 
 
-def _intercept_reset(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
+def _intercept_pipeline_reset(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
     with hooks_off():  # it sends UNWATCH, which isn't a step: after a real crash the server unwatches too
         real(pipeline)
 
 
-async def _intercept_reset_async(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
+async def _intercept_async_pipeline_reset(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
     with hooks_off():
         await real(pipeline)
 
@@ -225,13 +225,13 @@ class _OwnConnection:
         save = partial(self._save_key_for_undo, key)
         world.save_for_undo((self, text_of(key)), save)
         if not self._is_fake:  # fakeredis's keys already expire by the simulated clock
-            self._shorten_timeout(world, key)
+            self._reduce_ttl_by_simulated_time(world, key)
         read = partial(read_value, self.client, key)
         return Entry(
             REDIS, text_of(key), store=self, read=read, save=save, expires=lambda: self.client.pttl(key) > 0
         )
 
-    def _shorten_timeout(self, world: World, key: bytes) -> None:
+    def _reduce_ttl_by_simulated_time(self, world: World, key: bytes) -> None:
         """Shorten a key's timeout by the simulated time that has passed since the run last used the key."""
         last_used = world.per_run(self, dict[bytes, int])
         now = world.delivery.now()

@@ -55,7 +55,7 @@ def install(hooks: Hooks) -> None:
         getattr(DefaultDialect, method)  # raises in a version without it, which then counts as unsupported
         _add_event_listener(hooks, Engine, method, partial(_on_execute, method))
     if hooks.auto:
-        _add_event_listener(hooks, Engine, "handle_error", _mark_disconnect)
+        _add_event_listener(hooks, Engine, "handle_error", _mark_error_as_disconnect)
         hooks.before_run.append(_reject_uncommitted_rows)
         _add_event_listener(hooks, Session, "after_begin", _reject_shared_session)
 
@@ -141,7 +141,7 @@ def _intercept_raw_connection(world: World, real: Callable[..., Any], engine: En
     """Replace `Engine.raw_connection`, so that the pool's own calls while connecting aren't steps."""
     with hooks_off():
         # An async connection belongs to one event loop, and each attempt has its own.
-        if engine.dialect.is_async and world.auto and not _has_one_connection(engine):
+        if engine.dialect.is_async and world.auto and not _is_limited_to_one_connection(engine):
             return _open_unpooled_connection(engine)
         return real(engine)
 
@@ -213,7 +213,7 @@ def _build_fault_errors(dialect: Dialect, *, pool: Pool | None) -> FaultErrors:
     driver = dialect.loaded_dbapi
     failed = driver_error(driver, dialect.name)
     if dialect.driver == "asyncpg":
-        _add_asyncpg_details(failed)
+        _add_asyncpg_cause_and_sqlstate(failed)
     errors = FaultErrors.both(failed)
     if hasattr(driver, "InterfaceError"):  # the adapter for aiosqlite has none
         errors = errors._replace(before=(driver.InterfaceError("connection is closed"),))
@@ -224,14 +224,14 @@ def _build_fault_errors(dialect: Dialect, *, pool: Pool | None) -> FaultErrors:
     return errors
 
 
-def _add_asyncpg_details(error: Any) -> None:
+def _add_asyncpg_cause_and_sqlstate(error: Any) -> None:
     """Add the cause and SQLSTATE code that SQLAlchemy's asyncpg adapter sets on a real error."""
     cause = sys.modules["asyncpg"].ConnectionDoesNotExistError(str(error))
     error.__cause__ = error.orig = cause
     error.sqlstate = error.pgcode = cause.sqlstate
 
 
-def _mark_disconnect(context: ExceptionContext) -> None:
+def _mark_error_as_disconnect(context: ExceptionContext) -> None:
     """Set `connection_invalidated` on an injected error that stands for a lost connection to a server."""
     attempt = running_attempt.get()
     is_injected = attempt is not None and context.original_exception in attempt.injected_errors
@@ -252,7 +252,9 @@ def _build_database_info(engine: Engine) -> Database:
     return Database(
         vendor,
         address=(vendor, str(engine.url.set(drivername=vendor))),  # the same for a sync and an async driver
-        problem=ONE_CONNECTION_PROBLEM if _has_one_connection(engine) else scratch_problem(vendor, name),
+        problem=ONE_CONNECTION_PROBLEM
+        if _is_limited_to_one_connection(engine)
+        else scratch_problem(vendor, name),
         connect=partial(_build_own_connection, engine),
     )
 
@@ -266,7 +268,7 @@ def _build_own_connection(engine: Engine) -> OwnConnection:
     return OwnConnection(connect, call=lambda work: loop.run(greenlet_spawn(work)), after_close=loop.close)
 
 
-def _has_one_connection(engine: Engine) -> bool:
+def _is_limited_to_one_connection(engine: Engine) -> bool:
     """Return whether the engine is for SQLite in memory, or otherwise can't give each worker a connection."""
     if isinstance(engine.pool, StaticPool | SingletonThreadPool):
         return True

@@ -82,7 +82,7 @@ def _judge_failure_after_fault(
 ) -> None:
     """Mark the run as unsafe, or warn, when a task ends as failed after a fault."""
     if attempt.got_injected_error:
-        _check_error_handling(world, attempt, error)
+        _report_bug_in_except_block(world, attempt, error)
         return
 
     cause = f"{error_text(error)}, at {line_of(error)}"
@@ -101,7 +101,7 @@ def _judge_failure_after_fault(
         )
 
 
-def _check_error_handling(world: World, attempt: Attempt, error: BaseException) -> None:
+def _report_bug_in_except_block(world: World, attempt: Attempt, error: BaseException) -> None:
     """Mark the run as unsafe, or warn, if the error came from a bug in an `except` or `finally` block."""
     bug = handler_bug_in(error, attempt)
     if bug is None:

@@ -60,7 +60,7 @@ def _on_c_call(world: World, caller: FrameType, function: Any) -> None:
             world, caller, function.__name__
         ):
             unwatched_fakes.calls_builtin(world, caller, function)
-    _check_c_call(world, caller, function)
+    _record_unwatchable_c_call(world, caller, function)
 
 
 def _is_job_code_in_auto_mode(world: World) -> bool:
@@ -86,7 +86,7 @@ def _record_clock_or_random_call(world: World, caller: FrameType, function_name:
     return False
 
 
-def _check_c_call(world: World, frame: FrameType, function: Any) -> None:
+def _record_unwatchable_c_call(world: World, frame: FrameType, function: Any) -> None:
     """Record a job's call to a C function that the crash test can't watch or simulate.
 
     That's a call of a database driver or another client, a write to a file that was already open, or `getpid`.

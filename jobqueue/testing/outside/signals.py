@@ -61,13 +61,13 @@ def _set_handler(world: World, _real: object, number: int, handler: object) -> o
     )
     if (attempt := running_attempt.get()) is not None and number == getattr(signal, "SIGALRM", None):
         # `from signal import alarm` gets past the hook, and a real alarm would end the test's process.
-        attempt.cleanup.callback(_reset_timer, signal.getitimer(signal.ITIMER_REAL))
+        attempt.cleanup.callback(_restore_alarm_timer, signal.getitimer(signal.ITIMER_REAL))
     old = _get_handler(world, None, number)
     _get_signal_handlers(world)[number] = handler
     return old
 
 
-def _reset_timer(timer: tuple[float, float]) -> None:
+def _restore_alarm_timer(timer: tuple[float, float]) -> None:
     with hooks_off():
         signal.setitimer(signal.ITIMER_REAL, *timer)
 

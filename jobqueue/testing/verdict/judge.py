@@ -83,7 +83,7 @@ class Judge:
         if not differences:
             self._warn_about_passing_run(story, outcome)
             return
-        for reference in self._list_alternative_references(story, producers):
+        for reference in self._iter_other_acceptable_effects(story, producers):
             if not reference.differences(outcome, fault_count):
                 return
 
@@ -100,12 +100,12 @@ class Judge:
         usual, *others = map(_list_numeric_row_ids, self._runs)
         # Then even a value that is as usual can be wrong: it can point to a row that a retry has replaced.
         has_other_ids = all(rows == usual for rows in others) and _list_numeric_row_ids(outcome) != usual
-        if not (differences or has_other_ids) or self._varying_id_reference is None:
+        if not (differences or has_other_ids) or self._expected_effects_with_any_ids is None:
             return differences
 
-        beyond_ids = self._varying_id_reference.differences(outcome, fault_count)
+        beyond_ids = self._expected_effects_with_any_ids.differences(outcome, fault_count)
         if not beyond_ids:
-            self._findings.notes |= dict.fromkeys(self._varying_id_reference.notes_on_limits())
+            self._findings.notes |= dict.fromkeys(self._expected_effects_with_any_ids.notes_on_limits())
             return []
         # The messages in `beyond_ids` would quote the unusual ids, which the user has never seen.
         subjects = dict.fromkeys(difference.subject for difference in beyond_ids)
@@ -117,7 +117,7 @@ class Judge:
         ]
 
     @cached_property
-    def _varying_id_reference(self) -> Reference | None:
+    def _expected_effects_with_any_ids(self) -> Reference | None:
         """The expected effects with new rows' ids allowed to vary, or None if that isn't needed or possible.
 
         SQLite can assign the same ids in each run without a fault, and other ids when a fault reorders the
@@ -137,10 +137,10 @@ class Judge:
             mails.warn_if_avoidable(story, self._findings)
 
         last_writes = {step.subject or step.name: step for step in story.steps if step.changed}
-        self._warn_of_larger_data(outcome, last_writes)
+        self._warn_if_binary_data_grew(outcome, last_writes)
         self._warn_of_mixed_random_values(outcome, last_writes)
 
-    def _warn_of_larger_data(self, outcome: Outcome, last_writes: dict[str, Line]) -> None:
+    def _warn_if_binary_data_grew(self, outcome: Outcome, last_writes: dict[str, Line]) -> None:
         """Warn if binary data has grown, as an archive does when a retry appends to it again."""
         for subject in self._reference.subjects_with_more_bytes(outcome):
             if subject != MAIL and subject in last_writes:
@@ -166,7 +166,7 @@ class Judge:
                     about=drawn_at,
                 )
 
-    def _list_alternative_references(self, story: Story, producers: list[int]) -> Iterator[Reference]:
+    def _iter_other_acceptable_effects(self, story: Story, producers: list[int]) -> Iterator[Reference]:
         """Yield the expected effects of fault-free runs that leave out some of the failed producers.
 
         A producer is a job that is never retried. A run that matches any of these references is also correct.
@@ -175,10 +175,10 @@ class Judge:
         failed_indexes = [index for index, job in enumerate(producers) if job in failed_jobs]
         for size in range(1, len(failed_indexes) + 1):
             for left_out in combinations(failed_indexes, size):
-                if reference := self._get_reference_omitting_jobs(frozenset(left_out)):
+                if reference := self._get_expected_effects_without_jobs(frozenset(left_out)):
                     yield reference
 
-    def _get_reference_omitting_jobs(self, left_out: frozenset[int]) -> Reference | None:
+    def _get_expected_effects_without_jobs(self, left_out: frozenset[int]) -> Reference | None:
         """Return the expected effects of fault-free runs that skip the producer jobs in `left_out`.
 
         Return None if the other jobs can't run without them. The result is cached.

@@ -31,7 +31,7 @@ def repeats(story: Story, plain: Story) -> dict[Line, Line]:
 
     earlier: dict[object, list[Line]] = defaultdict(list)
     first_of = {}
-    for step in _list_relevant_effects(story):
+    for step in _list_suspect_write_steps(story):
         site = _get_call_site_key(step, by_job=by_job)
         usual = usual_by_site[site]
         is_in_loop = usual.total() > 1  # then other arguments are just the next item, and no repeat
@@ -44,7 +44,7 @@ def repeats(story: Story, plain: Story) -> dict[Line, Line]:
     return first_of
 
 
-def _list_relevant_effects(story: Story) -> list[Line]:
+def _list_suspect_write_steps(story: Story) -> list[Line]:
     """Return the steps of a run that changed something.
 
     If the run has `differences`, only the steps on a table or service with an extra or changed effect are

@@ -120,7 +120,7 @@ class Delivery:
 
         # A worker that has paused comes back to the same step, which is then a new point.
         while True:
-            move = self.reach_point(line.name, self._list_possible_moves(attempt, faults))
+            move = self.reach_point(line.name, self._list_possible_faults_and_switches(attempt, faults))
             if move == CRASH:
                 self.record_event(attempt, f"crashes before {line.name}", fault=CRASH, where=line.where)
                 attempt.die()
@@ -133,7 +133,7 @@ class Delivery:
             else:
                 break
 
-        move = move or self._translate_legacy_move(old_moves or {})
+        move = move or self._translate_legacy_fault_name(old_moves or {})
         if move is None:
             return
         attempt.got_injected_error = True
@@ -143,7 +143,7 @@ class Delivery:
         else:
             line.fault, _, line.error_class = move.partition(":")
 
-    def _translate_legacy_move(self, old_moves: dict[str, str | None]) -> str | None:
+    def _translate_legacy_fault_name(self, old_moves: dict[str, str | None]) -> str | None:
         """Translate a planned fault's name from an earlier release, and return its current name.
 
         `old_moves` maps old names to current ones. Return None if the plan has no such fault at the current
@@ -158,7 +158,7 @@ class Delivery:
             return planned.partition(":")[0]
         return move
 
-    def _list_possible_moves(self, attempt: Attempt, faults: tuple[str, ...]) -> tuple[str, ...]:
+    def _list_possible_faults_and_switches(self, attempt: Attempt, faults: tuple[str, ...]) -> tuple[str, ...]:
         """Return the faults and worker switches that are possible before this attempt's next step.
 
         `faults` lists the faults that this kind of step allows.
@@ -193,7 +193,7 @@ class Delivery:
 
         If the call repeats as in a polling loop, advance the simulated time and let the other worker run.
         """
-        self._add_line_to_story(attempt, line)
+        self._add_line_to_run_record(attempt, line)
         self.progress += 1
         call = line.words, line.outcome
         times = attempt.calls_this_turn.get(call, 0) + 1
@@ -286,9 +286,9 @@ class Delivery:
         self, attempt: Attempt, words: str, fault: str | None = None, where: str = "", *, taken_job: str = ""
     ) -> None:
         """Add a worker's event that isn't a step to the run's record, such as "takes J1, attempt 2"."""
-        self._add_line_to_story(attempt, Line(words, where=where, fault=fault, taken_job=taken_job))
+        self._add_line_to_run_record(attempt, Line(words, where=where, fault=fault, taken_job=taken_job))
 
-    def _add_line_to_story(self, attempt: Attempt, line: Line) -> None:
+    def _add_line_to_run_record(self, attempt: Attempt, line: Line) -> None:
         line.worker = attempt.lease.worker_id
         line.job = attempt.job
         line.attempt = attempt.lease.attempt

@@ -11,7 +11,7 @@ from typing import Any
 from jobqueue import Attempt, JobQueue, JobStatus, JobView
 from lesson.cell_errors import LessonError
 from lesson.kernel import find_ipython_shell
-from lesson.props.l00_moment import Moment, draw_moment
+from lesson.props.l00_moment import Moment, draw_job_snapshot
 from lesson.props.l00_worker import WORKERS, WorkerProcess
 
 _POLL_SECONDS = 0.05
@@ -38,7 +38,7 @@ def follow(queue: JobQueue, job: str, until: str = "") -> None:
         # Before the job is read: a worker that exits in between can still have finished it.
         has_worker = bool(_list_running_workers())
         view = queue.view(job)
-        moment = _build_moment(queue, view)
+        moment = _build_job_snapshot(queue, view)
         has_ended = view.status not in {JobStatus.PENDING, JobStatus.RUNNING}
         is_stuck = view.status is JobStatus.PENDING and not has_worker
         has_reached_until = bool(until) and until in "\n".join([*moment.attempts, *moment.log])
@@ -70,7 +70,7 @@ class _LivePicture:
     def show(self, moment: Moment, *, is_last: bool) -> None:
         if find_ipython_shell() is None:
             if is_last:
-                print(draw_moment(moment).text)
+                print(draw_job_snapshot(moment).text)
             return
         if moment == self._shown:
             return
@@ -78,9 +78,9 @@ class _LivePicture:
 
         metadata = {"jobkit": {"moment": moment._asdict()}}  # the lesson's recording is made from this
         if self._handle is None:
-            self._handle = display(draw_moment(moment), display_id=True, metadata=metadata)
+            self._handle = display(draw_job_snapshot(moment), display_id=True, metadata=metadata)
         else:
-            self._handle.update(draw_moment(moment), metadata=metadata)
+            self._handle.update(draw_job_snapshot(moment), metadata=metadata)
         self._shown = moment
 
 
@@ -107,7 +107,7 @@ def _check_worker_can_run_job(view: JobView) -> None:
         )
 
 
-def _build_moment(queue: JobQueue, view: JobView) -> Moment:
+def _build_job_snapshot(queue: JobQueue, view: JobView) -> Moment:
     history = queue.history(view.id)[: view.generation]  # the worker may have gone on since `view`
     ended = history[:-1] if view.status is JobStatus.RUNNING else history
     attempts = [_describe_attempt(attempt, is_last=attempt is history[-1], view=view) for attempt in ended]
@@ -118,7 +118,7 @@ def _build_moment(queue: JobQueue, view: JobView) -> Moment:
     }.get(view.status, "")
     log = []
     for worker in WORKERS.values():
-        log += _cut_log_before_lease(view.id, worker.log)
+        log += _list_log_lines_since_lease(view.id, worker.log)
     return Moment(view.id, str(view.status), remark, _build_worker_row(view), attempts, log[-_MAX_LOG_LINES:])
 
 
@@ -158,7 +158,7 @@ def _build_worker_row(view: JobView) -> list[str]:
     return ["idle", "The worker is idle", remark]
 
 
-def _cut_log_before_lease(job: str, log: list[str]) -> list[str]:
+def _list_log_lines_since_lease(job: str, log: list[str]) -> list[str]:
     """Return the lines of a worker's log from its first lease of this job onward."""
     lines = list(log)  # the worker may be writing
     for index, line in enumerate(lines):

@@ -40,7 +40,7 @@ class Moment(NamedTuple):
     log: list[str]
 
 
-def draw_moment(moment: Moment) -> Shown:
+def draw_job_snapshot(moment: Moment) -> Shown:
     """Draw a job's state beside its worker, with the attempts and the worker's log on a card below."""
     status = JobStatus(moment.status)
     job_row = [

@@ -18,7 +18,7 @@ from typing import Any
 
 from lesson.display import Shown, card, rich
 from lesson.kernel import IN_BROWSER, find_ipython_shell
-from lesson.props.l00_moment import Moment, draw_moment
+from lesson.props.l00_moment import Moment, draw_job_snapshot
 from lesson.questions import reveal
 
 RECORDED = Path(__file__).parents[2] / "recorded" / "00_cells.json"
@@ -40,7 +40,7 @@ class PrintedText(str):
         return self.rstrip()
 
 
-def is_recorded(cell_id: str, source: str) -> bool:
+def has_recorded_output(cell_id: str, source: str) -> bool:
     """Return whether the recording has a cell with this id and exactly this source."""
     return bool(_load_recorded_cells().get(cell_id, {}).get("source") == source)
 
@@ -55,7 +55,7 @@ def load_recorded_outputs(cell_id: str) -> Iterator[object]:
             notice = _IN_BROWSER if IN_BROWSER else _ON_A_PAGE
             yield Shown(card([rich(notice)]), notice.replace("*", ""))
         elif kind == "moment":
-            yield draw_moment(Moment(**content))
+            yield draw_job_snapshot(Moment(**content))
         elif kind == "reveal":
             yield reveal(*content)
         else:

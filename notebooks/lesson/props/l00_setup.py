@@ -55,27 +55,27 @@ def look() -> list[Finding]:
     new_enough = sys.version_info >= _MIN_PYTHON
     always = [
         Finding("Python", "everything", python if new_enough else None, "Install Python 3.11 or newer."),
-        _inspect_package("jobkit", "the queue itself", _REINSTALL_ADVICE),
+        _probe_package_version("jobkit", "the queue itself", _REINSTALL_ADVICE),
     ]
     if IN_BROWSER:  # the board and the exercises need an installed kit, and the lesson says so there
         return always
     return [
         *always,
-        _inspect_package("jupyterlab", "these notebooks", _RESTART_ADVICE),
-        _inspect_package("ipywidgets", "buttons; without it you type your guesses", _RESTART_ADVICE),
-        _try_component("board", "watching a queue", _try_creating_board, _REINSTALL_ADVICE),
-        _try_component("exercises", "building one yourself", _format_exercise_names, _REINSTALL_ADVICE),
+        _probe_package_version("jupyterlab", "these notebooks", _RESTART_ADVICE),
+        _probe_package_version("ipywidgets", "buttons; without it you type your guesses", _RESTART_ADVICE),
+        _probe_component("board", "watching a queue", _try_creating_board, _REINSTALL_ADVICE),
+        _probe_component("exercises", "building one yourself", _format_exercise_names, _REINSTALL_ADVICE),
     ]
 
 
-def _inspect_package(name: str, needed_for: str, advice: str) -> Finding:
+def _probe_package_version(name: str, needed_for: str, advice: str) -> Finding:
     try:
         return Finding(name, needed_for, version(name), advice)
     except PackageNotFoundError:
         return Finding(name, needed_for, None, advice)
 
 
-def _try_component(name: str, needed_for: str, attempt: Callable[[], str], advice: str) -> Finding:
+def _probe_component(name: str, needed_for: str, attempt: Callable[[], str], advice: str) -> Finding:
     """Check a part of the kit by using it, and return the finding.
 
     `attempt` returns a description of what it found, or raises.

@@ -22,7 +22,7 @@ from typing import IO
 
 from exercises.files import remove
 from exercises.grader.judging.answers import FOLDER
-from exercises.process_groups import build_new_group_options
+from exercises.process_groups import build_new_process_group_options
 from jobqueue import JobQueue
 from jobqueue.installation import NO_COLORS
 from jobqueue.wording import WORKS_ON
@@ -142,7 +142,7 @@ def _spawn_jobkit(arguments: list[str]) -> "subprocess.Popen[str]":
         stderr=subprocess.STDOUT,
         encoding="utf-8",
         errors="replace",
-        **build_new_group_options(),  # Jupyter's stop button interrupts the cell, not the worker
+        **build_new_process_group_options(),  # Jupyter's stop button interrupts the cell, not the worker
     )
 
 

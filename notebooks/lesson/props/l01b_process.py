@@ -151,7 +151,7 @@ def place_order(worker: str, mail_failures: int, until_exit: ExitStack) -> dict[
     if app and worker != "off":
         until_exit.enter_context(start_worker(app, perform_ping_check=False))
 
-    seconds = call_view(view, tasks)
+    seconds = time_order_request(view, tasks)
     tasks.worker_may_start.set()
     if worker != "off" and not tasks.wait_for_all():
         STEPS.append(ShopStep("worker", "wait", f"hasn't finished after {MAX_WAIT_SECONDS} s"))
@@ -159,7 +159,7 @@ def place_order(worker: str, mail_failures: int, until_exit: ExitStack) -> dict[
     return {"steps": list(STEPS), "states": states, "emails": len(mail.outbox), "seconds": round(seconds, 1)}
 
 
-def call_view(view: Callable[[Any], object], tasks: TaskMonitor) -> float:
+def time_order_request(view: Callable[[Any], object], tasks: TaskMonitor) -> float:
     """Post an order, and return how many seconds the customer waits for the page."""
     request = RequestFactory().post("/", {"email": "ada@example.com"})
     began = time.monotonic()

@@ -68,7 +68,7 @@ def _parse_reply(reply: dict[str, Any]) -> Got:
     return Got(reply["kind"], error=reply.get("error", ""))
 
 
-def has_obvious_failure(outcome: Outcome) -> bool:
+def has_hang_error_or_duplicate(outcome: Outcome) -> bool:
     """Return whether a thread hangs, a call raised, or two threads got the same value other than None."""
     if outcome.end:
         return True

@@ -17,7 +17,7 @@ from lesson.display import Shown, build_message_card, card
 from lesson.props.l06_calls import (
     ThreadCalls,
     describe_results,
-    has_obvious_failure,
+    has_hang_error_or_duplicate,
     has_only_none_results,
     is_undecided,
 )
@@ -97,7 +97,7 @@ def _find_first_wrong_outcome(outcomes: Sequence[Outcome]) -> Outcome | None:
     for outcome in outcomes:
         if not outcome.schedule.switches:
             right_results.append(outcome.calls)
-        if outcome.calls not in right_results or has_obvious_failure(outcome):
+        if outcome.calls not in right_results or has_hang_error_or_duplicate(outcome):
             return outcome
     return None
 
@@ -108,7 +108,7 @@ def meeting(kind: type, step: int, call: str = "poll") -> Shown:
     with patched():
         calls.runner.run(Schedule("AB"))  # a warm-up: some Pythons set up their tracing in the first run
         outcome = calls.runner.run(Schedule("AB", (ThreadStep("A", step),)), watch=True)
-    is_safe = not has_obvious_failure(outcome)
+    is_safe = not has_hang_error_or_duplicate(outcome)
     if is_safe and has_only_none_results(outcome):
         return build_message_card([f"No thread hangs. {_NOTHING_TO_RACE_FOR}"])
     message = (

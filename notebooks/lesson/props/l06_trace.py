@@ -26,12 +26,12 @@ def show_trace(verdict: str, calls: ThreadCalls, outcome: Outcome, *, right: boo
     seen = Seen(outcome.schedule.order, outcome.schedule.switches, parse_thread_results(outcome), outcome.end)
     rows = race_rows(calls.test, seen, outcome.events, calls.source_lines)
     threads = sorted(calls.test.threads)
-    steps = [_convert_row_to_cell(row, threads) for row in rows if row.kind is not RowKind.HEADING]
+    steps = [_build_trace_table_cell(row, threads) for row in rows if row.kind is not RowKind.HEADING]
     html = card([tag("b", verdict), worker_columns(threads, steps)], right=right)
     return Shown(html, "\n".join([verdict, *printed(rows, calls.test)]))
 
 
-def _convert_row_to_cell(row: RaceRow, threads: Sequence[str]) -> Step:
+def _build_trace_table_cell(row: RaceRow, threads: Sequence[str]) -> Step:
     """Convert a row of the grader's race trace into a cell of the HTML table."""
     if row.kind is RowKind.SWITCH:
         return Step(None, tag("span", row.words))

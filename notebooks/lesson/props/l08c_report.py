@@ -38,7 +38,7 @@ class ProducerReport(Report):
     def from_report(cls, report: Report) -> Self:
         """Return a copy of a crash test's report, reworded for lesson 08c."""
         if report.story:
-            report = replace(report, story=_relabel_story_lines(report.story))
+            report = replace(report, story=_reword_crash_trace(report.story))
         return cls(**{field.name: getattr(report, field.name) for field in fields(report)})
 
     def _headline(self) -> str:
@@ -66,7 +66,7 @@ class ProducerReport(Report):
         return html
 
 
-def _relabel_story_lines(story: Story) -> Story:
+def _reword_crash_trace(story: Story) -> Story:
     """Return a copy of a crash test's trace, reworded for a web request and its outbox relay.
 
     Each line is assigned to the column of the program that ran it.

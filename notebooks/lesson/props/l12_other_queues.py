@@ -100,7 +100,7 @@ def real_run(
     not_in_browser("processes")
     from webui.compare import outcome, recorded, systems  # noqa: PLC0415
 
-    with _convert_choice_errors():  # before the long run
+    with _reraise_as_wrong_choice():  # before the long run
         systems.find("system", system.lower(), systems.SYSTEMS).settings(settings, safer=safer)
         systems.find("experiment", story, systems.STORIES)
         if guess is not None:
@@ -120,7 +120,7 @@ def real_task(system: str) -> Shown:
     not_in_browser("processes")
     from webui.compare.source import task_source  # noqa: PLC0415
 
-    with _convert_choice_errors():
+    with _reraise_as_wrong_choice():
         source = task_source(system.lower())
     return Shown(card([tag("pre", raw=coloured(source), style=_LISTING)]), source)
 
@@ -131,7 +131,7 @@ def real_runs(story: str, *, safer: bool = False) -> Drag:
     from webui.compare.recorded import recorded  # noqa: PLC0415
     from webui.compare.systems import STORIES, SYSTEMS, find  # noqa: PLC0415
 
-    with _convert_choice_errors():
+    with _reraise_as_wrong_choice():
         find("experiment", story, STORIES)
 
     def draw_recorded_run(system: str) -> RealRun:
@@ -166,7 +166,7 @@ def all_real_runs() -> Shown:
 
 
 @contextmanager
-def _convert_choice_errors() -> Iterator[None]:
+def _reraise_as_wrong_choice() -> Iterator[None]:
     try:
         yield
     except ValueError as error:

@@ -158,7 +158,7 @@ class DesignRound:
         answer = _build_worked_answer(stage.text)
         given = {name: value for name, value in numbers.items() if isinstance(value, int | float)}
         if missing := [name for name in estimates if name not in given]:
-            return _ask_for_numbers(missing, estimates, answer)
+            return _build_missing_estimates_card(missing, estimates, answer)
 
         if stage.began_at is not None and stage.took_minutes is None:
             stage.took_minutes = round((self._now() - stage.began_at) / 60)
@@ -217,7 +217,9 @@ class DesignRound:
         return self._stages[number - 1]
 
 
-def _ask_for_numbers(missing: list[str], estimates: Mapping[str, Estimate], answer: Shown) -> Shown:
+def _build_missing_estimates_card(
+    missing: list[str], estimates: Mapping[str, Estimate], answer: Shown
+) -> Shown:
     """Return a card that asks for the missing estimates, with the worked answer collapsed."""
     names = " and ".join(f"`{name}`" for name in missing)
     message = f"Enter a number for {names}, and run this cell again. A rough guess will do."

@@ -17,9 +17,9 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from lesson.props.l14_project import build_file_listing, build_overview_card, read_given_files
+from lesson.props.l14_project import build_file_listing, build_overview_card, read_project_template_files
 from lesson.props.l14_trace import Trace, TraceNote, story
-from lesson.puzzles.judging import load_prepared_ideas
+from lesson.puzzles.judging import load_sample_solutions
 from lesson.puzzles.l14_worker import Played, build_verdict, parse_round_numbers
 from lesson.questions import reveal
 
@@ -30,11 +30,11 @@ _NOTICE = (
 )
 
 
-class RecordedIdeas(list[tuple[str, str, str]]):
+class RecordedSolutions(list[tuple[str, str, str]]):
     """The worker puzzle's sample solutions, each as its label, its code and its recorded result in HTML."""
 
 
-def is_recorded(cell_id: str, source: str) -> bool:
+def has_recorded_output(cell_id: str, source: str) -> bool:
     """Return whether the recording has a cell with this id and this source."""
     source = source.replace("%%worker\n", "%%worker rounds=8\n")  # an older copy shows a part of the same runs
     return bool(_load_recorded_cells().get(cell_id, {}).get("source") == source)
@@ -44,18 +44,18 @@ def load_recorded_outputs(cell_id: str, source: str) -> Iterator[object]:
     """Yield a cell's recorded outputs."""
     for kind, content in _load_recorded_cells()[cell_id]["outputs"]:
         if kind == "project":
-            yield build_overview_card([_NOTICE], read_given_files())
+            yield build_overview_card([_NOTICE], read_project_template_files())
         elif kind == "file":
-            yield build_file_listing(content, read_given_files()[content])
+            yield build_file_listing(content, read_project_template_files()[content])
         elif kind == "run":
             yield story(_parse_trace(content))
         elif kind == "reveal":
             yield reveal(*content)
         else:
             numbers = parse_round_numbers(source.splitlines()[0])
-            yield RecordedIdeas(
+            yield RecordedSolutions(
                 (label, code, _render_recorded_verdict(content[label], numbers))
-                for label, code in load_prepared_ideas("worker").items()
+                for label, code in load_sample_solutions("worker").items()
             )
 
 

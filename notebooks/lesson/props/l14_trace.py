@@ -7,7 +7,7 @@ from typing import Any
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import PRE, Shown, build_message_card
 from lesson.lanes import Bar, EndLabel, Lane, LaneMarker
-from lesson.puzzles.rounds import add_lane_outcome, draw_lane_scene, stack_outputs
+from lesson.puzzles.rounds import add_result_label, draw_titled_timeline, stack_outputs
 
 SERVERS = {"server": "The server", "bank": "The bank"}
 _MAX_SIGNS = 60
@@ -117,7 +117,7 @@ class Trace:
         """Return whether the queue has accepted a `fail` for this job."""
         return any(note.job_id == job_id for note in self.find("fail", "ok"))
 
-    def to_axis_millis(self, instant: int) -> int:
+    def to_elapsed_millis(self, instant: int) -> int:
         """Return the milliseconds from the run's first submit to `instant`, rounded to 10 ms."""
         return max(0, round(instant - self.began_at, -1))
 
@@ -131,13 +131,13 @@ def story(trace: Trace) -> Shown:
 
 def picture(trace: Trace) -> Shown:
     """Draw a run from its first submit to its end, with its processes' output collapsed below."""
-    lanes = [_build_invoice_lane(trace, job_id) for job_id in trace.invoices]
-    lanes += [_build_broken_job_lane(trace, job_id) for job_id in trace.broken]
+    lanes = [_build_invoice_timeline_row(trace, job_id) for job_id in trace.invoices]
+    lanes += [_build_invalid_job_row(trace, job_id) for job_id in trace.broken]
     for name in dict.fromkeys(note.who for note in trace.find("start")):
         notes = [note for note in trace.notes if note.who == name]
         if name != "bank" or len(notes) > 1:  # a bank that just runs needs no lane
-            lanes.append(_build_process_lane(trace, name, notes))
-    drawn = draw_lane_scene(lanes) if trace.invoices else Shown("", "")
+            lanes.append(_build_process_timeline_row(trace, name, notes))
+    drawn = draw_titled_timeline(lanes) if trace.invoices else Shown("", "")
 
     listings = [f"{name}:\n{_truncate_output(text)}" for name, text in trace.printed.items() if text]
     summary = tag("summary", "What the processes printed")
@@ -155,18 +155,20 @@ def _build_lease_bars(trace: Trace, job_id: str) -> list[Bar]:
     for note in trace.find(outcome="ok"):
         if note.job_id != job_id:
             continue
-        at = trace.to_axis_millis(note.at)
+        at = trace.to_elapsed_millis(note.at)
         if note.is_delivery:
-            bars.append(Bar("run", at, trace.to_axis_millis(note.value["lease_until"]), f"{note.who}'s lease"))
+            bars.append(
+                Bar("run", at, trace.to_elapsed_millis(note.value["lease_until"]), f"{note.who}'s lease")
+            )
         elif bars and note.what == "renew":
-            bars[-1] = bars[-1]._replace(end=trace.to_axis_millis(note.value["lease_until"]))
+            bars[-1] = bars[-1]._replace(end=trace.to_elapsed_millis(note.value["lease_until"]))
         elif bars and note.what in {"complete", "fail"}:
             verb = "works" if note.what == "complete" else "fails"
             bars[-1] = bars[-1]._replace(end=at, words=f"{note.who} {verb}")
     return bars
 
 
-def _build_broken_job_lane(trace: Trace, job_id: str) -> Lane:
+def _build_invalid_job_row(trace: Trace, job_id: str) -> Lane:
     status = trace.statuses.get(job_id, "unknown")
     lane = Lane(
         "invoice",
@@ -176,27 +178,27 @@ def _build_broken_job_lane(trace: Trace, job_id: str) -> Lane:
         EndLabel("run"),
     )
     is_reported = trace.has_failed(job_id)
-    return add_lane_outcome(
+    return add_result_label(
         lane, "reported" if is_reported else "not reported", "as broken", is_right=is_reported
     )
 
 
-def _build_invoice_lane(trace: Trace, job_id: str) -> Lane:
+def _build_invoice_timeline_row(trace: Trace, job_id: str) -> Lane:
     name = trace.invoices[job_id]["name"]
     status = trace.statuses.get(job_id, "unknown")
     ending = EndLabel("ok", "✓ done") if trace.is_done(job_id) else EndLabel("run")
     lane = Lane("invoice", name, f"{job_id}, {status}", _build_lease_bars(trace, job_id), ending)
     payments = trace.paid.count(name)
     if payments == 1 and not trace.is_done(job_id):
-        return add_lane_outcome(lane, "paid once", "but the job isn't done", is_right=False)
+        return add_result_label(lane, "paid once", "but the job isn't done", is_right=False)
     label = {0: "not paid", 1: "paid once", 2: "paid twice"}.get(payments, f"paid {payments} times")
-    return add_lane_outcome(lane, label, "according to the bank", is_right=payments == 1)
+    return add_result_label(lane, label, "according to the bank", is_right=payments == 1)
 
 
-def _build_process_lane(trace: Trace, name: str, notes: list[TraceNote]) -> Lane:
+def _build_process_timeline_row(trace: Trace, name: str, notes: list[TraceNote]) -> Lane:
     phases = [note for note in notes if note.what in _PHASES]
-    starts = [trace.to_axis_millis(note.at) for note in phases]
-    ends = [*starts[1:], trace.to_axis_millis(trace.ended_at)]
+    starts = [trace.to_elapsed_millis(note.at) for note in phases]
+    ends = [*starts[1:], trace.to_elapsed_millis(trace.ended_at)]
     bars = []
     for note, start, end in zip(phases, starts, ends, strict=True):
         look, label = _PHASES[note.what]
@@ -209,15 +211,15 @@ def _build_process_lane(trace: Trace, name: str, notes: list[TraceNote]) -> Lane
     process_id = [note.value for note in phases if note.what == "start"][-1]
     icon = "server" if name in SERVERS else "person"
     title = SERVERS.get(name, f"Worker {name}")
-    signs = _build_call_signs(trace, [note for note in notes if note.what not in _PHASES])
+    signs = _build_call_markers(trace, [note for note in notes if note.what not in _PHASES])
     return Lane(icon, title, f"process {process_id}", bars, EndLabel("plain"), outcome=outcome, signs=signs)
 
 
-def _build_call_signs(trace: Trace, calls: list[TraceNote]) -> list[LaneMarker]:
+def _build_call_markers(trace: Trace, calls: list[TraceNote]) -> list[LaneMarker]:
     signs = []
     previous_outcome = "ok"
     for call in calls:
-        at = trace.to_axis_millis(call.at)
+        at = trace.to_elapsed_millis(call.at)
         if call.outcome not in {"ok", previous_outcome}:  # one sign for a series
             signs.append(LaneMarker(at, "ghost", "?" if call.outcome == "down" else call.outcome))
         elif call.outcome == "ok" and call.what == "pay":

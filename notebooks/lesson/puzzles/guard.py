@@ -62,7 +62,9 @@ def call_learner_code(
     return result
 
 
-def call_for_millis(function: Callable[..., Any], arguments: Iterable[object], *, least: int) -> list[int]:
+def collect_learner_durations(
+    function: Callable[..., Any], arguments: Iterable[object], *, least: int
+) -> list[int]:
     """Call the learner's function with each argument, and return the results in whole milliseconds.
 
     Raise `Stop` if a result isn't a finite number of at least `least`.
@@ -108,7 +110,7 @@ class _Guard:
 
         is_step = event in {"line", "opcode"}
         if is_step and self.reason is None:
-            self._count_line(frame)
+            self._enforce_run_limits(frame)
         if is_step and self.reason is not None:
             raise self._build_stop_exception()
         return self.trace
@@ -123,7 +125,7 @@ class _Guard:
         elif isinstance(error, NameError | AttributeError | TypeError) and not is_none_attribute_error(error):
             self.reason = _describe_error(error)
 
-    def _count_line(self, frame: FrameType) -> None:
+    def _enforce_run_limits(self, frame: FrameType) -> None:
         if self._clock and self._clock.now() > self._now:
             self._now = self._clock.now()
             self._lines = 0

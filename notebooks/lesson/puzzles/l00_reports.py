@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from jobqueue import JobQueue, ManualClock
 from lesson.lanes import Bar, EndLabel, Lane
 from lesson.puzzles.guard import call_learner_code
-from lesson.puzzles.rounds import Round, add_lane_outcome, draw_lane_scene, format_count, format_duration
+from lesson.puzzles.rounds import Round, add_result_label, draw_titled_timeline, format_count, format_duration
 
 _REPORT_MILLIS = 30_000
 
@@ -51,20 +51,20 @@ def _simulate_page_visit(page: Callable[..., object], visitor: str) -> Round:
         make_report(lease.payload)
         queue.complete(lease.job_id, lease.token)
     by_worker = reports[made_in_page:]
-    faults += _list_report_faults(queue, reports, visitor)
+    faults += _list_report_mistakes(queue, reports, visitor)
 
     in_page = [Bar("run", 0, waited, "loading")] if waited else []
     site = Lane("person", f"{visitor}'s page", "", in_page, EndLabel("ok", "responded"))
     worker = Lane("report", "The worker", "", work, EndLabel("wait", "idle"))
     lanes = [
-        add_lane_outcome(
+        add_result_label(
             site, f"waited {format_duration(waited)}" if waited else "didn't wait", is_right=not waited
         ),
-        add_lane_outcome(worker, _describe_reports_made(by_worker), is_right=by_worker == [visitor]),
+        add_result_label(worker, _describe_reports_made(by_worker), is_right=by_worker == [visitor]),
     ]
     success = "Your page responded immediately, and the worker made the report."
     return Round(
-        f"{visitor} asks for a report", faults, success, draw_lane_scene(lanes, "Who does the slow work?")
+        f"{visitor} asks for a report", faults, success, draw_titled_timeline(lanes, "Who does the slow work?")
     )
 
 
@@ -75,7 +75,7 @@ def _describe_reports_made(reports: list[str]) -> str:
     return f"{format_count(len(reports), 'report')} for {names}"
 
 
-def _list_report_faults(queue: JobQueue, reports: list[str], visitor: str) -> list[str]:
+def _list_report_mistakes(queue: JobQueue, reports: list[str], visitor: str) -> list[str]:
     faults = []
     if left := [job for job in queue.list_jobs() if job.type != "report"]:
         faults.append(

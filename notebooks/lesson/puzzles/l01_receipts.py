@@ -8,9 +8,9 @@ from jobqueue.simulation.narration import listed
 from lesson.puzzles.guard import Stop, call_learner_code, is_none_attribute_error
 from lesson.puzzles.rounds import (
     Round,
-    add_lane_outcome,
-    build_queue_lanes,
-    draw_lane_scene,
+    add_result_label,
+    build_timeline_rows,
+    draw_titled_timeline,
     format_count,
     format_duration,
 )
@@ -48,8 +48,8 @@ class _Shop:
         faults = [ending] if ending else []
         names_by_fault: dict[str, list[str]] = {}
         lanes = []
-        for name, lane in zip(self.jobs, build_queue_lanes(self.queue), strict=False):
-            if fault := self._describe_customer_fault(name):
+        for name, lane in zip(self.jobs, build_timeline_rows(self.queue), strict=False):
+            if fault := self._describe_receipt_problem(name):
                 names_by_fault.setdefault(fault, []).append(name)
             note = (
                 f"power cut at {format_duration(self.cut_at)}"
@@ -59,7 +59,7 @@ class _Shop:
             if self.emails[name] and not self._is_job_completed(name):
                 note = "job not completed"
             lanes.append(
-                add_lane_outcome(
+                add_result_label(
                     lane, f"got {format_count(self.emails[name], 'email')}", note, is_right=not fault
                 )
             )
@@ -68,7 +68,7 @@ class _Shop:
             title,
             faults,
             "Your worker sent each customer one email and completed all four jobs.",
-            draw_lane_scene(lanes),
+            draw_titled_timeline(lanes),
         )
 
     def _run_worker(self, worker: Callable[..., object]) -> str:
@@ -109,7 +109,7 @@ class _Shop:
     def _is_job_completed(self, name: str) -> bool:
         return self.queue.view(self.jobs[name]).status == "SUCCEEDED"
 
-    def _describe_customer_fault(self, name: str) -> str:
+    def _describe_receipt_problem(self, name: str) -> str:
         """Return a sentence on what went wrong with a customer's receipt, or "" if nothing did.
 
         The sentence has the placeholder `{names}`, for all customers with the same problem.

@@ -9,12 +9,12 @@ from typing import NamedTuple
 
 from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPolicy
 from lesson.display import Shown
-from lesson.puzzles.guard import call_for_millis
+from lesson.puzzles.guard import collect_learner_durations
 from lesson.puzzles.rounds import (
     Round,
-    add_lane_outcome,
-    build_queue_lanes,
-    draw_lane_scene,
+    add_result_label,
+    build_timeline_rows,
+    draw_titled_timeline,
     format_count,
     format_duration,
     stack_outputs,
@@ -52,7 +52,7 @@ def play(lease_for: Callable[..., object]) -> Iterator[Round]:
         faults = []
         pictures = []
         for job_type in job_types:
-            (lease_millis,) = call_for_millis(lease_for, [list(job_type.past)], least=1)
+            (lease_millis,) = collect_learner_durations(lease_for, [list(job_type.past)], least=1)
             found, picture = _evaluate_lease_length(job_type, lease_millis)
             faults += found
             pictures.append(picture)
@@ -84,15 +84,15 @@ def _evaluate_lease_length(job_type: JobType, lease_millis: int) -> tuple[list[s
     is_done = crashed.view("J1").status == "SUCCEEDED"
     note = f"limit: {format_duration(job_type.patience)}" if is_done else "then every retry's lease expired too"
     lanes = [
-        add_lane_outcome(
-            build_queue_lanes(slow)[0],
+        add_result_label(
+            build_timeline_rows(slow)[0],
             format_count(runs, "run"),
             f"needs {format_duration(job_type.slow)}",
             is_right=runs == 1,
         ),
-        add_lane_outcome(build_queue_lanes(crashed)[0], stuck, note, is_right=is_in_time and is_done),
+        add_result_label(build_timeline_rows(crashed)[0], stuck, note, is_right=is_in_time and is_done),
     ]
-    return faults, draw_lane_scene(
+    return faults, draw_titled_timeline(
         lanes, f"Your lease for {job_type.name} jobs: {format_duration(lease_millis)}"
     )
 

@@ -11,7 +11,7 @@ from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPo
 from lesson.display import Shown
 from lesson.lanes import Bar, EndLabel, Lane
 from lesson.puzzles.guard import Stop, call_learner_code
-from lesson.puzzles.rounds import Round, add_lane_outcome, build_queue_lanes, draw_lane_scene
+from lesson.puzzles.rounds import Round, add_result_label, build_timeline_rows, draw_titled_timeline
 
 _STEP_MILLIS = 1000
 _LEASE_MILLIS = 5000
@@ -45,12 +45,12 @@ def play(work: Callable[..., object]) -> Iterator[Round]:
     last = _Site(work, ("A", "B"), "render", ("tea: €2", "tea: €3"), has_power_cut=True).play(
         "Round 3 of 3: B loses power before it reports, and then A wakes up during B's lease"
     )
-    if not last.faults and _fails_after_redrive(work):
+    if not last.faults and _has_stale_write_after_redrive(work):
         last = last._replace(success=f"{last.success} {_REDRIVE_REMARK}")
     yield last
 
 
-def _fails_after_redrive(work: Callable[..., object]) -> bool:
+def _has_stale_write_after_redrive(work: Callable[..., object]) -> bool:
     """Return whether a redrive lets a stale worker overwrite the new price with the old one.
 
     The job dies and is redriven while the first worker is frozen. A True result only adds a remark to the
@@ -112,7 +112,7 @@ class _Site:
             f"Worker {worker} crashed with an IllegalStateError when the queue rejected its call."
             for worker in self.crashed
         ]
-        if fault := self._describe_page_fault():
+        if fault := self._describe_saved_page_problem():
             faults.append(fault)
         if not self._is_job_completed():
             faults.append(
@@ -181,7 +181,7 @@ class _Site:
     def _is_job_completed(self) -> bool:
         return self.queue.view(self.job).status == "SUCCEEDED"
 
-    def _describe_page_fault(self) -> str:
+    def _describe_saved_page_problem(self) -> str:
         if not self.saved:
             return "No worker saved a page."
         if self._is_job_completed() and self.queue.view(self.job).generation == 1:
@@ -230,12 +230,14 @@ class _Site:
 
         is_done = self._is_job_completed()
         lanes = [
-            add_lane_outcome(
-                build_queue_lanes(self.queue)[0], "completed" if is_done else "not completed", is_right=is_done
+            add_result_label(
+                build_timeline_rows(self.queue)[0],
+                "completed" if is_done else "not completed",
+                is_right=is_done,
             ),
-            add_lane_outcome(zombie, "survived" if is_alive else "crashed", is_right=is_alive),
-            add_lane_outcome(
+            add_result_label(zombie, "survived" if is_alive else "crashed", is_right=is_alive),
+            add_result_label(
                 site, shows if pages else "has no page", versions, is_right=pages == {self.new_page}
             ),
         ]
-        return draw_lane_scene(lanes)
+        return draw_titled_timeline(lanes)

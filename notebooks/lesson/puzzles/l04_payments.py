@@ -15,7 +15,7 @@ from typing import NamedTuple
 from jobqueue.simulation.drawing import plot
 from lesson.charts import render_chart_card, render_legend
 from lesson.display import Shown
-from lesson.puzzles.guard import call_for_millis
+from lesson.puzzles.guard import collect_learner_durations
 from lesson.puzzles.rounds import Round, format_count, format_duration
 
 _CAPACITY = 300
@@ -87,7 +87,7 @@ class BankSecond(NamedTuple):
     answer: str
 
 
-def play_rush(wait: Callable[..., object]) -> Iterator[Round]:
+def play_mass_failure_round(wait: Callable[..., object]) -> Iterator[Round]:
     """Test the learner's retry delay function `wait` on 1,000 payments that fail at the same time.
 
     Jitter is enough to pass this round.
@@ -95,7 +95,7 @@ def play_rush(wait: Callable[..., object]) -> Iterator[Round]:
     return _play_outage_rounds(wait, [_RUSH])
 
 
-def play_outages(wait: Callable[..., object]) -> Iterator[Round]:
+def play_all_outage_rounds(wait: Callable[..., object]) -> Iterator[Round]:
     """Test the learner's retry delay function `wait` on a series of bank outages, one for each round.
 
     In the first, 1,000 payments fail at the same time. The others require a short first delay, growing delays,
@@ -130,7 +130,7 @@ def _play_outage_round(wait: Callable[..., object], outage: Outage) -> Round:
         faults = [missed, _explain_unpaid_payments(unpaid, run[outage.back :])]
     calls = sum(second.calls for second in run)
     if not faults:
-        faults = _list_backoff_faults(outage, payments, calls)
+        faults = _list_backoff_mistakes(outage, payments, calls)
     success = (
         f"Every payment succeeded within {len(run) - outage.back} s after the bank came back. "
         f"The bank got {calls:,} calls in total."
@@ -138,7 +138,7 @@ def _play_outage_round(wait: Callable[..., object], outage: Outage) -> Round:
     return Round(outage.title, faults, success, _draw_calls_chart(run, outage))
 
 
-def _list_backoff_faults(outage: Outage, payments: list[Payment], calls: int) -> list[str]:
+def _list_backoff_mistakes(outage: Outage, payments: list[Payment], calls: int) -> list[str]:
     """Return the faults of a run in which every payment succeeded, but the retries didn't slow down enough."""
     if outage.max_calls and calls > outage.max_calls:
         return [
@@ -190,7 +190,7 @@ def _simulate_outage(wait: Callable[..., object], outage: Outage, payments: list
             is_given_up = answer != "paid" and len(payment.waits) + 1 == _ATTEMPTS
             payment.answer = "dead" if is_given_up else answer
         retried = [payment for payment in calling if payment.answer not in {"paid", "dead"}]
-        waits = call_for_millis(wait, [len(payment.waits) + 1 for payment in retried], least=0)
+        waits = collect_learner_durations(wait, [len(payment.waits) + 1 for payment in retried], least=0)
         for payment, millis in zip(retried, waits, strict=True):
             payment.waits.append(millis)
             payment.run_at = max(payment.run_at + millis, 1000 * (second + 1))

@@ -9,7 +9,13 @@ from typing import NamedTuple
 from jobqueue import EventLog, JobQueue, Lease, ManualClock, RetryPolicy
 from jobqueue.simulation.narration import listed
 from lesson.puzzles.guard import Stop, call_learner_code
-from lesson.puzzles.rounds import Round, add_lane_outcome, build_queue_lanes, draw_lane_scene, format_count
+from lesson.puzzles.rounds import (
+    Round,
+    add_result_label,
+    build_timeline_rows,
+    draw_titled_timeline,
+    format_count,
+)
 
 _ATTEMPTS = 4
 _CALL_MILLIS = 2000
@@ -111,13 +117,13 @@ class _Batch:
 
         names_by_outcome: dict[str, list[str]] = {}
         lanes = []
-        for lane in build_queue_lanes(self.queue):
+        for lane in build_timeline_rows(self.queue):
             name = lane.title
             outcome = self._classify_photo_outcome(name)
             names_by_outcome.setdefault(outcome, []).append(f"{name} ({self.photos[name].status})")
             labelled = replace(lane, note=str(ServiceError(self.photos[name].status)))
             lanes.append(
-                add_lane_outcome(
+                add_result_label(
                     labelled, outcome, format_count(self.calls[name], "call"), is_right=outcome not in _FAULTS
                 )
             )
@@ -130,7 +136,7 @@ class _Batch:
             f"Your worker resized {len(self.resized)} photos. "
             f"The other {len(self.queue.dead_letters())} are dead letters."
         )
-        return Round(title, faults, success, draw_lane_scene(lanes))
+        return Round(title, faults, success, draw_titled_timeline(lanes))
 
     def _run_attempt(self, work: Callable[..., object], lease: Lease) -> None:
         if lease.job_id not in self.jobs.values() or lease.generation > _ATTEMPTS:

@@ -30,7 +30,7 @@ class _Lease:
     is_reported: bool = False
 
 
-def _pair_notes_with_leases(trace: Trace) -> Iterator[tuple[TraceNote, _Lease | None]]:
+def _pair_events_with_leases(trace: Trace) -> Iterator[tuple[TraceNote, _Lease | None]]:
     """Yield each recorded call or event, together with its job's latest lease at that point."""
     leases: dict[str, _Lease] = {}
     for note in trace.notes:
@@ -50,7 +50,7 @@ def _pair_notes_with_leases(trace: Trace) -> Iterator[tuple[TraceNote, _Lease | 
 def iter_queue_faults(trace: Trace) -> Iterator[str]:
     """Yield a sentence for each response of the learner's queue that a correct queue would never give."""
     done = set()
-    for note, lease in _pair_notes_with_leases(trace):
+    for note, lease in _pair_events_with_leases(trace):
         if lease is None:
             continue
         job_id = note.job_id
@@ -215,7 +215,7 @@ def describe_missed_renewal(trace: Trace, stalled_millis: int) -> str:
     if trace.find(outcome="down"):
         return ""
     frozen = {note.who for note in trace.find("freeze")}
-    for note, lease in _pair_notes_with_leases(trace):
+    for note, lease in _pair_events_with_leases(trace):
         has_lost_lease = note.outcome == "rejected" or note.is_delivery
         if lease is None or lease.is_reported or not has_lost_lease or note.who in frozen:
             continue

@@ -11,7 +11,8 @@ Readers of the current lessons can skip this folder.
     l09_speed.py        claims per second, and bloat
     l11_night.py        a queue that runs through a night, and its numbers
 
-`import lesson` calls `add_old_names`, so the modules and classes that learners read stay free of old names.
+`import lesson` calls `add_compatibility_aliases`, so the modules and classes that learners read stay free of
+old names.
 `tests/released/` runs the old lessons.
 """
 
@@ -31,7 +32,7 @@ from lesson.released.pictures import parts, slow_report, story_link, tiles, two_
 __all__ = [
     "CLAIMS",
     "Fact",
-    "add_old_names",
+    "add_compatibility_aliases",
     "compare",
     "done_by",
     "facts",
@@ -67,7 +68,7 @@ _MOVED_WHOLE = {
 _OLD_STYLE_CLASSES: dict[type[Box], type[Box]] = {Box: KeyedBox, Quiz: KeyedQuiz}
 
 
-def add_old_names() -> None:
+def add_compatibility_aliases() -> None:
     """Add aliases to modules and classes, so that notebooks from earlier releases keep working."""
     keep_old_names({f"lesson.{home}": "lesson.released" for home in _FORMER_MODULES}, moved_whole=_MOVED_WHOLE)
     _add_attribute(Sessions, "pages", pages)

@@ -8,7 +8,7 @@ write the question out in the cell, with a function that computes the answer:
     box = predict("Who is next?", key=lambda: queue.next_up(1)[0], options=["J1", "J2"])
     compare(box)
 
-`add_old_names` makes `predict` return a `KeyedBox` for such a call.
+`add_compatibility_aliases` makes `predict` return a `KeyedBox` for such a call.
 
 A `Box` is a question in a notebook, and keeps the learner's latest guess in `said`. A `Shown` is a cell's
 output, as HTML and as text.

@@ -9,7 +9,7 @@ from jobqueue.simulation.drawing.svg import tag
 from lesson.charts import render_chart_card, render_legend
 from lesson.display import Shown
 from lesson.embedding import board, board_url
-from lesson.lanes import Bar, EndLabel, Lane, draw_lanes
+from lesson.lanes import Bar, EndLabel, Lane, draw_timeline_rows
 from lesson.scene_parts import draw_scene_halves
 from lesson.shapes import build_drawing, draw_arrow, draw_box, draw_centered_text
 from lesson.slider import Drag
@@ -37,7 +37,7 @@ def two_requests(mail_millis: int, *, work: str = "sends the email", icon: str =
         ),
         Lane(icon=icon, title="Meanwhile", note="nobody waits", bars=[in_worker], end_label=EndLabel("run")),
     ]
-    return draw_scene_halves(draw_lanes(lanes), right=[], titles=["When does Ada see the next page?"])
+    return draw_scene_halves(draw_timeline_rows(lanes), right=[], titles=["When does Ada see the next page?"])
 
 
 def slow_report(report_millis: int) -> Shown:

@@ -11,7 +11,7 @@ from typing import Any, Literal, NamedTuple, TypeVar
 
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.records import SourceLine
-from exercises.grader.judging.replies import problem_of, source_line
+from exercises.grader.judging.replies import find_check_ending_error, source_line
 from exercises.grader.judging.syntax import split_lines
 from exercises.grader.process.answer_process import Serve, Stopped
 from exercises.grader.wire import Opaque, Record, unpack
@@ -191,7 +191,7 @@ class AnswerCalls:
         self.call("retry_dead", job_id)
         self.calls.append(LoggedCall(f"retry_dead {job_id}", "ok"))
 
-    def load_pay(self, answer: Answer) -> None:
+    def load_pay_function(self, answer: Answer) -> None:
         """Load this answer's `pay` function into the learner's process, so that workers can call it."""
         self._remote.add("payers", "exercises.playback.payers.Payers", answer.source, str(answer.path))
 
@@ -269,7 +269,7 @@ class AnswerCalls:
             self.calls.append(LoggedCall(method, "to do", "run"))
             raise CallError(f"You haven't implemented `{method}` yet.", "", line, raised)
         self.calls.append(LoggedCall(method, "error", "dead"))
-        if problem := problem_of(reply, line):
+        if problem := find_check_ending_error(reply, line):
             raise CallError(f"The call to `{method}` failed.", problem.reason, line)
         if "WaitsForEver" in raised:  # the grader's locks raise this where Python's would hang
             raise CallError(f"Your `{method}` deadlocks:", reply["message"], line)

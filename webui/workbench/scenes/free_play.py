@@ -116,7 +116,7 @@ class FreePlaySimulation:
         if world.bank.missed_calls:
             self._missed.add(self._outages)
 
-        for caption in self._yield_minor_captions():
+        for caption in self._yield_job_status_captions():
             if not self.is_result_still_unread:
                 world.caption = caption
         for caption in self._yield_result_captions():
@@ -187,7 +187,7 @@ class FreePlaySimulation:
         self._told.add((kind, name))
         return is_new
 
-    def _yield_minor_captions(self) -> Iterator[Caption]:
+    def _yield_job_status_captions(self) -> Iterator[Caption]:
         """Yield a caption for each job that has just gone to another worker, died or gotten stuck."""
         world = self.world
         now = world.clock.now()

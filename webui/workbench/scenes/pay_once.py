@@ -54,12 +54,12 @@ FIXES = {
 _LEASE_TIME_GAP_MILLIS = 400 * 86_400_000 + 3_661_000  # changes every part of a date and of a time
 
 
-def get_pay_end_line(source: str) -> int:
+def get_pay_function_end_line(source: str) -> int:
     r"""Return the number of the last line of the definition of `pay`, or 0 if there is none.
 
-    >>> get_pay_end_line("def pay(bank, lease):\n    pass")
+    >>> get_pay_function_end_line("def pay(bank, lease):\n    pass")
     2
-    >>> get_pay_end_line("class Queue:\n    def pay(self): ...")
+    >>> get_pay_function_end_line("class Queue:\n    def pay(self): ...")
     0
     """
     try:
@@ -83,18 +83,18 @@ def get_pay_end_line(source: str) -> int:
     return 0
 
 
-def find_answer_with_pay(*answers: Answer) -> Answer | None:
+def find_answer_defining_pay(*answers: Answer) -> Answer | None:
     """Return the first answer that defines `pay`, or None.
 
     An answer with the unchanged stub is returned only if no other answer defines `pay`.
     """
-    paying = [answer for answer in answers if get_pay_end_line(answer.source)]
+    paying = [answer for answer in answers if get_pay_function_end_line(answer.source)]
     return min(paying, key=lambda answer: STUB in answer.source, default=None)
 
 
 def append_pay_stub(text: str) -> str:
     """Return an answer's text with the stub of `pay` at its end, unless it has a `pay`."""
-    if get_pay_end_line(text):
+    if get_pay_function_end_line(text):
         return text
     while not text.endswith("\n\n\n"):  # two blank lines go before a function
         text += "\n"
@@ -199,7 +199,7 @@ def pay_once(world: PayingWorld) -> Caption:
             if problem := _finish_and_verify_invoice(world, play_case(world)):
                 return problem
             world.held += 1
-        key_problem = _describe_hidden_key_problem(world)
+        key_problem = _describe_unsafe_payment_keys(world)
     except CallError:
         world.frames.clear()  # nobody should have to press and wait to see a typo
         raise
@@ -243,7 +243,7 @@ _EXTRA_ATTEMPTS = [
 ]
 
 
-def _describe_hidden_key_problem(world: PayingWorld) -> str:
+def _describe_unsafe_payment_keys(world: PayingWorld) -> str:
     """Return why the idempotency keys that the learner's `pay` sends are unsafe, or "" if they're safe.
 
     A key must be the same in each attempt, and different for each invoice. This tests the scene's keys, and

@@ -115,21 +115,21 @@ class PayingWorker(Worker):
             self.begun = _PayStart(self.clock.now(), was_paid)
 
         if not self.bank.is_up and self.worked in {FAILS_AFTER, PAYS_AFTER}:
-            self._finish_pay(Fate.OUTAGE)
+            self._finish_pay_function_call(Fate.OUTAGE)
         elif self.worked == PAYS_AFTER and self.crashes_after_paying:
             self.crashes_after_paying = False
-            self._finish_pay(Fate.CRASH_AFTER)
+            self._finish_pay_function_call(Fate.CRASH_AFTER)
             self.crash()
         elif self.worked == PAYS_AFTER:
-            self._finish_pay(Fate.ANSWER)
+            self._finish_pay_function_call(Fate.ANSWER)
 
     def crash(self) -> None:
         """Crash the worker, possibly inside `bank.pay`, so that it loses the answer's global variables."""
-        self._finish_pay(Fate.CRASH_BEFORE)
+        self._finish_pay_function_call(Fate.CRASH_BEFORE)
         super().crash()
         self.crashes += 1
 
-    def _finish_pay(self, fate: Fate) -> None:
+    def _finish_pay_function_call(self, fate: Fate) -> None:
         """Run the learner's `pay` if this worker has started it, and apply its calls to the bank."""
         begun, lease = self.begun, self.lease
         self.begun = None
@@ -172,7 +172,7 @@ class PayingWorld(SceneWorld):
     workers: dict[str, PayingWorker]  # type: ignore[assignment]
 
     def __init__(self, queue: AnswerCalls, clock: ManualClock) -> None:
-        queue.load_pay(queue.session.answer)
+        queue.load_pay_function(queue.session.answer)
         super().__init__(queue, clock, KeyedBank(), PayingWorker)
         self.held = 0  # how many of a scene's cases have passed
         self.has_paid_once = False

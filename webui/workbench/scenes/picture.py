@@ -15,7 +15,7 @@ from webui.front.picture import (
     WorkerRow,
     build_job_chips,
     choose_job_icon,
-    split_ready_jobs,
+    split_ready_jobs_into_rows,
 )
 from webui.front.workers import WorkerState
 from webui.workbench.scenes.answer_calls import Delivery
@@ -67,7 +67,7 @@ class AnswerWorkerRow(WorkerRow):
         elif is_valid and not has_record:
             self.remark = (f"{job.id} is {job.status}", f"during {worker.name}'s lease")
         self.is_zombie = is_late_report_accepted or (self.is_zombie and not is_valid)
-        self.hue = FACE_HUES[self.face]
+        self.hue = FACE_HUES[self.face_icon]
 
 
 def _add_lease_to_view(job: JobView, delivery: Delivery) -> JobView:
@@ -108,7 +108,7 @@ def build_scene_context(frames: list[Frame], position: int, dead_places: int = 1
     ready = [job for job in pending if job.next_run_at <= frame.now]
     not_due = [job for job in pending if job.next_run_at > frame.now]
     places: dict[str, Any] = {
-        **split_ready_jobs(ready[:MAX_READY_SHOWN]),
+        **split_ready_jobs_into_rows(ready[:MAX_READY_SHOWN]),
         "shelf": not_due[:MAX_HELD_BACK_SHOWN],
         "lease": [row.record for row in rows],
         "done": list_jobs_with_status(JobStatus.SUCCEEDED)[::-1][:MAX_DONE_SHOWN],

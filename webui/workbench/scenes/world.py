@@ -128,7 +128,7 @@ class SceneWorld:
         self.clock.advance(TICK)
         for worker in self.workers.values():
             worker.step()
-            self._require_one_holder(worker)
+            self._require_no_double_delivery(worker)
         self.refresh_job_views()
         self._require_leased_jobs_running()
 
@@ -163,7 +163,7 @@ class SceneWorld:
 
     # The captions of every scene rely on these two rules of task 1.
 
-    def _require_one_holder(self, worker: Worker) -> None:
+    def _require_no_double_delivery(self, worker: Worker) -> None:
         """Raise `CallError` if this worker has just received a job that is leased or already completed."""
         if not worker.lease or worker.worked:
             return

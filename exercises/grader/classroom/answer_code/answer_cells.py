@@ -99,7 +99,7 @@ class Notebook:
             raise BadNotebookError(self._describe_missing_answer())
         self.answers = sorted(answers, key=lambda answer: (not answer.is_marked, -answer.cell.number))
 
-    def extract_usable_code(self, cell: Cell, answer: CellAnswer) -> str:
+    def extract_non_scratch_code(self, cell: Cell, answer: CellAnswer) -> str:
         """Return a cell's Python code without the statements that only try out the answer.
 
         Return "" if the cell can't be parsed.
@@ -130,7 +130,7 @@ class Notebook:
         answers = []
         for part in alternatives or parts[-1:]:
             others = [other for other in (*self.starters, *parts) if other != part]
-            sources = [self.extract_usable_code(other.cell, part) for other in others]
+            sources = [self.extract_non_scratch_code(other.cell, part) for other in others]
             # The part itself comes last, so that its definitions win.
             answers.append(replace(part, source=join_sources([*sources, part.source])))
         return answers

@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from exercises.grader.classroom.answer_code.answer_cells import CellAnswer, Notebook
 from exercises.grader.classroom.answer_code.cells import (
     Cell,
+    could_counts_be_from_run_all,
     find_last_run_cell,
-    may_come_from_run_all,
     read_cell_caption,
 )
 
@@ -105,7 +105,7 @@ def _was_answer_abandoned(better: CellAnswer, points: int, last: CellAnswer, cel
     were_both_checked = better.is_marked and last.is_marked and better.cell.count is not None
     reasons_to_doubt = (
         better.cell.shown_points not in {None, points},  # it was edited after its last run
-        may_come_from_run_all(better.cell, last.cell, cells),
+        could_counts_be_from_run_all(better.cell, last.cell, cells),
         CALLED_OLD.search(read_cell_caption(last.cell, cells)),
         CALLED_FINAL.search(read_cell_caption(better.cell, cells)),
     )

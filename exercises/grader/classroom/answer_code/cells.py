@@ -155,22 +155,22 @@ def find_last_run_cell(cells: Sequence[Cell], notebook: Sequence[Cell]) -> Cell 
     counts = {cell: cell.count for cell in cells if cell.count is not None}
     times = {cell: cell.ran_at for cell in counts if cell.ran_at}
     if len(times) == len(counts):
-        return _find_unique_highest(times)
+        return _find_highest_numbered_cell(times)
 
     all_counts = [cell.count for cell in notebook if cell.count is not None]
     if len(set(all_counts)) == len(all_counts):
-        return _find_unique_highest(counts)
+        return _find_highest_numbered_cell(counts)
     return None
 
 
-def _find_unique_highest(numbers: Mapping[Cell, int]) -> Cell | None:
+def _find_highest_numbered_cell(numbers: Mapping[Cell, int]) -> Cell | None:
     """Return the cell with the highest number, or None if there is a tie or no cell."""
     highest = max(numbers.values(), default=None)
     cells = [cell for cell, number in numbers.items() if number == highest]
     return cells[0] if len(cells) == 1 else None
 
 
-def may_come_from_run_all(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> bool:
+def could_counts_be_from_run_all(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> bool:
     """Return whether two cells' execution counts could have come from Jupyter's Run All.
 
     The counts of the cells between them prove nothing: those may have been run again, or added, since.

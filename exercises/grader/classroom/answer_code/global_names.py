@@ -45,10 +45,10 @@ def _list_decorator_arguments(decorators: Sequence[ast.expr]) -> Iterator[str]:
             yield from (argument.id for argument in decorator.args if isinstance(argument, ast.Name))
 
 
-def find_read_names(statement: ast.AST) -> set[str]:
+def find_referenced_globals(statement: ast.AST) -> set[str]:
     """Return the global names that a statement reads."""
     if isinstance(statement, ast.ClassDef):  # each method has local names of its own
-        return set(chain.from_iterable(map(find_read_names, ast.iter_child_nodes(statement))))
+        return set(chain.from_iterable(map(find_referenced_globals, ast.iter_child_nodes(statement))))
 
     read = set()
     assigned = set()

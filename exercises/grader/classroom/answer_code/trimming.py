@@ -11,7 +11,11 @@ import sys
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 
-from exercises.grader.classroom.answer_code.global_names import DEFINITIONS, find_bound_names, find_read_names
+from exercises.grader.classroom.answer_code.global_names import (
+    DEFINITIONS,
+    find_bound_names,
+    find_referenced_globals,
+)
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.syntax import UNREADABLE, parse, split_lines
 
@@ -22,7 +26,7 @@ KIT_PACKAGES = {"jobqueue", "exercises", "lesson"}
 SILENT_PRINT = "def print(*_, **__): pass\n"
 
 
-def trim_answer(exercise: Exercise, source: str) -> str:
+def blank_unneeded_statements(exercise: Exercise, source: str) -> str:
     """Blank the top-level statements that the answer doesn't need, and silence `print`.
 
     Lines keep their numbers. It returns the text unchanged if there's nothing to take out, or it isn't Python.
@@ -66,7 +70,7 @@ def _find_unneeded_statements(body: Sequence[ast.stmt], wanted: set[str]) -> set
     }
     while newly_needed := [statement for statement, names in unneeded.items() if names & needed]:
         for statement in newly_needed:
-            needed |= find_read_names(statement)
+            needed |= find_referenced_globals(statement)
             del unneeded[statement]
     return set(unneeded)
 
@@ -99,7 +103,7 @@ def strip_scratch_code(cell: str, wanted: set[str], answer: str) -> str:
     dropped = {statement for statement in body if _is_import_shadowing_answer(statement, own_names)}
 
     actions = [statement for statement in body if not isinstance(statement, (*DEFINITIONS, *IMPORTS))]
-    uses_the_answer = any(find_read_names(action) & wanted for action in actions)
+    uses_the_answer = any(find_referenced_globals(action) & wanted for action in actions)
     if uses_the_answer and not patches_required_class(cell, wanted):
         dropped.update(actions)
 

@@ -22,9 +22,9 @@ from typing import IO
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.downloads.skipped_files import (
     find_project_folders,
+    is_hidden_or_tool_file,
     is_inside,
-    is_skipped,
-    list_folders_to_enter,
+    list_subfolders_to_search,
 )
 from exercises.grader.classroom.downloads.zip_members import list_members_to_read, normalize_path
 from exercises.grader.judging.answers import MAX_ANSWER_BYTES, read_regular_file
@@ -125,7 +125,7 @@ def get_size_limit(name: str) -> int:
     return 0 if NON_ANSWER_SUFFIX.search(name) else MAX_ANSWER_BYTES
 
 
-def _should_read(path: PurePosixPath, size: int) -> bool:
+def _is_within_size_limit(path: PurePosixPath, size: int) -> bool:
     limit = get_size_limit(path.name)
     return limit > 0 and size <= limit
 
@@ -181,10 +181,10 @@ class _DownloadReader:
                 folders.clear()
                 continue
 
-            folders[:] = list_folders_to_enter(
+            folders[:] = list_subfolders_to_search(
                 folders, names
             )  # os.walk enters only those that stay in its list
-            files = [here / name for name in sorted(names) if not is_skipped(name)]
+            files = [here / name for name in sorted(names) if not is_hidden_or_tool_file(name)]
             self._add_to_totals(files=len(files))
             for path in (*files, *(here / folder for folder in folders)):
                 if path.is_symlink():
@@ -197,7 +197,7 @@ class _DownloadReader:
     def _add_file(self, file: Path, path: PurePosixPath, *, is_dated: bool) -> None:
         try:
             status = file.stat()
-            if _should_read(path, status.st_size):
+            if _is_within_size_limit(path, status.st_size):
                 self._add_to_totals(size=status.st_size)
                 if self._only_measures and not _is_zip(path):
                     return
@@ -239,7 +239,7 @@ class _DownloadReader:
     def _add_member(
         self, archive: zipfile.ZipFile, member: zipfile.ZipInfo, path: PurePosixPath, depth: int
     ) -> None:
-        if not _should_read(path, member.file_size):
+        if not _is_within_size_limit(path, member.file_size):
             self._add_unread_file(path, member.file_size)
             return
         try:

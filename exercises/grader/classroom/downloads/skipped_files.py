@@ -25,17 +25,17 @@ PathParts = tuple[str, ...]
 """A path inside a zip file, as the names of its folders and of the file."""
 
 
-def is_skipped(name: str) -> bool:
+def is_hidden_or_tool_file(name: str) -> bool:
     """Return whether a file or folder of this name is hidden, or was left by a tool."""
     return name.startswith(".") or name.lower() in LEFT_BY_TOOLS
 
 
-def list_folders_to_enter(folders: Sequence[str], file_names: Sequence[str]) -> list[str]:
+def list_subfolders_to_search(folders: Sequence[str], file_names: Sequence[str]) -> list[str]:
     """Return the subfolders to search for answers.
 
     Folders that belong to a tool, a copy of the kit or a virtual environment are left out.
     """
-    wanted = {folder for folder in folders if not is_skipped(folder)}
+    wanted = {folder for folder in folders if not is_hidden_or_tool_file(folder)}
     if SIGNS_OF_THE_KIT.issubset(folders):
         wanted -= SKIPPED_IN_A_KIT
     if "pyvenv.cfg" in file_names:

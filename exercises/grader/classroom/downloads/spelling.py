@@ -20,7 +20,7 @@ def normalize_spaces(text: str) -> str:
     return " ".join(text.split())
 
 
-def fold_name(name: str) -> str:
+def normalize_case_and_spaces(name: str) -> str:
     """Return a name in lower case, with single spaces in place of underscores and whitespace."""
     return " ".join(name.replace("_", " ").casefold().split())
 

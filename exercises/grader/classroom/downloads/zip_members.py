@@ -10,8 +10,8 @@ from typing import NamedTuple
 from exercises.grader.classroom.downloads.skipped_files import (
     PathParts,
     find_kit_folders,
+    is_hidden_or_tool_file,
     is_inside,
-    is_skipped,
 )
 
 UTF8_FLAG = 0x800  # set in a zip member's flags if its name is in UTF-8
@@ -42,7 +42,7 @@ def list_members_to_read(archive: zipfile.ZipFile) -> list[ZipMember]:
     members = []
     for info, parts in paths.items():
         is_folder = not parts or info.filename.endswith(("/", "\\"))
-        if is_folder or any(map(is_skipped, parts)) or is_inside(parts, kit_folders):
+        if is_folder or any(map(is_hidden_or_tool_file, parts)) or is_inside(parts, kit_folders):
             continue
         # In a clone, a file's time is that of the checkout.
         saved_at = None if is_inside(parts[:-1], git_clones) else _read_modified_time(info)

@@ -29,7 +29,7 @@ def format_junit_xml(records: Sequence[Record]) -> str:
     root = Element("testsuites", name="jobkit")
     for record in records:
         root.extend([_build_test_suite(record.label, grade) for grade in record.grades])
-    _add_counts(root)
+    _set_test_count_attributes(root)
     indent(root)
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + tostring(root, encoding="unicode") + "\n"
 
@@ -42,7 +42,7 @@ def _build_test_suite(learner: str, grade: Grade) -> Element:
         error = SubElement(case, "error", message=escape_invalid_xml(grade.problem))
         error.text = escape_invalid_xml(grade.file)
     suite.extend([_build_test_case(classname, check) for check in grade.checks])
-    _add_counts(suite)
+    _set_test_count_attributes(suite)
     return suite
 
 
@@ -59,7 +59,7 @@ def _build_test_case(classname: str, check: CheckMark) -> Element:
     return case
 
 
-def _add_counts(element: Element) -> None:
+def _set_test_count_attributes(element: Element) -> None:
     """Set an XML element's attributes that count its test cases, in total and by outcome."""
     element.set("tests", str(len(element.findall(".//testcase"))))
     for tag, attribute in COUNT_ATTRIBUTES.items():

@@ -113,7 +113,7 @@ def render_class_page(course: Course) -> str:
     return template.render(
         course=course,
         assigned_options=assigned_options,
-        absent=_list_names_without_work(record for record in course.records if not record.grades),
+        absent=_list_non_submitter_names(record for record in course.records if not record.grades),
         late=[f"{record.full_name}: {', '.join(record.late)}" for record in course.records if record.late],
         to_decide=list(_build_review_rows(course)),
         exercises=[
@@ -157,11 +157,11 @@ def _build_exercise_section(course: Course, answers: list[LearnerGrade]) -> Exer
         heading=f"{any_grade.short} {any_grade.title}",
         answer_count=len(answers),
         passed_count=len([answer for answer in answers if answer.grade.passed]),
-        missing=_list_names_without_work(record for record in course.records if record.label not in labels),
+        missing=_list_non_submitter_names(record for record in course.records if record.label not in labels),
         tasks=tasks,
         grid=[_build_grid_row(course, record, any_grade.exercise, tasks) for record in course.records],
         mistakes=list(_build_mistake_rows(course, answers)),
-        mostly_skipped=list(_build_mostly_skipped_rows(course, answers)),
+        mostly_skipped=list(_build_skipped_check_advice_rows(course, answers)),
         not_passed=list(_build_not_passed_rows(course, answers)),
         checks=list(_build_pass_rate_rows(answers)),
         similar=list(_build_similarity_rows(course, any_grade.exercise)),
@@ -169,7 +169,7 @@ def _build_exercise_section(course: Course, answers: list[LearnerGrade]) -> Exer
     )
 
 
-def _list_names_without_work(records: Iterable[Record]) -> list[str]:
+def _list_non_submitter_names(records: Iterable[Record]) -> list[str]:
     """Return the names to list as having handed in nothing, given the records of learners without grades.
 
     A learner who is flagged for review and has ungraded files is left out, because the answer may be in one of
@@ -215,7 +215,7 @@ def _build_mistake_rows(course: Course, answers: list[LearnerGrade]) -> Iterator
         yield title, str(len(records)), _build_learner_links(course, records)
 
 
-def _build_mostly_skipped_rows(course: Course, answers: list[LearnerGrade]) -> Iterator[Row]:
+def _build_skipped_check_advice_rows(course: Course, answers: list[LearnerGrade]) -> Iterator[Row]:
     """Yield a table row for each answer that fails a check and has most of its points in skipped checks."""
     for record, grade in answers:
         if grade.skipped_checks_advice:
@@ -273,7 +273,7 @@ def _build_review_rows(course: Course) -> Iterator[Row]:
     yield from (("unknown", doubt) for doubt in course.doubts)
     for record in course.records:
         links = _build_learner_links(course, [record])
-        for flag in record.all_flags:
+        for flag in record.all_review_flags:
             yield links, flag
         for grade in (*record.problems, *record.undecided_grades):
             yield links, f"{grade.file}: {grade.problem or grade.undecided_message}"

@@ -103,7 +103,7 @@ def _build_rows(
 def _collect_remarks(record: Record, similar: Mapping[str, str]) -> dict[str, Sequence[str]]:
     """Return a learner's remarks for each heading in `REMARKS`."""
     return {
-        "problems": [f"{grade.file}: {grade.problem}" for grade in record.problems] + record.all_flags,
+        "problems": [f"{grade.file}: {grade.problem}" for grade in record.problems] + record.all_review_flags,
         "undecided": [f"{grade.file}: {grade.undecided_message}" for grade in record.undecided_grades],
         "not counted": [f"{file}: {why}" for file, why in record.not_graded] or record.older,
         "late": record.late,

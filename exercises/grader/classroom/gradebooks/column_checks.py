@@ -74,7 +74,7 @@ class Objection(NamedTuple):
     advice: str
 
 
-def find_column_objection(
+def find_reason_not_to_fill_column(
     column: Column, evidence: ColumnEvidence, full_marks: int, *, was_named: bool, has_tasks: bool
 ) -> Objection | None:
     """Return why points shouldn't go into a column without the teacher's decision, or None.

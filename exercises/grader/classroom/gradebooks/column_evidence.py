@@ -81,7 +81,7 @@ def gather_column_evidence(column: Column, roster: Roster, names: NameReader) ->
         column=replace(column, exercises=names.folder(column.title).exercises),
         has_kits_id=bool(KIT_EXERCISE_ID.search(column.title)),
         is_only_a_name=not other_words,
-        names_one=_has_exactly_one_exercise(column.title),
+        names_one=_names_exactly_one_exercise(column.title),
         is_other_work=bool(OTHER_WORK_TITLE.search(column.title)),
         is_self_filled=bool(AUTO_FILLED_TITLE.search(column.title)),
         numbers=tuple(numbers),
@@ -95,7 +95,7 @@ def simplify_title(column: Column, system: str) -> str:
     return re.sub(r"[:,()[\]]", " ", name)
 
 
-def _has_exactly_one_exercise(title: str) -> bool:
+def _names_exactly_one_exercise(title: str) -> bool:
     """Return whether a title names exactly one exercise: "ex01" does, "ex01-03" and "Exercise 3.1" don't."""
     mentions = list(EXERCISE.finditer(title))
     numbers = {int(mention[1]) for mention in mentions}

@@ -21,7 +21,10 @@ from itertools import chain
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.downloads.file_names import NameReader, shorten_exercise_id
-from exercises.grader.classroom.gradebooks.column_checks import find_column_objection, resolve_column_maximum
+from exercises.grader.classroom.gradebooks.column_checks import (
+    find_reason_not_to_fill_column,
+    resolve_column_maximum,
+)
 from exercises.grader.classroom.gradebooks.column_evidence import ColumnEvidence, gather_column_evidence
 from exercises.grader.classroom.gradebooks.column_option import (
     build_no_such_column_error,
@@ -87,7 +90,7 @@ def choose_columns(roster: Roster, request: ColumnRequest) -> ColumnChoice:
     if request.column:
         named = find_columns_by_name(request.column, roster)
         if len(named) == 1:
-            return _build_validated_choice(
+            return _build_validated_column_choice(
                 [gather_column_evidence(named[0], roster, names)], candidates, roster, request
             )
         if named:
@@ -100,10 +103,10 @@ def choose_columns(roster: Roster, request: ColumnRequest) -> ColumnChoice:
     if not candidates:
         return ColumnChoice(to_add=_build_new_column_title(roster, request))
     if roster.export.system == exports.WORKSHEET:  # it's for one assignment, and has one column of grades
-        return _build_validated_choice(candidates[:1], candidates, roster, request)
+        return _build_validated_column_choice(candidates[:1], candidates, roster, request)
     if certain := _find_unambiguous_columns(candidates, request.title):
-        return _build_validated_choice(certain, candidates, roster, request)
-    return ColumnChoice(doubt=_describe_likely_column(candidates, roster, request))
+        return _build_validated_column_choice(certain, candidates, roster, request)
+    return ColumnChoice(doubt=_describe_column_to_confirm(candidates, roster, request))
 
 
 def _list_candidate_columns(roster: Roster) -> Sequence[Column]:
@@ -179,7 +182,7 @@ def _find_exercise_columns(candidates: Sequence[ColumnEvidence]) -> list[ColumnE
     return chosen if len(exercises) == len(set(exercises)) else []
 
 
-def _describe_likely_column(
+def _describe_column_to_confirm(
     candidates: Sequence[ColumnEvidence], roster: Roster, request: ColumnRequest
 ) -> str:
     """Return a message that asks the teacher to confirm the most likely column.
@@ -202,7 +205,7 @@ def _describe_likely_column(
     )
 
 
-def _build_validated_choice(
+def _build_validated_column_choice(
     found: Sequence[ColumnEvidence],
     candidates: Sequence[ColumnEvidence],
     roster: Roster,
@@ -219,7 +222,7 @@ def _build_validated_choice(
 
     for evidence, column in zip(found, columns, strict=True):
         full_marks = sum(request.points[exercise] for exercise in column.exercises)
-        objection = find_column_objection(
+        objection = find_reason_not_to_fill_column(
             column, evidence, full_marks, was_named=bool(request.column), has_tasks=bool(request.tasks)
         )
         if objection:

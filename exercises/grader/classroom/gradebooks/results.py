@@ -15,7 +15,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from exercises.files import read_when_free, write_whole
+from exercises.files import read_bytes_with_retry, write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.formats.autograders import format_gradescope_json
 from exercises.grader.classroom.formats.github import format_github_json, format_step_output
@@ -71,10 +71,10 @@ class ResultsFolder:
 
     def _read_earlier_assignment(self) -> str:
         with suppress(ValueError, KeyError, TypeError):
-            return str(json.loads(read_when_free(self.folder / GRADES_JSON))["assignment"])
+            return str(json.loads(read_bytes_with_retry(self.folder / GRADES_JSON))["assignment"])
         return ""
 
-    def write_learner(self, record: Record) -> None:
+    def write_learner_files(self, record: Record) -> None:
         """Write one learner's result files, in each chosen format."""
         name = self.names[record.label]
         self._write(f"learners/{name}.json", json.dumps(record.as_json(), indent=2, ensure_ascii=False) + "\n")
@@ -87,7 +87,7 @@ class ResultsFolder:
             self._write(f"github/{name}.json", result)
             self._write(f"github/{name}.output", format_step_output(result))
 
-    def write_class(self, course: Course) -> None:
+    def write_class_files(self, course: Course) -> None:
         """Write the result files that cover the whole class, in each chosen format."""
         self._write(GRADES_JSON, self._format_grades_json(course))
         if "csv" in self.formats:

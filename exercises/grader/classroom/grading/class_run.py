@@ -80,12 +80,12 @@ class ClassRun:
         try:
             self._grade_all(pool, at_once, on_graded)
             for exercise_id in self.found.assigned:
-                self._find_similar_answers(self.exercises[exercise_id])
+                self._record_similar_answers(self.exercises[exercise_id])
         except KeyboardInterrupt:
             self.stopped = True
             for label, submissions in self._by_learner.items():
                 is_begun = any(submission in self.grades for submission in submissions)
-                if is_begun and not all(map(self._is_finished, submissions)):
+                if is_begun and not all(map(self._is_fully_graded, submissions)):
                     self._write_learner_results(label)
 
         course = Course(
@@ -99,7 +99,7 @@ class ClassRun:
             tasks=self.tasks,
             not_compared=self.not_compared,
         )
-        self.results.write_class(course)
+        self.results.write_class_files(course)
 
     def _grade_all(self, pool: WorkerPool, at_once: int, on_graded: Callable[[Outcome], None]) -> None:
         """Grade the submissions, and then the learners' other answers that need to be compared with them."""
@@ -131,12 +131,12 @@ class ClassRun:
             for outcome in outcomes:
                 self.grades[outcome.submission] = outcome.grade
                 submission = batch[outcome.submission]
-                if all(map(self._is_finished, self._by_learner[submission.learner])):
+                if all(map(self._is_fully_graded, self._by_learner[submission.learner])):
                     self._write_learner_results(submission.learner)
-                if self._is_finished(submission):
+                if self._is_fully_graded(submission):
                     on_graded(Outcome(submission, self.grades[submission]))
 
-    def _is_finished(self, submission: Submission) -> bool:
+    def _is_fully_graded(self, submission: Submission) -> bool:
         if submission not in self.grades:
             return False
         return all(
@@ -144,9 +144,9 @@ class ClassRun:
         )
 
     def _write_learner_results(self, label: str) -> None:
-        self.results.write_learner(self._build_record(label))
+        self.results.write_learner_files(self._build_record(label))
 
-    def _find_similar_answers(self, exercise: Exercise) -> None:
+    def _record_similar_answers(self, exercise: Exercise) -> None:
         # A team's members share one file, and aren't compared with each other.
         by_file: dict[str, list[Submission]] = {}
         for submission in self.found.submissions:

@@ -32,7 +32,7 @@ def describe_competing_answers(submission: Submission, grades: Mapping[Submissio
     others = []
     for other, alternative in list_alternatives_to_grade(submission, grade).items():
         other_grade = grades.get(other)  # None after Ctrl-C
-        if alternative.is_rival or other_grade is None or _may_earn_more(other_grade, grade):
+        if alternative.is_rival or other_grade is None or _may_earn_more_points(other_grade, grade):
             others.append(_format_file_with_points(other, other_grade))
     return (
         describe_different_answers(submission.exercise, _format_file_with_points(submission, grade), others)
@@ -41,7 +41,7 @@ def describe_competing_answers(submission: Submission, grades: Mapping[Submissio
     )
 
 
-def _may_earn_more(other: Grade, grade: Grade) -> bool:
+def _may_earn_more_points(other: Grade, grade: Grade) -> bool:
     return bool(other.problem or other.undecided_message) or other.points > grade.points
 
 

@@ -29,7 +29,7 @@ def build_grade(result: Result, exercise: Exercise) -> Grade:
         possible=result.possible,
         passed=result.passed,
         misconception=visible.diagnosis.title if visible.diagnosis and not visible.diagnosis.rivals else "",
-        checks=tuple(_build_check_mark(check, result.path) for check in visible.checks),
+        checks=tuple(_build_graded_check(check, result.path) for check in visible.checks),
         # The teacher's folder means nothing on a learner's machine.
         report=tuple((line.text.replace(exercise.option, ""), line.tone) for line in lines),
     )
@@ -65,7 +65,7 @@ def _redact_check_details(check: CheckResult, family: str) -> CheckResult:
     )
 
 
-def _build_check_mark(check: CheckResult, path: str) -> CheckMark:
+def _build_graded_check(check: CheckResult, path: str) -> CheckMark:
     passed = check.verdict is Verdict.PASS
     return CheckMark(
         name=check.name,

@@ -146,7 +146,7 @@ class Record:
         return f"{self.roster_name} ({self.label})"
 
     @property
-    def all_flags(self) -> list[str]:
+    def all_review_flags(self) -> list[str]:
         """The review flags of the learner and of each grade.
 
         Grading problems and undecided checks aren't included.
@@ -156,7 +156,7 @@ class Record:
     @property
     def needs_review(self) -> bool:
         """Whether the teacher has to check this learner before the points go into a gradebook."""
-        return bool(self.all_flags or self.problems or self.undecided_grades)
+        return bool(self.all_review_flags or self.problems or self.undecided_grades)
 
     @property
     def points(self) -> int:

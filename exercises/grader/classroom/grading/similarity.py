@@ -17,7 +17,7 @@ from exercises.grader.classroom.grading.statement_bags import (
     find_similar_bags,
 )
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.stubs import is_unextended_copy
+from exercises.grader.judging.stubs import is_copy_without_new_methods
 
 # Answers below either of these sizes aren't compared. One that is hardly begun would be part of any other.
 MIN_SHARE_OF_SOLUTION = 0.6  # of the kit's shortest solution
@@ -75,20 +75,20 @@ def find_similar_answers(exercise: Exercise, answers: Iterable[SubmittedAnswer])
     not_compared: list[str] = []
     for answer in answers:
         bag = build_statement_bag(answer.source, starter | count_statements(answer.grown_from))
-        if count_tokens(bag) >= min_weight and not is_unextended_copy(exercise, answer.source):
+        if count_tokens(bag) >= min_weight and not is_copy_without_new_methods(exercise, answer.source):
             answers_by_bag.setdefault(bag, []).append(answer)
         else:
             not_compared += answer.learners
 
     similar_to = find_similar_bags({*answers_by_bag, *solutions})
     return Similarities(
-        _describe_matches(answers_by_bag, similar_to, solutions),
+        _describe_similarity_by_learner(answers_by_bag, similar_to, solutions),
         _build_similarity_groups(answers_by_bag, similar_to, solutions),
         not_compared,
     )
 
 
-def _describe_matches(
+def _describe_similarity_by_learner(
     answers_by_bag: Mapping[Bag, list[SubmittedAnswer]], similar_to: Mapping[Bag, set[Bag]], solutions: set[Bag]
 ) -> dict[str, str]:
     """Return whose work each learner's answer resembles, like "the kit's solution, Ada, Bo, Cy and 2 more"."""
@@ -116,7 +116,7 @@ def _build_similarity_groups(
     for bag in answers_by_bag:
         if bag in grouped:
             continue
-        members = _find_connected_bags(bag, similar_to)
+        members = _find_transitively_similar_bags(bag, similar_to)
         grouped |= members
 
         # A team's members share one answer, and that alone is no copy.
@@ -130,7 +130,7 @@ def _build_similarity_groups(
     return sorted(groups, key=lambda group: group.learners)
 
 
-def _find_connected_bags(first: Bag, similar_to: Mapping[Bag, set[Bag]]) -> set[Bag]:
+def _find_transitively_similar_bags(first: Bag, similar_to: Mapping[Bag, set[Bag]]) -> set[Bag]:
     """Return `first` and all bags that are similar to it, directly or through other bags.
 
     A bag is the multiset of one answer's statements.

@@ -29,11 +29,11 @@ from exercises.grader.classroom.answer_code.magics import (
 from exercises.grader.classroom.answer_code.other_cells import (
     extend_with_other_cells,
     find_misplaced_answer_cell,
-    is_patched,
+    is_patched_by_later_cell,
     join_other_cells,
 )
 from exercises.grader.classroom.answer_code.required_code import list_required_functions, list_required_names
-from exercises.grader.classroom.answer_code.trimming import trim_answer
+from exercises.grader.classroom.answer_code.trimming import blank_unneeded_statements
 from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.classroom.grading.assigned_tasks import format_tasks_label, narrow_to_tasks
@@ -48,7 +48,7 @@ from exercises.grader.judging import provenance, runner
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise, load, scale_time_limits
 from exercises.grader.judging.records import Result, Verdict
-from exercises.grader.judging.stubs import find_last_started_task, is_unextended_copy
+from exercises.grader.judging.stubs import find_last_started_task, is_copy_without_new_methods
 
 READY = "ready"
 UNCHANGED_STARTER_NOTE = "The file is the unchanged starter code."
@@ -158,7 +158,7 @@ class _Grader:
         origin = _NotebookOrigin(notebook, answer)
         alone = self._grade_text(answer.source, origin)
         extended = extend_with_other_cells(notebook, answer)
-        has_patch = is_patched(notebook, answer)
+        has_patch = is_patched_by_later_cell(notebook, answer)
         if extended is None or (alone.passed and not has_patch):
             return alone
 
@@ -186,19 +186,19 @@ class _Grader:
         """
         exercise = self.exercise
         for text in (source, *self.modules.values()):
-            if objection := provenance.find_objection(exercise, text):
+            if objection := provenance.find_borrowed_code(exercise, text):
                 # `runner.run` would give 0 points for this. As a problem, it reaches the teacher.
                 return build_error_grade(exercise, str(self.file), objection[0])
 
         source, note = _alias_misspelled_names(exercise, source)
         result = self._run_checks(source)
-        if repair := self._find_source_repair(source, result, origin):
+        if repair := self._try_to_repair_source(source, result, origin):
             second_result = self._run_checks(repair.source)
             if second_result.points > result.points:
                 result = second_result
                 note = repair.note
 
-        if origin and (error := _describe_standalone_error(result, origin)):
+        if origin and (error := _describe_error_of_cell_alone(result, origin)):
             problem = f"The answer cell doesn't run by itself, so try the notebook in Jupyter. {error}"
             return build_error_grade(exercise, result.path, problem)
 
@@ -211,9 +211,9 @@ class _Grader:
         flag = describe_missing_dependency(result)
         if not result.points and provenance.dump_normalized_tree(source) == starter_shape:
             note = UNCHANGED_STARTER_NOTE
-        elif not result.points and is_unextended_copy(exercise, source):
+        elif not result.points and is_copy_without_new_methods(exercise, source):
             note = ONLY_A_COPY_NOTE
-        elif _stops_before_assigned_tasks(exercise, source, result):
+        elif _implements_only_earlier_tasks(exercise, source, result):
             note = f"The code doesn't implement {format_tasks_label(exercise.only_tasks)} yet."
         elif not flag and not result.points:
             flag = describe_why_code_never_ran(result)
@@ -224,14 +224,14 @@ class _Grader:
             flag=flag,
         )
 
-    def _find_source_repair(
+    def _try_to_repair_source(
         self, source: str, result: Result, origin: _NotebookOrigin | None
     ) -> _Repair | None:
         """Return a repaired version of the code if the answer failed to run to its end, or else None."""
-        if origin and _describe_standalone_error(result, origin):
+        if origin and _describe_error_of_cell_alone(result, origin):
             note = "The answer was graded together with the code that it needs from the notebook's other cells."
             whole = join_sources([join_other_cells(origin.notebook, origin.answer), source])
-            return _Repair(trim_answer(self.exercise, whole), note)
+            return _Repair(blank_unneeded_statements(self.exercise, whole), note)
 
         failure = describe_load_failure(result)
         is_cut_short = any(check.verdict in {Verdict.STOPPED, Verdict.INCONCLUSIVE} for check in result.checks)
@@ -244,7 +244,7 @@ class _Grader:
             else "with non-breaking spaces replaced by normal spaces"
         )
         note = f"Graded {how}. As handed in: {failure or 'It was stopped.'}"
-        return _Repair(trim_answer(self.exercise, with_plain_spaces), note)
+        return _Repair(blank_unneeded_statements(self.exercise, with_plain_spaces), note)
 
     def _run_checks(self, source: str) -> Result:
         if source not in self._results:
@@ -255,7 +255,7 @@ class _Grader:
         return self._results[source]
 
 
-def _stops_before_assigned_tasks(exercise: Exercise, source: str, result: Result) -> bool:
+def _implements_only_earlier_tasks(exercise: Exercise, source: str, result: Result) -> bool:
     """Return whether an answer implements only tasks that come before the assigned ones.
 
     Such an answer gets 0 points without being flagged, as the starter code does.
@@ -283,7 +283,7 @@ def _alias_misspelled_names(exercise: Exercise, source: str) -> tuple[str, str]:
     return source, " ".join(notes)
 
 
-def _describe_standalone_error(result: Result, origin: _NotebookOrigin) -> str:
+def _describe_error_of_cell_alone(result: Result, origin: _NotebookOrigin) -> str:
     """Return the error from running a notebook's answer cell without the other cells, or "".
 
     Only a failure to load counts, or a `NameError` for a name that another cell defines.

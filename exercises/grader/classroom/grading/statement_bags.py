@@ -59,14 +59,14 @@ def find_similar_bags(bags: Collection[Bag]) -> dict[Bag, set[Bag]]:
     similar_to = {bag: {bag} for bag in bags}
     for bag in bags:
         min_overlap = SIMILAR_SHARE * count_tokens(bag)
-        for other in _find_candidate_bags(bag, bags_with) - similar_to[bag]:
+        for other in _find_possibly_similar_bags(bag, bags_with) - similar_to[bag]:
             if count_tokens(bag & other) >= min_overlap:
                 similar_to[bag].add(other)
                 similar_to[other].add(bag)
     return similar_to
 
 
-def _find_candidate_bags(bag: Bag, bags_with: Mapping[StatementOccurrence, list[Bag]]) -> set[Bag]:
+def _find_possibly_similar_bags(bag: Bag, bags_with: Mapping[StatementOccurrence, list[Bag]]) -> set[Bag]:
     """Return a small set of bags (multisets of statements) that includes all bags similar to `bag`.
 
     This avoids comparing every pair in a large class. It picks the rarest statements of `bag` until they hold

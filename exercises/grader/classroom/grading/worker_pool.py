@@ -21,7 +21,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-from exercises.escaping import escape_text
+from exercises.escaping import escape_and_truncate
 from exercises.grader.classroom.grading import isolation
 from exercises.grader.classroom.grading.record import Grade, build_error_grade
 from exercises.grader.classroom.grading.single import READY, GradingRequest
@@ -31,7 +31,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.interpreter import PACKAGE_ROOT, was_suspended
 from exercises.grader.process.stopwatch import WALL_LIMIT_FACTOR
 from exercises.grader.process.workspace import remove_tree, working_folder
-from exercises.process_groups import build_new_group_options
+from exercises.process_groups import build_new_process_group_options
 from jobqueue.installation import NO_COLORS, module_command
 
 GRACE_SECONDS = 60.0  # added to the exercise's own limit, so that Python's startup doesn't count
@@ -182,7 +182,9 @@ class WorkerPool:
                 exercise, file, f"The grader gave no result within {timeout.timeout:.0f} s."
             )
         except _NoGradeError as failed:
-            return build_error_grade(exercise, file, f"The grader itself failed: {escape_text(str(failed))}")
+            return build_error_grade(
+                exercise, file, f"The grader itself failed: {escape_and_truncate(str(failed))}"
+            )
         finally:
             remove_tree(str(own_scratch))
 
@@ -236,7 +238,7 @@ class WorkerPool:
                 stderr=subprocess.PIPE,
                 cwd=scratch,
                 env=environment,
-                **build_new_group_options(),  # it doesn't get the terminal's Ctrl-C; `stop` ends it instead
+                **build_new_process_group_options(),  # `stop` ends it, not the terminal's Ctrl-C
             )
             self._running.add(process)
         return process

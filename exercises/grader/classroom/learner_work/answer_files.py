@@ -35,7 +35,7 @@ from exercises.grader.classroom.downloads.file_names import NameReader, shorten_
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.stubs import is_unextended_copy
+from exercises.grader.judging.stubs import is_copy_without_new_methods
 
 UPLOADED_AGAIN = r"(?:-\d+|[ ]?\(\d+\))"  # Canvas and browsers number a file that comes a second time
 # The files that jobkit itself writes: progress, task texts and backups.
@@ -79,7 +79,7 @@ class FileFinding:
     may_answer: tuple[str, ...] = ()
 
     @property
-    def is_identified(self) -> bool:
+    def is_answer_or_support_file(self) -> bool:
         """Whether the file is an answer or a known supporting file, such as one that jobkit wrote."""
         return bool(self.exercises) or self.is_generated
 
@@ -97,13 +97,13 @@ def read_python_source(path: PurePosixPath, content: bytes) -> str:
         return ""
 
 
-def has_work(exercise: Exercise, path: PurePosixPath, content: bytes) -> bool:
+def has_work_beyond_starter(exercise: Exercise, path: PurePosixPath, content: bytes) -> bool:
     """Return whether a file contains the learner's own work on an exercise, beyond the starter code."""
     answer = read_answer_source(exercise, path.name, content)
     return (
         bool(answer.strip())
         and not is_unchanged_starter(exercise, answer)
-        and not is_unextended_copy(exercise, answer)
+        and not is_copy_without_new_methods(exercise, answer)
     )
 
 
@@ -166,20 +166,22 @@ class AnswerRecognizer:
 
         source = read_python_source(path, content)
         if CONFTEST.fullmatch(path.name):
-            holds_work_on = tuple(self._match_by_class(source))
+            holds_work_on = tuple(self._find_exercises_by_class(source))
             return FileFinding(why_not="it configures pytest", is_generated=True, holds_work_on=holds_work_on)
 
         # A sequel that nobody has begun must not count as assigned, which would change the class's totals.
-        not_begun = self._list_unstarted_sequels(path, content, source)
+        not_begun = self._list_unstarted_follow_ups(path, content, source)
         for sequel in not_begun:
             if self._list_declared_exercises(path, source) == {sequel.short}:
                 holds_work_on = self._keep_started_exercises(
-                    self._list_sequels_and_origins([sequel.id]), path, content
+                    self._list_follow_ups_and_predecessors([sequel.id]), path, content
                 )
                 why_not = f"no task of {sequel.short} has been started"
                 return FileFinding(why_not=why_not, is_generated=True, holds_work_on=holds_work_on)
 
-        exercise_ids = self._match_by_content(path, source, without={sequel.id for sequel in not_begun})
+        exercise_ids = self._find_exercises_by_content(
+            path, source, without={sequel.id for sequel in not_begun}
+        )
         if exercise_ids and (is_notebook(path.name) or path.name.lower().endswith((".py", ".txt"))):
             return self._classify_answer_file(exercise_ids, path, content, source)
         return self._classify_by_name(path, content, source)
@@ -188,12 +190,12 @@ class AnswerRecognizer:
         self, exercise_ids: list[str], path: PurePosixPath, content: bytes, source: str
     ) -> FileFinding:
         """Classify a file as an answer to these exercises, noting any others that it could answer."""
-        other_matches = [match for match in self._match_by_class(source) if match not in exercise_ids]
+        other_matches = [match for match in self._find_exercises_by_class(source) if match not in exercise_ids]
         if self._list_declared_exercises(path, source) or self.list_exercises_in_path(path):
             # A file that was saved under another exercise's name still has its own heading.
             headed = [match for match in other_matches if shorten_exercise_id(match) in HEADING.findall(source)]
             holds_work_on = self._keep_started_exercises(
-                [*headed, *self._list_sequels_and_origins(exercise_ids)], path, content
+                [*headed, *self._list_follow_ups_and_predecessors(exercise_ids)], path, content
             )
             return FileFinding(tuple(exercise_ids), has_the_class=True, holds_work_on=holds_work_on)
         may_answer = self._keep_started_exercises(other_matches, path, content)
@@ -208,14 +210,16 @@ class AnswerRecognizer:
         exercise_ids: Sequence[str] = self.list_exercises_in_path(path)
         is_a_lesson = path.name[0].isdigit()  # its examples can have the names that an exercise asks for
         if not exercise_ids and not is_a_lesson:
-            exercise_ids = self._match_by_class(read_python_source(path, content))
+            exercise_ids = self._find_exercises_by_class(read_python_source(path, content))
         with_work = self._keep_started_exercises(exercise_ids, path, content)
-        other_parts = self._keep_started_exercises(self._list_sequels_and_origins(with_work), path, content)
+        other_parts = self._keep_started_exercises(
+            self._list_follow_ups_and_predecessors(with_work), path, content
+        )
         return FileFinding(why_not=JOBKITS_FILE, is_generated=True, holds_work_on=with_work + other_parts)
 
     def defines_exercise_class(self, exercise_id: str, path: PurePosixPath, content: bytes) -> bool:
         """Return whether a file defines an exercise's class, whatever its name."""
-        return exercise_id in self._match_by_class(read_python_source(path, content))
+        return exercise_id in self._find_exercises_by_class(read_python_source(path, content))
 
     def _list_declared_exercises(self, path: PurePosixPath, source: str) -> set[str]:
         """Return the short ids of the exercises in a file's name.
@@ -226,7 +230,7 @@ class AnswerRecognizer:
             HEADING.findall(source)
         )
 
-    def _list_sequels_and_origins(self, exercise_ids: Collection[str]) -> list[str]:
+    def _list_follow_ups_and_predecessors(self, exercise_ids: Collection[str]) -> list[str]:
         """Return the ids of the follow-up exercises and the predecessors of these exercises."""
         parts = []
         for sequel in self._sequels:
@@ -239,9 +243,11 @@ class AnswerRecognizer:
     def _keep_started_exercises(
         self, exercise_ids: Sequence[str], path: PurePosixPath, content: bytes
     ) -> tuple[str, ...]:
-        return tuple(name for name in exercise_ids if has_work(self.exercises[name], path, content))
+        return tuple(
+            name for name in exercise_ids if has_work_beyond_starter(self.exercises[name], path, content)
+        )
 
-    def _list_unstarted_sequels(self, path: PurePosixPath, content: bytes, source: str) -> list[Exercise]:
+    def _list_unstarted_follow_ups(self, path: PurePosixPath, content: bytes, source: str) -> list[Exercise]:
         """Return the unassigned follow-up exercises that a file mentions but has no work on.
 
         The result is empty if the file can't be read.
@@ -252,19 +258,23 @@ class AnswerRecognizer:
             if sequel.id not in self._assigned
             and (sequel.id in self.list_exercises_in_path(path) or sequel.short in source)
         ]
-        return [sequel for sequel in named if source and not has_work(sequel, path, content)]
+        return [sequel for sequel in named if source and not has_work_beyond_starter(sequel, path, content)]
 
-    def _match_by_class(self, source: str) -> list[str]:
+    def _find_exercises_by_class(self, source: str) -> list[str]:
         definitions = set(DEFINITION.findall(source))
         # single.py grades a `class Jobqueue` as JobQueue.
         spellings = set(map(fold_to_alnum, CLASS.findall(source)))
         definitions.update(name for name in self._class_names if fold_to_alnum(name) in spellings)
         return [exercise_id for exercise_id, classes in self._classes.items() if classes & definitions]
 
-    def _match_by_content(self, path: PurePosixPath, source: str, without: Collection[str]) -> list[str]:
+    def _find_exercises_by_content(
+        self, path: PurePosixPath, source: str, without: Collection[str]
+    ) -> list[str]:
         """Return the exercises whose classes or tests a file defines."""
         ids_in_path = self.list_exercises_in_path(path)
-        matches = [exercise_id for exercise_id in self._match_by_class(source) if exercise_id not in without]
+        matches = [
+            exercise_id for exercise_id in self._find_exercises_by_class(source) if exercise_id not in without
+        ]
 
         if TEST_DEFINITION.search(source):
             if self.names.file(path.name).exercises:
@@ -275,13 +285,13 @@ class AnswerRecognizer:
 
         # Where the content fits several exercises, its name decides first, then its heading, then the teacher.
         matches = _narrow_to_preferred(matches, ids_in_path)
-        matches = [match for match in matches if not self._is_excluded_by_heading(match, matches, source)]
+        matches = [match for match in matches if not self._heading_names_other_exercise(match, matches, source)]
         matches = _narrow_to_preferred(matches, self._assigned)
         if set(matches).issubset(ids_in_path):
             return matches
-        return self._resolve_shared_classes(matches, source)
+        return self._choose_among_same_class_exercises(matches, source)
 
-    def _is_excluded_by_heading(self, exercise_id: str, matches: Sequence[str], source: str) -> bool:
+    def _heading_names_other_exercise(self, exercise_id: str, matches: Sequence[str], source: str) -> bool:
         """Return whether a file's heading shows that the file answers another exercise than `exercise_id`.
 
         The other exercise must be among `matches`, and require the same classes.
@@ -294,7 +304,7 @@ class AnswerRecognizer:
             shorten_exercise_id(match) in headings and self._classes.get(match) == classes for match in matches
         )
 
-    def _resolve_shared_classes(self, exercise_ids: list[str], source: str) -> list[str]:
+    def _choose_among_same_class_exercises(self, exercise_ids: list[str], source: str) -> list[str]:
         """Choose among exercises that require the same class, and return the chosen ids.
 
         The exercises that the source mentions are chosen, or else the first one.
@@ -322,7 +332,10 @@ class AnswerRecognizer:
         notebook.
         """
         if not is_notebook(path.name) and not PYTHON.search(path.name):
-            matches = {*self._match_by_class(source), *self._match_by_content(path, source, without=())}
+            matches = {
+                *self._find_exercises_by_class(source),
+                *self._find_exercises_by_content(path, source, without=()),
+            }
             with_work = self._keep_started_exercises(sorted(matches), path, content)
             why_not = (
                 "its name doesn't end in .py" if with_work else "it's neither a Python file nor a notebook"

@@ -17,11 +17,11 @@ from typing import NamedTuple
 from exercises.grader.classroom.answer_code.answer_cells import read_answer_source
 from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.file_names import Version
-from exercises.grader.classroom.learner_work.answer_files import AnswerRecognizer, has_work
+from exercises.grader.classroom.learner_work.answer_files import AnswerRecognizer, has_work_beyond_starter
 from exercises.grader.classroom.owners.uploads import Upload
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.provenance import dump_normalized_tree
-from exercises.grader.judging.stubs import find_starting_method
+from exercises.grader.judging.stubs import find_first_method_to_write
 
 SAME_TIME_SECONDS = 5  # files that were copied together differ by less
 
@@ -79,7 +79,7 @@ class CandidateFile:
         starter = self.exercise.text("starter.py")
         return (
             self.code_fingerprint in {dump_normalized_tree(starter), dump_normalized_tree("")}
-            or self._is_copy_of_previous_part
+            or self._is_copy_of_previous_exercise
         )
 
     @property
@@ -90,13 +90,15 @@ class CandidateFile:
         """
         return (
             f"a file with no work on {self.exercise.short}"
-            if self._is_copy_of_previous_part
+            if self._is_copy_of_previous_exercise
             else "the unchanged starter code"
         )
 
     @property
-    def _is_copy_of_previous_part(self) -> bool:
-        return bool(self.exercise.grows_from) and not has_work(self.exercise, self.upload.path, self.content)
+    def _is_copy_of_previous_exercise(self) -> bool:
+        return bool(self.exercise.grows_from) and not has_work_beyond_starter(
+            self.exercise, self.upload.path, self.content
+        )
 
     @property
     def may_contain_answer(self) -> bool:
@@ -106,7 +108,7 @@ class CandidateFile:
         """
         return (
             not self.source
-            or f"def {find_starting_method(self.exercise, self.exercise.tasks[0])}(" in self.source
+            or f"def {find_first_method_to_write(self.exercise, self.exercise.tasks[0])}(" in self.source
         )
 
     @cached_property
@@ -151,7 +153,7 @@ class FileChoice(NamedTuple):
     rivals: list[CandidateFile]
 
 
-def choose_file(candidates: Sequence[CandidateFile]) -> FileChoice:
+def choose_file_to_grade(candidates: Sequence[CandidateFile]) -> FileChoice:
     """Choose which of a learner's files for one exercise is graded."""
     if len(candidates) == 1:  # the usual case, which needs no parsing
         return FileChoice(candidates[0], others=[], rivals=[])
@@ -178,11 +180,11 @@ def _may_be_intended_answer(other: CandidateFile, best: CandidateFile, tied: Seq
     if other.upload.assignment != best.upload.assignment:  # the download mixes two assignments
         return not other.is_starter
     if other in tied:
-        return _is_rival_with_same_rank(other, best, tied)
-    return _is_rival_with_lower_rank(other, best)
+        return _may_be_intended_despite_tiebreak(other, best, tied)
+    return _may_be_intended_despite_rank(other, best)
 
 
-def _is_rival_with_lower_rank(other: CandidateFile, best: CandidateFile) -> bool:
+def _may_be_intended_despite_rank(other: CandidateFile, best: CandidateFile) -> bool:
     """Return whether a file could be the intended answer, although it ranks below the best."""
     if other.rank.has_work != best.rank.has_work:
         return False
@@ -193,11 +195,11 @@ def _is_rival_with_lower_rank(other: CandidateFile, best: CandidateFile) -> bool
     if other.rank.submitted_at != best.rank.submitted_at or other.rank.is_not_a_test != best.rank.is_not_a_test:
         return False
     if other.rank.upload_number != best.rank.upload_number:
-        return not best.upload.is_numbered_by_attempt and _is_rival_with_lower_number(other, best)
-    return _is_rival_with_worse_name(other, best)
+        return not best.upload.is_numbered_by_attempt and _may_be_intended_despite_order(other, best)
+    return _may_be_intended_despite_name(other, best)
 
 
-def _is_rival_with_worse_name(other: CandidateFile, best: CandidateFile) -> bool:
+def _may_be_intended_despite_name(other: CandidateFile, best: CandidateFile) -> bool:
     """Return whether `other` could be the intended answer, although its name ranks below that of `best`.
 
     A better name doesn't show that a file is the later one.
@@ -211,7 +213,7 @@ def _is_rival_with_worse_name(other: CandidateFile, best: CandidateFile) -> bool
     return other.version > best.version
 
 
-def _is_rival_with_lower_number(other: CandidateFile, best: CandidateFile) -> bool:
+def _may_be_intended_despite_order(other: CandidateFile, best: CandidateFile) -> bool:
     """Return whether `other` could be the intended answer, although its upload number is lower.
 
     A higher upload number proves little, because the files within one attempt are numbered too.
@@ -232,7 +234,9 @@ def _is_earlier(file: CandidateFile, other: CandidateFile) -> bool:
     return file not in _list_newest_files([file, other])
 
 
-def _is_rival_with_same_rank(other: CandidateFile, best: CandidateFile, tied: Sequence[CandidateFile]) -> bool:
+def _may_be_intended_despite_tiebreak(
+    other: CandidateFile, best: CandidateFile, tied: Sequence[CandidateFile]
+) -> bool:
     """Return whether a file could be the intended answer, although it lost the tie-break."""
     if other.upload.home != best.upload.home:
         return True  # these may be two people

@@ -56,7 +56,7 @@ class HandIn:
         flags = []
         for upload in self.uploads:
             finding = self.findings[upload.path]
-            if upload.path in self.used or finding.is_identified:
+            if upload.path in self.used or finding.is_answer_or_support_file:
                 continue
             flag = f"Handed in, not graded: {upload.path}: {finding.why_not}."
             if has_no_answer:
@@ -107,7 +107,9 @@ class HandIn:
             for exercise_id in self.recogniser.names.file(upload.own_path.name).exercises:
                 if exercise_id in finding.exercises or exercise_id not in self.candidates:
                     continue
-                if all(self._is_later(upload, answer.upload) for answer in self.candidates[exercise_id]):
+                if all(
+                    self._is_later_version(upload, answer.upload) for answer in self.candidates[exercise_id]
+                ):
                     short = shorten_exercise_id(exercise_id)
                     why = (
                         finding.why_not
@@ -117,7 +119,7 @@ class HandIn:
                     flags.append(f"{upload.path} looks like a later version of {short}, but {why}.")
         return flags
 
-    def _is_later(self, upload: Upload, other: Upload) -> bool:
+    def _is_later_version(self, upload: Upload, other: Upload) -> bool:
         """Return whether a file came after another, and also has a higher version in its name."""
         version = self.recogniser.names.file(upload.own_path.name).version
         other_version = self.recogniser.names.file(other.own_path.name).version

@@ -14,7 +14,7 @@ from pathlib import PurePosixPath
 from exercises.grader.classroom.downloads.download import DownloadListing
 from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
 from exercises.grader.classroom.learner_work.answer_files import A_TEST_FILE, AnswerRecognizer, Findings
-from exercises.grader.classroom.learner_work.candidates import CandidateFile, FileChoice, choose_file
+from exercises.grader.classroom.learner_work.candidates import CandidateFile, FileChoice, choose_file_to_grade
 from exercises.grader.classroom.learner_work.hand_in import HandIn
 from exercises.grader.classroom.learner_work.helper_modules import find_helper_modules
 from exercises.grader.classroom.owners.learners import AlternativeAnswer, Learner, SortedDownload, Submission
@@ -64,7 +64,7 @@ def add_learner(
     candidates = _group_files_by_exercise(uploads, facts)
     used: set[PurePosixPath] = set()
     for exercise_id in sorted(candidates):
-        choice = choose_file(candidates[exercise_id])
+        choice = choose_file_to_grade(candidates[exercise_id])
         answer = choice.best.upload
         helpers = _find_imported_helpers(answer, uploads, facts)
         alternatives = _list_alternative_answers(choice, helpers, uploads, facts)
@@ -81,7 +81,7 @@ def add_learner(
             learner.flags.append(submission.ambiguous_answer_flag)
 
         _record_unchosen_files(learner, choice, uploads, facts.findings)
-        counts_from = _find_upload_for_lateness(answer, helpers.values(), uploads, facts)
+        counts_from = _find_upload_deciding_lateness(answer, helpers.values(), uploads, facts)
         _record_lateness(download, learner, shorten_exercise_id(exercise_id), counts_from, facts)
         used |= {upload.path for upload in (answer, *helpers.values())}
     learner.not_graded = {path: why for path, why in learner.not_graded.items() if path not in used}
@@ -123,11 +123,11 @@ def _group_files_by_exercise(uploads: Sequence[Upload], facts: DownloadFacts) ->
     for upload in uploads:
         for exercise_id in facts.findings[upload.path].exercises:
             if not facts.only or exercise_id in facts.only:
-                candidates.setdefault(exercise_id, []).append(_build_candidate(upload, exercise_id, facts))
+                candidates.setdefault(exercise_id, []).append(_build_candidate_file(upload, exercise_id, facts))
     return candidates
 
 
-def _build_candidate(upload: Upload, exercise_id: str, facts: DownloadFacts) -> CandidateFile:
+def _build_candidate_file(upload: Upload, exercise_id: str, facts: DownloadFacts) -> CandidateFile:
     return CandidateFile(
         upload=upload,
         content=facts.listing.files[upload.path],
@@ -145,7 +145,7 @@ def _list_alternative_answers(
     best = choice.best
     others = [other for other in choice.others if other in choice.rivals or other.has_the_class]
     hidden = [upload for upload in uploads if _has_overlooked_answer(upload, best.exercise.id, facts)]
-    others += [_build_candidate(upload, best.exercise.id, facts) for upload in hidden]
+    others += [_build_candidate_file(upload, best.exercise.id, facts) for upload in hidden]
 
     alternatives = []
     for other in others:
@@ -191,7 +191,7 @@ def _record_unchosen_files(
         learner.not_graded[other.upload.path] = why
         learner.older.append(other.upload.path.as_posix())
 
-    unidentified = [upload.path for upload in uploads if not findings[upload.path].is_identified]
+    unidentified = [upload.path for upload in uploads if not findings[upload.path].is_answer_or_support_file]
     if choice.best.is_starter and unidentified:
         learner.flags.append(
             f"{path} is {choice.best.starter_description}. The answer may be in {unidentified[0]}."
@@ -213,7 +213,7 @@ def _get_helper_contents(helpers: Mapping[str, Upload], facts: DownloadFacts) ->
     return {name: facts.listing.files[helper.path] for name, helper in helpers.items()}
 
 
-def _find_upload_for_lateness(
+def _find_upload_deciding_lateness(
     answer: Upload, helpers: Collection[Upload], uploads: Sequence[Upload], facts: DownloadFacts
 ) -> Upload:
     """Return the upload whose time decides whether an answer is late.

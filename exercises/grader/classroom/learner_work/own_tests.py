@@ -20,7 +20,7 @@ from exercises.grader.classroom.learner_work.answer_files import (
     AnswerRecognizer,
     FileFinding,
     Findings,
-    has_work,
+    has_work_beyond_starter,
 )
 from exercises.grader.classroom.owners.uploads import Upload
 from exercises.grader.judging.catalogue import Exercise
@@ -52,10 +52,10 @@ def reclassify_learner_tests(
     corrected = {}
     for uploads in uploads_by_learner:
         answer_like = [upload for upload in uploads if findings[upload.path].exercises]
-        answers = [upload for upload in answer_like if not _is_test(upload)]
+        answers = [upload for upload in answer_like if not _has_test_file_name(upload)]
         if not answers:  # then the test file is all that the learner has, and stays their answer
             continue
-        for test in filter(_is_test, answer_like):
+        for test in filter(_has_test_file_name, answer_like):
             finding = findings[test.path]
             named = recogniser.list_exercises_in_path(test.own_path)
             still_answered = []
@@ -78,7 +78,7 @@ def _infer_assigned_exercises(uploads_by_learner: Sequence[Sequence[Upload]], fi
     """
     exercise_ids: set[str] = set()
     for upload in chain.from_iterable(uploads_by_learner):
-        if not _is_test(upload):
+        if not _has_test_file_name(upload):
             exercise_ids.update(findings[upload.path].exercises)
     return exercise_ids
 
@@ -100,10 +100,12 @@ def _is_test_file_the_answer(
         # Where tests are the task, a learner may write them into test_queue.py, and hand in the untouched
         # starter too. So another answer counts only if it holds more than the starter.
         other_answers = [
-            answer for answer in other_answers if has_work(exercise, answer.own_path, files[answer.path])
+            answer
+            for answer in other_answers
+            if has_work_beyond_starter(exercise, answer.own_path, files[answer.path])
         ]
     return not other_answers and (exercise.id in named or exercise.id in assigned)
 
 
-def _is_test(upload: Upload) -> bool:
+def _has_test_file_name(upload: Upload) -> bool:
     return bool(PYTEST_NAME.fullmatch(upload.own_path.name))

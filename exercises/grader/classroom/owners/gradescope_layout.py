@@ -38,7 +38,7 @@ def read_gradescope_uploads(listing: DownloadListing) -> Iterator[Upload]:
         metadata |= _parse_metadata(path, listing.files[path])
 
     hits = find_matching_files(listing, GRADESCOPE_NAME)
-    if not hits or (not metadata and _may_match_by_chance(hits, listing)):
+    if not hits or (not metadata and _may_match_layout_by_chance(hits, listing)):
         return
 
     # The metadata can list a folder that the download lacks. Its learner needs an upload to get a row in the
@@ -55,7 +55,7 @@ def read_gradescope_uploads(listing: DownloadListing) -> Iterator[Upload]:
         )
 
 
-def _may_match_by_chance(hits: Sequence[PathMatch], listing: DownloadListing) -> bool:
+def _may_match_layout_by_chance(hits: Sequence[PathMatch], listing: DownloadListing) -> bool:
     """Return whether the folders may match Gradescope's naming only by chance.
 
     For example, learners can create `ada/submission_1` and `bo/submission_2` themselves.

@@ -15,11 +15,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import chain
 
-from exercises.grader.classroom.downloads.spelling import fold_name
+from exercises.grader.classroom.downloads.spelling import normalize_case_and_spaces
 from exercises.grader.classroom.owners.trails import PathName, TrailedFile
 
 NodeKey = tuple[str, ...]
-"""Identifies a node by the names from the root down to it, as `fold_name` writes them: ("monday", "ada")."""
+"""Identifies a node by the normalized names from the root down to it, such as ("monday", "ada")."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,10 +36,10 @@ class NameNode:
     @property
     def name(self) -> str:
         """The node's name, as spelled in the path of its first file."""
-        return self.get_own_path_name(self.files[0]).name
+        return self.get_node_name_in_path(self.files[0]).name
 
     @property
-    def folded_name(self) -> str:
+    def normalized_name(self) -> str:
         """The name in lower case, with spaces for underscores."""
         return self.key[-1]
 
@@ -48,7 +48,7 @@ class NameNode:
         """Whether any file is directly in this node, with no further name below it."""
         return any(not self.list_names_below(file) for file in self.files)
 
-    def get_own_path_name(self, file: TrailedFile) -> PathName:
+    def get_node_name_in_path(self, file: TrailedFile) -> PathName:
         """Return the name in a file's path that corresponds to this node."""
         return file.trail[len(self.key) - 1]
 
@@ -56,7 +56,7 @@ class NameNode:
         """Return the names in a file's path that come after this node's name."""
         return file.trail[len(self.key) :]
 
-    def keep_answer_files(self) -> "NameNode":
+    def copy_with_only_answer_files(self) -> "NameNode":
         """Return a copy of this node with only the files that answer an exercise."""
         return NameNode(self.key, [file for file in self.files if file.exercises])
 
@@ -65,13 +65,13 @@ class NameNode:
         files_by_name: dict[str, list[TrailedFile]] = {}
         for file in self.files:
             if below := self.list_names_below(file):
-                files_by_name.setdefault(fold_name(below[0].name), []).append(file)
+                files_by_name.setdefault(normalize_case_and_spaces(below[0].name), []).append(file)
         return [NameNode((*self.key, name), files) for name, files in files_by_name.items()]
 
 
-def find_multiple_people(node: NameNode) -> set[str]:
+def find_names_if_several_people(node: NameNode) -> set[str]:
     """Return the lowercase names below a node if they seem to be several people, or else an empty set."""
-    node = node.keep_answer_files()
+    node = node.copy_with_only_answer_files()
     if node.has_direct_file:
         # Beside ex01.py, the second word of ex01_heap.py is a remark and no person.
         deeper_files = [file for file in node.files if node.list_names_below(file)]
@@ -83,11 +83,11 @@ def find_multiple_people(node: NameNode) -> set[str]:
     are_several = _are_different_people(children)
     people: set[str] = set()
     for child in children:
-        if people_in_child := find_multiple_people(child):
+        if people_in_child := find_names_if_several_people(child):
             are_several = True
             people |= people_in_child
         else:
-            people.add(child.folded_name)
+            people.add(child.normalized_name)
     return people if are_several else set()
 
 
@@ -104,6 +104,6 @@ def _are_different_people(siblings: Sequence[NameNode]) -> bool:
         if exercises & answered:
             return True
         answered |= exercises
-        if any(sibling.get_own_path_name(file).is_before_exercise for file in sibling.files):
+        if any(sibling.get_node_name_in_path(file).is_before_exercise for file in sibling.files):
             signers.append(sibling)
     return len(signers) > 1

@@ -1,6 +1,6 @@
 """Finds the learners in folders and files that people arranged themselves, without a course system.
 
-submissions.py calls `read_plain_uploads`. For `CS 340/Section A/ada/ex01.py`, the steps are:
+submissions.py calls `infer_uploads_from_paths`. For `CS 340/Section A/ada/ex01.py`, the steps are:
 
 1. trails.py reads the names in the path: CS 340, Section A and ada.
 2. name_tree.py arranges the names of all files in a tree.
@@ -21,8 +21,8 @@ from typing import NamedTuple
 from exercises.grader.classroom.downloads.file_names import NameReader
 from exercises.grader.classroom.owners.name_tree import NameNode, NodeKey
 from exercises.grader.classroom.owners.resubmissions import build_same_person_warnings
-from exercises.grader.classroom.owners.sections import find_role_by_roster, guess_roles
-from exercises.grader.classroom.owners.trails import read_name_trails
+from exercises.grader.classroom.owners.sections import classify_folder_by_roster, guess_learner_or_section
+from exercises.grader.classroom.owners.trails import read_possible_owner_names
 from exercises.grader.classroom.owners.uploads import Upload
 
 
@@ -36,7 +36,7 @@ class _LearnerNode(NamedTuple):
     warning: str
 
 
-def read_plain_uploads(
+def infer_uploads_from_paths(
     answers: Mapping[PurePosixPath, Sequence[str]],
     names: NameReader,
     ignored_folders: Collection[PurePosixPath],
@@ -50,16 +50,16 @@ def read_plain_uploads(
         ignored_folders: Folders that are known to be no learner's.
         is_enrolled: Returns whether a name fits somebody on the roster.
     """
-    root = NameNode(key=(), files=read_name_trails(answers, names, ignored_folders))
+    root = NameNode(key=(), files=read_possible_owner_names(answers, names, ignored_folders))
     learners = _find_learners(root, is_enrolled)
     same_person = build_same_person_warnings({learner.node.name for learner in learners}, is_enrolled)
-    name_counts = Counter(learner.node.folded_name for learner in learners)
+    name_counts = Counter(learner.node.normalized_name for learner in learners)
 
     uploads = []
     for node, warning in learners:
         warnings = [warning, same_person.get(node.name, "")]
         learner_id = ""
-        if name_counts[node.folded_name] > 1:
+        if name_counts[node.normalized_name] > 1:
             warnings.append(
                 "Another folder has a student with the same name. Each student gets a separate row."
             )
@@ -75,7 +75,7 @@ def read_plain_uploads(
                 own_path=file.path,  # no course system has renamed it
                 is_late=file.is_late,
                 doubt=" ".join(filter(None, warnings)),
-                home=node.get_own_path_name(file).home,
+                home=node.get_node_name_in_path(file).home,
             )
             uploads.append(upload)
     return uploads
@@ -90,14 +90,14 @@ def _find_learners(root: NameNode, is_enrolled: Callable[[str], bool]) -> list[_
     section_warnings: dict[NodeKey, str] = {}
     level = root.children()
     while level:
-        guesses = guess_roles(level)
+        guesses = guess_learner_or_section(level)
         next_level = []
         for node in level:
-            role = find_role_by_roster(node, is_enrolled) or guesses[node.key]
+            role = classify_folder_by_roster(node, is_enrolled) or guesses[node.key]
             if role.is_section:
                 section_warnings[node.key] = role.warning
                 next_level += node.children()
-            elif _may_hold_work(node):
+            elif _may_contain_learner_work(node):
                 # A section has no row in the results, so its learners carry its warning.
                 parent_key = node.key[:-1]
                 learners.append(_LearnerNode(node, role.warning or section_warnings.get(parent_key, "")))
@@ -105,11 +105,11 @@ def _find_learners(root: NameNode, is_enrolled: Callable[[str], bool]) -> list[_
     return learners
 
 
-def _may_hold_work(node: NameNode) -> bool:
+def _may_contain_learner_work(node: NameNode) -> bool:
     """Return whether a node is a folder, or has a file that answers or names an exercise.
 
     That excludes a loose file like syllabus.pdf, whose name isn't a learner's.
     """
     return any(
-        file.exercises or file.is_numbered or node.get_own_path_name(file).is_folder for file in node.files
+        file.exercises or file.is_numbered or node.get_node_name_in_path(file).is_folder for file in node.files
     )

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable, Collection
 
-from exercises.grader.classroom.downloads.spelling import fold_name
+from exercises.grader.classroom.downloads.spelling import normalize_case_and_spaces
 
 _MONTH = r"(?:0?[1-9]|1[0-2])"
 _DAY = r"(?:0?[1-9]|[12]\d|3[01])"
@@ -36,7 +36,7 @@ def build_same_person_warnings(names: Collection[str], is_enrolled: Callable[[st
     >>> build_same_person_warnings(["ada", "ada_redo", "bo"], is_enrolled=lambda name: False)["ada"]
     'This may be the same person as ada_redo. Each name gets a separate row.'
     """
-    folded_names = set(map(fold_name, names))
+    folded_names = set(map(normalize_case_and_spaces, names))
     names_by_stem: dict[str, list[str]] = {}
     for name in sorted(names):
         names_by_stem.setdefault(_strip_resubmission_suffix(name, folded_names), []).append(name)
@@ -44,7 +44,7 @@ def build_same_person_warnings(names: Collection[str], is_enrolled: Callable[[st
     warnings = {}
     for stem, similar_names in names_by_stem.items():
         has_letters = any(map(str.isalpha, stem))
-        has_variants = len(set(map(fold_name, similar_names))) > 1
+        has_variants = len(set(map(normalize_case_and_spaces, similar_names))) > 1
         if not has_letters or not has_variants or all(map(is_enrolled, similar_names)):
             continue
         first, second, *_ = similar_names
@@ -59,5 +59,5 @@ def _strip_resubmission_suffix(name: str, folded_names: Collection[str]) -> str:
     while RESUBMISSION_SUFFIX.search(name):
         name = RESUBMISSION_SUFFIX.sub("", name)
     # The number in `ada_2` is such a suffix only beside `ada`: `student_1` and `student_2` are two people.
-    unnumbered = fold_name(re.sub(r"[ _-]\d$", "", name))
-    return unnumbered if unnumbered in folded_names else fold_name(name)
+    unnumbered = normalize_case_and_spaces(re.sub(r"[ _-]\d$", "", name))
+    return unnumbered if unnumbered in folded_names else normalize_case_and_spaces(name)

@@ -3,8 +3,9 @@
 A *section* is any folder that holds several learners' work, such as a lab group's folder.
 
 The folder structure can be ambiguous. `Mon/ada/ex01.py` is a section with a learner, and `ada/heap/ex01.py`
-is a learner with a project. So plain_layout.py asks `find_role_by_roster` first, and otherwise takes the result
-of `guess_roles`, which warns the teacher where it's unsure. name_tree.py explains the nodes.
+is a learner with a project. So plain_layout.py asks `classify_folder_by_roster` first, and otherwise takes the
+result of `guess_learner_or_section`, which warns the teacher where it's unsure. name_tree.py explains the
+nodes.
 """
 
 import re
@@ -12,8 +13,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from itertools import chain
 
-from exercises.grader.classroom.downloads.spelling import fold_name
-from exercises.grader.classroom.owners.name_tree import NameNode, NodeKey, find_multiple_people
+from exercises.grader.classroom.downloads.spelling import normalize_case_and_spaces
+from exercises.grader.classroom.owners.name_tree import NameNode, NodeKey, find_names_if_several_people
 
 # A folded name like "section a", "group-2" or "sec1".
 SECTION = re.compile(
@@ -40,12 +41,12 @@ class FolderRole:
     warning: str = ""
 
 
-def find_role_by_roster(node: NameNode, is_enrolled: Callable[[str], bool]) -> FolderRole | None:
+def classify_folder_by_roster(node: NameNode, is_enrolled: Callable[[str], bool]) -> FolderRole | None:
     """Use the roster to decide whether a folder is a learner's or a class section.
 
     Return None if the roster doesn't settle that.
     """
-    answers = node.keep_answer_files()
+    answers = node.copy_with_only_answer_files()
     inner_names: set[str] = set()
     for file in answers.files:
         inner_names.update(inner.name for inner in answers.list_names_below(file))
@@ -61,15 +62,17 @@ def find_role_by_roster(node: NameNode, is_enrolled: Callable[[str], bool]) -> F
     return None
 
 
-def guess_roles(level: Sequence[NameNode]) -> dict[NodeKey, FolderRole]:
+def guess_learner_or_section(level: Sequence[NameNode]) -> dict[NodeKey, FolderRole]:
     """Guess whether each folder at one depth of the tree is a learner's or a class section.
 
     The guess is based on the answers below the folders.
     """
-    with_answers = [node.keep_answer_files() for node in level if node.keep_answer_files().files]
-    sections = _guess_sections(with_answers)
+    with_answers = [
+        node.copy_with_only_answer_files() for node in level if node.copy_with_only_answer_files().files
+    ]
+    sections = _guess_class_section_folders(with_answers)
 
-    is_clear = len(with_answers) <= 1 or any(SECTION.fullmatch(node.folded_name) for node in with_answers)
+    is_clear = len(with_answers) <= 1 or any(SECTION.fullmatch(node.normalized_name) for node in with_answers)
     if is_clear:
         warnings = {}
     elif sections:
@@ -82,7 +85,7 @@ def guess_roles(level: Sequence[NameNode]) -> dict[NodeKey, FolderRole]:
     for node in level:
         is_section = node.key in section_keys
         warning = warnings.get(node.key, "")
-        if not is_section and (people := sorted(find_multiple_people(node))):
+        if not is_section and (people := sorted(find_names_if_several_people(node))):
             warning = (
                 f"The folder may hold the work of several people: {', '.join(people[:MAX_LISTED_PEOPLE])}."
             )
@@ -90,13 +93,13 @@ def guess_roles(level: Sequence[NameNode]) -> dict[NodeKey, FolderRole]:
     return roles
 
 
-def _guess_sections(level: Sequence[NameNode]) -> list[NameNode]:
+def _guess_class_section_folders(level: Sequence[NameNode]) -> list[NameNode]:
     """Return the folders at one depth of the tree that seem to be class sections.
 
     The whole level is weighed together. So one learner with two projects isn't taken for a section, and a
     section with a single learner is recognized beside larger sections.
     """
-    people_in = {node.key: find_multiple_people(node) for node in level}
+    people_in = {node.key: find_names_if_several_people(node) for node in level}
     people = set(chain.from_iterable(people_in.values()))
     possible_learners = [node for node in level if node.has_direct_file or people_in[node.key]]
     if len(people) > len(possible_learners) and len(people) >= len(level):
@@ -108,7 +111,7 @@ def _guess_sections(level: Sequence[NameNode]) -> list[NameNode]:
         if node.has_direct_file:
             continue
         holds_only_folders = all(node.list_names_below(file)[0].is_folder for file in node.files)
-        if SECTION.fullmatch(node.folded_name) or (len(level) == 1 and holds_only_folders):
+        if SECTION.fullmatch(node.normalized_name) or (len(level) == 1 and holds_only_folders):
             sections.append(node)
     return sections
 
@@ -120,8 +123,8 @@ def _build_section_warnings(sections: Sequence[NameNode]) -> dict[NodeKey, str]:
     """
     for node in sections:
         if (
-            LIKE_A_SECTION.fullmatch(node.folded_name)
-            or len(find_multiple_people(node)) > MAX_PROJECTS_PER_LEARNER
+            LIKE_A_SECTION.fullmatch(node.normalized_name)
+            or len(find_names_if_several_people(node)) > MAX_PROJECTS_PER_LEARNER
         ):
             return {}
     return {
@@ -145,10 +148,13 @@ def _build_learner_warnings(learners: Sequence[NameNode]) -> dict[NodeKey, str]:
 
         # It's a project's name if other folders have it too, or if it repeats a word: ada/ada_queue.
         inner_name = node.list_names_below(node.files[0])[0].name
-        repeats_a_word = any(word in fold_name(inner_name) for word in re.findall(r"\w{3,}", node.folded_name))
-        if repeats_a_word or fold_name(inner_name) in inner_names_seen:
+        repeats_a_word = any(
+            word in normalize_case_and_spaces(inner_name)
+            for word in re.findall(r"\w{3,}", node.normalized_name)
+        )
+        if repeats_a_word or normalize_case_and_spaces(inner_name) in inner_names_seen:
             return {}
-        inner_names_seen.add(fold_name(inner_name))
+        inner_names_seen.add(normalize_case_and_spaces(inner_name))
         warnings[node.key] = (
             f"This folder may be a class section, and {inner_name} may be the student. {ADVICE}"
         )

@@ -1,6 +1,6 @@
 """Sorts a download into learners and their submissions, and records why each other file isn't graded.
 
-`jobkit grade` and the autograder call `sort_download`. Its steps are:
+`jobkit grade` and the autograder call `sort_download_by_learner`. Its steps are:
 
 1. layouts.py finds the learners of the files that a course system named.
 2. answer_files.py classifies every file: which exercise it answers, or why it's no answer.
@@ -27,13 +27,13 @@ from exercises.grader import ExerciseError
 from exercises.grader.classroom.downloads.download import GRADESCOPE_METADATA, DownloadListing, is_notebook
 from exercises.grader.classroom.downloads.file_names import NameReader
 from exercises.grader.classroom.downloads.skipped_files import PathParts, find_lesson_folders, is_inside
-from exercises.grader.classroom.downloads.spelling import fold_name, fold_to_alnum
+from exercises.grader.classroom.downloads.spelling import fold_to_alnum, normalize_case_and_spaces
 from exercises.grader.classroom.learner_work.answer_files import PYTHON, AnswerRecognizer, FileFinding, Findings
 from exercises.grader.classroom.learner_work.learner_files import DownloadFacts, add_learner
 from exercises.grader.classroom.learner_work.own_tests import reclassify_learner_tests
 from exercises.grader.classroom.owners.layouts import PLAIN, Layout, recognize_layout
 from exercises.grader.classroom.owners.learners import MAX_LEARNERS, SortedDownload
-from exercises.grader.classroom.owners.plain_layout import read_plain_uploads
+from exercises.grader.classroom.owners.plain_layout import infer_uploads_from_paths
 from exercises.grader.classroom.owners.uploads import Upload
 from exercises.grader.judging.catalogue import Exercise
 
@@ -44,7 +44,7 @@ TEST_STUDENT = {"studenttest", "teststudent"}  # the account behind Canvas's Stu
 INDEX_FILES = {GRADESCOPE_METADATA, "index.html"}  # what Gradescope and Brightspace put beside the submissions
 
 
-def sort_download(
+def sort_download_by_learner(
     listing: DownloadListing,
     exercises: Sequence[Exercise],
     learner: str | None = None,
@@ -77,7 +77,7 @@ def sort_download(
     if learner:
         other_uploads = [Upload(path, name=learner, id="", own_path=path) for path in named_by_people]
     else:
-        other_uploads = _find_owners(
+        other_uploads = _assign_files_to_learners(
             named_by_people, layout, listing.name, recogniser.names, is_enrolled, lessons=lessons
         )
     uploads = layout.uploads + other_uploads
@@ -130,7 +130,7 @@ def _classify_files(
     return findings
 
 
-def _find_owners(
+def _assign_files_to_learners(
     answers: Mapping[PurePosixPath, Sequence[str]],
     layout: Layout,
     download_name: str,
@@ -145,7 +145,7 @@ def _find_owners(
     """
     nobodys_folders = set(chain.from_iterable(upload.path.parents for upload in layout.uploads))
     nobodys_folders.update(PurePosixPath(*parts) for parts in lessons)
-    uploads = read_plain_uploads(answers, names, nobodys_folders, is_enrolled)
+    uploads = infer_uploads_from_paths(answers, names, nobodys_folders, is_enrolled)
     if uploads or layout.uploads or not any(answers.values()):
         return uploads
     # There are answers, but no path names anybody: the download is one learner's own folder.
@@ -178,7 +178,7 @@ def _group_by_learner(uploads: Iterable[Upload]) -> list[list[Upload]]:
     """
     people: dict[tuple[str, str], list[Upload]] = {}
     for upload in sorted(uploads, key=lambda upload: upload.path):
-        email_or_name = upload.email.casefold() if upload.id else fold_name(upload.name)
+        email_or_name = upload.email.casefold() if upload.id else normalize_case_and_spaces(upload.name)
         people.setdefault((upload.id, email_or_name), []).append(upload)
     if len(people) > MAX_LEARNERS:
         raise ExerciseError(
@@ -215,10 +215,12 @@ def _add_learners(
         else:
             learners.append(uploads)
 
-    name_counts = Counter(fold_name(uploads[0].name) for uploads in learners)
+    name_counts = Counter(normalize_case_and_spaces(uploads[0].name) for uploads in learners)
     used: set[PurePosixPath] = set()
     for uploads in learners:
-        used |= add_learner(download, uploads, facts, has_namesake=name_counts[fold_name(uploads[0].name)] > 1)
+        used |= add_learner(
+            download, uploads, facts, has_namesake=name_counts[normalize_case_and_spaces(uploads[0].name)] > 1
+        )
     return used
 
 

@@ -7,8 +7,8 @@ left out:
     Monday/bo_ex01.py                     ->  Monday, bo
 
 A `NameReader` parses one part of a path. Its result's `person` is what is left without the exercise and such
-words: "bo" for `bo_ex01.py`, and "" for `answers`. `fold_name` puts a name in lower case with spaces for
-underscores, to compare spellings.
+words: "bo" for `bo_ex01.py`, and "" for `answers`. `normalize_case_and_spaces` puts a name in lower case with
+spaces for underscores, to compare spellings.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -16,7 +16,7 @@ from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
 
 from exercises.grader.classroom.downloads.file_names import ENDINGS, EXERCISE, NameReader
-from exercises.grader.classroom.downloads.spelling import fold_name, normalize_spaces
+from exercises.grader.classroom.downloads.spelling import normalize_case_and_spaces, normalize_spaces
 
 MAX_NAME_CHARS = 100  # anything longer isn't treated as a name
 
@@ -57,7 +57,7 @@ class TrailedFile:
     is_late: bool
 
 
-def read_name_trails(
+def read_possible_owner_names(
     answers: Mapping[PurePosixPath, Sequence[str]],
     names: NameReader,
     ignored_folders: Collection[PurePosixPath],
@@ -102,7 +102,9 @@ def _read_names_in_path(
         if not name.person or len(name.person) > MAX_NAME_CHARS or not name.person.isprintable():
             continue
         # In `Ada Quill/ada_ex01.py` the file names nobody new.
-        if trail and set(fold_name(name.person).split()) <= set(fold_name(trail[-1].name).split()):
+        if trail and set(normalize_case_and_spaces(name.person).split()) <= set(
+            normalize_case_and_spaces(trail[-1].name).split()
+        ):
             continue
         is_folder = is_zip or depth < len(all_names)
         home = parts if is_folder else parts[:-1]

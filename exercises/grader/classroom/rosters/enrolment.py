@@ -12,9 +12,9 @@ teacher to decide about one learner, and a *doubt* about the download as a whole
     unknown   the labels of the learners who fit no entry
     missing   the entries of the people who handed in nothing
 
-`jobkit grade` calls `flag_unmatched` for each roster, then `apply_roster_matches` with the class list, and then
-`flag_missing_submissions` for each roster. That order matters, because the last step flags the missing learners
-that the second has added.
+`jobkit grade` calls `flag_unmatched_learners` for each roster, then `apply_roster_matches` with the class list,
+and then `flag_missing_submissions` for each roster. That order matters, because the last step flags the missing
+learners that the second has added.
 """
 
 from collections.abc import Callable
@@ -29,7 +29,7 @@ from exercises.grader.classroom.rosters.roster_entry import RosterEntry
 MAX_LISTED_ENTRIES = 5  # roster entries in one flag
 
 
-def flag_unmatched(
+def flag_unmatched_learners(
     download: SortedDownload, roster: Roster, matches: RosterMatches, *, needs_all: bool
 ) -> None:
     """Flag the learners who weren't clearly matched with a roster entry.

@@ -59,7 +59,7 @@ class MatchCheck:
         """Describe the conflict if a learner who matched by id or login has another name, or return ""."""
         name_is_a_login = fold_to_alnum(learner.name) in {
             fold_to_alnum(learner.id),
-            *keys.list_folded_logins(entry),
+            *keys.list_alphanumeric_logins(entry),
         }
         if not learner.id or name_is_a_login or not entry.has_name:
             return ""  # there are no two names to compare

@@ -94,7 +94,7 @@ def _match_by_rules(download: SortedDownload, roster: Roster) -> RosterMatches:
             are_free = all(entry not in taken and claim_counts[entry] == 1 for entry in entries)
             # Usually it's one learner and one entry. But a list that has Wei Lark twice, and nothing else
             # about them, fits two Wei Larks in any order.
-            if are_free and _are_identical(entries) and len(labels) == len(entries):
+            if are_free and _have_same_name_and_id(entries) and len(labels) == len(entries):
                 matches.entries |= dict(zip(labels, entries, strict=True))
                 matches.rules |= dict.fromkeys(labels, rule.name)
                 taken |= fitting
@@ -146,7 +146,7 @@ def _group_learners_by_matches(
     return claims
 
 
-def _are_identical(entries: Iterable[RosterEntry]) -> bool:
+def _have_same_name_and_id(entries: Iterable[RosterEntry]) -> bool:
     return len({(entry.name, entry.id) for entry in entries}) == 1
 
 
@@ -173,7 +173,7 @@ def _find_possible_submitters(unclear: Mapping[str, list[RosterEntry]]) -> set[R
     """
     possibly_present: set[RosterEntry] = set()
     for entries, learner_count in Counter(map(tuple, unclear.values())).items():
-        possibly_present.update(entries[:learner_count] if _are_identical(entries) else entries)
+        possibly_present.update(entries[:learner_count] if _have_same_name_and_id(entries) else entries)
     return possibly_present
 
 

@@ -47,7 +47,9 @@ def build_match_rules(*, has_same_ids: bool) -> list[MatchRule]:
     others = [
         # 4712_Lark_Bo: Bo Lark, id 4712
         MatchRule(
-            ID_AND_NAME, _build_learner_id_name_keys, lambda entry: _build_id_name_keys(entry.ids, entry.name)
+            ID_AND_NAME,
+            _build_learner_id_plus_name_keys,
+            lambda entry: _build_id_plus_name_keys(entry.ids, entry.name),
         ),
         # A login that the course system gave is surer than a name. Only a learner with an id has such a login.
         MatchRule(
@@ -55,15 +57,15 @@ def build_match_rules(*, has_same_ids: bool) -> list[MatchRule]:
         ),
         MatchRule(
             LOGIN,
-            lambda learner: _list_folded_learner_logins(learner) if learner.id else [],
-            list_folded_logins,
+            lambda learner: _list_alnum_learner_logins(learner) if learner.id else [],
+            list_alphanumeric_logins,
         ),
         # "Quill, Ada", and then quillada: Ada Quill
         _build_name_rule(NAME, _build_exact_name_keys, _build_exact_name_keys),
         _build_name_rule(NAME, build_name_keys, build_name_keys),
         # a folder a.quill, and then a_quill: a.quill@example.edu
         MatchRule(LOGIN, _list_exact_learner_logins, _list_exact_logins),
-        MatchRule(LOGIN, _list_folded_learner_logins, list_folded_logins),
+        MatchRule(LOGIN, _list_alnum_learner_logins, list_alphanumeric_logins),
         # Lark(blark): the login blark
         MatchRule(LOGIN_IN_THE_NAME, _guess_logins_from_name, list_logins_and_ids),
         # a folder 4711: id 04711
@@ -168,20 +170,20 @@ def _build_learner_id_keys(learner: Learner) -> set[str]:
     return {normalize_id(learner.id)} if learner.id else set()
 
 
-def _build_id_name_keys(ids: Iterable[str], name: str) -> set[str]:
+def _build_id_plus_name_keys(ids: Iterable[str], name: str) -> set[str]:
     # Another system's number can be the same by chance, so the name has to fit too.
     spellings = build_ascii_name_keys(name) | build_short_name_keys(name)
     return {f"{normalize_id(id)} {spelling}" for id, spelling in product(ids, spellings)}
 
 
-def _build_learner_id_name_keys(learner: Learner) -> set[str]:
+def _build_learner_id_plus_name_keys(learner: Learner) -> set[str]:
     if learner.id:
-        return _build_id_name_keys([learner.id], learner.name)
+        return _build_id_plus_name_keys([learner.id], learner.name)
 
     # A folder's name can hold an id, as `4712_Lark_Bo` does.
     keys: set[str] = set()
     for id in _ID_IN_A_NAME.findall(learner.name):
-        keys |= _build_id_name_keys([id], learner.name.replace(id, " "))
+        keys |= _build_id_plus_name_keys([id], learner.name.replace(id, " "))
     return keys
 
 
@@ -197,7 +199,7 @@ def _list_exact_learner_logins(learner: Learner) -> set[str]:
     return {login.casefold() for login in possible if login and not login.isdecimal()}
 
 
-def _list_folded_learner_logins(learner: Learner) -> set[str]:
+def _list_alnum_learner_logins(learner: Learner) -> set[str]:
     return set(map(fold_to_alnum, _list_exact_learner_logins(learner)))
 
 
@@ -214,7 +216,7 @@ def _list_exact_logins(entry: RosterEntry) -> set[str]:
     return {login.casefold() for login in (*entry.logins, *usernames)}
 
 
-def list_folded_logins(entry: RosterEntry) -> set[str]:
+def list_alphanumeric_logins(entry: RosterEntry) -> set[str]:
     """Return a roster entry's logins, reduced to letters and digits.
 
     An email address is included both with and without its domain.

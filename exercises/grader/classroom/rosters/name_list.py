@@ -27,13 +27,13 @@ MAX_GIVEN_NAMES = 2
 MAX_NAME_CELLS = 2  # the surname, and the given names
 
 
-def guess_entry(row_index: int, row: Sequence[str]) -> RosterEntry | None:
+def guess_roster_entry(row_index: int, row: Sequence[str]) -> RosterEntry | None:
     """Build a roster entry by guessing which cells of a row are the name, ids and email addresses.
 
     Return None if the row isn't a person.
     """
     line = LIST_MARKER.sub("", "\t".join(filter(None, map(clean_cell, row))))
-    if not any(map(str.isalnum, line)) or is_title(row):
+    if not any(map(str.isalnum, line)) or is_title_or_footnote(row):
         return None
 
     logins = EMAIL.findall(line)
@@ -50,10 +50,10 @@ def guess_entry(row_index: int, row: Sequence[str]) -> RosterEntry | None:
     return RosterEntry(row_index, name or substitutes[0], tuple(ids), tuple(logins), has_name=bool(name))
 
 
-def is_title(row: Sequence[str]) -> bool:
+def is_title_or_footnote(row: Sequence[str]) -> bool:
     """Return whether a row is a title or a footnote rather than a person.
 
-    >>> [is_title([text]) for text in ("Class List", "Student list", "CS 340 class", "Franz List")]
+    >>> [is_title_or_footnote([text]) for text in ("Class List", "Student list", "CS 340 class", "Franz List")]
     [True, True, True, False]
     """
     cells = [text for text in map(clean_cell, row) if text]

@@ -13,7 +13,7 @@ from exercises.grader.classroom.downloads.spelling import normalize_spaces
 from exercises.grader.classroom.owners.learners import MAX_LEARNERS
 from exercises.grader.classroom.rosters.export_shapes import recognize_export
 from exercises.grader.classroom.rosters.exports import BLACKBOARD, CANVAS, MOODLE_GRADEBOOK, WORKSHEET, Export
-from exercises.grader.classroom.rosters.name_list import guess_entry, is_title
+from exercises.grader.classroom.rosters.name_list import guess_roster_entry, is_title_or_footnote
 from exercises.grader.classroom.rosters.roster_entry import RosterEntry
 from exercises.grader.classroom.rosters.roster_headings import (
     NOT_IDENTIFYING,
@@ -106,6 +106,8 @@ def _read_plain_name_list(path: Path, table: Table, heading: str | None) -> Rost
             first_row = 1
             break
 
-    titles = [", ".join(filter(None, map(normalize_spaces, row))) for row in table.rows if is_title(row)]
-    entries = [guess_entry(index, table.rows[index]) for index in range(first_row, len(table.rows))]
+    titles = [
+        ", ".join(filter(None, map(normalize_spaces, row))) for row in table.rows if is_title_or_footnote(row)
+    ]
+    entries = [guess_roster_entry(index, table.rows[index]) for index in range(first_row, len(table.rows))]
     return Roster(path, table, tuple(filter(None, entries)), titles=tuple(titles))

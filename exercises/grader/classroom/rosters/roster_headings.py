@@ -66,25 +66,25 @@ def find_table_with_headings(tables: Sequence[Table]) -> Table | None:
     for top in range(MAX_TITLE_ROWS):  # from the top, so that the highest of equal rows wins
         for table in tables:
             rows = table.rows[top : top + SAMPLE_ROWS]
-            if rows and (score := _score_first_row(rows)) > best_score:
+            if rows and (score := _score_first_row_as_headings(rows)) > best_score:
                 best_table = replace(table, rows=table.rows[top:])
                 best_score = score
     return best_table
 
 
-def _score_first_row(rows: Sequence[list[str]]) -> _HeadingScore:
+def _score_first_row_as_headings(rows: Sequence[list[str]]) -> _HeadingScore:
     first_row = rows[0]
     # The rows below a worksheet's "Participant 11" have the shape of a worksheet too, but it's no heading.
     is_a_learner = PARTICIPANT.fullmatch(read_cell(first_row, 0))
     by_shape = {} if is_a_learner else recognize_export(rows).people
-    known_columns = _identify_by_heading(first_row).keys() | by_shape.keys()
+    known_columns = _identify_columns_by_heading(first_row).keys() | by_shape.keys()
     filled_cells = [text for text in first_row if text.strip()] if by_shape else []
     return _HeadingScore(len(known_columns), len(filled_cells))
 
 
 def identify_person_columns(headings: Sequence[str], export: Export) -> Fields:
     """Return the kind of personal data in each column, based on the headings and the export's format."""
-    by_heading = _identify_by_heading(headings)
+    by_heading = _identify_columns_by_heading(headings)
     # A known heading is surer than a position. But a person can have several ids.
     by_shape = {
         index: field
@@ -106,7 +106,7 @@ def identify_person_columns(headings: Sequence[str], export: Export) -> Fields:
     return {index: fields[index] for index in in_order}
 
 
-def _identify_by_heading(row: Sequence[str]) -> Fields:
+def _identify_columns_by_heading(row: Sequence[str]) -> Fields:
     """Return the kind of personal data in each column, treating this row as the headings.
 
     The result is empty unless one of the headings identifies a person.

@@ -10,7 +10,7 @@ from dataclasses import replace
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum, normalize_spaces
 from exercises.grader.classroom.rosters.export_shapes import PARTICIPANT
 from exercises.grader.classroom.rosters.exports import BLACKBOARD, WORKSHEET, Export, PersonField
-from exercises.grader.classroom.rosters.name_list import is_title
+from exercises.grader.classroom.rosters.name_list import is_title_or_footnote
 from exercises.grader.classroom.rosters.roster_entry import NON_LEARNER_ROW, RosterEntry, clean_cell
 from exercises.grader.classroom.rosters.roster_headings import Fields
 from exercises.grader.classroom.rosters.table_cells import read_cell
@@ -61,7 +61,7 @@ def _read_row(table: Table, row_index: int, fields: Fields, export: Export) -> R
     ids = _put_system_id_first(values[PersonField.ID], logins, row, export)
 
     is_staff = any(map(STAFF.search, values[PersonField.ROLE]))
-    is_footnote = len(fields) > 1 and not (ids or logins) and is_title([name])
+    is_footnote = len(fields) > 1 and not (ids or logins) and is_title_or_footnote([name])
     names_nobody = not fold_to_alnum(shown_name) or NON_LEARNER_ROW.fullmatch(shown_name)
     if names_nobody or is_staff or is_footnote:
         return None

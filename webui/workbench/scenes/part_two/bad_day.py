@@ -129,7 +129,7 @@ def _play_album_upload(world: PartTwoWorld) -> TroubleOutcome:
     world.run_workers(_MAX_WAIT_MILLIS, until=lambda: not world.list_pending_jobs("Bo"))
     if world.list_pending_jobs("Bo"):
         return TroubleOutcome("Bo got no turn", is_cured=False)
-    photos = world.list_marks_ahead_of_job(mail).count("Ann")
+    photos = world.list_labels_of_jobs_ahead(mail).count("Ann")
     summary = f"Bo waited behind {plural(photos, 'photo')}" if photos else "Bo was next"
     return TroubleOutcome(summary, photos <= 1)
 
@@ -144,7 +144,7 @@ def _play_priority_flood(world: PartTwoWorld) -> TroubleOutcome:
         for _ in range(len(world.workers) - len(world.list_pending_jobs("H"))):
             world.submit_job("mail", "H")
         world.run_workers(TICK)
-    others = len(world.list_marks_ahead_of_job(mail))
+    others = len(world.list_labels_of_jobs_ahead(mail))
     if world.list_pending_jobs("L"):
         return TroubleOutcome(f"L got none of {plural(others, 'turn')}", is_cured=False)
     return TroubleOutcome(f"L got turn {others + 1}", others < len(CYCLE))
@@ -158,7 +158,7 @@ def _play_power_cut(world: PartTwoWorld) -> TroubleOutcome:
     world.submit_job("invoice", "H", AMOUNT)
     for _ in range(4):
         world.submit_job("mail", "N")
-    world.run_workers(_MAX_WAIT_MILLIS, until=lambda: _has_just_paid(world))
+    world.run_workers(_MAX_WAIT_MILLIS, until=lambda: _has_any_worker_just_paid(world))
     world.submit_job("mail", "N")  # no poll sees it, so only submit can have saved it
     world.cut_the_power()
     world.run_workers(1000)
@@ -172,6 +172,6 @@ def _play_power_cut(world: PartTwoWorld) -> TroubleOutcome:
     return TroubleOutcome("nothing lost", is_cured=True)
 
 
-def _has_just_paid(world: PartTwoWorld) -> bool:
+def _has_any_worker_just_paid(world: PartTwoWorld) -> bool:
     payers = [worker for worker in world.workers.values() if worker.lease and worker.lease.type == "invoice"]
     return any(worker.worked == PAYS_AFTER for worker in payers)

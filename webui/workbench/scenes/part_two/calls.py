@@ -32,7 +32,7 @@ class PartTwoCalls(AnswerCalls):
         session.begin_output()  # the output of the feature tests isn't part of the scene
         self._remote.unpack_reply(self._reload_and_create_queue([]))
 
-    def submit_with_known_options(self, job: NewJob, **options: str) -> str:
+    def submit_with_supported_options(self, job: NewJob, **options: str) -> str:
         """Submit a job, and return its id.
 
         Options that the learner's queue doesn't implement are dropped.

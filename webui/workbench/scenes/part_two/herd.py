@@ -44,7 +44,7 @@ class RetryWave(NamedTuple):
         return not self.has_too_many_equal_delays and self.max_retries_per_window <= MOST_IN_A_WINDOW
 
     @property
-    def is_narrow(self) -> bool:
+    def has_narrow_delay_range(self) -> bool:
         """Whether all jobs are retried within a tenth of a second.
 
         Such delays can pass the task, but they help little.

@@ -98,7 +98,7 @@ def play_priority_flood(world: PartTwoWorld) -> Caption:
     for _ in range(8):
         urgent.append(world.submit_job("mail", "H"))
         world.run_workers(600)
-    served = "".join(world.list_delivered_marks())
+    served = "".join(world.list_delivered_job_labels())
     if idle := _find_idle_worker_problem(world):
         return idle
     if "L" not in served:
@@ -135,7 +135,7 @@ def play_priority_flood(world: PartTwoWorld) -> Caption:
 def _find_band_order_problem(world: PartTwoWorld) -> Caption | None:
     """Return a caption about the first delivery that breaks the priority bands' round-robin order, or None."""
     served = ""
-    for turn in world.list_cycle_turns():
+    for turn in world.list_round_robin_turns():
         served += turn.served
         if turn.is_wrong:
             text = f"Your `poll` returned jobs in the order {served[-len(CYCLE) :]}, but the cycle is {CYCLE}."
@@ -175,7 +175,7 @@ def play_album_upload(world: PartTwoWorld) -> Caption:
     )
     for _ in range(8000 // TICK):
         for name in "Bo", "Cy":
-            if not world.list_pending_jobs(name) and world.list_delivered_marks()[-1] != name:
+            if not world.list_pending_jobs(name) and world.list_delivered_job_labels()[-1] != name:
                 world.watch(world.submit_job("mail", name, tenant=name))
         world.run_workers(TICK)
     trade_off = (
@@ -196,7 +196,7 @@ def _find_tenant_unfairness(world: PartTwoWorld) -> Caption | None:
     overtaken = []  # how often, who, and by whom
     for job_id, tenant in world.notes.marks.items():
         others = Counter[str]()
-        for other in world.list_marks_ahead_of_job(job_id):
+        for other in world.list_labels_of_jobs_ahead(job_id):
             if other == tenant:
                 others.clear()
             else:
@@ -262,7 +262,7 @@ def _play_large_retry_herd(world: PartTwoWorld) -> Caption:
         return Caption(headline, text, Ending.FAILED)
     peak_retries = max(wave.max_retries_per_window for wave in now)
     busiest = f"At most {peak_retries} of the {HERD} retries come within any {WINDOW_MILLIS} ms."
-    if any(wave.is_narrow for wave in now):
+    if any(wave.has_narrow_delay_range for wave in now):
         return Caption(
             "The delays differ, even at the maximum backoff.",
             f"{busiest} A wider range of delays would help the bank more.",

@@ -187,7 +187,7 @@ class PartTwoWorld(SceneWorld):
         for worker in self.workers.values():
             worker.fixes = {Fix.KEY, Fix.HEARTBEATS} if "renew" in queue.features else {Fix.KEY}
             worker.has_own_pay = paying is not None
-        self._load_pay()
+        self._load_pay_function()
 
     # -- what a scene does --------------------------------------------------------------------------------
 
@@ -197,7 +197,9 @@ class PartTwoWorld(SceneWorld):
         `mark` labels the job with its tenant or its priority band's letter. A band's letter also sets the
         priority.
         """
-        job_id = self.queue.submit_with_known_options(NewJob(type, payload, PRIORITIES.get(mark, 0)), **options)
+        job_id = self.queue.submit_with_supported_options(
+            NewJob(type, payload, PRIORITIES.get(mark, 0)), **options
+        )
         self.notes.marks.setdefault(job_id, mark)
         self.arrivals.setdefault(job_id, Arrival(self.clock.now(), len(self.queue.hand_outs)))
         self.views[job_id] = self.queue.view(job_id)
@@ -246,7 +248,7 @@ class PartTwoWorld(SceneWorld):
         for worker in self.workers.values():
             worker.state = "awake"
         self.queue.restart()
-        self._load_pay()
+        self._load_pay_function()
         for job_id in self.views:
             try:
                 self.views[job_id] = self.queue.view(job_id)
@@ -269,26 +271,26 @@ class PartTwoWorld(SceneWorld):
             if self.notes.marks[job_id] == mark
         ]
 
-    def list_delivered_marks(self) -> list[str]:
+    def list_delivered_job_labels(self) -> list[str]:
         """Return the mark (such as the band or tenant) of each delivered job, in order of delivery."""
         return [self.notes.marks[delivery.lease.job_id] for delivery in self.queue.hand_outs]
 
-    def list_marks_ahead_of_job(self, job_id: str) -> list[str]:
+    def list_labels_of_jobs_ahead(self, job_id: str) -> list[str]:
         """Return the label (priority band or tenant) of each job that was delivered while this job waited.
 
         Only the wait for its first delivery counts.
         """
         deliveries = self.queue.list_deliveries(job_id)
         end = self.queue.hand_outs.index(deliveries[0]) if deliveries else None
-        return self.list_delivered_marks()[self.arrivals[job_id].turn : end]
+        return self.list_delivered_job_labels()[self.arrivals[job_id].turn : end]
 
-    def list_cycle_turns(self) -> list[CycleTurn]:
+    def list_round_robin_turns(self) -> list[CycleTurn]:
         """Return the turns of the priority bands' round-robin cycle, each with the band that was really served.
 
         The cycle skips a band that has no waiting job.
         """
         letters = cycle(CYCLE)
-        served = self.list_delivered_marks()
+        served = self.list_delivered_job_labels()
         turns = []
         for index, band in enumerate(served):
             arrived = [mark for job_id, mark in self.notes.marks.items() if self.arrivals[job_id].turn <= index]
@@ -352,7 +354,7 @@ class PartTwoWorld(SceneWorld):
         paid = {self.bank.orders[job_id] for job_id in self.bank.payments}
         self.bank.unpaid = sorted(orders - paid)
         self.bank.lost = self.bank.unpaid if self.is_all_work_done() else []
-        turns = self.list_cycle_turns() if self.draws_cycle else None
+        turns = self.list_round_robin_turns() if self.draws_cycle else None
         self.frames.append(PartTwoFrame(**vars(self.build_frame(button)), notes=self.notes.copy(), turns=turns))
 
     def _record_bank_load(self, now: int) -> None:
@@ -376,6 +378,6 @@ class PartTwoWorld(SceneWorld):
             if delivery.is_valid(self.clock.now()):
                 delivery.lease = replace(delivery.lease, lease_until=self.clock.now())
 
-    def _load_pay(self) -> None:
+    def _load_pay_function(self) -> None:
         if self.paying:
-            self.queue.load_pay(self.paying)
+            self.queue.load_pay_function(self.paying)
