@@ -32,7 +32,7 @@ def parse_json_body(body: bytes) -> Any:
     """Parse a request body as strict JSON, and return its value with each number as `JsonNumber`.
 
     >>> parse_json_body(b'{"id": 1970670598291982290}')
-    {'id': Digits(text='1970670598291982290')}
+    {'id': JsonNumber(text='1970670598291982290')}
     >>> parse_json_body(b'{"a": 1, "a": 2}')
     Traceback (most recent call last):
     webui.api.bodies.UnreadableError: has the name "a" twice

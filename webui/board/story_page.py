@@ -144,19 +144,20 @@ def _build_stage_context(view: StoryView, *, is_whole: bool) -> dict[str, object
 
 
 def _build_moment_url(
-    view: StoryView, guess: int | None, position: int, at: int = 0, **parameters: object
+    view: StoryView, kept_guess: int | None, position: int, at: int = 0, **parameters: object
 ) -> str:
     """Return the page's URL at another position and time of the animation.
 
-    A template calls this as `to(position, at, drawer="log")`.
+    A template calls this as `to(position, at, drawer="log")`. It can pass a `guess`, which replaces
+    `kept_guess`.
     """
     query: dict[str, object] = {"position": position}
     if at > view.story.at(position):
         query["at"] = at
     if view.beside:
         query["beside"] = view.beside
-    if guess is not None:
-        query["guess"] = guess
+    if kept_guess is not None:
+        query["guess"] = kept_guess
     if "bare" in request.args:
         query["bare"] = 1
     return f"{view.base}?{urlencode(query | parameters)}"

@@ -4,7 +4,7 @@ A learner's own board keeps it in the progress file of its work folder. A shared
 "won" for the missions, and "course" for everything else.
 
 The *board* is the kit's web application. A *mission* is a puzzle that is won in a number of moves, and a
-`Standing` is a learner's place in the lessons. `Progress.packed` returns all progress as plain values.
+`Standing` is a learner's place in the lessons. `Progress.to_json_values` returns all progress as plain values.
 """
 
 import json
@@ -127,7 +127,8 @@ def _get_last_finished_lesson() -> str:
 def can_open_notebooks() -> bool:
     """Return whether this browser can open lessons as Jupyter notebooks.
 
-    Jupyter must be running, the browser must be signed in to it, and the board must not be shared.
+    Jupyter must be running, and the browser must be signed in to it. The board must not be shared, because a
+    shared board doesn't see what is done in the notebooks.
     """
     if is_shared_board() or not os.environ.get(LESSONS_VARIABLE):
         return False

@@ -1,7 +1,7 @@
 """Records a visitor's moves for "Try again", and compares a trouble without and with its fix.
 
 Nothing in a world is random. So the same moves at the same instants lead to the same state, and
-`World.replay_with_fix` gets back to a trouble by playing the journal on a new queue.
+`FrontWorld.replay_with_fix` gets back to a trouble by playing the journal on a new queue.
 """
 
 from dataclasses import dataclass, field
@@ -73,7 +73,7 @@ class FixTrial:
     moves: list[Move]  # the journal, which ends with the move that caused the trouble
     job_id: str  # the job that it's about, if any
     jobs: list[tuple[str, int, str | None]]  # the `list_job_states` right after that move
-    totals: dict[str, int]  # `World.totals` when the latest run began
+    totals: dict[str, int]  # `FrontWorld.read_running_totals` when the latest run began
     ended_at: int = 0
     without_fix: dict[str, float] | None = None  # the results, by `Measure.name`
     with_fix: dict[str, float] | None = None

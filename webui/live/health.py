@@ -1,7 +1,7 @@
 """Health checks for the live queue, and the thread that sweeps it.
 
 A sweep applies what time alone has changed: it ends expired leases, and gives up jobs that have missed their
-deadline. `problems` serves the API's /healthz, and `describe_problems` the overview page.
+deadline. `list_problems` serves the API's /healthz, and `describe_problems` the overview page.
 """
 
 import logging

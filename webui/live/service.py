@@ -1,6 +1,6 @@
 """`Service`: a live queue, with everything that its pages and its API share between requests.
 
-`create_app` takes a `Service`, and routes reach it through `api.calls.service()`.
+`create_app` takes a `Service`, and routes reach it through `api.calls.get_service()`.
 """
 
 from collections.abc import Iterator, Sequence

@@ -35,7 +35,7 @@ def build_failure_report(checked: CheckedAnswer, check: CheckResult) -> list[Lin
 
 @dataclass(frozen=True, slots=True)
 class _SingleCheckResult(Result):
-    """A result that makes `report.lines` explain a chosen check, in place of the usual one."""
+    """A result that makes `report.build_report` explain a chosen check, in place of the usual one."""
 
     chosen: CheckResult | None = None
 

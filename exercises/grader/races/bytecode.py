@@ -32,7 +32,7 @@ def find_reassigned_names(codes: Sequence[CodeType]) -> ReassignedNames:
 
     >>> program = compile("def poll(self): self.count = self.limit", "answer.py", "exec")
     >>> find_reassigned_names(list(walk_code_objects(program)))
-    Reassigned(attributes={'count'}, global_names=set(), any_attribute=False, set_in_init=set())
+    ReassignedNames(attributes={'count'}, global_names=set(), any_attribute=False, set_in_init=set())
     """
     attributes = set()
     global_names = set()

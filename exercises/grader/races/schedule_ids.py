@@ -59,7 +59,7 @@ def parse_schedule_id(text: str) -> ParsedId | None:
     """Parse a schedule's id. Return None if it is malformed.
 
     >>> parse_schedule_id("AB-A93.2")
-    ParsedId(order='AB', locations=[Location(thread='A', line=93, visit=1, part=2)])
+    ParsedId(order='AB', locations=[StepLocation(thread='A', line=93, visit=1, part=2)])
     >>> parse_schedule_id("AB/93")
     """
     match = ID.fullmatch(text)

@@ -242,7 +242,7 @@ def _collapse_repeats(steps: Sequence[TraceStep]) -> Iterator[TraceStep]:
     """Merge consecutive steps that differ only in their result, except for the failing step.
 
     >>> list(_collapse_repeats([TraceStep("poll -> J1"), TraceStep("poll -> J2"), TraceStep("poll -> J3")]))
-    [Step(text='poll, 3 times -> J1 ... J3', is_failing=False, is_deciding=False)]
+    [TraceStep(text='poll, 3 times -> J1 ... J3', is_failing=False, is_deciding=False)]
     """
 
     def strip_result(step: TraceStep) -> TraceStep:

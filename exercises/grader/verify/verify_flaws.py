@@ -4,7 +4,7 @@ Its flaws must be valid, and its solution must catch them.
 
 A flaw is a deliberate bug in the queue under test. A hidden flaw can have variants, which share one
 point. `Subjects` holds the correct and the flawed queues, and `Trials` runs tests on them. verify.py calls
-`flaws` and `list_mutant_problems`.
+`list_flaw_problems` and `list_mutant_problems`.
 
     family          a group of hidden flaws, such as "leases". A report names the family, and never the flaw.
     worked example  a test that is given to the learner, and that even the flawed queues must pass

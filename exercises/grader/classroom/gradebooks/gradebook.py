@@ -1,7 +1,7 @@
 """Fills a class's points into the gradebook file that the course system exported, ready to upload.
 
 `jobkit grade` creates a `Gradebook` before grading, so that a problem with the columns shows early; columns.py
-chooses them. After grading it calls `Gradebook.filled`, with each learner's row as matching.py found it.
+chooses them. After grading it calls `Gradebook.fill_in_points`, with each learner's row from matching.py.
 """
 
 from collections.abc import Iterator, Mapping, Sequence

@@ -4,7 +4,7 @@ A flag is a sentence for the teacher. The gradebook gets no points for a flagged
 calls these checks after it has chosen each learner's files.
 
 An `Upload` is one file. Its `path` is where it is in the download, its `own_path` is what the learner called
-it, and its `order` sorts it by when it was handed in. A `Finding` says what the file's content is:
+it, and its `order` sorts it by when it was handed in. A `FileFinding` says what the file's content is:
 
     exercises      the ids of the exercises that it answers; if there are none, `why_not` has the reason
     is_generated   it's a supporting file, such as one of jobkit's own or a receipt
