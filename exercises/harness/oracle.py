@@ -317,7 +317,10 @@ class Followed:
         return job
 
     def poll(self, worker_id: str, lease_millis: int) -> HeldLease | None:
-        """Poll both queues, and require the same job from each. Return the answer's lease, or None."""
+        """Poll the learner's queue and the oracle, and require the same job from each.
+
+        Return the lease from the learner's queue, or None.
+        """
         job = self.oracle.poll(self.now, lease_millis)
         held = self.queue.poll(worker_id, lease_millis, gives=job.id if job else None)
         if job is None:

@@ -66,11 +66,11 @@ def group_variants_by_kind(card: Scenario) -> dict[str, list[Scenario]]:
     variants: dict[str, list[Scenario]] = {}
     for name, guide in GUIDES.items():
         if guide.under == card.name:
-            variants.setdefault(_classify_variant(guide), []).append(SCENARIOS[name])
+            variants.setdefault(_choose_variant_heading(guide), []).append(SCENARIOS[name])
     return variants
 
 
-def _classify_variant(variant: Guide) -> str:
+def _choose_variant_heading(variant: Guide) -> str:
     if variant.switch:
         return FLAWED
     return TWIN if variant.beside == variant.under else PART_TWO

@@ -97,7 +97,7 @@ class Lanes:
         return self.columns[: max(wrong + 3, MAX_COLUMNS)][-MAX_COLUMNS:]
 
     @property
-    def bands_or_tenants(self) -> list[str]:
+    def row_labels(self) -> list[str]:
         """The priority bands or tenants that each have a row in the table, from top to bottom."""
         return sorted({job.owner for job in self.jobs.values()}) if self.has_tenants else list("HNL")
 
@@ -135,7 +135,7 @@ class Lanes:
         polls = self.poll_columns
         if not all(poll.owner for poll in polls) or len({poll.job for poll in polls}) < len(polls):
             return ""  # something more basic is wrong
-        for owner in self.bands_or_tenants:
+        for owner in self.row_labels:
             waits = all(owner in poll.waiting and owner != poll.owner for poll in polls)
             if waits and sum(poll.due in {owner, ""} for poll in polls) > 1:
                 return owner
@@ -243,4 +243,4 @@ def build_delivery_table(script: Script) -> Lanes | None:
     if script.class_name not in {"BandedQueue", "TenantQueue"}:
         return None
     lanes = Lanes(script)
-    return lanes if lanes.poll_columns and lanes.jobs and len(lanes.bands_or_tenants) <= MAX_LANES else None
+    return lanes if lanes.poll_columns and lanes.jobs and len(lanes.row_labels) <= MAX_LANES else None

@@ -75,7 +75,7 @@ Annotator = Callable[[Sequence[Beat]], list[Beat]]
 
 
 class BeatWriter:
-    """Builds the beats of an animation while a run is in progress.
+    """Builds the steps (beats) of an animation while a run is in progress.
 
     Each call of `update` appends the beats for what has happened since the previous call.
     """
@@ -199,9 +199,10 @@ class BeatWriter:
             self._append_beat(Beat(now, user_actions, (move,), text, sentence.rule, beat_texts.mark_of(move)))
 
     def _build_animation_event(self, entry: Entry, previous: Beat | None) -> Move:
-        """Convert a queue event or a `Note` to the JSON object that the board animates, adding missing details.
+        """Convert a queue event or a `Note` to a `Move`, the JSON object that the board animates.
 
-        `previous` is the latest beat if it has the same instant, or else None.
+        The move gains what the entry lacks, such as how long the worker will work on a leased job. `previous`
+        is the animation's latest step if that happened at the same time, or else None.
         """
         move = move_of(entry)
         if move["kind"] == "lease":

@@ -12,7 +12,10 @@ from jobqueue.simulation.scenario import Promises
 
 
 def bands_get_slots(ledger: Ledger, event: Event, promises: Promises) -> str | None:
-    """Return a message if this delivery makes a band with ready jobs wait longer than one cycle."""
+    """Return a message if a priority band with ready jobs has been passed over for too many deliveries.
+
+    The bands take turns in a fixed cycle, such as HHHNNL. A band must be served within one cycle's length.
+    """
     job = _find_delivered_job(ledger, event)
     if job is None or promises.bands is None:
         return None

@@ -41,7 +41,7 @@ class ShownRow(NamedTuple):
 
 @dataclass(frozen=True)
 class RaceFrame(Frame):
-    """A frame of the race scene, with the rows that have been revealed so far."""
+    """One instant of the animated race between two threads. `rows` has the threads' steps up to then."""
 
     threads: tuple[str, ...] = ("A", "B")  # every race of ex18 has these
     rows: tuple[ShownRow, ...] = ()

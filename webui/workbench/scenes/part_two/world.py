@@ -112,7 +112,7 @@ class PartTwoFrame(Frame):
 
 
 class OrderBank(KeyedBank):
-    """A bank that treats two jobs for the same order as one invoice."""
+    """A bank that counts it as a double payment if two different jobs pay for the same order."""
 
     def __init__(self) -> None:
         super().__init__()
