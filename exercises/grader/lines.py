@@ -3,10 +3,13 @@
 import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass
+from typing import Literal
 
 from exercises.escaping import escape_and_truncate
 
 WIDTH = 100
+
+Tone = Literal["plain", "good", "bad", "strong", "quiet", "link"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,14 +22,14 @@ class Line:
     """
 
     text: str = ""
-    tone: str = "plain"
+    tone: Tone = "plain"
 
     def __post_init__(self) -> None:
         """Escape control characters, so that a terminal displays quoted text instead of acting on it."""
         object.__setattr__(self, "text", escape_and_truncate(self.text))
 
 
-def wrap_lines(text: str, tone: str = "plain", indent: str = "") -> Iterator[Line]:
+def wrap_lines(text: str, tone: Tone = "plain", indent: str = "") -> Iterator[Line]:
     """Wrap a text into report lines, without breaking a path or a long word.
 
     >>> [line.text for line in wrap_lines("one two", indent="  ")]

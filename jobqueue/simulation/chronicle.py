@@ -10,11 +10,14 @@ animation are all made from it. Instants are in milliseconds.
 from bisect import insort_right
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from typing import Literal
 
 from jobqueue.events import Event
 from jobqueue.model import JobStatus, JobView
 from jobqueue.queue import JobQueue
 from jobqueue.simulation.units import in_seconds, seconds
+
+NoteKind = Literal["crashed", "restarted", "froze", "thawed", "effect", "report_lost", "went_down", "came_up"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,7 +30,7 @@ class Note:
     """
 
     at: int
-    kind: str
+    kind: NoteKind
     worker: str
     job_id: str | None = None
     times: int = 1

@@ -46,7 +46,7 @@ class Advance(NamedTuple):
 
     start: int
     end: int
-    kind: str = "advance"
+    kind: Literal["advance"] = "advance"
 
 
 class Page(NamedTuple):

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from jobqueue import lifecycle
 from jobqueue.events import Event, EventKind
-from jobqueue.simulation.chronicle import Entry, Note
+from jobqueue.simulation.chronicle import Entry, Note, NoteKind
 from jobqueue.simulation.citations import SUBMIT_OPERATIONS, Rule, rule_behind
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.scenario import Flaw
@@ -31,7 +31,7 @@ class Sentence:
     at: int
     who: str
     text: str
-    kind: str
+    kind: EventKind | NoteKind
     job_id: str | None
     rule: Rule | None
 

@@ -8,7 +8,7 @@ import inspect
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, fields
 from enum import StrEnum
-from typing import Any
+from typing import Any, Literal
 
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.queue import JobQueue
@@ -128,12 +128,27 @@ class Outage:
         return self.begins_at <= now < self.ends_at
 
 
+PokeVerb = Literal[
+    "crash",
+    "restart",
+    "freeze",
+    "thaw",
+    "cancel",
+    "redrive",
+    "fail",
+    "pause_type",
+    "resume_type",
+    "take_down",
+    "bring_up",
+]
+
+
 @dataclass(frozen=True, slots=True)
 class Poke:
     """A scripted user action, which calls the `World` method named `verb` with `target` at `at`."""
 
     at: int
-    verb: str
+    verb: PokeVerb
     target: str
 
 

@@ -19,13 +19,15 @@ from jobqueue.events import Event, EventKind
 from jobqueue.model import band_of
 from jobqueue.simulation.chronicle import Entry, Note
 
+BarOutcome = Literal["running", "succeeded", "failed", "expired", "released", "refused"]
+MarkKind = Literal["refused", "crashed", "restarted", "effect", "believed"]
 RestKind = Literal["dead", "frozen"]
 GapKind = Literal["scheduled", "backoff", "ready", "dead"]
 JobEnding = Literal["done", "dead", "cancelled", ""]
 ReportOutcome = Literal["accepted", "refused", "lost", "crashed"]
 
 # The events that end an attempt, each with its `Bar.outcome`.
-_OUTCOMES = {
+_OUTCOMES: dict[EventKind, BarOutcome] = {
     EventKind.COMPLETED: "succeeded",
     EventKind.FAILED: "failed",
     EventKind.LEASE_EXPIRED: "expired",
@@ -72,7 +74,7 @@ class Bar:
     start: int
     lease_until: int
     end: int | None = None
-    outcome: str = "running"
+    outcome: BarOutcome = "running"
     ghost_until: int | None = None
     renewed: tuple[int, ...] = ()
     entry_index: int = field(default=0, compare=False, repr=False)  # the delivery's index in the chronicle
@@ -88,7 +90,7 @@ class Mark:
 
     worker: str
     at: int
-    kind: str
+    kind: MarkKind
     job_id: str | None
     entry_index: int = field(default=0, compare=False, repr=False)  # the event's index in the chronicle
 
@@ -378,7 +380,7 @@ def _iter_side_effects(entries: Sequence[Entry]) -> Iterator[Effect]:
             yield Effect(entry.worker, entry.at, str(entry.job_id), _get_report_outcome(entries, index))
 
 
-def outcome_word(outcome: str) -> str:
+def outcome_word(outcome: BarOutcome | ReportOutcome) -> str:
     """Return the word to display for a `Bar.outcome` or an `Effect.fate`."""
     return "rejected" if outcome == "refused" else outcome
 

@@ -9,11 +9,11 @@ frozen or dead. A *zombie* is a worker that goes on after its lease has expired;
 `ghost_until`.
 """
 
-from jobqueue.simulation.timeline import Bar, Mark, Rest, Timeline, outcome_word
+from jobqueue.simulation.timeline import Bar, Mark, MarkKind, Rest, Timeline, outcome_word
 from jobqueue.simulation.units import seconds
 
 _TIME_WIDTH = 11
-_MARK_VERBS = {
+_MARK_VERBS: dict[MarkKind, str] = {
     "refused": "is rejected",
     "believed": "is accepted",  # a zombie's report
     "crashed": "crashes",

@@ -16,6 +16,7 @@ from typing import NamedTuple, Protocol
 from jobqueue.errors import StaleTokenError
 from jobqueue.model import Lease
 from jobqueue.queue import JobQueue
+from jobqueue.simulation.chronicle import NoteKind
 from jobqueue.simulation.engine import Action, Engine, Planned
 from jobqueue.simulation.scenario import Habits, Mishap, MishapKind
 
@@ -48,7 +49,7 @@ class Surroundings(Protocol):
         """Return how long a job of this type takes, or None if that depends on the worker."""
         ...
 
-    def note(self, kind: str, worker: str, job_id: str | None = None) -> None:
+    def note(self, kind: NoteKind, worker: str, job_id: str | None = None) -> None:
         """Record an event that the queue can't see, such as a crash or a job's side effect."""
         ...
 
@@ -316,7 +317,7 @@ class SimulatedWorker:
         rng = random.Random(f"{self._world.seed}:{job_id}:{generation}")  # noqa: S311 - a simulation
         return self.habits.work_millis + rng.randint(0, self.habits.spread_millis)
 
-    def _record_worker_event(self, kind: str) -> None:
+    def _record_worker_event(self, kind: NoteKind) -> None:
         self._world.note(kind, self.name, self.lease.job_id if self.lease else None)
 
     def _require_lease(self) -> Lease:

@@ -25,7 +25,7 @@ from jobqueue.events import EventLog
 from jobqueue.ids import id_of
 from jobqueue.model import JobStatus, JobView, Lease
 from jobqueue.queue import JobQueue
-from jobqueue.simulation.chronicle import Chronicle, Note, why_nothing
+from jobqueue.simulation.chronicle import Chronicle, Note, NoteKind, why_nothing
 from jobqueue.simulation.engine import Engine
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker
 from jobqueue.simulation.scenario import Poke, Promises, Scenario, Task
@@ -342,7 +342,7 @@ class World:
 
     # -- what the workers and the scenario's script call -------------------------------------------------
 
-    def note(self, kind: str, worker: str, job_id: str | None = None) -> None:
+    def note(self, kind: NoteKind, worker: str, job_id: str | None = None) -> None:
         """Record an event that the queue can't see, such as a crash or a job's side effect."""
         times = 1
         if kind == "effect" and job_id is not None:

@@ -154,6 +154,9 @@ class Note:
     times: int = 1
 
 
+DifferenceKind = Literal["extra", "missing", "different", "disagrees"]
+
+
 @dataclass(frozen=True, slots=True)
 class Difference:
     """How one effect differs from a run without faults.
@@ -166,7 +169,7 @@ class Difference:
         missing_fields: the fields of a "different" effect that only the run without faults has.
     """
 
-    how: str
+    how: DifferenceKind
     subject: str
     words: str
     values: tuple[tuple[object, object], ...] = ()

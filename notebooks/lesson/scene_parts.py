@@ -9,7 +9,7 @@ worker, or a receiver such as a bank.
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from jobqueue.simulation.drawing.icons import SYMBOLS, symbol
 from jobqueue.simulation.drawing.svg import PALETTE, tag
@@ -19,10 +19,15 @@ _ICON_NAMES = {"code": "source"}
 """The icons that lessons name differently. "code" is source code in a lesson, but a login code on the board."""
 
 
+WorkerFace = Literal[
+    "idle", "working", "refused", "failed", "frozen", "crashed", "zombie", ""
+]  # "" for a receiver
+
+
 class WorkerStyle(NamedTuple):
     """The face icon, the description, and the style of the line to the queue, for one state of a worker."""
 
-    face: str
+    face: WorkerFace
     words: str
     line: str
 

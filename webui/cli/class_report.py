@@ -24,14 +24,14 @@ from exercises.grader.classroom.owners.learners import Learner, SortedDownload, 
 from exercises.grader.classroom.rosters.matching import RosterMatches
 from exercises.grader.classroom.rosters.roster import Roster
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.lines import Line
+from exercises.grader.lines import Line, Tone
 from jobqueue.wording import plural
 
 MAX_SHOWN_ITEMS = 20
 
 
 def build_item_lines(
-    title: str, items: Sequence[str], tone: str = "bad", *, whole: bool = False
+    title: str, items: Sequence[str], tone: Tone = "bad", *, whole: bool = False
 ) -> Iterator[Line]:
     """Yield a line "title: item" for each item.
 

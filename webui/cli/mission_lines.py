@@ -5,7 +5,7 @@ The sentences about the queue come from `jobqueue/simulation/missions/`; this mo
 
 from collections.abc import Iterator
 
-from exercises.grader.lines import Line, wrap_lines
+from exercises.grader.lines import Line, Tone, wrap_lines
 from jobqueue.installation import jobkit
 from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Mission, Move, Play, played
 from jobqueue.simulation.missions.proofs import won_words
@@ -23,7 +23,7 @@ def list_missions(wins: dict[str, int]) -> Iterator[Line]:
         yield Line(title, "strong")
         for mission in chapter:
             summary = won_words(mission, wins.get(mission.name))
-            tone = "good" if mission.name in wins else "plain"
+            tone: Tone = "good" if mission.name in wins else "plain"
             yield Line(f"  {mission.name:<{width}}{mission.goal}  {summary}", tone)
         yield Line()
     yield Line(

@@ -18,9 +18,9 @@ from jobqueue.installation import jobkit
 from jobqueue.wording import masked
 
 if TYPE_CHECKING:
-    from exercises.grader.lines import Line
+    from exercises.grader.lines import Line, Tone
 
-TONES: dict[str, dict[str, Any]] = {
+TONES: dict["Tone", dict[str, Any]] = {
     "good": {"fg": "green"},
     "bad": {"fg": "red"},
     "strong": {"bold": True},

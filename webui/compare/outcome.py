@@ -8,7 +8,7 @@ its job.
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from jobqueue.simulation.timeline import Bar, Mark, Rest, Timeline
+from jobqueue.simulation.timeline import Bar, BarOutcome, Mark, Rest, Timeline
 from jobqueue.wording import plural
 from webui.compare.job import Status
 from webui.compare.journal import EntryKind
@@ -41,7 +41,12 @@ _SENTENCE_TEMPLATES = {
     "frozen": "{who} freezes",
     "thawed": "{who} wakes up",
 }
-_BAR_OUTCOMES = {"effect": "succeeded", "stops": "failed", "dies": "failed", "killed": "failed"}
+_BAR_OUTCOMES: dict[EntryKind, BarOutcome] = {
+    "effect": "succeeded",
+    "stops": "failed",
+    "dies": "failed",
+    "killed": "failed",
+}
 """The kinds of line that end a worker's bar on the timeline, each with the bar's outcome."""
 
 

@@ -15,7 +15,7 @@ from exercises.grader.judging.case import Case, Hole
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.records import Verdict
-from exercises.grader.lines import Line, wrap_lines
+from exercises.grader.lines import Line, Tone, wrap_lines
 from jobqueue.installation import with_programs
 
 WORKLOAD = "exercises.harness.queues.workloads.Workload"
@@ -137,7 +137,7 @@ def _describe_poll_cost_growth(times: float) -> str:
     return measured
 
 
-def _format_list_item(mark: str, text: str, tone: str = "plain") -> Iterator[Line]:
+def _format_list_item(mark: str, text: str, tone: Tone = "plain") -> Iterator[Line]:
     """Yield the wrapped lines of a list item, starting with the bullet or number `mark`."""
     first, *rest = wrap_lines(text, tone, indent=" " * (len(mark) + 3))
     yield from (Line(f"  {mark} {first.text.lstrip()}", tone), *rest)

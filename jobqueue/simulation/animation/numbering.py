@@ -13,7 +13,7 @@ from dataclasses import replace
 from jobqueue.simulation.animation.story_row import StoryRow
 from jobqueue.simulation.captions.measures import Happening, Run, Which
 from jobqueue.simulation.captions.model import Guide
-from jobqueue.simulation.drawing.rows import AFTER, CENTRED, THIN, Lane, Pin, Row, Span
+from jobqueue.simulation.drawing.rows import AFTER, CENTRED, THIN, Lane, Pin, PinLook, Row, Span
 from jobqueue.simulation.scenarios import find_scenario
 from jobqueue.simulation.timeline import Bar
 
@@ -66,7 +66,7 @@ def _add_token_lane(story: StoryRow, run: Run, deliveries: Sequence[Happening]) 
 
     tokens = []
     for delivery in deliveries:
-        look = "mark" if delivery in highlighted else "wait"
+        look: PinLook = "mark" if delivery in highlighted else "wait"
         tokens.append(Pin(delivery.beat.at, look, sign=_get_attempt_bar(story, delivery).token, side=AFTER))
     story.row.lanes.insert(0, Lane(("token", ""), pins=tokens, height=_TOP_LANE_HEIGHT))
 

@@ -14,7 +14,7 @@ from itertools import groupby
 from typing import NamedTuple
 
 from jobqueue.simulation.animation.story_row import StoryRow
-from jobqueue.simulation.drawing.rows import AFTER, Pin
+from jobqueue.simulation.drawing.rows import AFTER, Pin, PinLook
 from jobqueue.simulation.timeline import Bar
 
 _MAX_BARS_PER_RUN = 1000
@@ -52,7 +52,7 @@ def _show_attempt_count(story: StoryRow, series: _SeriesKey, bars: list[Bar]) ->
     lane = story.lane_by_bar[bars[0]]
     start = bars[0].start
     end = story.end_of(bars[-1])
-    look = "mark" if series.is_coloured else "run"
+    look: PinLook = "mark" if series.is_coloured else "run"
     count = f"\N{MULTIPLICATION SIGN}{len(bars)}"
 
     average_millis = (end - start) / len(bars)

@@ -11,11 +11,15 @@ from typing import NamedTuple
 
 from jobqueue.model import BANDS
 from jobqueue.simulation.drawing.icons import kind_of
-from jobqueue.simulation.drawing.rows import AFTER, BEFORE, FAILED, Lane, Pin, Span, Words
-from jobqueue.simulation.timeline import Bar, Cap, Gap, Life, Timeline, outcome_word
+from jobqueue.simulation.drawing.rows import AFTER, BEFORE, FAILED, Lane, Pin, PinLook, Span, Words
+from jobqueue.simulation.timeline import Bar, Cap, Gap, JobEnding, Life, Timeline, outcome_word
 from jobqueue.simulation.units import brief_rounded, seconds
 
-_ENDING_STYLES = {"done": ("ok", "✓"), "dead": ("dead", "dead"), "cancelled": ("wait", "cancelled")}
+_ENDING_STYLES: dict[JobEnding, tuple[PinLook, str]] = {
+    "done": ("ok", "✓"),
+    "dead": ("dead", "dead"),
+    "cancelled": ("wait", "cancelled"),
+}
 """For each way that a job can end, the color class and the badge text of its pin."""
 
 _BAND_NAMES = {"H": "high", "N": "normal", "L": "low"}

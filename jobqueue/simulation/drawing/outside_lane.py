@@ -9,11 +9,11 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from jobqueue.simulation.drawing.icons import kind_of
-from jobqueue.simulation.drawing.rows import Lane, Pin, Span, Words
-from jobqueue.simulation.timeline import Effect, Mark, Timeline, outcome_word
+from jobqueue.simulation.drawing.rows import Lane, Pin, PinLook, Span, Words
+from jobqueue.simulation.timeline import Effect, Mark, MarkKind, Timeline, outcome_word
 from jobqueue.simulation.units import brief_rounded
 
-_MARK_STYLES = {
+_MARK_STYLES: dict[MarkKind, tuple[PinLook, str, str]] = {
     "crashed": ("dead", "face-crashed", "crashes"),
     "refused": ("ghost", "face-refused", "is rejected"),
     "believed": ("dead", "face-zombie", "is accepted"),

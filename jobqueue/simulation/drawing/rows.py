@@ -14,6 +14,7 @@ for `tl-run`.
 
 from dataclasses import dataclass, field
 from math import ceil
+from typing import Literal
 
 from jobqueue.simulation.drawing.icons import SYMBOLS
 from jobqueue.simulation.drawing.svg import percent
@@ -55,6 +56,9 @@ _DISC_SIZE = 19  # a number or a single letter is drawn on a disc
 _LINE_LOOKS = {"ready", "wait", "frozen", "zombie", "marked"}
 _NARROW_LETTERS = " .,:;'!|()ijlftrIJ"
 _WIDE_LETTERS = "mwMW…✓✕♥↻"
+
+PinLook = Literal["plain", "ready", "run", "wait", "ok", "dead", "ghost", "open", "mark"]
+LineLook = Literal["reference", "quiet", "mark", "now"]
 
 Words = tuple[str, ...]
 """Alternative wordings of one label, longest first. The first that fits is shown, or none."""
@@ -108,7 +112,7 @@ class Pin:
     """
 
     at: int
-    look: str
+    look: PinLook
     sign: str = ""
     words: Words = ()
     number: int = 0
@@ -192,7 +196,7 @@ class Line:
 
     at: int
     words: Words = ()
-    look: str = "reference"
+    look: LineLook = "reference"
     guess: int | None = None
 
 

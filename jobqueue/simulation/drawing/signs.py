@@ -20,6 +20,7 @@ from jobqueue.simulation.drawing.rows import (
     PILE_ROWS,
     Line,
     Pin,
+    PinLook,
     width_of,
 )
 from jobqueue.simulation.drawing.svg import tag
@@ -79,7 +80,7 @@ def icon(name: str, cls: str, middle: float) -> str:
     return symbol(name, f"tl-{family} {cls}", x=middle - half, y=-half, width=ICON_SIZE, height=ICON_SIZE)
 
 
-def badge(words: str, look: str, middle: float, width: float) -> str:
+def badge(words: str, look: PinLook, middle: float, width: float) -> str:
     """Render a text on a colored, rounded rectangle as SVG, centered on the pixel `middle`."""
     left = round(middle - width / 2)
     radius = _BADGE_HEIGHT // 2

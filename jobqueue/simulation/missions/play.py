@@ -17,7 +17,7 @@ from jobqueue.errors import JobQueueError
 from jobqueue.events import Event, EventLog
 from jobqueue.model import DEAD, PENDING, RUNNING, JobStatus, JobView, Lease
 from jobqueue.queue import JobQueue, rebuilt
-from jobqueue.simulation.chronicle import Chronicle, Entry, Note, why_nothing
+from jobqueue.simulation.chronicle import Chronicle, Entry, Note, NoteKind, why_nothing
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker, Violation
 from jobqueue.simulation.missions.mission import LAMPS, LEASE_MILLIS, ONE_EFFECT, Mission, Move, Receiver
 from jobqueue.simulation.scenario import Promises, Task
@@ -310,7 +310,9 @@ class Play:
             seq = max((event.seq for event in self.chronicle.events), default=0)
             self._own_violation = Violation(LAMPS[guarantee], seq, self.now(), sentence)
 
-    def _record_worker_event(self, kind: str, worker: str, job_id: str | None = None, times: int = 1) -> None:
+    def _record_worker_event(
+        self, kind: NoteKind, worker: str, job_id: str | None = None, times: int = 1
+    ) -> None:
         self.chronicle.add(Note(self.now(), kind, worker, job_id, times))
 
     def _get_job_statuses(self) -> dict[str, JobStatus]:

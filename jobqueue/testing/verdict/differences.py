@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from jobqueue.testing.outside.effects import LABEL, Effect, Fields, Outcome
 from jobqueue.testing.outside.ignoring import ignore_patterns
-from jobqueue.testing.story import Difference
+from jobqueue.testing.story import Difference, DifferenceKind
 from jobqueue.testing.verdict.matching import Unmatched
 from jobqueue.testing.verdict.patterns import Patterns
 
@@ -67,7 +67,7 @@ def _list_mismatched_fields(pattern: Fields, fields: Fields, outcome: Outcome, p
     return names
 
 
-def _build_unpaired_difference(how: str, effect: Effect) -> Difference:
+def _build_unpaired_difference(how: DifferenceKind, effect: Effect) -> Difference:
     message = f"{how}: {_format_effect_name(effect)}"
     if effect.fields:
         values = ", ".join(f"{name}={_format_field_value(effect, name)}" for name in effect.fields)

@@ -20,9 +20,9 @@ from collections.abc import Iterator, Sequence
 from itertools import combinations, permutations, product
 
 from jobqueue.testing.outside.effects import Field, Outcome, Values, values_by_field
-from jobqueue.testing.story import Difference
+from jobqueue.testing.story import Difference, DifferenceKind
 
-DISAGREES = "disagrees"
+DISAGREES: DifferenceKind = "disagrees"
 
 # A whole word that isn't part of a decimal number or of a time of day.
 _TOKEN = re.compile(r"(?<![\w.:-])[\w-]{6,}(?![\w:-]|\.\d)")

@@ -2,17 +2,17 @@
 
 import time
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Literal
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import PRE, Shown, build_message_card
-from lesson.lanes import Bar, EndLabel, Lane, LaneMarker
+from lesson.lanes import Bar, EndLabel, Lane, LaneLook, LaneMarker
 from lesson.puzzles.rounds import add_result_label, draw_titled_timeline, stack_outputs
 
 SERVERS = {"server": "The server", "bank": "The bank"}
 _MAX_SIGNS = 60
 _MAX_OUTPUT_LINES = 40
-_PHASES = {
+_PHASES: dict[str, tuple[LaneLook, str]] = {
     "start": ("ok", ""),
     "wake": ("ok", ""),
     "freeze": ("ghost", "frozen"),
@@ -201,6 +201,7 @@ def _build_process_timeline_row(trace: Trace, name: str, notes: list[TraceNote])
     ends = [*starts[1:], trace.to_elapsed_millis(trace.ended_at)]
     bars = []
     for note, start, end in zip(phases, starts, ends, strict=True):
+        look: LaneLook | Literal["jk-dead", ""]
         look, label = _PHASES[note.what]
         if end > start:
             bars.append(Bar(look, start, end, label))

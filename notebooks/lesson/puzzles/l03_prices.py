@@ -9,7 +9,7 @@ from typing import Literal, NamedTuple
 
 from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPolicy
 from lesson.display import Shown
-from lesson.lanes import Bar, EndLabel, Lane
+from lesson.lanes import Bar, EndLabel, Lane, LaneLook
 from lesson.puzzles.guard import Stop, call_learner_code
 from lesson.puzzles.rounds import Round, add_result_label, build_timeline_rows, draw_titled_timeline
 
@@ -221,6 +221,7 @@ class _Site:
         bars = []
         ends = [saved.at for saved in self.saved[1:]] + [self.clock.now() + 4 * _STEP_MILLIS]
         for saved, end in zip(self.saved, ends, strict=False):
+            look: LaneLook
             look, label = ("plain", "new") if saved.page == self.new_page else ("dead", "old")
             bars.append(Bar(look, saved.at, end, label))
         site = Lane("server", "The site", "its price", bars, EndLabel("plain"))
