@@ -72,7 +72,7 @@ class Board:
         """Make a few more jobs die, and let the snapshot expire."""
         for _ in range(10):
             self.queue.fail(self.queue.submit("webhook"), self.queue.poll("w").token, "no answer")
-        self.app.extensions["service"].snapshots.forget()
+        self.app.extensions["service"].snapshots.clear_cache()
 
     def get(self, url: str) -> None:
         """Load a page."""

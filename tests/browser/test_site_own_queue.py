@@ -539,10 +539,10 @@ from pathlib import Path
 sys.path.insert(0, os.getcwd())
 from exercises.grader.judging import runner
 from exercises.grader.process.browser_answer import PAGE
-from webui.workbench.routes import own_queue
+from webui.workbench.routes import load_own_queue_exercise
 PAGE.can_race = True
 def grade(source):
-    result = runner.run(own_queue(), source.encode(), Path("/answer.py"), copies=False, seed=1)
+    result = runner.run(load_own_queue_exercise(), source.encode(), Path("/answer.py"), copies=False, seed=1)
     verdicts = {check.name: check.verdict for check in result.checks}
     return json.dumps([verdicts, result.passed, result.diagnosis and result.diagnosis.misconception])
 grade`);

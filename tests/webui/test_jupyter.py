@@ -303,7 +303,7 @@ def test_task_8_in_a_notebook_leads_to_the_build_page_or_else_to_the_kit(in_a_si
 
     reach_task(8)
     note = in_a_site.browser.render_report_footer(find("ex18"), answer).html
-    in_a_site.browser.jobkit(["scenarios"])
+    in_a_site.browser.run_jobkit_in_kernel(["scenarios"])
     assert ("Load a file…" in note) is has_page
     assert ("install jobkit" in note) is not has_page
     assert ("install jobkit" in PAGE.no_races) is not has_page

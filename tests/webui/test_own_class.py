@@ -156,7 +156,9 @@ def test_other_helpers_name_what_the_queue_lacks(new_queue):
         lesson.timeline(queue)
     with pytest.raises(TypeError) as raised:
         board(new_queue(SOLUTION))
-    assert "found a tuple. Write: clock, queue =" in lesson.endings.explain(raised.value, [""])  # no traceback
+    assert "found a tuple. Write: clock, queue =" in lesson.endings.explain_cell_error(
+        raised.value, [""]
+    )  # no traceback
     with pytest.raises(TypeError, match="your JobQueue lacks complete, which task 1 asks for"):
         board(new_queue(edited(SOLUTION, "def complete", "def finish"))[1])
     with pytest.raises(TypeError, match="view method, which you haven't implemented yet"):
