@@ -2,7 +2,7 @@
 
 import time
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Any
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import PRE, Shown, build_message_card
@@ -201,14 +201,13 @@ def _build_process_timeline_row(trace: Trace, name: str, notes: list[TraceNote])
     ends = [*starts[1:], trace.to_elapsed_millis(trace.ended_at)]
     bars = []
     for note, start, end in zip(phases, starts, ends, strict=True):
-        look: LaneLook | Literal["jk-dead", ""]
         look, label = _PHASES[note.what]
         if end > start:
             bars.append(Bar(look, start, end, label))
 
     fate = _FATES.get(phases[-1].what, "still running")
-    look = "jk-dead" if phases[-1].what == "exit" else ""
-    outcome = Shown(tag("div", fate, cls=f"jk-outcome {look}"), fate)
+    css_class = "jk-dead" if phases[-1].what == "exit" else ""
+    outcome = Shown(tag("div", fate, cls=f"jk-outcome {css_class}"), fate)
     process_id = [note.value for note in phases if note.what == "start"][-1]
     icon = "server" if name in SERVERS else "person"
     title = SERVERS.get(name, f"Worker {name}")
