@@ -197,7 +197,7 @@ class Board:
         if self._is_answering or not self._worker.has_jspi:
             return
         if promise := self._worker.pause():
-            import_module("exercises.grader.races.stacks").wait_for(promise)
+            import_module("exercises.grader.races.stacks").wait_for_promise(promise)
             self._handle_pending_requests()
 
     def _handle_pending_requests(self) -> None:
