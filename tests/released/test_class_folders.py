@@ -88,7 +88,9 @@ def test_a_student_gets_from_the_first_lesson_to_a_checked_answer(release, home)
 
 RUN_ALL_LESSONS = """
 from pathlib import Path
-from lesson.runner import run_notebook
+from lesson import runner
+# A folder with its own `lesson` has the function under its old name.
+run_notebook = getattr(runner, "run_notebook", None) or runner.outputs_of
 for notebook in sorted(Path().glob("[0-9]*.ipynb")):
     run_notebook(notebook)
 """
