@@ -10,6 +10,7 @@ import pytest
 
 from exercises.grader.judging import check_loop
 from exercises.grader.judging.records import Verdict
+from exercises.grader.judging.syntax import parse
 from exercises.grader.process import browser_answer
 
 
@@ -46,6 +47,6 @@ def _needs_a_real_run(case, session):
 def _code_of(source):
     """Return a source without its comments and layout."""
     try:
-        return ast.dump(ast.parse(source))
+        return ast.dump(parse(source))
     except (SyntaxError, ValueError):
         return source

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from markupsafe import Markup
 
 import jobqueue
+from exercises.grader.judging.syntax import parse
 from webui.reading.prose import highlight_python
 
 # The folders below `jobqueue/` whose files are shown; "" is a folder's own top level.
@@ -64,7 +65,7 @@ def _map_function_end_lines(source: str) -> dict[int, int]:
     The first line is that of the first decorator, if there is one.
     """
     ends = {}
-    for node in ast.walk(ast.parse(source)):
+    for node in ast.walk(parse(source)):
         if isinstance(node, ast.FunctionDef):
             first = node.decorator_list[0] if node.decorator_list else node
             ends[first.lineno] = node.end_lineno or 0
