@@ -12,6 +12,7 @@ from exercises.course import IDEAS, PATHS
 from jobqueue.simulation.load import PRESETS
 from tests.browser.built_site import OnlyFiles, finish_lesson
 from tests.browser.conftest import ALL_LOOKS, check_access, visit
+from tests.notebooks.conftest import ROOT
 from tests.patience import until
 from tests.released.sources import KEPT
 from tests.webui.next_steps import CASES, STEPS, Case
@@ -111,7 +112,7 @@ def test_a_reader_follows_a_path_and_finds_how_to_get_the_kit(page, publish):
 @pytest.mark.weekly
 @pytest.mark.parametrize("is_static", [False, True], ids=["board", "site"])
 def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(page, site, publish, is_static):
-    pictures = [f"/manual/docs/{name}.webp" for name in ("front-page", "build", "notebook")]
+    pictures = [f"/manual/docs/{file.name}" for file in ROOT.glob("docs/*.webp")]
     top = publish("/manual", "/manual/docs/rules", "/manual/search.json", *pictures) if is_static else site
     page.goto(f"{top}/manual{'.html' * is_static}")
     page.keyboard.press("/")
