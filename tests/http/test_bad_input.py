@@ -183,6 +183,15 @@ def test_a_bad_query_is_a_400(api: Api, query, path) -> None:
 
 
 @pytest.mark.parametrize(
+    ("path", "advice"), [("/openapi.json", "expected no fields"), ("/jobs", "expected one of ")]
+)
+def test_an_unknown_field_says_which_fields_the_route_takes(api: Api, path: str, advice: str) -> None:
+    answer = api.get(f"{path}?size=1")
+    assert answer.status_code == 400
+    assert answer.json["detail"].startswith(f"'size' is not a known field, {advice}")
+
+
+@pytest.mark.parametrize(
     "path", ["/dlq//redrive", "/jobs//cancel", "/jobs//complete", "/types//pause", "/jobs/"]
 )
 def test_an_empty_id_is_a_404_in_the_words_of_the_api(api: Api, path: str) -> None:

@@ -42,9 +42,8 @@ def read_fields(fields: tuple[Field, ...], given: Mapping[str, Any]) -> dict[str
     for name in given:
         if name not in known:
             shown = ascii(name[:40])
-            raise ProblemError(
-                400, f"{shown} is not a known field, expected one of {', '.join(known)}", name[:40]
-            )
+            expected = f"one of {', '.join(known)}" if known else "no fields"
+            raise ProblemError(400, f"{shown} is not a known field, expected {expected}", name[:40])
 
     values = {}
     for field in fields:
