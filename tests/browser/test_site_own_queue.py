@@ -260,7 +260,7 @@ def test_two_exercises_that_are_checked_at_once_both_keep_their_results(tab, top
     for name, page in tabs.items():
         page.goto(f"{top}/build/{name}.html")
         type_in(page, find(name).text("solution.py") + "\nMINE = True\n")
-        page.locator(".report").wait_for()
+        shows(page, "#verdict", "checks pass")
     for page in tabs.values():
         page.click("#run")
     tab.wait_for_function("""() => {

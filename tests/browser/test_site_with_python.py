@@ -164,7 +164,7 @@ def test_after_a_new_version_is_published_no_old_script_meets_its_python(visitor
     editor = page.context.new_page()
     editor.add_init_script("window.Worker = class extends Worker { worker = (window.python = this) }")
     editor.goto(f"{top}/build.html")
-    expect(editor.locator("#verdict")).to_contain_text("0 of 5", **STARTED)
+    expect(editor.locator("#verdict")).to_contain_text("0 of 5 checks pass", **STARTED)
     new_script = "script[src*='static-new/js/site/python.js']"
 
     with newer_version(folder / "a" / "b"):
@@ -181,7 +181,7 @@ def test_after_a_new_version_is_published_no_old_script_meets_its_python(visitor
         editor.evaluate("python.onerror({message: 'a crash'})")
         editor.get_by_role("button", name="Reload").click()
         expect(editor.locator(new_script)).to_be_attached()
-        expect(editor.locator("#verdict")).to_contain_text("0 of 5", **STARTED)
+        expect(editor.locator("#verdict")).to_contain_text("0 of 5 checks pass", **STARTED)
 
 
 WAITING_ROOM = """\
@@ -270,7 +270,7 @@ def test_a_student_passes_ex01_in_its_notebook(visitor, top, width, height):
 def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(visitor, top):
     page = visitor
     page.goto(f"{top}/exercises/ex06.html")
-    expect(page.locator("main")).to_contain_text("It needs threads")
+    expect(page.locator("main")).to_contain_text("This exercise needs threads")
     page.goto(f"{top}/exercises/ex51.html")
     lab = open_notebook(page)
     page.goto(f"{top}/course.html")
