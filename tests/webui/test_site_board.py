@@ -34,7 +34,8 @@ def as_in_a_browser(monkeypatch):
     monkeypatch.setattr(browser_answer, "IN_BROWSER", True)
     monkeypatch.setattr(answer_session, "IN_BROWSER", True)
     monkeypatch.setattr(watchdog, "_call_periodically", timer_ticks)
-    stacks = SimpleNamespace(STAND_INS=[], wait_for=lambda _promise: None)  # real threads take their place
+    # Real threads take the place of the stacks.
+    stacks = SimpleNamespace(STAND_INS=[], wait_for_promise=lambda _promise: None)
     monkeypatch.setitem(sys.modules, "exercises.grader.races.stacks", stacks)
     for field in fields(PAGE):  # a board changes these
         monkeypatch.setattr(PAGE, field.name, getattr(PAGE, field.name))
