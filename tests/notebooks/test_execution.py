@@ -95,7 +95,7 @@ def test_two_kernels_show_the_same(name: str) -> None:
     assert outputs(client(name).execute()) == outputs(client(name).execute())
 
 
-SEEDS = [0, 13]
+SEEDS = [0, 5, 13]  # in each lesson, at least one of these orders reaches a check
 
 MANY = pytest.param(range(100), marks=pytest.mark.long)
 

@@ -73,7 +73,7 @@ def test_the_verdict_is_the_same_as_in_the_terminal(lessons) -> None:
     file = lessons.parent / "ex03_tokens.py"
     _, first, wrong = shown(lessons, "import lesson", *[f"%%exercise ex03\n{WRONG}"] * 2)
     assert "Task 1 of 4 done" in first
-    assert wrong.splitlines()[2].startswith("A lease must expire exactly at its lease_until")
+    assert wrong.splitlines()[3].startswith("A lease must expire exactly at its lease_until")
     assert file.read_text(encoding="utf-8").strip() == WRONG.strip()
     said, code = in_a_terminal(lessons)
     said = re.sub(r"answers.*py:(\d+)", lambda found: f"line {int(found[1]) + 1} of this cell", said)
