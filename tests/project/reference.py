@@ -22,7 +22,7 @@ from webui.cli.jobkit import GROUPS as CLI
 DOCS = Path(__file__).parents[2] / "docs"
 STATUSES = {
     "207": "Some items of a batch were rejected. Each row has its own outcome.",
-    "400": "The body isn't JSON, a value has the wrong type, or the query string is wrong.",
+    "400": "The body isn't JSON, a value has the wrong type, or a GET request's query string is wrong.",
     "401": "The token is missing or unknown.",
     "403": "The token doesn't allow this. Pausing needs an operator's token that covers all tenants.",
     "404": "The job doesn't exist, or the token doesn't cover its tenant.",
