@@ -17,6 +17,7 @@ from exercises.grader.judging.catalogue import find
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.missions.own import example_of
 from tests.browser.conftest import ALL_LOOKS, check_access, served, tinker, visit
+from tests.patience import until
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -231,8 +232,8 @@ def test_an_open_card_stays_true_while_the_story_goes_on(page: Page, site: str) 
     card, worker = page.locator("#card"), page.locator("#scene-0 [data-worker='A']")
     held = list[Route]()
     page.route("**/workers/*", lambda route: held.append(route))  # noqa: PLW0108 - it is given a name
-    with page.expect_request("**/workers/*"):
-        worker.click()
+    worker.click()
+    until(lambda: page.title() and held)
     page.set_viewport_size({"width": 1200, "height": 760})
     held[0].continue_()
     page.unroute("**/workers/*")

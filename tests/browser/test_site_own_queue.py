@@ -25,6 +25,7 @@ from tests.browser.built_site import (  # noqa: F401
 from tests.browser.conftest import ALL_LOOKS, check_access
 from tests.exercises import grown_queue_stages
 from tests.exercises.own_queue_stages import SOLUTION, STARTER, after_task, with_a_deque
+from tests.patience import until
 from webui.cli import main
 from webui.site.pages import Site
 
@@ -295,6 +296,7 @@ def test_before_python_has_loaded_the_page_has_the_task_the_text_and_the_ticks(t
     type_in(tab, after_task(3))
     tab.click("#run")
 
+    until(lambda: tab.title() and held)
     held.pop().abort()
     shows(tab, "#loading", "Python didn't start")
     shows(tab, "#code-problem", "Not saved")

@@ -17,6 +17,7 @@ from jobqueue.simulation.missions import MISSIONS
 from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
 from tests.browser.conftest import ALL_LOOKS, check_access, served, tinker, visit
 from tests.cases import one_in
+from tests.patience import until
 from webui.board.boards import Board
 from webui.board.payload import STEPS_PER_BATCH
 
@@ -505,8 +506,8 @@ def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str, name: str)
         held = list[Route]()
         page.route("**/crash", lambda route: held.append(route))  # noqa: PLW0108 - it is given a name
         page.keyboard.press("2")
-        with page.expect_request("**/crash"):
-            page.keyboard.press("c")
+        page.keyboard.press("c")
+        until(lambda: page.title() and held)
         page.keyboard.press("End")
         at(page, 19)
         held[0].continue_()

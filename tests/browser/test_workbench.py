@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from tests.browser.conftest import ALL_LOOKS, check_access, served
 from tests.exercises.own_queue_stages import after_task
-from tests.patience import PATIENCE
+from tests.patience import PATIENCE, until
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
@@ -53,15 +53,15 @@ def test_a_learner_breaks_their_queue_writes_the_rule_and_sees_it_hold(page, own
 def test_a_slow_board_is_not_called_unreachable_until_a_request_fails(page, own_site, complaints):
     held = []
     page.goto(f"{own_site}/build")
-    with page.expect_request("**/build/moves*"):
-        page.route("**/build/moves*", lambda route: held.append(route))  # noqa: PLW0108
+    page.route("**/build/moves*", lambda route: held.append(route), times=2)  # noqa: PLW0108
+    until(lambda: page.title() and held)
     expect(page.get_by_text("Waiting for the server")).to_be_visible()
 
-    held[0].abort()
+    held.pop().abort()
+    until(lambda: page.title() and held)
     expect(page.get_by_text("The jobkit server isn't responding")).to_be_visible()
-    page.unroute_all(behavior="ignoreErrors")
-    for route in held[1:]:
-        route.continue_()
+
+    held.pop().continue_()
     expect(page.locator("#lost")).to_be_hidden()
     complaints.clear()
 
