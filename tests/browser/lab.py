@@ -21,6 +21,31 @@ def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
         yield address
 
 
+@pytest.fixture
+def exposed_jupyterlab(tmp_path, monkeypatch):
+    """Let a page's scripts reach the JupyterLab of `jobkit lab` as `jupyterapp`."""
+    own_settings = tmp_path / "own settings"
+    own_settings.mkdir()
+    (own_settings / "jupyter_lab_config.py").write_text("c.LabApp.expose_app_in_browser = True")
+    monkeypatch.setenv("JUPYTER_CONFIG_DIR", str(own_settings))
+
+
+def wait_for_kernel(page, name):
+    """Wait until the notebook whose name starts with `name` is in front, and its kernel is idle.
+
+    Before that, JupyterLab ignores a cell's run. The page doesn't show when it's safe: the notebook's indicator
+    starts as idle, and the status bar can be about another notebook. This needs `exposed_jupyterlab`.
+    """
+    page.wait_for_function(
+        """name => {
+            const tab = window.jupyterapp?.shell.currentWidget;
+            return tab?.title.label.startsWith(name) && tab.model.getMetadata("language_info")
+                && tab.sessionContext.kernelDisplayStatus === "idle";
+        }""",
+        arg=name,
+    )
+
+
 ACCESS = {"Authorization": f"token {TOKEN}"}
 
 

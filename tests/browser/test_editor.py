@@ -4,6 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
+from tests.browser.lab import exposed_jupyterlab, wait_for_kernel  # noqa: F401 - a fixture
 from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import STARTER, after_task
 from tests.patience import PATIENCE, until
@@ -399,7 +400,15 @@ def test_on_a_phone_the_rules_come_first_and_the_verdict_comes_into_view(tab, bo
     expect(tab.locator("#verdict")).to_be_in_viewport(ratio=1)
 
 
+def check_that_a_link_reaches_its_cell(context):
+    with context.new_page() as page:
+        page.goto(f"{build_jupyter_lesson_url('05_dead_letters')}#cell-id=puzzle-intro")
+        goal = page.locator(".jp-Cell.jp-mod-active", has_text="Puzzle: retry")
+        expect(goal).to_be_in_viewport(timeout=PATIENCE * 1000)
+
+
 @pytest.mark.weekly
+@pytest.mark.usefixtures("exposed_jupyterlab")
 def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answer, tmp_path):
     lessons = tmp_path / "answers/lessons"
     copy_lessons(lessons)
@@ -416,8 +425,7 @@ def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answe
         jupyter.set_default_timeout(PATIENCE * 1000)
         notebook = jupyter.locator(".jp-NotebookPanel:visible")
         for task in 1, 2:
-            expect(jupyter.locator(".jp-mod-current")).to_contain_text(f"0{task}_")
-            notebook.locator(".jp-Notebook-ExecutionIndicator[data-status=idle]").wait_for()
+            wait_for_kernel(jupyter, f"0{task}_")
             first_cell = notebook.locator(".jp-CodeCell .cm-content").first
             first_cell.click()
             first_cell.press("Control+End")
@@ -434,12 +442,10 @@ def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answe
         jupyter.locator(".lm-TabBar-tab", has_text="01_life").click()
         expect(notebook.get_by_text("# my note")).to_be_visible()
         assert tab.context.pages == [tab, jupyter]
-        jupyter.close()
 
-        with tab.context.new_page() as at_a_puzzle:
-            at_a_puzzle.goto(f"{build_jupyter_lesson_url('05_dead_letters')}#cell-id=puzzle-intro")
-            goal = at_a_puzzle.locator(".jp-Cell.jp-mod-active", has_text="Puzzle: retry")
-            expect(goal).to_be_in_viewport(timeout=PATIENCE * 1000)
+        check_that_a_link_reaches_its_cell(tab.context)  # beside another tab, JupyterLab changes the address
+        jupyter.close()
+        check_that_a_link_reaches_its_cell(tab.context)
 
 
 @pytest.mark.weekly

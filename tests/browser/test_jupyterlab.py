@@ -13,7 +13,7 @@ import pytest
 from playwright.sync_api import expect
 
 from exercises.grader.progress.progress_file import Progress
-from tests.browser.lab import jupyter  # noqa: F401 - fixtures
+from tests.browser.lab import exposed_jupyterlab, jupyter, wait_for_kernel  # noqa: F401 - fixtures
 from tests.jupyter_servers import TOKEN, ask
 from webui import create_app
 from webui.jupyter import lab
@@ -201,9 +201,9 @@ def test_jobkit_lab_is_calm_until_the_learner_changes_it_and_has_the_board(brows
             expect(board.get_by_role("link", name="Start the course").first).to_be_visible(timeout=60_000)
 
 
-def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser, tmp_path, monkeypatch):
+@pytest.mark.usefixtures("exposed_jupyterlab")
+def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser, tmp_path):
     """The learner presses Shift+Enter in each cell of lesson 03, in the JupyterLab of `jobkit lab`."""
-    monkeypatch.setenv("JUPYTER_CONFIG_DIR", str(tmp_path / "own settings"))
     lessons = tmp_path / "answers" / "lessons"
     copy_lessons(lessons)
     name = "03_zombies_and_fencing.ipynb"
@@ -232,9 +232,7 @@ def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser,
         page.set_default_timeout(120_000)
         page.goto(links.lessons.replace("/lab?", f"/lab/tree/lessons/{name}?"))
         page.get_by_role("heading", name="Zombies and fencing").click()
-        # Lesson 00 is open too, so the status bar could be about its kernel.
-        page.locator(".jp-NotebookPanel:visible .jp-Notebook-ExecutionIndicator[data-status=idle]").wait_for()
-        page.get_by_text("(ipykernel) | Idle").wait_for()
+        wait_for_kernel(page, name)
         for cell_id in cells:
             cell = run_active_cell(cell_id)
             if cell_id == "invoices":

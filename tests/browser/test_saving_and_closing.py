@@ -11,6 +11,7 @@ from nbformat.v4 import new_code_cell, new_notebook, new_output
 from playwright.sync_api import expect
 
 from exercises.course import IDEAS
+from tests.browser.lab import exposed_jupyterlab, wait_for_kernel  # noqa: F401 - a fixture
 from tests.notebooks.conftest import prose
 from tests.patience import PATIENCE, until
 from webui import create_app
@@ -18,7 +19,7 @@ from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
 from webui.server import listen, serve_in_background
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("exposed_jupyterlab")]
 
 SETTINGS = "@jupyterlab/docmanager-extension:plugin"
 
@@ -94,14 +95,7 @@ class Learner:
         if cells:
             self.write(name, *cells)
         self.command("docmanager:open", path=f"lessons/{file_name(name)}")
-        self.page.wait_for_function(
-            """name => {
-                const tab = jupyterapp.shell.currentWidget;
-                return tab?.title.label === name && tab.model.getMetadata("language_info")
-                    && tab.sessionContext.kernelDisplayStatus === "idle";
-            }""",
-            arg=file_name(name),
-        )
+        wait_for_kernel(self.page, file_name(name))
 
     def type(self, text):
         """Type at the end of the first cell of the notebook in front."""
@@ -132,10 +126,6 @@ class Learner:
 
 @pytest.fixture
 def learner(browser, tmp_path, monkeypatch):
-    own_settings = tmp_path / "own settings"
-    own_settings.mkdir()
-    (own_settings / "jupyter_lab_config.py").write_text("c.LabApp.expose_app_in_browser = True")
-    monkeypatch.setenv("JUPYTER_CONFIG_DIR", str(own_settings))
     monkeypatch.delenv("JOBKIT_WIDGETS", raising=False)
     with browser.new_context(viewport={"width": 1366, "height": 768}) as context:
         context.set_default_timeout(60_000)  # less than Jupyter's own autosave interval

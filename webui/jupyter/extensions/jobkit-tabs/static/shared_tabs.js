@@ -8,11 +8,19 @@
   const { baseUrl, jobkitBoard, jobkitSignIn } = JSON.parse(document.getElementById("jupyter-config-data").textContent);
   const board = new URL(jobkitBoard ?? baseUrl, location); // only `jobkit lab` has a board with a port of its own
   const firstAddress = location.href; // JupyterLab drops its fragment while it starts
+  // Beside another tab of its own, JupyterLab moves to a new workspace, such as /lab/workspaces/auto-X/tree/.
+  const BEFORE_THE_PATH = /\/lab(?:\/workspaces\/[^/]+)?\/tree\//;
+
+  /** Return whether the address leads to a cell of a notebook. */
+  function namesACell(address) {
+    const { pathname, hash } = new URL(address);
+    return BEFORE_THE_PATH.test(pathname) && pathname.endsWith(".ipynb") && hash.startsWith("#cell-id=");
+  }
 
   /** Open a notebook beside those that are open, at the cell that the address names, if any. */
   async function openNotebook(app, address) {
     const { pathname, hash } = new URL(address);
-    const [, path] = pathname.split("/lab/tree/");
+    const [, path] = pathname.split(BEFORE_THE_PATH);
     await app.restored;
     const panel = await app.commands.execute("docmanager:open", { path: decodeURIComponent(path) });
     if (!hash || !panel) return;
@@ -52,7 +60,7 @@
       window.name = LESSON_TAB;
       addEventListener("message", (message) => onMessage(app, message));
       addEventListener("click", onClick, true);
-      if (/\/lab\/tree\/.*\.ipynb#cell-id=/.test(firstAddress)) openNotebook(app, firstAddress);
+      if (namesACell(firstAddress)) openNotebook(app, firstAddress);
     },
   };
   window._JUPYTERLAB ??= {};
