@@ -1,4 +1,5 @@
-// Opens a notebook in the one tab that has JupyterLab. Its side is jupyter/extension/: a reload would lose unsaved cells.
+// Opens a notebook in the one tab that has JupyterLab. A reload would lose unsaved cells.
+// JupyterLab's side is jupyter/extensions/jobkit-tabs/.
 
 const [BOARD_TAB, LESSON_TAB] = ["jobkit-board", "jobkit-lessons"];
 const REPLY_MILLIS = 4000; // then the tab shows something else, such as Jupyter's sign-in
