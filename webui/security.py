@@ -78,7 +78,7 @@ def build_content_policy(*, inline_styles: bool = False) -> str:
     styles = "'self' 'unsafe-inline'; frame-src 'self'" if inline_styles else "'self'"
     return (
         f"default-src 'none'; script-src 'self'; style-src {styles}; img-src 'self'; connect-src 'self'; "
-        f"form-action 'self'; base-uri 'none'; frame-ancestors {ancestors}"
+        f"font-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors {ancestors}"
     )
 
 
@@ -86,7 +86,10 @@ def _add_security_headers(response: Response) -> Response:
     response.headers.setdefault("Content-Security-Policy", build_content_policy())
     response.headers["X-Content-Type-Options"] = "nosniff"
     response.headers["Referrer-Policy"] = "same-origin"
-    if request.endpoint != "static":
+    if request.endpoint == "static" and response.mimetype == "font/woff2":
+        # A font's name has its version. Without this, each page would show another font until it has asked.
+        response.headers["Cache-Control"] = "private, max-age=31536000, immutable"
+    elif request.endpoint != "static":
         # Otherwise the back button would show a cached board, in a state that it has left.
         response.headers.setdefault("Cache-Control", "no-store")
     return response

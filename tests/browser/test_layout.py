@@ -172,12 +172,12 @@ def test_reading_has_six_controls_and_tinker_remembers_being_open(page: Page, si
     "path", ["/", "/scenarios/flawed_credit", pytest.param("/missions/zombie", marks=pytest.mark.long)]
 )
 def test_a_page_is_small(new_context: Callable[..., BrowserContext], site: str, path: str) -> None:
-    """On a first visit at most 120 KB travel for it, without its pictures; a class may share one line."""
+    """On a first visit at most 120 KB travel for it, without its pictures and fonts; a class may share one line."""
     page = new_context().new_page()
     sizes = dict[str, int]()
 
     def add(request: Request) -> None:
-        if request.resource_type != "image":
+        if request.resource_type not in {"image", "font"}:
             sizes[request.url] = request.sizes()["responseBodySize"]
 
     page.on("requestfinished", add)

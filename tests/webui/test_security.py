@@ -185,13 +185,16 @@ def test_the_search_finds_what_it_looks_for() -> None:
 
 
 def test_each_vendored_file_is_the_one_that_was_written_down() -> None:
-    """Name, version, source, licence and SHA-256 of every script in the folder, and of no other."""
-    scripts = {path.name for path in VENDOR.iterdir() if path.suffix in {".js", ".css"}}
-    assert scripts == set(versions())
+    """Name, version, source, licence and SHA-256 of every script and font in the folder, and of no other."""
+    files = {path.name for path in VENDOR.iterdir() if path.suffix in {".js", ".css", ".woff2"}}
+    assert files == set(versions())
     for name, record in versions().items():
         content = (VENDOR / name).read_bytes()
         assert hashlib.sha256(content).hexdigest() == record["sha256"]
-        assert f'"{record["version"]}"' in content.decode("utf-8")
+        if name.endswith(".woff2"):  # browsers keep a font for a year, so a new version needs a new name
+            assert name.endswith(f"-{record['version']}.woff2")
+        else:
+            assert f'"{record["version"]}"' in content.decode("utf-8")
         assert record.keys() == {"file", "name", "version", "source", "licence", "licence file", "sha256"}
         assert (VENDOR / record["licence file"]).is_file()
 

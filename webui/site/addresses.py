@@ -9,7 +9,7 @@ ROOT = "/jobkit-site-root"
 
 _ADDRESS = re.compile(re.escape(ROOT) + r"""(/load\?preset=\w+(?=")|/[^\s"'<>?#\\]*)""")
 """Matches `ROOT` and the path after it, without the query. Only a load preset's query is kept."""
-_FILE_TYPES = {".html", ".css", ".js", ".json", ".svg", ".gif", ".webp", ".txt"}
+_FILE_TYPES = {".html", ".css", ".js", ".json", ".svg", ".gif", ".webp", ".txt", ".woff2"}
 
 
 def url_to_file_name(address: str) -> str:
