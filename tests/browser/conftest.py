@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from flask import template_rendered
 
+import webui
 from webui import create_app
 from webui.server import listen, serve_in_background
 
@@ -96,6 +97,25 @@ def check_access(page: Page, looks: Looks | None = None) -> None:
         if page.evaluate("() => document.documentElement.scrollWidth > innerWidth"):
             found.append(f"{theme}, {width}: wider than the window")
     assert found == [], page.url
+
+
+def list_page_templates() -> set[str]:
+    """Return the name of each template that is a whole page."""
+    folder = Path(webui.__file__).parent / "templates"
+    names = {
+        path.relative_to(folder).as_posix()
+        for path in folder.rglob("*.html")
+        if path.read_text(encoding="utf-8").startswith("{% extends")
+    }
+    return names - {"live/page.html"}  # only a frame for others
+
+
+def list_loaded_fonts(page: Page) -> set[str]:
+    """Return the families of the font files that the page has loaded."""
+    fonts = page.evaluate(
+        "async () => [...await document.fonts.ready].map((font) => [font.family, font.status])"
+    )
+    return {family.strip('"') for family, status in fonts if status == "loaded"}
 
 
 @contextmanager

@@ -64,6 +64,43 @@ def test_a_learner_chooses_a_path_guesses_finishes_and_reviews(page, with_output
     expect(page.get_by_text("jobkit start ex03").first).to_be_visible()
 
 
+def test_arrow_keys_move_between_options_and_only_enter_guesses(page, with_outputs):
+    page.goto(f"{with_outputs}/lessons/03_zombies_and_fencing")
+    question = page.locator(".guess").first
+    options = question.get_by_role("radio")
+    spoken = page.locator("[aria-live]")
+    options.first.focus()
+    for key, place in ("ArrowLeft", -1), ("ArrowDown", 0), ("ArrowRight", 1), ("ArrowUp", 0):
+        page.keyboard.press(key)
+        expect(options.nth(place)).to_be_focused()
+    expect(question.locator(":checked")).to_have_count(0)
+    expect(spoken).to_be_empty()
+
+    with page.expect_request("**/progress/guess") as guess:
+        page.keyboard.press("Enter")
+    assert guess.value.post_data_json["option"] == "0"
+    expect(spoken).to_have_text(question.locator(".reply:visible").text_content())
+
+
+def test_a_guess_works_without_scripts(plain, with_outputs):
+    plain.goto(f"{with_outputs}/lessons/03_zombies_and_fencing")
+    answer = plain.get_by_text("The answer is").first
+    expect(answer).to_be_hidden()
+    plain.locator(".guess label:has(+ .ok)").first.click()
+    expect(plain.get_by_text("✓ Right").first).to_be_visible()
+    expect(answer).to_be_visible()
+
+
+@pytest.mark.weekly
+def test_a_chosen_option_differs_from_the_others_with_forced_colors(new_context, with_outputs):
+    page = new_context(forced_colors="active").new_page()
+    page.goto(f"{with_outputs}/lessons/03_zombies_and_fencing")
+    options = page.locator(".guess").first.locator(".option")
+    options.first.click()
+    chosen, other, *_ = options.evaluate_all("all => all.map(option => getComputedStyle(option).color)")
+    assert chosen != other
+
+
 @pytest.mark.weekly
 def test_a_story_that_is_played_to_its_answer_is_ticked(page):
     visit(page, "/scenarios/zombie")

@@ -12,11 +12,10 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-import webui
 from exercises.grader.judging.catalogue import find
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.missions.own import example_of
-from tests.browser.conftest import ALL_LOOKS, check_access, served, tinker, visit
+from tests.browser.conftest import ALL_LOOKS, check_access, list_page_templates, served, tinker, visit
 from tests.patience import until
 
 if TYPE_CHECKING:
@@ -85,20 +84,14 @@ def test_axe_finds_nothing(page: Page, site: str, name: str) -> None:
 
 def test_every_page_has_a_story() -> None:
     """Each template that is a whole page is in the `pages` mark of a test that `make check-commit` runs."""
-    folder = Path(webui.__file__).parent / "templates"
-    pages = {
-        path.relative_to(folder).as_posix()
-        for path in folder.rglob("*.html")
-        if path.read_text(encoding="utf-8").startswith("{% extends")
-    }
-    covered = {"live/page.html"}  # only a frame for others
+    covered = set[str]()
     for path in Path(__file__).parent.glob("test_*.py"):
         module = import_module(f"tests.browser.{path.stem}")
         for _, test in getmembers(module, isfunction):
             marks = {mark.name: mark.args for mark in getattr(test, "pytestmark", ())}
             if "long" not in marks:
                 covered.update(marks.get("pages", ()))
-    assert pages == covered
+    assert covered == list_page_templates()
 
 
 @pytest.mark.pages("gallery.html", "board.html", "code.html", "lesson.html", "exercise.html")

@@ -11,7 +11,7 @@ from playwright.sync_api import expect
 from exercises.course import IDEAS, PATHS
 from jobqueue.simulation.load import PRESETS
 from tests.browser.built_site import OnlyFiles, finish_lesson
-from tests.browser.conftest import ALL_LOOKS, check_access, visit
+from tests.browser.conftest import ALL_LOOKS, check_access, list_loaded_fonts, visit
 from tests.notebooks.conftest import ROOT
 from tests.patience import until
 from tests.released.sources import KEPT
@@ -154,6 +154,12 @@ def test_progress_of_a_newer_version_is_neither_read_nor_changed(new_context, pu
     page.goto(f"{top}/paths/safe.html")
     expect(page.locator(".continue .primary")).to_have_text("Start →")
     assert page.evaluate("localStorage.getItem('progress /a/b/')") == newer
+
+
+def test_a_site_of_files_has_the_kits_fonts(page, publish):
+    top = publish("/manual/docs/rules")
+    page.goto(f"{top}/manual/docs/rules.html")
+    assert list_loaded_fonts(page) == {"Inter Kit", "Mono Kit"}
 
 
 @pytest.mark.pages("site/story.html")

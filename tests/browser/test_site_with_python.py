@@ -62,7 +62,7 @@ def test_a_zombie_pays_twice_and_a_mission_is_won_with_one_start_of_python(visit
     assert "def test_" in download.value.path().read_text()
     page.get_by_role("button", name="More").click()
     page.get_by_role("link", name="Missions").click()
-    expect(page.locator(".start").first).to_contain_text("1 of 17 won")
+    expect(page.locator("#begin")).to_contain_text("1 of 17 won")
     assert loads_of_python() == 1
 
     page.goto(f"{top}/lessons/01_life_of_a_job.html")

@@ -43,7 +43,8 @@ def test_the_wheel_holds_what_runs_and_nothing_else(wheel) -> None:
     assert tops == {"jobqueue", "webui", "exercises", "notebooks", "webui_jobkit.py"}
     packages = {top for top in tops if f"{top}/__init__.py" in names}  # notebooks/ is copied, not imported
     assert {top for top in tops if f"{top}/py.typed" in names} == packages == {"jobqueue", "webui", "exercises"}
-    assert "webui/static/vendor/VERSIONS.txt" in names
+    for file in (ROOT / "webui/static/vendor").iterdir():  # scripts and fonts, with their licenses
+        assert f"webui/static/vendor/{file.name}" in names
     assert any(name.endswith("licenses/LICENSE") for name in names)
     assert not [name for name in names if name.endswith((".png", ".pyc"))]
     assert reported["License-Expression"] == "MIT"
@@ -116,5 +117,8 @@ def test_the_installed_command_runs_from_an_empty_folder(installed, tmp_path: Pa
             for page in (*pages, "manual", "manual/docs/limits", "manual/docs/front-page.gif"):
                 with urllib.request.urlopen(url + page, timeout=PATIENCE) as answer:
                     assert answer.status == 200
+            with urllib.request.urlopen(f"{url}static/vendor/inter-6.0.3.woff2", timeout=PATIENCE) as answer:
+                assert answer.headers["Content-Type"] == "font/woff2"
+                assert "max-age=31536000" in answer.headers["Cache-Control"]
         finally:
             process.send_signal(getattr(signal, "SIGTERM", signal.SIGINT))

@@ -21,7 +21,8 @@ def test_the_contents_lead_to_every_page(client):
 
 def test_the_readme_has_its_pictures_and_leads_to_the_code(client):
     page = Parsed(client.get("/manual/README").text)
-    assert [client.get(picture["src"]).data[:4] for picture in page.all("img")] == [b"GIF8", b"RIFF", b"RIFF"]
+    _icon, *pictures = page.all("img")
+    assert [client.get(picture["src"]).data[:4] for picture in pictures] == [b"GIF8", b"RIFF", b"RIFF"]
     assert "/code/jobqueue/core.py" in {a.get("href") for a in page.all("a")}
 
 

@@ -294,7 +294,7 @@ def test_the_build_page_brings_every_step_and_nothing_of_the_machine_that_wrote_
 
 def test_each_exercises_card_opens_its_page_or_says_that_it_needs_the_kit():
     page = create_static_board(Site(has_lite=True), NO_OUTPUTS).test_client().get("/exercises").text
-    cards = dict(re.findall(rf'(?s)class="item new" href="{ROOT}(.*?)"(.*?)</a>', page))
+    cards = dict(re.findall(rf'(?s)class="item new"\s+href="{ROOT}(.*?)"(.*?)</a>', page))
     assert cards.keys() >= {"/build", "/build/ex19", "/build/ex08", "/exercises/ex14"}
     for address, card in cards.items():
         assert ("needs the kit" in card) is not address.startswith("/build")

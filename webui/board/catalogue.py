@@ -11,7 +11,6 @@ from itertools import chain, pairwise
 from exercises.course import IDEAS
 from jobqueue.simulation import SCENARIOS, Scenario
 from jobqueue.simulation.captions.model import Guide
-from jobqueue.simulation.missions import Mission
 from jobqueue.simulation.scenarios import GUIDES
 
 # The kinds of variant. Each is also the label of its links.
@@ -45,17 +44,6 @@ def get_main_story(story: Scenario) -> Scenario:
     The catalogue lists each variant under that *main story*.
     """
     return SCENARIOS[story.guide.under] if story.guide and story.guide.under else story
-
-
-def get_mission_main_story(mission: Mission) -> Scenario:
-    """Return the main story that best matches a mission.
-
-    That is the story with the same flaw, or else the first story of the mission's lesson.
-    """
-    for story in SCENARIOS.values():
-        if story.flaw and story.flaw.changed is mission.flaw.changed:
-            return get_main_story(story)
-    return get_main_story(next(story for story in SCENARIOS.values() if story.lesson == mission.lesson))
 
 
 def group_variants_by_kind(card: Scenario) -> dict[str, list[Scenario]]:

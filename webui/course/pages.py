@@ -47,6 +47,7 @@ from webui.course.map import (
     can_take,
     choose_build_it_link,
     exercise_address,
+    get_thumbnail_name,
     has_editor_page,
     list_items_outside_path,
     load_exercises,
@@ -177,11 +178,12 @@ def _render_readme(progress: Progress) -> str:
 class ListEntry(NamedTuple):
     """An entry in the list of lessons or exercises, with a one-line description.
 
-    For a lesson, `lesson` is the notebook's name.
+    `picture` names a thumbnail. For a lesson, `lesson` is the notebook's name.
     """
 
     item: MapItem
     about: str
+    picture: str
     lesson: str = ""
 
 
@@ -191,10 +193,7 @@ def lessons() -> str:
     progress = learner.load_progress()
     groups = {}
     for title, ideas in PATHS[WHOLE_COURSE].parts.items():
-        groups[title] = [
-            ListEntry(build_lesson_item(idea, progress), f"{idea.teaser} {idea.question}", idea.lesson)
-            for idea in ideas
-        ]
+        groups[title] = [_build_lesson_entry(idea, progress) for idea in ideas]
     idea = outlook(progress).lesson
     return render_template(
         "course/list.html",
@@ -203,6 +202,11 @@ def lessons() -> str:
         following=build_lesson_item(idea, progress) if idea else None,
         has_begun=progress.course.begun or progress.course.finished,
     )
+
+
+def _build_lesson_entry(idea: Idea, progress: Progress) -> ListEntry:
+    about = f"{idea.teaser} {idea.question}"
+    return ListEntry(build_lesson_item(idea, progress), about, get_thumbnail_name(idea), idea.lesson)
 
 
 @course.get("/exercises", strict_slashes=False)
@@ -237,7 +241,8 @@ def all_exercises() -> str:
 def _build_exercise_entry(exercise: Exercise, progress: Progress) -> ListEntry:
     idea = None if exercise.is_teacher_made else find_topic_for_exercise(exercise.short)
     after = f" It follows the lesson “{idea.title}”." if idea else ""
-    return ListEntry(build_exercise_item(exercise, progress), exercise.summary + after)
+    picture = "" if exercise.is_teacher_made else exercise.short
+    return ListEntry(build_exercise_item(exercise, progress), exercise.summary + after, picture)
 
 
 @course.get("/review")

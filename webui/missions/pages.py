@@ -8,14 +8,15 @@ moves. In a URL, `made` has their codes with dots between, `queue=right` plays t
 from functools import lru_cache
 
 from flask import Blueprint, Response, abort, redirect, render_template, request
+from markupsafe import Markup
 from werkzeug.wrappers import Response as BaseResponse
 
 from exercises.grader.progress.mission_wins import record_win
-from jobqueue.simulation.missions import CHAPTERS, MISSIONS, find_mission
+from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Mission, find_mission
 from jobqueue.simulation.missions.mission import as_test, codes_of, moves_of, short_name
 from jobqueue.simulation.missions.proofs import won_words
+from jobqueue.simulation.missions.rules import rule_of
 from jobqueue.simulation.missions.staged import StagedPlay, staged
-from webui.board.catalogue import get_mission_main_story
 from webui.board.forms import parse_query_number
 from webui.course import learner
 from webui.missions.play_page import (
@@ -24,6 +25,7 @@ from webui.missions.play_page import (
     render_can_still_win_note,
     render_mission_page,
 )
+from webui.reading.prose import highlight_python
 
 missions = Blueprint("missions", __name__)
 
@@ -44,8 +46,14 @@ def all_missions() -> str:
         total=len(MISSIONS),
         next=still_open[0] if still_open else None,
         won_words=won_words,
-        card_of=get_mission_main_story,
+        highlight_rule=_highlight_rule,
     )
+
+
+def _highlight_rule(mission: Mission) -> Markup:
+    """Return the flawed rule that a mission opens with, as HTML."""
+    lines = rule_of(_replay_with_cache(mission.name, "", right=False))
+    return highlight_python("\n".join(line.text for line in lines))
 
 
 @missions.get("/missions/<name>")

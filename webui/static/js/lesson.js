@@ -15,6 +15,10 @@ function stored(key, value) {
 // One host can have several sites. Up to release 0.8.0 they shared their guesses, which still open.
 const site = document.querySelector("meta[name=progress]") ? "" : new URL("..", location).pathname;
 
+// Tells a screen reader the reply, which appears without getting the focus.
+const spoken = Object.assign(document.createElement("p"), { className: "unseen", ariaLive: "polite" });
+document.body.append(spoken);
+
 for (const question of document.querySelectorAll("[data-question]")) {
   const key = `guess ${site}${question.dataset.question}`;
   const chosen = stored(key) ?? stored(`guess ${question.dataset.question}`);
@@ -25,17 +29,25 @@ for (const question of document.querySelectorAll("[data-question]")) {
     document.querySelector("#resume a").hash = question.id;
     document.getElementById("resume").hidden = false;
   }
-  question.addEventListener("change", ({ target }) => stored(key, target.value));
-  // On leaving or clicking, not on change: arrow keys pass over the options on the way to the one that is meant.
   let isRecorded = Boolean(before?.value);
-  const keep = () => {
-    const option = question.querySelector(":checked")?.value;
-    if (isRecorded || !option) return;
+  question.addEventListener("change", ({ target }) => {
+    stored(key, target.value);
+    spoken.textContent = target.parentElement.nextElementSibling?.textContent ?? "";
+    if (isRecorded || !target.value) return;
     isRecorded = true;
-    record("guess", { question: question.dataset.question, option });
-  };
-  question.addEventListener("click", (event) => event.detail && setTimeout(keep));
-  question.addEventListener("focusout", (event) => question.contains(event.relatedTarget) || keep());
+    record("guess", { question: question.dataset.question, option: target.value });
+  });
+  question.addEventListener("keydown", (event) => chooseOrMoveFocus([...question.querySelectorAll("input")], event));
+}
+
+/** An arrow key would check the next radio button, which answers the question. So arrows only move, and Enter or Space chooses. */
+function chooseOrMoveFocus(options, event) {
+  if (!options.includes(event.target) || event.ctrlKey || event.metaKey || event.altKey) return;
+  if (event.key === "Enter") event.target.click();
+  const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
+  if (!step) return;
+  event.preventDefault();
+  options.at((options.indexOf(event.target) + step) % options.length).focus();
 }
 
 // A slider moves the radio buttons, which choose the frame. Without a script, they are the control.

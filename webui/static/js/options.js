@@ -25,5 +25,5 @@ document.addEventListener("keydown", (event) => {
   if (!option) return;
   const control = option.querySelector("input") ?? option;
   control.focus();
-  control.dispatchEvent(new MouseEvent("click", { bubbles: true, detail: 1 })); // as a real click, which counts as a guess
+  control.click();
 });

@@ -62,21 +62,20 @@ function showEarlierPasses() {
   for (const link of document.querySelectorAll("a.item.done")) {
     link.querySelector(".passed-earlier")?.remove();
     if (!heldUp.includes(link.dataset.key)) continue;
-    link.querySelector("span").insertAdjacentHTML("beforeend", '<small class="passed-earlier">passed earlier</small>');
+    link.querySelector("h3, span").insertAdjacentHTML("beforeend", '<small class="passed-earlier">passed earlier</small>');
   }
 }
 
 function showMarks() {
-  for (const link of document.querySelectorAll("a.item:not(.done), .mission-list a:not(.done)")) {
+  for (const link of document.querySelectorAll("a.item:not(.done)")) {
     if (isOpen({ key: link.dataset.key ?? nameOf(link.href) })) continue;
     link.classList.add("done");
-    link.querySelector("b, span").insertAdjacentHTML("afterbegin", '<span class="tick" role="img" aria-label="Done:">✓</span> ');
+    const cardTitle = link.querySelector("h3");
+    if (cardTitle) cardTitle.insertAdjacentHTML("beforeend", ' <span class="seen" role="img" aria-label="done">✓</span>');
+    else link.querySelector("span").insertAdjacentHTML("afterbegin", '<span class="tick" role="img" aria-label="Done:">✓</span> ');
   }
-  const missions = [...document.querySelectorAll(".mission-list a")],
-    left = missions.filter((link) => !isDone(link.href));
-  if (left.length === missions.length) return;
-  find(".start span").textContent = `${missions.length - left.length} of ${missions.length} won`;
-  Object.assign(find(".start a"), left.length ? { href: left[0].href, text: "Play the next one" } : { text: "Play the first again" });
+  const missions = [...document.querySelectorAll(".mission-list a")];
+  if (missions.length) find("#score").textContent = `${missions.filter((link) => isDone(link.href)).length} of ${missions.length} won`;
 }
 
 /** On an exercise's page, show its pass, and make the course the next step. */
@@ -91,8 +90,8 @@ function showPassed(template) {
 
 /** Point a list's button past the items that are done. */
 function showNextInList(button) {
-  const next = find(".listed:not(.optional) a.item:not(.done)");
-  if (next) Object.assign(button, { href: next.href, text: `Next: ${next.querySelector("span").firstChild.data.trim()} →` });
+  const next = find(".catalogue section:not(.optional) a.item:not(.done)");
+  if (next) Object.assign(button, { href: next.href, text: `Next: ${next.querySelector("h3").firstChild.data.trim()} →` });
   else Object.assign(button, { href: `${TOP}course.html`, text: "Back to the course →" });
 }
 
@@ -212,7 +211,7 @@ function show() {
   showMarks();
   showEarlierPasses();
   if (find("#passed") && isDone(location.href)) showPassed(find("#passed"));
-  if (find(".listed .done")) showNextInList(find("#begin a"));
+  if (find(".catalogue .done")) showNextInList(find("#begin a"));
   if (find("#paths")) showNextStep(JSON.parse(find("#paths").textContent));
 }
 
