@@ -132,6 +132,21 @@ def test_a_mission_can_be_read_before_and_after_its_win(page: Page, site: str, n
     assert last["y"] + last["height"] <= page.locator(".bar").bounding_box()["y"], "a move is below the fold"
 
 
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("name", MISSIONS)
+def test_a_zoomed_laptop_shows_a_missions_moves(page: Page, name: str) -> None:
+    for width, height in [(720, 400), (683, 325)]:
+        page.set_viewport_size({"width": width, "height": height})
+        visit(page, f"/missions/{name}")
+        for move in page.locator(".move:enabled").all():
+            expect(move).to_be_in_viewport(ratio=1)
+        assert page.evaluate(PROBLEMS) == []
+
+
+def test_on_a_phone_tinkers_buttons_cover_no_worker(page: Page) -> None:
+    assert problems_of(page, "/scenarios/zombie?position=9", ["t"], [(390, 664)]) == {}
+
+
 def test_a_mission_keeps_its_large_cards_at_the_win(page: Page, site: str) -> None:
     page.set_viewport_size({"width": 1366, "height": 650})
     visit(page, f"{site}/missions/two_holders?made=a-polls.10-s-pass.b-polls.a-reports-success")
@@ -172,7 +187,7 @@ def test_reading_has_six_controls_and_tinker_remembers_being_open(page: Page, si
     "path", ["/", "/scenarios/flawed_credit", pytest.param("/missions/zombie", marks=pytest.mark.long)]
 )
 def test_a_page_is_small(new_context: Callable[..., BrowserContext], site: str, path: str) -> None:
-    """On a first visit at most 120 KB travel for it, without its pictures and fonts; a class may share one line."""
+    """A first visit loads at most 120 KB besides pictures and fonts, because a class may share one line."""
     page = new_context().new_page()
     sizes = dict[str, int]()
 

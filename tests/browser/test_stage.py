@@ -661,9 +661,73 @@ def test_behind_its_question_a_flawed_queue_looks_like_the_right_one(page, site,
     assert flawed == right
 
 
-@pytest.mark.weekly
-def test_on_a_phone_a_missions_lower_half_has_its_label_above_the_workers(page, site):
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize(
+    "path",
+    ["/missions/zombie?made=a-polls", "/scenarios/zombie?position=9", "/scenarios/flawed_by_id?position=9"],
+)
+def test_on_a_phone_the_real_half_has_its_label_above_the_workers_and_their_tokens(page, path):
     page.set_viewport_size({"width": 390, "height": 844})
-    page.goto(f"{site}/missions/zombie")
-    label, face = (page.locator(part).bounding_box() for part in (".scene .happens", ".scene .who"))
-    assert label["y"] < face["y"]
+    visit(page, path)
+    label = page.locator("#scene-0 .happens")
+    expect(label).to_be_visible()
+    assert label.bounding_box()["y"] < page.locator("#scene-0 .who").first.bounding_box()["y"]
+    expect(page.locator("#scene-0 .hand .token").first).to_be_visible()
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("path", ["/missions/zombie?made=a-polls", "/scenarios/zombie?position=2"])
+@pytest.mark.parametrize(("width", "height", "least"), [(1366, 650, 75), (390, 844, 44)])
+def test_a_stage_with_one_job_draws_it_large(page, path, width, height, least):
+    page.set_viewport_size({"width": width, "height": height})
+    visit(page, path)
+    assert page.locator("[data-job='J1']").bounding_box()["width"] >= least
+    assert page.locator("[data-worker='A']").bounding_box()["width"] >= 1.25 * least
+
+
+def test_a_mission_keeps_the_focus_and_its_picture_stays_in_place(page):
+    page.emulate_media(reduced_motion="reduce")
+    page.set_viewport_size({"width": 1366, "height": 650})
+    visit(page, "/missions/zombie")
+    face = page.locator("[data-worker='A']").bounding_box()
+    status = page.get_by_role("status").element_handle()
+    focused = page.locator(":focus")
+
+    page.get_by_role("button", name="A polls").press("Enter")
+    expect(focused).to_contain_text("A reports success")
+    page.get_by_role("button", name="10 s pass").press("Enter")
+    expect(page.locator("[data-worker='A']")).to_have_attribute("data-state", "zombie")
+    assert page.locator("[data-worker='A']").bounding_box() == pytest.approx(face, abs=2)
+
+    page.get_by_role("link", name="Undo").press("Enter")
+    expect(page.locator(".made a")).to_have_count(2)
+    expect(focused).to_contain_text("Undo")
+    page.get_by_role("link", name="Hint").press("Enter")
+    expect(focused).to_have_text("Next move")
+    assert "Hint:" in status.inner_text(), "only a live region that stays in the page is announced"
+
+
+def test_a_storys_answer_is_announced_once_with_its_verdict(page):
+    page.emulate_media(reduced_motion="reduce")
+    visit(page, "/scenarios/zombie")
+    page.keyboard.press("1")
+    page.keyboard.press("End")
+    announced = page.locator("#stage [aria-live]")
+    expect(announced).to_have_count(1)
+    expect(announced).to_contain_text("Not quite.")
+    page.get_by_role("link", name="Make the lease 40").click()
+    expect(announced).to_contain_text(page.locator("#answered .reason:visible").inner_text())
+
+
+def test_forced_colors_keep_the_lease_and_the_lines(page):
+    page.emulate_media(forced_colors="active", reduced_motion="reduce")
+    visit(page, "/scenarios/zombie?position=2")
+    background = "(element, part) => getComputedStyle(element, part).background"
+    shapes = {".lease .left": None, ".tether.taut": "::before", ".track": None}
+
+    def read_backgrounds():
+        return [page.locator(shape).evaluate(background, part) for shape, part in shapes.items()]
+
+    forced = read_backgrounds()
+    page.emulate_media(forced_colors="none")
+    assert forced == read_backgrounds()

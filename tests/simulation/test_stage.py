@@ -203,6 +203,17 @@ def test_an_empty_poll_has_the_reason_that_the_queue_gives() -> None:
         assert any(reason in text for text in said), reason
 
 
+def test_a_scene_and_its_captions_use_the_pictures_words() -> None:
+    story = animation_of(Recipe("life_of_a_job"))
+    scenes = " ".join(story.scene(position).words() for position in range(len(story.steps)))
+    for words in ("Pending: J1 ready", "J1 backing off", "J5 scheduled", "Dead: none. Done: "):
+        assert words in scenes
+
+    captions = " ".join(beat.text for beat in story.beats())
+    assert "(email" in captions
+    assert "(mail" not in captions
+
+
 def test_a_scene_in_words_has_every_job_of_a_worker() -> None:
     """Also the second of a batch, and that of a worker that has crashed: the queue still counts its lease."""
     story = animation_of(Recipe("flawed_batch"))

@@ -31,6 +31,22 @@ def last(board: Board) -> str:
     return beat.text
 
 
+def test_without_a_script_the_stage_has_the_pictures_words(app: Flask) -> None:
+    page = app.test_client().get("/scenarios/life_of_a_job?position=9").text
+    plain = page[page.index('class="plain-stage"') : page.index("Moments:")]
+    headings = re.findall(r"<h[23].*?>(.*?)</h", plain)
+    assert headings == [
+        "What the queue knows",
+        "Pending",
+        "Running",
+        "Dead",
+        "Done",
+        "What really happens",
+        "Workers",
+    ]
+    assert "email, scheduled" in plain
+
+
 def test_a_scenario_opens_before_anything_has_happened(app: Flask) -> None:
     """An empty stage, and everything still to come."""
     page = Parsed(app.test_client().get("/scenarios/zombie").text)

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 
 from jobqueue.simulation.animation.moves import Move
 from jobqueue.simulation.chronicle import EmptyPolls
+from jobqueue.simulation.drawing.icons import kind_of
 from jobqueue.simulation.narration import OPERATOR, PRODUCER, QUEUE, Sentence, listed
 from jobqueue.simulation.units import seconds
 
@@ -41,6 +42,8 @@ def move_text(move: Move, sentence: Sentence) -> str:
     text = sentence.text
     if move["kind"] == "expire" and "at" in move:  # noticed late; " expires:" comes from `narration.py`
         text = text.replace(" expires:", f" expired at {seconds(move['at'])}:")
+    if move["kind"] == "submit":  # the picture says "email" for the type "mail"
+        text = text.replace(f"({move['type']}", f"({kind_of(move['type']).noun}", 1)
     text = in_stage_words(text)
 
     if sentence.who == QUEUE:  # such a text has its own subject
@@ -53,8 +56,8 @@ def move_text(move: Move, sentence: Sentence) -> str:
 
 def submits_text(submits: Sequence[Move]) -> str:
     """Return one sentence about several submits, which names the first and the last job."""
-    types = ", ".join(dict.fromkeys(move["type"] for move in submits))
-    return f"The producer submits {len(submits)} jobs, {submits[0]['job']} to {submits[-1]['job']} ({types})."
+    nouns = ", ".join(dict.fromkeys(kind_of(move["type"]).noun for move in submits))
+    return f"The producer submits {len(submits)} jobs, {submits[0]['job']} to {submits[-1]['job']} ({nouns})."
 
 
 def empty_polls_text(polls: Sequence[EmptyPolls], why: str) -> str:

@@ -11,6 +11,7 @@ from typing import Final, Literal
 from jobqueue.model import BANDS
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.moves import Move
+from jobqueue.simulation.drawing.icons import kind_of
 from jobqueue.simulation.units import seconds
 
 # The states of a job on the stage.
@@ -45,6 +46,18 @@ class StagedJob:
     worker: str = ""
     token: str = ""
     lease_until: int = 0
+
+    @property
+    def noun(self) -> str:
+        """What pictures call a job of this type, such as "email" for the type "mail"."""
+        return kind_of(self.type).noun
+
+    @property
+    def state_word(self) -> str:
+        """What pictures call the job's state, such as "backing off" or "done"."""
+        if self.state == WAITING:
+            return "backing off" if self.attempts else "scheduled"
+        return "done" if self.state == SUCCEEDED else self.state
 
 
 @dataclass(frozen=True, slots=True)
@@ -138,14 +151,16 @@ class Scene:
 
         Jobs are described as the queue sees them, and workers with the jobs that they believe they hold.
         """
+        pending = ", ".join(
+            f"{job.id} {job.state_word}" for job in self.in_state(READY) + self.in_state(WAITING)
+        )
         running = ", ".join(f"{job.id} on {job.worker}" for job in self.in_state(RUNNING)) or "none"
         sentences = [
-            f"Waiting: {_format_job_ids(self.in_state(WAITING))}.",
-            f"Ready: {_format_job_ids(self.in_state(READY))}.",
+            f"Pending: {pending or 'none'}.",
             f"Running: {running}.",
             *(_describe_worker(worker) for worker in self.workers.values()),
+            f"Dead: {_format_job_ids(self.in_state(DEAD))}.",
             f"Done: {_format_job_ids(self.in_state(SUCCEEDED))}.",
-            f"Dead letters: {_format_job_ids(self.in_state(DEAD))}.",
             f"Work done in the outside world: {sum(self.effects.values())}.",
         ]
         return " ".join(sentences)
@@ -259,10 +274,10 @@ def _format_job_ids(jobs: Iterable[StagedJob]) -> str:
 
 
 def where(job: StagedJob, now: int) -> str:
-    """Return a short label for a job's state, such as "due at 5.0 s" or "A, lease 2.0 s left"."""
+    """Return a short label for a job's state, such as "backing off until 5.0 s" or "A, lease 2.0 s left"."""
     if job.state == WAITING:
-        return f"due at {seconds(job.due)}"
+        return f"{job.state_word} {'until' if job.attempts else 'for'} {seconds(job.due)}"
     if job.state == RUNNING:
         left = max(0, job.lease_until - now)
         return f"{job.worker}, lease {seconds(left)} left"
-    return job.state
+    return job.state_word

@@ -83,8 +83,8 @@ export class Caption {
         : moments.map(({ position }) => this.stepWords(position)),
       length = ({ claim, sentence }) => 2 * claim.length + sentence.length;
     this.root.style.minHeight = "";
-    const heights = all.sort((a, b) => length(b) - length(a)).slice(0, SAMPLES).map((words) => this.write(words).offsetHeight);
-    this.root.style.minHeight = `${most(heights)}px`;
+    const heights = all.sort((a, b) => length(b) - length(a)).slice(0, SAMPLES).map((words) => this.write(words).getBoundingClientRect().height);
+    this.root.style.minHeight = `${Math.ceil(most(heights))}px`;
   }
 
   /** Show the words, in the hue of their first subject. A story's caption is never green: a job can be done with a bad outcome. */

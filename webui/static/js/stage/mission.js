@@ -64,15 +64,16 @@ async function go(address, fields) {
   const fresh = await pageOf(answer),
     story = fresh.querySelector("#story");
   if (!answer.ok || !story) return location.reload(); // such as a move that another tab has made impossible
+  const { key } = document.activeElement.dataset;
   for (const part of ["#rule", "#described", ".note", ".choices", ".bar", "#after"]) find(part).replaceWith(fresh.querySelector(part));
   find("#moves").toggleAttribute("data-won", fresh.querySelector("#moves").hasAttribute("data-won"));
   if (location.href !== answer.url) history.pushState(null, "", answer.url);
   const told = JSON.parse(story.textContent);
   lookAhead();
   load(told, fields ? Number(fresh.querySelector("#stage").dataset.begins) : told.of);
-  (find(`.choices [value="${fields?.get("move")}"]:enabled`) ?? find(".bar .primary") ?? find(".choices :is(button:enabled, a)")).focus({
-    preventScroll: true,
-  });
+  // The focused control has been replaced. Its successor takes the focus, or else the way on.
+  const successors = [`.move[value="${fields?.get("move")}"]:enabled`, ".bar .primary", `[data-key="${key}"]:not(:disabled)`, ".move:enabled, .choices a"];
+  successors.map(find).find(Boolean).focus({ preventScroll: true });
 }
 
 document.addEventListener("submit", (event) => {

@@ -23,6 +23,7 @@ function receiverOf(view) {
     types = new Set((effects.length ? effects : Object.values(state.jobs).slice(0, 1)).map(({ type }) => type)),
     noun = types.size === 1 ? nounOf(view, { type: [...types][0] }) : "result";
   return [
+    icon(plan.receiver.includes("bank") ? "bank" : "person"),
     h("b", capital(plan.receiver)),
     h("p.count", h("b", effects.length), ` ${plural(effects.length, noun)}`),
     h(

@@ -208,9 +208,11 @@ function updateTinker() {
   find("#tinkers").ariaExpanded = modes.contains("tinkering");
 }
 
+/** Announce the caption, or the answer with its verdict, in the page's one live region. */
 function speak() {
   const { claim = "", sentence = "" } = caption.words,
-    words = `${seconds(stage.picture.now)}: ${claim} ${sentence}`;
+    answer = shownCard === "answer" && !modes.contains("bare") && find("[data-ending]:not([hidden])"),
+    words = answer ? answer.innerText : `${seconds(stage.picture.now)}: ${claim} ${sentence}`;
   if (find("#spoken").textContent !== words) find("#spoken").textContent = words;
 }
 

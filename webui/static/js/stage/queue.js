@@ -21,8 +21,9 @@ export function pending(view) {
     h(
       ".pending",
       plan.cycle && cycle(view),
-      plan.shelf > 0 && shelf(view, waiting),
-      plan.rows.map((row) => line(view, row, ready)),
+      // One or two jobs need no ruler: they wait for their time in the line, and the count's note says how long.
+      plan.shelf > 0 && !view.scale.isFew && shelf(view, waiting),
+      plan.rows.map((row) => line(view, row, ready, view.scale.isFew ? waiting : [])),
     ),
   ];
 }
@@ -34,9 +35,11 @@ function noteOf(view, waiting) {
   if (view.isVeiled) return (!view.isAsking || tenants.size > 1) && "in order of arrival";
   if (Object.values(view.state.jobs).some((job) => job.redriven === view.now && !job.worker && job.state !== "succeeded")) return "redriven by an operator";
   if (!first) return view.state.forgotten && `${view.state.forgotten.map((job) => job.id).join(", ")} vanished`;
-  if (waiting.length === 1) return `${first.attempts ? "retry" : "due"} in ${seconds(first.due - view.now)}`;
-  const what = waiting.every((job) => job.attempts) ? "backing off" : "scheduled";
-  return `${waiting.length} ${first.due === waiting.at(-1).due ? "due at the same time" : what}`;
+  if (waiting.length === 1) return `${first.attempts ? "backing off for" : "scheduled, due in"} ${seconds(first.due - view.now)}`;
+  if (first.due === waiting.at(-1).due) return `${waiting.length} due at the same time`;
+  const retries = waiting.filter((job) => job.attempts).length,
+    others = waiting.length - retries;
+  return [retries && `${retries} backing off`, others && `${others} scheduled`].filter(Boolean).join(", ");
 }
 
 /** The slots of the band cycle. The last hand-out took the marked one, and skipped those that are struck out. */
@@ -81,23 +84,24 @@ function shelf(view, waiting) {
 }
 
 /** A line of ready jobs, in the order of hand-out. Those that no poll would get stand behind a bar. */
-function line(view, row, ready) {
+function line(view, row, ready, waiting) {
   const { plan, state, scale } = view,
     jobs = ready.filter((job) => inRow(row, job)),
     held = plan.holds && !view.isVeiled ? jobs.findIndex((job) => !state.line.includes(job.id)) : -1,
     isNext = !view.isVeiled && jobs.length > 0 && held !== 0 && ready[0] === jobs[0],
-    isLit = view.areLit(jobs) || view.names(row.band ?? row.tenant),
+    isLit = view.areLit([...jobs, ...waiting]) || view.names(row.band ?? row.tenant),
     wait = waited(view, row, ready),
     noun = new Set(jobs.map((job) => job.type)).size === 1 ? nounOf(view, jobs[0]) : "job",
     holding = held >= 0 && h("small.holding", `${jobs.length - held} held back`);
   return h(
     ".line.ready",
-    { class: [row.name && "named", scale.isFew && !jobs.length && "vacant", !isLit && "dim"] },
+    { class: [row.name && "named", !isLit && "dim"] },
     row.name && h(".label", h("b", row.name), " ", wait || h("small", jobs.length > 0 && `${jobs.length} ${plural(jobs.length, noun)}`)),
     h(
       ".jobs",
       { "--all": scale.line.all, "--followed": scale.line.followed, "--costs": scale.line.costs },
       jobs.map((job, place) => [place === held && h("i.barrier"), chip(view, job)]),
+      waiting.map((job) => chip(view, job)),
     ),
     row.name && h("small.next", isNext && [h("span", "next "), "→"]),
     (!row.name || plan.holds || scale.hasCredit) &&
@@ -163,7 +167,7 @@ export function trays(view) {
   const notes = [counted && `${counted.id}: ${counted.by.join("'s and ")}'s report counted`, aside && `${aside.id} is another job`];
   return h(
     ".trays",
-    (view.scale.dead.all > 0 || !view.scale.isFew) && tray("dead", "dead", "dead", dead, REASONS[dead.at(-1)?.reason]),
+    tray("dead", "dead", "dead", dead, REASONS[dead.at(-1)?.reason]),
     view.scale.cancelled.all > 0 && tray("cancelled", "cancelled", "wait", cancelled),
     tray("succeeded", "done", "ok", done, notes.filter(Boolean).join("; ")),
   );

@@ -10,7 +10,6 @@ import { hueOf, lanesOf, workerRow } from "./workers.js";
 const GLIDE = { duration: 420, easing: "cubic-bezier(.3, .1, .2, 1)" };
 const FEW = 2,
   LONG_LINE = 7;
-const TALL = 1.5; // lanes: the height of a token check
 
 /** Return the most that each part of some scenes ever holds. They share these scales, and keep them all through the run. */
 export function scaleOf(scenes) {
@@ -26,22 +25,24 @@ export function scaleOf(scenes) {
     perWorker = (measure) => Object.fromEntries(workers.map((name) => [name, over((state) => measure(lanes(state, name)))])),
     leaseLeft = ({ asked, until, renewals }) => (renewals?.length ? (until - renewals.at(-1)) / asked : 1),
     rests = plan.subject === "retries" && plan.follow.length === 1 && over((state) => state.jobs[plan.follow[0]]?.rests.length ?? 0),
+    jobs = over((state) => state.submits),
+    backoffs = rests > 2 ? rests : 0,
+    // Tenants, bands and growing backoffs need the long line, even while it has few jobs.
+    isFew = jobs <= FEW && workers.length <= FEW && !plan.tag && !backoffs,
+    inLine = (state) => [...jobsIn(state, "ready"), ...(isFew ? jobsIn(state, "waiting") : [])],
     scale = {
-      jobs: over((state) => state.submits),
-      isFew: Boolean(scenes[0].story.told) && over((state) => state.submits) <= FEW,
-      isLong: plan.rows.length > 1 || over((state) => state.submits) >= LONG_LINE,
-      line: sizes(
-        states.map((state) => jobsIn(state, "ready")).flatMap((ready) => plan.rows.map((row) => ready.filter((job) => inRow(row, job)))),
-      ),
+      jobs,
+      isFew,
+      isLong: plan.rows.length > 1 || jobs >= LONG_LINE,
+      line: sizes(states.map(inLine).flatMap((all) => plan.rows.map((row) => all.filter((job) => inRow(row, job))))),
       pile: over((state) => jobsIn(state, "waiting").length),
       lanes: perWorker((all) => all.length),
-      heights: perWorker((all) => all.length + (plan.tokens && plan.check ? TALL - 1 : 0)),
       lease: Math.max(
         1,
         over((state) => most(jobsIn(state, "running").map(leaseLeft))),
       ),
       peak: over((state) => state.peak),
-      backoffs: rests > 2 ? rests : 0,
+      backoffs,
     };
   for (const name of ["succeeded", "dead", "cancelled"]) scale[name] = sizes(states.map((state) => jobsIn(state, name)));
   return scale;

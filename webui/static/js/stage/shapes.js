@@ -1,6 +1,7 @@
 // The small parts of a picture. Each takes `view`: the plan, the state, the instant, and what is lit.
 
 import { h, seconds } from "./dom.js";
+import { stateWordOf } from "./states.js";
 
 export const HUES = { waiting: "wait", ready: "ready", running: "run", succeeded: "ok", dead: "dead", cancelled: "wait" };
 const FEW_JOBS = 6;
@@ -51,7 +52,7 @@ export function chip(view, job, { isLit = view.isLit(job), ...more } = {}) {
       "data-job": job.id,
       "data-state": job.state,
       "--cost": job.cost,
-      ...clickable(view, `${nounOf(view, job)} ${job.id}, ${job.state}`),
+      ...clickable(view, `${nounOf(view, job)} ${job.id}, ${stateWordOf(job)}`),
       ...more,
     },
     h(

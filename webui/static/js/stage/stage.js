@@ -4,10 +4,10 @@ import { clamp, most } from "./dom.js";
 import { Scene, scaleOf } from "./scene.js";
 import { statesOf } from "./states.js";
 
-const FLAT = 700, // pixels: on a narrower stage the wall lies flat
-  MEDIUM = 1020,
-  TIGHT = 410; // pixels of height: with less, a flat scene folds its rows together
-const WIDTHS = { flat: 25, medium: 58, wide: 74 }; // in em
+const SLIM = 700, // pixels: on a narrower stage the pending jobs stand above the workers
+  MEDIUM = 1020;
+const WIDTHS = { slim: 25, medium: 58, wide: 74 }; // in em
+const GROWTH = { slim: 1.4, medium: 2, wide: 2 }; // the most by which one or two jobs, and their workers, are drawn larger
 const SMALLEST = 12,
   COMFORTABLE = 13.5; // pixels: a picture that would need a smaller font leaves out details instead
 const MOST_ROOMY_WORKERS = 3,
@@ -56,54 +56,77 @@ export class Stage {
 
   /** Choose the layout and the font size with which the tallest moment fits a height. If none does, the page scrolls. */
   fit(room, largest = 19) {
-    const { root, scenes, scale, player } = this,
-      { plan, workers } = player.story,
+    const { root, scenes, player } = this,
+      { plan, workers, told } = player.story,
       width = root.clientWidth,
-      shape = width < FLAT ? "flat" : width < MEDIUM ? "medium" : "wide",
-      // One or two jobs need no long line, so the picture can be larger.
-      isShort = scale.isFew && shape === "wide",
-      ems = WIDTHS[shape] - (isShort ? (plan.service || plan.receiver ? 3 : 13) : 0),
+      shape = width < SLIM ? "slim" : width < MEDIUM ? "medium" : "wide",
+      densities = ["compact"];
+    if (!width) return; // in a frame that isn't shown yet
+    if (scenes.length === 1 && workers.length <= MOST_ROOMY_WORKERS) densities.unshift("roomy");
+    // A tight picture has no room for Tinker's buttons, or for the free lab's long names.
+    if (shape === "slim" && (plan.isMission || (told && !this.view.isTinkering))) densities.push("compact tight");
+    root.style.minHeight = "";
+    let found;
+    for (const density of densities) {
+      this.dress(shape, density);
+      found = this.shrink(shape, room, largest);
+      if (found.height <= room && found.size >= Math.min(COMFORTABLE, width / WIDTHS[shape])) break;
+    }
+    const { size, height } = found,
+      highest = size * (shape === "slim" ? 46 : this.scale.isFew ? 28 * scenes.length : 36);
+    root.style.minHeight = `${Math.floor(clamp(room, height, Math.max(height, highest)))}px`;
+    this.draw(false);
+  }
+
+  /** Give the scenes the classes by which scene.css lays them out. */
+  dress(shape, density) {
+    const { plan, workers } = this.player.story,
+      isCrowd = workers.length > MOST_ROOMY_WORKERS,
+      looks = {
+        [`scene ${shape} ${density}`]: true,
+        crowd: isCrowd,
+        "many-lanes": !plan.tokens && Object.values(this.scale.lanes).reduce((sum, lanes) => sum + lanes, 0) > 2,
+        few: this.scale.isFew,
+        tokens: plan.tokens,
+        checks: plan.tokens && plan.check,
+        costs: plan.costs,
+        "long-lines": !plan.tokens && (this.scale.isLong || isCrowd),
+        "has-outside": plan.service || plan.receiver,
+      };
+    for (const scene of this.scenes)
+      scene.root.className = Object.keys(looks)
+        .filter((name) => looks[name])
+        .join(" ");
+  }
+
+  /** Begin with the largest picture, and shrink it until it fits: first its font a little, then its jobs, then its font again. */
+  shrink(shape, room, largest) {
+    const { root, scenes, player } = this,
       stride = Math.ceil(player.moments.length / SAMPLES),
-      samples = player.moments.filter((_, index) => player.story.told || (player.moments.length - 1 - index) % stride === 0),
+      samples = player.moments.filter((_, index) => player.story.told || (player.moments.length - 1 - index) % stride === 0);
+    let size = clamp(root.clientWidth / WIDTHS[shape], SMALLEST, shape === "slim" ? 15 : largest),
+      grow = this.scale.isFew ? GROWTH[shape] : 1;
+    const measure = () => {
+        root.style.fontSize = `${size}px`;
+        root.style.setProperty("--grow", grow);
+        return Math.ceil(root.getBoundingClientRect().height);
+      },
       heightAt = ({ position, at }) => {
         for (const scene of scenes) scene.draw({ ...this.view, position, now: at, about: null, dims: false });
-        return root.offsetHeight;
+        return measure();
       },
-      attempt = (density) => {
-        const looks = {
-          [`scene ${shape} ${density}`]: true,
-          crowd: workers.length > MOST_ROOMY_WORKERS,
-          "many-lanes": Object.values(scale.lanes).reduce((sum, lanes) => sum + lanes, 0) > 2,
-          tokens: plan.tokens,
-          costs: plan.costs,
-          "long-lines": !plan.tokens && (scale.isLong || workers.length > MOST_ROOMY_WORKERS),
-          "has-outside": plan.service || plan.receiver,
-        };
-        for (const scene of scenes)
-          scene.root.className = Object.keys(looks)
-            .filter((name) => looks[name])
-            .join(" ");
-        let size = clamp(width / ems, SMALLEST, shape === "flat" ? 15 : largest + 4 * isShort);
-        root.style.fontSize = `${size}px`;
-        const heights = samples.map(heightAt),
-          tallest = samples[heights.indexOf(most(heights))];
-        let height = heightAt(tallest);
-        while (height > room && size > SMALLEST) {
-          size = Math.max(SMALLEST, Math.min(size - 0.25, (size * room) / height));
-          root.style.fontSize = `${size}px`;
-          height = heightAt(tallest);
-        }
-        return { size, height, fits: height <= room && size >= Math.min(COMFORTABLE, width / WIDTHS[shape]) };
-      };
-    if (!width) return; // in a frame that isn't shown yet
-    root.style.minHeight = "";
-    // A tight picture has no room for Tinker's buttons, or for the free lab's long names.
-    const canTighten = shape === "flat" && (plan.isMission || (player.story.told && !this.view.isTinkering)),
-      isTight = canTighten && room < TIGHT * scenes.length,
-      roomy = !isTight && scenes.length === 1 && workers.length <= MOST_ROOMY_WORKERS && attempt("roomy"),
-      { size, height } = roomy.fits ? roomy : attempt(isTight ? "compact tight" : "compact");
-    root.style.minHeight = `${Math.floor(clamp(room, height, Math.max(height, size * (shape === "flat" ? 46 : isShort ? 24 : 36))))}px`;
-    this.draw(false);
+      heights = samples.map(heightAt),
+      shrinkFont = (least) => {
+        while (measure() > room && size > least) size = Math.max(least, Math.min(size - 0.25, (size * room) / root.offsetHeight));
+      },
+      // The line of pending jobs gets the width that the other parts leave.
+      isLineTooShort = () => shape !== "slim" && root.querySelector(".pending").offsetWidth < size * (3 + 3.5 * grow);
+    heightAt(samples[heights.indexOf(most(heights))]);
+    if (grow > 1) shrinkFont(Math.max(COMFORTABLE, size * 0.88));
+    while ((measure() > room || isLineTooShort()) && grow > 1) grow = Math.max(1, grow - 0.05);
+    shrinkFont(SMALLEST);
+    // At another growth, another moment can be the tallest.
+    return { size, height: this.scale.isFew ? most(samples.map(heightAt)) : measure() };
   }
 
   draw(glides = !this.player.isStill) {

@@ -135,6 +135,12 @@ const MOVES = {
   },
 };
 
+/** Return what pictures call a job's state, such as "backing off" or "done". */
+export function stateWordOf({ state, attempts }) {
+  if (state === "waiting") return attempts ? "backing off" : "scheduled";
+  return state === "succeeded" ? "done" : state;
+}
+
 /** Return the jobs in a state, in submission order; ready ones in the order of hand-out. */
 export function jobsIn(state, name) {
   const jobs = Object.values(state.jobs).filter((job) => job.state === name);
@@ -163,15 +169,16 @@ export const waitOf = (job, now) => Math.max(0, (job.started ?? job.ended ?? now
 /** Return a state as text, for those who can't see the stage; the server's `Scene.words` says the same. */
 export function described(state) {
   const list = (name, words = (job) => job.id) => `${jobsIn(state, name).map(words).join(", ") || "none"}.`;
+  const pending = [...jobsIn(state, "ready"), ...jobsIn(state, "waiting")].map((job) => `${job.id} ${stateWordOf(job)}`);
   const workers = Object.values(state.workers).map((worker) => {
     const jobs = worker.tasks.map((task) => task.job).join(" and ");
     return `${worker.name} is ${stateOf(worker).replace("zombie", "a zombie")}${jobs && ` with ${jobs}`}.`;
   });
   return [
-    `Waiting: ${list("waiting")} Ready: ${list("ready")}`,
+    `Pending: ${pending.join(", ") || "none"}.`,
     `Running: ${list("running", (job) => `${job.id} on ${job.worker}`)}`,
     ...workers,
-    `Done: ${list("succeeded")} Dead letters: ${list("dead")}`,
+    `Dead: ${list("dead")} Done: ${list("succeeded")}`,
     `Work done in the outside world: ${state.effects.length}.`,
   ].join(" ");
 }

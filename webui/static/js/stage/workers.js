@@ -75,7 +75,7 @@ export function workerRow(view, worker) {
     progress = task?.work ? doneOf(task, view.now) / task.work : 0;
   return h(
     ".worker",
-    { class: hueOf(view, worker), "--shown": lanes.length, "--lanes": view.scale.lanes[name], "--height": view.scale.heights[name] },
+    { class: hueOf(view, worker), "--lanes": view.scale.lanes[name] },
     h(
       ".lanes",
       lanes.map((one) => lane(view, worker, one, said)),
@@ -219,7 +219,7 @@ function fateOf(view, id, name) {
 const lossWords = (name, { how, at }) => `${name}'s lease ${how}${how === "expired" ? ` at ${seconds(at)}` : ""}`;
 
 function lossOf(view, { name }, loss) {
-  if (!loss) return h(".record.none", { key: "none" });
+  if (!loss) return h(".record.vacant.none", { key: "none" }, view.scale.isFew && h("small", `${name} has no job`));
   return h(".record.vacant.ghost", { key: "loss" }, h("b", lossWords(name, loss)), h("small", fateOf(view, loss.job, name)));
 }
 
