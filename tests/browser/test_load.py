@@ -64,3 +64,14 @@ def test_a_slider_tells_a_screen_reader_its_value_in_seconds(page):
     expect(outage).to_have_attribute("aria-valuetext", "10 s")
     outage.fill("0")
     expect(outage).to_have_attribute("aria-valuetext", "0 s")
+
+
+def test_a_small_laptop_shows_the_dots_and_forced_colors_show_a_switchs_state(page):
+    page.set_viewport_size({"width": 1024, "height": 768})
+    page.emulate_media(forced_colors="active", reduced_motion="reduce")
+    page.goto("/load")
+    assert page.locator("path[fill='url(#resting)']").bounding_box()["height"] > 15
+    jitter = page.get_by_role("switch", name="Jitter")
+    off = jitter.screenshot()
+    jitter.evaluate("input => input.checked = true")
+    assert jitter.screenshot() != off

@@ -93,3 +93,9 @@ def test_the_run_before_shows_all_attempts_if_it_was_stuck_and_else_the_useful_o
 def test_a_control_shows_milliseconds_as_seconds():
     shown = {control.name: control.format_value(PRESETS["storm"].settings) for control in CONTROLS}
     assert (shown["work_millis"], shown["arrivals"], shown["jitter"]) == ("0.4 s", "30/s", "off")
+
+
+def test_the_picture_has_the_headings_and_states_of_all_pictures(lab):
+    page = lab.get("/load").text
+    assert re.findall(r'class="side">(.*?)<', page) == ["What the queue knows", "What really happens"]
+    assert re.findall(r'class="count.*?</b> (\w+)', page) == ["pending", "running", "dead", "done"]
