@@ -144,9 +144,9 @@ def test_a_page_keeps_itself_up_to_date(page: Page, live: LiveSite) -> None:
     page.goto(f"{live.url}/jobs/J7")
     lease = live.store.poll("worker two", 60_000, types=["mail"])
     assert lease is not None
-    expect(page.get_by_role("heading", level=1)).to_contain_text("running")
+    expect(page.locator("#status .state")).to_contain_text("running")
     live.store.complete("J7", lease.token, "all done")
-    expect(page.get_by_role("heading", level=1)).to_contain_text("done")
+    expect(page.locator("#status .state")).to_contain_text("done")
     expect(page.get_by_role("region", name="Result")).to_contain_text("all done")
 
 
@@ -490,12 +490,12 @@ def test_a_typed_correction_outlasts_a_colleagues_redrive(page, live):
     page.get_by_label("Payload (correct it").fill("mine")
     page.get_by_label("Reason").fill("once more")
     live.store.redrive("J1", actor="bo", note="corrected", payload="right")
-    expect(page.get_by_role("heading", level=1)).to_contain_text("ready")
+    expect(page.locator("#status .state")).to_contain_text("ready")
     page.get_by_role("button", name="Redrive J1").click()
     expect(page.locator("#notice")).to_contain_text("J1 was redriven by bo")
     live.store.cancel("J1")
     page.mouse.move(0, 0)
-    expect(page.get_by_role("heading", level=1)).to_contain_text("cancelled")
+    expect(page.locator("#status .state")).to_contain_text("cancelled")
     expect(page.get_by_label("Payload (correct it")).to_have_value("mine")
     assert live.store.payload("J1") == "right"
 

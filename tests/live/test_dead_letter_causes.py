@@ -197,7 +197,8 @@ def test_a_job_that_dies_again_with_another_error_leaves_a_search(live):
 def test_a_cause_without_jobs_selects_nothing(live):
     live.dead(1)
     html = live.client.post("/live/dead/confirm?cause=gone", data={"which": "all"}).text
-    assert "Nothing is selected Filter: one cause; 0 match." in spaced(html)
+    assert "Nothing is selected" in spaced(html)
+    assert "Filter: one cause; 0 match." in spaced(html)
 
 
 def test_causes_that_do_not_fit_are_counted_and_offered(live):

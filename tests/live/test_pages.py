@@ -43,13 +43,30 @@ def test_the_overview_says_how_it_stands(live) -> None:
     live.store.submit("mail", tenant="bo")
     live.clock.advance(3000)
     text = spaced(live.page())
-    assert "0 scheduled 1 ready 1 running 2 done 0 dead" in text
+    assert re.search("What the queue knows 1 pending 1 ready .* 1 running .* 0 dead 2 done 0 cancelled", text)
     assert re.search(rf"Workers 1 working Longest .* worker one working {job_id} mail attempt 1", text)
     assert "45 s of lease left" in text
     assert "H high 1 - 50%" in text
     assert "bo 1 open, oldest ready 3.0 s" in text
     assert "attempts that succeeded 2 of 3 attempts" in text
     assert "jobs done 2 of 2 finished jobs" in text
+
+
+def test_a_retry_is_backing_off_and_a_job_for_later_is_scheduled(clock) -> None:
+    live = Live(JobQueue(clock, RetryPolicy(3, 1000, 60_000)), clock)
+    failed = live.store.submit("mail")
+    live.store.fail(failed, live.store.poll("w", 1000).token, "no route")
+    later = live.store.submit("mail", run_at_millis=BEGIN + 5000)
+    jobs = spaced(live.page("/jobs"))
+    assert f"{failed} backing off" in jobs
+    assert f"{later} scheduled" in jobs
+    assert re.search("2 pending 2 scheduled or backing off .* 0 ready", spaced(live.page()))
+
+
+@pytest.mark.parametrize("path", PATHS)
+def test_a_pages_title_comes_before_its_tabs(live, path) -> None:
+    live.store.submit("mail")
+    assert re.search(r'<div class="head">\s*<h1>[^<]+</h1>\s*<nav class="tabs"', live.page(path))
 
 
 def test_a_job_that_waits_says_once_for_what(live) -> None:

@@ -85,7 +85,8 @@ def test_where_none_can_be_redriven_nothing_is_offered(live) -> None:
     live.store.submit("mail")
     live.store.fail("J1", live.store.poll("w", 1000).token, "no such address", permanent=True)
     html = live.client.post("/live/dead/confirm", data={"ids": "J1"}).text
-    assert "This dead letter can't be redriven here 1 failed permanently." in words(html)
+    assert "This dead letter can't be redriven here" in words(html)
+    assert "1 failed permanently." in words(html)
     assert not [f for f in Parsed(html).all("form") if "/dead/redrive" in f["action"]]
 
 

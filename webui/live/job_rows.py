@@ -31,7 +31,7 @@ class JobRow:
     """One job in a list.
 
     Attributes:
-        status: the label of its status. A pending job is "ready" or "scheduled".
+        status: the label of its status. A pending job is "ready", "backing off" or "scheduled".
         note: more about its state, such as "due in 4.0 s".
         at: the time that the note is about.
         error: the beginning of its last error; "" if it has none.
@@ -68,7 +68,7 @@ def build_job_row(job: JobView, now: int) -> JobRow:
         if job.next_run_at <= now:
             status = "ready"
         else:
-            status = "scheduled"
+            status = "backing off" if job.attempts else "scheduled"
             css_class = SCHEDULED_CLASS
 
     note = _build_state_note(job, now)

@@ -8,8 +8,8 @@ MAX_TEXT_CHARS = 4096
 STATUS_LABELS: dict[str, str] = {
     JobStatus.PENDING: "pending",
     JobStatus.RUNNING: "running",
-    JobStatus.SUCCEEDED: "done",
     JobStatus.DEAD: "dead",
+    JobStatus.SUCCEEDED: "done",
     JobStatus.CANCELLED: "cancelled",
 }
 """The label for each job status, the same as on the board."""

@@ -12,7 +12,7 @@ from jobqueue import JobStatus, Stats
 from jobqueue.model import BANDS
 from webui.live.feed import FeedLine
 from webui.live.instants import format_duration
-from webui.live.labels import SCHEDULED_CLASS, STATUS_CLASSES, STATUS_LABELS, format_count
+from webui.live.labels import STATUS_CLASSES, STATUS_LABELS, format_count
 from webui.live.scheduled import MAX_SCHEDULED_JOBS, ScheduledChart, build_scheduled_jobs_chart
 from webui.live.sightings import LastSeen
 from webui.live.snapshots import Snapshot
@@ -25,9 +25,8 @@ _BAND_NAMES = {"H": "high", "N": "normal", "L": "low"}
 
 
 class Tile(NamedTuple):
-    """One count at the top of the page. It links to the jobs with that `status`."""
+    """One count at the top of the page. It links to the jobs that it counts."""
 
-    status: str
     label: str
     number: str
     css_class: str
@@ -73,7 +72,9 @@ class Overview:
     at: int
     is_empty: bool  # the queue has no jobs
     untaken: Mapping[str, str]  # the job types that no worker seems to take, each with a waiting job's id
-    tiles: list[Tile]
+    tiles: dict[str, Tile]  # by status
+    ready: str  # how many pending jobs are ready; "" if that isn't known
+    not_due: str  # how many are scheduled or backing off, which a snapshot can't tell apart
     scheduled: ScheduledChart | None
     next_up: tuple[str, ...]  # job ids
     has_ready: bool
@@ -100,11 +101,14 @@ def build_overview(snapshot: Snapshot, seen: Mapping[str, LastSeen]) -> Overview
     shares = _compute_band_shares(snapshot)
     types = _build_type_rows(snapshot)
     tenants = _build_tenant_rows(stats)
+    ready, not_due = _split_pending_count(snapshot)
     return Overview(
         at=stats.at,
         is_empty=not any(stats.by_status.values()),
         untaken=snapshot.untaken,
-        tiles=_build_status_tiles(snapshot),
+        tiles={status: _build_tile(stats, status) for status in JobStatus},
+        ready=ready,
+        not_due=not_due,
         scheduled=build_scheduled_jobs_chart(snapshot.waiting_until, stats.at),
         next_up=snapshot.next_up,
         has_ready=bool(stats.oldest_ready_millis_by_band),
@@ -135,21 +139,20 @@ def find_longest_running(stats: Stats) -> LongestRunning | None:
     return LongestRunning(stats.longest_running_id, format_duration(stats.longest_running_millis))
 
 
-def _build_status_tiles(snapshot: Snapshot) -> list[Tile]:
-    """Return a tile with the number of jobs for each status.
+def _build_tile(stats: Stats, status: JobStatus) -> Tile:
+    return Tile(STATUS_LABELS[status], format_count(stats.by_status.get(status, 0)), STATUS_CLASSES[status])
 
-    Pending jobs are split into scheduled and ready, unless too many are scheduled to count them all.
+
+def _split_pending_count(snapshot: Snapshot) -> tuple[str, str]:
+    """Return the numbers of pending jobs that are ready, and that aren't due yet.
+
+    If too many aren't due to count them all, the number of ready jobs is unknown, and so it's "".
     """
-    scheduled = len(snapshot.waiting_until)
-    tiles = []
-    for status in JobStatus:
-        count = snapshot.stats.by_status.get(status, 0)
-        if status is JobStatus.PENDING and scheduled < MAX_SCHEDULED_JOBS:
-            tiles.append(Tile(status, "scheduled", format_count(scheduled), SCHEDULED_CLASS))
-            tiles.append(Tile(status, "ready", format_count(max(0, count - scheduled)), STATUS_CLASSES[status]))
-        else:
-            tiles.append(Tile(status, STATUS_LABELS[status], format_count(count), STATUS_CLASSES[status]))
-    return tiles
+    not_due = len(snapshot.waiting_until)
+    if not_due >= MAX_SCHEDULED_JOBS:
+        return "", f"{format_count(not_due)}+"
+    pending = snapshot.stats.by_status.get(JobStatus.PENDING, 0)
+    return format_count(max(0, pending - not_due)), format_count(not_due)
 
 
 class _Shares(NamedTuple):
