@@ -180,6 +180,9 @@ def test_a_full_board_is_accessible_and_covers_no_button(page, complaints):
             page.set_viewport_size({"width": width, "height": 1400})
             for selector in ("#pause", "#skip-ahead", "#freeze-A", "#crash-F", "#close", "#ledger", "#caption"):
                 assert is_uncovered(page, selector), (width, selector)
+            assert (
+                page.locator("#tray-dead").bounding_box()["x"] < page.locator("#tray-done").bounding_box()["x"]
+            )
         page.goto("about:blank")
     # Leaving the page can cut off a tick, and htmx logs that.
     complaints[:] = [text for text in complaints if "i#ticker" not in text]

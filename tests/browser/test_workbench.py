@@ -96,3 +96,10 @@ def test_the_notebook_pins_the_page_and_a_run_of_the_cell_restarts_it(new_contex
         expect(pinned.locator("#caption")).to_contain_text("Your queue runs")
         expect(page.get_by_text("Saved. The pinned page")).to_be_attached()
         page.close()
+
+
+def test_on_a_phone_the_tasks_share_one_row_and_the_picture_has_no_shadow(page, own_site):
+    page.set_viewport_size({"width": 390, "height": 844})
+    page.goto(f"{own_site}/build?task=1")
+    assert page.locator("#step-play").bounding_box()["y"] == page.locator("#step-2").bounding_box()["y"]
+    expect(page.locator("#result #frame")).to_have_css("box-shadow", "none")

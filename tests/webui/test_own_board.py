@@ -189,9 +189,9 @@ def test_the_shelf_says_when_it_has_not_counted_all_jobs(notebook, queue):
     page = Page(notebook, queue)
     for _ in range(MAX_JOBS_READ):
         queue.submit("mail", run_at_millis=1000)
-    assert "100 pending 100 not due yet" in page.press()
+    assert "100 pending 100 scheduled" in page.press()
     queue.submit("mail", run_at_millis=1000)
-    assert "101 pending 100+ not due yet" in page.press()
+    assert "101 pending 100+ scheduled" in page.press()
 
 
 def test_a_board_that_nobody_looks_at_keeps_few_events_and_still_shows_an_old_lease(notebook, queue):
@@ -540,3 +540,16 @@ def test_a_queue_in_a_database_gets_the_command_that_serves_it(tmp_path, monkeyp
     assert command == ["jobkit", "board", "--db"]
     with open_queue(url) as served:
         assert served.view("J1").type == "parcel"
+
+
+def test_a_zombie_and_its_successor_show_their_tokens(notebook, queue, clock):
+    page = Page(notebook, queue)
+    queue.submit("mail")
+    queue.poll("A", 5000)
+    clock.advance(60_000)
+    queue.poll("B", 5000)
+    assert "What the queue knows" in page.press()
+    assert re.findall(r'<code class="(token.*?)">(.*?)<', page.html) == [
+        ("token stale", "J1:1"),
+        ("token", "J1:2"),
+    ]

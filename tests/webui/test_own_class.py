@@ -215,3 +215,12 @@ def test_the_playground_shows_the_answer_or_says_that_there_is_none(answers, sou
     assert words in session.text(cell)
     with pytest.raises(RuntimeError, match="You haven't started ex19 yet"):
         lesson.my_queue("ex19")
+
+
+def test_a_worker_shows_the_token_that_the_learners_queue_made(notebook, new_queue):
+    _, queue = new_queue(SOLUTION)
+    page = Page(notebook, get_or_create_mirror(queue))
+    lease = queue.poll("A", 1000)
+    page.press()
+    assert not lease.token.startswith("J1:")  # as jobkit's own would
+    assert f'<code class="token">{lease.token}</code>' in page.html

@@ -460,3 +460,12 @@ def test_the_page_says_what_is_wrong(tmp_path, task, source, said):
 def test_tokens_that_repeat_after_a_redrive_fail_no_check_about_the_order():
     source = changed(5, 'f"T{self.hand_outs}"', 'f"{job.id}-{job.attempts}"')
     assert runner.run(EXERCISE, source.encode(), FILE).list_checks_with_verdict(Verdict.FAIL) == ["redriven"]
+
+
+@pytest.mark.parametrize(("task", "shows_tokens"), [(2, False), (3, True)])
+def test_workers_show_their_tokens_in_the_task_about_tokens(tmp_path, task, shows_tokens):
+    tab = Tab(tmp_path, f"/build?task={task}")
+    tab.save(after_task(task - 1))
+    tab.wait_for('id="hand-')
+    assert "What the queue knows" in tab.html
+    assert ('<code class="token">' in tab.html) == shows_tokens
