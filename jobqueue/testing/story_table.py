@@ -75,7 +75,7 @@ def story_html(story: Story, repeated: Container[Line]) -> str:
             tint = "none"
 
         is_call = bool(line.name)
-        font = "font-family:monospace" if is_call else "font-style:italic"
+        font = "font-family:'Mono Kit',monospace" if is_call else "font-style:italic"
         description = tag("span", text, style=font)
         location = tag("small", line.where, style="opacity:.75;display:inline-block")
         steps.append(Step(line.worker, f"{description} {location}", tint))

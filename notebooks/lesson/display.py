@@ -11,7 +11,7 @@ from pygments.token import Token
 
 from jobqueue.simulation.drawing.svg import PALETTE, tag
 
-PRE = "font:13px/1.45 ui-monospace,'DejaVu Sans Mono',monospace;white-space:pre-wrap;margin:4px 0"
+PRE = "font:13px/1.45 'Mono Kit',ui-monospace,'DejaVu Sans Mono',monospace;white-space:pre-wrap;margin:4px 0"
 """The CSS for a program's printed output."""
 
 GO_ON = "click this cell, choose *Run, Run All Above Selected Cell*, and then run this cell"

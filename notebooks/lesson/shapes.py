@@ -13,8 +13,8 @@ _FULL_WIDTH = 920
 
 
 _STYLE = style_sheet("""
-.dr-text{font:14px system-ui,"DejaVu Sans",sans-serif;fill:var(--ink)}
-.dr-code{font:13px ui-monospace,"DejaVu Sans Mono",monospace}.dr-bold{font-weight:700}
+.dr-text{font:14px "Inter Kit",system-ui,"DejaVu Sans",sans-serif;fill:var(--ink)}
+.dr-code{font:13px "Mono Kit",ui-monospace,"DejaVu Sans Mono",monospace}.dr-bold{font-weight:700}
 .dr-quiet{font-size:12px;fill:var(--ink-2)}.dr-red{fill:var(--dead)}.dr-green{fill:var(--ok)}
 .dr-pink{fill:var(--cap-follow)}.dr-plain{fill:var(--bg);stroke:var(--edge)}
 .dr-ready{fill:var(--ready-bg);stroke:var(--ready)}.dr-run{fill:var(--run-bg);stroke:var(--run)}

@@ -157,6 +157,21 @@ def check_the_column(page):
     expect(cell).to_have_css("max-width", "none")
 
 
+def check_the_fonts_and_the_icon(page):
+    code = page.locator(".jp-CodeCell:visible .cm-line").first
+    expect(code).to_have_css("font-family", re.compile(r'^"Mono Kit"'))
+    expect(code).to_have_css("font-variant-ligatures", "no-contextual")
+    expect(page.locator(".jp-RenderedMarkdown").first).to_have_css("font-family", re.compile(r'^"Inter Kit"'))
+    for font in ("13px Mono Kit", "13px Inter Kit", "italic 13px Inter Kit"):
+        assert page.evaluate("async font => (await document.fonts.load(font)).length", font) == 1
+    icon = page.locator("link.idle.favicon").evaluate("link => link.href")
+    assert page.request.get(icon).headers["content-type"] == "image/svg+xml"
+
+    # This is how JupyterLab applies a font from its settings.
+    page.evaluate("document.documentElement.style.setProperty('--jp-code-font-family', 'serif')")
+    expect(code).to_have_css("font-family", "serif")
+
+
 def open_the_file_browser(page):
     def saves_it(response):
         return "api/workspaces" in response.url and '"current":"filebrowser"' in (
@@ -189,6 +204,7 @@ def test_jobkit_lab_is_calm_until_the_learner_changes_it_and_has_the_board(brows
             page.get_by_text("(ipykernel) | Idle").wait_for()
             if start == "first":
                 expect(page.locator("#filebrowser")).to_be_hidden()
+                check_the_fonts_and_the_icon(page)
                 check_the_column(page)
                 open_the_file_browser(page)
                 (own_settings / "jupyter_lab_config.py").write_text("c.LabApp.custom_css = True")

@@ -16,7 +16,13 @@ EXTENSIONS = Path(__file__).with_name("extensions")
 """The folder with the kit's extension of JupyterLab, which shares two browser tabs with the board."""
 
 LAB_EXTENSIONS = Path(__file__).with_name("lab_extensions")
-"""The extensions that show cells in a column, save edits, and close finished lessons. No hub loads them."""
+"""The extensions that set the fonts and a column for cells, save edits, and close finished lessons.
+
+No hub loads them.
+"""
+
+# Jupyter serves these files too, because a browser wouldn't take a font from the board's port.
+_STATIC_FILES = Path(__file__).parents[1] / "static"
 
 # Starts a terminal's shell in the work folder ($1), with the folder of the `jobkit` program ($2) on the PATH.
 _TERMINAL = 'cd "$1"; PATH="$2:$PATH"; export PATH; exec "${SHELL:-/bin/sh}"'
@@ -62,7 +68,12 @@ def write_settings(folder: Path, work: Path, board_url: str = "", lessons_path: 
         shell = ["powershell.exe", "-NoExit", "-Command", "Set-Location -LiteralPath $env:JOBKIT_WORK_FOLDER"]
     else:
         shell = ["/bin/sh", "-c", _TERMINAL, "terminal", str(work), scripts_folder]
-    server = {"ServerApp": {"terminado_settings": {"shell_command": shell}}}
+    server = {
+        "ServerApp": {
+            "terminado_settings": {"shell_command": shell},
+            "extra_static_paths": [str(_STATIC_FILES)],
+        }
+    }
     (folder / "jupyter_server_config.json").write_text(json.dumps(server), encoding="utf-8")
     return {
         "JUPYTER_CONFIG_PATH": prepend_to_search_path(folder, "JUPYTER_CONFIG_PATH"),

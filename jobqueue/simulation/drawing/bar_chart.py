@@ -16,7 +16,7 @@ _MAX_LABEL_CHARS = 9  # the letters that fit into `_LABEL_WIDTH`
 
 STYLE = style_sheet("""
 .ch-rail{fill:var(--sunk)}.ch-bar{fill:var(--ready)}.ch-promise{stroke:var(--ink);stroke-width:2}
-.tl-text{font:13px system-ui,"DejaVu Sans",sans-serif;fill:var(--ink-2)}
+.tl-text{font:13px "Inter Kit",system-ui,"DejaVu Sans",sans-serif;fill:var(--ink-2)}
 .tl-name{font-weight:700;fill:var(--ink)}
 """)
 """The style sheet of a chart that stands alone."""

@@ -10,8 +10,8 @@ from jobqueue.simulation.drawing.svg import themed
 
 STYLE = themed("""
 .ch-card { box-sizing: border-box; max-width: 880px; margin: 6px 0; padding: 12px 16px; border: 1px solid
-  var(--line); border-radius: 14px; background: var(--surface); color: var(--ink); font: 14px/1.35 system-ui,
-  "DejaVu Sans", sans-serif; text-align: left; }
+  var(--line); border-radius: 14px; background: var(--surface); color: var(--ink); font: 14px/1.35 "Inter Kit",
+  system-ui, "DejaVu Sans", sans-serif; text-align: left; }
 [data-jp-theme-light="false"] .ch-card, .vscode-dark .ch-card { filter: invert(.9) hue-rotate(180deg); }
 .ch-card > b { display: block; font-size: 15px; }
 .ch-card .ch-plot { height: 104px; margin: 22px 8px 0 50px; }

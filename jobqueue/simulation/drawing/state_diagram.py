@@ -53,7 +53,8 @@ MISS = "miss"
 
 # `sm-gone` is an arrow that the job took, `sm-been` a state that it has visited, and `sm-now` its present one.
 _STYLE = style_sheet("""
-.sm-text{font:13px ui-monospace,"DejaVu Sans Mono",monospace;fill:var(--ink-2)}.sm-small{font-size:12px}
+.sm-text{font:13px "Mono Kit",ui-monospace,"DejaVu Sans Mono",monospace;fill:var(--ink-2)}
+.sm-small{font-size:12px}
 .sm-arrow{stroke:var(--edge);stroke-width:1.5;fill:none}.sm-head{fill:var(--edge)}
 .sm-gone .sm-arrow{stroke:var(--ready);stroke-width:3}.sm-gone .sm-head{fill:var(--ready)}
 .sm-gone .sm-text{fill:var(--ready);font-weight:700}.sm-dot{fill:var(--ink)}

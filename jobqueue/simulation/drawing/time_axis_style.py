@@ -42,7 +42,8 @@ div.tl .tl-plot { display: block; max-width: none; }
 .tl-H, .tl-L { --tl-c: var(--cap-h); --tl-b: var(--surface); }
 .tl-N { --tl-c: var(--ink); --tl-b: var(--cap-n); }
 
-.tl text { fill: var(--tl-c); stroke: none; font: 700 12px system-ui, "DejaVu Sans", sans-serif; }
+.tl text { fill: var(--tl-c); stroke: none; font: 700 12px "Inter Kit", system-ui,
+  "DejaVu Sans", sans-serif; }
 .tl text.tl-quiet, .tl text.tl-wait { font-weight: 400; }
 .tl text.tl-on, .tl text.tl-H { fill: var(--surface); }
 .tl text.tl-halo { stroke: var(--tl-halo, var(--sunk)); stroke-width: 7; stroke-linejoin: round; paint-order:

@@ -32,7 +32,9 @@ _LOOKS = {
     "never starts": "wait",
 }
 """Each outcome's color: green is right, amber a duplicate, red silent harm, blue an error, gray a delay."""
-_LISTING = "font:12px/1.45 ui-monospace,'DejaVu Sans Mono',monospace;white-space:pre-wrap;margin:4px 0"
+_LISTING = (
+    "font:12px/1.45 'Mono Kit',ui-monospace,'DejaVu Sans Mono',monospace;white-space:pre-wrap;margin:4px 0"
+)
 
 
 class WrongChoiceError(LessonError, ValueError):

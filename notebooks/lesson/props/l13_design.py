@@ -28,7 +28,8 @@ WORKED = find_feedback_files("worked/13_the_design_round.toml")[0]
 DEPTHS = ("foundation", "senior", "staff")
 
 _LISTING = (
-    "font:12px/1.45 ui-monospace,'DejaVu Sans Mono',monospace;white-space:pre;overflow-x:auto;margin:6px 0"
+    "font:12px/1.45 'Mono Kit',ui-monospace,'DejaVu Sans Mono',monospace;"
+    "white-space:pre;overflow-x:auto;margin:6px 0"
 )
 _CELL = "text-align:left;padding:3px 14px 3px 0"
 _COUNTDOWN = """
