@@ -73,7 +73,7 @@ export class Stage {
       if (found.height <= room && found.size >= Math.min(COMFORTABLE, width / WIDTHS[shape])) break;
     }
     const { size, height } = found,
-      highest = size * (shape === "slim" ? 46 : this.scale.isFew ? 28 * scenes.length : 36);
+      highest = size * (shape === "slim" ? 46 : this.scale.isFew ? 33 * scenes.length : 36);
     root.style.minHeight = `${Math.floor(clamp(room, height, Math.max(height, highest)))}px`;
     this.draw(false);
   }
@@ -115,18 +115,18 @@ export class Stage {
         for (const scene of scenes) scene.draw({ ...this.view, position, now: at, about: null, dims: false });
         return measure();
       },
-      heights = samples.map(heightAt),
-      shrinkFont = (least) => {
-        while (measure() > room && size > least) size = Math.max(least, Math.min(size - 0.25, (size * room) / root.offsetHeight));
-      },
+      comfortable = Math.max(COMFORTABLE, size * 0.82),
       // The line of pending jobs gets the width that the other parts leave.
-      isLineTooShort = () => shape !== "slim" && root.querySelector(".pending").offsetWidth < size * (3 + 3.5 * grow);
-    heightAt(samples[heights.indexOf(most(heights))]);
-    if (grow > 1) shrinkFont(Math.max(COMFORTABLE, size * 0.88));
-    while ((measure() > room || isLineTooShort()) && grow > 1) grow = Math.max(1, grow - 0.05);
-    shrinkFont(SMALLEST);
-    // At another growth, another moment can be the tallest.
-    return { size, height: this.scale.isFew ? most(samples.map(heightAt)) : measure() };
+      isTooLarge = () => measure() > room || (shape !== "slim" && root.querySelector(".pending").offsetWidth < size * (3 + 3.5 * grow));
+    // Once the jobs have shrunk, another moment can be the tallest, so a picture that can grow takes a second round.
+    for (let rounds = this.scale.isFew ? 2 : 1; rounds > 0; rounds -= 1) {
+      const heights = samples.map(heightAt);
+      heightAt(samples[heights.indexOf(most(heights))]);
+      while (grow > 1 && size > comfortable && isTooLarge()) size = Math.max(comfortable, size - 0.5);
+      while (grow > 1 && isTooLarge()) grow = Math.max(1, grow - 0.05);
+      while (measure() > room && size > SMALLEST) size = Math.max(SMALLEST, Math.min(size - 0.25, (size * room) / measure()));
+    }
+    return { size, height: measure() };
   }
 
   draw(glides = !this.player.isStill) {
