@@ -203,6 +203,21 @@ def test_the_check_finds_each_kind_of_fault(page, damage, fault):
     assert any(found.startswith(fault) for found in page.evaluate(UNREADABLE_TEXT))
 
 
+def test_a_long_word_in_a_teachers_title_wraps(still_page, servers):
+    open_case(still_page, servers, Case("exercise.html", "{board}/exercises/ex03"), (320, 568))
+    still_page.locator("h1").evaluate("title => { title.textContent = 'Warteschlangen'.repeat(4) }")
+    assert still_page.evaluate(UNREADABLE_TEXT) == []
+
+
+def test_the_largest_count_fits_its_tray(still_page, servers):
+    open_case(still_page, servers, Case("live/overview.html", "{board}/live/"), (768, 900))
+    spills = still_page.locator(".trays").evaluate("""trays => {
+      for (const number of trays.querySelectorAll("b")) number.textContent = "100,000+";
+      return [...trays.children].map((tray) => tray.scrollWidth > tray.clientWidth);
+    }""")
+    assert spills == [False, False, False]
+
+
 LIST_TYPEFACES = """() => {
   const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), typefaces = [];
   while (walker.nextNode()) {

@@ -1,7 +1,7 @@
 """The style sheet of `time_axis.py`. Its three paragraphs have the layout, the looks and the shapes.
 
 A look, such as `tl-run`, sets two variables that the shapes use: --tl-c is the color of lines and text, and
---tl-b that of fills.
+--tl-b that of fills. A halo around a label keeps a vertical line from running through its letters.
 
 The layout repeats numbers of the Python code, and must change with them. `tl-0` to `tl-5` show the labels for
 one of `time_axis.WIDTHS`. `tl-wide-N` and `tl-narrow-N` leave N pixels for the lanes' names, as `time_axis.py`
@@ -48,6 +48,8 @@ div.tl .tl-plot { display: block; max-width: none; }
 .tl text.tl-on, .tl text.tl-H { fill: var(--surface); }
 .tl text.tl-halo { stroke: var(--tl-halo, var(--sunk)); stroke-width: 7; stroke-linejoin: round; paint-order:
   stroke; }
+.tl text:is(.tl-run, .tl-ahead):not(.tl-halo, .tl-on) { stroke: var(--tl-b); stroke-width: 5;
+  stroke-linejoin: round; paint-order: stroke; }
 .tl text.tl-halo.tl-pair { stroke-width: 4; }
 .tl-light { --tl-halo: var(--surface); }
 .tl-tinted { --tl-halo: var(--dead-bg); }
