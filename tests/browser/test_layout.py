@@ -15,14 +15,14 @@ from jobqueue.simulation.missions.proofs import proofs
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
-from jobqueue.simulation.scenario import Mishap, Task
+from jobqueue.simulation.scenario import Mishap, Outage, Task
 from jobqueue.simulation.scenarios import GUIDES
 from tests.browser.conftest import is_uncovered, visit
 from webui.board.boards import Board
 from webui.board.changes import fork_branch
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
 
     from playwright.sync_api import BrowserContext, Page, Request
 
@@ -41,7 +41,10 @@ PROBLEMS = Path(__file__).with_name("visible.js").read_text(encoding="utf-8")
 # What can reach below the fold: on a phone a card or the lower of two queues. An answer is checked by ANSWER.
 SCROLLS = """() => {
   const has = (selector) => document.querySelector(selector), card = '[data-card]:not([hidden])';
+  const pinned = has(`${card}, #narrator:not([hidden])`);
+  pinned.style.position = 'static';
   const words = has(`${card} h2, #narrator:not([hidden])`).getBoundingClientRect();
+  pinned.style.position = '';
   if (words.bottom > has('.bar').getBoundingClientRect().top) return true;
   return document.documentElement.scrollHeight > innerHeight && !(innerWidth <= 800 && has(`.twins, ${card}`));
 }"""
@@ -56,10 +59,41 @@ OUT_OF_SIGHT = """() => {
   const fold = Math.min(innerHeight, document.querySelector('.bar').getBoundingClientRect().top + scrollY);
   const parts = '.scene, #narrator, .tiles, #whole-run, #answered, .values a, #rule, .note';
   return [...document.querySelectorAll(parts)].flatMap((part) => {
+    const pinned = part.closest('#narrator, [data-card=question]');
+    pinned?.style.setProperty('position', 'static');
     const below = Math.floor(part.getBoundingClientRect().bottom + scrollY - fold);
+    pinned?.style.removeProperty('position');
     return below > 0 ? [`${part.id || part.className} lacks ${below} px`] : [];
   });
 }"""
+HIDDEN_WORDS = """async () => {
+  await new Promise(requestAnimationFrame);
+  const fold = Math.min(innerHeight, document.querySelector('.bar').getBoundingClientRect().top);
+  return [...document.querySelectorAll('#narrator .sentence, [data-card=question] :is(p, h2, a)')]
+    .filter((words) => words.checkVisibility())
+    .filter((words) => {
+      const { x, y, width, height, bottom } = words.getBoundingClientRect();
+      const isOnTop = words.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+      return y < 0 || bottom > fold + 1 || !isOnTop;
+    })
+    .map((words) => words.textContent.trim());
+}"""
+UNDER_THE_BAR = """() => document.querySelector('#frame').getBoundingClientRect().bottom
+  - document.querySelector('.bar').getBoundingClientRect().top"""
+BROKEN_WORDS = """() => [...document.querySelectorAll('.doing b span')].flatMap(({ firstChild: text }) =>
+  [...text.data.matchAll(/\\S+/g)].flatMap(({ 0: word, index }) => {
+    const range = new Range();
+    range.setStart(text, index);
+    range.setEnd(text, index + word.length);
+    return range.getClientRects().length > 1 ? [word] : [];
+  }))"""
+
+
+def during_an_outage(jobs: int, names: Iterable[str]) -> str:
+    """Return the address of a free lab's simulation in which the first attempts fail."""
+    tasks = tuple(Task(1000 * number, "mail") for number in range(jobs))
+    lab = FreeLab(tasks, tuple(map(Habits, names)), (Outage("mail", 0, 12_000, "down"),))
+    return f"/b/{Board.at_start((Recipe(FREE, 1, RuleSettings(), lab),)).code}"
 
 
 def keys_of(name: str) -> list[str]:
@@ -259,3 +293,96 @@ def test_next_stays_under_the_pointer_when_the_question_is_left(page, site, name
     page.locator("#next").click()
     expect(page.locator("#narrator")).to_be_visible()
     assert page.locator("#next").bounding_box()["y"] == pytest.approx(before, abs=2)
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("name", SCENARIOS)
+def test_a_storys_question_with_its_options_and_each_caption_need_no_scrolling(page, name):
+    page.emulate_media(reduced_motion="reduce")
+    for width, height in [(1366, 650), (1024, 768)]:
+        page.set_viewport_size({"width": width, "height": height})
+        visit(page, f"/scenarios/{name}")
+        for moment, key in enumerate(keys_of(name)):
+            assert page.evaluate(HIDDEN_WORDS) == [], (width, moment)
+            assert page.evaluate(UNDER_THE_BAR) <= 1, (width, moment)
+            page.keyboard.press(key)
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("name", ["zombie", "retry_storm"])
+@pytest.mark.parametrize(("width", "height"), [(844, 390), (683, 325)])
+def test_a_picture_that_is_too_tall_leaves_its_words_in_view(page, name, width, height):
+    page.emulate_media(reduced_motion="reduce")
+    page.set_viewport_size({"width": width, "height": height})
+    visit(page, f"/scenarios/{name}")
+    for key in keys_of(name):
+        assert page.evaluate(HIDDEN_WORDS) == []
+        page.keyboard.press(key)
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize(
+    ("jobs", "names"),
+    [(1, "ABC"), (2, "ABCDEF"), (2, ["Обработчик_очереди_1", "pracownik_zażółć_gęś"])],
+    ids=["three workers", "six workers", "long names"],
+)
+@pytest.mark.parametrize(("width", "height"), [(360, 640), (390, 664), (390, 844)])
+def test_a_phone_shows_all_of_a_small_simulation(low_phone, jobs, names, width, height):
+    low_phone.set_viewport_size({"width": width, "height": height})
+    visit(low_phone, during_an_outage(jobs, names))
+    for _ in range(10):
+        low_phone.keyboard.press("ArrowRight")
+        assert problems_on_a_low_phone(low_phone) == []
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize(
+    ("name", "width", "height", "most"),
+    [
+        ("jitter", 360, 640, 1),
+        ("flawed_jitter", 360, 640, 1),
+        ("retry_storm", 360, 640, 18),
+        ("flawed_check_then_act", 360, 640, 44),
+        ("zombie", 844, 390, 1),
+    ],
+)
+def test_a_small_phone_shows_all_or_nearly_all_of_a_full_picture(page, name, width, height, most):
+    page.set_viewport_size({"width": width, "height": height})
+    visit(page, f"/scenarios/{name}?position=6")
+    assert page.evaluate(UNDER_THE_BAR) <= most
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("path", ["/scenarios/zombie?position=9", "/missions/zombie?made=a-polls"])
+@pytest.mark.parametrize(("width", "height"), [(320, 568), (320, 640), (360, 640)])
+@pytest.mark.parametrize("font", ["var(--sans)", "DejaVu Sans, Verdana"])
+def test_a_narrow_phone_clips_no_heading_and_breaks_no_word(page, path, width, height, font):
+    visit(page, path)
+    page.locator("#stages").evaluate("(stages, font) => stages.style.fontFamily = font", font)
+    page.set_viewport_size({"width": width, "height": height})
+    assert page.evaluate(PROBLEMS) + page.evaluate(BROKEN_WORDS) == []
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("jobs", [2, 1])
+def test_large_pending_jobs_are_square(page, jobs):
+    for width, height in [(1280, 720), (1366, 650), (1920, 1080)]:
+        page.set_viewport_size({"width": width, "height": height})
+        visit(page, f"{during_an_outage(jobs, 'AB')}?position={9 if jobs == 2 else 1}")
+        expect(page.locator(".line .chip")).to_have_count(jobs)
+        for chip in page.locator(".line .chip").all():
+            box = chip.bounding_box()
+            assert box["width"] == pytest.approx(box["height"], abs=1)
+            assert box["width"] >= 70
+
+
+def test_a_note_about_one_of_two_pending_jobs_says_so(page):
+    visit(page, f"{during_an_outage(2, 'AB')}?position=9")
+    expect(page.locator(".pending-count .count")).to_have_text("2 pending")
+    expect(page.locator(".pending-count small")).to_have_text("1 backing off for 1 s")
+
+
+def test_on_a_phone_the_trays_keep_clear_of_the_real_half(low_phone):
+    visit(low_phone, "/missions/two_holders?made=a-polls.10-s-pass.b-polls.a-reports-success")
+    workers, tray = (low_phone.locator(part).bounding_box() for part in (".workers", ".tray.done"))
+    assert tray["y"] - workers["y"] - workers["height"] >= 5

@@ -92,7 +92,7 @@ def test_a_stranger_sees_who_wins_and_why(page: Page, site: str) -> None:
         page.locator("#next").click()
         expect(sentence).to_contain_text(claim)
     at(page, 10)
-    expect(page.locator("#scene-0 .check")).to_have_text("the queue'sJ1:2≠A showsJ1:1")
+    expect(page.locator("#scene-0 .check")).to_have_text("currentJ1:2≠A's tokenJ1:1")
     page.get_by_role("button", name="Tinker").click()
     rule = page.locator("#step a")
     expect(rule).to_have_attribute("href", re.compile(r"/code/jobqueue/lifecycle\.py#L\d+"))

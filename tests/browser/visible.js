@@ -11,6 +11,9 @@ async () => {
     found = [];
   await frame();
   await frame();
+  // A picture that is too tall scrolls behind its words, so they are judged in their own place.
+  const pinned = [...document.querySelectorAll("#narrator, [data-card=question]")];
+  for (const words of pinned) words.style.position = "static";
   if (document.documentElement.scrollWidth > innerWidth) found.push("the page is wider than the window");
 
   const texts = [];
@@ -72,5 +75,6 @@ async () => {
     if (!jobs.every((one, place) => one.width >= 2 && (!place || isBehind(one, jobs[place - 1])))) found.push("a line is out of order");
   }
   if (texts.length < 10) found.push("there is next to no text");
+  for (const words of pinned) words.style.position = "";
   return [...new Set(found)];
 };

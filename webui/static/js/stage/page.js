@@ -121,6 +121,7 @@ function keepNextInPlace(room) {
 function fit() {
   // The bar sticks to the window, so only its height counts. On a phone, Tinker is below the first screen.
   const [last, more] = isTinkering() && innerWidth > 760 ? [page, 0] : [find("#frame"), find(".bar").offsetHeight];
+  page.style.setProperty("--bar", `${find(".bar").offsetHeight}px`);
   caption.fit();
   frame();
   const room = roomFor(stages, last, more);

@@ -17,7 +17,7 @@ export function pending(view) {
     all = [...waiting, ...ready];
   if (view.isVeiled) ready.sort((a, b) => a.number - b.number);
   return [
-    h(".pending-count", count(all.length, "pending", "ready", view.areLit(all)), h("small", noteOf(view, waiting))),
+    h(".pending-count", count(all.length, "pending", "ready", view.areLit(all)), h("small", noteOf(view, waiting, all))),
     h(
       ".pending",
       plan.cycle && cycle(view),
@@ -28,14 +28,17 @@ export function pending(view) {
   ];
 }
 
-function noteOf(view, waiting) {
-  const [first] = waiting;
+/** Return the note beside the count of pending jobs. If it's true of only some of them, it says of how many. */
+function noteOf(view, waiting, all) {
+  const [first] = waiting,
+    redriven = all.filter((job) => job.redriven === view.now),
+    about = (jobs, words) => (jobs.length < all.length ? `${jobs.length} ${words}` : words);
   // Behind a story's question, only the jobs of several tenants stand in another order than they'll go.
   const tenants = new Set(jobsIn(view.state, "ready").map((job) => job.tenant));
   if (view.isVeiled) return (!view.isAsking || tenants.size > 1) && "in order of arrival";
-  if (Object.values(view.state.jobs).some((job) => job.redriven === view.now && !job.worker && job.state !== "succeeded")) return "redriven by an operator";
+  if (redriven.length) return about(redriven, "redriven by an operator");
   if (!first) return view.state.forgotten && `${view.state.forgotten.map((job) => job.id).join(", ")} vanished`;
-  if (waiting.length === 1) return `${first.attempts ? "backing off for" : "scheduled, due in"} ${seconds(first.due - view.now)}`;
+  if (waiting.length === 1) return about(waiting, `${first.attempts ? "backing off for" : "scheduled, due in"} ${seconds(first.due - view.now)}`);
   if (first.due === waiting.at(-1).due) return `${waiting.length} due at the same time`;
   const retries = waiting.filter((job) => job.attempts).length,
     others = waiting.length - retries;

@@ -28,10 +28,12 @@ export function scaleOf(scenes) {
     jobs = over((state) => state.submits),
     backoffs = rests > 2 ? rests : 0,
     // Tenants, bands and growing backoffs need the long line, even while it has few jobs.
-    isFew = jobs <= FEW && workers.length <= FEW && !plan.tag && !backoffs,
+    hasFewJobs = jobs <= FEW && !plan.tag && !backoffs,
+    isFew = hasFewJobs && workers.length <= FEW,
     inLine = (state) => [...jobsIn(state, "ready"), ...(isFew ? jobsIn(state, "waiting") : [])],
     scale = {
       jobs,
+      hasFewJobs,
       isFew,
       isLong: plan.rows.length > 1 || jobs >= LONG_LINE,
       line: sizes(states.map(inLine).flatMap((all) => plan.rows.map((row) => all.filter((job) => inRow(row, job))))),

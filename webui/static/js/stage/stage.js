@@ -11,6 +11,7 @@ const GROWTH = { slim: 1.4, medium: 2, wide: 2 }; // the most by which one or tw
 const SMALLEST = 12,
   COMFORTABLE = 13.5; // pixels: a picture that would need a smaller font leaves out details instead
 const MOST_ROOMY_WORKERS = 3,
+  SHORT_NAME = 3, // letters
   SAMPLES = 8;
 
 export class Stage {
@@ -57,14 +58,14 @@ export class Stage {
   /** Choose the layout and the font size with which the tallest moment fits a height. If none does, the page scrolls. */
   fit(room, largest = 19) {
     const { root, scenes, player } = this,
-      { plan, workers, told } = player.story,
+      { plan, workers } = player.story,
       width = root.clientWidth,
       shape = width < SLIM ? "slim" : width < MEDIUM ? "medium" : "wide",
       densities = ["compact"];
     if (!width) return; // in a frame that isn't shown yet
     if (scenes.length === 1 && workers.length <= MOST_ROOMY_WORKERS) densities.unshift("roomy");
-    // A tight picture has no room for Tinker's buttons, or for the free lab's long names.
-    if (shape === "slim" && (plan.isMission || (told && !this.view.isTinkering))) densities.push("compact tight");
+    // A tight picture has no room for Tinker's buttons.
+    if (shape === "slim" && (plan.isMission || !this.view.isTinkering)) densities.push("compact tight");
     root.style.minHeight = "";
     let found;
     for (const density of densities) {
@@ -86,6 +87,7 @@ export class Stage {
         [`scene ${shape} ${density}`]: true,
         crowd: isCrowd,
         "many-lanes": !plan.tokens && Object.values(this.scale.lanes).reduce((sum, lanes) => sum + lanes, 0) > 2,
+        "long-names": workers.some((name) => name.length > SHORT_NAME),
         few: this.scale.isFew,
         tokens: plan.tokens,
         checks: plan.tokens && plan.check,
@@ -104,8 +106,10 @@ export class Stage {
     const { root, scenes, player } = this,
       stride = Math.ceil(player.moments.length / SAMPLES),
       samples = player.moments.filter((_, index) => player.story.told || (player.moments.length - 1 - index) % stride === 0);
+    // On a phone the line is above the workers, so larger jobs take no width from it.
+    const canGrow = shape === "slim" ? this.scale.hasFewJobs : this.scale.isFew;
     let size = clamp(root.clientWidth / WIDTHS[shape], SMALLEST, shape === "slim" ? 15 : largest),
-      grow = this.scale.isFew ? GROWTH[shape] : 1;
+      grow = canGrow ? GROWTH[shape] : 1;
     const measure = () => {
         root.style.fontSize = `${size}px`;
         root.style.setProperty("--grow", grow);
@@ -116,10 +120,12 @@ export class Stage {
         return measure();
       },
       comfortable = Math.max(COMFORTABLE, size * 0.82),
-      // The line of pending jobs gets the width that the other parts leave.
-      isTooLarge = () => measure() > room || (shape !== "slim" && root.querySelector(".pending").offsetWidth < size * (3 + 3.5 * grow));
+      // One part gets the width that the others leave: on a phone a worker's words, and elsewhere the line of pending jobs.
+      rest = shape === "slim" ? ".doing" : ".pending",
+      needed = () => (shape === "slim" ? 5 : 3 + Math.max(3.5, 2.5 * this.scale.line.all) * grow),
+      isTooLarge = () => measure() > room || root.querySelector(rest)?.offsetWidth < size * needed();
     // Once the jobs have shrunk, another moment can be the tallest, so a picture that can grow takes a second round.
-    for (let rounds = this.scale.isFew ? 2 : 1; rounds > 0; rounds -= 1) {
+    for (let rounds = canGrow ? 2 : 1; rounds > 0; rounds -= 1) {
       const heights = samples.map(heightAt);
       heightAt(samples[heights.indexOf(most(heights))]);
       while (grow > 1 && size > comfortable && isTooLarge()) size = Math.max(comfortable, size - 0.5);

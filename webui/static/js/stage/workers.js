@@ -242,14 +242,14 @@ function verdict(view, { name }, report) {
     kind === "refuse" ? "ink" : isWrong ? "dead" : "ok",
     kind === "refuse" ? `✕ Rejected: ${why}` : isWrong ? `Accepted, although ${why}` : `✓ Accepted: ${job} is done`,
     isChecked(view, report) && isWrong && !isSame
-      ? h("small.unchecked", "the queue never compared these")
+      ? h("small.unchecked", "the queue never compared the tokens")
       : task?.lost && h("small.earlier", lossWords(name, task.lost)),
     isChecked(view, report) &&
       h(
         ".check",
-        side("the queue's", current ? h("code.token.run", { "data-current": job }, current) : token("none", "wait stale")),
+        side("current", current ? h("code.token.run", { "data-current": job }, current) : token("none", "wait stale")),
         h("b", isSame ? "=" : "≠"),
-        side(`${name} shows`, token(shown, task?.lost || !isSame ? "ghost stale" : "run")),
+        side(`${name}'s token`, token(shown, task?.lost || !isSame ? "ghost stale" : "run")),
       ),
   );
 }
