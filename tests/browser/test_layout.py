@@ -376,6 +376,37 @@ def test_large_pending_jobs_are_square(page, jobs):
             assert box["width"] >= 70
 
 
+def test_a_control_that_gets_the_focus_comes_out_from_behind_the_words(page):
+    page.set_viewport_size({"width": 844, "height": 390})
+    visit(page, "/scenarios/zombie")
+    page.keyboard.press("t")
+    controls = page.locator("#stages :is(button, [role=button]):visible")
+    expect(controls.first).to_be_visible()
+    for control in controls.all():
+        control.focus()
+        assert is_uncovered(page, ":focus")
+
+
+def test_the_free_lab_keeps_its_jobs_ids_on_a_small_phone(page):
+    page.set_viewport_size({"width": 360, "height": 640})
+    page.goto("/free")
+    page.wait_for_selector("#stages [data-worker]")
+    expect(page.locator(".scene.tight")).to_have_count(0)
+    page.get_by_role("button", name="Open the simulation").first.click()
+    page.wait_for_url("**/b/**")
+    page.wait_for_selector("#stage.set [data-worker]")
+    expect(page.locator(".scene.tight")).to_have_count(0)
+
+
+def test_a_type_that_is_a_plural_gets_no_second_s(page):
+    page.goto("/missions")
+    words = page.evaluate("""async () => {
+      const { plural } = await import('/static/js/stage/dom.js');
+      return [plural(1, 'email'), plural(2, 'email'), plural(2, 'thumbnails')];
+    }""")
+    assert words == ["email", "emails", "thumbnails"]
+
+
 def test_a_note_about_one_of_two_pending_jobs_says_so(page):
     visit(page, f"{during_an_outage(2, 'AB')}?position=9")
     expect(page.locator(".pending-count .count")).to_have_text("2 pending")

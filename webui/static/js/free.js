@@ -33,7 +33,7 @@ function update() {
 
 function fit() {
   caption.fit();
-  stage.fit(HEIGHT);
+  stage.fit(HEIGHT, { mayTighten: false });
   caption.draw(stage);
 }
 

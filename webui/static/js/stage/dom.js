@@ -8,7 +8,7 @@ export const clamp = (value, low = 0, high = 1) => Math.min(high, Math.max(low, 
 export const most = (numbers) => numbers.reduce((a, b) => Math.max(a, b), 0);
 export const seconds = (millis, digits = 1) => `${+(millis / 1000).toFixed(digits)}\u00a0s`;
 export const capital = (text) => text[0].toUpperCase() + text.slice(1);
-export const plural = (count, noun) => `${noun}${count === 1 ? "" : "s"}`;
+export const plural = (count, noun) => `${noun}${count === 1 || noun.endsWith("s") ? "" : "s"}`;
 
 /**
  * Describe an element, such as h("b.count", { title: "pending", "--part": 0.5 }, "3").

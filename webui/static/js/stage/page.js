@@ -125,8 +125,9 @@ function fit() {
   caption.fit();
   frame();
   const room = roomFor(stages, last, more);
-  stage.fit(room, modes.contains("presenting") ? 32 : undefined);
+  stage.fit(room, modes.contains("presenting") ? { largest: 32 } : {});
   keepNextInPlace(room);
+  page.style.setProperty("--words", `${find("#frame").offsetHeight - stages.offsetHeight}px`);
   knob.fit(last, more);
   update();
 }

@@ -12,6 +12,7 @@ const SMALLEST = 12,
   COMFORTABLE = 13.5; // pixels: a picture that would need a smaller font leaves out details instead
 const MOST_ROOMY_WORKERS = 3,
   SHORT_NAME = 3, // letters
+  PADDING = 6, // pixels at a picture's end that have nothing to see
   SAMPLES = 8;
 
 export class Stage {
@@ -55,8 +56,11 @@ export class Stage {
     return { ...view, position, now: at, isVeiled: view.isVeiled || flawed };
   }
 
-  /** Choose the layout and the font size with which the tallest moment fits a height. If none does, the page scrolls. */
-  fit(room, largest = 19) {
+  /**
+   * Choose the layout and the font size with which the tallest moment fits a height. If none does, the page scrolls.
+   * A page that scrolls anyway can forbid the tight layout, which leaves out a phone's labels.
+   */
+  fit(room, { largest = 19, mayTighten = true } = {}) {
     const { root, scenes, player } = this,
       { plan, workers } = player.story,
       width = root.clientWidth,
@@ -65,10 +69,12 @@ export class Stage {
     if (!width) return; // in a frame that isn't shown yet
     if (scenes.length === 1 && workers.length <= MOST_ROOMY_WORKERS) densities.unshift("roomy");
     // A tight picture has no room for Tinker's buttons.
-    if (shape === "slim" && (plan.isMission || !this.view.isTinkering)) densities.push("compact tight");
+    if (mayTighten && shape === "slim" && (plan.isMission || !this.view.isTinkering)) densities.push("compact tight");
     root.style.minHeight = "";
+    const needsIds = !plan.isMission && !player.story.told; // its captions call the jobs by their ids
     let found;
     for (const density of densities) {
+      if (density === "compact tight" && needsIds && found.height <= room + PADDING) break;
       this.dress(shape, density);
       found = this.shrink(shape, room, largest);
       if (found.height <= room && found.size >= Math.min(COMFORTABLE, width / WIDTHS[shape])) break;
