@@ -17,7 +17,7 @@ from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from jobqueue.simulation.scenario import Mishap, Outage, Task
 from jobqueue.simulation.scenarios import GUIDES
-from tests.browser.conftest import is_uncovered, visit
+from tests.browser.conftest import is_uncovered, tinker, visit
 from webui.board.boards import Board
 from webui.board.changes import fork_branch
 
@@ -396,6 +396,22 @@ def test_the_free_lab_keeps_its_jobs_ids_on_a_small_phone(page):
     page.wait_for_url("**/b/**")
     page.wait_for_selector("#stage.set [data-worker]")
     expect(page.locator(".scene.tight")).to_have_count(0)
+
+
+def test_a_full_free_lab_fits_a_small_phones_window(page):
+    page.set_viewport_size({"width": 360, "height": 640})
+    page.goto("/free")
+    page.get_by_role("slider", name="Workers").fill("6")
+    expect(page.locator("#stages [data-worker]")).to_have_count(6)
+    assert page.locator(".playground .picture").bounding_box()["height"] <= 640
+
+
+def test_a_workers_button_keeps_the_focus_when_it_is_pressed(page):
+    tinker(page, "/scenarios/zombie?position=3")
+    page.get_by_role("button", name="Freeze B").focus()
+    page.keyboard.press("Tab")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("button", name="Restart B")).to_be_focused()
 
 
 def test_a_type_that_is_a_plural_gets_no_second_s(page):

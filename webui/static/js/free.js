@@ -33,7 +33,7 @@ function update() {
 
 function fit() {
   caption.fit();
-  stage.fit(HEIGHT, { mayTighten: false });
+  stage.fit(HEIGHT, { tallest: innerHeight - byId("narrator").offsetHeight });
   caption.draw(stage);
 }
 

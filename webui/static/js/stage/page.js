@@ -329,7 +329,13 @@ const CLICKS = {
     fit();
   },
   close: () => drawers.close(),
-  verb: (target) => drawers.act(`${base}/${target.dataset.verb}`, { target: target.value }),
+  async verb(target) {
+    const byKeyboard = target.matches(":focus-visible"),
+      place = [...stages.querySelectorAll("[data-verb]")].indexOf(target);
+    await drawers.act(`${base}/${target.dataset.verb}`, { target: target.value });
+    // The stage has been set anew, so the button in the same place takes the focus.
+    if (byKeyboard && document.activeElement === document.body) (stages.querySelectorAll("[data-verb]")[place] ?? stages).focus();
+  },
   speed(target) {
     player.speed = Number(target.dataset.speed);
     if (player.playing) player.route = [];

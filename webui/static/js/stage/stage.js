@@ -58,9 +58,9 @@ export class Stage {
 
   /**
    * Choose the layout and the font size with which the tallest moment fits a height. If none does, the page scrolls.
-   * A page that scrolls anyway can forbid the tight layout, which leaves out a phone's labels.
+   * A phone's tight layout leaves out the jobs' ids, so a run without a story gets it only above the height `tallest`.
    */
-  fit(room, { largest = 19, mayTighten = true } = {}) {
+  fit(room, { largest = 19, tallest = room + PADDING } = {}) {
     const { root, scenes, player } = this,
       { plan, workers } = player.story,
       width = root.clientWidth,
@@ -69,12 +69,12 @@ export class Stage {
     if (!width) return; // in a frame that isn't shown yet
     if (scenes.length === 1 && workers.length <= MOST_ROOMY_WORKERS) densities.unshift("roomy");
     // A tight picture has no room for Tinker's buttons.
-    if (mayTighten && shape === "slim" && (plan.isMission || !this.view.isTinkering)) densities.push("compact tight");
+    if (shape === "slim" && (plan.isMission || !this.view.isTinkering)) densities.push("compact tight");
     root.style.minHeight = "";
     const needsIds = !plan.isMission && !player.story.told; // its captions call the jobs by their ids
     let found;
     for (const density of densities) {
-      if (density === "compact tight" && needsIds && found.height <= room + PADDING) break;
+      if (density === "compact tight" && needsIds && found.height <= tallest) break;
       this.dress(shape, density);
       found = this.shrink(shape, room, largest);
       if (found.height <= room && found.size >= Math.min(COMFORTABLE, width / WIDTHS[shape])) break;
