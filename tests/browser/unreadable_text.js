@@ -4,7 +4,7 @@ async () => {
   const SLACK = 2; // pixels
   const found = new Set();
   const report = (fault, line) => found.add(`${fault}: ${line.node.data.trim().slice(0, 50)}`);
-  const nameOf = (element) => [element.localName, element.id && `#${element.id}`, ...[...element.classList].map((name) => `.${name}`)].join("");
+  const nameOf = (element) => [element.id ? `#${element.id}` : element.localName, ...element.classList].join(".");
   const isShown = (element) => element.checkVisibility({ opacityProperty: true, visibilityProperty: true });
   const isSeeThrough = (color) => color === "none" || /(, |\/ )0(\.[0-4]\d*)?\)$/.test(color.replace(/^rgb\(.*/, ""));
 

@@ -83,7 +83,8 @@ export class Caption {
         : moments.map(({ position }) => this.stepWords(position)),
       length = ({ claim, sentence }) => 2 * claim.length + sentence.length;
     this.root.style.minHeight = "";
-    const heights = all.sort((a, b) => length(b) - length(a)).slice(0, SAMPLES).map((words) => this.write(words).getBoundingClientRect().height);
+    const longest = all.sort((a, b) => length(b) - length(a)).slice(0, SAMPLES),
+      heights = longest.map((words) => this.write(words).getBoundingClientRect().height);
     this.root.style.minHeight = `${Math.ceil(most(heights))}px`;
   }
 

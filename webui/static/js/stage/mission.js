@@ -72,7 +72,12 @@ async function go(address, fields) {
   lookAhead();
   load(told, fields ? Number(fresh.querySelector("#stage").dataset.begins) : told.of);
   // The focused control has been replaced. Its successor takes the focus, or else the way on.
-  const successors = [`.move[value="${fields?.get("move")}"]:enabled`, ".bar .primary", `[data-key="${key}"]:not(:disabled)`, ".move:enabled, .choices a"];
+  const successors = [
+    `.move[value="${fields?.get("move")}"]:enabled`,
+    ".bar .primary",
+    `[data-key="${key}"]:not(:disabled)`,
+    ".move:enabled, .choices a",
+  ];
   successors.map(find).find(Boolean).focus({ preventScroll: true });
 }
 

@@ -38,7 +38,10 @@ function noteOf(view, waiting, all) {
   if (view.isVeiled) return (!view.isAsking || tenants.size > 1) && "in order of arrival";
   if (redriven.length) return about(redriven, "redriven by an operator");
   if (!first) return view.state.forgotten && `${view.state.forgotten.map((job) => job.id).join(", ")} vanished`;
-  if (waiting.length === 1) return about(waiting, `${first.attempts ? "backing off for" : "scheduled, due in"} ${seconds(first.due - view.now)}`);
+  if (waiting.length === 1) {
+    const state = first.attempts ? "backing off for" : "scheduled, due in";
+    return about(waiting, `${state} ${seconds(first.due - view.now)}`);
+  }
   if (first.due === waiting.at(-1).due) return `${waiting.length} due at the same time`;
   const retries = waiting.filter((job) => job.attempts).length,
     others = waiting.length - retries;
