@@ -405,6 +405,10 @@ def test_a_full_free_lab_fits_a_small_phones_window(page):
     expect(page.locator("#stages [data-worker]")).to_have_count(6)
     assert page.locator(".playground .picture").bounding_box()["height"] <= 640
 
+    page.set_viewport_size({"width": 360, "height": 1000})
+    page.evaluate("dispatchEvent(new Event('resize'))")
+    assert page.locator(".playground .picture").bounding_box()["height"] <= 640, "it jumps with the height"
+
 
 def test_a_workers_button_keeps_the_focus_when_it_is_pressed(page):
     tinker(page, "/scenarios/zombie?position=3")

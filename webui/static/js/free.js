@@ -31,9 +31,13 @@ function update() {
   stage.wake();
 }
 
+let windowSize = {};
+
 function fit() {
+  // A phone's address bar can change the height while the page scrolls, and the picture mustn't jump then.
+  if (innerWidth !== windowSize.width) windowSize = { width: innerWidth, height: innerHeight };
   caption.fit();
-  stage.fit(HEIGHT, { tallest: innerHeight - byId("narrator").offsetHeight });
+  stage.fit(HEIGHT, { tallest: windowSize.height - byId("narrator").offsetHeight });
   caption.draw(stage);
 }
 
