@@ -87,13 +87,16 @@ def check_access(page: Page, looks: Looks | None = None) -> None:
     from axe_playwright_python.base import AXE_SCRIPT  # type: ignore[import-untyped]  # noqa: PLC0415 - optional
 
     page.wait_for_load_state()
+    list_loaded_fonts(page)  # waits for them, or the text could move while axe measures it
     page.evaluate(AXE_SCRIPT)
     found = []
     for theme, width in looks or LIGHT_AND_WIDE:
         page.emulate_media(color_scheme=theme, reduced_motion="reduce")
         page.set_viewport_size({"width": width, "height": 844})
         violations = page.evaluate("async () => (await axe.run({ resultTypes: ['violations'] })).violations")
-        found += [f"{theme}, {width}: {v['id']}: {v['nodes'][0]['html'][:160]}" for v in violations]
+        for violation in violations:
+            node = violation["nodes"][0]
+            found.append(f"{theme}, {width}: {violation['id']}: {node['html'][:160]}: {node['failureSummary']}")
         if page.evaluate("() => document.documentElement.scrollWidth > innerWidth"):
             found.append(f"{theme}, {width}: wider than the window")
     assert found == [], page.url

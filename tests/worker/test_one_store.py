@@ -40,7 +40,7 @@ def test_the_board_shows_what_a_worker_did_that_it_never_heard_of(board) -> None
     worker = board.worker("--types", "mail", over_http=False)
     until(lambda: {board.status(f"J{n}") for n in (1, 2)} == {"SUCCEEDED", "DEAD"})
     assert ends_with(worker, signal.SIGTERM)[0] == 0
-    assert until(lambda: "1 done 1 dead" in board.page()[1])
+    assert until(lambda: "1 dead 1 done" in board.page()[1])
     assert "attempts that succeeded 1 of 2 attempts" in board.page()[1]
     assert "J2 mail default" in board.page("dead")[1]
     assert [(a.worker_id, a.outcome) for a in board.operator.history("J1")] == [("w", "succeeded")]
@@ -64,14 +64,14 @@ def test_the_job_of_a_killed_worker_is_done_by_the_other(board) -> None:
     until(lambda: board.status() == "RUNNING")
     anna.kill()
     anna.wait()
-    assert "J1 running held by anna" in board.page("jobs/J1")[1]
+    assert "running held by anna" in board.page("jobs/J1")[1]
     board.worker("--types", "mail", name="bob")
     until(lambda: board.status() == "SUCCEEDED")
     history = board.operator.history("J1")
     assert [(a.worker_id, a.outcome) for a in history] == [("anna", "expired"), ("bob", "succeeded")]
     page = board.page("jobs/J1")[1]
+    assert re.search(r"done [\d.]+ s ago", page)
     for words in (
-        "J1 done",
         "Last error, before it succeeded lease expired",
         "J1:1 anna",
         "J1:2 bob",
