@@ -18,7 +18,7 @@ NOTEBOOKS = Path(__file__).resolve().parents[2] / "notebooks"
 HASHES_FILE = LESSON_COPIES_MARKER
 """The file beside the copies that holds the hash of each one's original. It also marks a folder of copies."""
 
-_IMPORT_SHIM = '''"""Leads `import lesson` to the kit's own module, for the lessons in this folder."""
+IMPORT_SHIM = '''"""Leads `import lesson` to the kit's own module, for the lessons in this folder."""
 
 import os
 import sys
@@ -45,7 +45,7 @@ finally:
     sys.path[:] = _path
 '''
 """The `lesson.py` beside the copies: VS Code, Notebook 7 and nbconvert can import only from that folder."""
-_IMPORT_SHIM_FIRST_LINE = _IMPORT_SHIM.partition("\n")[0]
+_IMPORT_SHIM_FIRST_LINE = IMPORT_SHIM.partition("\n")[0]
 """The line by which our `lesson.py` is recognized. If it changed, existing folders would be rejected."""
 
 
@@ -89,7 +89,7 @@ def _write_lesson_import_shim(folder: Path) -> None:
     shim = folder / "lesson.py"
     if shim.exists() and not read_bytes_with_retry(shim).startswith(_IMPORT_SHIM_FIRST_LINE.encode()):
         raise FileExistsError(f"{shim} is a file of your own; choose another folder")
-    write_whole(shim, _IMPORT_SHIM)
+    write_whole(shim, IMPORT_SHIM)
 
 
 def _is_outdated(copy: Path, original: Path, hash_when_copied: str | None) -> bool:
