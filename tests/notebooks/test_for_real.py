@@ -192,6 +192,7 @@ def test_run_all_works_in_a_kernel_without_an_answer(answers, tmp_path):
     assert "uses a stand-in" in verdict.data["text/plain"]
     assert "Round 1 of 8" in verdict.data["text/plain"]
     assert "Solved!" not in verdict.data["text/plain"]
+    assert verdict.data["text/html"].count('jobkit-verdict"') == 1
     assert (answers / "my-queue" / "worker.py").read_text(encoding="utf-8") == STARTER
 
 
@@ -201,6 +202,7 @@ def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
     ((kind, workers),) = outputs["worker"]
     assert kind == "ideas"
     assert [f"{HEAD}{code}\n" for _label, code, html in workers if "Solved!" in html] == [SOLUTION]
+    assert all(("jobkit-solved" in html) == ("Solved!" in html) for _label, _code, html in workers)
     assert f"{HEAD}{workers[0][1]}\n" == STARTER
     assert "recorded runs" in outputs["new-project"][0][1]
     assert list(answers.iterdir()) == []
