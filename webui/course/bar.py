@@ -1,0 +1,129 @@
+"""Lists the steps of the course bar, which stands above a lesson in Jupyter and above an exercise's page.
+
+The bar shows one part of the course. Each topic is a column, with its lesson above the work that follows it.
+`templates/course/_bar.html` draws the bar. Jupyter's server imports this module, so it must not need Flask.
+"""
+
+from collections.abc import Sequence
+from typing import Literal, NamedTuple
+
+from exercises.course import (
+    EXERCISE_TITLES,
+    FINALE,
+    FREE_PLAY,
+    OWN_QUEUE,
+    PART_TWO,
+    PATHS,
+    STEP_LABELS,
+    WHOLE_COURSE,
+    CoursePath,
+    CourseStep,
+    Idea,
+    get_part_title,
+)
+from exercises.grader.progress.outlook import steps_of
+from exercises.grader.progress.progress_file import Progress
+
+_CLOSING_STEPS = {OWN_QUEUE: FREE_PLAY, PART_TWO: FINALE}  # they follow the last task, and no path needs them
+
+
+class BarLink(NamedTuple):
+    """One step in the bar.
+
+    Attributes:
+        label: A few words, or a task's number.
+        title: The tooltip.
+        step: The step of the course that the link opens. None for a step of the page that shows the bar.
+        name: The name of a step of that page, as in its URL.
+        sign: "✓" if the step is done, or "?" if its checks couldn't decide.
+        mark: "ok" if the step is done, or "earlier" if only an earlier version of the answer passed it.
+    """
+
+    label: str
+    title: str
+    step: CourseStep | None = None
+    name: str = ""
+    sign: str = ""
+    mark: Literal["", "ok", "earlier"] = ""
+    is_current: bool = False
+    is_broken: bool = False
+
+
+class BarTopic(NamedTuple):
+    """A column of the bar. The tasks of an exercise outside the course have no lesson."""
+
+    lesson: BarLink | None
+    work: Sequence[BarLink]
+
+
+class CourseBar(NamedTuple):
+    """The bar's columns, and the title of their part of the course. That title is empty outside the course."""
+
+    part: str
+    topics: Sequence[BarTopic]
+
+
+def build_lesson_bar(progress: Progress, lesson: Idea, *, is_open: bool = True) -> CourseBar:
+    """Return the bar for the part of the course that has this lesson, which is marked if it `is_open`."""
+    path = progress.course.way if lesson in progress.course.way.ideas else PATHS[WHOLE_COURSE]
+    return _build_bar(progress, path, lesson, CourseStep(lesson) if is_open else None)
+
+
+def build_exercise_bar(progress: Progress, exercise: str, tabs: Sequence[BarLink]) -> CourseBar:
+    """Return the bar for the page of an exercise, such as "ex14", whose own steps are `tabs`.
+
+    If the exercise isn't a step of the course, the bar has only those.
+    """
+    for path in progress.course.way, PATHS[WHOLE_COURSE]:
+        if step := next((step for step in steps_of(path) if step.exercise == exercise), None):
+            return _build_bar(progress, path, step.idea, step, tabs)
+    return CourseBar("", [BarTopic(None, tabs)])
+
+
+def _build_bar(
+    progress: Progress, path: CoursePath, idea: Idea, here: CourseStep | None, tabs: Sequence[BarLink] = ()
+) -> CourseBar:
+    """Return the bar for the part of `path` that has the topic `idea`.
+
+    The `tabs` belong to the exercise of the step `here`. They know the checks' latest results, so they
+    replace its tasks.
+    """
+    part = get_part_title(idea, path)
+    steps = _add_closing_steps(steps_of(path))
+    tabs_by_name = {tab.name: tab for tab in tabs}
+
+    topics = []
+    for topic in path.parts[part]:
+        work = []
+        for step in steps:
+            if step.idea != topic or not step.exercise:
+                continue
+            if here is None or step.exercise != here.exercise:
+                work.append(_build_link(progress, step))
+            elif step.task:
+                work.append(tabs_by_name[str(step.task)])
+            else:
+                work += [_build_link(progress, step)._replace(is_current=True), *tabs]
+        lesson = CourseStep(topic)
+        topics.append(BarTopic(_build_link(progress, lesson)._replace(is_current=lesson == here), work))
+    return CourseBar(part, topics)
+
+
+def _add_closing_steps(steps: list[CourseStep]) -> list[CourseStep]:
+    last_tasks = {step.exercise: step for step in steps if step.task}.values()
+    return steps + [CourseStep(step.idea, step.exercise, _CLOSING_STEPS[step.exercise]) for step in last_tasks]
+
+
+def _build_link(progress: Progress, step: CourseStep) -> BarLink:
+    if not step.exercise:
+        link = BarLink(step.idea.short_title or step.idea.title, f"Lesson: {step.idea.title}", step)
+    elif isinstance(step.task, int):
+        link = BarLink(str(step.task), step.name.capitalize(), step)
+    elif step.task:
+        link = BarLink(STEP_LABELS[step.task], STEP_LABELS[step.task], step)
+    else:
+        link = BarLink(EXERCISE_TITLES[step.exercise], f"Exercise: {EXERCISE_TITLES[step.exercise]}", step)
+
+    if step.task != FREE_PLAY and progress.has_done(step):
+        return link._replace(title=f"{link.title}, done", sign="✓", mark="ok")
+    return link
