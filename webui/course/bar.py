@@ -77,6 +77,11 @@ def build_exercise_bar(progress: Progress, exercise: str, tabs: Sequence[BarLink
     for path in progress.course.way, PATHS[WHOLE_COURSE]:
         if step := next((step for step in steps_of(path) if step.exercise == exercise), None):
             return _build_bar(progress, path, step.idea, step, tabs)
+    return build_task_bar(tabs)
+
+
+def build_task_bar(tabs: Sequence[BarLink]) -> CourseBar:
+    """Return a bar that has only the steps of one exercise's page."""
     return CourseBar("", [BarTopic(None, tabs)])
 
 

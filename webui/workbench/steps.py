@@ -6,7 +6,7 @@ from functools import partial
 
 from markupsafe import Markup
 
-from exercises.course import FINALE, FINALE_STORY, OWN_QUEUE_ID, PAY_ONCE, PAY_ONCE_FOLLOWS
+from exercises.course import FINALE, FINALE_STORY, FREE_PLAY, OWN_QUEUE_ID, PAY_ONCE, PAY_ONCE_FOLLOWS
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import Task, find
 from exercises.grader.judging.stubs import find_first_method_to_write
@@ -44,8 +44,6 @@ class TaskStep(PageStep):
     def __init__(self, part: ExercisePart, task: Task) -> None:
         super().__init__(part, task.number)
         self.name = str(task.number)
-        self.sign = self.name
-        self.label = task.title
         self.title = f"Task {task.number}: {task.title}"
         self.short_title = f"Task {task.number}"
 
@@ -152,8 +150,6 @@ class PayOnce(PageStep):
     """
 
     name = PAY_ONCE
-    sign = "$"
-    label = "pay once"
     title = "Pay once"
     short_title = title
     text_template = "workbench/pay.html"
@@ -206,9 +202,7 @@ class FreePlay(PageStep):
     It runs live instead of being recorded. See `scenes/plays.py`.
     """
 
-    name = "play"
-    sign = "▶"
-    label = "free play"
+    name = FREE_PLAY
     title = "Free play"
     replay_advice = "Replaying your actions. Press any worker's button to take over."
 
@@ -225,8 +219,6 @@ class Finale(PageStep):
     """
 
     name = FINALE
-    sign = "★"
-    label = "a bad day"
     title = "Finale: a bad day"
     short_title = "Finale"
     text_template = "workbench/part_two/day.html"

@@ -112,9 +112,22 @@ function firstPicture(step) {
   return picture.innerHTML;
 }
 
+/** Tick the bar's lessons and other exercises. Only the browser knows all that the visitor has done. */
+function tickCourseSteps() {
+  const { done } = visitor.read();
+  for (const link of world.querySelectorAll("#steps [data-key]:not(.ok)")) {
+    if (!done.includes(link.dataset.key)) continue;
+    link.className = "ok";
+    link.title += ", done";
+    link.querySelector("b").prepend("✓ ");
+  }
+}
+document.addEventListener("htmx:after:swap", tickCourseSteps);
+
 async function show(step) {
   visit = { step };
   await window.htmx.swap({ text: firstPicture(step), target: world, swap: "innerMorph", sourceElement: world });
+  tickCourseSteps();
   const { classList } = document.body;
   classList.remove("workbench", "front-page", "free-play");
   classList.add(...document.getElementById("playback").dataset.kind.split(" "));
