@@ -139,7 +139,7 @@ def test_an_edit_is_saved_and_a_solved_lesson_closes_with_its_kernel(learner):
         learner.open("10", *map(new_code_cell, sources))
         learner.type("  # my note")
         learner.command("notebook:run-all-cells")
-        page.get_by_text("Lesson 10 is finished").wait_for()
+        page.get_by_text("This lesson is finished").wait_for()
         learner.open("11", finished())
         learner.open("12", finished())
 
