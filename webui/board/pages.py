@@ -3,6 +3,7 @@
 `story_page.py` renders a simulation's page, and `actions.py` has the route that changes a simulation.
 """
 
+import os
 from difflib import get_close_matches
 
 from flask import Blueprint, Response, abort, jsonify, render_template, request, url_for
@@ -20,10 +21,12 @@ from webui.board.payload_steps import serialize_steps
 from webui.board.story_page import render_board
 from webui.course import learner
 from webui.failures import render_error_page
+from webui.jupyter.proxy import SIGNED_IN_VARIABLE
 from webui.reading.source import source_files, split_into_blocks
 
 pages = Blueprint("pages", __name__)
 pages.app_context_processor(lambda: {"symbols": SYMBOLS})  # for `templates/partials/icons.html`
+pages.app_context_processor(lambda: {"is_in_lab": SIGNED_IN_VARIABLE in os.environ})  # `jobkit lab` sets it
 
 
 @pages.get("/stories", strict_slashes=False)

@@ -16,10 +16,14 @@ EXTENSIONS = Path(__file__).with_name("extensions")
 """The folder with the kit's extension of JupyterLab, which shares two browser tabs with the board."""
 
 LAB_EXTENSIONS = Path(__file__).with_name("lab_extensions")
-"""The extensions that set the fonts and a column for cells, save edits, and close finished lessons.
+"""The extensions that show the course view, set the fonts and a column, save edits, and close finished lessons.
 
 No hub loads them.
 """
+
+WORK_VARIABLE = "JOBKIT_WORK_FOLDER"
+LESSONS_PATH_VARIABLE = "JOBKIT_LESSONS_PATH"
+"""These tell Jupyter's server the learner's work folder, and the lessons' folder as a path from its root."""
 
 # Jupyter serves these files too, because a browser wouldn't take a font from the board's port.
 _STATIC_FILES = Path(__file__).parents[1] / "static"
@@ -71,13 +75,14 @@ def write_settings(folder: Path, work: Path, board_url: str = "", lessons_path: 
     server = {
         "ServerApp": {
             "terminado_settings": {"shell_command": shell},
-            "extra_static_paths": [str(_STATIC_FILES)],
+            "extra_static_paths": [str(_STATIC_FILES), str(LAB_EXTENSIONS)],
         }
     }
     (folder / "jupyter_server_config.json").write_text(json.dumps(server), encoding="utf-8")
     return {
         "JUPYTER_CONFIG_PATH": prepend_to_search_path(folder, "JUPYTER_CONFIG_PATH"),
-        "JOBKIT_WORK_FOLDER": str(work),  # unlike an argument of PowerShell, a variable needs no quotes
+        WORK_VARIABLE: str(work),  # unlike an argument of PowerShell, a variable needs no quotes
+        LESSONS_PATH_VARIABLE: lessons_path,
         "PATH": os.pathsep.join([scripts_folder, os.environ.get("PATH", "")]),
     }
 

@@ -1,0 +1,428 @@
+"""Under `jobkit lab`, a lesson has the board's look, leads the learner with one button, and runs its helper cells."""
+
+import re
+import sys
+
+import nbformat
+import pytest
+from playwright.sync_api import expect
+
+from exercises.course import IDEAS, PATHS, WHOLE_COURSE
+from exercises.grader.progress.progress_file import Progress
+from tests.browser.conftest import is_uncovered
+from tests.browser.lab import exposed_jupyterlab  # noqa: F401 - a fixture
+from tests.browser.test_way_in import lab_in_a_terminal
+from tests.patience import PATIENCE, until
+
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.usefixtures("exposed_jupyterlab"),
+    pytest.mark.skipif(sys.platform != "linux", reason="the terminal is faked for Linux"),
+]
+
+FINISHED = "You've finished this lesson."
+MAX_ACTIONS = 150
+
+# Returns what the footer says, once no cell is running and nothing has moved for some frames.
+READ_FOOTER = """async () => {
+  const read = () => {
+    const footer = document.querySelector(".jobkit-lesson > .jobkit-footer");
+    if (!footer) return "";
+    const words = (selector) => footer.querySelector(selector).textContent;
+    const { activeCell, outerNode, widgets } = jupyterapp.shell.currentWidget.content;
+    const cell = widgets.find((each) => each.hasClass("jobkit-target"))?.model.id;
+    return JSON.stringify({
+      status: words("p"), main: words(".jobkit-main span"), other: words(".jobkit-other"), cell,
+      place: [outerNode.scrollTop, outerNode.scrollHeight, activeCell.model.id],
+    });
+  };
+  for (let last = "", stillFrames = 0; ; ) {
+    await new Promise(requestAnimationFrame);
+    const now = read();
+    stillFrames = now && now === last && !/…"/.test(now.split('"main"')[0]) ? stillFrames + 1 : 0;
+    if (stillFrames > 10) return JSON.parse(now);
+    last = now;
+  }
+}"""
+
+
+class Learner:
+    """A learner's folder and browser tab. A lesson is named by its number, and a cell by its id."""
+
+    def __init__(self, page, folder, link):
+        self.page = page
+        self.folder = folder
+        self.lessons = folder / "answers" / "lessons"
+        self.jupyter = link.partition("start-jobkit")[0]
+        self.status = page.locator(".jobkit-lesson > .jobkit-footer p")
+        self.main = page.locator(".jobkit-lesson .jobkit-main")
+        self.other = page.locator(".jobkit-lesson .jobkit-other")
+        self.warnings = []
+        page.on(
+            "console", lambda message: "jobkit shows" in message.text and self.warnings.append(message.text)
+        )
+        page.goto(link)
+
+    def file(self, number):
+        return self.lessons / f"{IDEAS[number].lesson if number in IDEAS else number}.ipynb"
+
+    def address(self, number):
+        return f"{self.jupyter}lab/tree/lessons/{self.file(number).name}"
+
+    def open(self, number):
+        self.page.goto(self.address(number))
+        return self.read()
+
+    def read(self):
+        self.status.wait_for()
+        return self.page.evaluate(READ_FOOTER)
+
+    def change_file(self, number, change):
+        notebook = nbformat.read(self.file(number), as_version=4)
+        change(notebook.cells, {cell.id: cell for cell in notebook.cells})
+        nbformat.write(notebook, self.file(number))
+
+    def cell(self, cell_id):
+        find = "id => jupyterapp.shell.currentWidget.content.widgets.findIndex(cell => cell.model.id === id)"
+        return self.page.locator(".jp-Notebook:visible .jp-Cell").nth(self.page.evaluate(find, cell_id))
+
+    def list_cells_that_ran(self):
+        return self.page.evaluate(
+            """() => jupyterapp.shell.currentWidget.content.widgets
+                .filter(({ model }) => model.executionCount).map(({ model }) => model.id)"""
+        )
+
+    def command(self, command):
+        self.page.evaluate("command => void jupyterapp.commands.execute(command)", command)
+
+    def rewrite(self, cell_id, source):
+        self.cell(cell_id).locator(".cm-content").click()
+        self.page.keyboard.press("ControlOrMeta+a")
+        self.page.keyboard.insert_text(source)
+
+    def solve(self, number, cell_id):
+        """Put the lesson's own solution into a puzzle, and run it."""
+        cells = nbformat.read(self.file(number), as_version=4).cells
+        place = [cell.id for cell in cells].index(cell_id)
+        solution = re.search(r"(?s)```python\n(.*?)```", "".join(cell.source for cell in cells[place:]))[1]
+        first_line, *_, last_line = cells[place].source.splitlines()
+        self.rewrite(
+            cell_id, f"{first_line}\n{solution}" if first_line.startswith("%%") else solution + last_line
+        )
+        self.page.keyboard.press("Shift+Enter")
+
+    def walk(self, number, until_cell=None):
+        """Do what the footer says, until a cell is in sight or the lesson is finished. Return each footer."""
+        seen = []
+        while len(seen) < MAX_ACTIONS:
+            seen.append(footer := self.read())
+            if footer["status"] == FINISHED or (
+                footer.get("cell") == until_cell and footer["status"] != "Read on."
+            ):
+                return seen
+            assert "error" not in footer["status"], self.cell(footer["cell"]).inner_text()
+            if "optional" in footer["other"]:
+                self.other.click()
+            elif not footer["main"]:
+                open_questions = self.cell(footer["cell"]).locator(".jobkit:not(:has(.jobkit-chosen))")
+                count = open_questions.count()
+                option = open_questions.locator(".jobkit-option").first
+                expect(option).to_be_in_viewport()
+                option.click()
+                expect(open_questions).to_have_count(count - 1)
+            elif footer["status"].startswith("Not solved"):
+                assert is_uncovered(self.page, ".jobkit-lesson .jobkit-puzzle > h2")
+                expect(self.page.locator(".jobkit-lesson .jobkit-puzzle")).to_contain_text("✗")
+                self.solve(number, footer["cell"])
+                expect(self.page.locator(".jobkit-lesson .jobkit-puzzle > h2")).to_have_text("✓ Puzzle solved")
+            else:
+                self.main.click()
+        raise AssertionError(f"the lesson doesn't end: {seen[-3:]}")
+
+    def restart(self, command="notebook:restart-kernel"):
+        self.command(command)
+        self.page.locator(".jp-Dialog .jp-mod-accept").click()
+        expect(self.page.locator(".jp-Dialog")).to_have_count(0)
+
+    def expect_a_live_board(self):
+        expect(self.page.locator(".jobkit-lesson > .jobkit-pinned")).to_have_attribute("data-state", "live")
+
+
+@pytest.fixture
+def learner(browser, tmp_path, monkeypatch):
+    pytest.importorskip("jupyterlab")
+    monkeypatch.delenv("JOBKIT_WIDGETS", raising=False)
+    with (
+        lab_in_a_terminal(tmp_path) as (lines, _),
+        browser.new_context(viewport={"width": 1366, "height": 650}, reduced_motion="reduce") as context,
+    ):
+        context.set_default_timeout(PATIENCE * 1000)
+        link = next(line.split()[-1] for line in lines if "token=" in line)
+        learner = Learner(context.new_page(), tmp_path, link)
+        yield learner
+        assert learner.warnings == []
+
+
+def test_the_footer_leads_from_a_lesson_to_its_task_and_back_in_one_tab(learner):
+    page = learner.page
+    page.get_by_role("link", name="Start the course").first.click()
+    learner.read()
+    expect(page.locator(".jobkit-lesson .jp-RenderedMarkdown img")).to_be_in_viewport(ratio=1)
+    page.locator("#jobkit-bar").get_by_role("link", name="Jobs").click()
+    expect(page.locator("#jobkit-bar h1")).to_have_text("The life of a job")
+
+    seen = learner.walk("01")
+    ran = [footer["cell"] for footer in seen if footer["main"] == "▶ Run"]
+    assert ran == ["queue", "one", "taken-run", "b-polls", "done", "puzzle"]
+    asked = [footer["status"] for footer in seen if not footer["main"]]
+    assert asked == [
+        "Make your guess. A wrong one costs nothing.",
+        *(f"Answer question {number} of 3." for number in (1, 2, 3)),
+    ]
+    assert Progress.read(learner.folder).course.finished == ["01"]
+    expect(page.locator("#jobkit-bar [aria-current=step]")).to_contain_text("✓")
+    steps = page.locator("#jobkit-bar #steps a").all_text_contents()
+
+    learner.rewrite("puzzle", "# typed just before leaving")
+    page.locator("#jobkit-bar").get_by_role("link", name="Task 1").click()
+    page.locator("#editor .cm-content").click()
+    assert "# typed just before leaving" in learner.file("01").read_text(encoding="utf-8")
+    assert [step.split() for step in page.locator("#steps a").all_text_contents()] == list(
+        map(str.split, steps)
+    )
+
+    page.keyboard.press("ControlOrMeta+End")
+    page.keyboard.type("# my note")
+    page.go_back()
+    expect(learner.status).to_have_text(FINISHED)
+    expect(page.locator(".jobkit-lesson .jp-RenderedMarkdown h1")).to_be_in_viewport()
+    learner.expect_a_live_board()
+    expect(learner.main).to_have_text(re.compile("Open task 1 →"))
+    learner.main.click()
+    expect(page.locator("#editor .cm-content")).to_be_visible()
+    page.locator("#editor .cm-content").press("ControlOrMeta+End")
+    expect(page.locator("#editor .cm-content")).to_contain_text("# my note")
+    assert len(page.context.pages) == 1
+
+
+def test_nothing_runs_by_itself_but_the_kits_unchanged_helpers(learner):
+    def change(cells, by_id):
+        by_id["at-work-link"].source += " "
+        added = nbformat.v4.new_code_cell("open('ran', 'w').close()", metadata=by_id["taken"].metadata)
+        cells.insert(2, added)
+
+    learner.change_file("01", change)
+    learner.open("01")
+    assert learner.list_cells_that_ran() == ["imports", "check"]
+    expect(learner.cell("at-work-link").get_by_role("button", name="▶ Run")).to_be_attached()
+    assert not (learner.lessons / "ran").exists()
+
+    (learner.lessons / "random.py").write_text("open('ran', 'w').close()")
+    learner.page.locator("#jobkit-bar").get_by_role("link", name="Leases").click()
+    expect(learner.page.locator("#jobkit-bar h1")).to_have_text("Leases and expiry")
+    expect(learner.status).to_contain_text("random.py")
+    learner.page.evaluate("jupyterapp.shell.currentWidget.sessionContext.session.kernel.info.then(() => true)")
+    assert learner.read()["cell"] == "imports"
+    assert learner.list_cells_that_ran() == []
+    expect(learner.page.locator(".jobkit-lesson").get_by_text("Run the folded cells too")).to_be_visible()
+
+    (learner.lessons / "random.py").unlink()
+    learner.page.evaluate("dispatchEvent(new Event('focus'))")
+    until(lambda: "imports" in learner.list_cells_that_ran())
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize("number", [idea.number for idea in PATHS[WHOLE_COURSE].ideas])
+def test_the_footer_leads_to_the_end_of_each_main_lesson(learner, number):
+    learner.open(number)
+    seen = learner.walk(number)
+    assert Progress.read(learner.folder).course.finished == [number]
+
+    cells = {cell.id: cell for cell in nbformat.read(learner.file(number), as_version=4).cells}
+    ran = [cells[footer["cell"]] for footer in seen if footer["main"] == "▶ Run"]
+    assert [cell.id for cell in ran if cell.metadata.get("jupyter")] == []  # none is folded
+
+
+@pytest.mark.weekly
+def test_an_answer_waits_for_the_guess_and_the_experiment(learner):
+    learner.open("01")
+    learner.walk("01", until_cell="taken")
+    learner.page.keyboard.press("Shift+Enter")
+    expect(learner.cell("taken").locator(".jobkit-option").first).to_be_focused()
+    assert learner.read()["cell"] == "taken"
+
+    learner.cell("taken-run").get_by_role("button", name="▶ Run").click()
+    assert learner.walk("01", until_cell="taken-reveal")[-1]["main"] == "Show the answer"
+    assert "taken-reveal" not in learner.list_cells_that_ran()
+    learner.cell("taken").locator(".jobkit-option").first.click()
+    expect(learner.cell("taken-reveal")).to_contain_text("You guessed")
+
+
+@pytest.mark.weekly
+def test_a_lesson_with_skipped_parts_finishes_only_on_request(learner):
+    learner.open("01")
+    learner.walk("01", until_cell="check")
+    learner.other.click()
+    assert learner.walk("01", until_cell="finish")[-1]["main"] == "Finish this lesson"
+    assert Progress.read(learner.folder).course.finished == []
+    learner.main.click()
+    expect(learner.status).to_have_text(FINISHED)
+
+
+@pytest.mark.weekly
+def test_stop_ends_an_endless_cell_even_after_a_reload(learner):
+    learner.open("01")
+    learner.rewrite("queue", "print('looping', flush=True)\nwhile True: pass")
+    learner.main.dblclick()
+    expect(learner.cell("queue").locator(".jp-OutputArea")).to_contain_text("looping")
+    expect(learner.main).to_contain_text("■ Stop")
+    learner.main.click()
+    assert learner.read()["main"] == "▶ Run again"
+
+    learner.main.click()
+    expect(learner.main).to_contain_text("■ Stop")
+    learner.page.on("dialog", lambda dialog: dialog.accept())
+    learner.page.reload()
+    expect(learner.main).to_contain_text("■ Stop")
+    learner.main.click()
+    assert learner.read()["main"].startswith("▶ Run")
+
+
+@pytest.mark.weekly
+def test_a_lesson_reopens_at_its_place_and_catches_up_after_a_restart(learner):
+    learner.change_file("03", lambda _, by_id: by_id["imports"].update(source=by_id["imports"].source + " "))
+    learner.open("03")
+    learner.walk("03", until_cell="invoices")
+    learner.page.locator("#jobkit-bar").get_by_role("link", name="Course").click()
+    learner.page.wait_for_url("**/course")
+    learner.page.go_back()
+    footer = learner.read()
+    assert (footer["cell"], footer["other"]) == ("invoices", "Skip this guess")
+    expect(learner.cell("invoices").locator(".jobkit-option").first).to_be_in_viewport()
+
+    learner.restart()
+    expect(learner.main).to_contain_text("Run the 7 cells above again")
+    learner.main.click()
+    assert learner.read()["other"] == "Skip this guess"
+    learner.expect_a_live_board()
+    learner.cell("invoices").get_by_role("button", name="2").click()
+    expect(learner.cell("invoices-reveal")).to_contain_text("That's what you guessed.")
+
+
+@pytest.mark.weekly
+def test_the_board_is_live_after_restart_and_run_all(learner):
+    learner.open("01")
+    for _ in range(3):
+        made_at = learner.page.locator(".jobkit-pinned").get_attribute("data-made-at")
+        learner.restart("notebook:restart-run-all")
+        expect(learner.page.locator(".jobkit-pinned")).not_to_have_attribute("data-made-at", made_at)
+        learner.read()
+        learner.expect_a_live_board()
+        expect(
+            learner.page.frame_locator(".jobkit-pinned iframe").get_by_text("What step 5 did")
+        ).to_be_attached()
+
+
+@pytest.mark.weekly
+def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
+    page = learner.page
+    learner.open("01")
+    toolbar = page.locator(".jp-NotebookPanel:visible > .jp-NotebookPanel-toolbar")
+    expect(toolbar).to_be_hidden()
+    page.keyboard.press("b")
+    page.keyboard.press("Enter")
+    page.keyboard.type("print(6 * 7)")
+    page.keyboard.press("Shift+Enter")
+    expect(page.locator("[data-jobkit-role=own] .jp-OutputArea")).to_have_text("42")
+
+    learner.command("filebrowser:toggle-main")
+    expect(page.locator("#filebrowser")).to_be_visible()
+    expect(toolbar).to_be_visible()
+    assert is_uncovered(page, ".jobkit-lesson .jobkit-main")
+    page.get_by_role("tab", name="File Browser").click()
+    expect(toolbar).to_be_hidden()
+
+    page.get_by_role("button", name="Plain JupyterLab").click()
+    expect(page.locator("#jobkit-bar")).to_be_hidden()
+    expect(page.locator(".jp-Notebook:visible").get_by_text("Run the folded cells too")).to_be_visible()
+    learner.page.goto(learner.address("02"))
+    page.get_by_role("button", name="Course view").wait_for()
+    assert learner.list_cells_that_ran() == []
+    page.get_by_role("button", name="Course view").click()
+    learner.read()
+    assert "imports" in learner.list_cells_that_ran()
+
+
+@pytest.mark.weekly
+def test_a_copy_outside_the_lessons_folder_stays_plain(learner):
+    (learner.folder / "answers" / learner.file("01").name).write_bytes(learner.file("01").read_bytes())
+    learner.page.goto(learner.address("01").replace("/lessons/", "/"))
+    learner.page.get_by_text("(ipykernel) | Idle").wait_for()
+    expect(learner.page.locator(".jobkit-switch")).to_be_hidden()
+    expect(learner.page.locator("body")).to_have_css("--ink", "")
+    assert learner.list_cells_that_ran() == []
+
+
+@pytest.mark.weekly
+def test_the_board_and_the_lessons_share_light_or_dark(learner):
+    page = learner.page
+    page.get_by_role("button", name="More").click()
+    page.get_by_role("button", name="Light or dark").click()
+    learner.open("01")
+    expect(page.locator("body")).to_have_css("color-scheme", "dark")
+    page.get_by_role("button", name="Plain JupyterLab").click()
+    expect(page.locator("body")).to_have_attribute("data-jp-theme-light", "true")
+    page.get_by_role("button", name="Course view").click()
+
+    page.locator("#jobkit-bar").get_by_role("button", name="jobkit").click()
+    page.get_by_role("button", name="Light or dark").click()
+    expect(page.locator("body")).to_have_css("color-scheme", "light")
+    page.locator("#jobkit-bar #places").get_by_role("link", name="Manual").click()
+    expect(page.locator("html")).to_have_attribute("data-theme", "light")
+
+
+@pytest.mark.weekly
+def test_the_learner_is_told_of_a_second_tab_and_of_edits_that_cannot_be_saved(learner):
+    learner.open("01")
+    second = learner.page.context.new_page()
+    second.goto(learner.address("01"))
+    expect(second.locator(".jobkit-lesson > .jobkit-footer")).to_contain_text("open in another browser tab")
+    second.close()
+
+    until(lambda: not learner.page.evaluate("jupyterapp.shell.currentWidget.context.model.dirty"))
+    learner.change_file("01", lambda cells, _: cells.pop())
+    learner.rewrite("queue", "# mine")
+    expect(learner.status).to_contain_text("has been changed elsewhere")
+    learner.other.click()
+    learner.page.get_by_role("button", name="Overwrite").click()
+    expect(learner.status).not_to_contain_text("elsewhere")
+    until(lambda: "# mine" in learner.file("01").read_text(encoding="utf-8"))
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize(
+    ("file", "name"),
+    [
+        ("view.js", "import {"),
+        ("view.js", "addKeyBinding"),
+        ("navigation.js", "commands.execute"),
+        ("scrolling.js", "outerNode"),
+        ("lesson.js", "constructor.execute"),
+    ],
+)
+def test_a_jupyterlab_that_does_not_fit_gives_a_plain_notebook(learner, file, name):
+    def use_a_missing_name(route):
+        source = route.fetch().text()
+        assert name in source
+        route.fulfill(body=source.replace(name, f"{name}Gone"), content_type="text/javascript")
+
+    page = learner.page
+    page.route(f"**/jobkit-course/static/{file}", use_a_missing_name)
+    with page.expect_console_message(lambda message: "jobkit shows plain notebooks" in message.text):
+        page.goto(learner.address("01"))
+    page.get_by_text("(ipykernel) | Idle").wait_for()
+    expect(page.locator(".jp-NotebookPanel:visible > .jp-NotebookPanel-toolbar")).to_be_visible()
+    learner.cell("imports").locator(".cm-content").click()
+    page.keyboard.press("Shift+Enter")
+    until(lambda: learner.list_cells_that_ran() == ["imports"])
+    learner.warnings.clear()
