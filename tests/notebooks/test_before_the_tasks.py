@@ -88,7 +88,7 @@ def test_a_lock_taken_twice_hangs_and_an_rlock_does_not():
 @pytest.mark.parametrize("name", BEFORE_A_TASK)
 def test_a_lesson_is_short_and_ends_with_the_link_to_its_task(name):
     cells = read(name).cells
-    assert len(cells) <= (35 if name in WITH_STEPS else 25)
+    assert len(cells) <= (36 if name in WITH_STEPS else 25)
     assert cells[-1].id == "finish"
 
 

@@ -1,22 +1,29 @@
 """Every lesson runs in a real kernel; it asks before it shows, in whatever order its cells are run."""
 
+import json
 import random
 import re
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from functools import cache
 from importlib import import_module
+from pathlib import Path
 from typing import Any
 
+import nbformat
 import pytest
 from nbclient import NotebookClient
-from nbformat.v4 import new_code_cell
+from nbformat.v4 import new_code_cell, new_notebook
 
 from exercises.course import IDEAS
 from exercises.postgres_server import NoServerError
 from tests.cases import one_in, slow
 from tests.databases import postgres_url
 from tests.notebooks.conftest import LESSONS, NAMES, NOTEBOOKS, WITH_A_PUZZLE, WITH_STEPS, code_cells, read, run
+from webui import create_app
+from webui.jupyter.cell_roles import describe_code_cells, find_shadowing_file
+from webui.jupyter.copies import copy_lessons
+from webui.server import listen, serve_in_background
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -33,7 +40,7 @@ def own_folders(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
         yield
 
 
-def client(name: str) -> NotebookClient:
+def client(name: str, folder: Path = NOTEBOOKS) -> NotebookClient:
     """Return what runs a notebook, in a kernel of its own."""
     return NotebookClient(
         read(name),
@@ -42,19 +49,51 @@ def client(name: str) -> NotebookClient:
         kernel_name="python3",
         shutdown_kernel="immediate",
         coalesce_streams=True,  # where a slow cell's printing is cut into pieces is up to the machine
-        resources={"metadata": {"path": str(NOTEBOOKS)}},
+        resources={"metadata": {"path": str(folder)}},
     )
 
 
 @pytest.fixture(scope="module")
-def kernel(own_folders: None) -> Iterator[NotebookClient]:  # noqa: ARG001 - it has to come first
-    """Keep one kernel running for all notebooks: a start takes longer than most lessons."""
-    with pytest.MonkeyPatch.context() as patch:
-        with suppress(NoServerError):  # lesson 09 is recorded then
-            patch.setenv("JOBKIT_PG_DSN", postgres_url())  # or the lesson would start one more server
-        shared = client(NAMES[0])
-        with shared.setup_kernel():
-            yield shared
+def copies(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A learner's folder of lessons."""
+    folder = tmp_path_factory.mktemp("work") / "answers" / "lessons"
+    copy_lessons(folder)
+    return folder
+
+
+@pytest.fixture(scope="module")
+def kernel(own_folders: None, copies: Path) -> Iterator[NotebookClient]:  # noqa: ARG001 - it has to come first
+    """Keep one kernel running for all notebooks: a start takes longer than most lessons.
+
+    It's like a person's kernel under `jobkit lab`: it shows widgets, saves the progress, and has a board.
+    """
+    board = create_app({"WORK_FOLDER": str(copies.parents[1])})
+    with listen("127.0.0.1", 0) as sock, serve_in_background(board, sock), ExitStack() as running:
+        with pytest.MonkeyPatch.context() as patch:
+            with suppress(NoServerError):  # lesson 09 is recorded then
+                patch.setenv("JOBKIT_PG_DSN", postgres_url())  # or the lesson would start one more server
+            patch.setenv("JOBKIT_BOARD", f"http://127.0.0.1:{sock.getsockname()[1]}")
+            patch.setenv("JPY_SESSION_NAME", "a lesson")
+            patch.delenv("JOBKIT_WIDGETS")
+            shared = client(NAMES[0], copies)
+            running.enter_context(shared.setup_kernel())
+        audit = Path(__file__).with_name("audit.py")
+        shared.nb = new_notebook(
+            cells=[new_code_cell(f"import runpy; runpy.run_path({str(audit)!r}, run_name='audit')")]
+        )
+        shared.execute(cleanup_kc=False)
+        yield shared
+
+
+def run_audited(kernel: NotebookClient, file: Path, folder: Path):
+    """Run a notebook in `folder`, and return its outputs and the report of audit.py on its helpers."""
+    helpers = {cell["source"]: name for name, cell in describe_code_cells(file).items() if cell["isHelper"]}
+    start = f"%reset -f\n%cd -q {folder}\nget_ipython().audit.watch({helpers!r})"
+    kernel.nb = nbformat.read(file, as_version=4)
+    kernel.nb.cells.insert(0, new_code_cell(start, id="forget"))
+    kernel.nb.cells.append(new_code_cell("get_ipython().audit.report()", id="audit"))
+    shown = outputs(kernel.execute(cleanup_kc=False))
+    return shown, json.loads(shown.pop("audit")[0].text)
 
 
 def outputs(notebook):
@@ -74,18 +113,46 @@ def check_outputs(name: str, first) -> None:
 
 
 IN_PLACE = [name for name in LESSONS if not name.startswith("14")]
-"""Lesson 14's puzzle writes into the learner's folder, so `test_for_real.py` runs it in one of its own."""
+"""Lesson 14's puzzle writes into the learner's folder, so it runs only in a copy."""
 
 
-@pytest.mark.parametrize("name", [name if name[:2] in {"02", "03", "04"} else slow(name) for name in IN_PLACE])
-def test_a_notebook_runs_from_top_to_bottom(name: str, kernel: NotebookClient) -> None:
+@pytest.mark.parametrize(
+    "name", [name if name[:2] in {"02", "03", "04"} else slow(name) for name in [*NAMES, "playground"]]
+)
+def test_a_notebook_runs_from_top_to_bottom(name: str, kernel: NotebookClient, copies: Path, tmp_path) -> None:
     """No cell fails or warns, and none needs a name that another notebook has left.
 
-    Lesson 00 has `test_first_lesson.py`.
+    No helper starts a program or deletes a file, and the lesson leaves nothing that would stop the helpers.
     """
-    kernel.nb = read(name)
-    kernel.nb.cells.insert(0, new_code_cell("%reset -f", id="forget"))  # type: ignore[no-untyped-call]
-    check_outputs(name, outputs(kernel.execute(cleanup_kc=False)))
+    shown, report = run_audited(kernel, NOTEBOOKS / f"{name}.ipynb", copies)
+    check_outputs(name, shown)
+    assert report["harm"] == []
+    assert find_shadowing_file(copies) is None
+
+    # A helper would import a learner's file in place of each module that it has looked for in vain.
+    unguarded = []
+    for module in sorted(set(report["missing"])):
+        (tmp_path / module).mkdir()
+        (tmp_path / module / f"{module}.py").touch()
+        if find_shadowing_file(tmp_path / module) is None:
+            unguarded.append(module)
+    assert unguarded == []
+
+
+@pytest.mark.parametrize(
+    ("code", "event"),
+    [
+        ("subprocess.run([sys.executable, '-c', ''])", "subprocess.Popen"),
+        ("os.system('exit')", "os.system"),
+        ("open('mine', 'w').close(); os.remove('mine')", "os.remove"),
+        ("os.mkdir('mine'); shutil.rmtree('mine')", "shutil.rmtree"),
+    ],
+)
+def test_the_audit_notices_a_harmful_helper(code: str, event: str, kernel: NotebookClient, tmp_path) -> None:
+    cell = new_code_cell(f"import os, shutil, subprocess, sys\n{code}", id="imports")
+    nbformat.write(new_notebook(cells=[cell]), tmp_path / "bad.ipynb")
+    _, report = run_audited(kernel, tmp_path / "bad.ipynb", tmp_path)
+    assert report["harm"][0].startswith(f"imports: {event}")
 
 
 @pytest.mark.long

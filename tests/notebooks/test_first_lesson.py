@@ -6,13 +6,17 @@ import json
 import re
 import select
 import socket
+from base64 import b64decode
 
 import lesson
+import nbformat
 import pytest
 from lesson.props import l00_recording
 
-from tests.notebooks.conftest import NOTEBOOKS, run
+from tests.notebooks.conftest import NOTEBOOKS, read, run
 from tests.notebooks.first_lesson import CELLS, NAME, learner  # noqa: F401 - fixtures
+from webui import create_app
+from webui.jupyter.copies import copy_lessons
 
 IDS = list(CELLS)
 LIVE = IDS[IDS.index("folder") : IDS.index("reading")]
@@ -102,6 +106,24 @@ def test_an_older_copy_in_a_browser_still_replays_its_own_cells():
     assert "FileNotFoundError. Next try in 2 s.\nattempt 3 succeeded." in shown["outage"][-1].text
     assert " open>" not in shown["outage"][0].html  # a log with tracebacks starts folded
     assert shown["kill-answer"][0].text.startswith("The answer is “1 report, 2 emails”.")
+
+
+def test_a_copy_and_the_page_begin_with_the_same_picture(tmp_path):
+    copy_lessons(tmp_path)
+    title = nbformat.read(tmp_path / f"{NAME}.ipynb", as_version=4).cells[0]
+    (name,) = re.findall(r"!\[[^\]<]+\]\(attachment:(.+)\)", title.source)
+
+    client = create_app().test_client()
+    assert f'<img src="/static/{name}" alt="Your site' in client.get(f"/lessons/{NAME}").text
+    with client.get(f"/static/{name}") as picture:
+        assert picture.data == b64decode(title.attachments[name]["image/png"])
+
+
+def test_a_missing_package_is_reported_at_the_top(monkeypatch):
+    assert run(NAME, ["imports", "installed"]).shown["installed"] == [None, ""]
+    monkeypatch.setattr("lesson.props.l00_setup._MIN_PYTHON", (4, 0))
+    assert "MISSING  Python" in run(NAME, ["imports", "installed"]).text("installed")
+    assert [cell.id for cell in read(NAME).cells[1:3]] == ["imports", "installed"]
 
 
 def test_only_a_worker_can_be_started():

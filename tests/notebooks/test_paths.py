@@ -23,6 +23,7 @@ from tests.notebooks.conftest import NOTEBOOKS, code_cells, prose, read
 
 COURSE = Path(exercises.course.__file__).with_name("course.toml")
 CITED = re.compile(r"\b[Ll]essons? (\d\d[a-z]?)(?: and (\d\d[a-z]?))?\b")
+LINKED = re.compile(r"\((\d\d[a-z]?)_\w+\.ipynb")
 
 
 def all_needs(number):
@@ -44,7 +45,8 @@ def test_a_lesson_looks_back_only_at_what_it_needs(number):
     assert re.findall(r"\((\d\d\w?)_\w+\.ipynb", before) == list(IDEAS[number].needs)
     asked = re.findall(r'"(\d\d\w?/\w+)"', "\n".join(code_cells(name).values()))
     text = " ".join([prose(name), *(str(written(question)) for question in asked)])
-    earlier = {cited for pair in CITED.findall(text) for cited in pair if "" < cited < number}
+    cited = {each for pair in CITED.findall(text) for each in pair} | set(LINKED.findall(text))
+    earlier = {each for each in cited if "" < each < number}
     assert earlier <= all_needs(number)
 
 
@@ -68,7 +70,7 @@ def test_the_minutes_are_computed(number, rewrite):
         in_json = json.dumps(f"{line}\n", ensure_ascii=False)
         text = re.sub(r'".*\*\d+ minutes.*"', lambda _: in_json, file.read_text("utf-8"), count=1)
         file.write_text(text, "utf-8")
-        declared = rf'(lesson = "{idea.lesson}"\n.*\nminutes = )\d+'
+        declared = rf'(lesson = "{idea.lesson}"\n(?:.+\n)*?minutes = )\d+'
         COURSE.write_text(re.sub(declared, rf"\g<1>{minutes}", COURSE.read_text("utf-8")), "utf-8")
         return
     assert line in read(idea.lesson).cells[0].source
@@ -80,8 +82,8 @@ def header(idea, minutes, optional):
     links = "; ".join(f"[{IDEAS[need].title}]({IDEAS[need].lesson}.ipynb)" for need in idea.needs)
     after = f" Builds on: {links}." if idea.needs else ""
     more = f" The optional tasks take {optional} more." if optional else ""
-    part = f'<span class="jupyter">This is lesson {idea.number}. Section: “{get_part_title(idea)}”.</span>'
-    return f"*{minutes} minutes.{more}{after} {part}*"
+    part = f"This is lesson {idea.number}. Section: “{get_part_title(idea)}”."
+    return f'*{minutes} minutes.{more}{after} <span class="jupyter by-hand">{part}</span>*'
 
 
 def worked_minutes():

@@ -42,6 +42,13 @@ def test_the_playground_runs_and_folds_nothing():
     assert not any(cell.metadata for cell in read("playground").cells)
 
 
+def test_showing_the_board_again_keeps_the_learners_queue():
+    """After a reload of the page, the set-up cell with the board's widget runs again by itself."""
+    session = run("playground", ["start", "board", "submit", "board"])
+    assert len(session.names["queue"].list_jobs()) == 2
+    assert "lesson.board(" not in code_cells("playground")["start"]
+
+
 def test_its_page_opens_it_in_jupyter(monkeypatch):
     monkeypatch.setenv(LESSONS_VARIABLE, "/lab/tree/")
     assert 'href="/lab/tree/playground.ipynb"' in create_app().test_client().get("/lessons/playground").text

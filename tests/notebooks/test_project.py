@@ -73,11 +73,11 @@ def test_a_saved_pass_counts_for_exactly_that_text(answers):
     state.answer = hash_answer(QUEUE.encode())
     state.passed = True
     progress.write()
-    assert "`my_queue.py` is your queue from ex19." in lesson.Project().text
+    assert "`my_queue.py` is your queue from part two." in lesson.Project().text
 
 
 def test_a_changed_answer_is_brought_in_only_if_it_passes(answer):
-    assert "`my_queue.py` is your queue from ex19." in lesson.Project().text
+    assert "`my_queue.py` is your queue from part two." in lesson.Project().text
     assert "jobqueue" not in text_of("my_queue.py")
     answer.write_text(QUEUE + "# new\n", encoding="utf-8")
     assert "# new" in text_of("my_queue.py")

@@ -36,8 +36,9 @@ def test_a_repaired_job_passes_without_a_warning(idea):
     head = re.search(r"def .*", cells[f"{idea}-job"])[0]
     session.run("job", f"{head}\n    bank.charge(17{KEY})\n    cache.set('paid')")
     session.run("run", cells[f"{idea}-run"])
+    session.run("reveal", cells[f"{idea}-reveal"])
     assert session.failed == {}
-    assert re.search(r"Your run's answer is “(1 charge|none)”", session.text("run"))
+    assert re.search(r"Your run's answer is “(1 charge|none)”", session.text("reveal"))
     assert "Warning" not in session.text("run")
 
 

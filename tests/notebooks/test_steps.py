@@ -240,11 +240,31 @@ def test_a_reveal_is_about_the_steps_as_they_last_ran(learner):
     assert "The customer got 1 invoice." in learner.sees()
 
     learner.run(2)
+    learner.run(6)
     output = learner.run("invoices-reveal")
-    assert "First replayed steps 1 to 6" in output
     assert "The answer is “2”" in output
     assert "differs from the original" not in output
     assert "↺" not in learner.run(7)
+
+
+@pytest.mark.parametrize("name", [LIFE, LEASES, HEARTBEATS, ZOMBIES])
+def test_a_late_reveal_replays_no_step_and_is_still_right(learner, name):
+    """A reveal can run by itself, and a step can hold any code of the learner's."""
+    learner.open(name).run("runs = []")
+    learner.run(1, "clock = ", "runs.append(1)\nclock = ")
+    learner.walk(2, max(learner.steps))
+    before = learner.state()
+    for cell in [cell for cell in learner.cells if cell.endswith("-reveal")]:
+        assert "The answer is “" in learner.run(cell)
+    assert learner.shell.user_ns["runs"] == [1]
+    assert learner.state() == before
+
+
+def test_a_reveal_says_which_step_it_waits_for(learner):
+    learner.open(LEASES).walk(1, 2)
+    assert "builds on step 3, which hasn't run" in learner.run("held-reveal")
+    learner.run(3, "b = ", "lesson.step(3)\nb = ")
+    assert "builds on step 3, which failed" in learner.run("held-reveal")
 
 
 def test_the_customer_appears_only_after_the_guess(learner):

@@ -112,7 +112,7 @@ def test_a_copy_is_not_taken_for_an_edited_lesson(release):
 
 def test_a_kernel_knows_the_cells_of_the_last_release_without_steps():
     kept = json.loads((NOTEBOOKS / "lesson/released/cells.json").read_text(encoding="utf-8"))
-    assert len(kept) == 16
+    assert len(kept) == 18
     for name, cells in kept.items():
         assert list(cells.values()) == [cell.strip() for cell in lessons("36bba253")[name]]
 

@@ -325,7 +325,9 @@ def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:
             continue
         if path.name[:3] in {"02_", "03_", "04_"}:
             assert "optional" not in "".join(theirs["cells"].pop(0)["source"])
-            ours["cells"] = [cell for cell in ours["cells"][1:] if cell["id"] not in {"play-intro", "play"}]
+            ours["cells"] = [
+                cell for cell in ours["cells"][1:] if cell["id"] not in {"play-intro", "play", "play-moves"}
+            ]
         assert theirs == ours
 
 

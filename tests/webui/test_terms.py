@@ -39,6 +39,7 @@ def test_only_the_first_use_is_marked():
         "[a lease](02.ipynb)",
         "<details><summary>Solution</summary>\n\nA lease.\n\n</details>",
         '<span class="jupyter">Drag the lease.</span>',
+        '<span class="jupyter by-hand">Run the lease.</span>',
         "Prepare for a job interview.",
         "Run the check, and release the lock of a token bucket.",
     ],

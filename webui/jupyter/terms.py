@@ -28,13 +28,16 @@ _SPELLINGS = {
 _ONLY_IN_ITS_LESSON = {"release"}
 """Terms that other lessons use with another meaning: lesson 06 releases a lock."""
 
+JUPYTER_ONLY = r'<span class="jupyter(?: by-hand)?">.*?</span>'
+"""Matches a sentence that only a notebook shows. `by-hand` also hides it where helpers run by themselves."""
+
 _SKIPPED = (
     r"```.*?```",  # a block of code
     r"`[^`]*`",  # code in a line
     r"^(?: {4}|#)[^\n]*",  # indented code, or a heading
     r"\[[^\]]*\]\([^)]*\)",  # a link
     r"<details>.*?</details>",  # folded text, which a reader may never open
-    r'<span class="jupyter">.*?</span>',  # text that the lesson's page hides
+    JUPYTER_ONLY,  # text that the lesson's page hides
     r"</?\w[^>]*>",  # any other HTML tag
 )
 """Patterns for the Markdown in which no term is marked."""

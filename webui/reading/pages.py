@@ -202,6 +202,8 @@ def _resolve_link_to_page(address: str) -> str | None:
     name = _parse_link_target_name(address)
     if address.startswith(_WEB_SCHEMES):
         return address
+    if address.startswith("attachment:"):  # a notebook's picture, of which the site has a copy
+        return url_for("static", filename=address.removeprefix("attachment:"))
     if name.startswith("glossary.md#"):
         return url_for("manual.page", name="docs/glossary", _anchor=name.partition("#")[2])
     if name == _PLAYGROUND:

@@ -1,4 +1,4 @@
-"""Lesson 00's opening picture: the three parts of a system.
+"""The opening picture of lesson 00's older copies: the three parts of a system.
 
 A *look*, such as "run", names a color. `draw_scene_halves` frames a picture, and returns it as a cell's output.
 """

@@ -2,7 +2,7 @@
 
 Readers of the current lessons can skip this folder.
 
-    cells.json          the code cells of release 0.10.0's main lessons, which cell_errors.py compares with
+    cells.json          the code cells of release 0.10.0's lessons, which cell_errors.py compares with
     keyed_questions.py  the questions of release 056418b
     own_function.py     `own`: checks a function that a learner writes in a cell
     logs.py             `facts`, `same` and others that read a log
