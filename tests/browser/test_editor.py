@@ -3,6 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
+from exercises.grader.progress.progress_file import Progress
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
 from tests.browser.lab import exposed_jupyterlab, wait_for_kernel  # noqa: F401 - a fixture
 from tests.browser.page_steps import own_board
@@ -170,6 +171,32 @@ def test_one_screen_holds_the_task_the_editor_the_picture_and_the_verdict(tab, b
 
 
 @pytest.mark.weekly
+def test_an_edit_survives_a_visit_to_a_lesson_and_back_shows_the_new_progress(tab, board, answer, tmp_path):
+    answer.write_text(after_task(1), encoding="utf-8")
+    questions = []
+    tab.on("dialog", lambda dialog: (questions.append(dialog.type), dialog.accept()))
+    tab.goto(with_key(f"{board}build?task=2"))
+    lesson_link = tab.locator("#steps").get_by_role("link", name="Leases")
+    type_at_the_end(tab, "MINE = True")
+    lesson_link.click()
+    expect(tab.get_by_role("heading", level=1)).to_have_text("Leases and expiry")
+    progress = Progress.read(tmp_path)
+    progress.course.note_finished("02")  # as a notebook's last cell does
+    progress.write()
+
+    tab.go_back()
+    expect(lesson_link).to_contain_text("✓")
+    expect(tab.locator("#step-1")).to_have_class("ok")
+    expect(tab.locator("#code-state")).to_have_text("Not saved yet")
+    type_at_the_end(tab, " or False")
+    tab.go_forward()
+    tab.go_back()
+    expect(tab.locator("#code-state")).to_have_text("Not saved yet")
+    run(tab)
+    assert answer.read_text(encoding="utf-8") == f"{after_task(1)}MINE = True or False"
+    assert questions == []
+
+
 def test_two_tabs_share_one_draft_which_survives_a_reload(tab, board, answer):
     tab.goto(with_key(f"{board}build"))
     type_at_the_end(tab, "# one")

@@ -111,6 +111,20 @@ def before_python(page, script):
     page.context.route("**/js/site/kit.js", prepend)
 
 
+def test_the_bar_ticks_the_lessons_and_exercises_that_the_browser_knows(tab, top):  # noqa: F811
+    tab.goto(f"{top}/build/ex15.html")
+    done = ["lessons/08b_is_your_job_safe", "exercises/ex14"]
+    script = (
+        """async (done) => (await import(document.querySelector("[src$='visitor.js']").src)).note({ done })"""
+    )
+    tab.evaluate(script, done)
+    tab.reload()
+    ticked = ["✓ Is your job safe?", "✓ Charge and receipt"]
+    expect(tab.locator("#steps .ok")).to_have_text(ticked)
+    shows(tab, "#verdict", "checks pass")  # Python has drawn the bar again
+    expect(tab.locator("#steps .ok")).to_have_text(ticked)
+
+
 def test_a_student_fails_a_task_passes_it_and_keeps_the_answer(tab, build):
     tab.goto(build)
     shows(tab, "#verdict", "0 of 5 checks pass")

@@ -3,11 +3,15 @@
 import pytest
 from playwright.sync_api import expect
 
+from exercises.course import IDEAS, OWN_QUEUE_ID
+from exercises.grader.progress.progress_file import Progress
 from tests.browser.conftest import ALL_LOOKS, check_access, served
+from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import after_task
 from tests.patience import PATIENCE, until
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
+from webui.jupyter.course_bar import render_course_bar
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 
 pytestmark = pytest.mark.slow
@@ -103,3 +107,29 @@ def test_on_a_phone_the_tasks_share_one_row_and_the_picture_has_no_shadow(page, 
     page.goto(f"{own_site}/build?task=1")
     assert page.locator("#step-play").bounding_box()["y"] == page.locator("#step-2").bounding_box()["y"]
     expect(page.locator("#result #frame")).to_have_css("box-shadow", "none")
+
+
+@pytest.mark.parametrize("width", [1366, 1024])
+def test_all_of_part_one_fits_in_the_bar_which_looks_the_same_in_jupyter(page, tmp_path, width):
+    progress = Progress.read(tmp_path)
+    progress.course.finished = list(IDEAS)
+    progress.of(OWN_QUEUE_ID).has_passed = True
+    progress.of(OWN_QUEUE_ID).passed = True
+    progress.of(OWN_QUEUE_ID).has_paid_once = True
+    progress.write()
+    sheets = "".join(f'<link rel="stylesheet" href="/static/{name}.css">' for name in ("tokens", "course_bar"))
+    bar = render_course_bar("03_zombies_and_fencing", tmp_path, str, str)
+    jupyter = f'<!DOCTYPE html><meta charset="utf-8">{sheets}<body style="margin: 0">{bar}'
+    page.route("**/jupyter", lambda route: route.fulfill(body=jupyter, content_type="text/html"))
+    page.set_viewport_size({"width": width, "height": 650})
+
+    boxes = []
+    with own_board(tmp_path) as board:
+        for address in "build?task=3", "jupyter":
+            page.goto(board + address)
+            page.evaluate("document.fonts.ready")
+            expect(page.locator("#steps a", has_text="✓")).to_have_count(16)
+            assert page.locator("#heading").bounding_box()["height"] == 44
+            assert page.locator("h1").evaluate("title => title.scrollWidth <= title.clientWidth")
+            boxes.append(page.locator("#steps").bounding_box())
+    assert boxes[0] == pytest.approx(boxes[1], abs=4)  # the current step is bold

@@ -1,6 +1,7 @@
 """A learner's steps through the course."""
 
 import re
+import shutil
 from dataclasses import replace
 from importlib import import_module
 from pathlib import Path
@@ -38,6 +39,11 @@ def note_in_own_queue(**fields):
     progress = Progress.read(Path())
     progress.exercises[OWN_QUEUE_ID] = replace(progress.of(OWN_QUEUE_ID), **fields)
     progress.write()
+
+
+def add_teachers_exercise(monkeypatch, name):
+    shutil.copytree(find("ex01").folder, Path("mine", name))
+    monkeypatch.setenv("JOBKIT_EXERCISES", str(Path("mine").resolve()))
 
 
 def ending(client, number):

@@ -17,6 +17,7 @@ from tests.exercises.grown_queue_stages import after_task
 from tests.released.sources import KEPT
 from tests.webui.course_steps import (
     FIRST_PATH,
+    add_teachers_exercise,
     build_up_to,
     continues_with,
     ending,
@@ -143,7 +144,8 @@ def test_a_task_opens_a_lesson_where_the_learner_finished_the_last_one(own, tmp_
     monkeypatch.setenv("JOBKIT_LESSONS", "/lab/tree/")
 
     def link():
-        return re.search(r'href="([^"]*01_life_of_a_job[^"]*)"', own.get("/build?task=1").text)[1]
+        (address,) = set(re.findall(r'href="([^"]*01_life_of_a_job[^"]*)"', own.get("/build?task=1").text))
+        return address
 
     build_up_to(1)
     assert link() == "/lab/tree/01_life_of_a_job.ipynb"
@@ -229,11 +231,6 @@ def test_a_part_of_the_queue_leads_on_the_same_on_any_path(own, done, number):
     own.post("/progress/path", data={"path": "safe"})
     build_up_to(None, done)
     assert after_pass(Progress.read(Path()), find(done)).lesson == IDEAS[number]
-
-
-def add_teachers_exercise(monkeypatch, name):
-    shutil.copytree(find("ex01").folder, Path("mine", name))
-    monkeypatch.setenv("JOBKIT_EXERCISES", str(Path("mine").resolve()))
 
 
 @pytest.mark.slow

@@ -193,7 +193,7 @@ def test_no_page_leads_to_a_build_page_that_the_site_lacks(tmp_path, monkeypatch
     for address in ("/", *LEAD_TO_THE_BUILD_PAGE):
         response = client.get(address)
         assert (response.status_code, f"{ROOT}/build" in response.text) == (200, False), address
-    assert "in lesson 08b" in client.get("/course").text
+    assert "in a later lesson" in client.get("/course").text
     assert ("/exercises/ex18" in client.get("/course").text) is not has_own_ex18
 
 
