@@ -30,6 +30,11 @@ def exposed_jupyterlab(tmp_path, monkeypatch):
     monkeypatch.setenv("JUPYTER_CONFIG_DIR", str(own_settings))
 
 
+def choose_plain_jupyterlab(context):
+    """Make the choice that a lesson's button "Plain JupyterLab" makes."""
+    context.add_cookies([{"name": "jobkit_view", "value": "plain", "url": "http://127.0.0.1/"}])
+
+
 def wait_for_kernel(page, name):
     """Wait until the notebook whose name starts with `name` is in front, and its kernel is idle.
 

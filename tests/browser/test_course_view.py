@@ -1,4 +1,4 @@
-"""Under `jobkit lab`, a lesson has the board's look, leads the learner with one button, and runs its helper cells."""
+"""Under `jobkit lab`, a lesson leads the learner with one button, and runs its helper cells by itself."""
 
 import re
 import sys
@@ -10,7 +10,7 @@ from playwright.sync_api import expect
 from exercises.course import IDEAS, PATHS, WHOLE_COURSE
 from exercises.grader.progress.progress_file import Progress
 from tests.browser.conftest import is_uncovered
-from tests.browser.lab import exposed_jupyterlab  # noqa: F401 - a fixture
+from tests.browser.lab import exposed_jupyterlab, wait_for_kernel  # noqa: F401 - a fixture
 from tests.browser.test_way_in import lab_in_a_terminal
 from tests.patience import PATIENCE, until
 
@@ -116,9 +116,8 @@ class Learner:
         seen = []
         while len(seen) < MAX_ACTIONS:
             seen.append(footer := self.read())
-            if footer["status"] == FINISHED or (
-                footer.get("cell") == until_cell and footer["status"] != "Read on."
-            ):
+            has_arrived = footer.get("cell") == until_cell and footer["main"] != "Continue ↓"
+            if has_arrived or footer["status"] == FINISHED:
                 return seen
             assert "error" not in footer["status"], self.cell(footer["cell"]).inner_text()
             if "optional" in footer["other"]:
@@ -221,10 +220,11 @@ def test_nothing_runs_by_itself_but_the_kits_unchanged_helpers(learner):
     learner.page.locator("#jobkit-bar").get_by_role("link", name="Leases").click()
     expect(learner.page.locator("#jobkit-bar h1")).to_have_text("Leases and expiry")
     expect(learner.status).to_contain_text("random.py")
-    learner.page.evaluate("jupyterapp.shell.currentWidget.sessionContext.session.kernel.info.then(() => true)")
+    expect(learner.cell("imports")).to_have_class(re.compile("jobkit-target"))
+    wait_for_kernel(learner.page, "02_")
     assert learner.read()["cell"] == "imports"
     assert learner.list_cells_that_ran() == []
-    expect(learner.page.locator(".jobkit-lesson").get_by_text("Run the folded cells too")).to_be_visible()
+    expect(learner.page.locator(".jobkit-lesson .by-hand").last).to_be_visible()
 
     (learner.lessons / "random.py").unlink()
     learner.page.evaluate("dispatchEvent(new Event('focus'))")
@@ -256,6 +256,23 @@ def test_an_answer_waits_for_the_guess_and_the_experiment(learner):
     assert "taken-reveal" not in learner.list_cells_that_ran()
     learner.cell("taken").locator(".jobkit-option").first.click()
     expect(learner.cell("taken-reveal")).to_contain_text("You guessed")
+
+
+@pytest.mark.weekly
+def test_in_an_old_copy_an_answer_waits_for_an_experiment_that_the_kit_does_not_know(learner):
+    learner.change_file("01", lambda _, by_id: by_id["taken-run"].update(id="old-run"))
+    learner.open("01")
+    assert learner.walk("01", until_cell="old-run")[-1]["main"] == "▶ Run"
+    assert "taken-reveal" not in learner.list_cells_that_ran()
+    learner.walk("01", until_cell="b-polls")
+    expect(learner.cell("taken-reveal")).to_contain_text("The answer is")
+
+
+@pytest.mark.weekly
+def test_a_link_opens_a_lesson_at_its_cell(learner):
+    learner.page.goto(f"{learner.address('05')}#cell-id=puzzle-intro")
+    learner.read()
+    expect(learner.page.locator(".jp-Cell.jp-mod-active", has_text="Puzzle: retry")).to_be_in_viewport()
 
 
 @pytest.mark.weekly
@@ -344,7 +361,7 @@ def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
 
     page.get_by_role("button", name="Plain JupyterLab").click()
     expect(page.locator("#jobkit-bar")).to_be_hidden()
-    expect(page.locator(".jp-Notebook:visible").get_by_text("Run the folded cells too")).to_be_visible()
+    expect(page.locator(".by-hand:visible").first).to_be_visible()
     learner.page.goto(learner.address("02"))
     page.get_by_role("button", name="Course view").wait_for()
     assert learner.list_cells_that_ran() == []

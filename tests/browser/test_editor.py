@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from exercises.grader.progress.progress_file import Progress
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
-from tests.browser.lab import exposed_jupyterlab, wait_for_kernel  # noqa: F401 - a fixture
+from tests.browser.lab import choose_plain_jupyterlab, exposed_jupyterlab, wait_for_kernel  # noqa: F401 - a fixture
 from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import STARTER, after_task
 from tests.patience import PATIENCE, until
@@ -436,7 +436,8 @@ def check_that_a_link_reaches_its_cell(context):
 
 @pytest.mark.weekly
 @pytest.mark.usefixtures("exposed_jupyterlab")
-def test_the_path_uses_two_tabs_and_keeps_a_cells_unsaved_text(tab, board, answer, tmp_path):
+def test_with_plain_jupyterlab_the_path_uses_two_tabs_and_keeps_unsaved_text(tab, board, answer, tmp_path):
+    choose_plain_jupyterlab(tab.context)
     lessons = tmp_path / "answers/lessons"
     copy_lessons(lessons)
     with lab.jupyter(board, lessons, tmp_path, tmp_path) as links:

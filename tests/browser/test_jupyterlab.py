@@ -13,7 +13,7 @@ import pytest
 from playwright.sync_api import expect
 
 from exercises.grader.progress.progress_file import Progress
-from tests.browser.lab import exposed_jupyterlab, jupyter, wait_for_kernel  # noqa: F401 - fixtures
+from tests.browser.lab import choose_plain_jupyterlab, exposed_jupyterlab, jupyter, wait_for_kernel  # noqa: F401 - fixtures
 from tests.jupyter_servers import TOKEN, ask
 from webui import create_app
 from webui.jupyter import lab
@@ -200,6 +200,7 @@ def test_jobkit_lab_is_calm_until_the_learner_changes_it_and_has_the_board(brows
             browser.new_page(viewport={"width": 1366, "height": 768}) as page,
         ):
             page.set_default_timeout(120_000)
+            choose_plain_jupyterlab(page.context)
             page.goto(links.lessons.replace("/lab?", "/lab/tree/lessons/00_start_here.ipynb?"))
             page.get_by_text("(ipykernel) | Idle").wait_for()
             if start == "first":
@@ -217,9 +218,10 @@ def test_jobkit_lab_is_calm_until_the_learner_changes_it_and_has_the_board(brows
             expect(board.get_by_role("link", name="Start the course").first).to_be_visible(timeout=60_000)
 
 
+@pytest.mark.weekly
 @pytest.mark.usefixtures("exposed_jupyterlab")
 def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser, tmp_path):
-    """The learner presses Shift+Enter in each cell of lesson 03, in the JupyterLab of `jobkit lab`."""
+    """The learner presses Shift+Enter in each cell of lesson 03, in plain JupyterLab."""
     lessons = tmp_path / "answers" / "lessons"
     copy_lessons(lessons)
     name = "03_zombies_and_fencing.ipynb"
@@ -246,6 +248,7 @@ def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser,
         browser.new_page(viewport={"width": 1366, "height": 768}) as page,
     ):
         page.set_default_timeout(120_000)
+        choose_plain_jupyterlab(page.context)
         page.goto(links.lessons.replace("/lab?", f"/lab/tree/lessons/{name}?"))
         page.get_by_role("heading", name="Zombies and fencing").click()
         wait_for_kernel(page, name)

@@ -11,7 +11,7 @@ from nbformat.v4 import new_code_cell, new_notebook, new_output
 from playwright.sync_api import expect
 
 from exercises.course import IDEAS
-from tests.browser.lab import exposed_jupyterlab, wait_for_kernel  # noqa: F401 - a fixture
+from tests.browser.lab import choose_plain_jupyterlab, exposed_jupyterlab, wait_for_kernel  # noqa: F401 - a fixture
 from tests.notebooks.conftest import prose
 from tests.patience import PATIENCE, until
 from webui import create_app
@@ -129,6 +129,7 @@ def learner(browser, tmp_path, monkeypatch):
     monkeypatch.delenv("JOBKIT_WIDGETS", raising=False)
     with browser.new_context(viewport={"width": 1366, "height": 768}) as context:
         context.set_default_timeout(60_000)  # less than Jupyter's own autosave interval
+        choose_plain_jupyterlab(context)  # these tests look at its tabs
         yield Learner(context, tmp_path)
 
 

@@ -1,5 +1,6 @@
 """Records the manual's pictures in Chromium: the front page, notebooks and ex18. `make picture` runs this."""
 
+import re
 from contextlib import contextmanager
 from io import BytesIO
 from pathlib import Path
@@ -132,29 +133,32 @@ def save_gif(frames, file):
 
 @contextmanager
 def in_jupyter(page, notebook):
-    """Open a notebook as `jobkit lab` does, and run its first cell of code. Yield the folder `answers`."""
+    """Open a lesson as `jobkit lab` does, and wait for its set-up. Yield the folder `answers`."""
     with TemporaryDirectory() as name, listen("127.0.0.1", 0) as sock, serve_in_background(create_app(), sock):
         folder = Path(name)
         lessons = folder / "answers" / "lessons"
         copy_lessons(lessons)
         with lab.jupyter(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, folder, folder) as links:
             page.set_default_timeout(120_000)
-            page.goto(links.lessons.replace("/lab?", f"/doc/tree/lessons/{notebook}?"))
-            page.get_by_text("(ipykernel) | Idle").wait_for()
-            if page.locator("#filebrowser").is_visible():
-                page.keyboard.press("Control+b")
-            page.locator(".jp-CodeCell .cm-content").first.click()
-            page.keyboard.press("Shift+Enter")
+            page.goto(links.lessons.replace("/lab?", f"/lab/tree/lessons/{notebook}?"))
+            page.locator("[data-jobkit-role=setup] .jp-InputPrompt", has_text="1").wait_for(state="attached")
             yield lessons.parent
+
+
+def run_cell(page, code):
+    """Press the Run button of the first cell that has this code, and wait for the cell's end."""
+    cell = page.locator(".jp-CodeCell", has_text=code).first
+    cell.get_by_role("button", name="▶ Run").click()
+    cell.locator(".jp-InputPrompt", has_text=re.compile(r"\d")).wait_for()
+    page.keyboard.press("Shift")  # or the lesson would keep scrolling to its next cell
+    return cell
 
 
 def photograph_notebook(page, file):
     """Make a zombie on the playground's pinned board, and save the screen."""
     with in_jupyter(page, "playground.ipynb"):
         page.get_by_role("button", name="Pin beside the cells").click()
-        page.get_by_role("heading", name="Move the picture").click()
-        for _ in range(7):  # through the cell with the workers
-            page.keyboard.press("Shift+Enter")
+        run_cell(page, "def charge")
         board = page.frame_locator(".jobkit-pinned[data-state=live] iframe")
         wake_a_zombie(board)
         heading = page.locator(".jp-Cell", has_text="Charge a customer twice")
@@ -167,26 +171,23 @@ def photograph_lesson(page, file):
     """Run lesson 03 up to step 4, which comes before its first question, and save the screen."""
     with in_jupyter(page, "03_zombies_and_fencing.ipynb"):
         page.locator(".jobkit-pinned[data-state=live]").wait_for()
-        for _ in range(8):  # a text and a cell of code for each step
-            page.keyboard.press("Shift+Enter")
+        for step in range(1, 5):
+            run_cell(page, f"lesson.step({step})")
         page.get_by_text("A has the token J1:1 and B has J1:2").wait_for()
         board = page.frame_locator(".jobkit-pinned[data-state=live] iframe")
         board.get_by_text("J1:2").first.wait_for()
         page.locator(".jp-Cell", has_text="Such a worker is called").evaluate("cell => cell.scrollIntoView()")
         board.locator("body").evaluate(SETTLE)
-        Image.open(BytesIO(page.locator(".jp-NotebookPanel").screenshot())).save(file, quality=90)
+        Image.open(BytesIO(page.screenshot())).save(file, quality=90)
 
 
 def photograph_real_run(page, file):
     """Run lesson 14's zombie on an answer to ex19, and save the cell with its picture."""
     with in_jupyter(page, "14_your_queue_for_real.ipynb") as answers:
         (answers / "ex19_your_queue_grows.py").write_text(grown_queue_stages.after_task(6), encoding="utf-8")
-        project = page.locator(".jp-CodeCell", has_text="lesson.Project()")
-        zombie = page.locator(".jp-CodeCell", has_text='run.freeze("A")')
-        for cell in project, zombie:
-            cell.locator(".cm-content").click()
-            page.keyboard.press("Shift+Enter")
-        project.get_by_text("is your queue from ex19").wait_for()
+        project = run_cell(page, "lesson.Project()")
+        zombie = run_cell(page, 'run.freeze("A")')
+        project.get_by_text("is your queue from part two").wait_for()
         zombie.get_by_text("paid twice").wait_for()
         project.locator(".cm-content").click()  # or the next cell's blue frame would reach into the picture
         Image.open(BytesIO(zombie.screenshot())).save(file, quality=90)

@@ -72,7 +72,7 @@ export class Cells {
     if (role === "puzzle") return isSolved(cell);
     if (role === "guess") return Boolean(this.revealOf(cell)) && hasOutput(this.revealOf(cell));
     if (role === "quiz" || role === "slider" || this.hasFailed(cell)) return false;
-    if (this.isHelper(cell)) return role !== "reveal" || hasOutput(cell);
+    if (this.isHelper(cell) && ["setup", "aside"].includes(role)) return true;
     return Boolean(cell.model.executionCount);
   }
 
@@ -135,14 +135,21 @@ export class Cells {
   #isDue(cell, isInSight) {
     const { sentAt, succeededAt } = this.runs;
     const role = this.role(cell);
-    const builtOn = this.above(cell).filter((other) => !INDEPENDENT_ROLES.includes(this.role(other)));
-    const isFirstRun = !sentAt(cell) && builtOn.filter((other) => this.role(other) === "setup").every(succeededAt);
+    const setUp = this.above(cell).filter((other) => this.role(other) === "setup");
+    const isFirstRun = !sentAt(cell) && setUp.every(succeededAt) && (setUp.length > 0 || role === "setup");
     if (["setup", "quiz", "aside"].includes(role)) return isFirstRun;
     if (role === "finish") {
       const isReached = this.frontier === cell && this.isComplete && isInSight(cell);
       return isFirstRun && (isReached || (this.course.isFinished && hasOutput(cell)));
     }
     if (role === "reveal" && !(this.guessOf(cell) && this.isDone(this.guessOf(cell)))) return false;
-    return succeededAt(builtOn.at(-1)) > sentAt(cell);
+    return succeededAt(this.#findPredecessor(cell)) > sentAt(cell);
+  }
+
+  /** Return the cell that this one builds on in the kit's lesson. An old or a rearranged copy can lack it. */
+  #findPredecessor(cell) {
+    const ids = Object.keys(this.course.cells);
+    const id = ids.slice(0, ids.indexOf(cell.model.id)).findLast((each) => !INDEPENDENT_ROLES.includes(this.course.cells[each].role));
+    return this.above(cell).find(({ model }) => model.id === id);
   }
 }

@@ -49,13 +49,16 @@ export class FileWatch {
   }
 
   async #check() {
-    const { contentsModel, isDisposed, path } = this.context;
-    if (isDisposed) return;
-    const onDisk = await this.app.serviceManager.contents.get(path, { content: false, hash: true }).catch(() => null);
+    const { context } = this;
+    if (context.isDisposed) return;
+    const hashBefore = context.contentsModel.hash; // a save can end while the file is being read
+    const onDisk = await this.app.serviceManager.contents.get(context.path, { content: false, hash: true }).catch(() => null);
+    if (context.isDisposed) return;
     if (!onDisk) this.#saveProblem = "Your edits aren't saved, because Jupyter can't reach the lesson's file.";
-    else if (onDisk.hash === this.context.contentsModel?.hash || contentsModel !== this.context.contentsModel) this.#saveProblem = "";
+    else if ([hashBefore, context.contentsModel.hash].includes(onDisk.hash)) this.#saveProblem = "";
     else this.#saveProblem = "Your edits aren't saved, because the lesson's file has been changed elsewhere.";
-    if (this.context.model?.dirty) this.timer = setTimeout(() => this.#check(), CHECK_MILLIS);
+    clearTimeout(this.timer);
+    if (context.model.dirty) this.timer = setTimeout(() => this.#check(), CHECK_MILLIS);
     this.onChange();
   }
 }

@@ -42,6 +42,12 @@ function describeTarget(lesson) {
     return { status: "You've finished this lesson.", label: link.textContent, onClick: () => link.click(), onKey: focusButton };
   }
 
+  const lost = isReady && cells.listLost(cell).length;
+  if (lost) {
+    const label = lost > 1 ? `Run the ${lost} cells above again` : "Run the cell above again";
+    return { status: "Python has started afresh, without your earlier results.", label, onClick: () => lesson.catchUp(cell) };
+  }
+
   const other = offerSkip(lesson, cell);
   const node = lesson.findTargetNode();
   if (!scrolling.isInSight(node)) {
@@ -51,12 +57,6 @@ function describeTarget(lesson) {
   if (!isReady) {
     const status = cells.all.some(runs.succeededAt) ? "One moment…" : "Starting Python…";
     return { status, label: "▶ Run", onClick: cells.isLearners(cell) ? () => lesson.run(cell) : undefined };
-  }
-
-  const lost = cells.listLost(cell).length;
-  if (lost) {
-    const label = lost > 1 ? `Run the ${lost} cells above again` : "Run the cell above again";
-    return { status: "Python has started afresh, without your earlier results.", label, onClick: () => lesson.catchUp(cell) };
   }
   return { other, ...describeCellInSight(lesson, cell) };
 }
@@ -90,6 +90,7 @@ function describeCellInSight(lesson, cell) {
     return run("You can still make your guess above.", "Show the answer");
   }
   if (role === "finish") return run("You can come back to the rest later.", "Finish this lesson");
+  if (cells.isHelper(cell) && !runs.succeededAt(cell)) return run("This part is waiting for a cell that hasn't run.", "Show it anyway");
   if (role !== "puzzle" && cell.model.executionCount) return run("You can change this cell, and run it again.");
   if (role !== "puzzle") return run("Read the code, and then run it.");
   if (isSolved(cell)) return run("You've solved this puzzle. You can try another way.");
