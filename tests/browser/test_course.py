@@ -178,7 +178,7 @@ def test_names_get_buttons_and_no_slider(page, with_outputs):
 def test_the_lessons_lead_to_the_playground(page, with_outputs):
     page.goto(f"{with_outputs}/lessons")
     page.get_by_role("link", name="the playground").click()
-    expect(page.locator("pre").first).to_contain_text("lesson.board(queue)")
+    expect(page.locator("pre").nth(1)).to_contain_text("lesson.board(queue)")
     page.get_by_text("Tried it? Compare.").first.click()
     expect(page.get_by_text("The function still runs twice")).to_be_visible()
     check_access(page)
