@@ -111,18 +111,18 @@ def before_python(page, script):
     page.context.route("**/js/site/kit.js", prepend)
 
 
-def test_the_bar_ticks_the_lessons_and_exercises_that_the_browser_knows(tab, top):  # noqa: F811
-    tab.goto(f"{top}/build/ex15.html")
-    done = ["lessons/08b_is_your_job_safe", "exercises/ex14"]
-    script = (
-        """async (done) => (await import(document.querySelector("[src$='visitor.js']").src)).note({ done })"""
-    )
-    tab.evaluate(script, done)
+def test_the_bar_ticks_a_finished_lesson_before_and_after_python_has_loaded(tab, build):
+    held = []
+    tab.context.route("**/own_queue.zip", lambda route: held.append(route))  # noqa: PLW0108
+    tab.goto(build)
+    go_on(tab, "#steps a:has-text('Jobs')")
     tab.reload()
-    ticked = ["✓ Is your job safe?", "✓ Charge and receipt"]
-    expect(tab.locator("#steps .ok")).to_have_text(ticked)
-    shows(tab, "#verdict", "checks pass")  # Python has drawn the bar again
-    expect(tab.locator("#steps .ok")).to_have_text(ticked)
+    expect(tab.locator("#steps .ok")).to_have_text(["✓ Jobs"])
+
+    tab.context.unroute_all()
+    tab.reload()
+    shows(tab, "#verdict", "0 of 5 checks pass")
+    expect(tab.locator("#steps .ok")).to_have_text(["✓ Jobs"])
 
 
 def test_a_student_fails_a_task_passes_it_and_keeps_the_answer(tab, build):

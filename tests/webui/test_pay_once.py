@@ -357,7 +357,7 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     tab = Tab(tmp_path, "/build?task=8")
     tab.save(with_pay(KEYED))
-    tab.wait_for(">Pay once<")
+    tab.wait_for(">Pay once</a>")
     for lesson in "00", "01", "02", "03", "04", "05", "06":
         tab.client.post("/progress/finished", data={"lesson": lesson})
     course = tab.client.get("/course").text

@@ -109,25 +109,18 @@ function firstPicture(step) {
     link.className = world.querySelector(`#step-${tick}.ok`) ? "ok" : "earlier";
     link.querySelector("b").prepend("✓ ");
   }
-  return picture.innerHTML;
-}
-
-/** Tick the bar's lessons and other exercises. Only the browser knows all that the visitor has done. */
-function tickCourseSteps() {
   const { done } = visitor.read();
-  for (const link of world.querySelectorAll("#steps [data-key]:not(.ok)")) {
+  for (const link of picture.querySelectorAll("#steps [data-key]")) {
     if (!done.includes(link.dataset.key)) continue;
     link.className = "ok";
-    link.title += ", done";
     link.querySelector("b").prepend("✓ ");
   }
+  return picture.innerHTML;
 }
-document.addEventListener("htmx:after:swap", tickCourseSteps);
 
 async function show(step) {
   visit = { step };
   await window.htmx.swap({ text: firstPicture(step), target: world, swap: "innerMorph", sourceElement: world });
-  tickCourseSteps();
   const { classList } = document.body;
   classList.remove("workbench", "front-page", "free-play");
   classList.add(...document.getElementById("playback").dataset.kind.split(" "));
