@@ -3,7 +3,8 @@
     python tests/benchmarks/lesson_start.py
 
 A lesson is ready when its set-up has run and its board is live. Plain JupyterLab runs nothing, so there the
-clock stops when the kernel is idle. Each round opens another lesson from the Course page, visits a task, and returns.
+clock stops when the kernel is idle. Each round opens another lesson from the Course page, visits a task,
+and returns.
 """
 
 import sys
@@ -18,8 +19,7 @@ sys.path.insert(0, str(Path(__file__).parents[2]))
 
 from exercises.course import IDEAS
 from tests.browser.conftest import CHROMIUM
-from tests.browser.lab import choose_plain_jupyterlab
-from tests.browser.test_way_in import lab_in_a_terminal
+from tests.browser.lab import choose_plain_jupyterlab, lab_in_a_terminal
 
 LESSONS = ("01", "02", "03", "04", "05")
 READY = {

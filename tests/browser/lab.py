@@ -1,14 +1,21 @@
 """JupyterLab in a browser, with a notebook's board."""
 
+import os
 import re
+import shlex
+import sys
 from collections.abc import Iterator
+from contextlib import contextmanager
 
 import nbformat
 import pytest
 from playwright.sync_api import expect
 
+from tests.children import Child
 from tests.jupyter_servers import TOKEN, running_jupyter
+from tests.patience import PATIENCE, until
 from tests.recipes import blocks
+from tests.worker.boards import ROOT, own_data, said_at_start
 
 
 @pytest.fixture(scope="module")
@@ -28,6 +35,30 @@ def exposed_jupyterlab(tmp_path, monkeypatch):
     own_settings.mkdir()
     (own_settings / "jupyter_lab_config.py").write_text("c.LabApp.expose_app_in_browser = True")
     monkeypatch.setenv("JUPYTER_CONFIG_DIR", str(own_settings))
+
+
+@contextmanager
+def lab_in_a_terminal(folder):
+    """Run `jobkit lab` with a browser that only notes its arguments; yield what it said, and these."""
+    noted, fake = folder / "noted", folder / "browser"
+    fake.write_text(f'#!/bin/sh\necho "$@" > {shlex.quote(str(noted))}\n')
+    fake.chmod(0o755)
+    environment = (
+        os.environ | own_data(folder) | {"PYTHONPATH": str(ROOT), "BROWSER": str(fake), "DISPLAY": ":99"}
+    )
+    ours, theirs = os.openpty()
+    command = [sys.executable, "-m", "webui.cli", "lab"]
+    with (
+        Child(command, cwd=folder, env=environment, stdout=theirs) as process,
+        os.fdopen(ours) as terminal,
+    ):
+        os.close(theirs)
+        process.stdout = terminal
+        try:
+            yield said_at_start(process), until(lambda: noted.exists() and noted.read_text().strip())
+        finally:
+            process.terminate()
+            process.wait(PATIENCE)
 
 
 def choose_plain_jupyterlab(context):

@@ -10,8 +10,7 @@ from playwright.sync_api import expect
 from exercises.course import IDEAS, PATHS, WHOLE_COURSE
 from exercises.grader.progress.progress_file import Progress
 from tests.browser.conftest import is_uncovered
-from tests.browser.lab import exposed_jupyterlab, wait_for_kernel  # noqa: F401 - a fixture
-from tests.browser.test_way_in import lab_in_a_terminal
+from tests.browser.lab import exposed_jupyterlab, lab_in_a_terminal, wait_for_kernel  # noqa: F401 - a fixture
 from tests.patience import PATIENCE, until
 
 pytestmark = [
@@ -266,6 +265,27 @@ def test_in_an_old_copy_an_answer_waits_for_an_experiment_that_the_kit_does_not_
     assert "taken-reveal" not in learner.list_cells_that_ran()
     learner.walk("01", until_cell="b-polls")
     expect(learner.cell("taken-reveal")).to_contain_text("The answer is")
+
+
+@pytest.mark.weekly
+def test_a_late_guess_is_not_judged_by_the_variables_of_a_later_cell(learner):
+    learner.open("12")
+    for cell_id in "crash-run", "zombie-run":
+        learner.cell(cell_id).get_by_role("button", name="▶ Run").click()
+        learner.read()
+    learner.cell("crash").locator(".jobkit-option").first.click()
+    expect(learner.cell("crash").locator(".jobkit-chosen")).to_be_attached()
+    learner.read()
+    assert "crash-reveal" not in learner.list_cells_that_ran()
+    learner.cell("crash-run").get_by_role("button", name="▶ Run").click()
+    expect(learner.cell("crash-reveal")).to_contain_text("The answer is")
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize(("number", "opener"), [("09", "order"), ("10", "budget"), ("13", "follow")])
+def test_an_optional_section_needs_only_the_set_up(learner, number, opener):
+    learner.open(number)
+    until(lambda: opener in learner.list_cells_that_ran())
 
 
 @pytest.mark.weekly

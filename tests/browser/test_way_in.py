@@ -1,12 +1,10 @@
 """`jobkit lab` opens one link, which signs in to Jupyter and lands on the front page."""
 
-import os
 import re
-import shlex
 import stat
 import subprocess
 import sys
-from contextlib import closing, contextmanager, nullcontext
+from contextlib import closing, nullcontext
 from pathlib import Path
 from urllib.parse import urlsplit
 from urllib.request import url2pathname
@@ -15,9 +13,7 @@ import pytest
 from click.testing import CliRunner
 from playwright.sync_api import expect
 
-from tests.children import Child
-from tests.patience import PATIENCE, until
-from tests.worker.boards import ROOT, own_data, said_at_start
+from tests.browser.lab import lab_in_a_terminal
 from webui import browser
 from webui.cli import main, serve
 from webui.server import listen
@@ -26,30 +22,6 @@ pytestmark = [
     pytest.mark.slow,
     pytest.mark.skipif(sys.platform != "linux", reason="the screen and the terminal are faked for Linux"),
 ]
-
-
-@contextmanager
-def lab_in_a_terminal(folder):
-    """Run `jobkit lab` with a browser that only notes its arguments; yield what it said, and these."""
-    noted, fake = folder / "noted", folder / "browser"
-    fake.write_text(f'#!/bin/sh\necho "$@" > {shlex.quote(str(noted))}\n')
-    fake.chmod(0o755)
-    environment = (
-        os.environ | own_data(folder) | {"PYTHONPATH": str(ROOT), "BROWSER": str(fake), "DISPLAY": ":99"}
-    )
-    ours, theirs = os.openpty()
-    command = [sys.executable, "-m", "webui.cli", "lab"]
-    with (
-        Child(command, cwd=folder, env=environment, stdout=theirs) as process,
-        os.fdopen(ours) as terminal,
-    ):
-        os.close(theirs)
-        process.stdout = terminal
-        try:
-            yield said_at_start(process), until(lambda: noted.exists() and noted.read_text().strip())
-        finally:
-            process.terminate()
-            process.wait(PATIENCE)
 
 
 def contents_of(file_address):

@@ -142,14 +142,12 @@ export class Cells {
       const isReached = this.frontier === cell && this.isComplete && isInSight(cell);
       return isFirstRun && (isReached || (this.course.isFinished && hasOutput(cell)));
     }
-    if (role === "reveal" && !(this.guessOf(cell) && this.isDone(this.guessOf(cell)))) return false;
-    return succeededAt(this.#findPredecessor(cell)) > sentAt(cell);
-  }
 
-  /** Return the cell that this one builds on in the kit's lesson. An old or a rearranged copy can lack it. */
-  #findPredecessor(cell) {
-    const ids = Object.keys(this.course.cells);
-    const id = ids.slice(0, ids.indexOf(cell.model.id)).findLast((each) => !INDEPENDENT_ROLES.includes(this.course.cells[each].role));
-    return this.above(cell).find(({ model }) => model.id === id);
+    // An old or a rearranged copy can lack this cell.
+    const baseTurn = succeededAt(this.above(cell).find(({ model }) => model.id === this.original(cell).buildsOn));
+    if (role !== "reveal") return baseTurn > sentAt(cell);
+    const isGuessed = Boolean(this.guessOf(cell)) && this.isDone(this.guessOf(cell));
+    const isOverwritten = this.below(cell).some((other) => this.isLearners(other) && sentAt(other) > baseTurn); // the result's variables
+    return baseTurn > sentAt(cell) && isGuessed && !isOverwritten;
   }
 }
