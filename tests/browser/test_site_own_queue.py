@@ -115,7 +115,10 @@ def test_the_bar_ticks_a_finished_lesson_before_and_after_python_has_loaded(tab,
     held = []
     tab.context.route("**/own_queue.zip", lambda route: held.append(route))  # noqa: PLW0108
     tab.goto(build)
-    go_on(tab, "#steps a:has-text('Jobs')")
+    with tab.expect_popup() as opened:
+        tab.locator("#steps").get_by_role("link", name="Jobs").click()
+    opened.value.wait_for_load_state()
+    finish_lesson(opened.value)
     tab.reload()
     expect(tab.locator("#steps .ok")).to_have_text(["✓ Jobs"])
 
