@@ -104,10 +104,11 @@ class Learner:
         cells = nbformat.read(self.file(number), as_version=4).cells
         place = [cell.id for cell in cells].index(cell_id)
         solution = re.search(r"(?s)```python\n(.*?)```", "".join(cell.source for cell in cells[place:]))[1]
-        first_line, *_, last_line = cells[place].source.splitlines()
-        self.rewrite(
-            cell_id, f"{first_line}\n{solution}" if first_line.startswith("%%") else solution + last_line
-        )
+        starter = cells[place].source
+        if starter.startswith("%%worker"):  # its solution is only the loop
+            self.rewrite(cell_id, starter.partition("while True:")[0] + solution)
+        else:
+            self.rewrite(cell_id, solution + starter.splitlines()[-1])
         self.page.keyboard.press("Shift+Enter")
 
     def walk(self, number, until_cell=None):
@@ -132,6 +133,7 @@ class Learner:
                 assert is_uncovered(self.page, ".jobkit-lesson .jobkit-puzzle > h2")
                 expect(self.page.locator(".jobkit-lesson .jobkit-puzzle")).to_contain_text("✗")
                 self.solve(number, footer["cell"])
+                self.read()
                 expect(self.page.locator(".jobkit-lesson .jobkit-puzzle > h2")).to_have_text("✓ Puzzle solved")
             else:
                 self.main.click()
@@ -285,14 +287,16 @@ def test_a_late_guess_is_not_judged_by_the_variables_of_a_later_cell(learner):
 @pytest.mark.parametrize(("number", "opener"), [("09", "order"), ("10", "budget"), ("13", "follow")])
 def test_an_optional_section_needs_only_the_set_up(learner, number, opener):
     learner.open(number)
+    assert opener not in learner.list_cells_that_ran()
+    learner.cell(opener).evaluate("cell => cell.scrollIntoView()")
     until(lambda: opener in learner.list_cells_that_ran())
 
 
 @pytest.mark.weekly
 def test_a_link_opens_a_lesson_at_its_cell(learner):
     learner.page.goto(f"{learner.address('05')}#cell-id=puzzle-intro")
-    learner.read()
     expect(learner.page.locator(".jp-Cell.jp-mod-active", has_text="Puzzle: retry")).to_be_in_viewport()
+    assert learner.read()["cell"] == "puzzle"
 
 
 @pytest.mark.weekly
@@ -383,7 +387,7 @@ def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
     expect(page.locator("#jobkit-bar")).to_be_hidden()
     expect(page.locator(".by-hand:visible").first).to_be_visible()
     learner.page.goto(learner.address("02"))
-    page.get_by_role("button", name="Course view").wait_for()
+    wait_for_kernel(page, "02_")
     assert learner.list_cells_that_ran() == []
     page.get_by_role("button", name="Course view").click()
     learner.read()

@@ -94,13 +94,15 @@ export class Cells {
     const { activeCell, activeCellIndex, mode } = this.notebook;
     const { frontier } = this;
     const isPastFrontier = (cell) => Boolean(frontier) && this.place(cell) > this.place(frontier);
+    const isAtQuestion = Boolean(frontier) && ["guess", "quiz"].includes(this.role(frontier));
     if (activeCell?.model.type === "code" && (this.isLearners(activeCell) || mode === "edit")) {
-      const skipsQuestion = isPastFrontier(activeCell) && ["guess", "quiz"].includes(this.role(frontier));
+      const skipsQuestion = isAtQuestion && isPastFrontier(activeCell);
       if (!skipsQuestion || this.role(activeCell) === "own") return activeCell;
     }
     if (activeCellIndex === 0 && this.furthest) return frontier; // the lesson has just been opened again
     const isNext = (cell) => this.isLearners(cell) && this.role(cell) !== "own" && !this.memory.passed[cell.model.id];
     const next = this.below(activeCell).find(isNext);
+    if (next && this.role(next) === "puzzle" && this.place(next) === activeCellIndex + 1 && !isAtQuestion) return next;
     return next && !isPastFrontier(next) ? next : frontier;
   }
 
@@ -127,24 +129,27 @@ export class Cells {
     return !hasMovedOn && listOutputs(cell).some(({ data }) => data[WIDGET]);
   }
 
-  /** Return the helper cell that should run next, if any. `isInSight` tells whether the learner sees a cell. */
-  findDue(isInSight) {
-    return this.all.find((cell) => this.isHelper(cell) && (this.needsRedraw(cell) || this.#isDue(cell, isInSight)));
+  /** Return the helper cell that should run next, if any. */
+  findDue(scrolling) {
+    return this.all.find((cell) => this.isHelper(cell) && (this.needsRedraw(cell) || this.#isDue(cell, scrolling)));
   }
 
-  #isDue(cell, isInSight) {
+  #isDue(cell, scrolling) {
     const { sentAt, succeededAt } = this.runs;
     const role = this.role(cell);
     const setUp = this.above(cell).filter((other) => this.role(other) === "setup");
     const isFirstRun = !sentAt(cell) && setUp.every(succeededAt) && (setUp.length > 0 || role === "setup");
     if (["setup", "quiz", "aside"].includes(role)) return isFirstRun;
     if (role === "finish") {
-      const isReached = this.frontier === cell && this.isComplete && isInSight(cell);
+      const isReached = this.frontier === cell && this.isComplete && scrolling.isInSight(cell.node);
       return isFirstRun && (isReached || (this.course.isFinished && hasOutput(cell)));
     }
 
     // An old or a rearranged copy can lack this cell.
-    const baseTurn = succeededAt(this.above(cell).find(({ model }) => model.id === this.original(cell).buildsOn));
+    const base = this.above(cell).find(({ model }) => model.id === this.original(cell).buildsOn);
+    const baseTurn = succeededAt(base);
+    const opensOptionalSection = this.original(cell).isOptional && setUp.includes(base);
+    if (opensOptionalSection && !scrolling.hasReached(cell.node)) return false;
     if (role !== "reveal") return baseTurn > sentAt(cell);
     const isGuessed = Boolean(this.guessOf(cell)) && this.isDone(this.guessOf(cell));
     const isOverwritten = this.below(cell).some((other) => this.isLearners(other) && sentAt(other) > baseTurn); // the result's variables

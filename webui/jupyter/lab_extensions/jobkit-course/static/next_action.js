@@ -36,8 +36,8 @@ function describeTarget(lesson) {
 
   const role = cells.role(cell);
   const isReady = runs.canRun && !lesson.isWorking && !lesson.findDueHelper();
-  const link = cell.node.querySelector("a.jobkit-next");
-  if (role === "finish" && link && isReady && runs.succeededAt(cell)) {
+  if (role === "finish" && isReady && runs.succeededAt(cell)) {
+    const link = cell.node.querySelector("a.jobkit-next") ?? document.querySelector("#jobkit-bar #crumbs a");
     const focusButton = () => lesson.controls.main.focus();
     return { status: "You've finished this lesson.", label: link.textContent, onClick: () => link.click(), onKey: focusButton };
   }
@@ -51,8 +51,9 @@ function describeTarget(lesson) {
   const other = offerSkip(lesson, cell);
   const node = lesson.findTargetNode();
   if (!scrolling.isInSight(node)) {
-    const label = scrolling.isAbove(node) ? "Back to your place ↑" : "Continue ↓";
-    return { status: describeReading(lesson, cell), label, onClick: () => lesson.turnPage(), other };
+    const onClick = () => lesson.turnPage();
+    if (scrolling.isAbove(node)) return { status: "The lesson continues further up.", label: "Back to your place ↑", onClick, other };
+    return { status: describeReading(lesson, cell), label: "Continue ↓", onClick, other };
   }
   if (!isReady) {
     const status = cells.all.some(runs.succeededAt) ? "One moment…" : "Starting Python…";
@@ -63,9 +64,7 @@ function describeTarget(lesson) {
 
 function describeReading({ cells, scrolling }, target) {
   const previous = cells.above(target).at(-1);
-  if (previous && isSolved(previous) && scrolling.isInSight(previous.node)) return "✓ You've solved the puzzle.";
-  if (cells.role(target) === "finish" && cells.course.isFinished) return "";
-  return scrolling.isAbove(target.node) ? "" : "Read on.";
+  return previous && isSolved(previous) && scrolling.isInSight(previous.node) ? "✓ You've solved the puzzle." : "Read on.";
 }
 
 function describeCellInSight(lesson, cell) {

@@ -29,6 +29,7 @@ export class Scrolling {
   }
 
   isInSight = (node) => this.countVisiblePixels(node) >= Math.min(node.offsetHeight, ENOUGH_OF_THE_VIEW * this.window.clientHeight) - 2;
+  hasReached = (node) => node.isConnected && this.#measure(node).top < this.window.clientHeight;
   isAbove = (node) => this.#measure(node).top < 0;
 
   /** Return how far to scroll down to see all of a node, or else its beginning. */
