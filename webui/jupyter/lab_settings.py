@@ -60,6 +60,7 @@ def write_settings(folder: Path, work: Path, board_url: str = "", lessons_path: 
     lab_config.mkdir(parents=True)
     page_config = {
         "disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True},
+        "buildCheck": False,  # it delays each visit, and the kit's extensions need no build
         "jobkitBoard": board_url,
         "jobkitLessons": [lessons_path + lesson.name for lesson in list_original_lessons(NOTEBOOKS)],
         "jobkitSignIn": SIGN_IN_PATH,
