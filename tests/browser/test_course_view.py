@@ -31,7 +31,7 @@ READ_FOOTER = """async () => {
     const { activeCell, outerNode, widgets } = jupyterapp.shell.currentWidget.content;
     const cell = widgets.find((each) => each.hasClass("jobkit-target"))?.model.id;
     return JSON.stringify({
-      status: words("p"), main: words(".jobkit-main span"), other: words(".jobkit-other"), cell,
+      status: words("p"), main: words(".jobkit-main span"), other: words(".jobkit-other u"), cell,
       place: [outerNode.scrollTop, outerNode.scrollHeight, activeCell.model.id],
     });
   };
@@ -245,6 +245,58 @@ def test_the_footer_leads_to_the_end_of_each_main_lesson(learner, number):
 
 
 @pytest.mark.weekly
+def test_a_run_brings_its_result_and_the_next_cell_into_sight(learner):
+    learner.open("03")
+    learner.walk("03", until_cell="a-polls")
+    learner.main.click()
+    footer = learner.read()
+    assert (footer["cell"], footer["main"]) == ("at-lease-end", "▶ Run")
+    expect(learner.cell("a-polls").get_by_text("A's lease expires at 30000 ms")).to_be_in_viewport(ratio=1)
+
+
+@pytest.mark.weekly
+def test_a_held_key_runs_each_cell_once_and_stops_at_the_question(learner):
+    learner.open("02")
+    learner.expect_a_live_board()
+    learner.page.keyboard.down("Shift")
+
+    def press_again():
+        learner.page.keyboard.down("Enter")
+        return learner.cell("held").locator(".jobkit-option:focus").count()
+
+    until(press_again)
+    count = len(learner.list_cells_that_ran())
+    expect(learner.cell("held").locator(".jp-InputPrompt")).to_have_text(f"[{count}]:")
+    assert "held-run" not in learner.list_cells_that_ran()
+
+
+@pytest.mark.weekly
+def test_a_file_that_stops_the_helpers_leaves_the_learner_at_their_place(learner):
+    learner.open("02")
+    learner.walk("02", until_cell="a-polls")
+    learner.page.locator("#jobkit-bar").get_by_role("link", name="Course").click()
+    learner.page.wait_for_url("**/course")
+    (learner.lessons / "lesson.py").write_text("")
+    assert learner.open("02")["cell"] == "a-polls"
+    expect(learner.status).to_contain_text("lesson.py")
+
+
+@pytest.mark.weekly
+def test_a_link_to_a_deleted_copy_says_how_to_get_a_new_one(learner):
+    learner.file("04").unlink()
+    learner.open("02")
+    learner.page.locator("#jobkit-bar").get_by_role("link", name="Backoff").click()
+    expect(learner.page.get_by_text("Your copy of this lesson is missing.")).to_be_visible()
+
+
+@pytest.mark.weekly
+def test_the_playground_has_an_end(learner):
+    learner.open("playground")
+    learner.cell("built-code").get_by_role("button", name="▶ Run").click()
+    expect(learner.status).to_contain_text("You've reached the end.")
+
+
+@pytest.mark.weekly
 def test_an_answer_waits_for_the_guess_and_the_experiment(learner):
     learner.open("01")
     learner.walk("01", until_cell="taken")
@@ -303,11 +355,28 @@ def test_a_link_opens_a_lesson_at_its_cell(learner):
 def test_a_lesson_with_skipped_parts_finishes_only_on_request(learner):
     learner.open("01")
     learner.walk("01", until_cell="check")
-    learner.other.click()
+    learner.page.keyboard.press("Alt+s")
     assert learner.walk("01", until_cell="finish")[-1]["main"] == "Finish this lesson"
     assert Progress.read(learner.folder).course.finished == []
     learner.main.click()
     expect(learner.status).to_have_text(FINISHED)
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize("has_left", [False, True], ids=["cleared", "never saved"])
+def test_questions_come_back_if_their_output_is_gone(learner, has_left):
+    learner.open("01")
+    questions = learner.cell("check").locator(".jobkit")
+    expect(questions).to_have_count(3)
+    if has_left:
+        learner.page.locator("#jobkit-bar").get_by_role("link", name="Course").click()
+        learner.page.wait_for_url("**/course")
+        learner.change_file("01", lambda _, by_id: by_id["check"].update(outputs=[], execution_count=None))
+        learner.open("01")
+    else:
+        learner.page.evaluate("jupyterapp.commands.execute('notebook:clear-all-cell-outputs')")
+    expect(questions).to_have_count(3)
+    learner.expect_a_live_board()
 
 
 @pytest.mark.weekly
@@ -368,6 +437,8 @@ def test_the_board_is_live_after_restart_and_run_all(learner):
 def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
     page = learner.page
     learner.open("01")
+    errors = []
+    page.on("pageerror", lambda error: errors.append(error))
     toolbar = page.locator(".jp-NotebookPanel:visible > .jp-NotebookPanel-toolbar")
     expect(toolbar).to_be_hidden()
     page.keyboard.press("b")
@@ -375,6 +446,7 @@ def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
     page.keyboard.type("print(6 * 7)")
     page.keyboard.press("Shift+Enter")
     expect(page.locator("[data-jobkit-role=own] .jp-OutputArea")).to_have_text("42")
+    assert errors == []
 
     learner.command("filebrowser:toggle-main")
     expect(page.locator("#filebrowser")).to_be_visible()
@@ -390,8 +462,7 @@ def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
     wait_for_kernel(page, "02_")
     assert learner.list_cells_that_ran() == []
     page.get_by_role("button", name="Course view").click()
-    learner.read()
-    assert "imports" in learner.list_cells_that_ran()
+    until(lambda: "imports" in learner.list_cells_that_ran())
 
 
 @pytest.mark.weekly
@@ -461,7 +532,7 @@ def test_a_jupyterlab_that_does_not_fit_gives_a_plain_notebook(learner, file, na
     page.route(f"**/jobkit-course/static/{file}", use_a_missing_name)
     with page.expect_console_message(lambda message: "jobkit shows plain notebooks" in message.text):
         page.goto(learner.address("01"))
-    page.get_by_text("(ipykernel) | Idle").wait_for()
+    wait_for_kernel(page, "01_")
     expect(page.locator(".jp-NotebookPanel:visible > .jp-NotebookPanel-toolbar")).to_be_visible()
     learner.cell("imports").locator(".cm-content").click()
     page.keyboard.press("Shift+Enter")

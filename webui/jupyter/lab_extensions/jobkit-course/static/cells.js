@@ -76,10 +76,9 @@ export class Cells {
     return Boolean(cell.model.executionCount);
   }
 
-  /** The furthest cell that the learner has run, if any. */
+  /** The furthest cell that the learner has run, if any. A quiz can have run ahead by itself, even if it's no helper now. */
   get furthest() {
-    const counts = (cell) => this.role(cell) === "finish" || (this.isLearners(cell) && this.role(cell) !== "own");
-    return this.all.findLast((cell) => cell.model.executionCount && counts(cell));
+    return this.all.findLast((cell) => cell.model.executionCount && ["code", "puzzle", "finish"].includes(this.role(cell)));
   }
 
   /** Where the learner has got to: the first cell that still needs them. Running a later cell skips what's above it. */
@@ -120,13 +119,18 @@ export class Cells {
     return required.every((cell) => this.isDone(cell) && this.memory.passed[cell.model.id] !== "skipped");
   }
 
-  /** After a visit to a task, the kernel is still there, but its widgets are gone, and the next step may be another. */
+  /** Return whether a helper has run in this kernel, but its output is gone or out of date. */
   needsRedraw(cell) {
-    if (!this.runs.isInherited(cell)) return false;
-    if (this.role(cell) === "finish") return true;
-    // A guess's picture would show the variables as they are after the experiment.
-    const hasMovedOn = this.role(cell) === "guess" && this.below(cell).some((other) => this.isLearners(other) && this.runs.sentAt(other));
-    return !hasMovedOn && listOutputs(cell).some(({ data }) => data[WIDGET]);
+    const role = this.role(cell);
+    // The learner has cleared the outputs, or has left before this one was saved.
+    const isCleared = this.runs.succeededAt(cell) > 0 && !cell.model.executionCount;
+    if (!this.runs.isInherited(cell)) return isCleared && ["setup", "quiz", "aside"].includes(role);
+
+    // After a visit to a task, the kernel is still there, but its widgets are gone, and the next step may be another.
+    // A guess's picture or a reveal would use the variables as later cells have left them.
+    const hasMovedOn = this.below(cell).some((other) => this.isLearners(other) && this.runs.sentAt(other));
+    if (hasMovedOn && ["guess", "reveal"].includes(role)) return false;
+    return isCleared || role === "finish" || listOutputs(cell).some(({ data }) => data[WIDGET]);
   }
 
   /** Return the helper cell that should run next, if any. */

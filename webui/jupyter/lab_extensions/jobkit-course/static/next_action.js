@@ -32,7 +32,8 @@ function describeKernel(lesson) {
 function describeTarget(lesson) {
   const { cells, runs, scrolling } = lesson;
   const cell = cells.target;
-  if (!cell) return { status: "You've reached the end. Change any cell, or add your own." };
+  const hasRunLastCell = cell && !cells.frontier && !cells.below(cell).length && runs.succeededAt(cell) && !cell.model.isDirty;
+  if (!cell || hasRunLastCell) return { status: "You've reached the end. Change any cell, or add your own." };
 
   const role = cells.role(cell);
   const isReady = runs.canRun && !lesson.isWorking && !lesson.findDueHelper();
@@ -84,7 +85,9 @@ function describeCellInSight(lesson, cell) {
   if (isShown && role === "slider") {
     return { status: "Try the other values, and then continue.", label: "Continue ↓", onClick: () => lesson.pass([cell], "done") };
   }
-  if (isShown && ["guess", "quiz"].includes(role) && !cells.isDone(cell)) return { status: "One moment…" };
+  if (isShown && ["guess", "quiz"].includes(role) && !cells.isDone(cell)) {
+    return { ...run("The question is loading…", "Load it again"), onKey() {} };
+  }
   if (role === "reveal" && cells.guessOf(cell) && !cells.isDone(cells.guessOf(cell))) {
     return run("You can still make your guess above.", "Show the answer");
   }

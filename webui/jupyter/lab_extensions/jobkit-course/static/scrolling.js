@@ -18,6 +18,7 @@ export class Scrolling {
 
   /** Return a node's top and bottom, in pixels below the top of the notebook's window. */
   #measure(node) {
+    if (!node.isConnected) return { top: Infinity, bottom: Infinity }; // Jupyter adds the cells one by one
     const { top, bottom } = node.getBoundingClientRect();
     const origin = this.window.getBoundingClientRect().top;
     return { top: top - origin, bottom: bottom - origin };
@@ -29,7 +30,7 @@ export class Scrolling {
   }
 
   isInSight = (node) => this.countVisiblePixels(node) >= Math.min(node.offsetHeight, ENOUGH_OF_THE_VIEW * this.window.clientHeight) - 2;
-  hasReached = (node) => node.isConnected && this.#measure(node).top < this.window.clientHeight;
+  hasReached = (node) => this.#measure(node).top < this.window.clientHeight;
   isAbove = (node) => this.#measure(node).top < 0;
 
   /** Return how far to scroll down to see all of a node, or else its beginning. */
