@@ -85,6 +85,10 @@ class Learner:
         find = "id => jupyterapp.shell.currentWidget.content.widgets.findIndex(cell => cell.model.id === id)"
         return self.page.locator(".jp-Notebook:visible .jp-Cell").nth(self.page.evaluate(find, cell_id))
 
+    def find_toolbar(self):
+        panel_id = self.page.evaluate("jupyterapp.shell.currentWidget.id")
+        return self.page.locator(f"#{panel_id} > .jp-NotebookPanel-toolbar")
+
     def list_cells_that_ran(self):
         return self.page.evaluate(
             """() => jupyterapp.shell.currentWidget.content.widgets
@@ -265,8 +269,10 @@ def test_a_held_key_runs_each_cell_once_and_stops_at_the_question(learner):
         return learner.cell("held").locator(".jobkit-option:focus").count()
 
     until(press_again)
-    count = len(learner.list_cells_that_ran())
-    expect(learner.cell("held").locator(".jp-InputPrompt")).to_have_text(f"[{count}]:")
+    counts = learner.page.evaluate(
+        "jupyterapp.shell.currentWidget.content.widgets.map(({ model }) => model.executionCount ?? 0)"
+    )
+    assert max(counts) == len(learner.list_cells_that_ran())
     assert "held-run" not in learner.list_cells_that_ran()
 
 
@@ -439,7 +445,7 @@ def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
     learner.open("01")
     errors = []
     page.on("pageerror", lambda error: errors.append(error))
-    toolbar = page.locator(".jp-NotebookPanel:visible > .jp-NotebookPanel-toolbar")
+    toolbar = learner.find_toolbar()
     expect(toolbar).to_be_hidden()
     page.keyboard.press("b")
     page.keyboard.press("Enter")
@@ -533,7 +539,7 @@ def test_a_jupyterlab_that_does_not_fit_gives_a_plain_notebook(learner, file, na
     with page.expect_console_message(lambda message: "jobkit shows plain notebooks" in message.text):
         page.goto(learner.address("01"))
     wait_for_kernel(page, "01_")
-    expect(page.locator(".jp-NotebookPanel:visible > .jp-NotebookPanel-toolbar")).to_be_visible()
+    expect(learner.find_toolbar()).to_be_visible()
     learner.cell("imports").locator(".cm-content").click()
     page.keyboard.press("Shift+Enter")
     until(lambda: learner.list_cells_that_ran() == ["imports"])

@@ -220,7 +220,7 @@ if __name__ == "__main__":
         browser = playwright.chromium.launch(executable_path=CHROMIUM)
         record(browser.new_page(), DOCS)
         photograph_notebook(browser.new_page(viewport={"width": 1200, "height": 870}), DOCS / "notebook.webp")
-        photograph_lesson(browser.new_page(viewport={"width": 1080, "height": 696}), DOCS / "lesson.webp")
+        photograph_lesson(browser.new_page(viewport={"width": 1120, "height": 760}), DOCS / "lesson.webp")
         # So tall that Jupyter, which draws only the visible cells, draws the whole lesson.
         photograph_real_run(browser.new_page(viewport={"width": 1000, "height": 6000}), DOCS / "for-real.webp")
         photograph_build(browser.new_page(viewport={"width": 1120, "height": 640}), DOCS / "build.webp")
