@@ -164,7 +164,7 @@ def photograph_notebook(page, file):
         heading = page.locator(".jp-Cell", has_text="Charge a customer twice")
         heading.evaluate("cell => cell.scrollIntoView()")
         board.locator("body").evaluate(SETTLE)
-        Image.open(BytesIO(page.locator(".jp-NotebookPanel").screenshot())).save(file, quality=90)
+        Image.open(BytesIO(page.locator(".jobkit-lesson").screenshot())).save(file, quality=90)
 
 
 def photograph_lesson(page, file):
@@ -222,5 +222,5 @@ if __name__ == "__main__":
         photograph_notebook(browser.new_page(viewport={"width": 1200, "height": 870}), DOCS / "notebook.webp")
         photograph_lesson(browser.new_page(viewport={"width": 1120, "height": 760}), DOCS / "lesson.webp")
         # So tall that Jupyter, which draws only the visible cells, draws the whole lesson.
-        photograph_real_run(browser.new_page(viewport={"width": 1000, "height": 6000}), DOCS / "for-real.webp")
+        photograph_real_run(browser.new_page(viewport={"width": 1366, "height": 6000}), DOCS / "for-real.webp")
         photograph_build(browser.new_page(viewport={"width": 1120, "height": 640}), DOCS / "build.webp")
