@@ -133,6 +133,9 @@ class Learner:
                 expect(option).to_be_in_viewport()
                 option.click()
                 expect(open_questions).to_have_count(count - 1)
+                if footer["status"].startswith("Answer"):
+                    answered = self.cell(footer["cell"]).locator(".jobkit:has(.jobkit-chosen)").last
+                    expect(answered.locator(".jobkit-reply")).to_be_in_viewport(ratio=0.99)
             elif footer["status"].startswith("Not solved"):
                 assert is_uncovered(self.page, ".jobkit-lesson .jobkit-puzzle > h2")
                 expect(self.page.locator(".jobkit-lesson .jobkit-puzzle")).to_contain_text("✗")
@@ -444,7 +447,7 @@ def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
     page = learner.page
     learner.open("01")
     errors = []
-    page.on("pageerror", lambda error: errors.append(error))
+    page.on("pageerror", lambda error: errors.append(error.message))
     toolbar = learner.find_toolbar()
     expect(toolbar).to_be_hidden()
     page.keyboard.press("b")

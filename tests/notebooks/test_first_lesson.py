@@ -7,11 +7,14 @@ import re
 import select
 import socket
 from base64 import b64decode
+from io import BytesIO
+from pathlib import Path
 
 import lesson
 import nbformat
 import pytest
 from lesson.props import l00_recording
+from PIL import Image
 
 from tests.notebooks.conftest import NOTEBOOKS, read, run
 from tests.notebooks.first_lesson import CELLS, NAME, learner  # noqa: F401 - fixtures
@@ -114,9 +117,12 @@ def test_a_copy_and_the_page_begin_with_the_same_picture(tmp_path):
     (name,) = re.findall(r"!\[[^\]<]+\]\(attachment:(.+)\)", title.source)
 
     client = create_app().test_client()
-    assert f'<img src="/static/{name}" alt="Your site' in client.get(f"/lessons/{NAME}").text
-    with client.get(f"/static/{name}") as picture:
-        assert picture.data == b64decode(title.attachments[name]["image/png"])
+    address = f"/static/img/{Path(name).stem}.webp"
+    assert f'<img src="{address}" alt="Your site' in client.get(f"/lessons/{NAME}").text
+    with client.get(address) as response:
+        on_the_page = Image.open(BytesIO(response.data)).convert("RGBA")
+    attached = Image.open(BytesIO(b64decode(title.attachments[name]["image/png"]))).convert("RGBA")
+    assert on_the_page.tobytes() == attached.tobytes()
 
 
 def test_a_missing_package_is_reported_at_the_top(monkeypatch):

@@ -1,13 +1,15 @@
 """Turns first_picture.svg into the PNG that lesson 00 begins with. `make picture` runs this.
 
 The notebook gets it as an attachment, which travels with every copy. JupyterLab shows no SVG attachment.
-The lesson's page gets it as a static file.
+The lesson's page gets it as a smaller static file.
 """
 
 import json
 from base64 import b64encode
+from io import BytesIO
 from pathlib import Path
 
+from PIL import Image
 from playwright.sync_api import sync_playwright
 
 from tests.browser.conftest import CHROMIUM
@@ -29,7 +31,9 @@ def render():
 
 if __name__ == "__main__":
     png = render()
-    (ROOT / "webui/static" / NAME).write_bytes(png)
+    Image.open(BytesIO(png)).save(
+        (ROOT / "webui/static/img" / NAME).with_suffix(".webp"), lossless=True, exact=True
+    )
     file = ROOT / "notebooks/00_start_here.ipynb"
     notebook = json.loads(file.read_bytes())
     notebook["cells"][0]["attachments"] = {NAME: {"image/png": b64encode(png).decode()}}

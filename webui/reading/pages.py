@@ -203,7 +203,8 @@ def _resolve_link_to_page(address: str) -> str | None:
     if address.startswith(_WEB_SCHEMES):
         return address
     if address.startswith("attachment:"):  # a notebook's picture, of which the site has a copy
-        return url_for("static", filename=address.removeprefix("attachment:"))
+        stem = address.removeprefix("attachment:").removesuffix(".png")
+        return url_for("static", filename=f"img/{stem}.webp")
     if name.startswith("glossary.md#"):
         return url_for("manual.page", name="docs/glossary", _anchor=name.partition("#")[2])
     if name == _PLAYGROUND:
