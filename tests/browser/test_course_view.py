@@ -351,6 +351,8 @@ def test_an_optional_section_needs_only_the_set_up(learner, number, opener):
     assert opener not in learner.list_cells_that_ran()
     learner.cell(opener).evaluate("cell => cell.scrollIntoView()")
     until(lambda: opener in learner.list_cells_that_ran())
+    learner.read()
+    expect(learner.cell(opener)).to_be_in_viewport()
 
 
 @pytest.mark.weekly

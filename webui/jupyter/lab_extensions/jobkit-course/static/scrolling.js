@@ -77,6 +77,12 @@ export class Scrolling {
     this.#aim(() => this.window.scrollTop + this.#measure(node).top);
   }
 
+  /** The top stays where it is. A correction would only undo a scroll that comes with no event, such as a screen reader's. */
+  jumpToTop() {
+    this.stop();
+    this.window.scrollTo({ top: 0, behavior: "instant" });
+  }
+
   stop() {
     this.#findTop = null;
   }

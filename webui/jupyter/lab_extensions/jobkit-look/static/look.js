@@ -1,22 +1,11 @@
 // Gives JupyterLab the kit's fonts and icon. Only `jobkit lab` loads this, and makes Jupyter serve their files.
+// The fonts are declared in tokens.css, which the course view loads on every page.
 //
 // It's a prebuilt extension that imports nothing, so it needs no build. Browsers cache it for a year: if you change
 // this file, rename it.
 
 (() => {
   const FILES = `${JSON.parse(document.getElementById("jupyter-config-data").textContent).baseUrl}static`;
-  const face = (family, file, style = "normal") => `
-    @font-face {
-      font-family: "${family}"; font-style: ${style}; font-weight: 100 900; font-display: swap;
-      src: url("${FILES}/vendor/${file}.woff2");
-    }
-  `;
-  // The lessons' pictures ask for these fonts by name.
-  const FACES = [
-    face("Inter Kit", "inter-6.0.3"),
-    face("Inter Kit", "inter-italic-6.0.3", "italic"),
-    face("Mono Kit", "jetbrains-mono-5.3.1"),
-  ].join("");
   // A learner must see != as two characters. Whoever has chosen a font for code keeps its ligatures.
   const NO_LIGATURES = `
     html:not([style*="--jp-code-font-family"]) :is(.jp-Cell, .jp-RenderedHTMLCommon, .jp-Editor) * {
@@ -37,7 +26,7 @@
     activate() {
       const hasOwnSheet = document.querySelector('link[href$="/custom/custom.css"]');
       const style = document.createElement("style");
-      style.textContent = FACES + NO_LIGATURES + (hasOwnSheet ? "" : FONTS);
+      style.textContent = NO_LIGATURES + (hasOwnSheet ? "" : FONTS);
       document.head.append(style);
 
       // The other favicon, an hourglass, still shows that a kernel is busy.
