@@ -98,7 +98,11 @@ def test_a_call_takes_at_most_two_round_trips(postgres: Place, monkeypatch, is_i
     sent, execute = list[str](), psycopg.Cursor.execute
 
     def counting(cursor, query, *values, **more):
-        sent.append(str(cursor.connection.info.backend_pid))
+        # A write has one statement for each set of changed columns. With the server's clock, that set depends
+        # on whether two calls fall in one millisecond, so the first pass can't prepare all of them.
+        is_late_preparation = is_idle and str(query).startswith("PREPARE")
+        if not is_late_preparation:
+            sent.append(str(cursor.connection.info.backend_pid))
         return execute(cursor, query, *values, **more)
 
     monkeypatch.setattr(psycopg.Cursor, "execute", counting)
