@@ -87,7 +87,6 @@ def check_access(page: Page, looks: Looks | None = None) -> None:
     from axe_playwright_python.base import AXE_SCRIPT  # type: ignore[import-untyped]  # noqa: PLC0415 - optional
 
     page.wait_for_load_state()
-    list_loaded_fonts(page)  # waits for them, or the text could move while axe measures it
     page.evaluate(AXE_SCRIPT)
     found = []
     for theme, width in looks or LIGHT_AND_WIDE:
@@ -176,7 +175,7 @@ def context(profile: BrowserContext) -> Iterator[BrowserContext]:
     if page.url.startswith("http"):
         page.evaluate("localStorage.clear()")
     page.goto("about:blank")
-    page.emulate_media(media="null", color_scheme="null", reduced_motion="null")
+    page.emulate_media(media="null", color_scheme="null", reduced_motion="null", forced_colors="null")
     page.set_viewport_size(window or {"width": 1280, "height": 720})
     profile.clear_cookies()
 
