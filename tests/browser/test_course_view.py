@@ -12,6 +12,7 @@ from exercises.grader.progress.progress_file import Progress
 from tests.browser.conftest import is_uncovered
 from tests.browser.lab import exposed_jupyterlab, lab_in_a_terminal, wait_for_kernel  # noqa: F401 - a fixture
 from tests.patience import PATIENCE, until
+from webui.jupyter.copies import NOTEBOOKS
 
 pytestmark = [
     pytest.mark.slow,
@@ -76,6 +77,10 @@ class Learner:
         self.status.wait_for()
         return self.page.evaluate(READ_FOOTER)
 
+    def read_original_cells(self, number):
+        """Return the cells that the kit ships. The learner's copy is briefly empty while Jupyter saves it."""
+        return nbformat.read(NOTEBOOKS / self.file(number).name, as_version=4).cells
+
     def change_file(self, number, change):
         notebook = nbformat.read(self.file(number), as_version=4)
         change(notebook.cells, {cell.id: cell for cell in notebook.cells})
@@ -105,7 +110,7 @@ class Learner:
 
     def solve(self, number, cell_id):
         """Put the lesson's own solution into a puzzle, and run it."""
-        cells = nbformat.read(self.file(number), as_version=4).cells
+        cells = self.read_original_cells(number)
         place = [cell.id for cell in cells].index(cell_id)
         solution = re.search(r"(?s)```python\n(.*?)```", "".join(cell.source for cell in cells[place:]))[1]
         starter = cells[place].source
@@ -246,7 +251,7 @@ def test_the_footer_leads_to_the_end_of_each_main_lesson(learner, number):
     seen = learner.walk(number)
     assert Progress.read(learner.folder).course.finished == [number]
 
-    cells = {cell.id: cell for cell in nbformat.read(learner.file(number), as_version=4).cells}
+    cells = {cell.id: cell for cell in learner.read_original_cells(number)}
     ran = [cells[footer["cell"]] for footer in seen if footer["main"] == "▶ Run"]
     assert [cell.id for cell in ran if cell.metadata.get("jupyter")] == []  # none is folded
 

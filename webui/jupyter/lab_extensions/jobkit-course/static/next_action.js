@@ -49,6 +49,9 @@ function describeTarget(lesson) {
     return { status: "Python has started afresh, without your earlier results.", label, onClick: () => lesson.catchUp(cell) };
   }
 
+  // Jupyter adds the cells one by one. A click now would cancel the move to where the learner stopped.
+  if (!cell.node.isConnected) return { status: "One moment…" };
+
   const other = offerSkip(lesson, cell);
   const node = lesson.findTargetNode();
   if (!scrolling.isInSight(node)) {
