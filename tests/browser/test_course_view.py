@@ -436,6 +436,24 @@ def test_a_lesson_reopens_at_its_place_and_catches_up_after_a_restart(learner):
 
 
 @pytest.mark.weekly
+def test_a_key_press_while_a_lesson_loads_does_not_lose_the_place(learner):
+    learner.open("03")
+    learner.walk("03", until_cell="invoices")
+    learner.page.locator("#jobkit-bar").get_by_role("link", name="Course").click()
+    learner.page.wait_for_url("**/course")
+    learner.page.add_init_script("""setInterval(() => {
+      const cells = window.jupyterapp?.shell.currentWidget?.content?.widgets ?? [];
+      const isLoading = cells.some(({ model, node }) => model.id === "invoices" && !node.isConnected);
+      if (!isLoading || !document.querySelector(".jobkit-lesson")) return;
+      dispatchEvent(new Event("keydown"));
+      window.hasPressed = true;
+    })""")
+    learner.page.context.new_cdp_session(learner.page).send("Emulation.setCPUThrottlingRate", {"rate": 2})
+    assert learner.open("03")["other"] == "Skip this guess"
+    assert learner.page.evaluate("window.hasPressed")
+
+
+@pytest.mark.weekly
 def test_the_board_is_live_after_restart_and_run_all(learner):
     learner.open("01")
     for _ in range(3):

@@ -43,14 +43,14 @@ function describeTarget(lesson) {
     return { status: "You've finished this lesson.", label: link.textContent, onClick: () => link.click(), onKey: focusButton };
   }
 
+  // Jupyter adds the cells one by one. A click now would cancel the move to where the learner stopped.
+  if (!cell.node.isConnected) return { status: "One moment…" };
+
   const lost = isReady && cells.listLost(cell).length;
   if (lost) {
     const label = lost > 1 ? `Run the ${lost} cells above again` : "Run the cell above again";
     return { status: "Python has started afresh, without your earlier results.", label, onClick: () => lesson.catchUp(cell) };
   }
-
-  // Jupyter adds the cells one by one. A click now would cancel the move to where the learner stopped.
-  if (!cell.node.isConnected) return { status: "One moment…" };
 
   const other = offerSkip(lesson, cell);
   const node = lesson.findTargetNode();

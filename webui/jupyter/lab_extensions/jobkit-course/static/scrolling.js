@@ -12,8 +12,14 @@ export class Scrolling {
     // Pictures and widgets get their heights late, so a move is corrected until the learner takes over.
     new ResizeObserver(() => this.#move()).observe(notebook.viewportNode);
     for (const type of ["wheel", "touchstart", "pointerdown", "keydown"]) {
-      addEventListener(type, () => (this.#findTop = null), { capture: true, passive: true });
+      addEventListener(type, () => this.#giveWay(type), { capture: true, passive: true });
     }
+  }
+
+  /** End the current move. A key press doesn't end it while Jupyter has yet to add the cell that it leads to. */
+  #giveWay(eventType) {
+    const isWaitingForCell = eventType === "keydown" && this.#findTop?.() === Infinity;
+    if (!isWaitingForCell) this.stop();
   }
 
   /** Return a node's top and bottom, in pixels below the top of the notebook's window. */
@@ -77,7 +83,7 @@ export class Scrolling {
     this.#aim(() => this.window.scrollTop + this.#measure(node).top);
   }
 
-  /** The top stays where it is. A correction would only undo a scroll that comes with no event, such as a screen reader's. */
+  /** Scroll to the top once. Correcting it later would undo any scrolling that comes without a key press or a pointer. */
   jumpToTop() {
     this.stop();
     this.window.scrollTo({ top: 0, behavior: "instant" });
