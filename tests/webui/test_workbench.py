@@ -81,6 +81,18 @@ def test_the_line_has_the_order_in_which_the_answer_hands_its_jobs_out(stage, li
     assert [chip.job.id for chip in sorted(waiting, key=lambda chip: chip.position)] == line
 
 
+def test_the_last_picture_shows_the_urgent_job_with_a_worker_while_the_photos_wait():
+    picture = build_scene_context(frames_of(after_task(6), 6), -1)
+    assert picture["rows"][0].record.id == "J7"
+    assert [chip.job.id for chip in picture["chips"] if chip.place == "line"] == ["J4", "J5", "J6"]
+
+
+def test_a_lease_of_zero_ends_with_two_workers_on_one_job_and_no_payment():
+    frame = frames_of(after_task(6), 7)[-1]
+    assert [worker.lease.job_id for worker in frame.workers if worker.lease] == ["J1", "J1"]
+    assert not frame.bank.ledger
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("task", "old", "new", "said"),

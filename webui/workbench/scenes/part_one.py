@@ -229,8 +229,7 @@ def urgent_job(world: SceneWorld) -> Caption:
     mail = world.submit("mail", priority=5)
     submitted_at = world.clock.now()
     earlier_deliveries = len(world.queue.hand_outs)
-    # The picture orders the waiting jobs by their later deliveries, so run until each job has been delivered.
-    world.run_workers(6000, until=lambda: all(map(world.queue.list_deliveries, world.queue.jobs)))
+    world.run_workers(6000, until=lambda: world.queue.list_deliveries(mail))
     order = [delivery.lease.job_id for delivery in world.queue.hand_outs[earlier_deliveries:]]
     if mail not in order:
         return build_unfinished_caption(world, mail)
@@ -246,7 +245,7 @@ def urgent_job(world: SceneWorld) -> Caption:
 
 def lease_of_zero(world: SceneWorld) -> Caption:
     """Play task 7's scene, in which worker A asks for a lease of 0 ms."""
-    invoice = world.submit("invoice")
+    mail = world.submit("mail")  # not an invoice: by now, the learner's `pay` makes a second run harmless
     world.wait_for(
         "Poll with 0 ms", "Worker A has a typo in its settings.", "What if the worker asks for a lease of 0 ms?"
     )
@@ -264,13 +263,11 @@ def lease_of_zero(world: SceneWorld) -> Caption:
         world.set_caption(
             "Your `poll` raised `ValueError`.", "The other workers ask for leases of a valid length."
         )
-        if not world.run_workers(
-            4000, until=lambda: world.get_job_status(invoice) is JobStatus.SUCCEEDED and world.bank.ledger
-        ):
-            return build_unfinished_caption(world, invoice)
+        if not world.run_workers(4000, until=lambda: world.get_job_status(mail) is JobStatus.SUCCEEDED):
+            return build_unfinished_caption(world, mail)
         return Caption(
             "Your `poll` rejected the lease of 0 ms.",
-            "Worker A got a `ValueError`, so only one worker paid the invoice.",
+            "Worker A got a `ValueError`, so only one worker sent the email.",
             Ending.HELD,
         )
     if not worker.lease:
@@ -280,11 +277,10 @@ def lease_of_zero(world: SceneWorld) -> Caption:
             Ending.FAILED,
         )
 
-    world.set_caption(f"Your `poll` gave job {invoice} to worker A.", "A's lease has already expired.")
-    is_paid_twice = world.run_workers(4000, until=lambda: world.bank.paid_twice)
-    harm = (
-        f"A second worker got {invoice} while A was running it, so it was paid twice." if is_paid_twice else ""
-    )
+    world.set_caption(f"Your `poll` gave job {mail} to worker A.", "A's lease has already expired.")
+    harm = ""
+    if world.run_workers(4000, until=lambda: worker.lease and world.queue.list_deliveries(mail)[1:]):
+        harm = f"A second worker got {mail} while A was running it, so both send the email."
     return Caption("Your `poll` accepted a lease of 0 ms.", harm, Ending.FAILED)
 
 
