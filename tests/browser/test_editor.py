@@ -106,7 +106,7 @@ def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(
 
 
 @pytest.mark.weekly
-def test_after_a_setback_the_suspects_are_in_sight_but_not_marked(tab, board, answer):
+def test_after_a_setback_the_hint_is_in_sight_and_no_line_is_marked(tab, board, answer):
     answer.write_text(after_task(3))
     tab.goto(with_key(f"{board}build?task=3"))
     tab.locator("#next-step").wait_for()
@@ -115,13 +115,9 @@ def test_after_a_setback_the_suspects_are_in_sight_but_not_marked(tab, board, an
 
     expect(tab.locator("#verdict")).to_contain_text("Task 2 now fails")
     expect(tab.locator("#failing-step")).to_contain_text("next_run_at 65.0 s")
-    listed = tab.locator("#suspects p", has_text="at + max(")
     expect(tab.locator(".hint")).to_be_in_viewport(ratio=1)
-    expect(listed).to_be_in_viewport(ratio=1)
     expect(tab.locator(".cm-line.dead, .cm-line.run")).to_have_count(0)
-    expect(tab.locator(".hint summary")).to_have_text("Hint for task 2")
-    listed.get_by_role("button").click()
-    expect(tab.locator(".cm-line", has_text="at + max(")).to_be_in_viewport()
+    expect(tab.locator(".hint summary")).to_have_text("Hint: the broken rule")
     check_access(tab, ALL_LOOKS)
 
 

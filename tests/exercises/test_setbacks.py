@@ -3,20 +3,16 @@
 import json
 import os
 import textwrap
-from contextlib import suppress
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader.checking import check_answer
-from exercises.grader.judging.answer_session import AnswerSession
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.edits import compare_versions
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.judging.replies import source_line
-from exercises.grader.judging.undoing import find_breaking_changes
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.report import format_report_for_verdicts_file
 from tests.exercises.newcomers import changed
@@ -30,7 +26,7 @@ FILE = AnswerFile.of(EXERCISE, Path())
 MAX_FOR_MIN = ("at + min(backoff", "at + max(backoff")
 SLIP = "job.run_at = at + max(backoff, self.policy.max_backoff_millis)"
 PASSED_BEFORE = "Task 2 has passed before. This check still passes on the version that first passed task 3."
-HINT_FOR_TASK_2 = "Hint for task 2, leases expire: Compare your code"
+BROKEN_RULE = "After a job's lease has expired, the next poll must return that job again."
 GUESSES = ("common cause", "Common causes", "Hint 1", "any single known mistake", "What the check is about")
 
 
@@ -73,8 +69,9 @@ def test_a_slip_that_breaks_an_earlier_task_is_shown_with_the_step_and_the_view(
     assert "returned   at" not in report
     assert [guess for guess in GUESSES if guess in report] == []
 
-    assert HINT_FOR_TASK_2 in report
-    assert HINT_FOR_TASK_2 in jobkit("hint")
+    assert BROKEN_RULE in report
+    assert f"The broken rule: {BROKEN_RULE}" in jobkit("hint")
+    assert "first step" not in report + jobkit("hint")
     assert f", {number_of(SLIP, slipped)}" in jobkit("hint")
     assert "Task 4 of 8: backoff" in jobkit("start", "ex18")
     assert Progress.read(Path()).has_built(3)
@@ -85,7 +82,7 @@ def test_a_known_mistake_of_the_current_task_is_offered_beside_the_changed_line(
     report = check(after_task(3), changed(after_task(4), ("job.run_at <= now", "job.run_at < now")))
     assert "Task 1 has passed before" in report
     assert f"A common cause of this failure: {EXERCISE.find_mistake('ready_after_its_run_at').title}" in report
-    assert "job.run_at < now" in report.partition("your line")[2]
+    assert "job.run_at < now" in report.partition("Changed lines")[2]
     assert "Hint 1 of 3" in report
     assert "Hint 2 of 3" in jobkit("hint")
 
@@ -98,12 +95,10 @@ def test_a_known_mistake_belongs_to_the_task_of_its_key_check():
 
 
 @pytest.mark.slow
-def test_a_known_mistake_of_the_broken_task_gives_the_hints_once_the_change_is_found():
+def test_a_known_mistake_of_the_broken_task_is_not_offered():
     report = check(after_task(3), changed(after_task(4), ("now >= job.lease_until", "now > job.lease_until")))
-    first, second, _ = EXERCISE.find_mistake("good_at_its_end").hints
-    assert f"Hint 1 of 3: {first[:50]}" in report
-    assert "Another hint: " in report
-    assert f"Hint 2 of 3: {second[:50]}" in jobkit("hint")
+    assert "now > job.lease_until" in report.partition("Changed lines")[2]
+    assert [guess for guess in GUESSES if guess in report] == []
     assert json.loads(jobkit("check", "ex18", "--json"))["diagnosis"] is None
 
 
@@ -232,7 +227,6 @@ def test_a_repair_of_a_changed_line_names_the_cause_with_its_hints():
     assert "has passed before" in report
     assert "The mistake in your code: Values are compared with `is` instead of `==`." in report
     assert "Hint 1 of 3: Find each `is`" in report
-    assert "Hint for task" not in report
 
 
 @pytest.mark.slow
@@ -318,7 +312,8 @@ def test_a_race_after_the_last_task_shows_the_line_that_lost_its_lock():
     )
     report = check(finished, changed(unlocked, ("self.hand_outs = 0", "self.hand_outs = 100")))
     assert "Task 8 has passed before" in report
-    assert "if True:\n  earlier      with self.lock:" in report
+    assert "if True:" in report.partition("Changed lines")[2]
+    assert "-  with self.lock:" in report
 
 
 @pytest.mark.slow
@@ -375,75 +370,25 @@ def test_an_error_in_a_decorator_is_shown_at_the_decorator():
     assert f"{FILE.path}:{number_of('@lockd', source)}, in JobQueue" in check(source)
 
 
-def explained(kept_task, source):
-    check(after_task(kept_task))
-    return check_answer(EXERCISE, FILE, source.encode()).explanation
-
-
 SUCCEEDS = "job.status = JobStatus.SUCCEEDED"
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("task", "deleted", "function", "calls"),
+    ("task", "deleted", "calls"),
     [
-        (3, SUCCEEDS, "complete", "After `complete` for J2, `view` shows the wrong result."),
-        (3, "job.status = JobStatus.RUNNING", "poll", "The check fails at `poll`."),
-        (4, "self.hand_outs = 0", "__init__", ""),
-        (6, "job.attempts = 0", "retry_dead", "After `retry_dead` for J1, `view` shows the wrong result."),
-        (8, "self.jobs[job.id] = job", "submit", "The check fails at `view`, after `submit` for J1."),
+        (3, SUCCEEDS, "After `complete` for J2, `view` shows the wrong result."),
+        (3, "job.status = JobStatus.RUNNING", "The check fails at `poll`."),
+        (4, "self.hand_outs = 0", ""),
+        (6, "job.attempts = 0", "After `retry_dead` for J1, `view` shows the wrong result."),
+        (8, "self.jobs[job.id] = job", "The check fails at `view`, after `submit` for J1."),
     ],
 )
-def test_a_deleted_line_is_shown_with_its_place_amid_the_next_tasks_code(task, deleted, function, calls):
+def test_a_deleted_line_is_listed_amid_the_next_tasks_code(task, deleted, calls):
     report = check(after_task(task - 1), changed(after_task(task), (deleted, "")))
-    above = number_of(deleted, after_task(task)) - 1
-    missing = f"A line is missing from `{function}`. The check passes if you put it back after line {above}."
-    assert f"{missing}\n  earlier      {deleted}\n" in report
+    assert f"-  {deleted}\n" in report
     assert report.splitlines()[3] == calls if calls else "The check fails at" not in report
-    assert "your line" not in report
-    assert "Changed lines" not in report
-
-    hints = jobkit("hint") + jobkit("hint")
-    assert f"{missing}\nearlier {deleted}" in hints
-    assert "your line" not in hints
-    assert "Changed lines" not in hints
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("task", "right", "wrong", "is_cause"),
-    [
-        (3, SUCCEEDS, "job.state = JobStatus.SUCCEEDED", True),
-        (3, SUCCEEDS, "job.status = JobStatus.DEAD", True),
-        (5, "(job, job.lease_until,", "(job, now,", True),
-        (3, "token != job.token", "token == job.token", False),
-        (4, *MAX_FOR_MIN, False),
-        (5, "job.attempts >= self", "job.attempts <= self", False),
-    ],
-)
-def test_a_change_is_the_cause_only_if_no_other_can_be(task, right, wrong, is_cause):
-    explanation = explained(task - 1, changed(after_task(task), (right, wrong)))
-    assert any(wrong in undo.place.text for undo in explanation.undos)
-    assert explanation.has_proof == is_cause
-    assert explanation.lead.startswith("You changed `") == is_cause
-    assert bool(explanation.suspicion) != is_cause
-
-
-@pytest.mark.slow
-def test_a_stray_line_is_the_cause_if_it_is_the_only_new_one():
-    stray = "job.last_error = None"
-    source = changed(after_task(3), ("job.attempts += 1", f"job.attempts += 1\n        {stray}"))
-    said = f"You added line {number_of(stray, source)} to `poll`. The check passes without it."
-    assert explained(3, source).lead == said
-
-
-@pytest.mark.slow
-def test_without_time_for_undoing_the_changed_lines_are_only_listed(monkeypatch):
-    monkeypatch.setattr("exercises.grader.judging.closer_look.MAX_UNDO_SECONDS", 0)
-    monkeypatch.setattr(AnswerSession, "used_seconds", property(lambda _: 0.1, lambda *_: None), raising=False)
-    explanation = explained(2, changed(after_task(3), (SUCCEEDS, "")))
-    assert explanation.undos == ()
-    assert SUCCEEDS in [line.text for line in explanation.edit.removed]
+    assert "check passes if" not in report + jobkit("hint")
 
 
 @pytest.mark.slow
@@ -462,64 +407,6 @@ def test_without_a_kept_version_the_first_line_names_the_call_too(right, wrong, 
     report = check(*[changed(after_task(7), (right, wrong))] * 2)  # the first check announces the passed tasks
     assert report.splitlines()[2].startswith(calls)
     assert "your line" not in report
-
-
-def function_with(body):
-    return "def f(x):\n" + textwrap.indent(body.replace("; ", "\n"), "    ")
-
-
-def undos_of(before, after, passes):
-    before, after = function_with(before), function_with(after)
-    found = find_breaking_changes(before, after, compare_versions(before, after, None), passes)
-    return [(undo.place.number, undo.earlier, undo.is_cause) for undo in found]
-
-
-def doubles_two(source):
-    names = {}
-    exec(source, names)  # noqa: S102
-    with suppress(NameError):
-        return names["f"](2) == 4
-    return False
-
-
-@pytest.mark.parametrize(
-    ("before", "after", "undos"),
-    [
-        ("if x:;   x *= 2; return x", "return x", [(1, ("if x:", "  x *= 2"), True)]),
-        ("y = 2; x *= y; return x", "return x", [(1, ("y = 2", "x *= y"), True)]),
-        ("x = 4; return x", "if not x:;   x = 0; return x", [(1, ("x = 4",), True)]),
-        ("return x * 2", "y = 3; return x * y", [(3, ("return x * 2",), False)]),
-        ("return x * 2", "y = 3; x += y; return x * 2", [(3, (), False)]),
-        ("y = 2; return x * y", "z = 3; return x * z", [(2, ("y = 2", "return x * y"), False)]),
-        ("x += 1; pass; x += 1; return x", "x += 5; pass; x += 5; return x", []),
-        ("x *= 2; x; return x", "x; return x; x *= 2; y = 0", []),
-        ("x = len(y); return x", "with memoryview(b'abcd') as y:;     return x", [(2, ("x = len(y)",), True)]),
-        (
-            "return 4",
-            "x = 0; if not x:;   return 0; return 4",
-            [(3, (), False), (2, (), False), (4, (), False)],
-        ),
-    ],
-)
-def test_which_undoing_helps(before, after, undos):
-    assert undos_of(before, after, doubles_two) == undos
-
-
-def test_undoing_that_runs_out_of_time_proves_nothing():
-    outcomes = iter([True, None])
-    assert undos_of("x = 1; x", "x = x.real; x; print(x)", lambda _: next(outcomes)) == [(2, ("x = 1",), False)]
-
-
-def test_undoing_is_bounded_and_then_proves_nothing():
-    tried = []
-
-    def passes(source):
-        tried.append(source)
-        return "x = 1\n" in source
-
-    additions = "; ".join(f"print({number})" for number in range(100))
-    assert undos_of("x = 1; x", f"x = x.real; x; {additions}", passes) == [(2, ("x = 1",), False)]
-    assert len(tried) == 30
 
 
 LONG = "backoff = min(self.policy.max_backoff_millis,{gap}self.policy.base_backoff_millis * 2 {slip})"
@@ -628,22 +515,3 @@ def test_of_two_equal_lines_the_one_in_the_new_block_is_new():
 @pytest.mark.slow
 def test_other_quotes_are_no_change():
     assert compare_versions("a = 'x'\nb = 1", 'a = "x"\nb = 2', {1, 2}).changed[0].text == "b = 2"
-
-
-@pytest.mark.slow
-def test_a_line_that_went_into_a_new_helper_with_a_typo_leads_to_that_helper():
-    helper = "self._note(job, error)\n\n    def _note(self, job, error):\n        job.error = error"
-    report = check(after_task(3), changed(after_task(3), ("job.last_error = error", helper)))
-    assert "fix `_note` instead" in " ".join(report.split())
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("body", "lead"), [("job.attempts = 1", "in your new `_count`"), ("job.attempt += 1", "job.attempt += 1")]
-)
-def test_the_call_of_a_new_helper_is_not_blamed_for_that_helpers_bug(body, lead):
-    helper = f"    def _count(self, job):\n        {body}\n\n    def complete("
-    source = changed(after_task(3), ("job.attempts += 1", "self._count(job)"), ("    def complete(", helper))
-    report = " ".join(check(after_task(3), source).split())
-    assert lead in report
-    assert "You changed `poll`" not in report

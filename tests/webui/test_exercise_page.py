@@ -435,15 +435,12 @@ def test_a_line_is_highlighted_for_its_harm_but_not_for_a_crash_before_it(work):
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("known_passes")
-def test_a_slip_in_part_twos_first_task_is_compared_with_part_one(work):
+def test_a_slip_in_part_twos_first_task_gets_the_broken_rule_of_part_one(work):
     Page(work, "ex18").run(right("ex18"))
     page = Page(work, "ex19", task=1)
     source = grown_queue_stages.after_task(1)
     result = page.run(re.sub(r".*job.attempts = 0\n", "", source))
-    assert re.search("A line is missing from retry_dead.*job.attempts = 0.*Hint: the broken rule", result)
-    assert "You changed _expire_due" in page.run(
-        source.replace("now >= job.lease_until", "now > job.lease_until")
-    )
+    assert re.search("Hint: the broken rule.*After retry_dead", result)
     assert "Hint: the broken rule" not in page.run(source.replace("max(job.lease_until", "min(job.lease_until"))
 
 

@@ -10,13 +10,12 @@ from typing import NamedTuple
 from exercises.grader.judging.acts import ActKind, get_step_fields
 from exercises.grader.judging.records import SEEN_AT_THE_END, CheckResult, How, Result, SourceLine, Verdict
 from exercises.grader.judging.runner import FAILING_VERDICTS
-from exercises.grader.reports.explanation import Explanation, describe_broken_task_hint, explain
+from exercises.grader.reports.explanation import Explanation, explain
 from jobqueue.installation import with_programs
 from webui.workbench.figures import Figure
 from webui.workbench.status import TaskState, TaskStatus
 
 MAX_HEADLINE_CHARS = 200
-MAX_UNFOLDED_LINES = 5
 _RETRYABLE_VERDICTS = {Verdict.INCONCLUSIVE, Verdict.STOPPED, Verdict.GRADER_FAULT}
 
 
@@ -91,7 +90,7 @@ class FailureReport:
 
         It changes with the failure, so that opened hints close again.
         """
-        diagnosis = self.result.hinted_diagnosis
+        diagnosis = self.result.diagnosis
         return f"report-{self.check.name}-{diagnosis.misconception if diagnosis else ''}"
 
     @property
@@ -116,8 +115,6 @@ class FailureReport:
         diagnosis = self.result.diagnosis
         if diagnosis and explanation.repaired:
             return f"Line {explanation.repaired[0].line.number}: {diagnosis.title}."
-        if explanation.has_proof:
-            return explanation.lead
         if explanation.hints and not self.check.cause:
             finding = explanation.lead
         elif self.result.is_code_missing or explanation.states_values:
@@ -289,18 +286,14 @@ class FailureReport:
 
     @property
     def hints(self) -> list[Hint]:
-        """The hints for the diagnosed mistake, or else a hint about where to start the task."""
+        """The hints for the diagnosed mistake, or else the rule that an edit broke, or where to start."""
         result = self.result
-        if result.is_code_missing:
+        if result.is_code_missing or result.is_unloadable or not self._are_hints_enabled:
             return []
-        if task := self.explanation.hinted_task:
-            return [Hint(f"Hint for task {task.number}", describe_broken_task_hint(task))]
 
         texts = tuple(map(with_programs, self.explanation.hints))
-        if not self._are_hints_enabled or result.is_unloadable:
-            return []
-        if not texts and self.explanation.undos:  # part two's first task has broken part one
-            return [Hint("Hint: the broken rule", self.check.note or self.check.promise)]
+        if not texts and self.explanation.broken_rule:
+            return [Hint("Hint: the broken rule", self.explanation.broken_rule)]
         if not texts or self.status.is_task_unstarted:
             return [
                 Hint(
@@ -311,20 +304,6 @@ class FailureReport:
         hints = [Hint(f"Hint {number} of {len(texts)}", text) for number, text in enumerate(texts, start=1)]
         hints[-1] = hints[-1]._replace(otherwise=self.explanation.debugging)
         return hints
-
-    @property
-    def shows_changed_lines(self) -> bool:
-        """Whether to list the lines that have changed since an earlier pass."""
-        return bool(self.explanation.since) and not self.status.is_task_unstarted
-
-    @property
-    def unfolds_changed_lines(self) -> bool:
-        """Whether the first list of changed lines starts out expanded.
-
-        New lines are suspect only if the edit has broken a task that passed earlier.
-        """
-        is_short = len(self.explanation.edit.labeled_line_lists[0].lines) <= MAX_UNFOLDED_LINES
-        return bool(self.result.setback_in) and not self.explanation.undos and is_short
 
     @property
     def debugging_advice(self) -> str:

@@ -27,7 +27,6 @@ order_repairs.py, time_repairs.py, lock_repairs.py   the repairs for heaps, for 
 instance_repairs.py   the repair for a class that is used in place of an instance
 repaired_lines.py     the learner's lines that a repair has changed
 closer_look.py        runs the reported check again, also on an earlier version; edits.py compares the two
-undoing.py            finds the change since that version without which the check passes
 records.py            the result
 syntax.py             reads Python text as a tree
 """

@@ -66,8 +66,8 @@ def compare_versions(before: str, after: str, ran: set[int] | None) -> Edit:
         split_lines(after)
     ):  # Python can't read one of them
         return Edit()
-    old_code = parse_code_lines(before)
-    new_code = parse_code_lines(after)
+    old_code = _parse_code_lines(before)
+    new_code = _parse_code_lines(after)
     reach = _Coverage(after, new_code, ran)
     pairs = _align_diff_to_blocks(list(_pair_matching_lines(old_code, new_code)))
     twins = [(old, new) for old, new in pairs if old and new and reach.has_function_run(new.function_name)]
@@ -191,7 +191,7 @@ def _get_lines_without_body(statement: ast.stmt) -> range:
     return range(first, (statement.end_lineno or first) + 1)
 
 
-def parse_code_lines(source: str) -> list[CodeLine]:
+def _parse_code_lines(source: str) -> list[CodeLine]:
     """Return the lines of a valid Python source, without comments, docstrings and blank lines."""
     lines = list(split_lines(source))
     for token in tokenize.generate_tokens(StringIO("\n".join(lines)).readline):

@@ -10,9 +10,10 @@ from dataclasses import dataclass, field, replace
 from textwrap import shorten
 
 from exercises import grader
-from exercises.grader.judging.catalogue import Exercise, Task
+from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import (
     CLASS_FOR_OBJECT,
+    PART_ONE_RULE,
     TOO_BUSY,
     CheckResult,
     CloserLook,
@@ -21,10 +22,8 @@ from exercises.grader.judging.records import (
     How,
     RepairedLine,
     Result,
-    Undo,
     Verdict,
 )
-from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS, truncate_text
 from exercises.grader.reports import own_queue_in_ex07
 from exercises.grader.reports.trace import describe_failing_calls
 from jobqueue.installation import argument, is_for_powershell, jobkit, plain_commands, program
@@ -82,10 +81,8 @@ class Explanation:
         lead: The diagnosis, or else advice.
         details: The paragraphs below it.
         repaired: The lines whose repair has proved the diagnosis.
-        undos: The changes without which the check passes, if `lead` or `suspicion` is about them.
-        suspicion: What to make of `undos`, if none is known to be the cause.
         hints: For the diagnosis, each clearer than the one before.
-        hinted_task: After a setback without a diagnosis, the broken task, whose first step is the hint.
+        broken_rule: The rule, if an edit has broken code that worked. It's the hint if there are no `hints`.
         afterwards: What the answer's `view` says after the failing step.
         since: Since when the lines of `edit` have changed; empty if there are none to show.
         edit: The learner's changes.
@@ -107,22 +104,14 @@ class Explanation:
     edit: Edit = field(default_factory=Edit)
     caveat: str = ""
     debugging: str = ""
-    hinted_task: Task | None = None
+    broken_rule: str = ""
     without_the_page: str = ""
     calls: str = ""
-    undos: tuple[Undo, ...] = ()
-    suspicion: str = ""
 
     @property
     def has_proof(self) -> bool:
-        """Whether the cause is certain, because the check improved after a repair or after undoing a change."""
-        return bool(self.repaired) or any(undo.is_cause for undo in self.undos)
-
-    @property
-    def task_hint(self) -> str:
-        """The hint for the task that an edit has broken, or "" if there is no such task."""
-        task = self.hinted_task
-        return f"Hint for task {task.number}, {task.title}: {describe_broken_task_hint(task)}" if task else ""
+        """Whether the cause is certain, because the check improved after a repair."""
+        return bool(self.repaired)
 
 
 def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool = True) -> Explanation:
@@ -139,9 +128,9 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
         return replace(explanation, lead=own_queue_in_ex07.LEAD, details=own_queue_in_ex07.CHANGES)
     if hints and result.closer_look:
         explanation = _add_rerun_findings(explanation, result.closer_look, check)
-    if hints and result.setback_in:
-        explanation = _add_broken_task_hints(explanation, result.hinted_diagnosis, check, exercise)
-    if not hints or explanation.has_proof or check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.GRADER_FAULT}:
+    if hints:
+        explanation = replace(explanation, broken_rule=_find_broken_rule(check, result))
+    if not hints or check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.GRADER_FAULT}:
         return explanation
 
     explanation = replace(explanation, debugging=_describe_how_to_debug(check, result, exercise))
@@ -155,21 +144,11 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
     return _add_fallback_advice(explanation, check, result)
 
 
-def _add_broken_task_hints(
-    explanation: Explanation, diagnosis: Diagnosis | None, check: CheckResult, exercise: Exercise
-) -> Explanation:
-    if diagnosis is None:
-        return replace(
-            explanation, hinted_task=next(task for task in exercise.tasks if task.number == check.task)
-        )
-    return replace(
-        explanation, details=(describe_diagnosis(diagnosis.title, is_proved=False),), hints=diagnosis.hints
-    )
-
-
-def describe_broken_task_hint(task: Task) -> str:
-    """Return the hint for a task that an edit has broken."""
-    return f"Compare your code with that task's requirements. Its first step was: {task.first_step}"
+def _find_broken_rule(check: CheckResult, result: Result) -> str:
+    """Return the rule that the learner's code followed before an edit, or "" if it may never have."""
+    if check.note.startswith(PART_ONE_RULE):  # part two starts as a copy of part one
+        return check.note.removeprefix(PART_ONE_RULE)
+    return check.promise if result.setback_in else ""
 
 
 def _explain_how_to_restore(look: CloserLook, exercise: Exercise) -> Explanation:
@@ -219,13 +198,8 @@ def list_advice_after_hints(result: Result, exercise: Exercise) -> list[str]:
             describe_debugging_if_written(check, result, exercise),
         ]
     explanation = explain(check, result, exercise)
-    advice = [_choose_general_advice(check, exercise)]
-    if explanation.has_proof:
-        advice = [
-            explanation.lead,
-            *(f"earlier {truncate_text(text, MAX_QUOTED_CODE_CHARS)}" for text in explanation.undos[0].earlier),
-        ]
-    return list(filter(None, [*advice, explanation.task_hint, explanation.debugging]))
+    rule = f"The broken rule: {explanation.broken_rule}" if result.setback_in else ""
+    return list(filter(None, [_choose_general_advice(check, exercise), rule, explanation.debugging]))
 
 
 def describe_debugging_if_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
@@ -294,36 +268,10 @@ def _add_rerun_findings(explanation: Explanation, look: CloserLook, check: Check
     if look.setback_in:
         setback = f"Task {check.task} has passed before. This check still passes on {version}."
         explanation = replace(explanation, setback=setback)
-    if look.is_breaking_edit_known:
-        return replace(explanation, lead=_describe_breaking_edit(look.undos[0]), undos=look.undos)
-    if look.undos and not check.cause:  # an exception's own line is the better lead
-        changes = "this change" if len(look.undos) == 1 else "any one of these changes"
-        helper = look.undos[0].helper
-        where = f"there, and in your new `{helper.function}`" if helper else "there"
-        suspicion = f"The check passes if you undo {changes}. Start looking {where}."
-        explanation = replace(explanation, undos=look.undos, suspicion=suspicion)
     if not look.edit.labeled_line_lists:
         return explanation
     since = "Since that version:" if look.setback_in else f"Since {version}:"
     return replace(explanation, since=since, edit=look.edit, caveat=_EDIT_CAVEAT)
-
-
-def _describe_breaking_edit(undo: Undo) -> str:
-    number = undo.place.number
-    owner = f"`{undo.place.function}`" if undo.place.function else "your file"
-    if not undo.earlier:
-        return f"You added line {number} to {owner}. The check passes without it."
-    if undo.lines:
-        return f"You changed {owner} at line {number}. The check passes with your earlier code there."
-    if undo.helper:
-        helper = undo.helper.function
-        return (
-            f"Code is missing from {owner}. The check passes if you put it back after line {number}. "
-            f"If your new `{helper}` is meant to replace that code, fix `{helper}` instead."
-        )
-    if len(undo.earlier) == 1:
-        return f"A line is missing from {owner}. The check passes if you put it back after line {number}."
-    return f"Some lines are missing from {owner}. The check passes if you put them back after line {number}."
 
 
 def _add_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanation:

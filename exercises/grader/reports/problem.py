@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from exercises.grader.judging.catalogue import Exercise, Task
 from exercises.grader.judging.records import CheckResult, How, Result, Verdict
-from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS, truncate_text
+from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS
 from exercises.grader.lines import WIDTH, Line, wrap_lines
 from exercises.grader.reports.explanation import Explanation, describe_debugging_if_written, explain
 from exercises.grader.reports.hints import format_hint
@@ -137,35 +137,18 @@ def _format_lines_below_trace(explanation: Explanation, path: str, *, is_whole: 
 
 def _format_advice(explanation: Explanation, path: str, *, is_whole: bool) -> Iterator[Line]:
     yield from wrap_lines(explanation.lead, "strong")
-    if explanation.has_proof:
-        yield from _format_suspect_changes(explanation, path)
     for paragraph in explanation.details:
         yield from _wrap_indented(paragraph)
     for repair in explanation.repaired:
         yield from format_source_line(repair.line, path)
         if repair.repaired:
             yield Line(f"  repaired     {excerpt(repair.repaired, MAX_QUOTED_CODE_CHARS)}", "good")
-    if explanation.suspicion:
-        yield from _format_suspect_changes(explanation, path)
     if explanation.since:
         yield from _format_changed_lines(explanation, is_whole=is_whole)
-    yield from _wrap_indented(explanation.task_hint)
     if explanation.hints:  # `jobkit hint` goes on from here
         yield from _wrap_indented(format_hint(1, explanation.hints))
     elif explanation.debugging:
         yield Line(explanation.debugging)
-
-
-def _format_suspect_changes(explanation: Explanation, path: str) -> Iterator[Line]:
-    yield from wrap_lines(explanation.suspicion, "strong")
-    for undo in explanation.undos:
-        for line in undo.lines:
-            yield from format_source_line(line, path, label="your line" if undo.is_cause else "changed at")
-        for text in undo.earlier:
-            yield Line(
-                f"  earlier      {truncate_text(text, MAX_QUOTED_CODE_CHARS)}",
-                "good" if undo.is_cause else "quiet",
-            )
 
 
 def _format_changed_lines(explanation: Explanation, *, is_whole: bool) -> Iterator[Line]:
