@@ -19,6 +19,7 @@ race_checks.py        checks with threads; race_search.py searches, and race_fai
 learner_tests.py      checks of tests that the learner writes; learner_test_runs.py runs those tests
 queues_under_test.py  the correct and flawed queues for them
 causes.py             the obvious cause of a failure: an exception, or a forgotten return
+missing_imports.py    the import statement that a NameError calls for
 misconceptions.py     the known mistakes, from mutants.toml
 diagnosis.py          matches the failures with a known mistake
 slips.py              the one-line mistake (a slip) behind an exception, and its repair

@@ -20,6 +20,7 @@ from typing import Any
 from exercises.grader import IN_BROWSER
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.endings import Hole, Stop, Undecided
+from exercises.grader.judging.missing_imports import describe_missing_import
 from exercises.grader.judging.records import UNREADABLE, How, SourceLine, Verdict
 from exercises.grader.judging.replies import Reply, find_check_ending_error, source_line
 from exercises.grader.judging.syntax import split_lines
@@ -285,7 +286,10 @@ def _raise_unless_loaded(reply: Reply, source: str) -> None:
         # For a null byte, Debian 12's Python 3.11.2 raises a ValueError instead.
         is_unreadable = "SyntaxError" in reply["ancestors"] or "\0" in source
         finding = UNREADABLE if is_unreadable else "Python cannot import the file"
-        raise Unloadable(Verdict.FAIL, f"{finding}: {reply['error']}: {reply['message']}{caller}", line)
+        reason = f"{finding}: {reply['error']}: {reply['message']}"
+        if advice := describe_missing_import(reason, line, split_lines(source)):
+            raise Unloadable(Verdict.FAIL, f"{reason}. {advice}", line)
+        raise Unloadable(Verdict.FAIL, reason + caller, line)
 
 
 def _find_field_without_default(reply: Reply, line: SourceLine | None, source: str) -> SourceLine | None:

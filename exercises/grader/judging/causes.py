@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from exercises.grader.judging.endings import Broken
+from exercises.grader.judging.missing_imports import describe_missing_import
 from exercises.grader.judging.records import CHANGED_ARGUMENT_PREFIX, How
 from exercises.grader.judging.syntax import FUNCTIONS, contains_line, get_unqualified_name, parse_statements
 
@@ -46,15 +47,17 @@ def describe_obvious_cause(broken: Broken, lines: Sequence[str], solution: Seque
         and (cause := _describe_forgotten_return(lines, name))
     ):
         return cause
+    missing_import = describe_missing_import(broken.got, line, lines)
     if not broken.how.startswith(How.CRASHED):
-        return next((f"{name} {cause}" for message, cause in SQL_CAUSES.items() if message in broken.got), "")
+        sql_causes = (f"{name} {cause}" for message, cause in SQL_CAUSES.items() if message in broken.got)
+        return next(sql_causes, missing_import)
     if "FrozenInstanceError" in broken.got:
         return _describe_frozen_record_error(name, line.text)
     if "NoneType" in broken.got:
         for callee in _find_calls_with_used_results(lines, line.number):
             if never_returns_value(lines, callee):
                 return f"{callee} never returns a value, so {name} gets None from it."
-    return f"{name} stops with an error. {broken.got}"
+    return missing_import or f"{name} stops with an error. {broken.got}"
 
 
 def _describe_frozen_record_error(name: str, line_text: str) -> str:
