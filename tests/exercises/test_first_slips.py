@@ -129,6 +129,41 @@ def test_a_slip_in_a_loop_is_named_although_the_same_call_then_raises_another_er
     assert repair_of(changed(RIGHT, (LOOP, "for job in self.jobs.values:"), other)) == ("missing_call", LOOP)
 
 
+IS_OVER = "    def is_over(self):\n        return self.status != JobStatus.RUNNING\n\n\nclass JobQueue"
+IS_STALE = "token != job.token"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "test",
+    [
+        f"if job.is_over or {IS_STALE}:",
+        f"if job.is_over != False or {IS_STALE}:",
+        f"if True if job.is_over else {IS_STALE}:",
+        f"if [job for _ in 'x' if job.is_over] or {IS_STALE}:",
+    ],
+)
+def test_a_method_that_is_tested_but_never_called_gets_its_parentheses(test):
+    source = changed(RIGHT, ("\nclass JobQueue", IS_OVER), (HOLDER_TEST, test))
+    assert repair_of(source) == ("missing_call", test.replace("is_over", "is_over()"))
+
+
+@pytest.mark.slow
+def test_an_uncalled_strip_is_repaired_but_no_field_or_property_beside_it():
+    source = changed(
+        after_task(7),
+        ("not type.strip()", "not type.strip"),
+        ("self.hand_outs = 0", "self.hand_outs = 0\n        self.items = not self.is_new or not self.items"),
+        (
+            "    def view(",
+            "    items = ()\n    @property\n    def is_new(self): return True\n    def view(",
+        ),
+    )
+    diagnosis = runner.run(find("ex18"), source.encode(), PurePosixPath("answer.py"), seed=1).diagnosis
+    assert diagnosis.misconception == "missing_call"
+    assert "not type.strip()" in diagnosis.repaired[0].repaired
+
+
 @pytest.mark.slow
 def test_a_policy_that_is_read_from_its_class_is_named_although_a_later_step_fails_too():
     source = changed(after_task(4).replace("self.policy.", "RetryPolicy."), ("attempts += 1", "attempts = 1"))

@@ -15,11 +15,14 @@ from exercises.grader.judging.order_repairs import (
     replace_appends_to_sorted_lists,
     restore_heap_order,
 )
+from exercises.grader.judging.slips import CALLED_WITHOUT_ARGUMENTS
 from exercises.grader.judging.syntax import (
     FUNCTIONS,
     UNREADABLE,
     fill_expression_template,
+    find_attribute_names,
     get_unqualified_name,
+    list_methods,
     parse,
     parse_expression,
 )
@@ -138,6 +141,33 @@ class _RaiseAndCall(ast.NodeTransformer):
         return node
 
 
+def _call_tested_methods(tree: ast.Module) -> None:
+    """Add the missing `()` to a method that is tested or compared, as in `if not type.strip:`.
+
+    Such a test raises no exception, so `slips.py` doesn't find it.
+    """
+    classes = [node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)]
+    names = CALLED_WITHOUT_ARGUMENTS.difference(*map(find_attribute_names, classes))  # `items` can be a field
+    for owner in classes:
+        names.update(method.name for method in list_methods(owner) if not method.decorator_list)
+
+    def call(node: ast.expr) -> ast.expr:
+        return ast.Call(node, [], []) if isinstance(node, ast.Attribute) and node.attr in names else node
+
+    for node in ast.walk(tree):
+        match node:
+            case ast.If() | ast.While() | ast.IfExp():
+                node.test = call(node.test)
+            case ast.UnaryOp():
+                node.operand = call(node.operand)
+            case ast.BoolOp():
+                node.values = list(map(call, node.values))
+            case ast.comprehension():
+                node.ifs = list(map(call, node.ifs))
+            case ast.Compare():
+                node.left, *node.comparators = map(call, [node.left, *node.comparators])
+
+
 class _RaiseInsteadOfReturning(ast.NodeTransformer):
     """Turns `return UnknownJobError(job_id)` into a `raise`."""
 
@@ -232,6 +262,7 @@ REPAIRS = (
     *TEST_REPAIRS,
     Repair("compared_and_not_assigned", _AssignInsteadOfComparing().visit),
     Repair("statement_without_effect", _RaiseAndCall().visit),
+    Repair("missing_call", _call_tested_methods),
     Repair("returned_error", _RaiseInsteadOfReturning().visit),
     Repair("class_for_object", replace_classes_with_objects),
     Repair("and_for_or", _use_or_in_token_check),

@@ -40,6 +40,7 @@ CALLED_WITHOUT_ARGUMENTS = {
     "items",
     "keys",
     "strip",
+    "isspace",
     "pop",
     "popleft",
     "fetchone",
