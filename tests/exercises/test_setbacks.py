@@ -70,7 +70,7 @@ def test_a_slip_that_breaks_an_earlier_task_is_shown_with_the_step_and_the_view(
     assert [guess for guess in GUESSES if guess in report] == []
 
     assert BROKEN_RULE in report
-    assert f"The broken rule: {BROKEN_RULE}" in jobkit("hint")
+    assert BROKEN_RULE in jobkit("hint")
     assert "first step" not in report + jobkit("hint")
     assert f", {number_of(SLIP, slipped)}" in jobkit("hint")
     assert "Task 4 of 8: backoff" in jobkit("start", "ex18")
@@ -510,6 +510,14 @@ def test_of_two_equal_lines_the_one_in_the_new_block_is_new():
     before = loop + "    x = job\n    y = x\n    z = y\n    print(z)\n"
     after = before.replace("    x =", "    if b:\n      continue\n    x =")
     assert [line.number for line in compare_versions(before, after, None).changed] == [5, 6]
+
+
+@pytest.mark.slow
+def test_lines_that_went_into_a_helper_that_never_ran_are_listed_as_removed():
+    before = "def poll(x):\n    x.expire()\n    x.note()\n    return x\n"
+    after = "def sweep(x):\n    x.expire()\n    x.note()\ndef poll(x):\n    return x\n"
+    found = compare_versions(before, after, {1, 4, 5})
+    assert ([line.text for line in found.removed], found.moved) == (["x.expire()", "x.note()"], ())
 
 
 @pytest.mark.slow

@@ -110,9 +110,10 @@ def _pair_matching_lines(old_code: list[CodeLine], new_code: list[CodeLine]) -> 
     old_code = [line for line in old_code if _dump_function(line.function) not in unchanged]
     new_code = [line for line in new_code if _dump_function(line.function) not in unchanged]
 
-    matcher = SequenceMatcher(
-        None, [line.key for line in old_code], [line.key for line in new_code], autojunk=False
-    )
+    # With the function's name, a line that has moved into a helper counts as gone from where it was.
+    old_keys = [(line.function_name, line.key) for line in old_code]
+    new_keys = [(line.function_name, line.key) for line in new_code]
+    matcher = SequenceMatcher(None, old_keys, new_keys, autojunk=False)
     for kind, old_start, old_end, new_start, new_end in matcher.get_opcodes():
         old_lines = old_code[old_start:old_end]
         new_lines = new_code[new_start:new_end]

@@ -138,7 +138,7 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
         explanation = replace(explanation, since="", caveat="")
     if result.diagnosis:
         return _add_diagnosis(explanation, result.diagnosis)
-    advice = _choose_general_advice(check, exercise)
+    advice = choose_general_advice(check, exercise)
     if advice or result.setback_in:
         return replace(explanation, lead=advice)
     return _add_fallback_advice(explanation, check, result)
@@ -197,9 +197,8 @@ def list_advice_after_hints(result: Result, exercise: Exercise) -> list[str]:
             f"Task {task.number}. {task.first_step}",
             describe_debugging_if_written(check, result, exercise),
         ]
-    explanation = explain(check, result, exercise)
-    rule = f"The broken rule: {explanation.broken_rule}" if result.setback_in else ""
-    return list(filter(None, [_choose_general_advice(check, exercise), rule, explanation.debugging]))
+    debugging = explain(check, result, exercise).debugging
+    return list(filter(None, [choose_general_advice(check, exercise), debugging]))
 
 
 def describe_debugging_if_written(check: CheckResult, result: Result, exercise: Exercise) -> str:
@@ -299,7 +298,8 @@ def _add_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanatio
     return replace(explanation, details=tuple(details))
 
 
-def _choose_general_advice(check: CheckResult, exercise: Exercise) -> str:
+def choose_general_advice(check: CheckResult, exercise: Exercise) -> str:
+    """Return advice on a check's kind of failure, such as an endless loop, or "" if there is none."""
     if check.reason.startswith(TOO_BUSY):
         return _CHECK_AGAIN
     if EOFError.__name__ in check.got + check.reason:
