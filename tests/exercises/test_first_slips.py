@@ -60,13 +60,27 @@ def repair_of(source):
         ("class_for_object", RUNNING, "Job.status = JobStatus.RUNNING"),
         ("class_for_object", "self.jobs[job.id] = job", "JobQueue.jobs[job.id] = job"),
         ("class_for_object", "run_at = self.time.now()", "run_at = TimeSource.now()"),
-        ("expires_without_a_lease", IS_DUE, "if now >= job.lease_until:"),
-        ("expires_without_a_lease", IS_DUE, IS_DUE.replace("== JobStatus.RUNNING", "!= JobStatus.SUCCEEDED")),
-        ("and_for_or", HOLDER_TEST, HOLDER_TEST.replace(" or ", " and ")),
     ],
 )
 def test_a_slip_gets_the_right_line_back(mistake, right, slip):
     assert repair_of(changed(RIGHT, (right, slip))) == (mistake, right)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("mistake", "right", "wrong"),
+    [
+        ("expires_without_a_lease", IS_DUE, "if now >= job.lease_until:"),
+        ("expires_without_a_lease", IS_DUE, IS_DUE.replace("== JobStatus.RUNNING", "!= JobStatus.SUCCEEDED")),
+        ("and_for_or", HOLDER_TEST, HOLDER_TEST.replace(" or ", " and ")),
+        ("or_for_and", HOLDER_TEST, "if not (job.status == 'RUNNING' or token == job.token):"),
+    ],
+)
+def test_a_mistake_in_the_tasks_own_idea_is_shown_without_its_repair(mistake, right, wrong):
+    diagnosis = grade(changed(RIGHT, (right, wrong))).diagnosis
+    (repair,) = diagnosis.repaired
+    assert (diagnosis.misconception, repair.line.text, repair.repaired) == (mistake, wrong, "")
+    assert "passes if" not in diagnosis.sentence
 
 
 @pytest.mark.slow
@@ -89,11 +103,6 @@ def test_a_slip_gets_the_right_line_back(mistake, right, slip):
         ),
         (RUNNING, "print(\u2018it\u2019s\u2019)", 'print("it\u2019s")'),
         (RUNNING, "print(“it\u2019s”)", 'print("it\u2019s")'),
-        (
-            HOLDER_TEST,
-            "if not (job.status == 'RUNNING' or token == job.token):",
-            "if not (job.status == 'RUNNING' and token == job.token):",
-        ),
     ],
 )
 def test_a_repair_keeps_the_learners_own_style(old, slip, repaired):
@@ -287,6 +296,8 @@ def test_a_report_shows_the_exception_and_a_repair_at_the_end_of_a_long_line():
 
 @pytest.mark.slow
 def test_a_condition_of_several_lines_is_shown_whole_above_its_repair():
-    slip = "if (\n            job.status != JobStatus.RUNNING\n            and token != job.token\n        ):"
+    slip = (
+        "if (\n            job.status != JobStatus.RUNNING\n            or token is not job.token\n        ):"
+    )
     (repair,) = grade(changed(RIGHT, (HOLDER_TEST, slip))).diagnosis.repaired
-    assert (repair.line.text, repair.repaired) == (HOLDER_TEST.replace(" or ", " and "), HOLDER_TEST)
+    assert (repair.line.text, repair.repaired) == (HOLDER_TEST.replace("token !=", "token is not"), HOLDER_TEST)

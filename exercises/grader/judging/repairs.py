@@ -38,7 +38,7 @@ class Repair(NamedTuple):
     mistake_id: str  # its table under [repairable] in misconceptions.toml
     apply: Callable[[ast.Module], object]  # changes the tree in place
     edit: Callable[[str], str] = str  # changes the text first, where the mistake gives the tree a wrong shape
-    is_model: bool = True  # whether a learner could write the repaired line just so
+    is_model: bool = True  # False if a learner wouldn't write the repaired line so, or should work it out
 
 
 def apply_repairs(source: str, repairs: Sequence[Repair]) -> Iterator[tuple[str, str]]:
@@ -265,9 +265,10 @@ REPAIRS = (
     Repair("missing_call", _call_tested_methods),
     Repair("returned_error", _RaiseInsteadOfReturning().visit),
     Repair("class_for_object", replace_classes_with_objects),
-    Repair("and_for_or", _use_or_in_token_check),
-    Repair("or_for_and", _use_and_in_token_check),
-    Repair("expires_without_a_lease", _add_status_check_to_expiry),
+    # These three are a task's own idea, so the repaired line would give the task away.
+    Repair("and_for_or", _use_or_in_token_check, is_model=False),
+    Repair("or_for_and", _use_and_in_token_check, is_model=False),
+    Repair("expires_without_a_lease", _add_status_check_to_expiry, is_model=False),
     Repair("caret_for_a_power", lambda _: None, edit=_replace_xor_with_power),
     Repair("shared_by_the_class", _unshare_class_containers, is_model=False),
     Repair("shared_default", _unshare_mutable_defaults, is_model=False),
