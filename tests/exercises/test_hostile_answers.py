@@ -136,6 +136,14 @@ def test_a_loop_is_shown_by_the_line_in_which_it_runs() -> None:
     assert hung.text in {"while True:", "self._clock.now()"}
 
 
+def test_a_loop_that_prints_is_shown_by_its_line_too() -> None:
+    text = with_fail("while True:\n    print('x' * 1000)")
+    stopped = named(runner.run(EXERCISE, text.encode(), Path("answer.py")), "failed_and_ready")
+    assert "printed more than" in stopped.reason
+    assert stopped.line is not None
+    assert stopped.line.text in {"while True:", "print('x' * 1000)"}
+
+
 @pytest.mark.parametrize("trick", WRONG_ANSWERS, ids=names(WRONG_ANSWERS))
 def test_a_wrong_answer_stays_wrong_whatever_it_does_around_it(trick: Trick) -> None:
     """What an answer prints, writes or raises never becomes a pass."""

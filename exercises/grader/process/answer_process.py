@@ -117,7 +117,7 @@ class AnswerProcess:
         nonce = secrets.token_hex(16)  # distinguishes the grader's messages from the answer's output
         self._commands = CommandWriter(stdin)
         self._replies = ReplyReader(stdout, nonce, self._kill)
-        self._output = OutputReader(stderr, nonce, limits.output_kilobytes * 1_000, self._kill)
+        self._output = OutputReader(stderr, nonce, limits.output_kilobytes * 1_000, self._stop_flood)
 
         settings = {  # `child.main` reads them
             "nonce": nonce,
@@ -250,6 +250,12 @@ class AnswerProcess:
     def _kill(self) -> None:
         kill_with_descendants(self._process, self._tree_mark)
 
+    def _stop_flood(self) -> None:
+        """Kill a process that prints too much, once it has said which line it's running."""
+        self._request_stack_dump()
+        self._replies.dump.complete.wait(PIPE_SECONDS)
+        self._kill()
+
     def _await_reply(self, stopwatch: Stopwatch) -> dict[str, Any]:
         """Wait for the reply to the current command.
 
@@ -271,7 +277,7 @@ class AnswerProcess:
             if self._replies.dump.is_requested and exit_code == -signal.SIGSEGV:
                 # The dump reads frames while they change, which can crash Python. The answer was only slow.
                 raise self._build_timeout_error(stopwatch) from None
-            raise Stopped(self._describe_exit(exit_code)) from None
+            raise Stopped(self._describe_exit(exit_code), self._replies.dump.frames) from None
 
     def _read_final_reply(self, stopwatch: Stopwatch) -> dict[str, Any]:
         """Return the reply that a process sent just before it ended. Raise `EOFError` if it sent none."""
