@@ -1,11 +1,14 @@
 """JupyterLab in a browser, with a notebook's board."""
 
+import json
 import os
 import re
 import shlex
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import nbformat
 import pytest
@@ -15,17 +18,43 @@ from tests.children import Child
 from tests.jupyter_servers import TOKEN, running_jupyter
 from tests.patience import PATIENCE, until
 from tests.recipes import blocks
+from tests.recipes.processes import free_ports
 from tests.worker.boards import ROOT, own_data, said_at_start
+from webui.jupyter import lab as jobkit_lab
+
+
+@contextmanager
+def ipc_settings() -> Iterator[Path]:
+    """Yield a folder with Jupyter settings that make kernels listen on socket files, on Linux.
+
+    Jupyter picks a kernel's TCP ports before the kernel starts, so a parallel test can take one meanwhile.
+    A socket file's path is limited to 107 bytes, which rules out `tmp_path` as Jupyter's runtime folder.
+    """
+    transport = "ipc" if sys.platform == "linux" else "tcp"
+    with TemporaryDirectory(ignore_cleanup_errors=True) as folder:
+        settings = {"KernelManager": {"transport": transport}}
+        Path(folder, "jupyter_config.json").write_text(json.dumps(settings))
+        yield Path(folder)
+
+
+@contextmanager
+def running_lab(board_url, lessons, work):
+    """Run the JupyterLab of `jobkit lab` on a port of its own, and yield its links."""
+    (port,) = free_ports(1)
+    with ipc_settings() as scratch, pytest.MonkeyPatch.context() as patch:
+        patch.setenv("JUPYTER_CONFIG_PATH", str(scratch))
+        with jobkit_lab.jupyter(board_url, lessons, work, scratch, int(port)) as links:
+            yield links
 
 
 @pytest.fixture(scope="module")
-def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+def jupyter() -> Iterator[str]:
     """Return the address of a JupyterLab without the kit's extension, whose proxy serves a shared board."""
-    folder = tmp_path_factory.mktemp("jupyter")
     settings = blocks.printed(blocks.page("docs/reference/hosting.md"), "jpserver_extensions")
-    (folder / "jupyter_server_config.json").write_text(settings)
-    with running_jupyter(folder) as address:
-        yield address
+    with ipc_settings() as folder:
+        (folder / "jupyter_server_config.json").write_text(settings)
+        with running_jupyter(folder) as address:
+            yield address
 
 
 @pytest.fixture
@@ -47,9 +76,12 @@ def lab_in_a_terminal(folder):
         os.environ | own_data(folder) | {"PYTHONPATH": str(ROOT), "BROWSER": str(fake), "DISPLAY": ":99"}
     )
     ours, theirs = os.openpty()
-    command = [sys.executable, "-m", "webui.cli", "lab"]
+    command = [sys.executable, "-m", "webui.cli", "lab", "--jupyter-port", *free_ports(1)]
     with (
-        Child(command, cwd=folder, env=environment, stdout=theirs) as process,
+        ipc_settings() as settings,
+        Child(
+            command, cwd=folder, env=environment | {"JUPYTER_CONFIG_PATH": str(settings)}, stdout=theirs
+        ) as process,
         os.fdopen(ours) as terminal,
     ):
         os.close(theirs)

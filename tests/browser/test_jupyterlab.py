@@ -13,10 +13,9 @@ import pytest
 from playwright.sync_api import expect
 
 from exercises.grader.progress.progress_file import Progress
-from tests.browser.lab import choose_plain_jupyterlab, exposed_jupyterlab, jupyter, wait_for_kernel  # noqa: F401 - fixtures
+from tests.browser.lab import choose_plain_jupyterlab, exposed_jupyterlab, jupyter, running_lab, wait_for_kernel  # noqa: F401 - fixtures
 from tests.jupyter_servers import TOKEN, ask
 from webui import create_app
-from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
 from webui.server import listen, serve_in_background
 
@@ -191,12 +190,10 @@ def test_jobkit_lab_is_calm_until_the_learner_changes_it_and_has_the_board(brows
     lessons = tmp_path / "answers" / "lessons"
     copy_lessons(lessons)
     for start in ("first", "second"):
-        scratch = tmp_path / start
-        scratch.mkdir()
         with (
             listen("127.0.0.1", 0) as sock,
             serve_in_background(create_app(), sock),
-            lab.jupyter(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, tmp_path, scratch) as links,
+            running_lab(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, tmp_path) as links,
             browser.new_page(viewport={"width": 1366, "height": 768}) as page,
         ):
             page.set_default_timeout(120_000)
@@ -227,8 +224,6 @@ def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser,
     name = "03_zombies_and_fencing.ipynb"
     cells = {cell.id: cell for cell in nbformat.read(lessons / name, as_version=4).cells}
     solution = re.search(r"(?s)```python\n(.*?)```", cells["hints"].source)[1]
-    scratch = tmp_path / "scratch"
-    scratch.mkdir()
 
     def run_active_cell(cell_id):
         cell = page.locator(f'.jp-Notebook:visible [data-windowed-list-index="{list(cells).index(cell_id)}"]')
@@ -244,7 +239,7 @@ def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser,
     with (
         listen("127.0.0.1", 0) as sock,
         serve_in_background(create_app(), sock),
-        lab.jupyter(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, tmp_path, scratch) as links,
+        running_lab(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, tmp_path) as links,
         browser.new_page(viewport={"width": 1366, "height": 768}) as page,
     ):
         page.set_default_timeout(120_000)

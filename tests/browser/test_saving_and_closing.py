@@ -3,7 +3,6 @@
 import json
 import re
 from contextlib import contextmanager
-from itertools import count
 
 import nbformat
 import pytest
@@ -11,11 +10,10 @@ from nbformat.v4 import new_code_cell, new_notebook, new_output
 from playwright.sync_api import expect
 
 from exercises.course import IDEAS
-from tests.browser.lab import choose_plain_jupyterlab, exposed_jupyterlab, wait_for_kernel  # noqa: F401 - a fixture
+from tests.browser.lab import choose_plain_jupyterlab, exposed_jupyterlab, running_lab, wait_for_kernel  # noqa: F401 - a fixture
 from tests.notebooks.conftest import prose
 from tests.patience import PATIENCE, until
 from webui import create_app
-from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
 from webui.server import listen, serve_in_background
 
@@ -49,20 +47,15 @@ class Learner:
         self.context = context
         self.folder = folder
         self.lessons = folder / "answers" / "lessons"
-        self.starts = count()
         copy_lessons(self.lessons)
         self.write("00", new_code_cell("# not finished"))
 
     @contextmanager
     def in_jupyter(self):
-        scratch = self.folder / f"start {next(self.starts)}"
-        scratch.mkdir()
         with (
             listen("127.0.0.1", 0) as sock,
             serve_in_background(create_app(), sock),
-            lab.jupyter(
-                f"http://127.0.0.1:{sock.getsockname()[1]}/", self.lessons, self.folder, scratch
-            ) as links,
+            running_lab(f"http://127.0.0.1:{sock.getsockname()[1]}/", self.lessons, self.folder) as links,
             self.context.new_page() as self.page,
         ):
             self.base, self.token = links.lessons.split("lab?token=")
