@@ -321,19 +321,21 @@ def test_the_step_is_remembered_and_leads_back_to_an_open_task(tmp_path):
     tab.wait_for("Continue to task 4")
     assert "Why it works" in tab.html
     assert "You built a job queue" not in tab.html
+    assert "Part one ends here" not in tab.html
     assert "Pay once, done" in tab.client.get("/build?task=4").text
     assert re.search(r'class="item done" href="/build\?task=pay"', tab.client.get("/course").text)
 
     tab.save(with_pay("pass", after_task(3)))
-    tab.wait_for("Pay once, passed in an earlier version")
+    tab.wait_for("Pay once, passed in an earlier version")  # the checks can say so before the scene ends
+    tab.wait_for("Pay once fails")
     assert has_paid_once(tmp_path)
     assert "Pay once, passed in an earlier version" in tab.client.get("/build?task=4").text
-    assert "Pay once fails" in tab.html
     assert "Pay once passed earlier" in words(tab.client.get("/course").text)
 
     tab.save(with_pay(KEYED, after_task(3)))
     tab.wait_for("Pay once, done")
     assert "passed earlier" not in tab.client.get("/course").text
+    tab.wait_for("Continue to task 4")  # this board's checks must not save their result after the next board's
 
     tab = Tab(tmp_path, "/build?task=4")  # no scene of "Pay once" runs here
     tab.save(after_task(3))
@@ -369,6 +371,8 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     tab = Tab(tmp_path, "/build?task=pay")
     play_to_the_end(tab)
     tab.wait_for("You built a job queue")
+    assert "You've finished part one." in tab.html
+    assert "Part one ends here" in tab.html
     assert "Continue to part two → Try to break it" in words(tab.html)
     assert "Continue to “Heartbeats”" in tab.client.get("/course").text
     assert "Pay once" not in CliRunner().invoke(main, ["progress"]).output

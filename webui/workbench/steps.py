@@ -188,7 +188,8 @@ class PayOnce(PageStep):
         if situation.playback.has_succeeded and findings.unpassed_tasks and not findings.checked:
             return "Running your queue's remaining checks…"
         if not situation.playback.has_failed:
-            return ""
+            is_the_finish = situation.has_paid_once and not findings.unpassed_tasks
+            return "Part one ends here, with “Pay once” on your finished queue." if is_the_finish else ""
         if situation.has_pay:
             advice = Markup("Change your <code>pay</code>, then {}. The page will replay your actions.")
             return advice.format(texts.render_run_instruction(in_cell=situation.in_cell))
