@@ -27,6 +27,7 @@ LEASE_MILLIS = 10_000
 COMMON_REJECTIONS = ("IllegalStateError", "UnknownJobError")  # the errors that both exercises have
 REJECTIONS = ("StaleTokenError", *COMMON_REJECTIONS)
 NOTHING = "None"  # how `describe` writes the result of an empty poll, or of a call without a result
+WITHOUT_A_RESULT = ("complete", "fail", "renew", "cancel", "retry_dead")
 
 
 def poll(worker_id: str) -> Call:
@@ -131,18 +132,28 @@ def _find_disallowed_results(
     results = Results(a=describer(queue)(seen.of("A")[-1]), b=describer(queue)(seen.of("B")[-1]))
     if results in allowed:
         return None
-    wanted = "; or ".join(map(str, allowed))
+    wanted = "; or ".join(_format_results(race, pair) for pair in allowed)
+    got = _format_results(race, results)
     last_of_a = ("A", len(race.a) - 1)
     last_of_b = ("B", len(race.b) - 1)
 
     # A poll that misses its job has a label of its own, whatever the race is about.
     if _is_wrongly_empty_poll(race.a[-1], results.a, [pair.a for pair in allowed]):
-        return Wrong(wanted, str(results), GETS_NOTHING, by="A", calls=(last_of_a,))
+        return Wrong(wanted, got, GETS_NOTHING, by="A", calls=(last_of_a,))
     if _is_wrongly_empty_poll(race.b[-1], results.b, [pair.b for pair in allowed]):
-        return Wrong(wanted, str(results), GETS_NOTHING, by="B", calls=(last_of_b,))
+        return Wrong(wanted, got, GETS_NOTHING, by="B", calls=(last_of_b,))
     if crashed := crash(seen, label):
         return crashed
-    return Wrong(wanted, str(results), label + _format_race_failure_suffix(seen), calls=(last_of_a, last_of_b))
+    return Wrong(wanted, got, label + _format_race_failure_suffix(seen), calls=(last_of_a, last_of_b))
+
+
+def _format_results(race: Race, results: Results) -> str:
+    """Return both results for a report, which says "accepted" if a call such as `complete` returned None."""
+    words = [
+        "accepted" if result == NOTHING and call.method in WITHOUT_A_RESULT else result
+        for call, result in zip((race.a[-1], race.b[-1]), results, strict=True)
+    ]
+    return str(Results(*words))
 
 
 def _is_wrongly_empty_poll(call: Call, result: str, allowed: Sequence[str]) -> bool:
