@@ -165,7 +165,7 @@ def test_going_back_to_the_starter_reaches_the_progress(work):
 
 
 @pytest.mark.slow
-def test_a_run_shows_the_tabs_failure_first_and_says_why_the_report_then_changes(work, monkeypatch):
+def test_a_run_shows_the_tabs_failure_first_and_keeps_it_when_an_earlier_task_fails(work, monkeypatch):
     may_go_on = Event()
     note = revisions.Revision._record_check_result
 
@@ -175,17 +175,18 @@ def test_a_run_shows_the_tabs_failure_first_and_says_why_the_report_then_changes
             may_go_on.wait(PATIENCE)
 
     page = Page(work, "ex18", task=4)
-    page.result()
+    page.run(after_task(3))
     monkeypatch.setattr(revisions.Revision, "_record_check_result", pause_after_a_failure)
     too_long = after_task(4).replace("(job.attempts - 1)", "job.attempts")
     page.edit("save", text=too_long.replace("= JobStatus.SUCCEEDED", "= JobStatus.DEAD"), replace="yes")
-    until(lambda: 'data-failed="yes"' in page.post())
+    until(lambda: 'id="replay"' in page.post())
     early = words(page.html)
     may_go_on.set()
-    assert re.search(r"Looking for the cause… .* Expected: .* Got: .* Calls made", early)
-    assert "✓" not in early
-    assert "A moment ago, this page showed a failure in task 4. Task 1 doesn't pass" in page.result()
-    assert "showed a failure in task" not in page.run(too_long)
+    sentence = "After fail, J1's run_at is 4,000 ms, but it should be 3,000 ms"
+    assert re.search(f"Looking for the cause… .* {sentence}", early)
+    assert "✓" not in early.partition("Looking for the cause…")[2]
+    assert re.search(f"{sentence}.* a check in task 4. Task 1 fails too", page.result())
+    assert "fails too" not in page.run(too_long)
 
 
 @pytest.mark.slow

@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from exercises.grader.judging.records import Verdict
+from exercises.replay.findings import Finding
 from webui.workbench.guidance import Situation
 from webui.workbench.report import FailureReport
 from webui.workbench.scenes import pay_once
@@ -93,6 +94,13 @@ def choose_banner(situation: Situation, report: FailureReport | None, earned_tas
     if broken := status.findings.broken_task:
         return banner._replace(detail=f"Task {broken} now fails.", failing_task=broken)
     return banner
+
+
+def add_replay_to_banner(banner: Banner, finding: Finding) -> Banner:
+    """Return the banner with a replay's sentence as its cause, or with the credit for a correct `submit`."""
+    if finding.is_credit:
+        return banner._replace(detail="✓ `submit` works so far")
+    return banner._replace(cause=finding.sentence)
 
 
 def _build_pass_banner(situation: Situation) -> Banner:

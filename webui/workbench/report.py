@@ -10,7 +10,7 @@ from typing import NamedTuple
 from exercises.grader.judging.acts import ActKind, get_step_fields
 from exercises.grader.judging.records import SEEN_AT_THE_END, CheckResult, How, Result, SourceLine, Verdict
 from exercises.grader.judging.runner import FAILING_VERDICTS
-from exercises.grader.reports.explanation import Explanation, explain
+from exercises.grader.reports.explanation import Explanation, choose_general_advice, explain
 from jobqueue.installation import with_programs
 from webui.workbench.figures import Figure
 from webui.workbench.status import TaskState, TaskStatus
@@ -96,12 +96,7 @@ class FailureReport:
     @property
     def css_classes(self) -> str:
         """The CSS classes of the report's element."""
-        classes = ["report"]
-        if self.status.is_task_unstarted:
-            classes.append("to-write")
-        if self.result.setback_in:
-            classes.append("setback")
-        return " ".join(classes)
+        return "report to-write" if self.status.is_task_unstarted else "report"
 
     @property
     def cause(self) -> str:
@@ -197,6 +192,31 @@ class FailureReport:
         if headline == self.check.promise:
             headline = f"Broken rule: {headline}"
         return f"{self.explanation.calls} {headline}".lstrip()
+
+    @property
+    def brief_summary(self) -> str:
+        """What went wrong, in words that stay the same when the cause arrives."""
+        if self.check.are_calls_hidden and not self.check.reason:
+            return f"A check with hidden inputs fails: {self.check.promise}"
+        return describe_check_failure(self.check)
+
+    @property
+    def advice(self) -> str:
+        """The brief report's open hint: advice on this kind of failure, or else the check's rule."""
+        if not self._are_hints_enabled or self.check.are_calls_hidden:
+            return ""
+        advice = choose_general_advice(self.check, self.status.findings.exercise)
+        is_explained = self.check.cause or self.result.is_unloadable
+        return advice if advice or is_explained else f"Hint: the check tests this rule. {self.check.promise}"
+
+    def has_hints_about(self, check: CheckResult) -> bool:
+        """Return whether the `hints` are those of a mistake that makes this check fail."""
+        diagnosis = self.result.diagnosis
+        if diagnosis is None or not self.explanation.hints:
+            return False
+        mistake = self.status.findings.exercise.find_mistake(diagnosis.misconception)
+        forms = mistake.forms if mistake else ()
+        return diagnosis.check == check.name or any(check.name in form.fails for form in forms)
 
     @property
     def shows_opening_separately(self) -> bool:

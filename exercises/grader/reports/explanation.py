@@ -344,7 +344,7 @@ def _describe_how_to_debug(check: CheckResult, result: Result, exercise: Exercis
 def _describe_manual_debugging(check: CheckResult) -> str:
     if check.schedule:
         return (
-            "A debugger can't stop these threads. Follow the trace instead. At each step, what has each "
+            "A debugger can't stop these threads. Follow the failing run instead. At each step, what has each "
             "thread read, and which locks does it hold?"
         )
     if check.are_calls_hidden or not check.trace:

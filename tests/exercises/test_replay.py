@@ -1,0 +1,320 @@
+"""The replay of a failed check: what it says about a mistake, and that it marks nothing in a correct queue."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from exercises.grader.judging import runner
+from exercises.grader.judging.answer_session import Answer, AnswerSession
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.process.workspace import open_host
+from exercises.replay import notation
+from exercises.replay.comparing import can_replay, record_replay, replay_tape
+from exercises.replay.findings import find_mistake
+from exercises.replay.observing import list_calls
+from tests.exercises.own_queue_stages import SOLUTION, STARTER, after_task, with_a_deque
+
+pytestmark = pytest.mark.slow
+
+EX18 = find("ex18")
+PATH = Path("answer.py")
+SCRIPTED_CHECKS = tuple(check for check in EX18.checks if check.task < 8)
+VIEW = '        """Return a snapshot of a job."""\n'
+
+
+def changed(source, *edits):
+    """Return the source with each old text replaced by the new text after it."""
+    source = after_task(source) if isinstance(source, int) else source
+    for old, new in zip(edits[::2], edits[1::2], strict=True):
+        assert old in source
+        source = source.replace(old, new)
+    return source
+
+
+def with_sweeping_view(source):
+    return changed(source, VIEW, f"{VIEW}        self._expire_due()\n")
+
+
+def first_failure(source):
+    with open_host() as host:
+        results = runner.run_until_failure(replace(EX18, checks=SCRIPTED_CHECKS), source, PATH, host)
+    return next(result for result in results if result.verdict is not Verdict.PASS)
+
+
+def replay_of(source):
+    check = first_failure(source)
+    return record_replay(EX18, Answer(source, PATH), check) if can_replay(check) else None
+
+
+# -- correct queues ---------------------------------------------------------------------------------------
+
+# Its jobs keep the status RUNNING, and `view` works out what an expiry would do to a copy.
+COMPUTES_ITS_VIEWS = changed(
+    7,
+    "        job = self._find(job_id)\n        return JobView",
+    """        job = replace(self._find(job_id))
+        if job.status == JobStatus.RUNNING and self.time.now() >= job.lease_until:
+            self._end_attempt(job, job.lease_until, "lease expired")
+        return JobView""",
+    "import dataclass",
+    "import dataclass, replace",
+)
+# It stores 1 for a job without an attempt, under the field's usual name.
+COUNTS_FROM_ONE = changed(
+    3,
+    "attempts: int = 0",
+    "attempts: int = 1",
+    "job.status, job.attempts,",
+    "job.status, job.attempts - 1,",
+    "job.payload, job.attempts,",
+    "job.payload, job.attempts - 1,",
+)
+HIDES_ITS_JOBS = changed(7, ".status", ".state", "    status: JobStatus = ", "    state: JobStatus = ")
+CORRECT_QUEUES = {
+    "solution": (7, after_task(7)),
+    "deque and uuids": (7, with_a_deque(8)),
+    "sweeping view": (7, with_sweeping_view(after_task(7))),
+    "computed view": (7, COMPUTES_ITS_VIEWS),
+    "counts from one": (3, COUNTS_FROM_ONE),
+    "no status field": (7, HIDES_ITS_JOBS),
+    **{f"after task {task}": (task, after_task(task)) for task in range(1, 7)},
+    **{f"deque after task {task}": (task, with_a_deque(task)) for task in range(1, 7)},
+}
+
+
+@pytest.mark.sampled(4)
+@pytest.mark.parametrize("name", CORRECT_QUEUES)
+def test_a_correct_queue_gets_no_mark(name):
+    last_task, source = CORRECT_QUEUES[name]
+    is_finished = last_task == 7
+    checks = [check for check in SCRIPTED_CHECKS if check.task == last_task or (is_finished and check.task > 1)]
+    replayed = 0
+    with open_host() as host:
+        session = AnswerSession(EX18, Answer(source, PATH), host)
+        for check in checks:
+            session.begin_check(check.name)
+            case = Case(session.ask, source)
+            case.begin_again = session.reload
+            check.run(case)
+            if case.tape is None or not (calls := list_calls(case.tape.exchanges)):
+                continue
+            expected = calls[-1].error  # a script can end with a call that is rightly rejected
+            passed = CheckResult(check.name, check.task, 1, "", Verdict.PASS, expected=expected)
+            for moment in replay_tape(session, passed, case.tape).moments:
+                assert (moment.differences, moment.same_token) == ((), None), (check.name, moment.call)
+                assert moment.sight.viewed.keys() == moment.required.after.keys()
+            replayed += 1
+    assert replayed > len(checks) / 2
+
+
+# -- mistakes ---------------------------------------------------------------------------------------------
+
+STORES_LEASE_UNTIL = "        job.lease_until = now + lease_millis\n"
+EXPIRY_TEST = "now >= job.lease_until"
+MISTAKES = {
+    "wrong backoff": (
+        changed(4, "2 ** (job.attempts - 1)", "2 ** job.attempts"),
+        (
+            "After `fail`, J1's `run_at` is 4,000 ms, but it should be 3,000 ms: attempt 1 failed at 2,000 ms, "
+            "and the backoff is 1,000 ms."
+        ),
+        "job.run_at = at + ",
+    ),
+    "late expiry": (
+        changed(2, EXPIRY_TEST, "now > job.lease_until"),
+        "The lease on J1 expired at 5,000 ms, but `poll` at 5,000 ms returned `None` instead of a lease.",
+        "now > job.lease_until",
+    ),
+    "early expiry": (
+        changed(2, EXPIRY_TEST, "now + 1 >= job.lease_until"),
+        "`poll` at 4,999 ms expired a lease on J1, but that lease lasts until 5,000 ms.",
+        "now + 1 >=",
+    ),
+    "helper not called, and hidden by view": (
+        with_sweeping_view(changed(2, "now = self._expire_due()", "now = self.time.now()")),
+        (
+            "The lease on J1 expired at 5,000 ms, but `poll` at 8,000 ms returned `None` instead of a lease, "
+            "and never called `_expire_due`."
+        ),
+        None,
+    ),
+    "lease_until not stored": (
+        changed(
+            2, STORES_LEASE_UNTIL, "", "job.attempts, job.lease_until)", "job.attempts, now + lease_millis)"
+        ),
+        (
+            "After `poll`, J1's `lease_until` is `0` instead of the lease's `10_000`, and the lease was "
+            "already over at 0 ms."
+        ),
+        None,
+    ),
+    "token not stored": (
+        changed(3, "job.token = f", "token = f", "job.id, job.token,", "job.id, token,"),
+        (
+            'After `poll`, J2\'s `token` is `""` instead of the lease\'s `"T2"`, and `complete` rejected '
+            "that token."
+        ),
+        "token = f",
+    ),
+    "an unused lease_until is no cause": (
+        changed(
+            1,
+            STORES_LEASE_UNTIL,
+            "",
+            "job.attempts, job.lease_until)",
+            "job.attempts, now + lease_millis)",
+            "job.status = JobStatus.SUCCEEDED",
+            "pass",
+        ),
+        "After `complete`, J2's `status` is `RUNNING`, but it should be `SUCCEEDED`.",
+        None,
+    ),
+    "job not stored": (
+        changed(1, "self.jobs[job.id] = job", "pass"),
+        '`submit` returned `"J1"`, but your `view` can\'t find that job afterwards.',
+        None,
+    ),
+    "job deleted": (
+        changed(1, "job.status = JobStatus.SUCCEEDED", "del self.jobs[job_id]"),
+        "After `complete`, J2 is gone from your queue, so `view` can't find it.",
+        None,
+    ),
+    "only the view is wrong": (
+        changed(1, "job.status, job.attempts, job.run_at", "job.status, job.run_at, job.attempts"),
+        "`view` returned `attempts=2_000`, but it should be `0`.",
+        "return JobView(",
+    ),
+    "same token": (
+        changed(3, 'f"T{self.hand_outs}"', "job.id"),
+        '`poll` gave B the token `"J1"`, but A\'s earlier lease on J1 already had it.',
+        "job.token = job.id",
+    ),
+    "zombie accepted": (
+        changed(3, " or token != job.token", ""),
+        (
+            "A's lease on J1 has ended, and B has the job with a new token, so `complete` should raise "
+            "`IllegalStateError`, but it returned `None`."
+        ),
+        None,
+    ),
+    "strict run_at": (
+        changed(4, "job.run_at <= now", "job.run_at < now"),
+        (
+            "J1 is ready, because its `run_at` is exactly now, but `poll` at 0 ms returned `None` "
+            "instead of a lease."
+        ),
+        "job.run_at < now",
+    ),
+    "one attempt too many": (
+        changed(5, "job.attempts >= self", "job.attempts > self"),
+        (
+            "After `fail`, J1's `status` is `PENDING`, but it should be `DEAD`: that was attempt 2, and "
+            "`max_attempts` is 2."
+        ),
+        "job.attempts > self",
+    ),
+    "lowest priority": (
+        changed(6, "-job.priority", "job.priority"),
+        "`poll` at 0 ms gave J2 to A, but J3 must go first: its priority is 5, and J2's is -1.",
+        "min(ready",
+    ),
+    "blank type": (
+        changed(7, "type.strip()", "type.strip"),
+        'The `type` is blank, so `submit` should raise `ValueError`, but it returned `"J1"`.',
+        "if not type.strip:",
+    ),
+    "no status field": (
+        changed(HIDES_ITS_JOBS, "job.attempts = 0", "pass"),
+        "After `retry_dead`, `view` says J1's `attempts` is `1`, but it should be `0`.",
+        None,
+    ),
+}
+
+
+@pytest.mark.parametrize("name", MISTAKES)
+def test_a_mistake_gets_its_sentence_and_the_hint_names_its_line(name):
+    source, sentence, code = MISTAKES[name]
+    finding = find_mistake(replay_of(source))
+    assert finding.sentence == sentence
+    pointed = [source.splitlines()[number - 1] for number in finding.lines]
+    assert [code in line for line in pointed] == ([True] if code else [])
+
+
+def test_a_view_that_expires_leases_doesnt_change_what_is_shown():
+    last = replay_of(MISTAKES["helper not called, and hidden by view"][0]).moments[-1]
+    assert last.sight.viewed["J1"]["status"] == "PENDING"
+    assert last.sight.get_job("J1")["status"] == "RUNNING"
+    assert "status" not in [difference.name for difference in last.differences]
+
+
+def test_a_job_holds_the_same_random_token_as_the_listed_call():
+    random_text = "__import__('os').urandom(8).hex() + str(__import__('time').time_ns())"
+    replay = replay_of(changed(3, 'f"T{self.hand_outs}"', random_text, "job.last_error = error", "pass"))
+    poll = next(moment for moment in replay.moments if moment.call.lease)
+    assert poll.sight.get_stored("J1")["token"] == poll.call.lease["token"]
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        changed(
+            1, "self.jobs: dict[str, Job] = {}", "self.jobs = {}; __import__('sys').made = 0", "+ 1}", "+ ID()}"
+        )
+        + "def ID(): return __import__('time').time_ns()\n",
+        changed(
+            2,
+            VIEW,
+            f"{VIEW}        while self.time.now() == 4_999: pass\n",
+            EXPIRY_TEST,
+            "now > job.lease_until",
+        ),
+    ],
+    ids=["a different result each time", "a view that hangs"],
+)
+def test_a_failure_that_cant_be_shown_as_it_was_gets_no_replay(source):
+    assert can_replay(first_failure(source))
+    assert replay_of(source) is None
+
+
+STORES_A_JOB = 'self.jobs["J1"] = Job("J1", type, payload, priority, self.time.now()); return "J1"'
+
+
+@pytest.mark.parametrize(
+    ("submit", "is_credit", "hint"),
+    [
+        (STORES_A_JOB, True, "none can pass before you've written it"),
+        (
+            STORES_A_JOB.replace("self.time.now()", "0"),
+            False,
+            "The job's `run_at` is `0`, but must be `2_000`.",
+        ),
+        (STORES_A_JOB.replace('self.jobs["J1"]', "job"), False, "The job isn't in `self.jobs`."),
+    ],
+)
+def test_only_a_correct_submit_gets_credit_before_view_exists(submit, is_credit, hint):
+    finding = find_mistake(
+        replay_of(changed(STARTER, 'raise NotImplementedError("ex18, task 1: submit")', submit))
+    )
+    assert finding.is_credit == is_credit
+    assert hint in finding.hint
+
+
+NOT_REPLAYED = {"doublings_limited", "backoff_overflows", "few_tokens"}  # hidden inputs, or long workloads
+SCRIPTED_MISTAKES = [
+    mistake
+    for mistake in EX18.misconceptions
+    if mistake.forms and mistake.killed_by in {check.name for check in SCRIPTED_CHECKS}
+]
+
+
+@pytest.mark.sampled(8)
+@pytest.mark.parametrize("mistake", SCRIPTED_MISTAKES, ids=lambda mistake: mistake.id)
+def test_each_known_mistake_with_a_short_script_is_replayed(mistake):
+    replay = replay_of(mistake.applied_to(SOLUTION))
+    assert (replay is None) == (mistake.id in NOT_REPLAYED)
+    if replay:
+        assert find_mistake(replay).hint.endswith(("?", "."))
+        assert notation.write_expected(replay) != notation.write_result(replay.moments[-1].call, replay)

@@ -1,0 +1,142 @@
+"""The replay of a failing check on ex18's page, used without a browser."""
+
+import re
+from html import unescape
+
+import pytest
+
+from exercises.replay import findings
+from tests.exercises.own_queue_stages import STARTER, after_task
+from tests.webui.exercise_tab import Page
+from tests.webui.pages import words
+from webui.workbench import bench, replay
+
+pytestmark = pytest.mark.slow
+
+CARET = after_task(4).replace("2 ** (job", "2 ^ (job")
+LATE_EXPIRY = after_task(2).replace("now >= job.lease_until", "now > job.lease_until")
+
+
+def open_task(work, task):
+    page = Page(work, "ex18", task=task)
+    page.run(after_task(task - 1))
+    return page
+
+
+def part(page, element_id):
+    """Return the words from an element's start to the end of the page."""
+    rest = page.html.partition(f'id="{element_id}"')[2].partition(">")[2]
+    return " ".join(unescape(re.sub("<[^>]*>", " ", rest)).split())
+
+
+def marked_code(page, source):
+    numbers = re.search(r'data-ran="([\d ]*)"', page.html)[1].split()
+    return [source.splitlines()[int(number) - 1].strip() for number in numbers]
+
+
+def test_a_replay_opens_at_the_first_wrong_call_and_steps_to_the_others(tmp_path):
+    page = open_task(tmp_path, 4)
+    result = page.run(CARET)
+    assert 'fail("J1", "T1", "disk full") → None ✕ first wrong call' in result
+    assert 'poll("B", 10_000) → None ✕ expected a lease on J1' in result
+    assert "After call 3 of 7, at 2,000 ms" in result
+    fields = "run_at = 4_000 was 0 ✕ should be 3_000 status = PENDING was RUNNING attempts = 1 last"
+    assert re.search(rf'self.jobs\["J1"\] .* {fields}', result)
+    assert "job.last_error = error" in marked_code(page, CARET)
+    assert "A power is written with ^ instead of **" in part(page, "proof")
+
+    page.post("call 1")
+    page.post()
+    assert "After call 2 of 7, at 0 ms" in words(page.html)
+    assert '0 pending 1 running J1 worker A until 10_000 "T1" 0 dead' in part(page, "replay-queue")
+    assert "job.attempts += 1" in marked_code(page, CARET)
+    assert "job.last_error = error" not in marked_code(page, CARET)
+
+    assert "After call 3 of 7" in words(page.post("call 7"))
+    page.post("call 0")
+    assert "After call 3 of 7" in page.run(CARET + "\n")
+
+
+def test_the_picture_shows_a_wrongly_accepted_job_and_a_click_shows_another_job(tmp_path):
+    page = open_task(tmp_path, 7)
+    page.run(after_task(7).replace("type.strip()", "type.strip"))
+    assert "1 pending J1" in part(page, "replay-queue")
+
+    page.run(after_task(7).replace("-job.priority", "job.priority"))
+    assert part(page, "fields").startswith('self.jobs["J2"]')
+    page.post("job J3")
+    assert re.match(r'self.jobs\["J3"\] .* priority = 5 run_at', part(page, "fields"))
+
+
+def test_a_job_that_cant_be_found_is_shown_by_its_view(tmp_path):
+    source = LATE_EXPIRY.replace("job.status", "job.state").replace("status: JobStatus =", "state: JobStatus =")
+    result = open_task(tmp_path, 2).run(source)
+    assert re.search(
+        r'wasn\'t found in your queue, so this is what view\("J1"\) returns: .* next_run_at = 0', result
+    )
+
+
+def test_the_learners_text_stays_text(tmp_path):
+    page = open_task(tmp_path, 2)
+    page.run(LATE_EXPIRY.replace('"token"', '"<blink>"'))
+    assert "&lt;blink&gt;" in page.html
+    assert "<blink>" not in page.html
+
+
+def test_a_setback_offers_a_comparison_and_no_advice_to_undo(tmp_path):
+    page = open_task(tmp_path, 4)
+    result = page.run(after_task(4).replace("job.run_at <= now", "job.run_at < now"))
+    assert "Task 1 now fails" in result
+    assert re.search(
+        r"passed task 3 .* - ready = .*PENDING\] \+ ready = .* job.run_at < now\]", part(page, "changes")
+    )
+    assert not re.search("undo|passes without|Start with submit", result)
+
+
+def test_a_correct_submit_gets_credit_and_no_points(tmp_path):
+    page = Page(tmp_path, "ex18", task=1)
+    submit = 'self.jobs["J1"] = Job("J1", type, payload, priority, self.time.now()); return "J1"'
+    result = page.run(STARTER.replace('raise NotImplementedError("ex18, task 1: submit")', submit))
+    assert "Next, write view ✓ submit works so far" in result
+    assert "1 pending J1" in part(page, "replay-queue")
+    assert bench.Progress.read(tmp_path).of(page.exercise.id).points == 0
+
+
+def test_a_task_that_isnt_begun_is_never_replayed(tmp_path, monkeypatch):
+    replayed = []
+    monkeypatch.setattr(replay, "record_replay", lambda *arguments: replayed.append(arguments))
+    page = open_task(tmp_path, 4)
+    assert "Task 4: to do" in page.run(after_task(3))
+    assert replayed == []
+
+
+def test_a_rehearsal_without_hints_gets_the_brief_report(tmp_path, monkeypatch):
+    for module in "webui.workbench.bench", "exercises.grader.checking":
+        monkeypatch.setattr(f"{module}.is_in_no_hints_challenge", lambda *_: True)
+    page = open_task(tmp_path, 2)
+    result = page.run(LATE_EXPIRY)
+    assert "Expected: B gets J1. Got: B gets nothing (None). Calls made by the failing check" in result
+    assert 'id="replay"' not in page.html
+    assert "Hint" not in result
+
+
+def test_hidden_inputs_get_no_replay(tmp_path):
+    page = open_task(tmp_path, 6)
+    result = page.run(after_task(6).replace("-job.priority", "-job.priority if job.priority != -2 else -9"))
+    assert "A check with hidden inputs fails: A random test" in result
+    assert 'id="replay"' not in page.html
+
+
+def test_a_script_too_long_to_list_gets_the_brief_report(tmp_path):
+    page = open_task(tmp_path, 7)
+    result = page.run(page.exercise.find_mistake("doublings_limited").applied_to(after_task(7)))
+    assert re.search(r"Expected: next_run_at .* Calls made by the failing check .* fails, 21 times", result)
+    assert 'id="replay"' not in page.html
+
+
+def test_a_fault_in_the_replay_leaves_the_brief_report(tmp_path, monkeypatch):
+    monkeypatch.setattr(findings, "_describe_wrong_result", None)
+    result = open_task(tmp_path, 2).run(LATE_EXPIRY)
+    assert re.search(
+        r"Task 2 fails .* Expected: B gets J1\. .* Calls made by the failing check .* Hint", result
+    )
