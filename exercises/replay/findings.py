@@ -4,14 +4,23 @@ A sentence says only what was seen and what the rules require. A hint asks, and 
 """
 
 from dataclasses import dataclass, replace
+from itertools import takewhile
 
 from exercises.grader.judging.records import HANG_LABELS, Verdict
+from exercises.grader.judging.syntax import split_lines
 from exercises.harness.oracle import DEAD, EXPIRED, PENDING, RUNNING, Job
 from exercises.replay.comparing import Difference, Moment, Replay, is_same
 from exercises.replay.notation import abbreviate, write_value
 from exercises.replay.observing import REPORTS, get_fields
-from exercises.replay.pointing import Use, find_lines, find_sorting_lines, group_by_function
-from exercises.replay.rules import list_required_fields
+from exercises.replay.pointing import (
+    Use,
+    find_lines,
+    find_sorting_lines,
+    group_by_function,
+    is_in_loop,
+    list_attributes,
+)
+from exercises.replay.rules import PRIORITY_TASK, list_required_fields
 
 MAX_POINTED_LINES = 2
 
@@ -65,6 +74,10 @@ def find_mistake(replay: Replay, advice: str = "") -> Finding:
 
 def _ms(instant: object) -> str:
     return f"{instant:,} ms" if type(instant) is int else f"`{write_value(instant)}`"
+
+
+def _write_field(name: str, value: object) -> str:
+    return _ms(value) if name in {"run_at", "lease_until"} else f"`{write_value(value)}`"
 
 
 # -- the state after a call -------------------------------------------------------------------------------
@@ -140,10 +153,8 @@ def _find_unstored_lease(replay: Replay, wrong: Moment) -> Finding | None:
     else:
         return None
 
-    sentence = (
-        f"After `poll`, {job_id}'s `{name}` is `{write_value(stored[name])}` instead of the lease's "
-        f"`{write_value(given)}`, and {effect}."
-    )
+    values = f"{_write_field(name, stored[name])} instead of the lease's {_write_field(name, given)}"
+    sentence = f"After `poll`, {job_id}'s `{name}` is {values}, and {effect}."
     hint = f"The job and its `Lease` must have the same `{name}`. What does `poll` store in the job?"
     finding = Finding(poll, sentence, hint, job_id, difference=Difference(job_id, name, stored[name], given))
     return finding.point_to(replay.source, "sets", name)
@@ -162,22 +173,18 @@ def _describe_difference(replay: Replay, moment: Moment, difference: Difference)
     if finding := _find_wrong_expiry(replay, moment, job_id):
         return finding
 
-    subject = (
-        f"{job_id}'s `{name}` is" if job_id in moment.sight.stored else f"`view` says {job_id}'s `{name}` is"
-    )
-    write = _ms if name == "run_at" else lambda value: f"`{write_value(value)}`"
-    sentence = f"After `{method}`, {subject} {write(actual)}, but it should be {write(required)}"
+    source = "" if job_id in moment.sight.stored else "`view` says "
+    values = f"is {_write_field(name, actual)}, but it should be {_write_field(name, required)}"
+    sentence = f"After `{method}`, {source}{job_id}'s `{name}` {values}"
+    ended = "its lease expired" if job.last_error == EXPIRED else f"attempt {job.attempts} failed"
     if name == "run_at" and job.last_error is not None and job.attempts and job.status == PENDING:
-        ended = "its lease expired" if job.last_error == EXPIRED else f"attempt {job.attempts} failed"
         sentence += f": {ended} at {_ms(job.ended_at)}, and the backoff is {_ms(job.run_at - job.ended_at)}"
     elif name == "status" and DEAD in {actual, required} and method in {"poll", "fail"}:
-        sentence += f": that was attempt {job.attempts}, and `max_attempts` is {replay.policy[0]}"
-        hint = f"What does that test give when `attempts` is {job.attempts}, and what happens next?"
-        finding = Finding(moment, f"{sentence}.", hint, job_id, difference=difference).point_to(
-            replay.source, "tests", "max_attempts"
-        )
-        if finding.lines:
-            return finding
+        if job.last_error == EXPIRED:
+            ended += f" in attempt {job.attempts}"
+        sentence += f": {ended}, and `max_attempts` is {replay.policy[0]}"
+        if finding := _point_to_attempts_test(replay, Finding(moment, f"{sentence}.", "", job_id)):
+            return replace(finding, difference=difference)
 
     finding = Finding(moment, f"{sentence}.", "Where does that value come from?", job_id, difference=difference)
     finding = finding.point_to(replay.source, "sets", name)
@@ -185,6 +192,18 @@ def _describe_difference(replay: Replay, moment: Moment, difference: Difference)
     if not finding.lines and name in earlier and is_same(earlier[name], actual):
         return replace(finding, hint=f"This call didn't change {job_id}'s `{name}`. Where should it do that?")
     return finding
+
+
+def _point_to_attempts_test(replay: Replay, finding: Finding) -> Finding | None:
+    """Return the finding with a hint about the test of `max_attempts`, or None if there is no such hint."""
+    moment = finding.moment
+    if "max_attempts" not in list_attributes(replay.source, moment.sight.ran):
+        hint = "None of the marked lines reads `max_attempts`. How do they know if it's the last attempt?"
+        return replace(finding, hint=hint).point_to(replay.source, "sets", "status")
+    attempts = moment.required.after[finding.job_id].attempts
+    hint = f"What does that test give when `attempts` is {attempts}, and what happens next?"
+    finding = replace(finding, hint=hint).point_to(replay.source, "tests", "max_attempts")
+    return finding if finding.lines else None
 
 
 def _has_missed_expiry(moment: Moment, job_id: str) -> bool:
@@ -284,8 +303,7 @@ def _describe_wrong_value(replay: Replay) -> Finding:
         expected = f"`{write_value(replay.mismatch.expected)}`" if replay.mismatch else check.expected
         sentence = f"`{method}` returned `{abbreviate(call.value)}`, but the check expected {expected}."
     if call.method == "submit":
-        hint = "The first job's id must be J1, and each new job gets the next number. How do you build the id?"
-        return Finding(moment, sentence, hint, call.job_id)
+        return _point_to_id(replay, Finding(moment, sentence, "", call.job_id))
     name, _, got = replay.mismatch or ("", None, None)
     stored = moment.sight.get_stored(call.job_id)
     if name in stored and is_same(stored[name], got):
@@ -299,18 +317,45 @@ def _describe_wrong_value(replay: Replay) -> Finding:
     return Finding(moment, sentence, hint, call.job_id, (check.line.number,))
 
 
+def _point_to_id(replay: Replay, finding: Finding) -> Finding:
+    """Return the finding with a hint about a wrong id, which another method can have caused."""
+    between = list(takewhile(lambda moment: not _is_accepted_submit(moment), reversed(replay.moments[:-1])))
+    others = [moment for moment in between if moment.call.method not in {"view", "kept"}]
+    if not others or len(between) == len(replay.moments) - 1:
+        hint = "The first job's id must be J1, and each new job gets the next number. How do you build the id?"
+        return replace(finding, hint=hint)
+
+    for name in list_attributes(replay.source, finding.moment.sight.ran):
+        for moment in others:
+            lines = [number for number in find_lines(replay.source, "sets", name) if number in moment.sight.ran]
+            if lines and f"self.{name}" in split_lines(replay.source)[lines[0] - 1]:
+                hint = (
+                    f"Line {lines[0]} changed `self.{name}` during an earlier `{moment.call.method}`, and this "
+                    "call uses it too. Is your id built from it?"
+                )
+                return replace(finding, hint=hint, lines=(lines[0],))
+    hint = "The previous id was right. What is your id built from, and has a call since then changed that?"
+    return replace(finding, hint=hint)
+
+
+def _is_accepted_submit(moment: Moment) -> bool:
+    return moment.call.method == "submit" and not moment.call.error
+
+
 def _describe_empty_poll(replay: Replay) -> Finding:
     moment = replay.moments[-1]
     call = moment.call
     job = moment.required.before[moment.required.choices[0]]
-    for difference in moment.differences:
-        if (difference.job_id, difference.name) == (job.id, "run_at") and not _has_missed_expiry(
-            moment, job.id
-        ):
-            return _describe_difference(replay, moment, difference)
+    tests_run_at = not moment.sight.ran.isdisjoint(find_lines(replay.source, "tests", "run_at"))
+    run_at = moment.sight.get_job(job.id).get("run_at")
+    # A check of an earlier task has no rule for `run_at`, but it explains why `poll` has skipped the job.
+    is_held_back = tests_run_at and isinstance(run_at, int | float) and run_at > call.now
+    is_wrong = any((wrong.job_id, wrong.name) == (job.id, "run_at") for wrong in moment.differences)
+    if (is_held_back or is_wrong) and not _has_missed_expiry(moment, job.id):
+        first = next(first for first in replay.moments if first.sight.get_job(job.id).get("run_at") == run_at)
+        return _describe_difference(replay, first, Difference(job.id, "run_at", run_at, job.run_at))
 
     is_any_waiting = any(other.run_at > call.now for other in moment.required.before.values())
-    tests_run_at = not moment.sight.ran.isdisjoint(find_lines(replay.source, "tests", "run_at"))
     why = f"{job.id} is `PENDING` and ready"
     if job.last_error == EXPIRED and job.run_at <= job.ended_at:
         why = f"The lease on {job.id} expired at {_ms(job.ended_at)}"
@@ -320,11 +365,15 @@ def _describe_empty_poll(replay: Replay) -> Finding:
     if _has_missed_expiry(moment, job.id):
         return _point_to_expiry(replay, Finding(moment, sentence, "", job.id))
 
-    hint = f"Follow the marked lines with {job.id}'s fields. Where does the job get passed over?"
+    line = replay.check.line
+    if line and is_in_loop(replay.source, line.number) and job.id != next(iter(moment.required.before)):
+        hint = f"Line {line.number} returned from inside a loop. Did that loop get as far as {job.id}?"
+        return Finding(moment, sentence, hint, job.id, (line.number,))
     if moment.sight.get_earlier(job.id).get("status") == RUNNING:
         return Finding(
             moment, sentence, "This call did expire the lease. Was that before it picked a job?", job.id
         )
+    hint = f"Does `poll` look at {job.id} at all? If it does, which test rules the job out?"
     finding = Finding(moment, sentence, hint, job.id)
     return finding.point_to(replay.source, "tests", "run_at" if tests_run_at else "status")
 
@@ -366,12 +415,16 @@ def _describe_wrong_order(replay: Replay, gave: str) -> Finding:
     else:
         why = "it was submitted first"
     sentence = f"{gave}, but {first.id} must go first: {why}."
+    rivals = f"{first.id} and {got.id}"
+    if replay.check.task >= PRIORITY_TASK:
+        rivals = " and ".join(
+            f"{job.id} (`priority` {job.priority}, `run_at` {_ms(job.run_at)})" for job in (first, got)
+        )
     lines = [number for number in find_sorting_lines(replay.source) if number in moment.sight.ran]
     if len(lines) != 1:
-        return Finding(
-            moment, sentence, "Follow the marked lines. How do they choose between two jobs?", got.id
-        )
-    hint = f"Line {lines[0]} ranks the jobs. Work out its key for {first.id} and for {got.id}. Which one wins?"
+        hint = f"Follow the marked lines with {rivals}. Which comparison lets {got.id} win?"
+        return Finding(moment, sentence, hint, got.id)
+    hint = f"Line {lines[0]} ranks the jobs. Work out its key for {rivals}. Which one wins?"
     return Finding(moment, sentence, hint, got.id, tuple(lines))
 
 

@@ -30,6 +30,18 @@ def find_sorting_lines(source: str) -> list[int]:
     ]
 
 
+def list_attributes(source: str, numbers: Collection[int]) -> list[str]:
+    """Return the names of the attributes in these lines, sorted."""
+    nodes = [node for node in ast.walk(parse(source)) if isinstance(node, ast.Attribute)]
+    return sorted({node.attr for node in nodes if node.lineno in numbers})
+
+
+def is_in_loop(source: str, number: int) -> bool:
+    """Return whether a line is in the body of a loop."""
+    loops = [node for node in ast.walk(parse(source)) if isinstance(node, ast.For | ast.While)]
+    return any(contains_line(statement, number) for loop in loops for statement in loop.body)
+
+
 def group_by_function(source: str, numbers: Collection[int]) -> dict[str, list[int]]:
     """Return these line numbers by the name of their function, in the file's order."""
     functions = [node for node in ast.walk(parse(source)) if isinstance(node, FUNCTIONS)]

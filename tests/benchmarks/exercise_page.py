@@ -4,7 +4,7 @@
 
 The aim is to show a failure that a fixed script finds within 2 s of Run. For each task, this saves the
 solution, and the solution with a known mistake. A pass takes longer, because it needs the checks of all earlier
-tasks too, and the mistake's cause needs all checks.
+tasks too, and the mistake's cause needs all checks. In ex18, the aim for a failure's replay is 1 s.
 """
 
 import re
@@ -16,6 +16,7 @@ from tempfile import TemporaryDirectory
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
+from exercises.grader.progress.progress_file import Progress
 from webui import create_app
 from webui.front.workers import TICK
 
@@ -49,11 +50,17 @@ def seconds_to_verdict(exercise, task, source):
     query = f"exercise={exercise.short}&task={task}"
     with TemporaryDirectory() as folder:
         client = new_board(folder)
+        progress = Progress.read(Path(folder))
+        progress.of(exercise.id).task_shown = task  # the learner has reached this task
+        progress.write()
         wait_for(client, query, 'id="watcher"')  # the learner reads the task first
         began = time.monotonic()
         client.post(f"/build/save?{query}", json={"text": source, "base": ""}, headers={"Editor-Key": "key"})
-        wait_for(client, query, 'data-judged="yes"|data-failed="yes"')
+        html = wait_for(client, query, 'data-judged="yes"|data-failed="yes"')
         to_verdict = time.monotonic() - began
+        if "awaited-replay" in html:
+            html = wait_for(client, query, 'id="replay"|class="report')
+        to_replay = time.monotonic() - began if 'id="replay"' in html else None
         wait_for(client, query, 'data-judged="yes"')
         to_report = time.monotonic() - began
         bench = client.application.extensions["workbenches"].get_or_create(exercise, Path(folder))
@@ -61,7 +68,7 @@ def seconds_to_verdict(exercise, task, source):
         revision.is_outdated = True  # which ends the later tasks' checks
         while revision.has_pending_work:
             time.sleep(0.05)
-    return to_verdict, to_report
+    return to_verdict, to_replay, to_report
 
 
 def still_page():
@@ -88,10 +95,12 @@ def main():
             passes.append(seconds_to_verdict(exercise, task.number, right)[0])
             line = f"{exercise.short}, task {task.number}: right {passes[-1]:.1f} s"
             if wrong := late_mistake(exercise, task.number, right):
-                to_verdict, to_report = seconds_to_verdict(exercise, task.number, wrong)
+                to_verdict, to_replay, to_report = seconds_to_verdict(exercise, task.number, wrong)
                 failures.append(to_verdict)
                 reports.append(to_report)
                 line += f", wrong {to_verdict:.1f} s, its cause {to_report:.1f} s"
+                if to_replay:
+                    line += f", its replay {to_replay:.1f} s"
             print(line, flush=True)
     for name, times in ("Right", passes), ("Wrong", failures), ("Wrong, with its cause", reports):
         quick = [seconds for seconds in times if seconds <= 2]

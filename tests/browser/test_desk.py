@@ -1,18 +1,24 @@
 """What stands beside the editor in a laptop's window, as the learner arrives, writes, runs and repairs."""
 
+from threading import Event
+
 import pytest
 from playwright.sync_api import expect
 
+from exercises.grader.judging.records import Verdict
 from tests.browser.conftest import ALL_LOOKS, check_access
 from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import after_task
 from tests.patience import PATIENCE, until
 from tests.worker.boards import own_data
 from webui.running_boards import with_key
+from webui.workbench.revisions import Revision
 
 pytestmark = pytest.mark.slow
 
 SLIP = after_task(2).replace("now >= job.lease_until", "now > job.lease_until")
+REPLAY = ("#failure", "#replay-hint", "#script [aria-current]", "#replay-queue", "#fields")
+RULES = ("#task-rules li:first-child", "#task-rules li:last-child")
 LISTEN = """() => {
   window.heard = [];
   const region = document.getElementById("final-verdict");
@@ -59,10 +65,10 @@ def test_the_picture_the_task_and_the_cause_each_show_when_they_are_needed(tab):
 
     tab.evaluate(LISTEN)
     run(tab, SLIP)
-    expect_in_view(tab, "#banner.dead", "#failure", ".hint")
+    expect_in_view(tab, "#banner.dead", *REPLAY, *RULES)
     expect(tab.locator(".cm-content")).to_be_focused()
     tab.keyboard.type("#")
-    expect_in_view(tab, "#stale", "#failure", ".hint")
+    expect_in_view(tab, "#stale", *REPLAY, *RULES)
     tab.locator("#task-rules").evaluate("rules => rules.scrollTo(0, 60)")
     tab.keyboard.press("F2")
     expect_in_view(tab, "#short-cause", "#task-rules li:last-child")
@@ -80,25 +86,65 @@ def test_the_picture_the_task_and_the_cause_each_show_when_they_are_needed(tab):
 def test_the_task_keeps_its_scroll_position_through_a_failure_and_its_scene(tab):
     tab.set_viewport_size({"width": 1366, "height": 450})
     tab.evaluate("delete Element.prototype.moveBefore")  # in Safari, an element that moves loses its position
-    tab.click("#pane-task")
+    tab.click("#editor")
     rules = tab.locator("#task-rules")
     rules.evaluate("rules => rules.scrollTo(0, 30)")
     run(tab, SLIP)
     expect_in_view(tab, "#banner.dead")
     expect(tab.locator("#scene")).to_be_hidden()
-    tab.get_by_role("button", name="Crash A").click()
+    tab.get_by_role("button", name="Watch workers use this code").click()
     expect(tab.locator("#scene")).to_be_in_viewport()
     expect_in_view(tab, "#short-cause")
-    tab.click("#pane-task")
+    tab.get_by_role("button", name="Show the checks").click()
+    tab.get_by_role("button", name="Show the whole task").click()
     expect(rules).to_have_js_property("scrollTop", 30)
-    tab.click("#pane-checks")
+    tab.keyboard.press("F2")
     check_access(tab, ALL_LOOKS)
+
+
+def test_the_arrow_keys_step_through_a_replay_and_the_editor_marks_each_calls_lines(tab):
+    run(tab, SLIP)
+    expect_in_view(tab, ".cm-line.ran:has-text('now > job.lease_until')")
+    tab.locator("#script [aria-current]").focus()
+    for _ in range(10):  # more than there are calls
+        tab.keyboard.press("ArrowUp")
+    expect(tab.locator("#stepper")).to_contain_text("After call 1 of")
+    expect_in_view(tab, "#call-0", ".cm-line.ran:has-text('self.jobs[job.id] = job')")
+    expect(tab.locator(".cm-line.ran", has_text="lease_until")).to_have_count(0)
+
+    tab.keyboard.press("ArrowDown")
+    expect(tab.locator("#call-1")).to_be_focused()
+    expect(tab.locator("#fields")).to_contain_text("status = RUNNING")
+
+
+def test_nothing_moves_when_the_cause_arrives_after_the_replay(tab, monkeypatch):
+    may_go_on = Event()
+    record_result = Revision._record_check_result
+
+    def pause_after_a_failure(revision, run, result):
+        record_result(revision, run, result)
+        if result.verdict is Verdict.FAIL:
+            may_go_on.wait(PATIENCE)
+
+    def measure():
+        selectors = (*REPLAY, *RULES, ".cm-content")
+        return [tab.locator(selector).first.bounding_box() for selector in selectors]
+
+    monkeypatch.setattr(Revision, "_record_check_result", pause_after_a_failure)
+    run(tab, after_task(2).replace("job.last_error = error", "job.last_error == error"))
+    expect(tab.locator("#verdict")).to_contain_text("Looking for the cause")
+    expect_in_view(tab, *REPLAY, *RULES)
+    tab.locator(".cm-line.ran").first.wait_for()
+    before = measure()
+    may_go_on.set()
+    expect_in_view(tab, "#proof")
+    assert measure() == before
 
 
 @pytest.mark.weekly
 def test_a_hint_and_an_example_stay_open_while_the_learner_uses_them(tab):
     tab.click("#run")
-    expect(tab.locator("#pane-checks")).to_have_attribute("aria-pressed", "true")
+    expect(tab.locator("body")).to_have_attribute("data-pane", "checks")
     tab.get_by_text("Hint: where to start").click()
     tab.locator(".cm-content").press("Control+a")
     tab.keyboard.insert_text(SLIP)

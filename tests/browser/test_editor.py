@@ -106,7 +106,7 @@ def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(
 
 
 @pytest.mark.weekly
-def test_after_a_setback_the_hint_is_in_sight_and_no_line_is_marked(tab, board, answer):
+def test_after_a_setback_the_hint_is_in_sight_and_no_line_is_blamed(tab, board, answer):
     answer.write_text(after_task(3))
     tab.goto(with_key(f"{board}build?task=3"))
     tab.locator("#next-step").wait_for()
@@ -114,10 +114,10 @@ def test_after_a_setback_the_hint_is_in_sight_and_no_line_is_marked(tab, board, 
     answer.write_text(after_task(4).replace("at + min(", "at + max("))
 
     expect(tab.locator("#verdict")).to_contain_text("Task 2 now fails")
-    expect(tab.locator("#failing-step")).to_contain_text("next_run_at 65.0 s")
-    expect(tab.locator(".hint")).to_be_in_viewport(ratio=1)
+    expect(tab.locator("#failure")).to_contain_text("J1's run_at is")
+    expect(tab.locator("#replay-hint")).to_be_in_viewport(ratio=1)
+    expect(tab.locator(".cm-line.named")).to_contain_text("at + max(")
     expect(tab.locator(".cm-line.dead, .cm-line.run")).to_have_count(0)
-    expect(tab.locator(".hint summary")).to_have_text("Hint: the broken rule")
     check_access(tab, ALL_LOOKS)
 
 
@@ -480,7 +480,7 @@ def test_a_learner_adds_pay_below_a_draft_finds_the_key_and_breaks_it_in_free_pl
     tab.get_by_role("button", name="Add it to my file").click()
     expect(tab.locator("#stub")).to_have_count(0)
     assert answer.read_text(encoding="utf-8") == f"{after_task(8)}MINE = True\n\n\n{STUB}"
-    for button in "Picture", "Freeze A", "Wake A":
+    for button in "Show the checks", "Freeze A", "Wake A":
         tab.get_by_role("button", name=button).click()
     expect(tab.locator("#statement")).to_contain_text("paid again")
     expect(tab.locator("#verdict")).to_contain_text("Next, write pay")

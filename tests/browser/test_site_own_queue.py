@@ -136,7 +136,10 @@ def test_a_student_fails_a_task_passes_it_and_keeps_the_answer(tab, build):
     run(tab, wrong)
     native = runner.run(EX18, wrong.encode(), Path("/answer.py"))
     assert native.open_task == 1
-    tab.locator(f".report[id^=report-{native.reported_check.name}]").wait_for()
+    tab.locator(f".report[id^=report-{native.reported_check.name}]").wait_for(state="attached")
+    shows(tab, "#fields", "attempts = 2")
+    tab.click("#call-0")
+    shows(tab, "#fields", "attempts = 0")
 
     run(tab, after_task(1))
     shows(tab, "#verdict", "Task 1 passes")

@@ -114,6 +114,12 @@ def test_a_correct_queue_gets_no_mark(name):
 
 STORES_LEASE_UNTIL = "        job.lease_until = now + lease_millis\n"
 EXPIRY_TEST = "now >= job.lease_until"
+RETURNS_FROM_LOOP = """\
+        for job in self.jobs.values():
+            if job.status == JobStatus.PENDING:
+                break
+            return None  # too soon
+"""
 MISTAKES = {
     "wrong backoff": (
         changed(4, "2 ** (job.attempts - 1)", "2 ** job.attempts"),
@@ -146,7 +152,7 @@ MISTAKES = {
             2, STORES_LEASE_UNTIL, "", "job.attempts, job.lease_until)", "job.attempts, now + lease_millis)"
         ),
         (
-            "After `poll`, J1's `lease_until` is `0` instead of the lease's `10_000`, and the lease was "
+            "After `poll`, J1's `lease_until` is 0 ms instead of the lease's 10,000 ms, and the lease was "
             "already over at 0 ms."
         ),
         None,
@@ -211,10 +217,25 @@ MISTAKES = {
     "one attempt too many": (
         changed(5, "job.attempts >= self", "job.attempts > self"),
         (
-            "After `fail`, J1's `status` is `PENDING`, but it should be `DEAD`: that was attempt 2, and "
+            "After `fail`, J1's `status` is `PENDING`, but it should be `DEAD`: attempt 2 failed, and "
             "`max_attempts` is 2."
         ),
         "job.attempts > self",
+    ),
+    "an earlier task's check finds a wrong backoff": (
+        changed(4, "at + min(", "at + max("),
+        "After `poll`, J1's `run_at` is 65,000 ms, but it should be 5,000 ms.",
+        "at + max(",
+    ),
+    "returns from the loop": (
+        changed(1, "        ready = [", RETURNS_FROM_LOOP + "        ready = ["),
+        "J2 is `PENDING` and ready, but `poll` at 0 ms returned `None` instead of a lease.",
+        "return None  # too soon",
+    ),
+    "one counter for ids and tokens": (
+        changed(3, 'job = Job(f"J{len(self.jobs) + 1}', 'self.hand_outs += 1; job = Job(f"J{self.hand_outs}'),
+        '`submit` returned `"J3"`, but the check expected `"J2"`.',
+        "self.hand_outs += 1",
     ),
     "lowest priority": (
         changed(6, "-job.priority", "job.priority"),
@@ -241,6 +262,13 @@ def test_a_mistake_gets_its_sentence_and_the_hint_names_its_line(name):
     assert finding.sentence == sentence
     pointed = [source.splitlines()[number - 1] for number in finding.lines]
     assert [code in line for line in pointed] == ([True] if code else [])
+
+
+def test_a_call_that_never_reads_max_attempts_is_told_so():
+    source = changed(5, "job.attempts >= self.policy.max_attempts", "False")
+    assert (
+        " sets `status`. None of the marked lines reads `max_attempts`." in find_mistake(replay_of(source)).hint
+    )
 
 
 def test_a_view_that_expires_leases_doesnt_change_what_is_shown():

@@ -37,7 +37,7 @@ def marked_code(page, source):
 def test_a_replay_opens_at_the_first_wrong_call_and_steps_to_the_others(tmp_path):
     page = open_task(tmp_path, 4)
     result = page.run(CARET)
-    assert 'fail("J1", "T1", "disk full") → None ✕ first wrong call' in result
+    assert 'fail("J1", "T1", "disk full") → None ✕ leaves run_at wrong' in result
     assert 'poll("B", 10_000) → None ✕ expected a lease on J1' in result
     assert "After call 3 of 7, at 2,000 ms" in result
     fields = "run_at = 4_000 was 0 ✕ should be 3_000 status = PENDING was RUNNING attempts = 1 last"
@@ -66,6 +66,11 @@ def test_the_picture_shows_a_wrongly_accepted_job_and_a_click_shows_another_job(
     assert part(page, "fields").startswith('self.jobs["J2"]')
     page.post("job J3")
     assert re.match(r'self.jobs\["J3"\] .* priority = 5 run_at', part(page, "fields"))
+
+
+def test_a_misspelled_field_is_marked_as_new(tmp_path):
+    result = open_task(tmp_path, 5).run(after_task(5).replace("job.attempts = 0", "job.attempt = 0"))
+    assert re.search("attempts = 1 ✕ should be 0 .* attempt = 0 new field", result)
 
 
 def test_a_job_that_cant_be_found_is_shown_by_its_view(tmp_path):
