@@ -1,59 +1,27 @@
 """Chooses the first wrong call of a replay, and writes one sentence and one hint about it.
 
-A sentence says only what was seen and what the rules require. A hint asks, and never guesses the cause.
+A sentence says only what was seen and what the rules require.
 """
 
-from dataclasses import dataclass, replace
-from itertools import takewhile
+from dataclasses import replace
 
 from exercises.grader.judging.records import HANG_LABELS, Verdict
-from exercises.grader.judging.syntax import split_lines
 from exercises.harness.oracle import DEAD, EXPIRED, PENDING, RUNNING, Job
 from exercises.replay.comparing import Difference, Moment, Replay, is_same
-from exercises.replay.notation import abbreviate, write_value
+from exercises.replay.hints import (
+    Finding,
+    find_overlooked_job,
+    point_to_attempts_test,
+    point_to_expiry,
+    point_to_id,
+)
+from exercises.replay.notation import abbreviate, write_field, write_time, write_value
 from exercises.replay.observing import REPORTS, get_fields
 from exercises.replay.pointing import (
-    Use,
     find_lines,
     find_sorting_lines,
-    group_by_function,
-    is_in_loop,
-    list_attributes,
 )
 from exercises.replay.rules import PRIORITY_TASK, list_required_fields
-
-MAX_POINTED_LINES = 2
-
-
-@dataclass(frozen=True)
-class Finding:
-    """What is wrong in a replay. The texts have code between backticks.
-
-    Attributes:
-        moment: The first wrong call.
-        job_id: The job that the sentence is about, or "".
-        lines: The learner's lines that the hint names.
-        difference: The job's wrong field, if the sentence is about one.
-        is_credit: Whether nothing is wrong with a `submit` that no check can pass yet.
-    """
-
-    moment: Moment
-    sentence: str
-    hint: str
-    job_id: str = ""
-    lines: tuple[int, ...] = ()
-    difference: Difference | None = None
-    is_credit: bool = False
-
-    def point_to(self, source: str, use: Use, name: str) -> "Finding":
-        """Return this finding, with a hint that names the call's lines that test or set a field, if any do."""
-        lines = [number for number in find_lines(source, use, name) if number in self.moment.sight.ran]
-        if name == "status" and use == "tests":  # the expiry tests it too, for another purpose
-            lines = [number for number in lines if number not in find_lines(source, use, "lease_until")]
-        if not 1 <= len(lines) <= MAX_POINTED_LINES:
-            return self
-        place = f"Line {lines[0]} {use}" if len(lines) == 1 else f"Lines {lines[0]} and {lines[1]} {use[:-1]}"
-        return replace(self, hint=f"{place} `{name}`. {self.hint}", lines=tuple(lines))
 
 
 def find_mistake(replay: Replay, advice: str = "") -> Finding:
@@ -72,14 +40,6 @@ def find_mistake(replay: Replay, advice: str = "") -> Finding:
     return replace(finding, hint=advice or finding.hint)
 
 
-def _ms(instant: object) -> str:
-    return f"{instant:,} ms" if type(instant) is int else f"`{write_value(instant)}`"
-
-
-def _write_field(name: str, value: object) -> str:
-    return _ms(value) if name in {"run_at", "lease_until"} else f"`{write_value(value)}`"
-
-
 # -- the state after a call -------------------------------------------------------------------------------
 
 
@@ -90,8 +50,11 @@ def _describe_first_submit(replay: Replay) -> Finding:
     stored = moment.sight.get_stored(job_id)
     returned = f"Your `submit` returned `{write_value(job_id)}`"
     if not stored:
-        return Finding(moment, f"{returned}.", "The job isn't in `self.jobs`. Does `submit` store it?", job_id)
-    for name, wanted in list_required_fields(moment.required.after[job_id], task=1).items():
+        hint = "No object with that id and a `status` was found. Does `submit` store a `Job` in `self.jobs`?"
+        return Finding(moment, f"{returned}.", hint, job_id)
+    job_type, payload, *_ = moment.call.args
+    required = list_required_fields(moment.required.after[job_id], task=1)
+    for name, wanted in {"type": job_type, "payload": payload, **required}.items():
         if name in stored and not is_same(stored[name], wanted):
             hint = f"The job's `{name}` is `{write_value(stored[name])}`, but must be `{write_value(wanted)}`."
             return Finding(moment, f"{returned}.", hint, job_id)
@@ -147,13 +110,15 @@ def _find_unstored_lease(replay: Replay, wrong: Moment) -> Finding | None:
     if is_token_rejected and not replay.must_reject and stored.get("token", token) != token:
         name, given, effect = "token", token, f"`{wrong.call.method}` rejected that token"
     elif stored_expiry <= now < expiry and (has_expired or is_token_rejected):
-        name, given, effect = "lease_until", expiry, f"the lease was already over at {_ms(now)}"
+        name, given, effect = "lease_until", expiry, f"the lease was already over at {write_time(now)}"
     elif expiry <= now < stored_expiry:
-        name, given, effect = "lease_until", expiry, f"the lease still hadn't expired at {_ms(now)}"
+        name, given, effect = "lease_until", expiry, f"the lease still hadn't expired at {write_time(now)}"
     else:
         return None
+    if not wrong.sight.may_have_read(job_id, name):
+        return None
 
-    values = f"{_write_field(name, stored[name])} instead of the lease's {_write_field(name, given)}"
+    values = f"{write_field(name, stored[name])} instead of the lease's {write_field(name, given)}"
     sentence = f"After `poll`, {job_id}'s `{name}` is {values}, and {effect}."
     hint = f"The job and its `Lease` must have the same `{name}`. What does `poll` store in the job?"
     finding = Finding(poll, sentence, hint, job_id, difference=Difference(job_id, name, stored[name], given))
@@ -166,24 +131,25 @@ def _describe_difference(replay: Replay, moment: Moment, difference: Difference)
     method = moment.call.method
     if _has_missed_expiry(moment, job_id):
         sentence = (
-            f"The lease on {job_id} expired at {_ms(job.ended_at)}, but `{method}` at "
-            f"{_ms(moment.call.now)} left the job `RUNNING`."
+            f"The lease on {job_id} expired at {write_time(job.ended_at)}, but `{method}` at "
+            f"{write_time(moment.call.now)} left the job `RUNNING`."
         )
-        return _point_to_expiry(replay, Finding(moment, sentence, "", job_id))
+        return point_to_expiry(replay, Finding(moment, sentence, "", job_id))
     if finding := _find_wrong_expiry(replay, moment, job_id):
         return finding
 
     source = "" if job_id in moment.sight.stored else "`view` says "
-    values = f"is {_write_field(name, actual)}, but it should be {_write_field(name, required)}"
+    values = f"is {write_field(name, actual)}, but it should be {write_field(name, required)}"
     sentence = f"After `{method}`, {source}{job_id}'s `{name}` {values}"
     ended = "its lease expired" if job.last_error == EXPIRED else f"attempt {job.attempts} failed"
     if name == "run_at" and job.last_error is not None and job.attempts and job.status == PENDING:
-        sentence += f": {ended} at {_ms(job.ended_at)}, and the backoff is {_ms(job.run_at - job.ended_at)}"
-    elif name == "status" and DEAD in {actual, required} and method in {"poll", "fail"}:
+        backoff = write_time(job.run_at - job.ended_at)
+        sentence += f": {ended} at {write_time(job.ended_at)}, and the backoff is {backoff}"
+    elif name == "status" and DEAD in (actual, required) and method in {"poll", "fail"}:
         if job.last_error == EXPIRED:
             ended += f" in attempt {job.attempts}"
         sentence += f": {ended}, and `max_attempts` is {replay.policy[0]}"
-        if finding := _point_to_attempts_test(replay, Finding(moment, f"{sentence}.", "", job_id)):
+        if finding := point_to_attempts_test(replay, Finding(moment, f"{sentence}.", "", job_id)):
             return replace(finding, difference=difference)
 
     finding = Finding(moment, f"{sentence}.", "Where does that value come from?", job_id, difference=difference)
@@ -192,18 +158,6 @@ def _describe_difference(replay: Replay, moment: Moment, difference: Difference)
     if not finding.lines and name in earlier and is_same(earlier[name], actual):
         return replace(finding, hint=f"This call didn't change {job_id}'s `{name}`. Where should it do that?")
     return finding
-
-
-def _point_to_attempts_test(replay: Replay, finding: Finding) -> Finding | None:
-    """Return the finding with a hint about the test of `max_attempts`, or None if there is no such hint."""
-    moment = finding.moment
-    if "max_attempts" not in list_attributes(replay.source, moment.sight.ran):
-        hint = "None of the marked lines reads `max_attempts`. How do they know if it's the last attempt?"
-        return replace(finding, hint=hint).point_to(replay.source, "sets", "status")
-    attempts = moment.required.after[finding.job_id].attempts
-    hint = f"What does that test give when `attempts` is {attempts}, and what happens next?"
-    finding = replace(finding, hint=hint).point_to(replay.source, "tests", "max_attempts")
-    return finding if finding.lines else None
 
 
 def _has_missed_expiry(moment: Moment, job_id: str) -> bool:
@@ -216,21 +170,6 @@ def _has_missed_expiry(moment: Moment, job_id: str) -> bool:
     return held.get("status") == RUNNING and held.get("attempts") == job.attempts and not has_noticed
 
 
-def _point_to_expiry(replay: Replay, finding: Finding) -> Finding:
-    """Return the finding with a hint about the code that should have expired its job's lease."""
-    moment = finding.moment
-    expiry = moment.required.before[finding.job_id].ended_at
-    tests = find_lines(replay.source, "tests", "lease_until")
-    if tests and moment.sight.ran.isdisjoint(tests):
-        (function,) = group_by_function(replay.source, tests[:1])
-        hint = f"Your test of `lease_until` is in line {tests[0]}, which this call never reached. Why not?"
-        if function in group_by_function(replay.source, moment.sight.ran):
-            return replace(finding, hint=hint, lines=(tests[0],))
-        return replace(finding, sentence=f"{finding.sentence[:-1]}, and never called `{function}`.", hint=hint)
-    hint = f"What does your code do with a lease that lasts until {_ms(expiry)}, at {_ms(moment.call.now)}?"
-    return replace(finding, hint=hint).point_to(replay.source, "tests", "lease_until")
-
-
 def _find_wrong_expiry(replay: Replay, moment: Moment, job_id: str) -> Finding | None:
     """Return a finding if the call has expired a lease whose time isn't up, or that has already ended."""
     job = moment.required.before.get(job_id)
@@ -238,10 +177,11 @@ def _find_wrong_expiry(replay: Replay, moment: Moment, job_id: str) -> Finding |
     is_expired = moment.sight.get_job(job_id).get("last_error") == EXPIRED
     if not (job and earlier and is_expired) or EXPIRED in (job.last_error, earlier.get("last_error")):
         return None
-    expired = f"`{moment.call.method}` at {_ms(moment.call.now)} expired a lease on {job_id}"
+    now = write_time(moment.call.now)
+    expired = f"`{moment.call.method}` at {now} expired a lease on {job_id}"
     if job.status == RUNNING:
-        sentence = f"{expired}, but that lease lasts until {_ms(job.lease_until)}."
-        hint = f"What does your test give for {_ms(job.lease_until)}, when the time is {_ms(moment.call.now)}?"
+        sentence = f"{expired}, but that lease lasts until {write_time(job.lease_until)}."
+        hint = f"What does your test give for {write_time(job.lease_until)}, when the time is {now}?"
     else:
         sentence = f"{expired}, but the job was `{job.status}` and had no lease."
         hint = "Which jobs does your code test for an expired lease?"
@@ -264,7 +204,9 @@ def _find_abnormal_end(replay: Replay) -> Finding | None:
         sentence = check.cause or f"This call to `{call.method}` is valid, but it raised `{call.error}`."
         if check.line is None or not call.error:
             return Finding(moment, sentence, "Follow the marked lines. Where does this call end?", call.job_id)
-        hint = f"Line {check.line.number} raised the error. Which values does the call have when it gets there?"
+        hint = f"Line {check.line.number} raised the error."
+        if call.error != "NameError":
+            hint += " Which values does the call have when it gets there?"
         return Finding(moment, sentence, hint, call.job_id, (check.line.number,))
     return None
 
@@ -303,7 +245,7 @@ def _describe_wrong_value(replay: Replay) -> Finding:
         expected = f"`{write_value(replay.mismatch.expected)}`" if replay.mismatch else check.expected
         sentence = f"`{method}` returned `{abbreviate(call.value)}`, but the check expected {expected}."
     if call.method == "submit":
-        return _point_to_id(replay, Finding(moment, sentence, "", call.job_id))
+        return point_to_id(replay, Finding(moment, sentence, "", call.job_id))
     name, _, got = replay.mismatch or ("", None, None)
     stored = moment.sight.get_stored(call.job_id)
     if name in stored and is_same(stored[name], got):
@@ -315,31 +257,6 @@ def _describe_wrong_value(replay: Replay) -> Finding:
         return Finding(moment, sentence, "Where does that result come from?", call.job_id)
     hint = f"Line {check.line.number} returned that result. Where does each of its values come from?"
     return Finding(moment, sentence, hint, call.job_id, (check.line.number,))
-
-
-def _point_to_id(replay: Replay, finding: Finding) -> Finding:
-    """Return the finding with a hint about a wrong id, which another method can have caused."""
-    between = list(takewhile(lambda moment: not _is_accepted_submit(moment), reversed(replay.moments[:-1])))
-    others = [moment for moment in between if moment.call.method not in {"view", "kept"}]
-    if not others or len(between) == len(replay.moments) - 1:
-        hint = "The first job's id must be J1, and each new job gets the next number. How do you build the id?"
-        return replace(finding, hint=hint)
-
-    for name in list_attributes(replay.source, finding.moment.sight.ran):
-        for moment in others:
-            lines = [number for number in find_lines(replay.source, "sets", name) if number in moment.sight.ran]
-            if lines and f"self.{name}" in split_lines(replay.source)[lines[0] - 1]:
-                hint = (
-                    f"Line {lines[0]} changed `self.{name}` during an earlier `{moment.call.method}`, and this "
-                    "call uses it too. Is your id built from it?"
-                )
-                return replace(finding, hint=hint, lines=(lines[0],))
-    hint = "The previous id was right. What is your id built from, and has a call since then changed that?"
-    return replace(finding, hint=hint)
-
-
-def _is_accepted_submit(moment: Moment) -> bool:
-    return moment.call.method == "submit" and not moment.call.error
 
 
 def _describe_empty_poll(replay: Replay) -> Finding:
@@ -356,26 +273,25 @@ def _describe_empty_poll(replay: Replay) -> Finding:
         return _describe_difference(replay, first, Difference(job.id, "run_at", run_at, job.run_at))
 
     is_any_waiting = any(other.run_at > call.now for other in moment.required.before.values())
+    has_read_run_at = tests_run_at and moment.sight.may_have_read(job.id, "run_at")
     why = f"{job.id} is `PENDING` and ready"
     if job.last_error == EXPIRED and job.run_at <= job.ended_at:
-        why = f"The lease on {job.id} expired at {_ms(job.ended_at)}"
-    elif job.run_at == call.now and tests_run_at and not is_any_waiting:
+        why = f"The lease on {job.id} expired at {write_time(job.ended_at)}"
+    elif job.run_at == call.now and has_read_run_at and not is_any_waiting:
         why = f"{job.id} is ready, because its `run_at` is exactly now"
-    sentence = f"{why}, but `poll` at {_ms(call.now)} returned `None` instead of a lease."
+    sentence = f"{why}, but `poll` at {write_time(call.now)} returned `None` instead of a lease."
     if _has_missed_expiry(moment, job.id):
-        return _point_to_expiry(replay, Finding(moment, sentence, "", job.id))
+        return point_to_expiry(replay, Finding(moment, sentence, "", job.id))
 
-    line = replay.check.line
-    if line and is_in_loop(replay.source, line.number) and job.id != next(iter(moment.required.before)):
-        hint = f"Line {line.number} returned from inside a loop. Did that loop get as far as {job.id}?"
-        return Finding(moment, sentence, hint, job.id, (line.number,))
+    if overlooked := find_overlooked_job(replay, Finding(moment, sentence, "", job.id), job.id, "status"):
+        return overlooked
     if moment.sight.get_earlier(job.id).get("status") == RUNNING:
         return Finding(
             moment, sentence, "This call did expire the lease. Was that before it picked a job?", job.id
         )
-    hint = f"Does `poll` look at {job.id} at all? If it does, which test rules the job out?"
+    hint = f"Follow the marked lines with {job.id}'s fields. Which test rules the job out?"
     finding = Finding(moment, sentence, hint, job.id)
-    return finding.point_to(replay.source, "tests", "run_at" if tests_run_at else "status")
+    return finding.point_to(replay.source, "tests", "run_at" if has_read_run_at else "status")
 
 
 def _describe_wrong_job(replay: Replay) -> Finding:
@@ -385,20 +301,20 @@ def _describe_wrong_job(replay: Replay) -> Finding:
     if finding := _find_wrong_expiry(replay, moment, got.id):
         return finding
 
-    gave = f"`poll` at {_ms(call.now)} gave {got.id} to {call.args[0]}"
+    gave = f"`poll` at {write_time(call.now)} gave {got.id} to {call.args[0]}"
     hint = f"Follow the marked lines with {got.id}'s fields. Which test should rule the job out?"
     name = "status"
     if got.status == RUNNING:
-        why = f"{got.hand_out}'s lease on it lasts until {_ms(got.lease_until)}"
+        why = f"{got.hand_out}'s lease on it lasts until {write_time(got.lease_until)}"
     elif got.status != PENDING:
         why = f"the job should be `{got.status}` by then"
     elif got.run_at > call.now:
-        why = f"the job isn't ready until {_ms(got.run_at)}"
+        why = f"the job isn't ready until {write_time(got.run_at)}"
         name = "run_at"
     else:
         return _describe_wrong_order(replay, gave)
     if got.status != RUNNING and moment.sight.get_earlier(got.id).get("status") == RUNNING:
-        why = f"its lease expired at {_ms(got.ended_at)}, and {why}"
+        why = f"its lease expired at {write_time(got.ended_at)}, and {why}"
         hint = "What must happen to a job when its lease expires? Which marked lines do that?"
         name = "max_attempts" if got.status == DEAD else name
     return Finding(moment, f"{gave}, but {why}.", hint, got.id).point_to(replay.source, "tests", name)
@@ -411,14 +327,16 @@ def _describe_wrong_order(replay: Replay, gave: str) -> Finding:
     if first.priority != got.priority:
         why = f"its priority is {first.priority}, and {got.id}'s is {got.priority}"
     elif first.run_at != got.run_at:
-        why = f"it has the same priority, and its `run_at` of {_ms(first.run_at)} is earlier"
+        why = f"it has the same priority, and its `run_at` of {write_time(first.run_at)} is earlier"
     else:
         why = "it was submitted first"
     sentence = f"{gave}, but {first.id} must go first: {why}."
+    if overlooked := find_overlooked_job(replay, Finding(moment, sentence, "", got.id), first.id, "status"):
+        return overlooked
     rivals = f"{first.id} and {got.id}"
     if replay.check.task >= PRIORITY_TASK:
         rivals = " and ".join(
-            f"{job.id} (`priority` {job.priority}, `run_at` {_ms(job.run_at)})" for job in (first, got)
+            f"{job.id} (`priority` {job.priority}, `run_at` {write_time(job.run_at)})" for job in (first, got)
         )
     lines = [number for number in find_sorting_lines(replay.source) if number in moment.sight.ran]
     if len(lines) != 1:
@@ -440,7 +358,7 @@ def _describe_missing_rejection(replay: Replay) -> Finding:
         hint = f"Line {number} raised that error. Where should this call raise `{expected}`?"
         return Finding(moment, sentence, hint, call.job_id, (number,))
     if name == "lease_until":
-        return _point_to_expiry(replay, Finding(moment, sentence, "", call.job_id))
+        return point_to_expiry(replay, Finding(moment, sentence, "", call.job_id))
     hint = f"Follow the marked lines with this call's values. Which test should lead to `raise {expected}`?"
     return Finding(moment, sentence, hint, call.job_id).point_to(replay.source, "tests", name)
 
@@ -475,5 +393,5 @@ def _explain_invalid_report(replay: Replay, job: Job) -> tuple[str, str]:
         return f"{lease} has ended, and {job.hand_out} has the job with a new token", "token"
     if job.last_error == EXPIRED and moment.sight.get_earlier(job.id).get("status") == RUNNING:
         is_unnoticed = moment.sight.get_job(job.id).get("last_error") != EXPIRED
-        return f"{lease} expired at {_ms(job.ended_at)}", "lease_until" if is_unnoticed else "status"
+        return f"{lease} expired at {write_time(job.ended_at)}", "lease_until" if is_unnoticed else "status"
     return f"{lease} has ended, and the job is `{job.status}`", "status"

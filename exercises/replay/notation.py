@@ -23,6 +23,16 @@ def write_value(value: Any) -> str:
     return f"{text[:MAX_VALUE_CHARS]}…" if len(text) > MAX_VALUE_CHARS else text
 
 
+def write_time(value: Any) -> str:
+    """Write a time or a duration for a sentence."""
+    return f"{value:,} ms" if type(value) is int else f"`{write_value(value)}`"
+
+
+def write_field(name: str, value: Any) -> str:
+    """Write the value of a job's field for a sentence."""
+    return write_time(value) if name in {"run_at", "lease_until"} else f"`{write_value(value)}`"
+
+
 def write_call(call: Call) -> str:
     """Write a call, without the arguments that have their default values."""
     arguments = [write_value(argument) for argument in call.args]

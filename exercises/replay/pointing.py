@@ -36,10 +36,11 @@ def list_attributes(source: str, numbers: Collection[int]) -> list[str]:
     return sorted({node.attr for node in nodes if node.lineno in numbers})
 
 
-def is_in_loop(source: str, number: int) -> bool:
-    """Return whether a line is in the body of a loop."""
+def find_loop(source: str, number: int) -> int:
+    """Return the first line of the innermost loop that has this line in its body, or 0."""
     loops = [node for node in ast.walk(parse(source)) if isinstance(node, ast.For | ast.While)]
-    return any(contains_line(statement, number) for loop in loops for statement in loop.body)
+    around = [loop for loop in loops if any(contains_line(statement, number) for statement in loop.body)]
+    return max((loop.lineno for loop in around), default=0)
 
 
 def group_by_function(source: str, numbers: Collection[int]) -> dict[str, list[int]]:

@@ -3,6 +3,7 @@
 This runs in the answer's process. A *job* here is any object or dict that has a `status` and an id.
 """
 
+import sys
 from collections import deque
 from collections.abc import Iterator
 from contextlib import suppress
@@ -23,22 +24,66 @@ class JobFinder:
 
     def __init__(self, queue: object) -> None:
         self._queue = queue
+        self._reads: dict[str, list[str]] = {}
 
     def read_jobs(self) -> dict[str, tuple[str, dict[str, Any]]]:
-        """Return each job's place, as a Python expression, and its fields, by the job's id.
+        """Return each job's place, as a Python expression, and its fields, by the job's id."""
+        return {job_id: (place, _read_fields(job)) for job_id, (place, job) in self._find_jobs().items()}
 
-        If a job is in several places, the one that is nearest to the queue counts.
-        """
-        jobs: dict[str, tuple[str, dict[str, Any]]] = {}
+    def read_lists(self) -> dict[str, list[str]]:
+        """Return the jobs' ids in each of the queue's lists and sets that holds only jobs or their ids."""
+        jobs = self._find_jobs()
+        lists = {}
+        for name, value in _read_fields(self._queue).items():
+            if isinstance(value, list | deque | set):
+                ids = [_find_id(item, jobs) for item in value]
+                if all(ids):
+                    lists[name] = sorted(ids) if isinstance(value, set) else ids
+        return lists
+
+    def watch_reads(self) -> None:
+        """Begin to record which fields of the jobs are read. This patches their class, so it misses a dict."""
+        jobs = {
+            job_id: job for job_id, (_, job) in self._find_jobs().items() if not isinstance(job, dict | tuple)
+        }
+        ids = {id(job): job_id for job_id, job in jobs.items()}
+
+        def record_read(job: object, name: str) -> Any:
+            # A search such as `list.remove` compares a dataclass's fields, which the learner's code never sees.
+            if id(job) in ids and sys._getframe(1).f_code.co_name != "__eq__":  # noqa: SLF001
+                self._reads[ids[id(job)]].append(name)
+            return object.__getattribute__(job, name)
+
+        for job_id, job in jobs.items():
+            with suppress(TypeError):  # a built-in class, such as SimpleNamespace
+                type(job).__getattribute__ = record_read  # type: ignore[method-assign]
+                self._reads[job_id] = []
+
+    def list_reads(self) -> dict[str, list[str]]:
+        """Return the names that were read from each watched job."""
+        return {job_id: sorted(set(names)) for job_id, names in self._reads.items()}
+
+    def _find_jobs(self) -> dict[str, tuple[str, object]]:
+        """Return each job's place and object. If it's in several places, the nearest to the queue counts."""
+        jobs: dict[str, tuple[str, object]] = {}
         values: list[tuple[str, object, object, int]] = [("self", None, self._queue, 0)]
         for place, key, value, depth in values:  # the list grows meanwhile
             fields = _read_fields(value)
             ids = [name for name in (fields.get("id"), key) if isinstance(name, str)]
             if ids and "status" in fields:
-                jobs.setdefault(ids[0], (place, fields))
+                jobs.setdefault(ids[0], (place, value))
             elif depth < MAX_DEPTH and len(values) < MAX_VALUES:
                 values += [(place + step, key, part, depth + 1) for step, key, part in _list_parts(value)]
         return jobs
+
+
+def _find_id(item: object, jobs: dict[str, tuple[str, object]]) -> str:
+    """Return the id of the job that a list's item stands for, or "". In a heap, the item is a tuple."""
+    for part in (item, *item) if isinstance(item, tuple) else (item,):
+        for job_id, (_, job) in jobs.items():
+            if part is job or (isinstance(part, str) and part == job_id):
+                return job_id
+    return ""
 
 
 def _list_parts(value: object) -> Iterator[tuple[str, object, object]]:

@@ -120,7 +120,49 @@ RETURNS_FROM_LOOP = """\
                 break
             return None  # too soon
 """
+# It keeps its pending and its running jobs in lists too.
+WITH_LISTS = changed(
+    5,
+    "        self.hand_outs = 0\n",
+    "        self.hand_outs = 0\n        self.waiting = []\n        self.busy = []\n",
+    "        return job.id\n",
+    "        self.waiting.append(job)\n        return job.id\n",
+    "ready = [job for job in self.jobs.values()",
+    "ready = [job for job in self.waiting",
+    "        job.status = JobStatus.RUNNING\n",
+    "        job.status = JobStatus.RUNNING\n        self.waiting.remove(job)\n        self.busy.append(job)\n",
+    "        for job in self.jobs.values():\n",
+    "        for job in list(self.busy):\n",
+    "job.last_error = error\n",
+    "job.last_error = error\n        self.busy.remove(job)\n        self.waiting.append(job)  # again\n",
+)
 MISTAKES = {
+    "job not put back into its list": (
+        changed(WITH_LISTS, "self.waiting.append(job)  # again", "pass"),
+        "After `poll`, J1 is `PENDING` but isn't in `self.waiting`, so that call doesn't find it there.",
+        "job.status = JobStatus.PENDING",
+    ),
+    "list changed in its loop": (
+        changed(WITH_LISTS, "list(self.busy)", "self.busy"),
+        "The lease on J3 expired at 5,000 ms, but `poll` at 8,000 ms left the job `RUNNING`.",
+        "for job in self.busy:",
+    ),
+    "a lease_until that is never read is no cause": (
+        changed(
+            3,
+            "job.lease_until",
+            "job.ends",
+            "token != job.token",
+            "token == job.token",
+        ),
+        "This call to `complete` is valid, but it raised `IllegalStateError`.",
+        "raise IllegalStateError",
+    ),
+    "stray comma": (
+        changed(1, "job.status = JobStatus.RUNNING", "job.status = JobStatus.RUNNING,"),
+        "After `poll`, J1's `status` is `('RUNNING',)`, but it should be `RUNNING`.",
+        "JobStatus.RUNNING,",
+    ),
     "wrong backoff": (
         changed(4, "2 ** (job.attempts - 1)", "2 ** job.attempts"),
         (
@@ -319,7 +361,8 @@ STORES_A_JOB = 'self.jobs["J1"] = Job("J1", type, payload, priority, self.time.n
             False,
             "The job's `run_at` is `0`, but must be `2_000`.",
         ),
-        (STORES_A_JOB.replace('self.jobs["J1"]', "job"), False, "The job isn't in `self.jobs`."),
+        (STORES_A_JOB.replace('self.jobs["J1"]', "job"), False, "Does `submit` store a `Job` in `self.jobs`?"),
+        (STORES_A_JOB.replace("type, payload", "payload, type"), False, "The job's `type` is"),
     ],
 )
 def test_only_a_correct_submit_gets_credit_before_view_exists(submit, is_credit, hint):

@@ -6,7 +6,7 @@ from html import unescape
 import pytest
 
 from exercises.replay import findings
-from tests.exercises.own_queue_stages import STARTER, after_task
+from tests.exercises.own_queue_stages import STARTER, after_task, with_a_deque
 from tests.webui.exercise_tab import Page
 from tests.webui.pages import words
 from webui.workbench import bench, replay
@@ -95,7 +95,14 @@ def test_a_setback_offers_a_comparison_and_no_advice_to_undo(tmp_path):
     assert re.search(
         r"passed task 3 .* - ready = .*PENDING\] \+ ready = .* job.run_at < now\]", part(page, "changes")
     )
+    assert "+         ready = " in page.html  # with its indentation
     assert not re.search("undo|passes without|Start with submit", result)
+
+
+def test_the_replay_of_an_earlier_tasks_check_has_its_rule_and_its_prints_and_the_queues_lists(tmp_path):
+    source = with_a_deque(2).replace('"lease expired"', 'print("expiring")')
+    result = open_task(tmp_path, 4).run(source)
+    assert re.search(r"self\.\w+ = \[.*expiring .*This check is from task 2, and tests this rule\. \w", result)
 
 
 def test_a_correct_submit_gets_credit_and_no_points(tmp_path):
