@@ -17,10 +17,7 @@ from exercises.replay.hints import (
 )
 from exercises.replay.notation import abbreviate, write_field, write_time, write_value
 from exercises.replay.observing import REPORTS, get_fields
-from exercises.replay.pointing import (
-    find_lines,
-    find_sorting_lines,
-)
+from exercises.replay.pointing import find_lines, find_sorting_lines
 from exercises.replay.rules import PRIORITY_TASK, list_required_fields
 
 
@@ -355,7 +352,7 @@ def _describe_missing_rejection(replay: Replay) -> Finding:
     sentence = f"{why}, so `{call.method}` should raise `{expected}`, but it {did}."
     if call.error and replay.check.line:
         number = replay.check.line.number
-        hint = f"Line {number} raised that error. Where should this call raise `{expected}`?"
+        hint = f"Line {number} raised that error. Which test led there, and is it right for this call?"
         return Finding(moment, sentence, hint, call.job_id, (number,))
     if name == "lease_until":
         return point_to_expiry(replay, Finding(moment, sentence, "", call.job_id))

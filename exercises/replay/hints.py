@@ -9,6 +9,7 @@ from itertools import takewhile
 from exercises.grader.judging.syntax import split_lines
 from exercises.replay.comparing import Difference, Moment, Replay
 from exercises.replay.notation import write_time
+from exercises.replay.observing import REPORTS
 from exercises.replay.pointing import Use, find_lines, find_loop, group_by_function, list_attributes
 
 MAX_POINTED_LINES = 2
@@ -55,6 +56,9 @@ def point_to_expiry(replay: Replay, finding: Finding) -> Finding:
         hint = f"Your test of `lease_until` is in line {tests[0]}, which this call never reached. Why not?"
         if function in group_by_function(replay.source, moment.sight.ran):
             return replace(finding, hint=hint, lines=(tests[0],))
+        if function in {"poll", "view", *REPORTS}:  # calling it would be the wrong fix
+            hint = f"`{function}` tests `lease_until` in line {tests[0]}. Where does this call do the same?"
+            return replace(finding, hint=hint)
         return replace(finding, sentence=f"{finding.sentence[:-1]}, and never called `{function}`.", hint=hint)
     if overlooked := find_overlooked_job(replay, finding, finding.job_id, "lease_until"):
         return overlooked

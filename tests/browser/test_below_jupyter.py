@@ -6,6 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.conftest import served
+from tests.exercises.own_queue_stages import after_task
 from tests.jupyter_servers import TOKEN, running_jupyter
 from tests.patience import PATIENCE, until
 from webui.jupyter.copies import copy_lessons
@@ -42,10 +43,13 @@ def test_the_tile_opens_a_tab_whose_editor_stores_no_key(tab, tmp_path):
         board.wait_for_selector("#scene")
         with board.expect_response("**/editor-key") as given:
             board.goto(f"{jupyter}jobkit/build")
-        board.locator(".cm-content").fill("# typed")
+        board.locator(".cm-content").press("Control+a")  # `fill` can miss the text that isn't drawn
+        board.keyboard.insert_text(after_task(1).replace("attempts += 1", "attempts += 2  # typed"))
         board.click("#run")
         expect(board.locator("#code-state")).to_have_text("Saved")
         assert "# typed" in (tmp_path / "lessons" / "answers" / "ex18_your_own_queue.py").read_text()
+        board.click("#call-0")
+        expect(board.locator("#fields")).to_contain_text("attempts = 0")
         stored = f"{tab.context.storage_state()} {board.evaluate('JSON.stringify(sessionStorage)')}"
         assert given.value.json()["key"] not in stored
         until(lambda: sends_only_polls(board))  # after a save, the editor first reads the file again
@@ -58,7 +62,8 @@ def test_the_tile_opens_a_tab_whose_editor_stores_no_key(tab, tmp_path):
         expect(tab.locator(".jp-Cell").first).to_have_css("max-width", "none")
         expect(tab.locator(".jp-CodeCell .cm-content").first).to_have_css("white-space", "pre")
 
-        tab.context.clear_cookies()
+        tab.close()  # JupyterLab's requests have the token, so a reply to one would set the cookie again
+        board.context.clear_cookies()
         board.click("#run")
         expect(board.locator("#code-problem")).to_contain_text("sign in")
 

@@ -117,6 +117,16 @@ def test_the_arrow_keys_step_through_a_replay_and_the_editor_marks_each_calls_li
     expect(tab.locator("#fields")).to_contain_text("status = RUNNING")
 
 
+@pytest.mark.weekly
+def test_the_cursors_line_stays_in_view_when_the_editor_shrinks_for_the_rules(tab):
+    run(tab, after_task(3))
+    tab.locator("#banner.ok").wait_for()
+    tab.goto(tab.url.replace("task=2", "task=pay"))
+    run(tab, f"{after_task(3)}\n\ndef pay(bank, lease):\n    bank.pay(lease)")
+    expect(tab.locator("body")).to_have_attribute("data-pane", "repair")
+    expect(tab.locator(".cm-line", has_text="bank.pay(lease)")).to_be_in_viewport(ratio=0.9)
+
+
 def test_nothing_moves_when_the_cause_arrives_after_the_replay(tab, monkeypatch):
     may_go_on = Event()
     record_result = Revision._record_check_result

@@ -313,6 +313,16 @@ def test_a_call_that_never_reads_max_attempts_is_told_so():
     )
 
 
+def test_an_expiry_that_is_only_in_poll_isnt_taken_for_a_missing_call_to_poll():
+    loop = "for job in self.jobs.values():\n            if job.status == JobStatus.RUNNING and now >= job"
+    source = after_task(3)
+    start = source.index(loop)
+    expiry = source[start : source.index("return now", start)]
+    finding = find_mistake(replay_of(changed(source, expiry, "", "ready = [", f"{expiry}ready = [")))
+    assert finding.sentence.endswith("should raise `IllegalStateError`, but it returned `None`.")
+    assert finding.hint.startswith("`poll` tests `lease_until` in line")
+
+
 def test_a_view_that_expires_leases_doesnt_change_what_is_shown():
     last = replay_of(MISTAKES["helper not called, and hidden by view"][0]).moments[-1]
     assert last.sight.viewed["J1"]["status"] == "PENDING"

@@ -102,7 +102,7 @@ def test_a_setback_offers_a_comparison_and_no_advice_to_undo(tmp_path):
 def test_the_replay_of_an_earlier_tasks_check_has_its_rule_and_its_prints_and_the_queues_lists(tmp_path):
     source = with_a_deque(2).replace('"lease expired"', 'print("expiring")')
     result = open_task(tmp_path, 4).run(source)
-    assert re.search(r"self\.\w+ = \[.*expiring .*This check is from task 2, and tests this rule\. \w", result)
+    assert re.search(r"self\.\w+ = \[.*expiring .*What this check from task 2 tests \w", result)
 
 
 def test_a_correct_submit_gets_credit_and_no_points(tmp_path):
