@@ -49,6 +49,10 @@ def _describe_first_submit(replay: Replay) -> Finding:
     if not stored:
         hint = "No object with that id and a `status` was found. Does `submit` store a `Job` in `self.jobs`?"
         return Finding(moment, f"{returned}.", hint, job_id)
+    if (place := moment.sight.stored[job_id].place) != f'self.jobs["{job_id}"]':
+        hint = f'The job is in `{place}`, but the task asks for `self.jobs["{job_id}"]`.'
+        return Finding(moment, f"{returned}.", hint, job_id)
+
     job_type, payload, *_ = moment.call.args
     required = list_required_fields(moment.required.after[job_id], task=1)
     for name, wanted in {"type": job_type, "payload": payload, **required}.items():
@@ -146,8 +150,9 @@ def _describe_difference(replay: Replay, moment: Moment, difference: Difference)
         if job.last_error == EXPIRED:
             ended += f" in attempt {job.attempts}"
         sentence += f": {ended}, and `max_attempts` is {replay.policy[0]}"
-        if finding := point_to_attempts_test(replay, Finding(moment, f"{sentence}.", "", job_id)):
-            return replace(finding, difference=difference)
+        return point_to_attempts_test(
+            replay, Finding(moment, f"{sentence}.", "", job_id, difference=difference)
+        )
 
     finding = Finding(moment, f"{sentence}.", "Where does that value come from?", job_id, difference=difference)
     finding = finding.point_to(replay.source, "sets", name)
@@ -282,11 +287,9 @@ def _describe_empty_poll(replay: Replay) -> Finding:
 
     if overlooked := find_overlooked_job(replay, Finding(moment, sentence, "", job.id), job.id, "status"):
         return overlooked
-    if moment.sight.get_earlier(job.id).get("status") == RUNNING:
-        return Finding(
-            moment, sentence, "This call did expire the lease. Was that before it picked a job?", job.id
-        )
     hint = f"Follow the marked lines with {job.id}'s fields. Which test rules the job out?"
+    if moment.sight.get_earlier(job.id).get("status") == RUNNING:
+        hint = f"This call did expire the lease. Does it pick a job after that, and what rules {job.id} out?"
     finding = Finding(moment, sentence, hint, job.id)
     return finding.point_to(replay.source, "tests", "run_at" if has_read_run_at else "status")
 

@@ -3,14 +3,23 @@
 A hint says what was seen and then asks a question. It never guesses the cause.
 """
 
+import re
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
 from exercises.grader.judging.syntax import split_lines
+from exercises.harness.oracle import DEAD
 from exercises.replay.comparing import Difference, Moment, Replay
 from exercises.replay.notation import write_time
 from exercises.replay.observing import REPORTS
-from exercises.replay.pointing import Use, find_lines, find_loop, group_by_function, list_attributes
+from exercises.replay.pointing import (
+    Use,
+    find_lines,
+    find_loop,
+    group_by_function,
+    is_searched,
+    list_attributes,
+)
 
 MAX_POINTED_LINES = 2
 
@@ -66,16 +75,20 @@ def point_to_expiry(replay: Replay, finding: Finding) -> Finding:
     return replace(finding, hint=hint).point_to(replay.source, "tests", "lease_until")
 
 
-def point_to_attempts_test(replay: Replay, finding: Finding) -> Finding | None:
-    """Return the finding with a hint about the test of `max_attempts`, or None if there is no such hint."""
-    moment = finding.moment
-    if "max_attempts" not in list_attributes(replay.source, moment.sight.ran):
-        hint = "None of the marked lines reads `max_attempts`. How do they know if it's the last attempt?"
-        return replace(finding, hint=hint).point_to(replay.source, "sets", "status")
-    attempts = moment.required.after[finding.job_id].attempts
-    hint = f"What does that test give when `attempts` is {attempts}, and what happens next?"
-    finding = replace(finding, hint=hint).point_to(replay.source, "tests", "max_attempts")
-    return finding if finding.lines else None
+def point_to_attempts_test(replay: Replay, finding: Finding) -> Finding:
+    """Return the finding with a hint about the test that decides whether its job is dead."""
+    overwritten = replace(finding, hint="Which of them runs last?").point_to(replay.source, "sets", "status")
+    job = finding.moment.required.after[finding.job_id]
+    if len(overwritten.lines) > 1 and job.status == DEAD and finding.moment.call.method == "fail":
+        return overwritten
+
+    hint = f"What does that test give when `attempts` is {job.attempts}, and what happens next?"
+    for name in "max_attempts", "attempts":
+        pointed = replace(finding, hint=hint).point_to(replay.source, "tests", name)
+        if pointed.lines:
+            return pointed
+    hint = "Where does this call decide whether that was the job's last attempt?"
+    return replace(finding, hint=hint).point_to(replay.source, "sets", "status")
 
 
 def point_to_id(replay: Replay, finding: Finding) -> Finding:
@@ -86,10 +99,12 @@ def point_to_id(replay: Replay, finding: Finding) -> Finding:
         hint = "The first job's id must be J1, and each new job gets the next number. How do you build the id?"
         return replace(finding, hint=hint)
 
-    for name in list_attributes(replay.source, finding.moment.sight.ran):
+    texts = split_lines(replay.source)
+    id_lines = [number for number in finding.moment.sight.ran if re.search("""["']J""", texts[number - 1])]
+    for name in list_attributes(replay.source, id_lines):
         for moment in others:
             lines = [number for number in find_lines(replay.source, "sets", name) if number in moment.sight.ran]
-            if lines and f"self.{name}" in split_lines(replay.source)[lines[0] - 1]:
+            if lines and f"self.{name}" in texts[lines[0] - 1]:
                 hint = (
                     f"Line {lines[0]} changed `self.{name}` during an earlier `{moment.call.method}`, and this "
                     "call uses it too. Is your id built from it?"
@@ -109,37 +124,59 @@ def find_overlooked_job(replay: Replay, finding: Finding, job_id: str, name: str
 
 
 def _find_unlisted_job(replay: Replay, wrong: Moment, job_id: str) -> Finding | None:
-    """Return a finding if a job is in none of the lists in which the queue has kept jobs with its status."""
+    """Return a finding if a job is missing from the list that has always held the jobs with its status."""
     status = wrong.sight.get_job(job_id).get("status")
     moments = replay.moments[: replay.moments.index(wrong) + 1]
-    homes = set()
-    for moment in moments:
-        for name, members in moment.sight.lists.items():
-            if any(moment.sight.get_job(member).get("status") == status for member in members):
-                homes.add(name)
-    used = sorted(homes.intersection(list_attributes(replay.source, wrong.sight.ran)))
-    if not used or any(job_id in wrong.sight.lists.get(name, ()) for name in homes):
-        return None
+    for name in list_attributes(replay.source, wrong.sight.ran):
+        gaps = [_list_missing_jobs(moment, status, name) for moment in moments]
+        unlisted = len(list(takewhile(lambda missing: job_id in missing, reversed(gaps))))
+        if unlisted in {0, len(moments)} or any(gaps[:-unlisted]):
+            continue
+        first = moments[-unlisted]
+        has_held_a_job = any(moment.sight.get_members(name) for moment in moments[:-unlisted])
+        if has_held_a_job and not _is_put_elsewhere(job_id, moments[-unlisted - 1], first):
+            searcher = (
+                "that call" if first is wrong else f"`{wrong.call.method}` at {write_time(wrong.call.now)}"
+            )
+            sentence = (
+                f"After `{first.call.method}`, {job_id} is `{status}` but isn't in `self.{name}`, so "
+                f"{searcher} doesn't find it there."
+            )
+            hint = f"Until then, every `{status}` job was in that list. Does this call put {job_id} there?"
+            return Finding(first, sentence, hint, job_id).point_to(replay.source, "sets", "status")
+    return None
 
-    def is_unlisted(moment: Moment) -> bool:
-        has_status = moment.sight.get_job(job_id).get("status") == status
-        return has_status and job_id not in moment.sight.lists.get(used[0], ())
 
-    *_, first = takewhile(is_unlisted, reversed(moments))
-    searcher = "that call" if first is wrong else f"`{wrong.call.method}` at {write_time(wrong.call.now)}"
-    sentence = (
-        f"After `{first.call.method}`, {job_id} is `{status}` but isn't in `self.{used[0]}`, so {searcher} "
-        "doesn't find it there."
+def _list_missing_jobs(moment: Moment, status: object, name: str) -> list[str]:
+    """Return the jobs that have this status, but aren't in the container with this name."""
+    jobs = [job_id for job_id in moment.sight.stored if moment.sight.get_job(job_id).get("status") == status]
+    return [job_id for job_id in jobs if job_id not in moment.sight.get_members(name)]
+
+
+def _is_put_elsewhere(job_id: str, before: Moment, after: Moment) -> bool:
+    """Return whether a call has added a job to any container, such as one for delayed jobs."""
+    return any(
+        job_id in container.ids and job_id not in before.sight.get_members(name)
+        for name, container in after.sight.containers.items()
     )
-    hint = f"Other calls have kept `{status}` jobs in that list. Does this call put {job_id} there?"
-    return Finding(first, sentence, hint, job_id).point_to(replay.source, "sets", "status")
 
 
 def _find_unread_job(replay: Replay, finding: Finding, job_id: str, name: str) -> Finding | None:
     sight = finding.moment.sight
-    if sight.reads.get(job_id) != []:
+    searched = [
+        container
+        for attribute, container in sight.containers.items()
+        if job_id in container.ids and is_searched(replay.source, attribute, sight.ran)
+    ]
+    if any(container.has_more for container in searched):  # the call can have tested the job's entry instead
         return None
-    unread = f"This call never looked at {job_id}."
+    if sight.reads.get(job_id) == []:
+        unread = f"This call never looked at {job_id}."
+    elif searched and name == "lease_until" and not sight.may_have_read(job_id, name):
+        unread = f"This call never read {job_id}'s `{name}`."
+    else:
+        return None
+
     line = replay.check.line
     if line and finding.moment is replay.moments[-1] and find_loop(replay.source, line.number):
         hint = f"{unread} Line {line.number} returned from inside a loop. Should the loop have gone on?"

@@ -23,6 +23,15 @@ def find_lines(source: str, use: Use, name: str) -> list[int]:
     return sorted(numbers)
 
 
+def is_searched(source: str, name: str, numbers: Collection[int]) -> bool:
+    """Return whether one of these lines tests a container, or loops over it."""
+    lines = find_lines(source, "tests", name)
+    for node in ast.walk(parse(source)):
+        if isinstance(node, ast.For | ast.comprehension):
+            lines.extend(_find_mentions(node.iter, name))
+    return any(line in numbers for line in lines)
+
+
 def find_sorting_lines(source: str) -> list[int]:
     """Return the numbers of the lines that pass a `key`, as to `min` or `sorted`."""
     return [

@@ -30,16 +30,22 @@ class JobFinder:
         """Return each job's place, as a Python expression, and its fields, by the job's id."""
         return {job_id: (place, _read_fields(job)) for job_id, (place, job) in self._find_jobs().items()}
 
-    def read_lists(self) -> dict[str, list[str]]:
-        """Return the jobs' ids in each of the queue's lists and sets that holds only jobs or their ids."""
+    def read_containers(self) -> dict[str, tuple[list[str], bool]]:
+        """Return the queue's further lists, sets and dicts in which each item stands for a job, by name.
+
+        For each, return the jobs' ids, and whether its items hold more than a job or an id.
+        """
         jobs = self._find_jobs()
-        lists = {}
+        containers = {}
         for name, value in _read_fields(self._queue).items():
-            if isinstance(value, list | deque | set):
-                ids = [_find_id(item, jobs) for item in value]
+            is_store = any(place.startswith(f"self.{name}[") for place, _ in jobs.values())
+            if isinstance(value, list | deque | set | dict) and not is_store:
+                items = list(value.items() if isinstance(value, dict) else value)
+                ids = [_find_id(item, jobs) for item in items]
+                has_more = any(isinstance(item, tuple) for item in items)
                 if all(ids):
-                    lists[name] = sorted(ids) if isinstance(value, set) else ids
-        return lists
+                    containers[name] = (sorted(ids) if isinstance(value, set) else ids, has_more)
+        return containers
 
     def watch_reads(self) -> None:
         """Begin to record which fields of the jobs are read. This patches their class, so it misses a dict."""
@@ -49,8 +55,8 @@ class JobFinder:
         ids = {id(job): job_id for job_id, job in jobs.items()}
 
         def record_read(job: object, name: str) -> Any:
-            # A search such as `list.remove` compares a dataclass's fields, which the learner's code never sees.
-            if id(job) in ids and sys._getframe(1).f_code.co_name != "__eq__":  # noqa: SLF001
+            # `list.remove` and `print` read all of a dataclass's fields, but no decision depends on that.
+            if id(job) in ids and sys._getframe(1).f_code.co_name not in {"__eq__", "__repr__"}:  # noqa: SLF001
                 self._reads[ids[id(job)]].append(name)
             return object.__getattribute__(job, name)
 
@@ -78,7 +84,7 @@ class JobFinder:
 
 
 def _find_id(item: object, jobs: dict[str, tuple[str, object]]) -> str:
-    """Return the id of the job that a list's item stands for, or "". In a heap, the item is a tuple."""
+    """Return the id of the job that an item stands for, or "". The items of a heap or a dict are tuples."""
     for part in (item, *item) if isinstance(item, tuple) else (item,):
         for job_id, (_, job) in jobs.items():
             if part is job or (isinstance(part, str) and part == job_id):

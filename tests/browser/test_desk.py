@@ -124,7 +124,12 @@ def test_the_cursors_line_stays_in_view_when_the_editor_shrinks_for_the_rules(ta
     tab.goto(tab.url.replace("task=2", "task=pay"))
     run(tab, f"{after_task(3)}\n\ndef pay(bank, lease):\n    bank.pay(lease)")
     expect(tab.locator("body")).to_have_attribute("data-pane", "repair")
-    expect(tab.locator(".cm-line", has_text="bank.pay(lease)")).to_be_in_viewport(ratio=0.9)
+    line = tab.locator(".cm-line", has_text="bank.pay(lease)")
+    expect(line).to_be_in_viewport(ratio=0.9)
+    tab.locator("#watcher").wait_for(state="attached")
+    place = line.bounding_box()
+    line.click()
+    assert line.bounding_box() == place
 
 
 def test_nothing_moves_when_the_cause_arrives_after_the_replay(tab, monkeypatch):

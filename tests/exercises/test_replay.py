@@ -306,11 +306,83 @@ def test_a_mistake_gets_its_sentence_and_the_hint_names_its_line(name):
     assert [code in line for line in pointed] == ([True] if code else [])
 
 
-def test_a_call_that_never_reads_max_attempts_is_told_so():
-    source = changed(5, "job.attempts >= self.policy.max_attempts", "False")
-    assert (
-        " sets `status`. None of the marked lines reads `max_attempts`." in find_mistake(replay_of(source)).hint
-    )
+DELAYS_IN_A_DICT = changed(
+    WITH_LISTS,
+    "self.busy = []",
+    "self.busy = []; self.delayed = {}",
+    "self.waiting.append(job)  # again",
+    "self.delayed[job.id] = at",
+)
+# Its list has only the jobs that have failed, and its `poll` gives up at the first of them.
+SKIPS_JOBS_IN_BACKOFF = changed(
+    4,
+    "self.hand_outs = 0",
+    "self.hand_outs = 0; self.failed = []",
+    "job.last_error = error",
+    "job.last_error = error; self.failed.append(job)",
+    " and job.run_at <= now]",
+    "]",
+    "if not ready:",
+    "if not ready or ready[0] in self.failed and ready[0].run_at - now > 0:",
+)
+KEEPS_DEADLINES = changed(
+    2,
+    "self.jobs: dict[str, Job] = {}",
+    "self.jobs = {}; self.deadlines = {}",
+    "job.lease_until = now + lease_millis",
+    "job.lease_until = self.deadlines[job.id] = now + lease_millis",
+    "for job in self.jobs.values():\n",
+    "for id, lease_until in self.deadlines.items():\n",
+    "job.status == JobStatus.RUNNING and now >= job.lease_until",
+    "now > lease_until and (job := self.jobs[id])",
+    "job.status = JobStatus.SUCCEEDED",
+    "job.status = JobStatus.SUCCEEDED; del self.deadlines[job.id]",
+)
+
+
+@pytest.mark.parametrize(
+    ("source", "hint"),
+    [
+        (
+            changed(5, "job.attempts >= self.policy.max_attempts", "False"),
+            "sets `status`. Where does this call",
+        ),
+        (
+            changed(
+                5,
+                "if job.attempts >= self.policy.max_attempts",
+                "n = self.policy.max_attempts\n        if job.attempts > n",
+            ),
+            "tests `attempts`. What does that test give",
+        ),
+        (changed(5, "JobStatus.DEAD\n            return\n", "JobStatus.DEAD\n"), "Which of them runs last?"),
+        (
+            changed(
+                5, "if job.attempts >= ", "job.status = JobStatus.PENDING\n        if job.attempts + 1 >= "
+            ),
+            "tests `max_attempts`. What does that test give",
+        ),
+        (SKIPS_JOBS_IN_BACKOFF, "tests `status`. Follow the marked lines with J2's fields."),
+        (
+            changed(WITH_LISTS, "list(self.busy)", "self.busy", "in self.waiting", "in self.jobs.values()"),
+            "This call never read J3's `lease_until`. Does the loop",
+        ),
+        (DELAYS_IN_A_DICT, "This call did expire the lease."),
+        (KEEPS_DEADLINES, "tests `lease_until`. What does your code do with a lease"),
+    ],
+    ids=[
+        "no limit",
+        "a copied limit",
+        "overwritten",
+        "dead too soon",
+        "a list of some pending jobs",
+        "read only by another loop",
+        "a job in another container",
+        "a job's entry is tested",
+    ],
+)
+def test_a_hint_claims_no_more_than_was_seen(source, hint):
+    assert hint in find_mistake(replay_of(source)).hint
 
 
 def test_an_expiry_that_is_only_in_poll_isnt_taken_for_a_missing_call_to_poll():
@@ -372,6 +444,7 @@ STORES_A_JOB = 'self.jobs["J1"] = Job("J1", type, payload, priority, self.time.n
             "The job's `run_at` is `0`, but must be `2_000`.",
         ),
         (STORES_A_JOB.replace('self.jobs["J1"]', "job"), False, "Does `submit` store a `Job` in `self.jobs`?"),
+        (STORES_A_JOB.replace('jobs["J1"]', 'jobs["id"]'), False, 'The job is in `self.jobs["id"]`, but'),
         (STORES_A_JOB.replace("type, payload", "payload, type"), False, "The job's `type` is"),
     ],
 )

@@ -70,7 +70,7 @@ def test_the_picture_shows_a_wrongly_accepted_job_and_a_click_shows_another_job(
 
 def test_a_misspelled_field_is_marked_as_new(tmp_path):
     result = open_task(tmp_path, 5).run(after_task(5).replace("job.attempts = 0", "job.attempt = 0"))
-    assert re.search("attempts = 1 ✕ should be 0 .* attempt = 0 new field", result)
+    assert re.search("attempts = 1 ✕ should be 0 .* attempt = 0 newly set", result)
 
 
 def test_a_job_that_cant_be_found_is_shown_by_its_view(tmp_path):
@@ -102,7 +102,7 @@ def test_a_setback_offers_a_comparison_and_no_advice_to_undo(tmp_path):
 def test_the_replay_of_an_earlier_tasks_check_has_its_rule_and_its_prints_and_the_queues_lists(tmp_path):
     source = with_a_deque(2).replace('"lease expired"', 'print("expiring")')
     result = open_task(tmp_path, 4).run(source)
-    assert re.search(r"self\.\w+ = \[.*expiring .*What this check from task 2 tests \w", result)
+    assert re.search(r"self\.\w+ holds .*expiring .*What this check from task 2 tests \w", result)
 
 
 def test_a_correct_submit_gets_credit_and_no_points(tmp_path):
