@@ -17,7 +17,7 @@ from exercises.replay.hints import (
 )
 from exercises.replay.notation import abbreviate, write_field, write_time, write_value
 from exercises.replay.observing import REPORTS, get_fields
-from exercises.replay.pointing import find_lines, find_sorting_lines
+from exercises.replay.pointing import find_dropped_rankings, find_lines, find_sorting_lines
 from exercises.replay.rules import PRIORITY_TASK, list_required_fields
 
 
@@ -331,6 +331,10 @@ def _describe_wrong_order(replay: Replay, gave: str) -> Finding:
     else:
         why = "it was submitted first"
     sentence = f"{gave}, but {first.id} must go first: {why}."
+    for number, function in find_dropped_rankings(replay.source).items():
+        if number in moment.sight.ran:
+            hint = f"Line {number} calls `{function}`, which changes no list. Where does its result go?"
+            return Finding(moment, sentence, hint, got.id, (number,))
     if overlooked := find_overlooked_job(replay, Finding(moment, sentence, "", got.id), first.id, "status"):
         return overlooked
     rivals = f"{first.id} and {got.id}"

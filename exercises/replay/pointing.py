@@ -39,6 +39,20 @@ def find_sorting_lines(source: str) -> list[int]:
     ]
 
 
+def find_dropped_rankings(source: str) -> dict[int, str]:
+    r"""Return the calls of `sorted`, `min` or `max` whose result isn't used, by line.
+
+    >>> find_dropped_rankings("sorted(jobs)\nbest = min(jobs)\njobs.sort()")
+    {1: 'sorted'}
+    """
+    calls = {}
+    for node in ast.walk(parse(source)):
+        match node:
+            case ast.Expr(ast.Call(ast.Name("sorted" | "min" | "max" as function))):
+                calls[node.lineno] = function
+    return calls
+
+
 def list_attributes(source: str, numbers: Collection[int]) -> list[str]:
     """Return the names of the attributes in these lines, sorted."""
     nodes = [node for node in ast.walk(parse(source)) if isinstance(node, ast.Attribute)]

@@ -61,6 +61,9 @@ def test_the_picture_shows_a_wrongly_accepted_job_and_a_click_shows_another_job(
     page = open_task(tmp_path, 7)
     page.run(after_task(7).replace("type.strip()", "type.strip"))
     assert "1 pending J1" in part(page, "replay-queue")
+    assert "No job has been submitted yet." in page.run(
+        after_task(7).replace("worker_id.strip()", "worker_id.strip")
+    )
 
     page.run(after_task(7).replace("-job.priority", "job.priority"))
     assert part(page, "fields").startswith('self.jobs["J2"]')
