@@ -45,7 +45,7 @@ def find_dropped_rankings(source: str) -> dict[int, str]:
     >>> find_dropped_rankings("sorted(jobs)\nbest = min(jobs)\njobs.sort()")
     {1: 'sorted'}
     """
-    calls = {}
+    calls: dict[int, str] = {}
     for node in ast.walk(parse(source)):
         match node:
             case ast.Expr(ast.Call(ast.Name("sorted" | "min" | "max" as function))):
