@@ -168,7 +168,8 @@ def _has_missed_expiry(moment: Moment, job_id: str) -> bool:
     held = moment.sight.get_job(job_id)
     if job is None or job.last_error != EXPIRED or job.status == RUNNING:
         return False
-    has_noticed = held.get("last_error") == EXPIRED != moment.sight.get_earlier(job_id).get("last_error")
+    earlier = moment.sight.get_earlier(job_id)
+    has_noticed = held.get("last_error") == EXPIRED and earlier.get("last_error") != EXPIRED
     return held.get("status") == RUNNING and held.get("attempts") == job.attempts and not has_noticed
 
 

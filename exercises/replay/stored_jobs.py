@@ -31,7 +31,7 @@ class JobFinder:
         return {job_id: (place, _read_fields(job)) for job_id, (place, job) in self._find_jobs().items()}
 
     def read_containers(self) -> dict[str, tuple[list[str], bool]]:
-        """Return the queue's further lists, sets and dicts in which each item stands for a job, by name.
+        """Return the queue's other lists, sets and dicts in which each item stands for a job, by name.
 
         For each, return the jobs' ids, and whether its items hold more than a job or an id.
         """

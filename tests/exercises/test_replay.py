@@ -458,6 +458,11 @@ def test_only_a_correct_submit_gets_credit_before_view_exists(submit, is_credit,
     assert hint in finding.hint
 
 
+def test_no_hint_of_ex18_mentions_a_trace_which_its_page_doesnt_show():
+    texts = [text for mistake in EX18.misconceptions for text in (mistake.sentence, *mistake.hints)]
+    assert [text for text in texts if "the trace" in text.lower()] == []
+
+
 NOT_REPLAYED = {"doublings_limited", "backoff_overflows", "few_tokens"}  # hidden inputs, or long workloads
 SCRIPTED_MISTAKES = [
     mistake
