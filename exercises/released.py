@@ -47,6 +47,8 @@ MOVED = {
     "exercises.grader.running.wire": "exercises.grader.wire",
     "exercises.grader.running.workspace": "exercises.grader.process.workspace",
     "exercises.harness.queues.whole_queue_races": "exercises.harness.queues.released",
+    "exercises.playback.conversation": "",
+    "exercises.playback.script_recorder": "",
     "exercises.staging.database_driver": "exercises.harness.databases.database_driver",
     "exercises.staging.database_steps": "exercises.harness.databases.database_steps",
     "exercises.staging.drawn_stories": "exercises.harness.random_scripts",

@@ -74,7 +74,7 @@ CROWDS = (
         seeds=(16,),
         times=Times(grain=200, span=30),
     ),
-    # For a right answer the board plays the last script, so that one is small.
+    # A few jobs, with renewals and a single attempt each.
     Crowd(
         [{"submit": 12}, {"poll": 12}, {"renew": 5, "brief renew": 5, "idle renew": 4, "wait": 5}],
         policy=(1, 3_000),

@@ -37,7 +37,7 @@ CROWDS = (
     # Jobs that come back among waiting ones.
     Crowd([{"submit": 18}, {"poll": 18}, {"tick": 16, "submit": 8, "poll": 8}], seeds=(8,), times=DENSE),
     Crowd([{"submit": 16}, {"take": 16}, {"fail": 14, "submit": 3}, {"fail": 10, "take": 14, "submit": 3}]),
-    # For a right answer the board plays the last script, so that one is small.
+    # A few jobs that fail or expire.
     Crowd([{"submit": 12}, {"poll": 12}, {"fail": 6, "wait": 3, "poll": 6}], seeds=(14,)),
 )
 

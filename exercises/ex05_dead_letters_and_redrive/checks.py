@@ -87,7 +87,7 @@ CROWDS = (
         seeds=(6,),
         times=Times(grain=250, span=4),
     ),
-    # For a right answer the board plays the last script, so that one has dead letters and redrives.
+    # Dead letters and redrives among new jobs.
     Crowd(
         [
             {"submit": 14},

@@ -1,23 +1,17 @@
-"""Runs a learner's own queue through a story or a check, and records it for the board to show.
+"""Runs a learner's own queue through a story, and records it for the board to show.
 
-player.py           plays a story or a failed check
-interfaces.py       which exercises can play, and which stories
-limited_run.py      the answer's process, and its time budget
-events.py           infers the board's events from calls and their results
-recording.py        collects the events, step by step
-
-For a story:
-
-answer_world.py     the simulation, with the learner's queue in it
-answer_queue.py     that queue as the simulated workers see it
-remote_queue.py     sends its calls to the answer's process
-
-For a check:
-
-conversation.py     divides the check's calls into scripts, and picks one
-script_recorder.py  records one script
+player.py        plays a story
+interfaces.py    which exercises can play, and which stories
+limited_run.py   the answer's process, and its time budget
+answer_world.py  the simulation, with the learner's queue in it
+answer_queue.py  that queue as the simulated workers see it
+remote_queue.py  sends its calls to the answer's process
+events.py        infers the board's events from calls and their results
+recording.py     collects the events, step by step
 
 For the step "Pay once":
 
-payers.py           calls the learner's `pay`, in the answer's process
+payers.py        calls the learner's `pay`, in the answer's process
+
+The replay of a failed check is in `exercises.replay`.
 """

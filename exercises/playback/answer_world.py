@@ -31,7 +31,7 @@ def record_story(
     _forward_log_to_recorder(world, recorder)
     while len(recorder.frames) < MAX_FRAMES:
         statuses = {job.id: str(job.status) for job in world.jobs()}
-        recorder.add_frame(world.now(), words="", statuses=statuses)
+        recorder.add_frame(world.now(), statuses)
         if not world.step():
             return ""
     return f"The story is longer than {MAX_FRAMES} steps, so the rest isn't shown."

@@ -1,7 +1,7 @@
 """Builds the events that the board draws from the calls to a learner's queue and their results.
 
-answer_queue.py feeds an `EventWriter` during a story, and conversation.py during a check. The writer records
-what the queue did, right or wrong; a `GuaranteeChecker` judges it.
+answer_queue.py feeds an `EventWriter` during a story. The writer records what the queue did, right or wrong;
+a `GuaranteeChecker` judges it.
 
 The queue's internals are never inspected, so an expiry, a retry or a dead letter is recorded only once a later
 call reveals it. For example, with a lease until 10 s:
@@ -91,11 +91,7 @@ class EventWriter:
     """
 
     def __init__(
-        self,
-        on_event: Callable[[Event], object],
-        policy: RetryPolicy = RETRY_IMMEDIATELY,
-        *,
-        leases_end: bool = True,
+        self, on_event: Callable[[Event], object], policy: RetryPolicy, *, leases_end: bool = True
     ) -> None:
         self._on_event = on_event
         self._policy = policy
@@ -245,10 +241,6 @@ class EventWriter:
     def generation(self, job_id: str) -> int:
         """Return how many times a job has been delivered."""
         return self._jobs[job_id].generation if job_id in self._jobs else 0
-
-    def is_undecided(self, job_id: str) -> bool:
-        """Return whether a job has failed, and it isn't known yet whether it is retried or dead."""
-        return job_id in self._jobs and self._jobs[job_id].is_awaiting_retry_decision
 
     def _is_lease_overdue(self, job: _LeaseState, at: int) -> bool:
         """Return whether a job's lease is past its expiry time, although no expiry has been recorded yet."""

@@ -3,7 +3,6 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from jobqueue.events import Event
 from jobqueue.simulation.chronicle import Entry
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker, Violation
 from jobqueue.simulation.scenario import Promises
@@ -17,14 +16,12 @@ class PlaybackFrame:
 
     Attributes:
         at: its time.
-        words: its caption, or "".
         entries: how many of the recording's entries have happened by then.
         violations: how many of its violations have been found by then.
         statuses: each job's state, by id.
     """
 
     at: int
-    words: str
     entries: int
     violations: int
     statuses: Mapping[str, str]
@@ -36,10 +33,10 @@ class Recording:
 
     Attributes:
         exercise: the exercise's id.
-        title: the story's title, or the check's promise.
-        question: the story's question, or what the check is about.
+        title: the story's title.
+        question: the story's question.
         promises: the guarantees that the queue was held to.
-        workers: the workers' names.
+        workers: the names of the story's workers.
         frames: its steps.
         entries: the queue's events, and the story's notes.
         violations: the guarantees that it broke.
@@ -61,37 +58,35 @@ class Recording:
 
 @dataclass(slots=True)
 class Recorder:
-    """Collects the log entries, frames and worker names of a playback while it runs."""
+    """Collects the log entries and frames of a playback while it runs."""
 
     watch: GuaranteeChecker
+    workers: tuple[str, ...]
     entries: list[Entry] = field(default_factory=list)
     frames: list[PlaybackFrame] = field(default_factory=list)
-    workers: dict[str, None] = field(default_factory=dict)  # used as an ordered set
 
     def add(self, entry: Entry) -> None:
-        """Append a log entry, and remember the worker that it names."""
+        """Append a log entry."""
         self.entries.append(entry)
-        if isinstance(entry, Event) and entry.worker_id:
-            self.workers[entry.worker_id] = None
 
-    def add_frame(self, at: int, words: str, statuses: Mapping[str, str]) -> None:
+    def add_frame(self, at: int, statuses: Mapping[str, str]) -> None:
         """Append a frame with the current state, unless there are `MAX_FRAMES` already."""
         if len(self.frames) < MAX_FRAMES:
             violations = len(self.watch.violations)
-            self.frames.append(PlaybackFrame(at, words, len(self.entries), violations, dict(statuses)))
+            self.frames.append(PlaybackFrame(at, len(self.entries), violations, dict(statuses)))
 
     def finish(self, exercise: str, *, title: str, question: str, ending: str, printed: str) -> Recording:
         """Return the finished `Recording`, which has at least one frame."""
         # A playback can break off in the middle of a step, which then has entries but no frame yet.
         if not self.frames or len(self.entries) > self.frames[-1].entries:
             at = self.entries[-1].at if self.entries else 0
-            self.add_frame(at, words="", statuses=self.frames[-1].statuses if self.frames else {})
+            self.add_frame(at, statuses=self.frames[-1].statuses if self.frames else {})
         return Recording(
             exercise=exercise,
             title=title,
             question=question,
             promises=self.watch.promises,
-            workers=tuple(self.workers),
+            workers=self.workers,
             frames=tuple(self.frames),
             entries=tuple(self.entries),
             violations=self.watch.violations,

@@ -9,7 +9,6 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.copies import is_copy
 from exercises.grader.judging.misconceptions import apply_replacements
-from exercises.playback.player import play_check
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, need_server_for, patient, report_text, up_to
 
 pytestmark = pytest.mark.slow
@@ -88,9 +87,6 @@ def test_a_cut_script_is_described_by_its_rule_and_not_by_jobs_that_it_has_lost(
     assert "J7" not in " ".join(check.trace)
     assert check.about == (
         "poll() must pick a ready job by highest priority, then earliest run_at, then first submitted."
-    )
-    assert play_check(exercise, source, "best_first").question.startswith(
-        "These are the steps of the check that lead"
     )
 
 

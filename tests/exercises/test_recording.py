@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-from pathlib import PurePosixPath
 from typing import TYPE_CHECKING
 
 import pytest
 
-from exercises.grader.judging import runner
-from exercises.harness.queues.whole_queue import WholeQueue
-from exercises.playback.interfaces import STORIES
-from exercises.playback.player import find_replayable_check, play_check, play_scenario
+from exercises.playback.events import EventWriter
+from exercises.playback.interfaces import RETRY_IMMEDIATELY, STORIES
+from exercises.playback.player import play_scenario
 from jobqueue import Event
 from jobqueue.simulation.guarantees.checker import guarantees_after
 from tests.cases import one_in
@@ -19,53 +16,19 @@ from tests.exercises.sample_answers import EX03, EXERCISES, right
 from webui.answers.recording import build_recording_animation
 
 if TYPE_CHECKING:
-    from exercises.grader.judging.case import Case
     from exercises.grader.judging.catalogue import Exercise
-    from exercises.grader.judging.records import Result
     from exercises.playback.recording import Recording
 
 pytestmark = pytest.mark.slow
 
 
 PLAYS = [(e, name, story) for e, one in EXERCISES.items() for name in right(one) for story in STORIES[e]]
-CHECKS = [
-    (e, c.name, n)
-    for e, one in EXERCISES.items()
-    for n, c in enumerate(one.checks)
-    if find_replayable_check(one, c.name)
-]
-# One mistake for each check and each way to end: how a recording ends depends on these, not on the mistake.
-WRONG = {
-    (e, wrong.killed_by, waits): (e, wrong.id)
-    for e, one in EXERCISES.items()
-    for wrong in one.misconceptions
-    for waits in [wrong.forms[0].fails.get(wrong.killed_by, "").startswith("waits for")]
-    if find_replayable_check(one, wrong.killed_by)
-}
-WAITS = [one for (*_, waits), one in WRONG.items() if waits]
-ENDS = [one for one in WRONG.values() if one not in WAITS]
 
 
-def mutant(name: str, exercise: Exercise = EX03) -> tuple[str, str]:
-    """Return a wrong answer by its misconception, and the check that it fails."""
-    form = next(one for one in exercise.misconceptions if one.id == name).forms[0]
-    text = exercise.text("solution.py")
-    for old, new in form.edits:
-        assert old in text
-        text = text.replace(old, new, 1)
-    return text, form.killed_by
-
-
-def alone(exercise: Exercise, check: str) -> Exercise:
-    """Return the exercise with one check only."""
-    return replace(
-        exercise, checks=tuple(replace(one, needs=()) for one in exercise.checks if one.name == check)
-    )
-
-
-def graded(exercise: Exercise, text: str) -> Result:
-    """Check a text as if a learner had written it."""
-    return runner.run(exercise, text.encode(), PurePosixPath(f"answers/{exercise.id}.py"), copies=False, seed=1)
+def mutant(name: str, exercise: Exercise = EX03) -> str:
+    """Return a wrong answer by its misconception."""
+    mistake = next(mistake for mistake in exercise.misconceptions if mistake.id == name)
+    return mistake.applied_to(exercise.text("solution.py"))
 
 
 def broken(recording: Recording) -> list[str]:
@@ -92,32 +55,6 @@ OTHER_ENDS = {
 }
 
 
-def test_hidden_stories_and_those_of_threads_are_not_shown() -> None:
-    """Nothing of them comes to the board."""
-    ex07 = EXERCISES["ex07"]
-    for check in ex07.checks:
-        assert (find_replayable_check(ex07, check.name) is not None) == (check.task == 1)
-        if check.task != 1:
-            with pytest.raises(LookupError):
-                play_check(ex07, ex07.text("solution.py"), check.name)
-    assert all(
-        find_replayable_check(one, c.name) for one in EXERCISES.values() if not one.threads for c in one.checks
-    )
-
-
-def test_a_check_that_hides_in_the_middle_is_not_shown() -> None:
-    """What was recorded before is dropped, too."""
-
-    def tells_then_hides(case: Case) -> None:
-        WholeQueue(case).submit()
-        case.hide("late")
-
-    ex07 = EXERCISES["ex07"]
-    late = replace(ex07.checks[0], name="late", run=tells_then_hides)
-    with pytest.raises(LookupError, match="hidden"):
-        play_check(replace(ex07, checks=(late,)), ex07.text("solution.py"), "late")
-
-
 def test_a_story_is_played_by_the_numbers_of_the_exercise() -> None:
     """The rest is the same each time, and the last of three attempts ends in a dead letter."""
     recording = play_scenario(EXERCISES["ex02"], right(EXERCISES["ex02"])["solution"], "crash_loop")
@@ -127,26 +64,6 @@ def test_a_story_is_played_by_the_numbers_of_the_exercise() -> None:
     assert [event.at for event in events if event.kind == "lease_expired"] == [1_000, 6_000, 11_000]
     assert [(event.at, event.attempt) for event in events if event.kind == "dead_lettered"] == [(11_000, 3)]
     assert "renewed" in {str(entry.kind) for entry in recording.entries}
-
-
-@pytest.mark.parametrize(("short", "check", "place"), one_in(30, CHECKS))
-def test_a_right_answer_keeps_its_lamps_in_every_check(short: str, check: str, place: int) -> None:
-    """The conversation of each check, as events, breaks nothing; the right answers take turns."""
-    answers = list(right(EXERCISES[short]).values())
-    recording = play_check(EXERCISES[short], answers[place % len(answers)], check)
-    assert (recording.ending, broken(recording)) == ("", [])
-    assert len(recording.frames) > 1
-    assert all(frame.words for frame in recording.frames)
-    assert [frame.at for frame in recording.frames] == sorted(frame.at for frame in recording.frames)
-
-
-def test_the_steps_of_a_story_that_begins_before_zero_have_its_instants() -> None:
-    """The clock of this check shows -5.0 s first."""
-    recording = play_check(EXERCISES["ex05"], EXERCISES["ex05"].text("solution.py"), "deadline_of_zero")
-    assert [(frame.at, frame.words.split()[0]) for frame in recording.frames][0::8] == [
-        (-5_000, "-5.0"),
-        (-1_000, "-1.0"),
-    ]
 
 
 @pytest.mark.parametrize(
@@ -163,7 +80,7 @@ def test_the_steps_of_a_story_that_begins_before_zero_have_its_instants() -> Non
 )
 def test_a_wrong_answer_lights_its_lamp_in_the_zombies_story(name: str, lamp: str) -> None:
     """The lamp goes red at a frame, and not before it."""
-    recording = play_scenario(EX03, mutant(name)[0], "zombie")
+    recording = play_scenario(EX03, mutant(name), "zombie")
     assert broken(recording)[0] == lamp
     red = [frame.violations > 0 for frame in recording.frames]
     assert red == sorted(red)
@@ -171,51 +88,19 @@ def test_a_wrong_answer_lights_its_lamp_in_the_zombies_story(name: str, lamp: st
 
 
 @pytest.mark.parametrize(
-    ("short", "name", "lamp"),
+    ("short", "name", "story", "lamp"),
     [
-        ("ex02", "late_by_one", "ends_in_time"),
-        ("ex02", "early_by_one", "ends_in_time"),
-        ("ex02", "died_when_noticed", "ends_in_time"),
-        ("ex02", "no_rest", "rests"),
-        ("ex02", "one_attempt_too_many", "attempts_count"),
-        ("ex02", "renewal_shortens", "lease_length"),
-        ("ex02", "renewal_revives", "current_lease"),
-        ("ex02", "anybody_renews", "current_lease"),
-        ("ex05", "resets_tokens", "new_tokens"),
-        ("ex05", "one_attempt_too_many", "attempts_count"),
-        ("ex05", "retried_at_once", "rests"),
+        ("ex02", "late_by_one", "late_poll", "ends_in_time"),
+        ("ex02", "no_rest", "late_poll", "rests"),
+        ("ex02", "one_attempt_too_many", "crash_loop", "attempts_count"),
+        ("ex02", "renewals_add_up", "crash_loop", "lease_length"),
+        ("ex05", "one_attempt_too_many", "redrive", "attempts_count"),
+        ("ex05", "retried_at_once", "redrive", "rests"),
     ],
 )
-def test_a_wrong_answer_lights_its_lamp_in_the_check_that_it_fails(short: str, name: str, lamp: str) -> None:
-    """What the answer alone said about the job is what the lamp is about."""
-    text, check = mutant(name, EXERCISES[short])
-    assert broken(play_check(EXERCISES[short], text, check))[0] == lamp
-
-
-@pytest.mark.parametrize(("short", "misconception"), WAITS)
-def test_the_recording_of_an_answer_that_waits_for_ever_ends_there(short: str, misconception: str) -> None:
-    """With what it waits for, and with all the steps before."""
-    text, check = mutant(misconception, EXERCISES[short])
-    played = play_check(EXERCISES[short], text, check)
-    assert "the call waits forever: " in played.ending
-    assert played.frames[-1].words.endswith("-> didn't return")
-    assert len(played.frames) > 1
-
-
-@pytest.mark.parametrize(("short", "misconception"), one_in(25, ENDS))
-def test_the_recording_of_a_check_ends_at_the_step_that_fails(short: str, misconception: str) -> None:
-    """Its last frame is the last step of the check's own report, and the ending says what was expected."""
+def test_a_wrong_answer_lights_its_lamp_in_a_story(short: str, name: str, story: str, lamp: str) -> None:
     exercise = EXERCISES[short]
-    text, check = mutant(misconception, exercise)
-    recording = play_check(exercise, text, check)
-    promise = next(one.promise for one in exercise.checks if one.name == check)
-    assert recording.ending.startswith(promise)
-    assert "Expected: " in recording.ending
-    assert recording.frames[-1].words
-    assert all(frame.words for frame in recording.frames)
-    reported = next(one for one in exercise.misconceptions if one.id == misconception).forms[0].written.report
-    (broken_step,) = [line for line in reported.splitlines() if line.endswith("   <-- here")]
-    assert broken_step.removesuffix("   <-- here").endswith(recording.frames[-1].words)
+    assert broken(play_scenario(exercise, mutant(name, exercise), story))[0] == lamp
 
 
 @pytest.mark.parametrize(
@@ -224,13 +109,13 @@ def test_the_recording_of_a_check_ends_at_the_step_that_fails(short: str, miscon
 def test_a_wrong_redrive_lights_its_lamp_in_the_story(name: str, lamp: str) -> None:
     """A job that comes back has all its attempts, and tokens that were never there before."""
     ex05 = EXERCISES["ex05"]
-    assert broken(play_scenario(ex05, mutant(name, ex05)[0], "redrive"))[0] == lamp
+    assert broken(play_scenario(ex05, mutant(name, ex05), "redrive"))[0] == lamp
 
 
 def test_where_time_ends_no_lease_nobody_is_late() -> None:
-    """A report after the end of the lease is heard, and the lamp about ends is not promised."""
+    """In ex05, leases don't expire, so the lamp about expiry isn't promised."""
     ex05 = EXERCISES["ex05"]
-    recording = play_check(ex05, right(ex05)["solution"], "any_story")
+    recording = play_scenario(ex05, right(ex05)["solution"], "redrive")
     lamps = guarantees_after(recording.promises, recording.violations)
     assert "ends_in_time" in {lamp.invariant.name for lamp in lamps if not lamp.is_promised}
     assert build_recording_animation(recording).steps
@@ -238,15 +123,26 @@ def test_where_time_ends_no_lease_nobody_is_late() -> None:
     assert "redriven" in {str(entry.kind) for entry in recording.entries}
 
 
-@pytest.mark.parametrize(
-    ("short", "name"), [("ex02", "no_rest"), ("ex02", "renewals_add_up"), ("ex05", "resets_tokens")]
-)
-def test_of_a_drawn_story_the_shortest_telling_is_shown(short: str, name: str) -> None:
-    """Word for word what the report tells, under its head and the queue's limits."""
-    exercise = EXERCISES[short]
-    text, _ = mutant(name, exercise)
-    recording = play_check(exercise, text, "any_story")
-    head, _, *steps = graded(alone(exercise, "any_story"), text).checks[0].trace
-    assert head.startswith("(random script with seed")
-    assert [frame.words for frame in recording.frames] == steps
-    assert recording.entries[0].kind == "submitted"
+def writer_with_a_lease(events: list[Event]) -> EventWriter:
+    """Return a writer that appends to `events`, in which worker A holds J1 until 10 s."""
+    writer = EventWriter(events.append, RETRY_IMMEDIATELY)
+    writer.submitted(0, "J1", "mail", "")
+    writer.leased(0, "J1", "A", "J1:1", until=10_000, attempt=1)
+    return writer
+
+
+def test_an_expiry_that_a_later_poll_reveals_is_dated_at_the_leases_expiry_time() -> None:
+    events: list[Event] = []
+    writer_with_a_lease(events).leased(12_000, "J1", "B", "J1:2", until=22_000, attempt=2)
+    assert [(event.kind, event.at) for event in events[2:]] == [
+        ("lease_expired", 10_000),
+        ("retry_scheduled", 10_000),
+        ("leased", 12_000),
+    ]
+
+
+def test_a_late_report_is_rejected_because_its_lease_expired() -> None:
+    """No view has shown the expiry, so the job still counts as RUNNING."""
+    events: list[Event] = []
+    writer_with_a_lease(events).refused(15_000, "complete", "J1", "J1:1", "too late")
+    assert (events[-1].detail["reason"], events[-1].detail["ended_at"]) == ("lease_expired", 10_000)

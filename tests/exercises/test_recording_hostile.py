@@ -13,7 +13,7 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.process.answer_process import Limits
 from exercises.playback.interfaces import INTERFACES, STORIES
 from exercises.playback.limited_run import _TimeBudget
-from exercises.playback.player import play_check, play_scenario
+from exercises.playback.player import play_scenario
 from exercises.playback.recording import MAX_FRAMES
 from jobqueue import Event
 from tests.cases import one_in
@@ -127,8 +127,7 @@ def test_an_end_in_the_far_future_costs_no_more_than_the_time_there_is(until: st
 
 
 @pytest.mark.parametrize("value", one_in(3, ["2**70", "-1", "True", "None", "'x'", "[1]"]))
-def test_odd_numbers_in_a_check_are_drawn_as_nothing(value: str) -> None:
-    """The check says what is wrong with them; the board shows each step."""
+def test_a_story_with_odd_numbers_can_be_drawn(value: str) -> None:
     ex02 = EXERCISES["ex02"]
     for method in ("renew", "view", "poll"):
         odd = {
@@ -136,7 +135,7 @@ def test_odd_numbers_in_a_check_are_drawn_as_nothing(value: str) -> None:
             "view": f'return JobView(job_id, "DEAD", {value}, {value}, None, {value})',
             "poll": f'return Lease("J1", "J1:1", "mail", "", {value}, {value}, worker_id)',
         }[method]
-        recording = play_check(ex02, edited(method, odd, right(ex02)["solution"]), "renewed")
+        recording = play_scenario(ex02, edited(method, odd, right(ex02)["solution"]), "crash_loop")
         assert len(build_recording_animation(recording).steps) >= 1
 
 
@@ -161,8 +160,6 @@ def test_a_story_that_the_queue_cannot_play_is_refused(name: str) -> None:
     """Those that need priorities or rests are not offered."""
     with pytest.raises(LookupError):
         play_scenario(EX03, SOLUTION, name)
-    with pytest.raises(LookupError):
-        play_check(EX03, SOLUTION, name)
 
 
 def test_the_stages_and_the_stories_belong_to_exercises() -> None:
@@ -188,8 +185,5 @@ def test_an_odd_reason_of_death_can_be_drawn(reason: str) -> None:
     """The log knows three reasons."""
     ex05 = EXERCISES["ex05"]
     line = f'return JobView(job_id, "DEAD", 2, 0, None, 0, {reason})'
-    for recording in (
-        play_scenario(ex05, edited("view", line, right(ex05)["solution"]), "redrive"),
-        play_check(ex05, edited("view", line, right(ex05)["solution"]), "buried"),
-    ):
-        assert build_recording_animation(recording).steps
+    recording = play_scenario(ex05, edited("view", line, right(ex05)["solution"]), "redrive")
+    assert build_recording_animation(recording).steps

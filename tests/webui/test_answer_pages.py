@@ -7,14 +7,17 @@ import re
 import subprocess
 import sys
 from typing import TYPE_CHECKING, Any
+from unittest.mock import sentinel
 from urllib.request import urlopen
 
 import pytest
 from click.testing import CliRunner
 
 from exercises.grader.judging import runner
+from exercises.grader.judging.acts import Act, Tape, attach_step_fields
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
+from exercises.playback.interfaces import STORIES
 from tests.children import Child
 from tests.webui.pages import Parsed, words
 from webui import cli, create_app
@@ -32,6 +35,8 @@ pytestmark = pytest.mark.slow
 EX03 = find("ex03")
 
 SOLUTION = EX03.text("solution.py")
+
+FAILING_TASK_PAGE = "/build?exercise=ex03&task=3"  # the first check that BY_ID fails is made_up_token
 
 BY_ID = SOLUTION.replace(
     "        if job.status is not Status.RUNNING or token != job.token:", "        if job is None:"
@@ -100,7 +105,7 @@ def test_a_right_answer_plays_at_once_under_a_heading_that_names_it(learner, fol
 def test_the_stage_shows_the_tokens_that_the_answer_gave(learner: FlaskClient, folder: Path) -> None:
     """Not those that a right queue would have given: the same one twice is what there is to see."""
     write(folder, SOLUTION.replace('job.token = f"{job.id}:{job.generation}"', 'job.token = f"key-{job.id}"'))
-    _, story = played(learner, check="new_token_each_time")
+    _, story = played(learner, story="zombie")
     reported = json.dumps(story)
     assert reported.count("token key-J1") >= 2
     assert "J1:2" not in reported
@@ -119,37 +124,36 @@ def test_every_position_can_be_seen_and_changes_nothing(learner: FlaskClient) ->
     assert learner.get(f"{address}/drawers/submit").status_code == 404
 
 
-def test_a_failing_check_opens_at_its_last_step(learner: FlaskClient) -> None:
-    """The link of the terminal leads to a button; the button to the step that fails."""
-    page = learner.get("/answers/ex03?check=zombie_completes").text
-    assert "A worker that has lost its lease must not be able to complete the job." in words(page)
-    buttons = Parsed(page).all("button")
-    assert [button["value"] for button in buttons if button.get("name") == "check"] == ["zombie_completes"]
-    url, story = played(learner, check="zombie_completes")
-    assert int(url.rpartition("=")[2]) == len(story["steps"]) - 1
-    assert "Expected: StaleTokenError" in story["ending"]
+@pytest.mark.parametrize("short", STORIES)
+def test_a_link_or_a_form_that_names_a_check_leads_to_its_task(learner, folder, short):
+    """Neither needs an answer, and neither writes a file."""
+    files = sorted(folder.rglob("*"))
+    for check in find(short).checks:
+        page = f"/build?exercise={short}&task={check.task}"
+        link = learner.get(f"/answers/{short}?check={check.name}")
+        form = learner.post(f"/answers/{short}/runs", data={"check": check.name})
+        assert (link.status_code, link.location) == (302, page)
+        assert (form.status_code, form.location) == (303, page)
+    assert learner.get(page).status_code == 200
+    assert sorted(folder.rglob("*")) == files
 
 
-def test_an_expiry_that_shows_late_is_dated_at_the_end_of_the_lease(learner: FlaskClient) -> None:
-    """Nobody polls before 12.0 s, and yet the lease was over at 10.0 s: in words, and on the timeline."""
-    _, story = played(learner, check="handed_out_again")
-    step = next(one for one in story["steps"] if "A's lease on J1 expire" in one["runs"][0]["text"])
-    assert step["at"] == 12_000
-    assert "A's lease on J1 expired at 10.0 s: attempt 1 failed." in step["runs"][0]["text"]
-    assert step["runs"][0]["moves"][0]["at"] == 10_000
+def test_the_redirect_of_a_check_keeps_the_boards_prefix(learner):
+    below = {"SCRIPT_NAME": "/user/ada/board"}
+    link = learner.get("/answers/ex03?check=made_up_token", environ_overrides=below)
+    form = learner.post("/answers/ex03/runs", data={"check": "made_up_token"}, environ_overrides=below)
+    assert link.location == form.location == f"/user/ada/board{FAILING_TASK_PAGE}"
 
 
-def test_a_late_report_is_refused_because_its_lease_expired(learner: FlaskClient, folder: Path) -> None:
-    """Nobody has looked at the job since; that it is still RUNNING is no reason to refuse its holder."""
-    write(folder, SOLUTION)
-    _, story = played(learner, check="late_and_alone")
-    assert "Rejected: that lease expired at 10.0 s." in json.dumps(story)
+def test_the_stories_page_links_to_the_exercises_page(learner):
+    links = Parsed(learner.get("/answers/ex03").text).all("a")
+    assert "/build?exercise=ex03" in [link.get("href") for link in links]
 
 
 def test_no_step_of_a_recording_goes_back_in_time(learner: FlaskClient, folder: Path) -> None:
     """A wait of which the board learns only when it is over is shown then."""
     (folder / "answers" / "ex07_whole_queue.py").write_text(find("ex07").text("solution.py"), encoding="utf-8")
-    answer = learner.post("/answers/ex07/runs", data={"check": "late_poll"})
+    answer = learner.post("/answers/ex07/runs", data={"story": "late_poll"})
     instants = [step["at"] for step in story_at(learner, answer.headers["Location"])["steps"]]
     assert instants == sorted(instants)
 
@@ -198,6 +202,8 @@ def test_a_board_for_others_runs_nobodys_files(folder: Path, monkeypatch: pytest
     monkeypatch.chdir(folder)
     client = create_app({"TESTING": True}).test_client()
     assert client.get("/answers/ex03").status_code == 404
+    assert client.get("/answers/ex03?check=made_up_token").status_code == 404
+    assert client.post("/answers/ex03/runs", data={"check": "made_up_token"}).status_code == 404
     assert client.post("/answers/ex03/runs", data={"story": "zombie"}).status_code == 404
 
 
@@ -223,7 +229,7 @@ def test_the_terminal_says_where_to_watch(folder: Path, monkeypatch: pytest.Monk
     """With a board running the link alone; without one, how to start it."""
     monkeypatch.chdir(folder)
     reported = CliRunner().invoke(cli.main, ["check", "ex03"]).output
-    assert "`jobkit board`, then http://127.0.0.1:9/answers/ex03?check=made_up_token" in reported
+    assert f"`jobkit board`, then http://127.0.0.1:9{FAILING_TASK_PAGE}" in reported
     app = create_app({"WORK_FOLDER": str(folder)})
     sock = listen("127.0.0.1", 0)
     port = sock.getsockname()[1]
@@ -231,7 +237,7 @@ def test_the_terminal_says_where_to_watch(folder: Path, monkeypatch: pytest.Monk
         monkeypatch.setenv("JOBKIT_BOARD", f"http://127.0.0.1:{port}")
         result = runner.run(EX03, BY_ID.encode(), folder, copies=False)
         line = format_failure_link(EX03, result)
-        assert line == f"Watch it: http://127.0.0.1:{port}/answers/ex03?check=made_up_token"
+        assert line == f"Watch it: http://127.0.0.1:{port}{FAILING_TASK_PAGE}"
         other = format_failure_link(EX03, result, folder / "somewhere else")
         assert other is not None
         assert "`jobkit board`, then" in other
@@ -246,29 +252,28 @@ def test_other_queues_play_as_well(learner: FlaskClient, folder: Path, monkeypat
     (folder / "answers" / f"{ex02.id}.py").write_text(text, encoding="utf-8")
     monkeypatch.chdir(folder)
     reported = CliRunner().invoke(cli.main, ["check", "ex02"]).output
-    assert "http://127.0.0.1:9/answers/ex02?check=handed_out_again" in reported
-    assert 'value="handed_out_again"' in learner.get("/answers/ex02?check=handed_out_again").text
-    for form in ({"check": "handed_out_again"}, {"story": "crash_loop"}):
-        answer = learner.post("/answers/ex02/runs", data=form)
-        assert "rests" in broken(story_at(learner, answer.headers["Location"]))
+    task = next(check.task for check in ex02.checks if check.name == "handed_out_again")
+    assert f"http://127.0.0.1:9/build?exercise=ex02&task={task}" in reported
+    answer = learner.post("/answers/ex02/runs", data={"story": "crash_loop"})
+    assert "rests" in broken(story_at(learner, answer.headers["Location"]))
 
 
 def test_one_command_opens_the_answer_on_a_new_board_or_on_the_running_one(folder, monkeypatch):
     monkeypatch.chdir(folder)
     monkeypatch.delenv("JOBKIT_BOARD", raising=False)
     monkeypatch.setenv("XDG_DATA_HOME", str(folder / "data"))
-    assert "Watch it: jobkit play ex03" in CliRunner().invoke(cli.main, ["check", "ex03"]).output
+    assert "Watch it: jobkit build ex03" in CliRunner().invoke(cli.main, ["check", "ex03"]).output
     with Child([sys.executable, "-m", "webui", "play"], stdout=subprocess.PIPE, text=True) as board:
         try:
             line = board.stdout.readline()
             address = line.split()[-1]
-            assert address.endswith("/answers/ex03?check=made_up_token")
+            assert address.endswith("/answers/ex03")
             with urlopen(address) as page:
-                assert b"The check that fails" in page.read()
+                assert b"The zombie" in page.read()
             assert CliRunner().invoke(cli.main, ["play", "ex03"]).output == line
 
             write(folder, SOLUTION.replace("is not the token of a current lease on", "does not open"))
-            offer = f"Watch your own queue on the board: {address.partition('?')[0]}\n"
+            offer = f"Watch your own queue on the board: {address}\n"
             assert offer in CliRunner().invoke(cli.main, ["check"]).output
         finally:
             board.terminate()
@@ -295,9 +300,16 @@ def visitor() -> FlaskClient:
     return create_app({"TESTING": True}).test_client()
 
 
-def failed(exercise: Exercise, check: str, scenario: str | None, verdict: Verdict = Verdict.FAIL) -> Result:
+def failed(
+    exercise: Exercise,
+    check: str,
+    scenario: str | None,
+    verdict: Verdict = Verdict.FAIL,
+    tape: Tape | None = None,
+) -> Result:
     """A result in which one check ended so, with this scenario in its diagnosis."""
-    ended = CheckResult(check, 1, 1, "A promise.", verdict, trace=("0 ms  A polls",))
+    step = attach_step_fields("0 ms  A polls", Act("polls", tape=tape))
+    ended = CheckResult(check, 1, 1, "A promise.", verdict, trace=(step,))
     found = Diagnosis("odd", "Odd", "It is odd.", check, ("1", "2", "3"), exact=True, scenario=scenario or "")
     return Result(exercise.id, "answers/x.py", (ended,), found if scenario is not None else None)
 
@@ -306,18 +318,16 @@ def failed(exercise: Exercise, check: str, scenario: str | None, verdict: Verdic
 @pytest.mark.usefixtures("no_board")
 @pytest.mark.parametrize("exercise", catalogue(), ids=lambda exercise: exercise.short)
 def test_every_failure_leads_to_a_page_that_is_there(exercise: Exercise, visitor: FlaskClient) -> None:
-    """Where the board can play the check, to the learner's own story; else to the exercise's scenario."""
+    """Without calls to replay, the link leads to the exercise's scenario, or to the learner's own queue."""
+    own_queues = {  # `failed` puts each check in task 1
+        "ex18": f"Watch your queue: {STARTED}/build?task=1",
+        "ex19": f"Watch your queue: {STARTED}/build?exercise=ex19&task=1",
+    }
     for check in exercise.checks:
         line = format_failure_link(exercise, failed(exercise, check.name, None))
-        assert line is not None
-        own = f"Watch it: {STARTED}/answers/{exercise.short}?check={check.name}"
-        if exercise.short == "ex18":
-            own = f"Watch your queue: {STARTED}/build?task=1"  # the task that `failed` gives each check
-        elif exercise.short == "ex19":
-            own = f"Watch your queue: {STARTED}/build?exercise=ex19&task=1"
-        about = f"Watch a story about this: {STARTED}/scenarios/{{}}"
         scenario = exercise.scenarios.get(check.name, exercise.scenario)
-        assert line in {own, about.format(scenario)}
+        story = f"Watch a story about this: {STARTED}/scenarios/{scenario}"
+        assert line == own_queues.get(exercise.short, story)
         assert visitor.get(f"/scenarios/{scenario}").status_code == 200
 
 
@@ -353,13 +363,16 @@ def test_an_address_that_is_none_is_named_as_given(address: str, monkeypatch: py
 
 @pytest.mark.usefixtures("no_board")
 def test_what_was_stopped_or_not_begun_leads_nowhere() -> None:
-    """There is no story to tell, unless it is the answer's own up to that step."""
     ex06, ex03 = find("ex06"), find("ex03")
     assert format_failure_link(ex06, failed(ex06, ex06.checks[0].name, None, Verdict.STOPPED)) is None
     assert format_failure_link(ex03, Result(ex03.id, "x.py", ())) is None
-    own = format_failure_link(ex03, failed(ex03, ex03.checks[0].name, None, Verdict.STOPPED))
-    assert own is not None
-    assert "/answers/ex03?check=" in own
+    assert format_failure_link(ex03, failed(ex03, ex03.checks[0].name, None, Verdict.STOPPED)) is None
+
+
+@pytest.mark.usefixtures("no_board")
+def test_a_check_with_calls_to_replay_leads_to_the_exercises_page_and_not_to_a_story() -> None:
+    result = failed(EX03, "made_up_token", "flawed_by_id", tape=sentinel.tape)
+    assert format_failure_link(EX03, result) == f"Watch it: {STARTED}/build?exercise=ex03&task=1"
 
 
 @pytest.mark.usefixtures("no_board")

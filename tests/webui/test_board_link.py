@@ -6,9 +6,11 @@ import subprocess
 import sys
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
+from unittest.mock import sentinel
 
 import pytest
 
+from exercises.grader.judging.acts import Act, attach_step_fields
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from tests.children import Child
@@ -21,8 +23,9 @@ from webui.server import listen, serve_in_background
 pytestmark = pytest.mark.slow
 
 EX03 = find("ex03")
-FAILED = Result(EX03.id, "x.py", (CheckResult("made_up_token", 1, 1, "", Verdict.FAIL, trace=("A polls",)),))
-NO_LINK = "Watch it: jobkit play ex03"
+LAST_STEP = attach_step_fields("A polls", Act("polls", tape=sentinel.tape))
+FAILED = Result(EX03.id, "x.py", (CheckResult("made_up_token", 1, 1, "", Verdict.FAIL, trace=(LAST_STEP,)),))
+NO_LINK = "Watch it: jobkit build ex03"
 
 
 @pytest.fixture(autouse=True)
@@ -53,7 +56,7 @@ def test_of_the_users_boards_the_one_for_this_folder_is_linked(tmp_path):
         assert board_link.format_failure_link(EX03, FAILED, tmp_path) == NO_LINK
         running.enter_context(noted(mine))
         line = board_link.format_failure_link(EX03, FAILED, tmp_path)
-    assert line == f"Watch it: {mine}answers/ex03?check=made_up_token"
+    assert line == f"Watch it: {mine}build?exercise=ex03&task=1"
     assert noted_addresses() == []
 
 
@@ -84,6 +87,6 @@ def test_a_killed_boards_port_is_not_linked_when_another_board_takes_it(tmp_path
             running = board_link.format_failure_link(EX03, FAILED, tmp_path)
         finally:
             ours.kill()
-    assert running.startswith(f"Watch it: http://127.0.0.1:{port}/answers/ex03")
+    assert running.startswith(f"Watch it: http://127.0.0.1:{port}/build?exercise=ex03")
     with board(tmp_path, port):
         assert board_link.format_failure_link(EX03, FAILED, tmp_path) == NO_LINK

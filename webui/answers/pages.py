@@ -2,6 +2,8 @@
 
 `answer` lists the stories. Its form posts to `play`, the only route that runs the learner's code. That keeps
 the recording in memory (`runs.py`) and redirects to `run`, which shows it.
+
+A request that names a check is redirected to the exercise's page, which replays a failing check.
 """
 
 from pathlib import Path
@@ -23,7 +25,7 @@ from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile, source_of
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.playback.interfaces import STORIES
-from exercises.playback.player import find_replayable_check, play_check, play_scenario
+from exercises.playback.player import play_scenario
 from jobqueue.simulation import SCENARIOS
 from webui.answers.recording import build_recording_animation
 from webui.answers.runs import AnswerRun, Recordings
@@ -38,21 +40,21 @@ _MAX_WAIT_SECONDS = 10.0
 
 
 @answers.get("/answers/<name>")
-def answer(name: str) -> Response:
+def answer(name: str) -> Response | BaseResponse:
     """Show the page that lists the stories that can be played on the learner's own queue.
 
-    If the query names a check that can be replayed, that check is offered first.
+    If the query names a check, redirect to the exercise's page instead.
     """
     exercise = _get_exercise_or_404(name)
     file = AnswerFile.of(exercise, _get_work_folder_or_404())
-    check = find_replayable_check(exercise, request.args.get("check", ""))
+    if address := _find_check_address(exercise, request.args.get("check", "")):
+        return redirect(address)
     return make_response(
         render_template(
             "answer.html",
             exercise=exercise,
             path=file.absolute_path,
             is_there=file.path.is_file(),
-            check=check,
             stories=[SCENARIOS[story] for story in STORIES[exercise.short]],
         )
     )
@@ -60,10 +62,20 @@ def answer(name: str) -> Response:
 
 @answers.post("/answers/<name>/runs")
 def play(name: str) -> Response | BaseResponse:
-    """Run the learner's queue through a story or a check's calls, and redirect to the animation."""
+    """Run the learner's queue through a story, and redirect to the animation.
+
+    If the form names a check, run nothing, and redirect to the exercise's page.
+    """
     exercise = _get_exercise_or_404(name)
+    file = AnswerFile.of(exercise, _get_work_folder_or_404())
+    if check_name := request.form.get("check"):
+        address = _find_check_address(exercise, check_name)
+        if address is None:
+            abort(404, f"{exercise.short} has no check with this name.")
+        return redirect(address, 303)
+
     try:
-        source = source_of(AnswerFile.of(exercise, _get_work_folder_or_404()).read(exercise))
+        source = source_of(file.read(exercise))
     except ExerciseError as missing:
         return render_error_page(404, "Your file doesn't exist yet", str(missing))
     except ValueError:
@@ -71,25 +83,20 @@ def play(name: str) -> Response | BaseResponse:
             400, "Your file can't be read", "Save the file as UTF-8, without an encoding declaration."
         )
 
-    check = request.form.get("check")
-    story_name = request.form.get("story", "")
     running = _get_recordings().running
     if not running.acquire(timeout=_MAX_WAIT_SECONDS):
         return render_error_page(
             503, "The board is busy", "Other stories are running right now. Try again in a moment."
         )
     try:
-        recording = (
-            play_check(exercise, source, check) if check else play_scenario(exercise, source, story_name)
-        )
+        recording = play_scenario(exercise, source, request.form.get("story", ""))
     except LookupError as unknown:
         return render_error_page(404, "There is no such story", f"{unknown}.")
     finally:
         running.release()
 
     story = build_recording_animation(recording)
-    # Open the page at the interesting step: a check's script at its end, a story where a guarantee breaks.
-    position = len(story.steps) - 1 if check else (story.first_broken_step() or 0)
+    position = story.first_broken_step() or 0
     # A story that breaks nothing plays by itself. It starts after its first step, since the stage begins empty.
     autoplay = None if position > 0 else 1
     run_id = _get_recordings().add(AnswerRun(story, exercise.short, recording.printed))
@@ -136,6 +143,14 @@ def _get_exercise_or_404(name: str) -> Exercise:
     if exercise.short not in STORIES:
         abort(404, "The board can't show this exercise's queue.")
     return exercise
+
+
+def _find_check_address(exercise: Exercise, name: str) -> str | None:
+    """Return the URL of the exercise's page at the named check's task, or None if there is no such check."""
+    for check in exercise.checks:
+        if check.name == name:
+            return url_for("workbench.page", exercise=exercise.short, task=check.task)
+    return None
 
 
 def _get_work_folder_or_404() -> Path:

@@ -45,15 +45,11 @@ def build_recording_animation(recording: Recording) -> Animation:
 
 def _build_beats(recording: Recording) -> list[Beat]:
     """Convert a recording's frames to beats, which are the steps of an animation."""
-    source = _RecordingSource(recording, PlaybackFrame(at=0, words="", entries=0, violations=0, statuses={}))
+    source = _RecordingSource(recording, PlaybackFrame(at=0, entries=0, violations=0, statuses={}))
     writer = BeatWriter(source)
     for frame in recording.frames:
-        has_new_entries = frame.entries != source.frame.entries
         source.frame = frame
-        new_beats = writer.update()
-        if frame.words and not has_new_entries and not new_beats:
-            # Nothing moves in this frame, so its caption needs a beat of its own.
-            writer.add_extra(Beat(at=frame.at, user_actions=0, moves=(), text=frame.words))
+        writer.update()
     return writer.finish()
 
 

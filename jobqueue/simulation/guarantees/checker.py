@@ -1,7 +1,7 @@
 """Checks each event and view of a queue against all invariants, and records the violations.
 
-A caller passes every event to `see`, in order, and the jobs' statuses to `look` or `glance` whenever it has
-them. An *invariant* is the check for one guarantee, and a *lamp* is how the board shows whether it holds.
+A caller passes every event to `see`, in order, and the jobs' statuses to `look` whenever it has them.
+An *invariant* is the check for one guarantee, and a *lamp* is how the board shows whether it holds.
 """
 
 from collections.abc import Iterable, Mapping
@@ -74,20 +74,10 @@ class GuaranteeChecker:
 
         A violation that is found repeatedly is recorded only once.
         """
-        self._check_statuses(self.ledger, now, statuses)
-
-    def glance(self, now: int, job_id: str, status: str) -> None:
-        """Check the status of a single job, when the other jobs' statuses aren't available."""
-        # A ledger with only this job, or `nothing_lost` would miss all the others.
-        alone = Ledger()
-        if job_id in self.ledger.jobs:
-            alone.jobs = {job_id: self.ledger.jobs[job_id]}
-            alone.submitted = 1
-        self._check_statuses(alone, now, {job_id: status})
-
-    def _check_statuses(self, ledger: Ledger, now: int, statuses: Mapping[str, str]) -> None:
         for invariant in self._invariants:
-            sentence = invariant.check_statuses(ledger, now, statuses) if invariant.check_statuses else None
+            sentence = (
+                invariant.check_statuses(self.ledger, now, statuses) if invariant.check_statuses else None
+            )
             if sentence is not None and (invariant.name, sentence) not in self._reported:
                 self._reported.add((invariant.name, sentence))
                 self._record_violation(Violation(invariant, self.ledger.last_seq, now, sentence))
