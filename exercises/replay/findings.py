@@ -6,38 +6,48 @@ A sentence says only what was seen and what the rules require.
 from dataclasses import replace
 
 from exercises.grader.judging.records import HANG_LABELS, Verdict
-from exercises.harness.oracle import DEAD, EXPIRED, PENDING, RUNNING, Job
-from exercises.replay.comparing import Difference, Moment, Replay, is_same
+from exercises.harness.oracle import DEAD, EXPIRED, PENDING, RUNNING
+from exercises.harness.queues.grown_queue import SERVED_TWICE
+from exercises.replay.comparing import Difference, Replay, is_same
 from exercises.replay.hints import (
     Finding,
     find_overlooked_job,
-    point_to_attempts_test,
     point_to_expiry,
     point_to_id,
 )
-from exercises.replay.notation import abbreviate, write_field, write_time, write_value
-from exercises.replay.observing import REPORTS, get_fields
+from exercises.replay.notation import abbreviate, write_time, write_value
+from exercises.replay.observing import RESTART, get_fields
 from exercises.replay.pointing import find_dropped_rankings, find_lines, find_sorting_lines
-from exercises.replay.rules import PRIORITY_TASK, list_required_fields
+from exercises.replay.power_cuts import find_lost_change, point_to_lost_attribute
+from exercises.replay.rejections import describe_missing_rejection
+from exercises.replay.rules import JOB_FIELDS, PRIORITY_TASK, list_required_fields
+from exercises.replay.wrong_jobs import (
+    describe_difference,
+    describe_missed_expiry,
+    find_lost_job,
+    find_repeated_token,
+    find_unstored_lease,
+    find_wrong_expiry,
+    has_missed_expiry,
+)
 
 
 def find_mistake(replay: Replay, advice: str = "") -> Finding:
     """Return the first thing that went wrong in a replay. `advice` replaces the hint about its last call."""
     if replay.check.verdict is Verdict.NOT_ATTEMPTED:
         return _describe_first_submit(replay)
+    if finding := find_lost_change(replay):
+        return finding
     for moment in replay.moments[:-1]:
-        if finding := _find_lost_job(moment) or _find_repeated_token(replay, moment):
+        if finding := find_lost_job(moment) or find_repeated_token(replay, moment):
             return finding
         if moment.differences:
-            return _find_unstored_lease(replay, moment) or _describe_difference(
+            return find_unstored_lease(replay, moment) or describe_difference(
                 replay, moment, moment.differences[0]
             )
     last = replay.moments[-1]
-    finding = _find_unstored_lease(replay, last) or _find_abnormal_end(replay) or _describe_wrong_result(replay)
-    return replace(finding, hint=advice or finding.hint)
-
-
-# -- the state after a call -------------------------------------------------------------------------------
+    finding = find_unstored_lease(replay, last) or _find_abnormal_end(replay) or _describe_wrong_result(replay)
+    return replace(finding, hint=advice) if advice else point_to_lost_attribute(replay, finding)
 
 
 def _describe_first_submit(replay: Replay) -> Finding:
@@ -63,134 +73,6 @@ def _describe_first_submit(replay: Replay) -> Finding:
     return Finding(moment, f"{returned}, and stored a `PENDING` job.", hint, job_id, is_credit=True)
 
 
-def _find_lost_job(moment: Moment) -> Finding | None:
-    job_id = min(moment.sight.unknown - moment.sight.stored.keys(), default="")
-    if job_id in moment.sight.earlier:
-        sentence = f"After `{moment.call.method}`, {job_id} is gone from your queue, so `view` can't find it."
-        return Finding(moment, sentence, "A queue must keep every job. Which marked line removes it?", job_id)
-    if job_id and moment.call.method == "submit":
-        sentence = f"`submit` returned `{write_value(job_id)}`, but your `view` can't find that job afterwards."
-        return Finding(moment, sentence, "Which line stores the new job in `self.jobs`, under its id?", job_id)
-    return None
-
-
-def _find_repeated_token(replay: Replay, moment: Moment) -> Finding | None:
-    call = moment.call
-    if moment.same_token is None:
-        return None
-    earlier = f"{moment.same_token.args[0]}'s earlier lease on {moment.same_token.job_id}"
-    token = write_value(call.lease["token"])
-    sentence = f"`poll` gave {call.args[0]} the token `{token}`, but {earlier} already had it."
-    hint = (
-        "Every lease must have a new token. What is yours made of, and what changes from one poll to the next?"
-    )
-    return Finding(moment, sentence, hint, call.job_id).point_to(replay.source, "sets", "token")
-
-
-def _find_unstored_lease(replay: Replay, wrong: Moment) -> Finding | None:
-    """Return a finding if an earlier poll left its job with a `lease_until` or `token` that explains `wrong`.
-
-    A queue may keep its leases elsewhere, so such a field is no mistake by itself.
-    """
-    job_id = wrong.differences[0].job_id if wrong.differences else wrong.call.job_id
-    job_id = job_id or next(iter(wrong.required.choices), "")
-    polls = [call for call in replay.list_polls(job_id, wrong) if call is not wrong.call]
-    if not polls:
-        return None
-    poll = next(moment for moment in replay.moments if moment.call is polls[-1])
-    stored = poll.sight.get_stored(job_id)
-    now = wrong.call.now
-
-    token = poll.call.lease.get("token")
-    is_token_rejected = wrong.call.method in REPORTS and wrong.call.args[1] == token and bool(wrong.call.error)
-    expiry = poll.call.now + poll.call.args[1]
-    stored_expiry = stored.get("lease_until")
-    if not isinstance(stored_expiry, int | float):
-        stored_expiry = expiry
-    has_expired = wrong.sight.get_job(job_id).get("last_error") == EXPIRED or bool(wrong.call.lease)
-    if is_token_rejected and not replay.must_reject and stored.get("token", token) != token:
-        name, given, effect = "token", token, f"`{wrong.call.method}` rejected that token"
-    elif stored_expiry <= now < expiry and (has_expired or is_token_rejected):
-        name, given, effect = "lease_until", expiry, f"the lease was already over at {write_time(now)}"
-    elif expiry <= now < stored_expiry:
-        name, given, effect = "lease_until", expiry, f"the lease still hadn't expired at {write_time(now)}"
-    else:
-        return None
-    if not wrong.sight.may_have_read(job_id, name):
-        return None
-
-    values = f"{write_field(name, stored[name])} instead of the lease's {write_field(name, given)}"
-    sentence = f"After `poll`, {job_id}'s `{name}` is {values}, and {effect}."
-    hint = f"The job and its `Lease` must have the same `{name}`. What does `poll` store in the job?"
-    finding = Finding(poll, sentence, hint, job_id, difference=Difference(job_id, name, stored[name], given))
-    return finding.point_to(replay.source, "sets", name)
-
-
-def _describe_difference(replay: Replay, moment: Moment, difference: Difference) -> Finding:
-    job_id, name, actual, required = difference
-    job = moment.required.after[job_id]
-    method = moment.call.method
-    if _has_missed_expiry(moment, job_id):
-        sentence = (
-            f"The lease on {job_id} expired at {write_time(job.ended_at)}, but `{method}` at "
-            f"{write_time(moment.call.now)} left the job `RUNNING`."
-        )
-        return point_to_expiry(replay, Finding(moment, sentence, "", job_id))
-    if finding := _find_wrong_expiry(replay, moment, job_id):
-        return finding
-
-    source = "" if job_id in moment.sight.stored else "`view` says "
-    values = f"is {write_field(name, actual)}, but it should be {write_field(name, required)}"
-    sentence = f"After `{method}`, {source}{job_id}'s `{name}` {values}"
-    ended = "its lease expired" if job.last_error == EXPIRED else f"attempt {job.attempts} failed"
-    if name == "run_at" and job.last_error is not None and job.attempts and job.status == PENDING:
-        backoff = write_time(job.run_at - job.ended_at)
-        sentence += f": {ended} at {write_time(job.ended_at)}, and the backoff is {backoff}"
-    elif name == "status" and DEAD in (actual, required) and method in {"poll", "fail"}:
-        if job.last_error == EXPIRED:
-            ended += f" in attempt {job.attempts}"
-        sentence += f": {ended}, and `max_attempts` is {replay.policy[0]}"
-        return point_to_attempts_test(
-            replay, Finding(moment, f"{sentence}.", "", job_id, difference=difference)
-        )
-
-    finding = Finding(moment, f"{sentence}.", "Where does that value come from?", job_id, difference=difference)
-    finding = finding.point_to(replay.source, "sets", name)
-    earlier = moment.sight.get_earlier(job_id)
-    if not finding.lines and name in earlier and is_same(earlier[name], actual):
-        return replace(finding, hint=f"This call didn't change {job_id}'s `{name}`. Where should it do that?")
-    return finding
-
-
-def _has_missed_expiry(moment: Moment, job_id: str) -> bool:
-    """Return whether the learner's job is still in the attempt whose lease has expired."""
-    job = moment.required.before.get(job_id)
-    held = moment.sight.get_job(job_id)
-    if job is None or job.last_error != EXPIRED or job.status == RUNNING:
-        return False
-    earlier = moment.sight.get_earlier(job_id)
-    has_noticed = held.get("last_error") == EXPIRED and earlier.get("last_error") != EXPIRED
-    return held.get("status") == RUNNING and held.get("attempts") == job.attempts and not has_noticed
-
-
-def _find_wrong_expiry(replay: Replay, moment: Moment, job_id: str) -> Finding | None:
-    """Return a finding if the call has expired a lease whose time isn't up, or that has already ended."""
-    job = moment.required.before.get(job_id)
-    earlier = moment.sight.get_earlier(job_id)
-    is_expired = moment.sight.get_job(job_id).get("last_error") == EXPIRED
-    if not (job and earlier and is_expired) or EXPIRED in (job.last_error, earlier.get("last_error")):
-        return None
-    now = write_time(moment.call.now)
-    expired = f"`{moment.call.method}` at {now} expired a lease on {job_id}"
-    if job.status == RUNNING:
-        sentence = f"{expired}, but that lease lasts until {write_time(job.lease_until)}."
-        hint = f"What does your test give for {write_time(job.lease_until)}, when the time is {now}?"
-    else:
-        sentence = f"{expired}, but the job was `{job.status}` and had no lease."
-        hint = "Which jobs does your code test for an expired lease?"
-    return Finding(moment, sentence, hint, job_id).point_to(replay.source, "tests", "lease_until")
-
-
 # -- the result of the last call --------------------------------------------------------------------------
 
 
@@ -205,6 +87,8 @@ def _find_abnormal_end(replay: Replay) -> Finding | None:
         return Finding(moment, f"In `{call.method}`, {check.got}.", hint, call.job_id, lines)
     if check.cause or (call.error and not replay.must_reject):
         sentence = check.cause or f"This call to `{call.method}` is valid, but it raised `{call.error}`."
+        if call.method == RESTART:
+            sentence = f"After the power cut, `__init__` raised {check.got.removesuffix('.')}."
         if check.line is None or not call.error:
             return Finding(moment, sentence, "Follow the marked lines. Where does this call end?", call.job_id)
         hint = f"Line {check.line.number} raised the error."
@@ -218,14 +102,62 @@ def _describe_wrong_result(replay: Replay) -> Finding:
     moment = replay.moments[-1]
     call = moment.call
     if replay.must_reject:
-        return _describe_missing_rejection(replay)
-    if call.method == "poll" and call.value is None and moment.required.choices:
-        return _describe_empty_poll(replay)
+        return describe_missing_rejection(replay)
+    if call.method == "poll" and call.value is None and moment.required.is_known:
+        return _describe_empty_poll(replay) if moment.required.choices else _describe_wrong_turn(replay)
     if call.job_id in moment.required.before and call.lease and call.job_id not in moment.required.choices:
-        return _describe_wrong_job(replay)
+        return find_repeated_token(replay, moment) or _describe_wrong_job(replay)
+    if call.method == "submit":
+        return _find_mistaken_request(replay) or _describe_wrong_value(replay)
     if call.method != "kept" and moment.differences:
-        return _describe_difference(replay, moment, moment.differences[0])
-    return _find_repeated_token(replay, moment) or _describe_wrong_value(replay)
+        return describe_difference(replay, moment, moment.differences[0])
+    return _find_unswept_job(replay) or find_repeated_token(replay, moment) or _describe_wrong_value(replay)
+
+
+def _find_unswept_job(replay: Replay) -> Finding | None:
+    """Return a finding if a call that only reads or sweeps has failed because it left a due lease running."""
+    moment = replay.moments[-1]
+    job_ids = [moment.call.job_id] if moment.call.method == "view" else []
+    if moment.call.method == "sweep":
+        job_ids = list(moment.required.before)
+    if moment.call.method == "dead_letters":
+        job_ids = [job.id for job in moment.required.before.values() if job.status == DEAD]
+    missed = [job_id for job_id in job_ids if has_missed_expiry(moment, job_id)]
+    return describe_missed_expiry(replay, moment, missed[0]) if missed else None
+
+
+def _find_mistaken_request(replay: Replay) -> Finding | None:
+    """Return a finding if `submit` has missed a duplicate request, or has taken a new request for one."""
+    moment = replay.moments[-1]
+    if replay.mismatch is None or not moment.call.job_id or "request_key" not in moment.call.options:
+        return None
+    _, expected, got = replay.mismatch
+    returned = f"so `submit` should return `{write_value(expected)}`, but it returned `{write_value(got)}`"
+    if expected in moment.required.before:
+        sentence = f"This request has the same tenant and key as {expected}'s, {returned}."
+        hint = f"Follow the marked lines with {expected}'s fields. Why doesn't your code find that job?"
+        return Finding(moment, sentence, hint, expected)
+    if got in moment.required.before and moment.sight.earlier == moment.sight.stored:
+        sentence = f"No earlier request has this tenant and this key, {returned}."
+        hint = f"Compare this call with {got}'s. Which difference does your code miss?"
+        return Finding(moment, sentence, hint, got)
+    return None
+
+
+def _describe_wrong_turn(replay: Replay) -> Finding:
+    """Describe a poll that has served the wrong band or tenant. Only the check knows whose turn it was."""
+    check = replay.check
+    moment = replay.moments[-1]
+    got = check.got if moment.call.lease else "`None`"
+    sentence = f"`poll` gave {got}, but the check expected {check.expected}."
+    if check.how == SERVED_TWICE:
+        hint = "Step through the polls. What does your queue remember about each tenant's turns in this band?"
+    else:
+        cycle = write_value(replay.tape.settings["cycle"])
+        hint = (
+            f"Step through the polls. Which letter of `{cycle}` does each use, and where does this poll start?"
+        )
+    return Finding(moment, sentence, hint, moment.call.job_id)
 
 
 def _describe_wrong_value(replay: Replay) -> Finding:
@@ -238,18 +170,16 @@ def _describe_wrong_value(replay: Replay) -> Finding:
             moment, sentence, "Does your method return a new object, or one that the queue keeps using?"
         )
 
-    if replay.mismatch and replay.mismatch.name in get_fields(call.value):
-        name, expected, got = replay.mismatch
-        sentence = (
-            f"`{call.method}` returned `{name}={write_value(got)}`, but it should be `{write_value(expected)}`."
+    sentence = _compare_with_expected(replay)
+    if call.method in {"history", "notes"}:
+        hint = (
+            f"Step through the calls, and watch {call.job_id}. Which call records the wrong thing, or nothing?"
         )
-    else:
-        method = call.args[0] if call.method == "keep" else call.method
-        expected = f"`{write_value(replay.mismatch.expected)}`" if replay.mismatch else check.expected
-        sentence = f"`{method}` returned `{abbreviate(call.value)}`, but the check expected {expected}."
+        return Finding(moment, sentence, hint, call.job_id)
     if call.method == "submit":
         return point_to_id(replay, Finding(moment, sentence, "", call.job_id))
     name, _, got = replay.mismatch or ("", None, None)
+    name = JOB_FIELDS.get(name, name)
     stored = moment.sight.get_stored(call.job_id)
     if name in stored and is_same(stored[name], got):
         hint = f"The job holds the same wrong `{name}`. Step through the calls: which one stored it?"
@@ -262,6 +192,23 @@ def _describe_wrong_value(replay: Replay) -> Finding:
     return Finding(moment, sentence, hint, call.job_id, (check.line.number,))
 
 
+def _compare_with_expected(replay: Replay) -> str:
+    """Return a sentence with the last call's result and the check's expectation."""
+    check = replay.check
+    call = replay.moments[-1].call
+    method = call.args[0] if call.method == "keep" else call.method
+    if replay.mismatch is None:
+        got = check.got if method == "redrive_many" else f"`{abbreviate(call.value)}`"  # its rows are long
+        return f"`{method}` returned {got}, but the check expected {check.expected}."
+
+    name, expected, got = replay.mismatch
+    if name in get_fields(call.value):
+        return f"`{method}` returned `{name}={write_value(got)}`, but it should be `{write_value(expected)}`."
+    if method == "history":
+        return f"In `history`, the {name} is `{write_value(got)}`, but it should be `{write_value(expected)}`."
+    return f"`{method}` returned `{abbreviate(call.value)}`, but the check expected `{write_value(expected)}`."
+
+
 def _describe_empty_poll(replay: Replay) -> Finding:
     moment = replay.moments[-1]
     call = moment.call
@@ -271,19 +218,21 @@ def _describe_empty_poll(replay: Replay) -> Finding:
     # A check of an earlier task has no rule for `run_at`, but it explains why `poll` has skipped the job.
     is_held_back = tests_run_at and isinstance(run_at, int | float) and run_at > call.now
     is_wrong = any((wrong.job_id, wrong.name) == (job.id, "run_at") for wrong in moment.differences)
-    if (is_held_back or is_wrong) and not _has_missed_expiry(moment, job.id):
+    if (is_held_back or is_wrong) and not has_missed_expiry(moment, job.id):
         first = next(first for first in replay.moments if first.sight.get_job(job.id).get("run_at") == run_at)
-        return _describe_difference(replay, first, Difference(job.id, "run_at", run_at, job.run_at))
+        return describe_difference(replay, first, Difference(job.id, "run_at", run_at, job.run_at))
 
     is_any_waiting = any(other.run_at > call.now for other in moment.required.before.values())
     has_read_run_at = tests_run_at and moment.sight.may_have_read(job.id, "run_at")
     why = f"{job.id} is `PENDING` and ready"
     if job.last_error == EXPIRED and job.run_at <= job.ended_at:
         why = f"The lease on {job.id} expired at {write_time(job.ended_at)}"
+    elif has_missed_expiry(moment, job.id):
+        why = f"The lease on {job.id} expired at {write_time(job.ended_at)}, and its retry is due"
     elif job.run_at == call.now and has_read_run_at and not is_any_waiting:
         why = f"{job.id} is ready, because its `run_at` is exactly now"
     sentence = f"{why}, but `poll` at {write_time(call.now)} returned `None` instead of a lease."
-    if _has_missed_expiry(moment, job.id):
+    if has_missed_expiry(moment, job.id):
         return point_to_expiry(replay, Finding(moment, sentence, "", job.id))
 
     if overlooked := find_overlooked_job(replay, Finding(moment, sentence, "", job.id), job.id, "status"):
@@ -299,7 +248,7 @@ def _describe_wrong_job(replay: Replay) -> Finding:
     moment = replay.moments[-1]
     call = moment.call
     got = moment.required.before[call.job_id]
-    if finding := _find_wrong_expiry(replay, moment, got.id):
+    if finding := find_wrong_expiry(replay, moment, got.id):
         return finding
 
     gave = f"`poll` at {write_time(call.now)} gave {got.id} to {call.args[0]}"
@@ -313,7 +262,7 @@ def _describe_wrong_job(replay: Replay) -> Finding:
         why = f"the job isn't ready until {write_time(got.run_at)}"
         name = "run_at"
     else:
-        return _describe_wrong_order(replay, gave)
+        return _describe_wrong_order(replay, gave) if moment.required.choices else _describe_wrong_turn(replay)
     if got.status != RUNNING and moment.sight.get_earlier(got.id).get("status") == RUNNING:
         why = f"its lease expired at {write_time(got.ended_at)}, and {why}"
         hint = "What must happen to a job when its lease expires? Which marked lines do that?"
@@ -325,10 +274,13 @@ def _describe_wrong_order(replay: Replay, gave: str) -> Finding:
     moment = replay.moments[-1]
     first = moment.required.before[moment.required.choices[0]]
     got = moment.required.before[moment.call.job_id]
+    known = moment.sight.get_job(first.id)  # the queues of ex02, ex03 and ex05 lack some of these fields
     if first.priority != got.priority:
         why = f"its priority is {first.priority}, and {got.id}'s is {got.priority}"
-    elif first.run_at != got.run_at:
-        why = f"it has the same priority, and its `run_at` of {write_time(first.run_at)} is earlier"
+    elif first.run_at < got.run_at and "run_at" in moment.sight.viewed.get(first.id, {}):
+        why = f"its `run_at` of {write_time(first.run_at)} is earlier"
+        if "priority" in known:
+            why = f"it has the same priority, and {why}"
     else:
         why = "it was submitted first"
     sentence = f"{gave}, but {first.id} must go first: {why}."
@@ -339,7 +291,7 @@ def _describe_wrong_order(replay: Replay, gave: str) -> Finding:
     if overlooked := find_overlooked_job(replay, Finding(moment, sentence, "", got.id), first.id, "status"):
         return overlooked
     rivals = f"{first.id} and {got.id}"
-    if replay.check.task >= PRIORITY_TASK:
+    if replay.task >= PRIORITY_TASK and "priority" in known:
         rivals = " and ".join(
             f"{job.id} (`priority` {job.priority}, `run_at` {write_time(job.run_at)})" for job in (first, got)
         )
@@ -349,54 +301,3 @@ def _describe_wrong_order(replay: Replay, gave: str) -> Finding:
         return Finding(moment, sentence, hint, got.id)
     hint = f"Line {lines[0]} ranks the jobs. Work out its key for {rivals}. Which one wins?"
     return Finding(moment, sentence, hint, got.id, tuple(lines))
-
-
-def _describe_missing_rejection(replay: Replay) -> Finding:
-    moment = replay.moments[-1]
-    call = moment.call
-    expected = replay.check.expected
-    why, name = _explain_rejection(replay)
-    did = f"raised `{call.error}`" if call.error else f"returned `{abbreviate(call.value)}`"
-    sentence = f"{why}, so `{call.method}` should raise `{expected}`, but it {did}."
-    if call.error and replay.check.line:
-        number = replay.check.line.number
-        hint = f"Line {number} raised that error. Which test led there, and is it right for this call?"
-        return Finding(moment, sentence, hint, call.job_id, (number,))
-    if name == "lease_until":
-        return point_to_expiry(replay, Finding(moment, sentence, "", call.job_id))
-    hint = f"Follow the marked lines with this call's values. Which test should lead to `raise {expected}`?"
-    return Finding(moment, sentence, hint, call.job_id).point_to(replay.source, "tests", name)
-
-
-def _explain_rejection(replay: Replay) -> tuple[str, str]:
-    """Return why the last call is invalid, and the argument or field that shows it."""
-    moment = replay.moments[-1]
-    call = moment.call
-    if call.method == "submit":
-        return "The `type` is blank", "type"
-    if call.method == "poll":
-        if call.args[1] <= 0:
-            return f"`lease_millis` is {call.args[1]}", "lease_millis"
-        return "The `worker_id` is blank", "worker_id"
-    if call.job_id not in moment.required.before:
-        return f"No job has the id `{write_value(call.job_id)}`", "job_id"
-
-    job = moment.required.before[call.job_id]
-    if call.method not in REPORTS:
-        return f"{job.id} is `{job.status}`", "status"
-    return _explain_invalid_report(replay, job)
-
-
-def _explain_invalid_report(replay: Replay, job: Job) -> tuple[str, str]:
-    moment = replay.moments[-1]
-    call = moment.call
-    polls = [poll for poll in replay.list_polls(job.id, moment) if poll.lease.get("token") == call.args[1]]
-    if not polls:
-        return f"No lease on {job.id} has had the token `{write_value(call.args[1])}`", "token"
-    lease = f"{polls[-1].args[0]}'s lease on {job.id}"
-    if job.status == RUNNING:
-        return f"{lease} has ended, and {job.hand_out} has the job with a new token", "token"
-    if job.last_error == EXPIRED and moment.sight.get_earlier(job.id).get("status") == RUNNING:
-        is_unnoticed = moment.sight.get_job(job.id).get("last_error") != EXPIRED
-        return f"{lease} expired at {write_time(job.ended_at)}", "lease_until" if is_unnoticed else "status"
-    return f"{lease} has ended, and the job is `{job.status}`", "status"

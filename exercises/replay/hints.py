@@ -34,6 +34,7 @@ class Finding:
         lines: The learner's lines that the hint names.
         difference: The job's wrong field, if the sentence is about one.
         is_credit: Whether nothing is wrong with a `submit` that no check can pass yet.
+        mark: What the list of calls says beside the call, if the difference doesn't describe it.
     """
 
     moment: Moment
@@ -43,6 +44,7 @@ class Finding:
     lines: tuple[int, ...] = ()
     difference: Difference | None = None
     is_credit: bool = False
+    mark: str = ""
 
     def point_to(self, source: str, use: Use, name: str) -> "Finding":
         """Return this finding, with a hint that names the call's lines that test or set a field, if any do."""
@@ -78,7 +80,7 @@ def point_to_expiry(replay: Replay, finding: Finding) -> Finding:
 def point_to_attempts_test(replay: Replay, finding: Finding) -> Finding:
     """Return the finding with a hint about the test that decides whether its job is dead."""
     overwritten = replace(finding, hint="Which of them runs last?").point_to(replay.source, "sets", "status")
-    job = finding.moment.required.after[finding.job_id]
+    job = finding.moment.required.jobs[finding.job_id]
     if len(overwritten.lines) > 1 and job.status == DEAD and finding.moment.call.method == "fail":
         return overwritten
 

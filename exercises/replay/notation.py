@@ -3,8 +3,9 @@
 from typing import Any
 
 from exercises.grader.wire import STATUSES, Record
+from exercises.harness.queues.grown_model import DEFAULT_TENANT, find_band
 from exercises.replay.comparing import Replay
-from exercises.replay.observing import Call, get_fields
+from exercises.replay.observing import RESTART, Call, get_fields
 
 MAX_VALUE_CHARS = 40
 MAX_TEXT_CHARS = 20
@@ -19,6 +20,8 @@ def write_value(value: Any) -> str:
     if isinstance(value, str):
         text = f"{value[:7]}…{value[-7:]}" if len(value) > MAX_TEXT_CHARS else value
         return text if text in STATUSES else f'"{repr(text)[1:-1]}"'
+    if isinstance(value, range):  # of the values that a check allows
+        return f"{value[0]:_}…{value[-1]:_}"
     text = f"{value:_}" if type(value) is int else repr(value)
     return f"{text[:MAX_VALUE_CHARS]}…" if len(text) > MAX_VALUE_CHARS else text
 
@@ -30,7 +33,7 @@ def write_time(value: Any) -> str:
 
 def write_field(name: str, value: Any) -> str:
     """Write the value of a job's field for a sentence."""
-    return write_time(value) if name in {"run_at", "lease_until"} else f"`{write_value(value)}`"
+    return write_time(value) if name in {"run_at", "lease_until", "failed_at"} else f"`{write_value(value)}`"
 
 
 def write_call(call: Call) -> str:
@@ -41,12 +44,17 @@ def write_call(call: Call) -> str:
             return f"kept = {method}({', '.join(arguments[1:])})"
         case "kept", _:
             return "kept"
+        case "__init__", _:
+            return "# power cut"
+        case "submit", (_, _, deadline):
+            arguments[2:] = [f"deadline={write_value(deadline)}"] if deadline is not None else []
         case "submit", (_, _, priority, run_at):
             del arguments[2:]
             if priority:
                 arguments.append(f"priority={priority}")
             if run_at is not None:
                 arguments.append(f"run_at_millis={run_at:_}")
+    arguments += [f"{name}={write_value(value)}" for name, value in call.options.items()]
     return f"{call.method}({', '.join(arguments)})"
 
 
@@ -54,9 +62,26 @@ def write_result(call: Call, replay: Replay) -> str:
     """Write what a call returned or raised, with only the telling fields of a record."""
     if call.error:
         return f"raises {call.error}"
+    if call.method == RESTART:
+        return "JobQueue(…, store=store)"
     if call is replay.moments[-1].call and replay.mismatch and replay.mismatch.name in get_fields(call.value):
         return f"{call.value.name}({replay.mismatch.name}={write_value(replay.mismatch.got)}, …)"
+    if call.method == "renew" and "lease_until" in get_fields(call.value):
+        return f"{call.value.name}(lease_until={write_value(call.value.fields['lease_until'])}, …)"
+    if call.lease and (share := write_share(call.job_id, replay)) and not replay.moments[-1].same_token:
+        return f"{call.value.name}({write_value(call.job_id)}, …)  # {share}"
     return abbreviate(call.value)
+
+
+def write_share(job_id: str, replay: Replay) -> str:
+    """Write the band and the tenant that a job was submitted with, or "" if the queue has no cycle."""
+    calls = (moment.call for moment in replay.moments)
+    submit = next((call for call in calls if (call.method, call.job_id) == ("submit", job_id)), None)
+    if submit is None or "cycle" not in replay.tape.settings:
+        return ""
+    band = find_band(submit.args[2])
+    tenant = submit.options.get("tenant", DEFAULT_TENANT)
+    return band if tenant == DEFAULT_TENANT else f"{band} {tenant}"
 
 
 def abbreviate(value: Any) -> str:
@@ -80,6 +105,8 @@ def write_expected(replay: Replay) -> str:
         return replay.check.expected
     if last.same_token:
         return "a new token"
-    if last.call.method == "poll" and last.call.job_id not in last.required.choices:
-        return f"a lease on {' or '.join(last.required.choices)}" if last.required.choices else "None"
+    if last.call.method == "poll" and last.required.choices and last.call.job_id not in last.required.choices:
+        return f"a lease on {' or '.join(last.required.choices)}"
+    if replay.mismatch and last.call.method != "history":
+        return write_value(replay.mismatch.expected)
     return "no error" if last.call.error else replay.check.expected

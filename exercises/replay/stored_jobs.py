@@ -3,15 +3,17 @@
 This runs in the answer's process. A *job* here is any object or dict that has a `status` and an id.
 """
 
+import json
 import sys
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from enum import Enum
 from typing import Any
 
 MAX_DEPTH = 4  # enough for a job in a tuple in a heap in a helper object
 MAX_VALUES = 2_000
+MAX_TEXT_CHARS = 200
 
 
 class JobFinder:
@@ -47,6 +49,18 @@ class JobFinder:
                     containers[name] = (sorted(ids) if isinstance(value, set) else ids, has_more)
         return containers
 
+    def outline_attributes(self) -> dict[str, str]:
+        """Describe the queue's numbers and collections, well enough to notice that a restart has lost them."""
+        outlines = {}
+        for name, value in _read_fields(self._queue).items():
+            if isinstance(value, int):
+                outlines[name] = str(value)
+            elif isinstance(value, dict):
+                outlines[name] = repr(list(value))[:MAX_TEXT_CHARS]
+            elif isinstance(value, list | deque | set):
+                outlines[name] = f"{len(value)} items"
+        return outlines
+
     def watch_reads(self) -> None:
         """Begin to record which fields of the jobs are read. This patches their class, so it misses a dict."""
         jobs = {
@@ -81,6 +95,31 @@ class JobFinder:
             elif depth < MAX_DEPTH and len(values) < MAX_VALUES:
                 values += [(place + step, key, part, depth + 1) for step, key, part in _list_parts(value)]
         return jobs
+
+
+class StoreReader:
+    """Reads the store that a queue saves its jobs to.
+
+    >>> StoreReader({"J1": '{"status": "DEAD"}', "count": 1}).read_entries()
+    [('store["J1"]', 'J1', {'status': 'DEAD'}, ''), ('store["count"]', '', {}, '1')]
+    """
+
+    def __init__(self, store: Mapping[str, Any]) -> None:
+        self._store = store
+
+    def read_entries(self) -> list[tuple[str, str, dict[str, Any], str]]:
+        """Return the values of a `StoreEntry` for each job in the store, and for each key without a job."""
+        entries = []
+        for key, value in self._store.items():
+            decoded = value
+            with suppress(TypeError, ValueError):
+                decoded = json.loads(value)
+            jobs = JobFinder({key: decoded}).read_jobs()
+            for job_id, (place, fields) in jobs.items():
+                entries.append((place.replace("self", "store", 1), job_id, fields, ""))
+            if not jobs:
+                entries.append((f'store["{key}"]', "", {}, repr(value)[:MAX_TEXT_CHARS]))
+        return entries
 
 
 def _find_id(item: object, jobs: dict[str, tuple[str, object]]) -> str:

@@ -99,10 +99,9 @@ def test_a_correct_queue_gets_no_mark(name):
             case = Case(session.ask, source)
             case.begin_again = session.reload
             check.run(case)
-            if case.tape is None or not (calls := list_calls(case.tape.exchanges)):
+            if case.tape is None or not list_calls(case.tape):
                 continue
-            expected = calls[-1].error  # a script can end with a call that is rightly rejected
-            passed = CheckResult(check.name, check.task, 1, "", Verdict.PASS, expected=expected)
+            passed = CheckResult(check.name, check.task, 1, "", Verdict.PASS)
             for moment in replay_tape(session, passed, case.tape).moments:
                 assert (moment.differences, moment.same_token) == ((), None), (check.name, moment.call)
                 assert moment.sight.viewed.keys() == moment.required.after.keys()
@@ -266,7 +265,10 @@ MISTAKES = {
     ),
     "an earlier task's check finds a wrong backoff": (
         changed(4, "at + min(", "at + max("),
-        "After `poll`, J1's `run_at` is 65,000 ms, but it should be 5,000 ms.",
+        (
+            "After `poll`, J1's `run_at` is 65,000 ms, but it should be 5,000 ms: its lease expired at "
+            "5,000 ms, and the backoff is 0 ms."
+        ),
         "at + max(",
     ),
     "returns from the loop": (

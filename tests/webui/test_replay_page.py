@@ -1,4 +1,4 @@
-"""The replay of a failing check on ex18's page, used without a browser."""
+"""The replay of a failing check on an exercise's page, used without a browser."""
 
 import re
 from html import unescape
@@ -155,3 +155,56 @@ def test_a_fault_in_the_replay_leaves_the_brief_report(tmp_path, monkeypatch):
     assert re.search(
         r"Task 2 fails .* Expected: B gets J1\. .* Calls made by the failing check .* Hint", result
     )
+
+
+# -- the other exercises ----------------------------------------------------------------------------------
+
+
+def run_mistake(work, name, mistake_id, task):
+    """Open a task that the learner has begun, and run a known mistake."""
+    page = Page(work, name, task=task)
+    source = page.exercise.find_mistake(mistake_id).applied_to(page.exercise.text("solution.py"))
+    page.run(source)
+    page.run(f"{source}\nBEGUN = True\n")
+    return page
+
+
+def test_a_practice_exercise_shows_the_replay_and_its_rule_instead_of_the_figure(tmp_path):
+    page = run_mistake(tmp_path, "ex02", "renewal_not_kept", task=4)
+    assert part(page, "script").startswith('0 ms submit("mail") → "J1" poll("A", 10_000)')
+    assert "worker A until 10_000" in part(page, "replay-running")
+    assert part(page, "checked-rule").startswith("In the check: ")
+    assert not re.search('id="(frame|figure|show-scene)"', page.html)
+
+
+def test_a_lease_that_cant_expire_has_no_expiry_in_the_picture(tmp_path):
+    page = run_mistake(tmp_path, "ex05", "resets_tokens", task=3)
+    assert 'J1 wrong worker B "J1:1" again' in part(page, "replay-running")
+
+
+def test_a_practice_exercise_gives_no_credit_for_submit_alone(tmp_path):
+    page = Page(tmp_path, "ex02", task=1)
+    source = page.exercise.text("solution.py").replace(
+        'as it is now."""', '"""\n        raise NotImplementedError'
+    )
+    assert "Next, write view" in page.run(source)
+    assert 'id="replay"' not in page.html
+
+
+def test_part_two_shows_what_the_store_holds_before_and_after_a_power_cut(tmp_path):
+    page = run_mistake(tmp_path, "ex19", "success_not_written", task=6)
+    assert "→ None ✕ isn't saved # power cut → JobQueue(…, store=store)" in part(page, "script")
+    assert 'store["J1"] = Job(status=RUNNING, …) differs from the queue' in part(page, "store")
+    assert "self.last_turn" not in part(page, "fields")
+
+    page.post("call 3")
+    assert part(page, "store").startswith('The store holds: store["J1"] = Job(status=RUNNING, …) self.jobs')
+    assert "status = RUNNING was SUCCEEDED" in part(page, "fields")
+    assert part(page, "ran").startswith("Marked lines ran in Lines that ran: __init__")
+
+
+def test_part_two_shows_each_jobs_band_and_tenant(tmp_path):
+    page = run_mistake(tmp_path, "ex19", "no_turns", task=3)
+    assert part(page, "script").startswith('# cycle="HHHNNL" 0 ms submit("mail", "Hi", tenant="Bo")')
+    assert '→ Lease("J4", …) # N Ann ✕ expected a turn for Bo' in part(page, "script")
+    assert part(page, "replay-pending").startswith("4 pending N Bo J1 N Bo J2 N Cy J5")

@@ -90,6 +90,7 @@ class AnswerSession:
         # Each load gets another seed, made of these two: a reload must not draw the same random values again.
         self._check_name = ""
         self._loads_in_check = 0
+        self.load_seed = ""
 
     def begin_check(self, name: str) -> None:
         """Reload the answer for a new check, and discard what it has printed so far."""
@@ -97,14 +98,15 @@ class AnswerSession:
         self._loads_in_check = 0
         self._load_answer(keep_output=False)
 
-    def reload(self, *, new_process: bool = False) -> None:
+    def reload(self, *, new_process: bool = False, seed: str = "") -> None:
         """Load the answer again in the middle of a check.
 
-        A new process is used if `new_process` is true, or if the answer has left threads running.
+        A new process is used if `new_process` is true, or if the answer has left threads running. With an
+        earlier `load_seed` as its `seed`, the answer draws the same random values as it did then.
         """
         if new_process or self.has_stray_threads:
             self.end_process()
-        self._load_answer(keep_output=True)
+        self._load_answer(keep_output=True, seed=seed)
 
     def end_process(self) -> None:
         """End the answer's process.
@@ -181,7 +183,7 @@ class AnswerSession:
                 return source_line((frame.line, frame.function), split_lines(self.answer.source))
         return None
 
-    def _load_answer(self, *, keep_output: bool) -> None:
+    def _load_answer(self, *, keep_output: bool, seed: str = "") -> None:
         """Execute the answer's file, starting a process if none is running.
 
         Raise `Unloadable` if that fails.
@@ -190,13 +192,14 @@ class AnswerSession:
         if needs_process:
             self._start_process()
         self._loads_in_check += 1
+        self.load_seed = seed or f"{self.seed} {self._check_name} {self._loads_in_check}"
         command = {
             "do": "load",
             "source": self.answer.source,
             "path": str(self.answer.path),
             "helpers": dict(self.answer.helpers),
             "threads": self.exercise.threads,
-            "seed": f"{self.seed} {self._check_name} {self._loads_in_check}",
+            "seed": self.load_seed,
         }
         try:
             if needs_process or not keep_output:

@@ -32,6 +32,13 @@ def windows(waits: Iterable[int]) -> list[list[int]]:
     return [ordered[first : bisect_left(ordered, wait + WINDOW_MILLIS)] for first, wait in enumerate(ordered)]
 
 
+def find_band(priority: int) -> str:
+    """Return the letter of a priority's band."""
+    if priority > 0:
+        return "H"
+    return "N" if priority == 0 else "L"
+
+
 class Policy(NamedTuple):
     """The arguments of a `RetryPolicy`."""
 
@@ -62,9 +69,7 @@ class Job:
     @property
     def band(self) -> str:
         """The job's priority band, which is "H", "N" or "L"."""
-        if self.priority > 0:
-            return "H"
-        return "N" if self.priority == 0 else "L"
+        return find_band(self.priority)
 
 
 class Model:

@@ -91,6 +91,8 @@ class QueueDriver(Driver):
     `held` is that name, or the lease itself.
     """
 
+    is_queue = True
+
     def __init__(self, declared: AnswerClass, case: Case, *args: int, **more: Any) -> None:
         """Create the answer's queue.
 

@@ -1,0 +1,201 @@
+"""Writes the findings about the state in which a call has left a job, such as a wrong field or a lost job."""
+
+from dataclasses import replace
+
+from exercises.harness.oracle import DEAD, EXPIRED, PENDING, RUNNING, Job
+from exercises.replay.comparing import Difference, Moment, Replay, is_same
+from exercises.replay.hints import (
+    Finding,
+    point_to_attempts_test,
+    point_to_expiry,
+)
+from exercises.replay.notation import write_field, write_time, write_value
+from exercises.replay.observing import REPORTS
+
+
+def find_lost_job(moment: Moment) -> Finding | None:
+    """Return a finding if the queue has lost a job during a call, or has never stored it."""
+    job_id = min(moment.sight.unknown - moment.sight.stored.keys(), default="")
+    if job_id in moment.sight.earlier:
+        sentence = f"After `{moment.call.method}`, {job_id} is gone from your queue, so `view` can't find it."
+        return Finding(moment, sentence, "A queue must keep every job. Which marked line removes it?", job_id)
+    if job_id and moment.call.method == "submit":
+        sentence = f"`submit` returned `{write_value(job_id)}`, but your `view` can't find that job afterwards."
+        return Finding(moment, sentence, "Which line stores the new job in your queue, under its id?", job_id)
+    return None
+
+
+def find_repeated_token(replay: Replay, moment: Moment) -> Finding | None:
+    """Return a finding if a poll has returned an earlier lease's token."""
+    call = moment.call
+    if moment.same_token is None:
+        return None
+    earlier = f"{moment.same_token.args[0]}'s earlier lease on {moment.same_token.job_id}"
+    token = write_value(call.lease["token"])
+    sentence = f"`poll` gave {call.args[0]} the token `{token}`, but {earlier} already had it."
+    hint = (
+        "Every lease must have a new token. What is yours made of, and what changes from one poll to the next?"
+    )
+    return Finding(moment, sentence, hint, call.job_id).point_to(replay.source, "sets", "token")
+
+
+def find_unstored_lease(replay: Replay, wrong: Moment) -> Finding | None:
+    """Return a finding if an earlier poll left its job with a `lease_until` or `token` that explains `wrong`.
+
+    A queue may keep its leases elsewhere, so such a field is no mistake by itself.
+    """
+    job_id = wrong.differences[0].job_id if wrong.differences else wrong.call.job_id
+    job_id = job_id or next(iter(wrong.required.choices), "")
+    polls = [call for call in replay.list_polls(job_id, wrong) if call is not wrong.call]
+    if not polls:
+        return None
+    poll = next(moment for moment in replay.moments if moment.call is polls[-1])
+    renewals = [
+        moment
+        for moment in replay.moments[replay.moments.index(poll) : replay.moments.index(wrong)]
+        if (moment.call.method, moment.call.job_id, moment.call.error) == ("renew", job_id, "")
+    ]
+    origin = renewals[-1] if renewals else poll
+    if job_id not in origin.required.after:
+        return None
+    stored = origin.sight.get_stored(job_id)
+    now = wrong.call.now
+
+    token = poll.call.lease.get("token")
+    is_token_rejected = wrong.call.method in REPORTS and wrong.call.args[1] == token and bool(wrong.call.error)
+    expiry = origin.required.after[job_id].lease_until
+    stored_expiry = stored.get("lease_until")
+    if not isinstance(stored_expiry, int | float):
+        stored_expiry = expiry
+    has_expired = wrong.sight.get_job(job_id).get("last_error") == EXPIRED or bool(wrong.call.lease)
+    if is_token_rejected and not replay.must_reject and stored.get("token", token) != token:
+        name, given, effect = "token", token, f"`{wrong.call.method}` rejected that token"
+    elif stored_expiry <= now < expiry and (has_expired or is_token_rejected):
+        name, given, effect = "lease_until", expiry, f"the lease was already over at {write_time(now)}"
+    elif expiry <= now < stored_expiry:
+        name, given, effect = "lease_until", expiry, f"the lease still hadn't expired at {write_time(now)}"
+    else:
+        return None
+    if not wrong.sight.may_have_read(job_id, name):
+        return None
+
+    if renewals:
+        sentence = (
+            f"After `renew` at {write_time(origin.call.now)}, {job_id}'s `{name}` is "
+            f"{write_field(name, stored[name])} instead of {write_field(name, given)}, and {effect}."
+        )
+        hint = f"What does `renew` store in the job's `{name}`, and what is that value computed from?"
+    else:
+        values = f"{write_field(name, stored[name])} instead of the lease's {write_field(name, given)}"
+        sentence = f"After `poll`, {job_id}'s `{name}` is {values}, and {effect}."
+        hint = f"The job and its `Lease` must have the same `{name}`. What does `poll` store in the job?"
+    finding = Finding(origin, sentence, hint, job_id, difference=Difference(job_id, name, stored[name], given))
+    return finding.point_to(replay.source, "sets", name)
+
+
+def describe_missed_expiry(replay: Replay, moment: Moment, job_id: str) -> Finding:
+    """Describe a call that has left a job running after its lease's expiry time."""
+    expiry = write_time(moment.required.before[job_id].ended_at)
+    sentence = (
+        f"The lease on {job_id} expired at {expiry}, but `{moment.call.method}` at "
+        f"{write_time(moment.call.now)} left the job `RUNNING`."
+    )
+    return point_to_expiry(replay, Finding(moment, sentence, "", job_id))
+
+
+def describe_difference(replay: Replay, moment: Moment, difference: Difference) -> Finding:
+    """Describe a job's wrong field after a call, with the rule behind the right value if there is one."""
+    job_id, name, actual, required = difference
+    job = moment.required.jobs[job_id]
+    method = moment.call.method
+    if has_missed_expiry(moment, job_id):
+        return describe_missed_expiry(replay, moment, job_id)
+    if finding := find_wrong_expiry(replay, moment, job_id):
+        return finding
+
+    source = "" if job_id in moment.sight.stored else "`view` says "
+    values = f"is {write_field(name, actual)}, but it should be {write_field(name, required)}"
+    sentence = f"After `{method}`, {source}{job_id}'s `{name}` {values}"
+    if name == "run_at" and job.status == RUNNING:  # the poll that set it has also leased the job
+        job = moment.required.before.get(job_id, job)
+    ended = "its lease expired" if job.last_error == EXPIRED else f"attempt {job.attempts} failed"
+    if name == "run_at" and job.last_error is not None and job.attempts and job.status == PENDING:
+        delay = "`rest_millis`" if "rest_millis" in replay.tape.settings else "the backoff"
+        sentence += (
+            f": {ended} at {write_time(job.ended_at)}, and {delay} is {write_time(job.run_at - job.ended_at)}"
+        )
+    elif name == "status" and DEAD in (actual, required) and _has_ended_attempt(moment, job):
+        return _explain_retry_decision(replay, Finding(moment, sentence, "", job_id, difference=difference))
+
+    finding = Finding(moment, f"{sentence}.", "Where does that value come from?", job_id, difference=difference)
+    finding = finding.point_to(replay.source, "sets", name)
+    earlier = moment.sight.get_earlier(job_id)
+    is_for_other_jobs = method == "redrive_many" and name == "status"  # the line can have run for those
+    if (is_for_other_jobs or not finding.lines) and name in earlier and is_same(earlier[name], actual):
+        hint = f"This call didn't change {job_id}'s `{name}`. Where should it do that?"
+        return replace(finding, hint=hint, lines=())
+    return finding
+
+
+def _has_ended_attempt(moment: Moment, job: Job) -> bool:
+    has_expired = job.last_error == EXPIRED and moment.sight.get_earlier(job.id).get("status") == RUNNING
+    return has_expired or (moment.call.method in {"poll", "fail"} and job.last_error is not None)
+
+
+def _explain_retry_decision(replay: Replay, finding: Finding) -> Finding:
+    """Complete the finding's sentence with the reason why its job must be dead, or must be retried."""
+    job = finding.moment.required.jobs[finding.job_id]
+    settings = replay.tape.settings
+    if job.dead_reason == "permanent":
+        why, name = "the failure is permanent", "permanent"
+    elif job.deadline is not None and job.dead_reason != "attempts_exhausted":
+        retry_at = write_time(job.ended_at + settings.get("rest_millis", 0))
+        why, name = (
+            f"a retry would start at {retry_at}, and the deadline is {write_time(job.deadline)}",
+            "deadline",
+        )
+    else:
+        ended = f"attempt {job.attempts} failed"
+        if job.last_error == EXPIRED:
+            ended = f"its lease expired in attempt {job.attempts}"
+        limit = (
+            f"`max_attempts` is {settings['max_attempts']}"
+            if "max_attempts" in settings
+            else "there is no limit"
+        )
+        return point_to_attempts_test(
+            replay, replace(finding, sentence=f"{finding.sentence}: {ended}, and {limit}.")
+        )
+    hint = "How does this call decide between a retry and a dead letter?"
+    return replace(finding, sentence=f"{finding.sentence}: {why}.", hint=hint).point_to(
+        replay.source, "tests", name
+    )
+
+
+def has_missed_expiry(moment: Moment, job_id: str) -> bool:
+    """Return whether the learner's job is still in the attempt whose lease has expired."""
+    job = moment.required.before.get(job_id)
+    held = moment.sight.get_job(job_id)
+    if job is None or job.last_error != EXPIRED or job.status == RUNNING:
+        return False
+    earlier = moment.sight.get_earlier(job_id)
+    has_noticed = held.get("last_error") == EXPIRED and earlier.get("last_error") != EXPIRED
+    return held.get("status") == RUNNING and held.get("attempts") == job.attempts and not has_noticed
+
+
+def find_wrong_expiry(replay: Replay, moment: Moment, job_id: str) -> Finding | None:
+    """Return a finding if the call has expired a lease whose time isn't up, or that has already ended."""
+    job = moment.required.before.get(job_id)
+    earlier = moment.sight.get_earlier(job_id)
+    is_expired = moment.sight.get_job(job_id).get("last_error") == EXPIRED
+    if not (job and earlier and is_expired) or EXPIRED in (job.last_error, earlier.get("last_error")):
+        return None
+    now = write_time(moment.call.now)
+    expired = f"`{moment.call.method}` at {now} expired a lease on {job_id}"
+    if job.status == RUNNING:
+        sentence = f"{expired}, but that lease lasts until {write_time(job.lease_until)}."
+        hint = f"What does your test give for {write_time(job.lease_until)}, when the time is {now}?"
+    else:
+        sentence = f"{expired}, but the job was `{job.status}` and had no lease."
+        hint = "Which jobs does your code test for an expired lease?"
+    return Finding(moment, sentence, hint, job_id).point_to(replay.source, "tests", "lease_until")

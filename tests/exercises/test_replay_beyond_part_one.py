@@ -1,0 +1,252 @@
+"""The replay of a failed check in ex19, in the practice exercises, and in teachers' copies."""
+
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+
+from exercises.grader.judging import runner
+from exercises.grader.judging.answer_session import Answer, AnswerSession
+from exercises.grader.judging.case import Case
+from exercises.grader.judging.catalogue import find, load
+from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.process.workspace import open_host
+from exercises.replay import comparing, notation
+from exercises.replay.comparing import can_replay, record_replay, replay_tape
+from exercises.replay.findings import find_mistake
+from exercises.replay.observing import list_calls
+from exercises.replay.power_cuts import find_lost_change
+
+pytestmark = pytest.mark.slow
+
+PATH = Path("answer.py")
+EXERCISES = {name: find(name) for name in ("ex02", "ex03", "ex05", "ex07", "ex17", "ex19")}
+EX19 = EXERCISES["ex19"]
+
+
+def edited(source, *edits):
+    for old, new in zip(edits[::2], edits[1::2], strict=True):
+        assert old in source
+        source = source.replace(old, new)
+    return source
+
+
+def run_check(exercise, source, name):
+    with open_host() as host:
+        (result,) = runner.run_until_failure(runner.restrict_to_check(exercise, name), source, PATH, host)
+    assert result.verdict is not Verdict.PASS
+    return result
+
+
+def replay_check(exercise, source, name):
+    check = run_check(exercise, source, name)
+    return record_replay(exercise, Answer(source, PATH), check) if can_replay(check) else None
+
+
+def replay_mistake(exercise, mistake_id):
+    mistake = exercise.find_mistake(mistake_id)
+    return replay_check(exercise, mistake.applied_to(exercise.text("solution.py")), mistake.killed_by)
+
+
+# -- every known mistake, and every correct answer --------------------------------------------------------
+
+# These have hidden inputs, hundreds of calls, or a loop that runs inside the answer's process.
+NOT_REPLAYED = {
+    "ex05": {"its_own_list"},
+    "ex07": {"dead_by_text", "doublings_limited", "renewal_may_shorten"},
+    "ex17": {"dead_by_text", "doublings_limited", "backoff_overflows"},
+    "ex19": {
+        "same_jitter_for_all",
+        "jitter_too_narrow",
+        "capped_after_the_draw",
+        "expiry_without_jitter",
+        "wait_is_a_float",
+    },
+}
+MISTAKES = [
+    (name, mistake.id)
+    for name, exercise in EXERCISES.items()
+    for mistake in exercise.misconceptions
+    if mistake.forms
+]
+
+
+@pytest.mark.sampled(12)
+@pytest.mark.parametrize(("name", "mistake_id"), MISTAKES)
+def test_each_known_mistake_with_a_short_script_is_replayed(name, mistake_id):
+    exercise = EXERCISES[name]
+    mistake = exercise.find_mistake(mistake_id)
+    source = mistake.applied_to(exercise.text("solution.py"))
+    check = run_check(exercise, source, mistake.killed_by)
+    is_race = bool(check.schedule)
+    assert can_replay(check) == (not is_race and mistake_id not in NOT_REPLAYED.get(name, ()))
+    if can_replay(check):
+        replay = record_replay(exercise, Answer(source, PATH), check)
+        assert replay.moments[-1].required.is_known
+        assert find_mistake(replay).hint.endswith(("?", "."))
+        assert notation.write_expected(replay) != notation.write_result(replay.moments[-1].call, replay)
+
+
+class RaceError(Exception):
+    pass
+
+
+class CaseWithoutRaces(Case):
+    def meet(self, *_):
+        raise RaceError
+
+
+CORRECT_ANSWERS = [
+    (name, path.relative_to(exercise.folder).as_posix())
+    for name, exercise in EXERCISES.items()
+    for path in (exercise.folder / "solution.py", *sorted(exercise.folder.glob("alternatives/*.py")))
+]
+
+
+@pytest.mark.sampled(3)
+@pytest.mark.parametrize(("name", "file"), CORRECT_ANSWERS)
+def test_a_correct_answer_gets_no_mark(name, file, monkeypatch):
+    monkeypatch.setattr(comparing, "_keep_what_explains_failure", lambda moments, _: moments)  # compare all
+    exercise = EXERCISES[name]
+    source = exercise.text(file)
+    replayed = 0
+    with open_host() as host:
+        for check in exercise.checks:
+            session = AnswerSession(exercise, Answer(source, PATH), host)
+            session.begin_check(check.name)
+            case = CaseWithoutRaces(session.ask, source)
+            case.begin_again = session.reload
+            case.get_load_seed = lambda session=session: session.load_seed
+            try:
+                check.run(case)
+            except RaceError:
+                continue
+            if case.tape is None or not list_calls(case.tape):
+                continue
+            replay = replay_tape(session, CheckResult(check.name, check.task, 1, "", Verdict.PASS), case.tape)
+            assert find_lost_change(replay) is None, check.name
+            for moment in replay.moments:
+                assert moment.required.is_known, check.name
+                assert (moment.differences, moment.same_token) == ((), None), (check.name, moment.call)
+            replayed += 1
+    assert replayed > 10
+
+
+# -- what a replay says -----------------------------------------------------------------------------------
+
+# By exercise and known mistake: the method of the first wrong call, and parts of the sentence and the hint.
+FINDINGS = {
+    "ex02 dated_when_noticed": (
+        "poll",
+        "expired at 10,000 ms, and `rest_millis` is 3,000 ms.",
+        "sets `run_at`",
+    ),
+    "ex02 view_looks_away": ("view", "left the job `RUNNING`, and never called `sweep`.", "never reached"),
+    "ex02 leases_never_end": ("poll", "expired at 10,000 ms, and its retry is due, but `poll`", "10,000 ms"),
+    "ex02 renewal_not_kept": ("renew", "`lease_until` is 10,000 ms instead of 18,000 ms", "What does `renew`"),
+    "ex02 failed_but_not_dead": ("poll", "`failed_at` is 10,000 ms, but it should be `None`.", "sets"),
+    "ex02 ids_by_headcount": ("submit", 'returned `"J1"`, but the check expected `"J2"`.', "previous id"),
+    "ex03 failed_to_the_end": ("poll", "J1 must go first: it was submitted first.", "with J1 and J2."),
+    "ex05 permanent_is_ignored": ("fail", "it should be `DEAD`: the failure is permanent.", "dead letter?"),
+    "ex05 late_by_one": ("fail", "would start at 4,000 ms, and the deadline is 4,000 ms.", "tests `deadline`"),
+    "ex05 all_at_once": ("redrive_many", "J2's `run_at` is 7,000 ms, but it should be 9,000 ms.", "value"),
+    "ex05 first_refusal_ends_it": ("redrive_many", "J3's `status` is `DEAD`", "didn't change J3's `status`"),
+    "ex05 clears_history": ("history", "the number of attempts is `0`, but it should be `2`.", "watch J1"),
+    "ex17 empty_lease_accepted": ("poll", "`lease_millis` is 0, so `poll` should raise", "`lease_millis`"),
+    "ex19 renewals_pile_up": ("renew", "`lease_until` is 20,000 ms instead of 8,000 ms", "sets `lease_until`"),
+    "ex19 renews_too_late": ("renew", "A's lease on J1 expired at 5,000 ms, so `renew` should", "reached"),
+    "ex19 cycle_ignored": ("poll", "J8, of band H, but the check expected a ready job of band N.", "HHHNNL"),
+    "ex19 idles_on_an_empty_band": ("poll", "`None`, but the check expected a ready job of band L.", "HHHNNL"),
+    "ex19 no_turns": ("poll", "a second turn for Ann", "each tenant's turns"),
+    "ex19 jitter_without_a_cap": ("view", "`view` returned `next_run_at=", "the same wrong `run_at`"),
+    "ex19 keys_of_all_tenants": ("submit", "No earlier request has this tenant and this key", "with J1's"),
+    "ex19 key_ends_with_its_job": ("submit", "the same tenant and key as J1's", "with J1's fields"),
+    "ex19 other_content_accepted": ("submit", "but a different type or payload, so `submit`", "raise"),
+    "ex19 empty_store_is_false": ("__init__", "After the power cut, J1 is gone", "The store is empty."),
+    "ex19 renewal_not_written": ("renew", "is 9,000 ms, but the store has 5,000 ms", "save the job"),
+    "ex19 expiry_not_written": ("complete", "is `PENDING`, but the store has `RUNNING`", "save the job"),
+    "ex19 keys_not_read_back": ("__init__", '`request_key` is `None`, but it was `"k1"`', "the right value"),
+    "ex19 ids_start_over": ("submit", 'but the check expected `"J3"`.', "uses `self.count`, which the power"),
+}
+
+
+@pytest.mark.parametrize("key", FINDINGS)
+def test_a_mistake_gets_its_first_wrong_call_its_sentence_and_its_hint(key):
+    name, mistake_id = key.split()
+    method, sentence, hint = FINDINGS[key]
+    finding = find_mistake(replay_mistake(EXERCISES[name], mistake_id))
+    assert finding.moment.call.method == method
+    assert sentence in finding.sentence
+    assert hint in finding.hint
+
+
+def test_a_rule_of_a_later_task_isnt_blamed_for_the_failure():
+    """Task 3 adds `failed_at`, and the check from task 2 fails because of `last_error`."""
+    ex02 = EXERCISES["ex02"]
+    mistake = ex02.find_mistake("reason_cleared")
+    source = edited(
+        mistake.applied_to(ex02.text("solution.py")), "failed_at: int | None = None", "failed_at: int = 0"
+    )
+    replay = replay_check(ex02, source, mistake.killed_by)
+    assert {wrong.name for moment in replay.moments for wrong in moment.differences} == {"last_error"}
+
+
+def test_a_crash_while_loading_the_store_is_a_call_that_shows_the_store():
+    source = edited(EX19.text("solution.py"), "int(job_id[1:])", "int(job_id)")
+    finding = find_mistake(replay_check(EX19, source, "jobs_survive"))
+    assert finding.sentence.startswith("After the power cut, `__init__` raised ValueError: invalid literal")
+    assert [(entry.place, entry.fields["status"]) for entry in finding.moment.sight.store] == [
+        ('store["J1"]', "PENDING")
+    ]
+
+
+def test_no_text_of_these_exercises_mentions_a_trace_which_their_pages_dont_show():
+    for exercise in EXERCISES.values():
+        texts = [text for mistake in exercise.misconceptions for text in (mistake.sentence, *mistake.hints)]
+        assert [text for text in texts if "the trace" in text.lower()] == []
+
+
+@pytest.mark.parametrize("name", ["ex01", "ex06"])
+def test_a_queue_without_a_clock_has_no_tape(name):
+    exercise = find(name)
+    mistake = exercise.misconceptions[0]
+    assert run_check(exercise, mistake.applied_to(exercise.text("solution.py")), mistake.killed_by).tape is None
+
+
+# -- teachers' copies -------------------------------------------------------------------------------------
+
+
+def copy_exercise(name, tmp_path):
+    return shutil.copytree(EXERCISES[name].folder, tmp_path / "ex60_mine")
+
+
+@pytest.mark.parametrize(
+    ("name", "mistake_id"), [("ex03", "failed_to_the_end"), ("ex05", "rests_after_return")]
+)
+def test_a_teachers_copy_gets_the_same_finding(name, mistake_id, tmp_path):
+    copy = load(copy_exercise(name, tmp_path))
+    original = find_mistake(replay_mistake(EXERCISES[name], mistake_id))
+    assert find_mistake(replay_mistake(copy, mistake_id)).sentence == original.sentence
+
+
+@pytest.mark.parametrize(
+    ("steps", "sentence"),
+    [
+        ("20_000: view J1 -> run_at=23_000", "`view` returned `run_at=13_000`, but it should be `23_000`."),
+        ("11_000: poll B -> J1", '`poll` returned `None`, but the check expected `"J1"`.'),
+        ("complete A -> refused RUNNING", "`complete` should raise `LeaseOverError`, but it returned `None`."),
+        ("10_000: complete A", "This call to `complete` is valid, but it raised `LeaseOverError`."),
+    ],
+)
+def test_a_teachers_own_rule_gets_no_explanation_from_the_kits_rules(steps, sentence, tmp_path):
+    folder = copy_exercise("ex02", tmp_path)
+    table = folder / "exercise.toml"
+    story = f"story = '''submit -> J1; poll A 10_000 -> J1\n{steps}'''"
+    own_story = re.sub("(?s)story = '''.*?'''", story, table.read_text(encoding="utf-8"), count=1)
+    table.write_text(own_story, encoding="utf-8")
+    copy = load(folder)
+    replay = replay_check(copy, copy.text("solution.py"), copy.checks[0].name)
+    finding = find_mistake(replay)
+    assert (finding.sentence, finding.moment) == (sentence, replay.moments[-1])
+    assert not any(moment.required.is_known or moment.differences for moment in replay.moments)
