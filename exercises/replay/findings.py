@@ -6,7 +6,7 @@ A sentence says only what was seen and what the rules require.
 from dataclasses import replace
 
 from exercises.grader.judging.records import HANG_LABELS, Verdict
-from exercises.harness.oracle import DEAD, EXPIRED, PENDING, RUNNING
+from exercises.harness.oracle import DEAD, EXPIRED, PENDING, RUNNING, Job
 from exercises.harness.queues.grown_queue import SERVED_TWICE
 from exercises.replay.comparing import Difference, Replay, is_same
 from exercises.replay.hints import (
@@ -15,7 +15,7 @@ from exercises.replay.hints import (
     point_to_expiry,
     point_to_id,
 )
-from exercises.replay.notation import abbreviate, write_time, write_value
+from exercises.replay.notation import abbreviate, write_time, write_value, write_wanted_value
 from exercises.replay.observing import RESTART, get_fields
 from exercises.replay.pointing import find_dropped_rankings, find_lines, find_sorting_lines
 from exercises.replay.power_cuts import find_lost_change, point_to_lost_attribute
@@ -47,7 +47,9 @@ def find_mistake(replay: Replay, advice: str = "") -> Finding:
             )
     last = replay.moments[-1]
     finding = find_unstored_lease(replay, last) or _find_abnormal_end(replay) or _describe_wrong_result(replay)
-    return replace(finding, hint=advice) if advice else point_to_lost_attribute(replay, finding)
+    if advice:
+        return replace(finding, hint=advice, lines=finding.lines if last.call.error else ())
+    return point_to_lost_attribute(replay, finding)
 
 
 def _describe_first_submit(replay: Replay) -> Finding:
@@ -197,16 +199,18 @@ def _compare_with_expected(replay: Replay) -> str:
     check = replay.check
     call = replay.moments[-1].call
     method = call.args[0] if call.method == "keep" else call.method
+    if method == "redrive_many" and isinstance(call.value, list):  # as Python, its rows are too long
+        return f"`{method}` returned {check.got}, but the check expected {check.expected}."
     if replay.mismatch is None:
-        got = check.got if method == "redrive_many" else f"`{abbreviate(call.value)}`"  # its rows are long
-        return f"`{method}` returned {got}, but the check expected {check.expected}."
+        return f"`{method}` returned `{abbreviate(call.value)}`, but the check expected {check.expected}."
 
     name, expected, got = replay.mismatch
     if name in get_fields(call.value):
         return f"`{method}` returned `{name}={write_value(got)}`, but it should be `{write_value(expected)}`."
-    if method == "history":
+    if method == "history" and isinstance(call.value, list):
         return f"In `history`, the {name} is `{write_value(got)}`, but it should be `{write_value(expected)}`."
-    return f"`{method}` returned `{abbreviate(call.value)}`, but the check expected `{write_value(expected)}`."
+    wanted = "a list" if method == "history" else f"`{write_wanted_value(replay)}`"
+    return f"`{method}` returned `{abbreviate(call.value)}`, but the check expected {wanted}."
 
 
 def _describe_empty_poll(replay: Replay) -> Finding:
@@ -214,13 +218,10 @@ def _describe_empty_poll(replay: Replay) -> Finding:
     call = moment.call
     job = moment.required.before[moment.required.choices[0]]
     tests_run_at = not moment.sight.ran.isdisjoint(find_lines(replay.source, "tests", "run_at"))
-    run_at = moment.sight.get_job(job.id).get("run_at")
-    # A check of an earlier task has no rule for `run_at`, but it explains why `poll` has skipped the job.
-    is_held_back = tests_run_at and isinstance(run_at, int | float) and run_at > call.now
-    is_wrong = any((wrong.job_id, wrong.name) == (job.id, "run_at") for wrong in moment.differences)
-    if (is_held_back or is_wrong) and not has_missed_expiry(moment, job.id):
-        first = next(first for first in replay.moments if first.sight.get_job(job.id).get("run_at") == run_at)
-        return describe_difference(replay, first, Difference(job.id, "run_at", run_at, job.run_at))
+    if not has_missed_expiry(moment, job.id) and (
+        finding := _find_field_that_hides_job(replay, job, tests_run_at=tests_run_at)
+    ):
+        return finding
 
     is_any_waiting = any(other.run_at > call.now for other in moment.required.before.values())
     has_read_run_at = tests_run_at and moment.sight.may_have_read(job.id, "run_at")
@@ -242,6 +243,29 @@ def _describe_empty_poll(replay: Replay) -> Finding:
         hint = f"This call did expire the lease. Does it pick a job after that, and what rules {job.id} out?"
     finding = Finding(moment, sentence, hint, job.id)
     return finding.point_to(replay.source, "tests", "run_at" if has_read_run_at else "status")
+
+
+def _find_field_that_hides_job(replay: Replay, job: Job, *, tests_run_at: bool) -> Finding | None:
+    """Return a finding if the last poll has skipped a ready job because its status or `run_at` is wrong."""
+    moment = replay.moments[-1]
+    held = moment.sight.get_job(job.id)
+    is_leased = held.get("attempts") != job.attempts  # then the poll has only failed to return the lease
+    if held.get("status", PENDING) != PENDING and not is_leased:
+        return describe_difference(replay, moment, Difference(job.id, "status", held["status"], PENDING))
+
+    # A check of an earlier task has no rule for `run_at`, but it explains why `poll` has skipped the job.
+    run_at = held.get("run_at")
+    if isinstance(run_at, int | float):
+        is_the_reason = tests_run_at and run_at > moment.call.now
+    else:
+        is_the_reason = any((wrong.job_id, wrong.name) == (job.id, "run_at") for wrong in moment.differences)
+    if not is_the_reason:
+        return None
+    for first in replay.moments:
+        required = first.required.jobs.get(job.id)
+        if required and required.run_at == job.run_at and first.sight.get_job(job.id).get("run_at") == run_at:
+            return describe_difference(replay, first, Difference(job.id, "run_at", run_at, job.run_at))
+    return None
 
 
 def _describe_wrong_job(replay: Replay) -> Finding:

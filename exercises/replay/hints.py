@@ -80,7 +80,7 @@ def point_to_expiry(replay: Replay, finding: Finding) -> Finding:
 def point_to_attempts_test(replay: Replay, finding: Finding) -> Finding:
     """Return the finding with a hint about the test that decides whether its job is dead."""
     overwritten = replace(finding, hint="Which of them runs last?").point_to(replay.source, "sets", "status")
-    job = finding.moment.required.jobs[finding.job_id]
+    job = finding.moment.required.get_ended(finding.job_id)
     if len(overwritten.lines) > 1 and job.status == DEAD and finding.moment.call.method == "fail":
         return overwritten
 

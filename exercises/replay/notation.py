@@ -22,7 +22,11 @@ def write_value(value: Any) -> str:
         return text if text in STATUSES else f'"{repr(text)[1:-1]}"'
     if isinstance(value, range):  # of the values that a check allows
         return f"{value[0]:_}…{value[-1]:_}"
-    text = f"{value:_}" if type(value) is int else repr(value)
+    return shorten(f"{value:_}" if type(value) is int else repr(value))
+
+
+def shorten(text: str) -> str:
+    """Cut a value's text so that it fits on a line."""
     return f"{text[:MAX_VALUE_CHARS]}…" if len(text) > MAX_VALUE_CHARS else text
 
 
@@ -85,10 +89,13 @@ def write_share(job_id: str, replay: Replay) -> str:
 
 
 def abbreviate(value: Any) -> str:
-    """Write a lease as its job and token, a view as its status, and a list of views as their ids."""
+    """Write a lease as its job and token, a view as its status, and a list by its ids or its last record."""
     fields = get_fields(value)
     if isinstance(value, list) and all("id" in get_fields(item) for item in value):
-        return f"[{', '.join(str(item.fields['id']) for item in value)}]"
+        return _write_views([item.fields["id"] for item in value])
+    if isinstance(value, list) and len(repr(value)) > MAX_VALUE_CHARS and isinstance(value[-1], Record):
+        last = ", ".join(map(write_value, value[-1].fields.values()))  # such as a job's history
+        return f"[{'…, ' * (len(value) - 1)}{value[-1].name}({last})]"
     if isinstance(value, Record) and {"job_id", "token"} <= fields.keys():
         return f"{value.name}({write_value(fields['job_id'])}, {write_value(fields['token'])}, …)"
     if isinstance(value, Record) and "status" in fields:
@@ -102,11 +109,25 @@ def write_expected(replay: Replay) -> str:
     if replay.mismatch and replay.mismatch.name in get_fields(last.call.value):
         return f"{replay.mismatch.name}={write_value(replay.mismatch.expected)}"
     if replay.must_reject:
-        return replay.check.expected
+        is_returned = replay.check.expected in str(last.call.value)
+        return "it to be raised" if is_returned else replay.check.expected
     if last.same_token:
         return "a new token"
     if last.call.method == "poll" and last.required.choices and last.call.job_id not in last.required.choices:
         return f"a lease on {' or '.join(last.required.choices)}"
-    if replay.mismatch and last.call.method != "history":
-        return write_value(replay.mismatch.expected)
+    if replay.mismatch and last.call.method not in {"history", "redrive_many"}:
+        return write_wanted_value(replay)
     return "no error" if last.call.error else replay.check.expected
+
+
+def write_wanted_value(replay: Replay) -> str:
+    """Write the value that the check has compared its last result with."""
+    wanted = replay.mismatch.expected if replay.mismatch else None
+    lists_views = replay.moments[-1].call.method == "dead_letters" and replay.tape.class_name == "JobQueue"
+    if lists_views and isinstance(wanted, list):  # the check has compared their ids
+        return _write_views(wanted)
+    return write_value(wanted)
+
+
+def _write_views(job_ids: list[Any]) -> str:
+    return f"[views of {', '.join(map(str, job_ids))}]" if job_ids else "[]"

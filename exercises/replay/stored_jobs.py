@@ -56,9 +56,10 @@ class JobFinder:
             if isinstance(value, int):
                 outlines[name] = str(value)
             elif isinstance(value, dict):
-                outlines[name] = repr(list(value))[:MAX_TEXT_CHARS]
+                keys = ", ".join(f"{key!r}: …" for key in value)
+                outlines[name] = f"{{{keys}}}"[:MAX_TEXT_CHARS]
             elif isinstance(value, list | deque | set):
-                outlines[name] = f"{len(value)} items"
+                outlines[name] = f"[{len(value)} items]"
         return outlines
 
     def watch_reads(self) -> None:
@@ -124,7 +125,8 @@ class StoreReader:
 
 def _find_id(item: object, jobs: dict[str, tuple[str, object]]) -> str:
     """Return the id of the job that an item stands for, or "". The items of a heap or a dict are tuples."""
-    for part in (item, *item) if isinstance(item, tuple) else (item,):
+    # A dict's value comes first, because its key can be any string, even another job's id.
+    for part in (item, *reversed(item)) if isinstance(item, tuple) else (item,):
         for job_id, (_, job) in jobs.items():
             if part is job or (isinstance(part, str) and part == job_id):
                 return job_id

@@ -74,23 +74,49 @@ def find_unstored_lease(replay: Replay, wrong: Moment) -> Finding | None:
         name, given, effect = "lease_until", expiry, f"the lease was already over at {write_time(now)}"
     elif expiry <= now < stored_expiry:
         name, given, effect = "lease_until", expiry, f"the lease still hadn't expired at {write_time(now)}"
+    elif "lease_until" not in stored and poll.required.after[job_id].lease_until <= now < expiry:
+        return _describe_ignored_renewal(origin, wrong, job_id) if has_expired or is_token_rejected else None
     else:
         return None
     if not wrong.sight.may_have_read(job_id, name):
         return None
 
-    if renewals:
-        sentence = (
-            f"After `renew` at {write_time(origin.call.now)}, {job_id}'s `{name}` is "
-            f"{write_field(name, stored[name])} instead of {write_field(name, given)}, and {effect}."
-        )
-        hint = f"What does `renew` store in the job's `{name}`, and what is that value computed from?"
-    else:
-        values = f"{write_field(name, stored[name])} instead of the lease's {write_field(name, given)}"
-        sentence = f"After `poll`, {job_id}'s `{name}` is {values}, and {effect}."
-        hint = f"The job and its `Lease` must have the same `{name}`. What does `poll` store in the job?"
+    if renewals and name == "lease_until":
+        return _describe_wrong_renewal(replay, renewals, job_id)
+    method = origin.call.method
+    values = f"{write_field(name, stored[name])} instead of the lease's {write_field(name, given)}"
+    sentence = f"After `{method}`, {job_id}'s `{name}` is {values}, and {effect}."
+    hint = f"The job and its `Lease` must have the same `{name}`. What does `{method}` store in the job?"
     finding = Finding(origin, sentence, hint, job_id, difference=Difference(job_id, name, stored[name], given))
     return finding.point_to(replay.source, "sets", name)
+
+
+def _describe_wrong_renewal(replay: Replay, renewals: list[Moment], job_id: str) -> Finding:
+    """Describe the first of a lease's renewals that has left the wrong `lease_until`, as the last one has."""
+    for renewal in renewals:
+        actual = renewal.sight.get_stored(job_id).get("lease_until")
+        required = renewal.required.after[job_id].lease_until
+        if actual != required:
+            break
+    sentence = (
+        f"After `renew` at {write_time(renewal.call.now)}, {job_id}'s `lease_until` is {write_time(actual)}, "
+        f"but it should be {write_time(required)}."
+    )
+    hint = "What does `renew` store in the job, and what is that value computed from?"
+    finding = Finding(
+        renewal, sentence, hint, job_id, difference=Difference(job_id, "lease_until", actual, required)
+    )
+    return finding.point_to(replay.source, "sets", "lease_until")
+
+
+def _describe_ignored_renewal(renewal: Moment, wrong: Moment, job_id: str) -> Finding:
+    expiry = write_time(renewal.required.after[job_id].lease_until)
+    sentence = (
+        f"`renew` extended the lease on {job_id} until {expiry}, "
+        f"but `{wrong.call.method}` at {write_time(wrong.call.now)} treated the lease as expired."
+    )
+    hint = "Where does `renew` store the new expiry time, and does this call read it from there?"
+    return Finding(wrong, sentence, hint, job_id)
 
 
 def describe_missed_expiry(replay: Replay, moment: Moment, job_id: str) -> Finding:
@@ -106,7 +132,7 @@ def describe_missed_expiry(replay: Replay, moment: Moment, job_id: str) -> Findi
 def describe_difference(replay: Replay, moment: Moment, difference: Difference) -> Finding:
     """Describe a job's wrong field after a call, with the rule behind the right value if there is one."""
     job_id, name, actual, required = difference
-    job = moment.required.jobs[job_id]
+    job = moment.required.get_ended(job_id)
     method = moment.call.method
     if has_missed_expiry(moment, job_id):
         return describe_missed_expiry(replay, moment, job_id)
@@ -116,8 +142,6 @@ def describe_difference(replay: Replay, moment: Moment, difference: Difference) 
     source = "" if job_id in moment.sight.stored else "`view` says "
     values = f"is {write_field(name, actual)}, but it should be {write_field(name, required)}"
     sentence = f"After `{method}`, {source}{job_id}'s `{name}` {values}"
-    if name == "run_at" and job.status == RUNNING:  # the poll that set it has also leased the job
-        job = moment.required.before.get(job_id, job)
     ended = "its lease expired" if job.last_error == EXPIRED else f"attempt {job.attempts} failed"
     if name == "run_at" and job.last_error is not None and job.attempts and job.status == PENDING:
         delay = "`rest_millis`" if "rest_millis" in replay.tape.settings else "the backoff"
@@ -144,7 +168,7 @@ def _has_ended_attempt(moment: Moment, job: Job) -> bool:
 
 def _explain_retry_decision(replay: Replay, finding: Finding) -> Finding:
     """Complete the finding's sentence with the reason why its job must be dead, or must be retried."""
-    job = finding.moment.required.jobs[finding.job_id]
+    job = finding.moment.required.get_ended(finding.job_id)
     settings = replay.tape.settings
     if job.dead_reason == "permanent":
         why, name = "the failure is permanent", "permanent"

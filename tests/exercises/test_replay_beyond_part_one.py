@@ -3,6 +3,7 @@
 import re
 import shutil
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -12,11 +13,13 @@ from exercises.grader.judging.case import Case
 from exercises.grader.judging.catalogue import find, load
 from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.process.workspace import open_host
+from exercises.grader.wire import Record
 from exercises.replay import comparing, notation
 from exercises.replay.comparing import can_replay, record_replay, replay_tape
 from exercises.replay.findings import find_mistake
 from exercises.replay.observing import list_calls
 from exercises.replay.power_cuts import find_lost_change
+from exercises.replay.stored_jobs import JobFinder
 
 pytestmark = pytest.mark.slow
 
@@ -144,7 +147,11 @@ FINDINGS = {
     ),
     "ex02 view_looks_away": ("view", "left the job `RUNNING`, and never called `sweep`.", "never reached"),
     "ex02 leases_never_end": ("poll", "expired at 10,000 ms, and its retry is due, but `poll`", "10,000 ms"),
-    "ex02 renewal_not_kept": ("renew", "`lease_until` is 10,000 ms instead of 18,000 ms", "What does `renew`"),
+    "ex02 renewal_not_kept": (
+        "renew",
+        "`lease_until` is 10,000 ms, but it should be 18,000 ms",
+        "What does `renew`",
+    ),
     "ex02 failed_but_not_dead": ("poll", "`failed_at` is 10,000 ms, but it should be `None`.", "sets"),
     "ex02 ids_by_headcount": ("submit", 'returned `"J1"`, but the check expected `"J2"`.', "previous id"),
     "ex03 failed_to_the_end": ("poll", "J1 must go first: it was submitted first.", "with J1 and J2."),
@@ -153,8 +160,19 @@ FINDINGS = {
     "ex05 all_at_once": ("redrive_many", "J2's `run_at` is 7,000 ms, but it should be 9,000 ms.", "value"),
     "ex05 first_refusal_ends_it": ("redrive_many", "J3's `status` is `DEAD`", "didn't change J3's `status`"),
     "ex05 clears_history": ("history", "the number of attempts is `0`, but it should be `2`.", "watch J1"),
+    "ex05 ids_as_text": (
+        "dead_letters",
+        "`['J10', 'J2']`, but the check expected `['J2', 'J10']`.",
+        "returned",
+    ),
+    "ex07 dead_by_priority": ("dead_letters", "but the check expected `[views of J1, J2]`.", "returned"),
+    "ex19 order_of_the_store": ("poll", "J2 must go first", "and `{'J1': …, 'J10': …, 'J11': …, 'J2'"),
     "ex17 empty_lease_accepted": ("poll", "`lease_millis` is 0, so `poll` should raise", "`lease_millis`"),
-    "ex19 renewals_pile_up": ("renew", "`lease_until` is 20,000 ms instead of 8,000 ms", "sets `lease_until`"),
+    "ex19 renewals_pile_up": (
+        "renew",
+        "at 1,000 ms, J1's `lease_until` is 10,000 ms, but",
+        "sets `lease_until`",
+    ),
     "ex19 renews_too_late": ("renew", "A's lease on J1 expired at 5,000 ms, so `renew` should", "reached"),
     "ex19 cycle_ignored": ("poll", "J8, of band H, but the check expected a ready job of band N.", "HHHNNL"),
     "ex19 idles_on_an_empty_band": ("poll", "`None`, but the check expected a ready job of band L.", "HHHNNL"),
@@ -163,11 +181,19 @@ FINDINGS = {
     "ex19 keys_of_all_tenants": ("submit", "No earlier request has this tenant and this key", "with J1's"),
     "ex19 key_ends_with_its_job": ("submit", "the same tenant and key as J1's", "with J1's fields"),
     "ex19 other_content_accepted": ("submit", "but a different type or payload, so `submit`", "raise"),
-    "ex19 empty_store_is_false": ("__init__", "After the power cut, J1 is gone", "The store is empty."),
+    "ex19 empty_store_is_false": (
+        "submit",
+        "the store is still empty, so the power cut loses J1",
+        "same store",
+    ),
     "ex19 renewal_not_written": ("renew", "is 9,000 ms, but the store has 5,000 ms", "save the job"),
     "ex19 expiry_not_written": ("complete", "is `PENDING`, but the store has `RUNNING`", "save the job"),
     "ex19 keys_not_read_back": ("__init__", '`request_key` is `None`, but it was `"k1"`', "the right value"),
-    "ex19 ids_start_over": ("submit", 'but the check expected `"J3"`.', "uses `self.count`, which the power"),
+    "ex19 ids_start_over": (
+        "submit",
+        'but the check expected `"J3"`.',
+        "`self.count`, which was `2` before the power cut, and `0`",
+    ),
 }
 
 
@@ -179,6 +205,69 @@ def test_a_mistake_gets_its_first_wrong_call_its_sentence_and_its_hint(key):
     assert finding.moment.call.method == method
     assert sentence in finding.sentence
     assert hint in finding.hint
+
+
+SAVES_RENEWAL = "now + lease_millis)\n            self._save(job)"
+# By name: the exercise, the check, the edits of the solution, and the start of the sentence.
+OWN_MISTAKES = {
+    "a job that dies early isn't blamed for its run_at": (
+        "ex02",
+        "handed_out_again",
+        ("job.attempts < self._max_attempts", "False"),
+        "After `poll`, J1's `status` is `DEAD`, but it should be `PENDING`: its lease expired in attempt 1",
+    ),
+    "a renewal that is lost in a field with another name": (
+        "ex02",
+        "renewed",
+        (
+            *("    lease_until: int = 0", "    ends: int = 0"),
+            *("job.lease_until", "job.ends"),
+            *(
+                "job.ends = max(job.ends, self._clock.now() + lease_millis)\n        return job.ends",
+                "return self._clock.now() + lease_millis",
+            ),
+        ),
+        "`renew` extended the lease on J1 until 18,000 ms, but `poll` at 17,999 ms treated the lease as",
+    ),
+    "an unsaved renewal, in a queue that expires leases as it starts": (
+        "ex19",
+        "leases_survive",
+        (
+            *(SAVES_RENEWAL, "now + lease_millis)"),
+            *("= self.store[job_id]\n", "= self.store[job_id]\n        self._expire_due()\n"),
+        ),
+        "After `renew`, J1's `lease_until` is 9,000 ms, but the store has 5,000 ms",
+    ),
+    "a lost field that no call reads is no cause": (
+        "ex19",
+        "keys_survive",
+        (
+            *(
+                "= self.store[job_id]\n",
+                "= self.store[job_id]\n            self.jobs[job_id].request_key = None\n",
+            ),
+            *("if request_key is None:", "if True:"),
+        ),
+        "This request has the same tenant and key as J1's",
+    ),
+}
+
+
+@pytest.mark.parametrize("case", OWN_MISTAKES)
+def test_a_mistake_in_another_design_gets_a_true_sentence(case):
+    name, check, edits, sentence = OWN_MISTAKES[case]
+    source = edited(EXERCISES[name].text("solution.py"), *edits)
+    assert find_mistake(replay_check(EXERCISES[name], source, check)).sentence.startswith(sentence)
+
+
+def test_a_key_that_looks_like_an_id_isnt_taken_for_a_job():
+    queue = SimpleNamespace(jobs={job_id: {"status": "PENDING"} for job_id in ("J1", "J2")}, keys={"J1": "J2"})
+    assert JobFinder(queue).read_containers() == {"keys": (["J2"], True)}
+
+
+def test_a_history_shows_its_length_and_its_last_entry():
+    attempt = Record("Attempt", {"attempt": 2, "generation": 2, "outcome": "failed", "error": None})
+    assert notation.abbreviate([attempt] * 3) == '[…, …, Attempt(2, 2, "failed", None)]'
 
 
 def test_a_rule_of_a_later_task_isnt_blamed_for_the_failure():
@@ -250,3 +339,16 @@ def test_a_teachers_own_rule_gets_no_explanation_from_the_kits_rules(steps, sent
     finding = find_mistake(replay)
     assert (finding.sentence, finding.moment) == (sentence, replay.moments[-1])
     assert not any(moment.required.is_known or moment.differences for moment in replay.moments)
+
+
+def test_a_teachers_own_setting_isnt_taken_for_the_longest_backoff(tmp_path):
+    folder = copy_exercise("ex02", tmp_path)
+    for file, edits in {
+        "checks.py": ('"rest_millis": 3_000}', '"rest_millis": 3_000, "max_jobs": 100}'),
+        "solution.py": ("rest_millis: int) -> None", "rest_millis: int, max_jobs: int) -> None"),
+    }.items():
+        (folder / file).write_text(
+            edited((folder / file).read_text(encoding="utf-8"), *edits), encoding="utf-8"
+        )
+    replay = replay_mistake(load(folder), "dated_when_noticed")
+    assert find_mistake(replay).sentence == '`poll` returned `None`, but the check expected `"J1"`.'

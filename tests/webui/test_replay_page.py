@@ -193,12 +193,12 @@ def test_a_practice_exercise_gives_no_credit_for_submit_alone(tmp_path):
 
 def test_part_two_shows_what_the_store_holds_before_and_after_a_power_cut(tmp_path):
     page = run_mistake(tmp_path, "ex19", "success_not_written", task=6)
-    assert "→ None ✕ isn't saved # power cut → JobQueue(…, store=store)" in part(page, "script")
-    assert 'store["J1"] = Job(status=RUNNING, …) differs from the queue' in part(page, "store")
+    assert "→ None ✕ doesn't save status # power cut → JobQueue(…, store=store)" in part(page, "script")
+    assert 'store["J1"] = Job(RUNNING, …) differs from the queue' in part(page, "store")
     assert "self.last_turn" not in part(page, "fields")
 
     page.post("call 3")
-    assert part(page, "store").startswith('The store holds: store["J1"] = Job(status=RUNNING, …) self.jobs')
+    assert part(page, "store").startswith('The store holds: store["J1"] = Job(RUNNING, …) self.jobs')
     assert "status = RUNNING was SUCCEEDED" in part(page, "fields")
     assert part(page, "ran").startswith("Marked lines ran in Lines that ran: __init__")
 
@@ -208,3 +208,9 @@ def test_part_two_shows_each_jobs_band_and_tenant(tmp_path):
     assert part(page, "script").startswith('# cycle="HHHNNL" 0 ms submit("mail", "Hi", tenant="Bo")')
     assert '→ Lease("J4", …) # N Ann ✕ expected a turn for Bo' in part(page, "script")
     assert part(page, "replay-pending").startswith("4 pending N Bo J1 N Bo J2 N Cy J5")
+
+
+def test_a_renewal_that_returns_no_time_is_drawn_with_the_jobs_own_expiry(tmp_path):
+    page = run_mistake(tmp_path, "ex02", "renewal_tells_nothing", task=4)
+    expiry = re.search(r"lease_until = (\S+) was", part(page, "fields"))[1]
+    assert f"worker A until {expiry}" in part(page, "replay-running")

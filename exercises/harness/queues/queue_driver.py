@@ -25,6 +25,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, Literal, NamedTuple
 
+from exercises.grader.judging.acts import Mismatch
 from exercises.grader.judging.case import IT_RETURNED, Broken, Case
 from exercises.grader.judging.records import How
 from exercises.grader.wire import Record
@@ -374,10 +375,11 @@ class QueueDriver(Driver):
         if isinstance(got, list) and got != wanted:
             expected_items = [item for item in got if item in wanted]
             difference = f"{what} {in_words(wanted)}", f"{what} {in_words(got)}"
+            mismatch = Mismatch(what, wanted, got)
             if sorted(map(repr, got)) == sorted(map(repr, wanted)):
-                self.case.broken(*difference, f"{what} in another order")
+                self.case.broken(*difference, f"{what} in another order", mismatch)
             if len(got) > len(wanted) and expected_items[: len(wanted)] == wanted:
-                self.case.broken(*difference, f"too many {what}")
+                self.case.broken(*difference, f"too many {what}", mismatch)
         self.same_list(what, wanted, got, in_words)
 
     def same_list(self, what: str, wanted: list[Any], got: Any, tell: Callable[[Any], str]) -> None:
@@ -388,7 +390,7 @@ class QueueDriver(Driver):
         if not isinstance(got, list) or got != wanted:
             found = str(got) if isinstance(got, Record) else f"{what} {tell(got)}"
             how = How.MISSING if got is None else How.WRONG
-            self.case.broken(f"{what} {tell(wanted)}", found, f"{how} {what}")
+            self.case.broken(f"{what} {tell(wanted)}", found, f"{how} {what}", Mismatch(what, wanted, got))
 
     # -- what a call did that should have been rejected, but raised nothing -----------------------------------
     # The job is viewed only after such a call, because a view before it could expire a lease. `stays` is the
