@@ -47,7 +47,7 @@ def find_unstored_lease(replay: Replay, wrong: Moment) -> Finding | None:
     job_id = wrong.differences[0].job_id if wrong.differences else wrong.call.job_id
     job_id = job_id or next(iter(wrong.required.choices), "")
     polls = [call for call in replay.list_polls(job_id, wrong) if call is not wrong.call]
-    if not polls:
+    if not polls or job_id not in wrong.required.before:
         return None
     poll = next(moment for moment in replay.moments if moment.call is polls[-1])
     renewals = [
@@ -56,8 +56,6 @@ def find_unstored_lease(replay: Replay, wrong: Moment) -> Finding | None:
         if (moment.call.method, moment.call.job_id, moment.call.error) == ("renew", job_id, "")
     ]
     origin = renewals[-1] if renewals else poll
-    if job_id not in origin.required.after:
-        return None
     stored = origin.sight.get_stored(job_id)
     now = wrong.call.now
 

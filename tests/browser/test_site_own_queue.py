@@ -250,6 +250,22 @@ def test_part_two_can_be_loaded_into_a_browser_that_lacks_part_one(tab, top):  #
 
 
 @pytest.mark.long
+def test_part_two_replays_a_power_cut(tab, top):  # noqa: F811
+    tab.goto(f"{top}/build/ex19.html")
+    tab.locator("#part-one-first").wait_for()
+    wrong = EX19.find_mistake("success_not_written").applied_to(EX19.text("solution.py"))
+    load(tab, wrong.encode())
+    shows(tab, "#verdict", "Task 1 passes")
+    tab.click("#step-6")
+    run(tab, f"{wrong}\nMINE = True\n")
+    shows(tab, "#failure", "but the store has RUNNING")
+    tab.click("#call-3")
+    shows(tab, "#ran", "__init__")
+    shows(tab, "#store", 'store["J1"] = Job(RUNNING, …)')
+    check_access(tab, ALL_LOOKS)
+
+
+@pytest.mark.long
 @pytest.mark.parametrize(
     "name", sorted({*Site(has_lite=True).exercises_with_editor, "ex51"} - {"ex18", "ex19"})
 )
