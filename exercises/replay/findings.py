@@ -151,14 +151,18 @@ def _describe_wrong_turn(replay: Replay) -> Finding:
     check = replay.check
     moment = replay.moments[-1]
     got = check.got if moment.call.lease else "`None`"
-    sentence = f"`poll` gave {got}, but the check expected {check.expected}."
     if check.how == SERVED_TWICE:
+        tenant = next(
+            job.tenant for job in replay.tape.exchanges[-1].model or () if job.id == moment.call.job_id
+        )
+        got = f"{moment.call.job_id}, which is {tenant}'s job"
         hint = "Step through the polls. What does your queue remember about each tenant's turns in this band?"
     else:
         cycle = write_value(replay.tape.settings["cycle"])
         hint = (
             f"Step through the polls. Which letter of `{cycle}` does each use, and where does this poll start?"
         )
+    sentence = f"`poll` returned {got}, but the check expected {check.expected}."
     return Finding(moment, sentence, hint, moment.call.job_id)
 
 
@@ -180,7 +184,7 @@ def _describe_wrong_value(replay: Replay) -> Finding:
         return Finding(moment, sentence, hint, call.job_id)
     if call.method == "submit":
         return point_to_id(replay, Finding(moment, sentence, "", call.job_id))
-    name, _, got = replay.mismatch or ("", None, None)
+    name, expected, got = replay.mismatch or ("", None, None)
     name = JOB_FIELDS.get(name, name)
     stored = moment.sight.get_stored(call.job_id)
     if name in stored and is_same(stored[name], got):
@@ -191,6 +195,12 @@ def _describe_wrong_value(replay: Replay) -> Finding:
     if check.line is None:
         return Finding(moment, sentence, "Where does that result come from?", call.job_id)
     hint = f"Line {check.line.number} returned that result. Where does each of its values come from?"
+    if (
+        isinstance(got, list)
+        and isinstance(expected, list)
+        and sorted(map(repr, got)) == sorted(map(repr, expected))
+    ):
+        hint = f"Line {check.line.number} returned that list. What decides the order of its items?"
     return Finding(moment, sentence, hint, call.job_id, (check.line.number,))
 
 

@@ -40,8 +40,8 @@ def write_field(name: str, value: Any) -> str:
     return write_time(value) if name in {"run_at", "lease_until", "failed_at"} else f"`{write_value(value)}`"
 
 
-def write_call(call: Call) -> str:
-    """Write a call, without the arguments that have their default values."""
+def write_call(call: Call, *, has_defaults: bool = True) -> str:
+    """Write a call, without the arguments that have their default values, if its method `has_defaults`."""
     arguments = [write_value(argument) for argument in call.args]
     match call.method, call.args:
         case "keep", (method, *_):
@@ -52,7 +52,7 @@ def write_call(call: Call) -> str:
             return "# power cut"
         case "submit", (_, _, deadline):
             arguments[2:] = [f"deadline={write_value(deadline)}"] if deadline is not None else []
-        case "submit", (_, _, priority, run_at):
+        case "submit", (_, _, priority, run_at) if has_defaults:
             del arguments[2:]
             if priority:
                 arguments.append(f"priority={priority}")

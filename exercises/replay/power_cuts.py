@@ -51,9 +51,10 @@ def point_to_lost_attribute(replay: Replay, finding: Finding) -> Finding:
             lost = [name for name in lost if not old[name].isdigit()]
         if lost:
             name = lost[0]
+            number = replay.moments.index(cut) + 1
             hint = (
-                f"This call uses `self.{name}`, which was `{shorten(old[name])}` before the power cut, and "
-                f"`{shorten(new[name])}` after it. How does `__init__` rebuild it?"
+                f"This call uses `self.{name}`, which was `{shorten(old[name])}` before the power cut in call "
+                f"{number}, and `{shorten(new[name])}` after it. How does `__init__` rebuild it?"
             )
             return replace(finding, hint=hint, lines=())
     return finding

@@ -110,7 +110,7 @@ def _describe_wrong_renewal(replay: Replay, renewals: list[Moment], job_id: str)
 def _describe_ignored_renewal(renewal: Moment, wrong: Moment, job_id: str) -> Finding:
     expiry = write_time(renewal.required.after[job_id].lease_until)
     sentence = (
-        f"`renew` extended the lease on {job_id} until {expiry}, "
+        f"After `renew`, the lease on {job_id} must last until {expiry}, "
         f"but `{wrong.call.method}` at {write_time(wrong.call.now)} treated the lease as expired."
     )
     hint = "Where does `renew` store the new expiry time, and does this call read it from there?"

@@ -261,7 +261,7 @@ def test_part_two_replays_a_power_cut(tab, top):  # noqa: F811
     shows(tab, "#failure", "but the store has RUNNING")
     tab.click("#call-3")
     shows(tab, "#ran", "__init__")
-    shows(tab, "#store", 'store["J1"] = Job(RUNNING, …)')
+    shows(tab, "#store", 'store["J1"] = <RUNNING job>')
     check_access(tab, ALL_LOOKS)
 
 

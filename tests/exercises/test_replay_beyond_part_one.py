@@ -163,7 +163,7 @@ FINDINGS = {
     "ex05 ids_as_text": (
         "dead_letters",
         "`['J10', 'J2']`, but the check expected `['J2', 'J10']`.",
-        "returned",
+        "the order of its items",
     ),
     "ex07 dead_by_priority": ("dead_letters", "but the check expected `[views of J1, J2]`.", "returned"),
     "ex19 order_of_the_store": ("poll", "J2 must go first", "and `{'J1': …, 'J10': …, 'J11': …, 'J2'"),
@@ -176,7 +176,11 @@ FINDINGS = {
     "ex19 renews_too_late": ("renew", "A's lease on J1 expired at 5,000 ms, so `renew` should", "reached"),
     "ex19 cycle_ignored": ("poll", "J8, of band H, but the check expected a ready job of band N.", "HHHNNL"),
     "ex19 idles_on_an_empty_band": ("poll", "`None`, but the check expected a ready job of band L.", "HHHNNL"),
-    "ex19 no_turns": ("poll", "a second turn for Ann", "each tenant's turns"),
+    "ex19 no_turns": (
+        "poll",
+        "J4, which is Ann's job, but the check expected a turn for Bo",
+        "each tenant's turns",
+    ),
     "ex19 jitter_without_a_cap": ("view", "`view` returned `next_run_at=", "the same wrong `run_at`"),
     "ex19 keys_of_all_tenants": ("submit", "No earlier request has this tenant and this key", "with J1's"),
     "ex19 key_ends_with_its_job": ("submit", "the same tenant and key as J1's", "with J1's fields"),
@@ -192,7 +196,7 @@ FINDINGS = {
     "ex19 ids_start_over": (
         "submit",
         'but the check expected `"J3"`.',
-        "`self.count`, which was `2` before the power cut, and `0`",
+        "`self.count`, which was `2` before the power cut in call 5, and `0`",
     ),
 }
 
@@ -227,7 +231,7 @@ OWN_MISTAKES = {
                 "return self._clock.now() + lease_millis",
             ),
         ),
-        "`renew` extended the lease on J1 until 18,000 ms, but `poll` at 17,999 ms treated the lease as",
+        "After `renew`, the lease on J1 must last until 18,000 ms, but `poll` at 17,999 ms treated",
     ),
     "an unsaved renewal, in a queue that expires leases as it starts": (
         "ex19",

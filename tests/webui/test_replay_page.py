@@ -194,11 +194,11 @@ def test_a_practice_exercise_gives_no_credit_for_submit_alone(tmp_path):
 def test_part_two_shows_what_the_store_holds_before_and_after_a_power_cut(tmp_path):
     page = run_mistake(tmp_path, "ex19", "success_not_written", task=6)
     assert "→ None ✕ doesn't save status # power cut → JobQueue(…, store=store)" in part(page, "script")
-    assert 'store["J1"] = Job(RUNNING, …) differs from the queue' in part(page, "store")
+    assert 'store["J1"] = <RUNNING job> differs from the queue' in part(page, "store")
     assert "self.last_turn" not in part(page, "fields")
 
     page.post("call 3")
-    assert part(page, "store").startswith('The store holds: store["J1"] = Job(RUNNING, …) self.jobs')
+    assert part(page, "store").startswith('The store holds: store["J1"] = <RUNNING job> self.jobs')
     assert "status = RUNNING was SUCCEEDED" in part(page, "fields")
     assert part(page, "ran").startswith("Marked lines ran in Lines that ran: __init__")
 
@@ -214,3 +214,8 @@ def test_a_renewal_that_returns_no_time_is_drawn_with_the_jobs_own_expiry(tmp_pa
     page = run_mistake(tmp_path, "ex02", "renewal_tells_nothing", task=4)
     expiry = re.search(r"lease_until = (\S+) was", part(page, "fields"))[1]
     assert f"worker A until {expiry}" in part(page, "replay-running")
+
+
+def test_a_submit_without_default_arguments_is_listed_with_all_of_them(tmp_path):
+    page = run_mistake(tmp_path, "ex17", "no_wait_after_failure", task=1)
+    assert re.search(r'submit\("\w+", "\w*", 0, None\)', part(page, "script"))
