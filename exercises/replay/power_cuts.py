@@ -53,7 +53,7 @@ def point_to_lost_attribute(replay: Replay, finding: Finding) -> Finding:
             name = lost[0]
             number = replay.moments.index(cut) + 1
             hint = (
-                f"This call uses `self.{name}`, which was `{shorten(old[name])}` before the power cut in call "
+                f"This call uses `self.{name}`, which held `{shorten(old[name])}` before the power cut in call "
                 f"{number}, and `{shorten(new[name])}` after it. How does `__init__` rebuild it?"
             )
             return replace(finding, hint=hint, lines=())

@@ -56,10 +56,9 @@ class JobFinder:
             if isinstance(value, int):
                 outlines[name] = str(value)
             elif isinstance(value, dict):
-                keys = ", ".join(f"{key!r}: …" for key in value)
-                outlines[name] = f"{{{keys}}}"[:MAX_TEXT_CHARS]
+                outlines[name] = f"keys {list(value)}"[:MAX_TEXT_CHARS]
             elif isinstance(value, list | deque | set):
-                outlines[name] = f"[{len(value)} items]"
+                outlines[name] = f"{len(value)} items"
         return outlines
 
     def watch_reads(self) -> None:

@@ -166,7 +166,7 @@ FINDINGS = {
         "the order of its items",
     ),
     "ex07 dead_by_priority": ("dead_letters", "but the check expected `[views of J1, J2]`.", "returned"),
-    "ex19 order_of_the_store": ("poll", "J2 must go first", "and `{'J1': …, 'J10': …, 'J11': …, 'J2'"),
+    "ex19 order_of_the_store": ("poll", "J2 must go first", "and `keys ['J1', 'J10', 'J11', 'J2'"),
     "ex17 empty_lease_accepted": ("poll", "`lease_millis` is 0, so `poll` should raise", "`lease_millis`"),
     "ex19 renewals_pile_up": (
         "renew",
@@ -196,7 +196,7 @@ FINDINGS = {
     "ex19 ids_start_over": (
         "submit",
         'but the check expected `"J3"`.',
-        "`self.count`, which was `2` before the power cut in call 5, and `0`",
+        "`self.count`, which held `2` before the power cut in call 5, and `0`",
     ),
 }
 
