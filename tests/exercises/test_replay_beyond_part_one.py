@@ -14,6 +14,7 @@ from exercises.grader.judging.catalogue import find, load
 from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.process.workspace import open_host
 from exercises.grader.wire import Record
+from exercises.harness.queues.grown_queue import GrownQueue
 from exercises.replay import comparing, notation
 from exercises.replay.comparing import can_replay, record_replay, replay_tape
 from exercises.replay.findings import find_mistake
@@ -134,6 +135,26 @@ def test_a_correct_answer_gets_no_mark(name, file, monkeypatch):
                 assert (moment.differences, moment.same_token) == ((), None), (check.name, moment.call)
             replayed += 1
     assert replayed > 10
+
+
+def test_an_expiry_that_isnt_saved_is_no_lost_change():
+    source = edited(EX19.text("solution.py"), 'expired")\n                self._save(job)', 'expired")')
+    with open_host() as host:
+        session = AnswerSession(EX19, Answer(source, PATH), host)
+        session.begin_check("script")
+        case = Case(session.ask, source)
+        case.begin_again = session.reload
+        case.get_load_seed = lambda: session.load_seed
+        queue = GrownQueue(case, store=True)
+        queue.submit()
+        queue.poll()
+        queue.at(5_000)
+        queue.poll("B")
+        queue.power_cut()
+        queue.view("J1")
+        replay = replay_tape(session, CheckResult("script", 6, 1, "", Verdict.PASS), case.tape)
+    assert [moment.sight.get_job("J1")["status"] for moment in replay.moments[2:4]] == ["PENDING", "RUNNING"]
+    assert find_lost_change(replay) is None
 
 
 # -- what a replay says -----------------------------------------------------------------------------------
@@ -314,6 +335,16 @@ def copy_exercise(name, tmp_path):
     return shutil.copytree(EXERCISES[name].folder, tmp_path / "ex60_mine")
 
 
+def copy_with_first_script(name, steps, tmp_path):
+    """Return a copy whose first check submits J1, lets A poll it, and then takes these steps."""
+    folder = copy_exercise(name, tmp_path)
+    table = folder / "exercise.toml"
+    story = f"story = '''submit -> J1; poll A 10_000 -> J1\n{steps}'''"
+    own_story = re.sub("(?s)story = '''.*?'''", story, table.read_text(encoding="utf-8"), count=1)
+    table.write_text(own_story, encoding="utf-8")
+    return load(folder)
+
+
 @pytest.mark.parametrize(
     ("name", "mistake_id"), [("ex03", "failed_to_the_end"), ("ex05", "rests_after_return")]
 )
@@ -333,16 +364,20 @@ def test_a_teachers_copy_gets_the_same_finding(name, mistake_id, tmp_path):
     ],
 )
 def test_a_teachers_own_rule_gets_no_explanation_from_the_kits_rules(steps, sentence, tmp_path):
-    folder = copy_exercise("ex02", tmp_path)
-    table = folder / "exercise.toml"
-    story = f"story = '''submit -> J1; poll A 10_000 -> J1\n{steps}'''"
-    own_story = re.sub("(?s)story = '''.*?'''", story, table.read_text(encoding="utf-8"), count=1)
-    table.write_text(own_story, encoding="utf-8")
-    copy = load(folder)
+    copy = copy_with_first_script("ex02", steps, tmp_path)
     replay = replay_check(copy, copy.text("solution.py"), copy.checks[0].name)
     finding = find_mistake(replay)
     assert (finding.sentence, finding.moment) == (sentence, replay.moments[-1])
     assert not any(moment.required.is_known or moment.differences for moment in replay.moments)
+
+
+def test_a_lease_of_ex05_never_expires_in_the_replays_rules(tmp_path):
+    copy = copy_with_first_script(
+        "ex05", "99_000: view J1 -> status=RUNNING; complete A; view J1 -> status=SUCCEEDED", tmp_path
+    )
+    source = edited(copy.text("solution.py"), "job.status = Status.SUCCEEDED", "pass")
+    finding = find_mistake(replay_check(copy, source, copy.checks[0].name))
+    assert finding.sentence == "After `complete`, J1's `status` is `RUNNING`, but it should be `SUCCEEDED`."
 
 
 def test_a_teachers_own_setting_isnt_taken_for_the_longest_backoff(tmp_path):
