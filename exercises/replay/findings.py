@@ -194,14 +194,22 @@ def _describe_wrong_value(replay: Replay) -> Finding:
         return finding if finding.lines else replace(finding, hint=hint)
     if check.line is None:
         return Finding(moment, sentence, "Where does that result come from?", call.job_id)
+    if call.method == "dead_letters" and isinstance(got, list) and all(isinstance(item, str) for item in got):
+        job_id, question = _ask_about_list(expected, got)
+        hint = f"Line {check.line.number} returned that list. {question}"
+        return Finding(moment, sentence, hint, job_id, (check.line.number,))
     hint = f"Line {check.line.number} returned that result. Where does each of its values come from?"
-    if (
-        isinstance(got, list)
-        and isinstance(expected, list)
-        and sorted(map(repr, got)) == sorted(map(repr, expected))
-    ):
-        hint = f"Line {check.line.number} returned that list. What decides the order of its items?"
     return Finding(moment, sentence, hint, call.job_id, (check.line.number,))
+
+
+def _ask_about_list(expected: list[str], got: list[str]) -> tuple[str, str]:
+    """Return the first job that is missing, extra or out of place in a list of ids, and a question about it."""
+    if missing := [job_id for job_id in expected if job_id not in got]:
+        return missing[0], f"Why does your code leave out {missing[0]}?"
+    if extra := [job_id for job_id in got if got.count(job_id) > expected.count(job_id)]:
+        return extra[0], f"Where does your code add {extra[0]} when it shouldn't?"
+    misplaced = next(job_id for job_id, wanted in zip(got, expected, strict=True) if job_id != wanted)
+    return misplaced, "What decides the order of its items?"
 
 
 def _compare_with_expected(replay: Replay) -> str:

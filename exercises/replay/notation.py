@@ -4,6 +4,7 @@ from typing import Any
 
 from exercises.grader.wire import STATUSES, Record
 from exercises.harness.queues.grown_model import DEFAULT_TENANT, find_band
+from exercises.harness.queues.grown_queue import TURN
 from exercises.replay.comparing import Replay
 from exercises.replay.observing import RESTART, Call, get_fields
 
@@ -122,7 +123,9 @@ def write_expected(replay: Replay) -> str:
 
 def write_wanted_value(replay: Replay) -> str:
     """Write the value that the check has compared its last result with."""
-    wanted = replay.mismatch.expected if replay.mismatch else None
+    name, wanted, _ = replay.mismatch or ("", None, None)
+    if name == TURN:
+        return str(wanted)
     lists_views = replay.moments[-1].call.method == "dead_letters" and replay.tape.class_name == "JobQueue"
     if lists_views and isinstance(wanted, list):  # the check has compared their ids
         return _write_views(wanted)

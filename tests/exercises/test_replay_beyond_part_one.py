@@ -263,6 +263,12 @@ OWN_MISTAKES = {
         ),
         "After `renew`, J1's `lease_until` is 9,000 ms, but the store has 5,000 ms",
     ),
+    "a token of the wrong type isn't blamed on the cycle": (
+        "ex19",
+        "full_cycle",
+        ("uuid.uuid4().hex", "7"),
+        '`poll` returned `Lease("J5", 7, …)`, but the check expected a token that is a string.',
+    ),
     "a lost field that no call reads is no cause": (
         "ex19",
         "keys_survive",
@@ -283,6 +289,22 @@ def test_a_mistake_in_another_design_gets_a_true_sentence(case):
     name, check, edits, sentence = OWN_MISTAKES[case]
     source = edited(EXERCISES[name].text("solution.py"), *edits)
     assert find_mistake(replay_check(EXERCISES[name], source, check)).sentence.startswith(sentence)
+
+
+@pytest.mark.parametrize(
+    ("result", "job_id", "question"),
+    [
+        ("[]", "J2", "Why does your code leave out J2?"),
+        ("['J2', 'J10', 'J3']", "J3", "Where does your code add J3 when it shouldn't?"),
+        ("['J2', 'J10', 'J10']", "J10", "Where does your code add J10 when it shouldn't?"),
+        ("['J10', 'J2']", "J10", "What decides the order of its items?"),
+    ],
+)
+def test_wrong_dead_letters_point_to_the_job_that_differs(result, job_id, question):
+    ex05 = EXERCISES["ex05"]
+    source = edited(ex05.text("solution.py"), 'all dead jobs."""', f'"""\n        return {result}')
+    finding = find_mistake(replay_check(ex05, source, "two_before_ten"))
+    assert (finding.job_id, finding.hint.partition(". ")[2]) == (job_id, question)
 
 
 def test_a_key_that_looks_like_an_id_isnt_taken_for_a_job():
