@@ -194,12 +194,11 @@ def _describe_wrong_value(replay: Replay) -> Finding:
         return finding if finding.lines else replace(finding, hint=hint)
     if check.line is None:
         return Finding(moment, sentence, "Where does that result come from?", call.job_id)
+    job_id, question = call.job_id, "Where does each of its values come from?"
     if call.method == "dead_letters" and isinstance(got, list) and all(isinstance(item, str) for item in got):
         job_id, question = _ask_about_list(expected, got)
-        hint = f"Line {check.line.number} returned that list. {question}"
-        return Finding(moment, sentence, hint, job_id, (check.line.number,))
-    hint = f"Line {check.line.number} returned that result. Where does each of its values come from?"
-    return Finding(moment, sentence, hint, call.job_id, (check.line.number,))
+    hint = f"Line {check.line.number} returned that result. {question}"
+    return Finding(moment, sentence, hint, job_id, (check.line.number,))
 
 
 def _ask_about_list(expected: list[str], got: list[str]) -> tuple[str, str]:
