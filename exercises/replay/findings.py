@@ -5,6 +5,7 @@ A sentence says only what was seen and what the rules require.
 
 from dataclasses import replace
 
+from exercises.grader.judging.acts import Mismatch
 from exercises.grader.judging.records import HANG_LABELS, Verdict
 from exercises.harness.oracle import DEAD, EXPIRED, PENDING, RUNNING, Job
 from exercises.harness.queues.grown_queue import SERVED_TWICE
@@ -184,7 +185,7 @@ def _describe_wrong_value(replay: Replay) -> Finding:
         return Finding(moment, sentence, hint, call.job_id)
     if call.method == "submit":
         return point_to_id(replay, Finding(moment, sentence, "", call.job_id))
-    name, expected, got = replay.mismatch or ("", None, None)
+    name, expected, got = replay.mismatch or Mismatch("", None, None)
     name = JOB_FIELDS.get(name, name)
     stored = moment.sight.get_stored(call.job_id)
     if name in stored and is_same(stored[name], got):
