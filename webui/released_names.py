@@ -4,6 +4,7 @@ MOVED = {
     "webui.bench.growth": "webui.bench.latency",
     "webui.bench.races": "webui.bench.tables",
     "webui.compare.driver": "webui.compare.processes",
+    "webui.front.listings": "",
     "webui.site.manual": "webui.reading.manual",
 }
 

@@ -27,7 +27,7 @@
       if (across > 2 && down > 1 && !other.contains(one)) found.push(`overlap: ${name} | ${second}`);
     }
   });
-  if (boxes.length < (document.querySelector(".held") ? 35 : 50)) found.push("there is next to nothing");
+  if (boxes.length < (document.querySelector(".held, .calm, .in-trial") ? 30 : 50)) found.push("there is next to nothing");
   if (document.documentElement.scrollWidth > innerWidth) found.push("wider than the window");
   return found;
 };

@@ -12,7 +12,7 @@ STEP = "htmx.ajax('POST', '/play/moves', { source: '#world', values: { move: 'st
 
 
 def held_pictures(page, address):
-    """Press what stands out until the tour ends. Yield at each discovery and at each comparison."""
+    """Press what stands out until the tour ends. Yield at each harm and at each comparison."""
     page.emulate_media(reduced_motion="reduce")
     # Only steps move the clock, so a slow machine sees the same pictures.
     page.add_init_script("window.setInterval = () => 0")
@@ -21,7 +21,7 @@ def held_pictures(page, address):
     for _ in range(150):
         if "six ways" in caption.inner_text():
             return
-        if page.locator(".held").count() and not page.locator("#again").count():
+        if page.locator(".held").count():
             yield page.locator("#scene").get_attribute("class")
         if nudged.count():
             before = caption.text_content()
@@ -39,7 +39,9 @@ def is_caption_clear_of_scene(page):
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize(("address", "width", "height"), [("", 1366, 768), ("", 390, 664), ("play", 900, 1240)])
+@pytest.mark.parametrize(
+    ("address", "width", "height"), [("", 1366, 650), ("", 1024, 650), ("", 390, 664), ("play", 900, 1240)]
+)
 def test_each_held_picture_and_its_caption_are_wholly_in_sight(new_context, site, address, width, height):
     page = new_context().new_page()
     page.set_viewport_size({"width": width, "height": height})
@@ -49,15 +51,14 @@ def test_each_held_picture_and_its_caption_are_wholly_in_sight(new_context, site
             expect(page.locator(part)).to_be_in_viewport(ratio=0.99)
         assert is_caption_clear_of_scene(page), picture
         comparisons.append(page.locator("#comparison").count())
-    assert comparisons == [0, 1] * 5
+    assert comparisons == [0, 1] * 6
 
-    for part in ("#results", "#build"):
-        expect(page.locator(part)).to_be_in_viewport(ratio=0.99)
+    expect(page.locator("#build")).to_be_in_viewport(ratio=0.99)
     if not address:
         check_access(page, [("light", width), ("dark", width)])
         page.set_viewport_size({"width": width, "height": height})
-        page.get_by_role("link", name="Build your own queue").click()
-        expect(page.get_by_role("heading", name="Task 1:")).to_be_in_viewport()
+        page.locator("#build").click()
+        page.wait_for_url("**/lessons/00_start_here")
 
 
 @pytest.mark.weekly
@@ -91,4 +92,13 @@ def test_a_click_on_the_job_in_a_workers_hand_follows_it(page, site):
 def test_the_pages_own_ticks_are_held_too(page, site):
     page.goto(site)
     page.locator("#crash-A").click()
-    expect(page.locator("#scene.held .stuck")).to_be_visible()
+    expect(page.locator("#scene.held")).to_be_visible()
+
+
+def test_with_reduced_motion_the_page_waits_for_a_press(page, site):
+    page.emulate_media(reduced_motion="reduce")
+    page.goto(site)
+    expect(page.locator("#pause")).to_have_text("Play")
+    expect(page.locator("time")).to_have_text("0:25")
+    page.locator("#pause").click()
+    expect(page.locator("time")).to_have_text("0:26")

@@ -75,8 +75,8 @@ class Camera:
             self.tick()
         raise AssertionError(f"the caption never said {words!r}")
 
-    def press(self, name):
-        button = self.page.get_by_role("button", name=name).first
+    def press(self, selector):
+        button = self.page.locator(selector)
         box = button.bounding_box()
         x, y = box["x"] - self.box["x"] + box["width"] * 0.85, box["y"] - self.box["y"] + box["height"] * 0.4
         for share in (0.3, 0.5, 0.7, 1):
@@ -96,26 +96,28 @@ def record(page, folder):
 
 
 def play(page, site, clock):
-    """Make a zombie pay twice, then follow a broken job. Return all frames, and the one before Wake."""
+    """Make a zombie pay twice, and replay that with a key. Return all frames, and the one before Wake."""
     page.set_viewport_size({"width": 1136, "height": 800})
     page.emulate_media(color_scheme="light")
     page.add_init_script("window.setInterval = () => 0")
     page.goto(site)
+    page.evaluate(MOVE, "next twice")
     page.wait_for_function("() => !document.getAnimations().some((one) => one instanceof CSSTransition)")
     devtools = page.context.new_cdp_session(page)
     devtools.send("Animation.setPlaybackRate", {"playbackRate": 0})
     camera = Camera(page, clock)
     camera.wait(1400)
-    camera.press("Freeze")
+    camera.press("#freeze-A")
     camera.wait_for("Now wake")
-    camera.wait(1000)
+    camera.wait(2600)
     still = camera.frames[-1]
-    camera.press("Wake")
-    camera.pointer = (camera.box["width"] * 0.82, camera.box["height"] * 0.1)  # clear of the words that come
+    camera.press("#freeze-A")
+    camera.pointer = (camera.box["width"] * 0.82, camera.box["height"] * 0.22)  # clear of the words that come
     camera.wait_for("can't undo the payment")
     camera.wait(4000)
-    camera.press("Add broken job")
-    camera.wait_for("A dead letter")
+    camera.press("#cure")
+    camera.wait_for("Paid once")
+    camera.wait(1000)
     camera.shoot(600)  # the jobs come to rest
     return camera.frames, still
 

@@ -7,6 +7,8 @@ import pytest
 from tests.webui.pages import HTMX, Parsed, words
 from webui.front.workers import TICK
 
+UNDER_OPTIONS = ("rate", "cure dead", "cure storm", "cure backlog")
+
 
 class Visitor:
     """Has the page open, and presses only the buttons that it shows. Posts without `guided`."""
@@ -25,6 +27,8 @@ class Visitor:
 
     def press(self, *moves):
         for move in moves:
+            if move.startswith(UNDER_OPTIONS) and move not in self.moves:
+                self.post("show options")
             assert move in self.moves
             self.post(move)
 
@@ -91,7 +95,7 @@ class Visitor:
 
     @property
     def green(self):
-        return set(re.findall(r'class="ok" data-found="(\w+)"', self.html))
+        return set(re.findall(r'class="ok"\s+data-found="(\w+)"', self.html))
 
     @property
     def world(self):
@@ -120,8 +124,8 @@ class GuidedVisitor(Visitor):
 
     @property
     def comparison(self):
-        """Each measure's values, without and with the cure."""
+        """Each measure's values, without and with the fix."""
         values = {}
-        for name, value in re.findall(r'data-measure="(\w+)">\s*<div>\s*<b>([-\d.]+)', self.html):
+        for name, value in re.findall(r'data-measure="(\w+)">([\d.]+)', self.html):
             values.setdefault(name, []).append(float(value))
         return values

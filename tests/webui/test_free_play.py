@@ -67,7 +67,7 @@ def test_a_learner_reaches_the_three_goals_and_the_end_says_what_the_run_survive
     assert player.plays.goals == {"zombie", "rescue"}
 
     ending = player.do("crash B", "restart B", "submit broken", 40)
-    survived = "1 crash, 1 zombie, 1 outage and 1 broken job"
+    survived = "1 crash, 1 zombie, 1 outage and 1 poison job"
     assert ending == f"ok: Your queue survived {survived}. The bank paid 33 invoices: 0 paid twice, 0 unpaid."
     assert player.state.is_over
 

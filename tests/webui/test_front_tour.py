@@ -1,18 +1,42 @@
-"""The front page's tour: held pictures, replays, and captions that are true of the picture."""
+"""The front page's tour: six troubles without and with their fixes, and captions that are true."""
 
 import random
 import re
+import subprocess
+import sys
+from html import unescape
+from itertools import groupby, permutations
 
 import pytest
 
+from exercises.course import IDEAS
 from jobqueue import ManualClock
+from tests.exercises.own_queue_stages import after_task
+from tests.webui.exercise_tab import Page
 from tests.webui.front_visitor import GuidedVisitor, Visitor
-from tests.webui.pages import Parsed, words
+from tests.webui.pages import HTMX, words
 from webui.front import replay, visitors
 from webui.front.troubles import TROUBLES
-from webui.front.workers import TICK
+from webui.front.workers import TICK, Fix
+from webui.front.world import FrontWorld
 
-CAUSES = {"crash": "crash A", "dead": "submit broken", "storm": "bank off", "backlog": "rate 5"}
+CAUSES = {
+    "crash": "crash A",
+    "zombie": "freeze A",
+    "twice": "freeze A",
+    "outage": "bank off",
+    "poison": "submit broken",
+    "slow": "submit slow",
+}
+HARMS = {
+    "crash": "You broke it",
+    "zombie": "The score went backward!",
+    "twice": "Paid twice!",
+    "outage": "died. With no delay",
+    "poison": "will never end",
+    "slow": "A good job died.",
+}
+ALL_FIXED = ".".join(f"{trouble}-cured" for trouble in TROUBLES)
 
 
 @pytest.fixture(autouse=True)
@@ -25,56 +49,238 @@ def visitor(app):
     return GuidedVisitor(app)
 
 
-def discover(visitor, trouble):
-    visitor.press(CAUSES[trouble])
-    visitor.wait_for_hold()
-    assert visitor.caption.startswith(TROUBLES[trouble].title)
+def watch_until_held(visitor):
+    """Wait for a result, and wake a zombie when the caption says so."""
+    for _ in range(100):
+        if visitor.is_held:
+            return
+        visitor.post(visitor.nudged[0] if visitor.nudged else "tick", after=3 * TICK)
+    pytest.fail(f"nothing held the picture: {visitor.caption}")
 
 
-@pytest.mark.weekly
-@pytest.mark.parametrize("hesitation", [0, 7, 15, 26, 44, 61, 300])
-def test_somebody_who_only_obeys_cures_all_six_and_sees_each_gain_and_cost(visitor, hesitation):
-    results = {}
-    for _ in range(600):
-        visitor.post("tick")
+def cause(visitor, trouble):
+    visitor.press(f"next {trouble}", CAUSES[trouble])
+    watch_until_held(visitor)
+    assert HARMS[trouble] in visitor.caption
+
+
+def run_until_stopped(world):
+    """Return the real milliseconds until the page stops the clock."""
+    for ticks in range(100):
+        if world.is_stopped:
+            return ticks * TICK
+        world.run(1)
+    pytest.fail("the clock never stopped")
+
+
+def open_with_cookie(visitor, cards):
+    visitor.client.set_cookie("world", f"gone:{cards}")
+    visitor.html = visitor.client.get("/").text
+
+
+# -- the tour ----------------------------------------------------------------------------------------------
+
+
+@pytest.mark.slow
+def test_somebody_who_only_obeys_sees_each_harm_and_fixes_it_without_a_long_wait(visitor):
+    comparisons, captions, presses = [], [], []
+    visitor.post("tick")
+    while "six ways" not in visitor.caption and len(captions) < 400:
         assert contradictions(visitor) == []
-        results |= visitor.comparison
+        if visitor.comparison:
+            comparisons.append(visitor.comparison)
         if visitor.nudged:
-            visitor.world.run(hesitation)
             (move,) = visitor.nudged
             visitor.press(move)
-        if "You broke the queue in six ways" in visitor.caption:
-            break
+            presses.append((move, len(captions) * TICK))
+        else:
+            captions.append(visitor.caption)
+            visitor.post("tick")
 
+    assert comparisons == [
+        {"unfinished": [1, 0], "attempts": [1, 2]},
+        {"overwritten": [1, 0], "attempts": [2, 2]},
+        {"duplicates": [1, 0], "keys": [0, 9]},
+        {"dead": [2, 0], "longest_delay": [0, 4]},
+        {"attempts": [8, 4], "dead": [0, 1]},
+        {"dead": [1, 0], "heartbeats": [0, 17]},
+    ]
     assert visitor.green == set(TROUBLES)
-    assert not {"restart A", "wake A", "bank on", "cancel"} & set(visitor.moves)
-    assert (results["payments"], results["attempts"], results["lost"]) == ([2, 1], [4, 1], [0, 1])
-    for gain in ("stuck", "calls", "pending"):
-        assert results[gain][0] > results[gain][1] > 0
-    for cost in ("keys", "heartbeats", "held", "away"):
-        assert 0 == results[cost][0] < results[cost][1]
-    first, second = map(sum, zip(results["pending"], results["away"], results["taken"], strict=True))
-    assert first == second
+    assert re.search(r'id="build"[^>]*href="/lessons/00_start_here"', visitor.html)
+    assert max(len(list(ticks)) for _, ticks in groupby(captions)) * TICK <= 6000
 
-    ending = visitor.html.partition('id="results"')[2].partition("</div>")[0]
-    assert "missed calls: {:g} → {:g}".format(*results["calls"]) in ending
-    assert re.findall(r'href="/lessons/(\w+?)_', ending) == ["03", "08b", "02b", "05", "10", "10"]
-    assert re.search(r'id="build"[^>]*href="/exercises/ex18"', ending)
+    # The surprise comes after nine presses and 22 s of watching, and no earlier caption gives it away.
+    position = [move for move, _ in presses].index("cure twice on")
+    assert (position, presses[position][1] <= 22_000) == (9, True)
+    assert not [text for text in captions[: presses[position - 1][1] // TICK] if "twice" in text]
 
 
-@pytest.mark.sampled(1)
-@pytest.mark.parametrize("trouble", CAUSES)
-def test_a_first_discovery_holds_until_the_visitor_goes_on_and_a_repeated_one_does_not(visitor, trouble):
-    discover(visitor, trouble)
-    held, queue = visitor.html, visitor.world.queue
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize("trouble", TROUBLES)
+@pytest.mark.parametrize("name", "ABC")
+def test_a_trouble_and_its_replay_work_at_any_moment_and_take_seconds(trouble, name):
+    for hesitation in range(0, 200, 23):
+        world = FrontWorld()
+        if trouble == "zombie":
+            world.play("next zombie")
+        world.run(hesitation)
+        world.play(CAUSES[trouble].replace(" A", f" {name}"))
+        waits = [run_until_stopped(world)]
+        if world.is_waiting:
+            world.play(f"wake {name}")
+            waits.append(run_until_stopped(world))
+        assert world.trouble_to_fix == trouble, hesitation
+        world.play("again")
+        waits.append(run_until_stopped(world))
+        assert (world.cards.fixed, max(waits) <= 9000) == ({trouble}, True), hesitation
+
+
+def test_without_tokens_a_zombies_old_result_replaces_the_new_one_and_nobody_is_paid_twice(visitor):
+    cause(visitor, "zombie")
+    job_id = visitor.followed.id
+    newer, older = re.search(r"had saved (\S+)\. .* its old (\S+)\.", visitor.caption).groups()
+    assert (visitor.world.queue.view(job_id).result, visitor.world.bank.paid_twice) == (older, 0)
+    assert f"Saved score: {newer} → {older} from A" in words(visitor.html)
+    visitor.press(visitor.offer)
+    watch_until_held(visitor)
+    assert visitor.world.queue.view(job_id).result == newer != older
+
+
+def test_the_clock_waits_for_the_visitor_to_wake_the_zombie_unless_they_press_play(visitor):
+    visitor.press("freeze A")
+    visitor.wait_for("Now wake A")
+    waiting = visitor.html
     visitor.post("tick", after=1000)
-    assert visitor.html == held
+    assert (visitor.html, visitor.nudged) == (waiting, ["wake A"])
+    visitor.press("play")
+    visitor.wait(10)
+    visitor.press("wake A")
+    watch_until_held(visitor)
+    assert visitor.offer == "cure twice on"
 
-    for move in ("play", "restart A", "bank on", "rate 1", "cancel", "tick", CAUSES[trouble]):
+
+def test_a_faster_clock_says_how_fast_it_is_and_so_does_the_step(visitor):
+    visitor.press("crash A", "step")
+    assert "+12 s ▶▶ 12\N{MULTIPLICATION SIGN} speed" in words(visitor.html)
+    before = visitor.world.clock.now()
+    visitor.press("step")
+    assert visitor.world.clock.now() == before + 12_000
+
+
+def test_a_replay_starts_from_the_visitors_own_queue_even_after_an_earlier_trial(visitor):
+    def state():
+        return [(job.id, job.status, job.submitted_at) for job in visitor.world.queue.list_jobs(limit=1000)]
+
+    visitor.press("bank off")
+    watch_until_held(visitor)
+    for move in ("play", "submit urgent", "submit delayed"):
         visitor.post(move)
-    visitor.wait_for(TROUBLES[trouble].title)
-    visitor.world.run(50)
-    assert (visitor.world.is_stopped, visitor.world.queue) == (False, queue)
+        visitor.wait(12)
+    visitor.press("submit slow")
+    before = state()
+    watch_until_held(visitor)
+    visitor.press(visitor.offer)
+    visitor.post("again")  # it finds the replay running
+    assert state() == before
+    watch_until_held(visitor)
+    assert visitor.comparison["dead"] == [1, 0]
+
+
+@pytest.mark.parametrize(("move", "is_compared"), [("submit fine", False), ("show J1", True), ("play", True)])
+def test_interfering_ends_the_comparison_and_looking_does_not(visitor, move, is_compared):
+    cause(visitor, "slow")
+    visitor.press(visitor.offer)
+    visitor.post(move)
+    visitor.world.run(100)
+    visitor.post("tick")
+    assert bool(visitor.comparison) == is_compared
+    assert "↻" not in visitor.caption
+
+
+def test_an_interrupted_outage_does_not_claim_to_end_and_names_the_jobs_that_die(visitor):
+    visitor.press("next outage", "bank off", "crash B")
+    visitor.wait(20)
+    assert re.fullmatch(r"A good job died\. .* B is still down\. The bank is still down\.", visitor.caption)
+
+
+def test_a_zombie_that_wakes_before_its_rival_reports_overwrites_nothing_and_gets_no_result(visitor):
+    visitor.press("next zombie", "freeze A")
+    while visitor.followed.status == "RUNNING":
+        visitor.post("tick")
+    visitor.press("wake A")
+    visitor.wait_for("The queue accepted a zombie's report")
+    assert (visitor.is_held, visitor.green) == (False, set())
+
+
+@pytest.mark.parametrize(("bound", "enough"), [("MAX_JOURNAL_MOVES", 2), ("MAX_JOURNAL_MILLIS", 25_000)])
+def test_a_queue_with_too_long_a_past_has_no_trial(monkeypatch, bound, enough):
+    for limit in (enough, enough - 1):
+        monkeypatch.setattr(replay, bound, limit)
+        world = FrontWorld()
+        world.play("submit broken")
+        assert bool(world.trial) == (limit == enough)
+
+
+# -- ignoring the tour -------------------------------------------------------------------------------------
+
+
+@pytest.mark.sampled(3)
+@pytest.mark.parametrize("order", list(permutations(["crash", "twice", "outage", "poison", "slow"]))[::7])
+def test_each_trouble_gets_its_result_and_its_credit_in_any_order(visitor, order):
+    for trouble in order:
+        visitor.press(CAUSES[trouble].replace("A", "B" if trouble == "crash" else "C"))
+        watch_until_held(visitor)
+        assert HARMS[trouble] in visitor.caption
+    assert (visitor.found, visitor.green) == (set(TROUBLES), set())
+
+
+def test_all_troubles_at_once_get_credit_and_so_do_fixes_that_are_switched_by_hand(visitor):
+    visitor.press("crash A", "freeze B", "submit broken", "submit slow", "bank off")
+    visitor.wait(4)
+    visitor.press("bank on", "restart A")
+    visitor.wait(30)
+    visitor.press("wake B")
+    visitor.wait(5)
+    assert (visitor.found, visitor.green) == (set(TROUBLES), set())
+
+    visitor.press("cure crash on", "submit slow")
+    visitor.wait(15)
+    assert visitor.green == {"slow"}
+
+
+def test_a_move_that_needs_leases_gets_them_unless_the_visitor_has_switched_them_off(visitor):
+    visitor.press("crash A", "freeze B")
+    visitor.wait(6)
+    assert visitor.caption.startswith("You made a zombie")
+    visitor.press("wake B", "cure lease off", "freeze C")
+    visitor.wait(6)
+    assert "zombie" not in re.search(r'aria-label="Worker C"[^>]*>', visitor.html)[0]
+
+
+def test_without_leases_a_restarted_worker_hands_its_job_back_and_with_them_the_lease_does(visitor):
+    cause(visitor, "crash")
+    job_id = visitor.followed.id
+    visitor.press("play", "restart A")
+    assert (visitor.followed.status, f"handed {job_id} back" in visitor.caption) == ("PENDING", True)
+
+    cause(visitor, "crash")
+    visitor.press("play", "cure lease on")
+    visitor.wait_for("so the queue took", seconds=6)
+    assert visitor.green == {"crash"}
+
+
+def test_a_script_that_knows_no_tour_keeps_its_clock_going_and_makes_progress(app):
+    script = Visitor(app)
+    script.press("crash A", "submit broken", "submit slow", "bank off")
+    began = script.world.clock.now()
+    for move in [*["tick"] * 10, "bank on", *["tick"] * 90]:
+        script.post(move)
+    assert script.world.clock.now() == began + 100 * TICK
+    assert script.fields["cards"] == "crash-cured.outage-cured.poison-cured.slow.zombie-cured"
+    assert script.client.get_cookie("world").value.endswith(script.fields["cards"])
+
+
+# -- the first screen, and the cards -----------------------------------------------------------------------
 
 
 def main_links(page):
@@ -87,11 +293,32 @@ def come_back(visitor, address="/"):
     visitor.html = visitor.client.get(address).text
 
 
-def test_a_newcomers_main_button_is_freeze(visitor):
-    assert (visitor.nudged, main_links(visitor.html)) == (["freeze A"], [])
+def test_a_newcomers_main_button_is_crash(visitor):
+    assert (visitor.nudged, main_links(visitor.html)) == (["crash A"], [])
 
 
-@pytest.mark.parametrize("cards", ["", "twice-cured.zombie-cured"])
+@pytest.mark.slow
+def test_somebody_who_only_watches_sees_a_job_back_off_and_die_within_thirty_seconds(visitor):
+    dead, has_backed_off = visitor.counts["dead"], False
+    for _ in range(30_000 // TICK):
+        visitor.post("tick")
+        has_backed_off |= "1 backing off" in words(visitor.html)
+    assert (has_backed_off, visitor.counts["dead"], visitor.found) == (True, dead + 1, set())
+
+
+def test_with_reduced_motion_the_clock_waits_for_the_first_press(visitor):
+    def tick():
+        visitor.app.extensions["visitors"].real_time.advance(TICK)
+        form = visitor.fields | {"move": "tick", "still": "1"}
+        visitor.html = visitor.client.post(visitor.action, data=form, headers=HTMX).text
+        return visitor.world.clock.now()
+
+    assert (tick(), tick(), visitor.nudged) == (25_000, 25_000, ["crash A"])
+    visitor.press("crash A")
+    assert tick() == 25_000 + TICK
+
+
+@pytest.mark.parametrize("cards", ["", "twice-cured.crash-cured"])
 def test_a_returning_learners_only_main_button_continues_the_course(visitor, cards):
     visitor.client.set_cookie("world", f"gone:{cards}")
     come_back(visitor)
@@ -105,251 +332,112 @@ def test_a_returning_learners_only_main_button_continues_the_course(visitor, car
 def test_a_returning_learner_who_plays_gets_the_tour(visitor):
     come_back(visitor)
     visitor.press("pause", "play")
-    assert visitor.caption.startswith("Next: freeze a worker")
-    assert visitor.nudged == ["freeze A"]
+    assert visitor.nudged == ["crash A"]
 
 
-def test_a_lessons_frame_has_no_course_to_continue(visitor):
+def test_a_lessons_frame_has_no_course_to_continue_and_its_zombie_pays_twice(visitor):
     come_back(visitor, "/play")
-    assert (visitor.caption, visitor.nudged) == ("Start here: press Freeze on a worker.", ["freeze A"])
-
-
-def test_the_score_counts_only_the_fixes_that_the_visitor_switched_on(visitor):
-    def score():
-        return words(re.search(r'id="six".*?<span>(.*?)</span>', visitor.html, re.DOTALL)[1])
-
-    visitor.make_a_zombie()
-    visitor.press("wake A")
-    visitor.wait_for_hold()
-    assert score() == "You've caused 2. The token check was on from the start."
-    visitor.press(visitor.offer, "again")
-    visitor.wait_for_hold()
-    assert score() == "You've caused 2 and fixed 1. The token check was on from the start."
-
-
-def test_the_label_beside_a_dead_jobs_worker_continues_its_status(visitor):
-    discover(visitor, "dead")
-    status, label = re.search(
-        r'class="status">([^<]*failed)</b>.*?class="payment"><b>(.*?)</b>', visitor.html, re.DOTALL
-    ).groups()
-    assert words(f"{status} {label}").endswith("'s job failed for the last time")
-
-
-def test_a_script_that_knows_no_holds_keeps_its_clock_going(app):
-    script = Visitor(app)
-    script.press(*CAUSES.values())
-    began = script.world.clock.now()
-    for _ in range(100):
-        script.post("tick")
-    assert (script.found, script.world.clock.now()) == (set(CAUSES), began + 100 * TICK)
-
-
-@pytest.mark.sampled(1)
-@pytest.mark.parametrize("trouble", CAUSES)
-def test_a_replay_starts_from_the_visitors_own_queue(visitor, trouble):
-    def state():
-        jobs = visitor.world.queue.list_jobs(limit=1000)
-        return visitor.world.rules, [(job.id, job.type, job.status, job.submitted_at) for job in jobs]
-
-    for move in ("rule lease 10", "submit urgent", "freeze B", "wake B", "submit delayed"):
-        visitor.post(move)
-        visitor.wait(2)
-    visitor.press(CAUSES[trouble])
-    caused_at, before = visitor.world.clock.now(), state()
-    visitor.wait_for_hold()
-    visitor.press(visitor.offer, "again")
-    visitor.post("again")  # a double click
-    assert "Replay" in visitor.caption
-    visitor.world.run((caused_at - visitor.world.clock.now()) // TICK)
-    assert state() == before
-    visitor.wait_for_hold()
-    assert visitor.comparison
-
-
-@pytest.mark.weekly
-@pytest.mark.parametrize("hesitation", [1, 3, 6])
-def test_the_storm_and_its_replay_take_the_same_time_of_at_most_eight_seconds(visitor, hesitation):
-    visitor.post("next")
-    visitor.wait(hesitation)
-    visitor.press("bank off")
-    seconds = visitor.wait_for_hold()
-    visitor.press(visitor.offer, "again")
-    began = visitor.world.clock.now()
-    visitor.wait_for("the bank is up again")
-    assert (visitor.world.clock.now() - began) / 1000 == seconds <= 8
-
-
-@pytest.mark.weekly
-def test_the_breakers_replay_ends_with_the_held_invoices_paid(visitor):
-    discover(visitor, "storm")
-    visitor.press(visitor.offer, "again")
-    visitor.wait_for("the bank is up again")
-    held = visitor.world.queue.list_jobs(status="PENDING", type="invoice")
-    visitor.wait_for_hold()
-    assert {visitor.world.queue.view(job.id).status for job in held} == {"SUCCEEDED"}
-    assert f"has paid {len(held)} of {len(held)}" in visitor.caption
-
-
-@pytest.mark.weekly
-def test_fail_fast_loses_a_job_that_a_retry_saved(visitor):
-    discover(visitor, "dead")
-    first_queue = visitor.world.queue
-    visitor.press(visitor.offer, "again")
-    visitor.wait_for_hold()
-    lost = re.search(r"So did photo (J\d+)", visitor.caption)[1]
-    assert (first_queue.view(lost).status, first_queue.view(lost).attempts) == ("SUCCEEDED", 2)
-    assert visitor.world.queue.view(lost).status == "DEAD"
-
-
-@pytest.mark.weekly
-def test_after_many_troubles_at_once_only_comparisons_cure_and_the_tour_still_ends(visitor):
-    visitor.press("bank off", "rate 5", "crash A")
-    visitor.wait(10)
-    visitor.press("cure storm on", "cure backlog on", "cure crash on")
-    assert "Now restart A. Then crash a busy worker." in visitor.caption
-    assert visitor.nudged == ["restart A"]
-    visitor.wait(10)
-    assert visitor.green == set()
-
-    visitor.press("next")
-    for _ in range(600):
-        visitor.post(visitor.nudged[0] if visitor.nudged else "tick", after=3 * TICK)
-        if 'id="results"' in visitor.html:
-            break
-    assert set(visitor.world.gains) == {"twice", *CAUSES}, visitor.caption
-
-
-@pytest.mark.weekly
-@pytest.mark.parametrize("trouble", CAUSES)
-@pytest.mark.parametrize(("move", "is_compared"), [("submit fine", False), ("show J1", True), ("play", True)])
-def test_interfering_ends_the_comparison_and_looking_does_not(visitor, trouble, move, is_compared):
-    discover(visitor, trouble)
-    visitor.press(visitor.offer, "again")
-    visitor.post(move)
-    assert ("interrupted the replay" in visitor.caption) != is_compared
-    visitor.world.run(100)
-    visitor.post("tick")
-    assert bool(visitor.comparison) == is_compared
-    assert "Replay" not in visitor.caption
-
-
-@pytest.mark.weekly
-def test_no_comparison_is_shown_if_the_cures_head_start_changes_the_state(visitor):
-    visitor.post("rule lease 10")
-    while visitor.world.workers["B"].worked:  # until B has just polled
-        visitor.post("tick")
+    assert visitor.caption.startswith("Start here")
     visitor.press("freeze B")
-    visitor.wait(2)  # with heartbeats, B's lease has run out by now
-    discover(visitor, "crash")
-    visitor.press(visitor.offer, "again")
-    visitor.wait_for_hold()
-    assert not visitor.comparison
+    watch_until_held(visitor)
+    assert visitor.caption.startswith("Paid twice!")
 
 
-@pytest.mark.parametrize("bound", ["MAX_JOURNAL_MOVES", "MAX_JOURNAL_MILLIS"])
-def test_a_queue_with_too_long_a_past_is_not_replayed(visitor, monkeypatch, bound):
-    monkeypatch.setattr(replay, bound, 0)
-    discover(visitor, "dead")
-    visitor.press(visitor.offer)
-    assert ("again" in visitor.moves, visitor.world.journal.moves) == (False, [])
-    assert visitor.caption == "Fail fast: on. Now add a broken job."
+@pytest.mark.parametrize(
+    ("cards", "found", "fixed"),
+    [
+        ("backlog.crash.dead.storm.twice.zombie", "crash outage poison twice zombie", ""),
+        (
+            "backlog-cured.crash-cured.dead-cured.storm-cured.twice",
+            "crash outage poison twice",
+            "crash outage poison",
+        ),
+    ],
+)
+def test_a_cookie_of_an_earlier_release_keeps_each_card_that_has_a_successor(visitor, cards, found, fixed):
+    open_with_cookie(visitor, cards)
+    assert (visitor.found, visitor.green) == (set(found.split()), set(fixed.split()))
 
 
-def test_a_returning_visitor_sees_no_half_comparison(visitor):
-    visitor.client.set_cookie("world", ":dead")
-    visitor.html = visitor.client.get("/").text
-    visitor.press("cure dead on", "submit broken")
-    visitor.wait_for_hold()
-    assert (visitor.comparison, visitor.nudged) == ({}, ["next"])
+def list_card_links(page):
+    cards = re.findall(r'<p id="learn-\w+".*?</p>', page, re.DOTALL)
+    return [(*re.findall(r'href="([^"]+)"', card), "✓" in card) for card in cards]
 
 
-def test_a_zombie_is_the_news_again_after_a_hold(visitor):
-    visitor.make_a_zombie("B")
-    discover(visitor, "crash")
-    visitor.press("play")
-    assert visitor.caption.startswith("You made a zombie")
+@pytest.mark.slow
+def test_each_card_leads_to_its_lesson_and_task_and_has_a_tick_once_that_task_has_passed(tmp_path):
+    page = Page(tmp_path, "ex18", task=2)
+    client = page.client
+    lessons = [f"/lessons/{IDEAS[number].lesson}" for number in ("02", "03", "03", "04", "05", "02b")]
+    tasks = [*(f"/build?task={task}" for task in (2, 3, "pay", 4, 5)), "/build?exercise=ex19&amp;task=1"]
+    assert list_card_links(client.get("/").text) == list(zip(lessons, tasks, [False] * 6, strict=True))
+    page.run(after_task(2))
+    assert [has_tick for *_, has_tick in list_card_links(client.get("/").text)] == [True, *[False] * 5]
 
 
-@pytest.mark.weekly
-def test_later_news_still_says_that_a_worker_is_down(visitor):
-    discover(visitor, "crash")
-    discover(visitor, "dead")
-    visitor.press("play")
-    assert visitor.caption.endswith("Restart A, or press Next.")
-
-
-def test_a_job_that_overtakes_says_why_after_the_first_move(visitor):
-    assert "overtakes" not in visitor.html
-    discover(visitor, "backlog")
-    tagged = re.findall(r'id="(J\d+)"\s+class="[^"]*overtakes', visitor.html)
-    assert {visitor.world.queue.view(job_id).priority for job_id in tagged} == {1}
-
-
-@pytest.mark.weekly
-@pytest.mark.parametrize("move", ["bank off", "rate 5"])
-def test_an_ended_jobs_drawer_makes_way_for_the_next_trouble(visitor, move):
-    visitor.press("show J1", move)
-    assert 'id="drawer"' not in visitor.html
-
-
-@pytest.mark.weekly
-def test_the_options_say_what_heartbeats_do_to_the_lease(visitor):
-    visitor.post("show options")
-    assert "every lease is" not in visitor.html
-    visitor.post("cure crash on")
-    assert "every lease is 1.6 s" in visitor.html
-
-
-@pytest.mark.weekly
-def test_the_backlog_links_to_a_run_without_an_outage(visitor):
-    discover(visitor, "backlog")
-    (address,) = set(re.findall(r'href="(/load\?[^"]+)"', visitor.html))
-    sliders = {field.get("name"): field for field in Parsed(visitor.client.get(address).text).all("input")}
-    assert sliders["outage_millis"]["aria-valuetext"] == "0 s"
+def test_the_code_runs_as_printed(client):
+    lines = re.findall(r"<code data-line=[^>]*>(.*?)</code>", client.get("/").text)
+    source = "\n".join(unescape(re.sub(r"<[^>]+>", "", line)) for line in lines)
+    program = f"{source}\nprint(queue.view('J1').status)"
+    ran = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
+    assert ran.stdout.splitlines()[1::2] == ["pay $20 with key J1", "SUCCEEDED"]
+    assert sorted(re.findall(r"# (\d)\.", source)) == list("123456")
 
 
 # -- captions against pictures -----------------------------------------------------------------------------
 
 
 def claims(visitor):
-    """Return patterns of what a caption can say, each with a check of the picture's HTML."""
-    html, moves = visitor.html, visitor.moves
-    text = " ".join(re.sub(r"<[^>]*>", "", html.partition('id="caption"')[0]).split())
+    """Return patterns of what a caption can say, each with a check of the picture's HTML or of the queue."""
+    html, moves, world = visitor.html, visitor.moves, visitor.world
+    queue, fixes = world.queue, world.fixes
+    text = " ".join(re.sub(r"<[^>]*>", "", html.partition('id="scene"')[2]).split())
     faces = dict(re.findall(r'aria-label="Worker (\w)"[^>]*data-state="(\w+)"', html))
     hands = {who: job for job, who in re.findall(r"Follow (J\d+), which (\w) is working on", html)}
-    rate = re.search(r'value="rate (\d)"\s+aria-pressed="true"', html)[1]
-    is_down, is_blocked = "bank on" in moves, 'id="breaker"' in html
+    is_down, has_leases = "bank on" in moves, Fix.LEASE in fixes
+    ledger = {(payment.lease.job_id, payment.lease.worker_id, payment.verdict) for payment in world.bank.ledger}
+
+    def outcomes(job):
+        return [(attempt.worker_id, attempt.outcome) for attempt in queue.history(job)]
+
     return {
-        r"(\w) is frozen": lambda who: faces[who] == "frozen",
-        r"([ABC]) (?:crashed\.|crashed, but|is still down)": lambda who: faces[who] == "crashed",
-        r"^Worker (\w) .*(?:Watch its lease|worker's lease|hasn't expired)": lambda who: f"{who} has " in text,
-        r"(\w) woke up, and": lambda who: who in hands and f"freeze {who}" in moves,
-        r"worker (\w) doesn't know .* (J\d+) back": lambda who, job: (
-            (faces[who], hands[who]) == ("zombie", job)
+        r"(\w) is frozen": lambda who: f"wake {who}" in moves,
+        r"([ABC]) (?:crashed|is still down)": lambda who: faces[who] == "crashed",
+        r"^Worker (\w) .*Watch the worker's lease": lambda who: has_leases and f"{who} has " in text,
+        r"Without leases, no other|will wait forever": lambda: not has_leases,
+        r"(\w) woke up, and": lambda who: f"freeze {who}" in moves,
+        r"(\w) doesn't know that (?:the queue took|its lease)": lambda who: faces[who] == "zombie",
+        r"worker (\w) doesn't know .* (J\d+) back": lambda who, job: hands[who] == job,
+        r"Now wake ([ABC])": lambda who: f"wake {who}" in moves,
+        r"(J\d+), then (\w) paid it again": lambda job, who: (job, who, "again") in ledger,
+        r"ignored (\w)'s payment of invoice (J\d+)": lambda who, job: (job, who, "ignored") in ledger,
+        r"(J\d+) is lost.* that (\w) is still": lambda job, who: outcomes(job) == [(who, None)],
+        r"saved (J\d+)\. When (\w)'s .* (\w) got": lambda job, who, heir: (
+            outcomes(job) == [(who, "expired"), (heir, "succeeded")]
         ),
-        r"[Nn]ow wake ([ABC])": lambda who: f"wake {who}" in moves,
-        r"[Rr]estarts? ([ABC])": lambda who: f"restart {who}" in moves,
-        r"(J\d+), then (\w) paid it again": lambda job, who: f"{job} paid again {who}" in text,
-        r"ignored (\w)'s payment of invoice (J\d+)": lambda who, job: f"{job} ignored {who}" in text,
-        r"(\w) crashed, (J\d+) was stuck for (\S+)": lambda who, job, time: (
-            faces[who] != "crashed" or f"{job} was stuck {time}" in text
+        r"(?:its old|score stays) (\d+\W\d+)": lambda score: (
+            queue.view(visitor.world.trial.job_id).result == score
         ),
-        r"A dead letter|No more retries": lambda: visitor.counts["dead"] > 0,
-        r"The bank is (?:still )?down|switch the bank on": lambda: is_down,
-        r"^The bank is up|Now the bank is up|switch the bank off": lambda: not is_down,
-        r"A retry storm": lambda: is_down and not is_blocked,
-        r"No retry storm": lambda: is_down and is_blocked,
-        r"A backlog|The backlog keeps growing": lambda: rate == "5" and visitor.counts["pending"] > 7,
-        r"The backlog stopped growing": lambda: " rejected" in text and "cure backlog off" in moves,
-        r"^(?:About )?(\d) jobs? arrives? per second": lambda said: said == rate,
-        r"No new jobs": lambda: rate == "0",
-        r"raise the rate to 5": lambda: rate != "5",
-        r": (on|off)\.": lambda state: not visitor.offer.endswith(state),
-        r"[Ss]witch th\w+ fix on": lambda: visitor.offer.endswith(" on"),
-        r"Press Try again": lambda: "again" in moves,
-        r"press Next|Next restarts": lambda: "next" in moves,
-        r"^(?:Next|Start here):": lambda: not is_down and "crashed" not in faces.values(),
-        r"Replay with": lambda: not visitor.is_held,
+        r"gave up on (?:\w+ )?(J\d+) after (\d+)": lambda job, attempts: (
+            (queue.view(job).status, queue.view(job).attempts) == ("DEAD", int(attempts))
+        ),
+        r"(\d+) good invoices? died": lambda dead: visitor.counts["dead"] >= int(dead),
+        r"(J\d+) will never end": lambda job: (
+            Fix.DEAD_LETTERS not in fixes and queue.view(job).status != "DEAD"
+        ),
+        r"(J\d+) finished in one attempt": lambda job: [end for _, end in outcomes(job)] == ["succeeded"],
+        r"(J\d+) takes 7 s.* all 4": lambda job: [end for _, end in outcomes(job)] == ["expired"] * 4,
+        r"retries (?:immediately|without any delay)": lambda: Fix.BACKOFF not in fixes,
+        r"no limit on attempts|never gives up": lambda: Fix.DEAD_LETTERS not in fixes,
+        r"but tokens are off": lambda: Fix.TOKEN not in fixes,
+        r"The bank is (?:still )?down|The same outage": lambda: is_down,
+        r"The bank is down for 8 s": lambda: visitor.world.trial is not None,
+        r"^The bank is (?:up|back)|Switch the bank off": lambda: not is_down,
+        r"circuit breaker paused": lambda: bool(queue.paused()),
+        r"^(?:About )?(\d) jobs? arrives? per second": lambda said: int(said) == visitor.world.jobs_a_second,
+        r"press Next": lambda: "next" in moves,
+        r"[Pp]ress (Crash|Freeze)": lambda verb: visitor.nudged == [f"{verb.lower()} A"],
+        r"six ways": lambda: visitor.green == set(TROUBLES),
     }
 
 
@@ -368,23 +456,32 @@ def contradictions(visitor):
     for job_id, state in re.findall(r'"Follow \w+ (J\d+), (\w+)', html):
         if visitor.world.queue.view(job_id).status.lower() != state.replace("done", "succeeded"):
             found.append(f"{job_id} isn't {state}")
+    if len(re.findall(r"chip at-lease", html)) != visitor.counts["running"]:
+        found.append("a running job isn't drawn")
     return found
 
 
-@pytest.mark.weekly
-@pytest.mark.parametrize("seed", [*range(2), *(pytest.param(n, marks=pytest.mark.long) for n in range(2, 30))])
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [*range(2), *(pytest.param(n, marks=pytest.mark.long) for n in range(2, 60))])
 def test_whatever_is_pressed_each_caption_is_true_of_its_picture(visitor, seed, caplog):
     dice = random.Random(seed)  # noqa: S311 - a walk, no secret
+    if seed % 3 == 1:
+        open_with_cookie(visitor, ALL_FIXED)  # so that every switch is there
     made = []
-    for _ in range(100):
+    for _ in range(80):
         buttons = [move for move in visitor.moves if not move.startswith(("show J", "pause", "step"))]
+        free = [move for move in buttons if not move.startswith("next")]
         made.append(
-            dice.choice(dice.choice([buttons, buttons, visitor.moves, *[visitor.nudged or buttons] * 2]))
+            dice.choice(dice.choice([buttons, free, free, visitor.moves, *[visitor.nudged or free] * 2]))
         )
+        found_before = visitor.found
         visitor.press(made[-1])
         assert contradictions(visitor) == [], made
         for _ in range(dice.choice([0, 1, 4, 14])):
             visitor.post("tick", after=3 * TICK)
             assert contradictions(visitor) == [], made
         assert visitor.caption
+        assert visitor.found >= found_before
+        assert "twice" in visitor.found or not visitor.world.bank.paid_twice
+        assert "outage" in visitor.found or not visitor.world.bank.missed_calls
     assert caplog.records == []  # the queue only logs what a subscriber raises

@@ -91,7 +91,7 @@ class AnswerCalls:
         )
         self.is_running = True  # until a stopped call ends the process, or another queue takes its place
         self.jobs: dict[str, NewJob] = {}  # by id, as submitted
-        self.fixed: set[str] = set()  # the ids of the broken jobs that have been repaired
+        self.fixed: set[str] = set()  # the ids of the poison jobs that have been repaired
         self.hand_outs: list[Delivery] = []
         self.calls: list[LoggedCall] = []  # without the views and the empty polls
 

@@ -307,14 +307,14 @@ class FreePlaySimulation:
             (len(self._crashed), "crash", "crashes"),
             (len(self._zombies), "zombie", ""),
             (len(self._missed), "outage", ""),
-            (len([job_id for job_id in broken if world.queue.list_deliveries(job_id)]), "broken job", ""),
+            (len([job_id for job_id in broken if world.queue.list_deliveries(job_id)]), "poison job", ""),
         ]
         troubles = _join_with_and([plural(*count) for count in counts if count[0]])
         tally = f"{bank.paid_twice} paid twice, {len(bank.unpaid)} unpaid."
         summary = f"This run had {troubles}." if troubles else ""
 
         unfinished = [job for job in world.views.values() if job.status is not JobStatus.SUCCEEDED]
-        # A broken job is supposed to end as a dead letter.
+        # A poison job is supposed to end as a dead letter.
         statuses = [
             job.status for job in unfinished if job.id not in broken or job.status is not JobStatus.DEAD
         ]

@@ -164,7 +164,7 @@ def broken_job(world: SceneWorld) -> Caption:
     give_invoice_to_worker_a(world)
     world.run_workers(600)
     allowed = f"The retry policy allows {POLICY.max_attempts} attempts."
-    world.wait_for("Add a broken job", "What if a job can never succeed?", allowed)
+    world.wait_for("Add a poison job", "What if a job can never succeed?", allowed)
 
     world.set_caption("This job always fails: its photo can't be read.", allowed)
     photo = world.submit("photo", "broken")

@@ -45,7 +45,7 @@ FIXES = {
     "A crash": "leases",
     "A zombie": "tokens",
     "An outage": "backoff",
-    "A broken job": "dead letters",
+    "A poison job": "dead letters",
     "An urgent job": "priorities",
     "A race condition": "a lock",
     "A double payment": "an idempotency key",
