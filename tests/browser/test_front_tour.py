@@ -102,3 +102,17 @@ def test_with_reduced_motion_the_page_waits_for_a_press(page, site):
     expect(page.locator("time")).to_have_text("0:25")
     page.locator("#pause").click()
     expect(page.locator("time")).to_have_text("0:26")
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("size", [(390, 664), (950, 510), (844, 390)])
+def test_in_a_small_window_a_card_scrolls_to_each_button_that_the_caption_asks_for(page, site, size):
+    page.set_viewport_size({"width": size[0], "height": size[1]})
+    page.goto(site)
+    page.locator("#try-zombie").click()
+    for move in ("freeze A", "wake A"):
+        button = f'.nudge[value="{move}"]'
+        expect(page.locator(button)).to_be_in_viewport(ratio=0.99)
+        assert is_uncovered(page, button)
+        page.locator(button).click()
+    expect(page.locator(".worker.lit .face")).to_be_in_viewport(ratio=0.99)

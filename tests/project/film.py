@@ -116,6 +116,8 @@ def play(page, site, clock):
     camera.wait_for("can't undo the payment")
     camera.wait(4000)
     camera.press("#cure")
+    camera.wait(1600)
+    camera.press("#freeze-A")
     camera.wait_for("Paid once")
     camera.wait(1000)
     camera.shoot(600)  # the jobs come to rest

@@ -109,9 +109,9 @@ def test_somebody_who_only_obeys_sees_each_harm_and_fixes_it_without_a_long_wait
     assert re.search(r'id="build"[^>]*href="/lessons/00_start_here"', visitor.html)
     assert max(len(list(ticks)) for _, ticks in groupby(captions)) * TICK <= 6000
 
-    # The surprise comes after nine presses and 22 s of watching, and no earlier caption gives it away.
+    # The surprise comes after ten presses and 22 s of watching, and no earlier caption gives it away.
     position = [move for move, _ in presses].index("cure twice on")
-    assert (position, presses[position][1] <= 22_000) == (9, True)
+    assert (position, presses[position][1] <= 22_000) == (10, True)
     assert not [text for text in captions[: presses[position - 1][1] // TICK] if "twice" in text]
 
 
@@ -131,6 +131,8 @@ def test_a_trouble_and_its_replay_work_at_any_moment_and_take_seconds(trouble, n
             waits.append(run_until_stopped(world))
         assert world.trouble_to_fix == trouble, hesitation
         world.play("again")
+        if world.is_waiting:
+            world.play(f"wake {name}")
         waits.append(run_until_stopped(world))
         assert (world.cards.fixed, max(waits) <= 9000) == ({trouble}, True), hesitation
 
@@ -187,7 +189,9 @@ def test_a_replay_starts_from_the_visitors_own_queue_even_after_an_earlier_trial
 
 
 @pytest.mark.parametrize(("move", "is_compared"), [("submit fine", False), ("show J1", True), ("play", True)])
-def test_interfering_ends_the_comparison_and_looking_does_not(visitor, move, is_compared):
+def test_interfering_ends_the_comparison_and_looking_does_not_and_the_fix_counts_either_way(
+    visitor, move, is_compared
+):
     cause(visitor, "slow")
     visitor.press(visitor.offer)
     visitor.post(move)
@@ -195,6 +199,7 @@ def test_interfering_ends_the_comparison_and_looking_does_not(visitor, move, is_
     visitor.post("tick")
     assert bool(visitor.comparison) == is_compared
     assert "↻" not in visitor.caption
+    assert visitor.green == {"slow"}
 
 
 def test_an_interrupted_outage_does_not_claim_to_end_and_names_the_jobs_that_die(visitor):
@@ -209,10 +214,10 @@ def test_a_zombie_that_wakes_before_its_rival_reports_overwrites_nothing_and_get
         visitor.post("tick")
     visitor.press("wake A")
     visitor.wait_for("The queue accepted a zombie's report")
-    assert (visitor.is_held, visitor.green) == (False, set())
+    assert (visitor.is_held, visitor.green, visitor.offer) == (False, set(), "cure zombie on")
 
 
-@pytest.mark.parametrize(("bound", "enough"), [("MAX_JOURNAL_MOVES", 2), ("MAX_JOURNAL_MILLIS", 25_000)])
+@pytest.mark.parametrize(("bound", "enough"), [("MAX_JOURNAL_MOVES", 1), ("MAX_JOURNAL_MILLIS", 25_000)])
 def test_a_queue_with_too_long_a_past_has_no_trial(monkeypatch, bound, enough):
     for limit in (enough, enough - 1):
         monkeypatch.setattr(replay, bound, limit)
@@ -431,12 +436,12 @@ def claims(visitor):
         r"no limit on attempts|never gives up": lambda: Fix.DEAD_LETTERS not in fixes,
         r"but tokens are off": lambda: Fix.TOKEN not in fixes,
         r"The bank is (?:still )?down|The same outage": lambda: is_down,
-        r"The bank is down for 8 s": lambda: visitor.world.trial is not None,
+        r"The outage lasts 8 s": lambda: visitor.world.trial is not None,
         r"^The bank is (?:up|back)|Switch the bank off": lambda: not is_down,
         r"circuit breaker paused": lambda: bool(queue.paused()),
         r"^(?:About )?(\d) jobs? arrives? per second": lambda said: int(said) == visitor.world.jobs_a_second,
         r"press Next": lambda: "next" in moves,
-        r"[Pp]ress (Crash|Freeze)": lambda verb: visitor.nudged == [f"{verb.lower()} A"],
+        r"[Pp]ress (Crash|Freeze)": lambda verb: f"{verb.lower()} A" in visitor.nudged,
         r"six ways": lambda: visitor.green == set(TROUBLES),
     }
 

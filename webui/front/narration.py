@@ -10,7 +10,7 @@ from jobqueue import EventKind, JobStatus, Lease
 from webui.front.caption import News
 from webui.front.replay import OUTAGE_MILLIS, FixTrial
 from webui.front.troubles import TroubleKey
-from webui.front.workers import HEARTBEAT_MILLIS, WORK_MILLIS_BY_TYPE
+from webui.front.workers import WORK_MILLIS_BY_TYPE, Worker
 from webui.front.world import FrontWorld
 
 INVITATIONS: dict[TroubleKey, str] = {
@@ -21,7 +21,7 @@ INVITATIONS: dict[TroubleKey, str] = {
     "**Press Freeze.**",
     "outage": "With a key, it's safe to retry a payment. But how soon? This queue retries immediately. "
     "**Switch the bank off.**",
-    "poison": "Those invoices died because their attempts ran out. So what if a queue never gives up? "
+    "poison": "Even a good job dies if its attempts run out. So what if a queue never gives up? "
     "**Add a poison job.**",
     "slow": "Now the queue gives up on a job after its last attempt. Can that hit a job that has no fault? "
     "**Add a slow job.**",
@@ -63,8 +63,14 @@ def _narrate_frozen_worker(world: FrontWorld, trial: FixTrial, achievement: str)
             f"**You made a zombie:** {who} doesn't know that its lease expired, "
             f"or that {heir} has {achievement}. **Now wake {who}.**"
         )
-    work = "has fetched a game's live score" if job.type == "score" else f"was about to pay invoice {job.id}"
+    work = (
+        "was about to save a game's live score" if job.type == "score" else f"was about to pay invoice {job.id}"
+    )
     return f"**{who} is frozen.** It {work}. Watch its lease, and then its job."
+
+
+def _ask_to_wake(zombie: Worker) -> str:
+    return f" **Now wake {zombie.name}.**" if zombie.state == "frozen" else ""
 
 
 def _narrate_zombie(world: FrontWorld, trial: FixTrial) -> str:
@@ -79,10 +85,10 @@ def _narrate_zombie(world: FrontWorld, trial: FixTrial) -> str:
             f"**The score went backward!** {newer.lease.worker_id} had saved {newer.score}. "
             f"Then zombie {who} overwrote that with its old {saved_score}."
         )
+    if trial.has_fix:
+        return f"**↻ The same zombie, with tokens.** Will its old score get through?{_ask_to_wake(zombie)}"
     if zombie.state == "frozen":
         return _narrate_frozen_worker(world, trial, f"saved a newer score, {saved_score}")
-    if trial.has_fix:
-        return f"**↻ The same zombie, with tokens.** {who} is about to report its old score."
     return f"**{who} woke up,** and continues where it stopped."
 
 
@@ -91,10 +97,10 @@ def _narrate_double_payment(world: FrontWorld, trial: FixTrial) -> str:
     news = world.discoveries.double_payment
     if news and news.job_id == trial.job_id:
         return describe_double_payment(world, news)
+    if trial.has_fix:
+        return f"**↻ The same zombie, with a key.** Watch the bank.{_ask_to_wake(world.workers[who])}"
     if world.workers[who].state == "frozen":
         return _narrate_frozen_worker(world, trial, f"paid invoice {trial.job_id}")
-    if trial.has_fix:
-        return f"**↻ The same zombie, with a key.** {who} is about to pay. Watch the bank."
     return f"**{who} woke up,** and continues where it stopped."
 
 
@@ -130,11 +136,11 @@ def _narrate_outage(world: FrontWorld, trial: FixTrial) -> str:
             f"**{dead:g} good invoice{'s' if dead > 1 else ''} died.** "
             f"With no delay between retries, the outage used up all {world.rules.attempts} attempts."
         )
+    if not trial.has_fix:
+        return f"**The outage lasts {OUTAGE_MILLIS // 1000} s,** and this queue retries without any delay."
     if world.bank.is_up:
-        return "**The bank is back.** Which invoices still have an attempt left?"
-    if trial.has_fix:
-        return "**↻ The same outage, with backoff.** Watch the delays grow."
-    return f"**The bank is down for {OUTAGE_MILLIS // 1000} s,** and this queue retries without any delay."
+        return "**The bank is back.** Did the attempts last?"
+    return "**↻ The same outage, with backoff.** Watch the delays grow."
 
 
 def _narrate_poison_job(world: FrontWorld, trial: FixTrial) -> str:
@@ -161,8 +167,10 @@ def _narrate_slow_job(world: FrontWorld, trial: FixTrial) -> str:
     job = world.queue.view(trial.job_id)
     work = WORK_MILLIS_BY_TYPE[job.type] // 1000
     if trial.with_fix:
-        interval = HEARTBEAT_MILLIS / 1000
-        return f"**{job.id} finished in one attempt.** Its worker renewed the lease every {interval} s."
+        return (
+            f"**{job.id} finished in one attempt.** Its worker kept renewing the lease. "
+            "A longer lease would work too, but a crash would then take longer to notice."
+        )
     if trial.has_ended:
         return (
             f"**A good job died.** {job.id} takes {work} s, but a lease lasts {world.rules.lease} s, "
