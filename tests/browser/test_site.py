@@ -93,6 +93,7 @@ def test_a_reader_follows_a_path_and_finds_how_to_get_the_kit(page, publish):
     assert picture.evaluate("picture => picture.naturalWidth && picture.src").endswith(".gif")
     page.get_by_label("Stop the animation").check()
     assert picture.evaluate("picture => picture.naturalWidth && picture.src").endswith(".webp")
+    expect(page.locator(".chain li")).to_have_count(6)
     check_access(page)
     page.get_by_role("link", name="Course", exact=True).click()
     page.get_by_text("Choose another path").click()
@@ -282,6 +283,16 @@ def test_continue_leads_to_the_task_that_is_due(new_context, lite_top, *, lesson
     expect(page.locator("a.item.done[data-key*=task]")).to_have_count(len(tasks))
     page.goto(f"{lite_top}/index.html")
     expect(page.locator(".onward")).to_have_js_property("href", f"{lite_top}/{target}")
+
+
+def test_the_front_pages_cards_have_a_tick_for_each_task_that_has_passed(new_context, lite_top):
+    page = new_context().new_page()
+    store_progress(page, lite_top, tasks=[1, 2, 3])
+    page.goto(f"{lite_top}/index.html")
+    expect(page.locator(".chain a:has(.tick)")).to_have_text(["✓ Task 2", "✓ Task 3"])
+    expect(page.get_by_role("link", name="Pay once")).to_have_js_property(
+        "href", f"{lite_top}/build.html?task=pay"
+    )
 
 
 @pytest.mark.weekly

@@ -106,18 +106,20 @@ def play(page, site, clock):
     devtools = page.context.new_cdp_session(page)
     devtools.send("Animation.setPlaybackRate", {"playbackRate": 0})
     camera = Camera(page, clock)
-    camera.wait(1400)
     camera.press("#freeze-A")
+    camera.frames.clear()  # the caption before that press continues the tour's earlier steps
     camera.wait_for("Now wake")
     camera.wait(2600)
     still = camera.frames[-1]
     camera.press("#freeze-A")
-    camera.pointer = (camera.box["width"] * 0.82, camera.box["height"] * 0.22)  # clear of the words that come
+    aside = (camera.box["width"] * 0.82, camera.box["height"] * 0.22)  # clear of the words that come
+    camera.pointer = aside
     camera.wait_for("can't undo the payment")
     camera.wait(4000)
     camera.press("#cure")
     camera.wait(1600)
     camera.press("#freeze-A")
+    camera.pointer = aside
     camera.wait_for("Paid once")
     camera.wait(1000)
     camera.shoot(600)  # the jobs come to rest
