@@ -325,7 +325,10 @@ def test_a_board_behind_a_proxy_plays(page: Page) -> None:
     with served({"PREFIX": "/user/ada/jobkit"}) as site:
         page.goto(f"{site}/user/ada/jobkit/")
         page.get_by_role("button", name="Freeze").first.click()
-        page.get_by_role("link", name="Watch a").click()
+        page.get_by_text("Now wake A").wait_for()
+        page.get_by_role("button", name="More").click()
+        page.get_by_role("link", name="Stories").click()
+        page.locator("main a[href$='/zombie']").click()
         page.wait_for_selector("#stage.set [data-worker]")
         page.locator("[data-worker='B']").click()
         page.get_by_role("button", name="Crash").click()

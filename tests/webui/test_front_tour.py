@@ -161,6 +161,26 @@ def test_the_clock_waits_for_the_visitor_to_wake_the_zombie_unless_they_press_pl
     assert visitor.offer == "cure twice on"
 
 
+def test_after_play_at_a_result_the_fixs_switch_still_replays_the_trouble(visitor):
+    cause(visitor, "zombie")
+    visitor.press("play")
+    visitor.wait(20)
+    assert visitor.nudged == ["cure zombie on"]
+    visitor.press("cure zombie on")
+    watch_until_held(visitor)
+    assert visitor.comparison["overwritten"] == [1, 0]
+
+
+@pytest.mark.parametrize(("seconds", "is_fixed"), [(1, False), (4, True)])
+def test_backoff_counts_in_free_play_only_once_a_delay_has_doubled(app, seconds, is_fixed):
+    script = Visitor(app)
+    script.press("bank off")
+    script.wait(seconds)
+    script.press("bank on")
+    script.wait(15)
+    assert (script.found, "outage" in script.green) == ({"outage"}, is_fixed)
+
+
 def test_a_faster_clock_says_how_fast_it_is_and_so_does_the_step(visitor):
     visitor.press("crash A", "step")
     assert "+12 s ▶▶ 12\N{MULTIPLICATION SIGN} speed" in words(visitor.html)
@@ -269,7 +289,7 @@ def test_without_leases_a_restarted_worker_hands_its_job_back_and_with_them_the_
     assert (visitor.followed.status, f"handed {job_id} back" in visitor.caption) == ("PENDING", True)
 
     cause(visitor, "crash")
-    visitor.press("play", "cure lease on")
+    visitor.press("play", "submit fine", "cure lease on")
     visitor.wait_for("so the queue took", seconds=6)
     assert visitor.green == {"crash"}
 
@@ -281,7 +301,7 @@ def test_a_script_that_knows_no_tour_keeps_its_clock_going_and_makes_progress(ap
     for move in [*["tick"] * 10, "bank on", *["tick"] * 90]:
         script.post(move)
     assert script.world.clock.now() == began + 100 * TICK
-    assert script.fields["cards"] == "crash-cured.outage-cured.poison-cured.slow.zombie-cured"
+    assert script.fields["cards"] == "crash-cured.outage.poison-cured.slow.zombie-cured"
     assert script.client.get_cookie("world").value.endswith(script.fields["cards"])
 
 

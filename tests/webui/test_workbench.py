@@ -329,7 +329,7 @@ def test_the_next_lesson_is_offered_only_once_the_progress_has_the_pass(tmp_path
 def test_the_front_page_continues_with_the_task_of_a_finished_lesson(tmp_path):
     client = Tab(tmp_path).client
     for lesson in "00", "01":
-        assert 'href="/build' not in client.get("/").text
+        assert 'href="/build?task=1"' not in client.get("/").text
         client.post("/progress/finished", data={"lesson": lesson})
     assert 'href="/build?task=1"' in client.get("/").text
 

@@ -16,7 +16,7 @@ from webui.front.world import FrontWorld
 INVITATIONS: dict[TroubleKey, str] = {
     "crash": "**Start here: press Crash.** What happens to a job if its worker dies?",
     "zombie": "A lease takes a job back from a dead worker. But what if that worker only seems dead? "
-    "**Press Freeze.**",
+    "**Press Freeze,** and A stops in a new job that saves a game's score.",
     "twice": "Tokens protect the queue's results. So is a zombie harmless now? Try one that has an invoice. "
     "**Press Freeze.**",
     "outage": "With a key, it's safe to retry a payment. But how soon? This queue retries immediately. "
@@ -66,6 +66,8 @@ def _narrate_frozen_worker(world: FrontWorld, trial: FixTrial, achievement: str)
     work = (
         "was about to save a game's live score" if job.type == "score" else f"was about to pay invoice {job.id}"
     )
+    if "crash" not in world.cards.fixed:  # the visitor hasn't met leases
+        return f"**{who} is frozen.** It {work}. Each job now has a time limit, called a lease. Watch {who}'s."
     return f"**{who} is frozen.** It {work}. Watch its lease, and then its job."
 
 
