@@ -152,4 +152,4 @@ def _belongs_in_bundle(name: Path) -> bool:
     if name.as_posix().startswith("exercises/ex"):
         # Of an exercise, only the task. A module right in `exercises/` can have that prefix too.
         return name.name == "task.md" or name.parent == Path("exercises")
-    return name.suffix in {".py", ".html", ".json", ".toml"}
+    return name.suffix in {".py", ".html", ".json", ".toml", ".txt"}

@@ -39,10 +39,8 @@ from webui.background import BackgroundCache
 from webui.board.boards import Board
 from webui.board.drawers import TITLES, render_drawer
 from webui.board.story_page import render_story
-from webui.course import learner
 from webui.course.map import can_take, load_exercises, step_address
 from webui.course.pages import render_map
-from webui.front.routes import build_task_links
 from webui.front.troubles import SWITCHES, TROUBLES
 from webui.jupyter.lite import MISSING_FEATURES
 from webui.reading.outputs import Outputs
@@ -239,7 +237,7 @@ def _render_front_page() -> str:
         is_bare=request.endpoint == "front.bare_page",
         troubles=TROUBLES,
         switches=SWITCHES,
-        tasks=build_task_links(learner.load_progress()),
+        built=(),
     )
 
 
