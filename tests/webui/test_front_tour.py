@@ -246,6 +246,41 @@ def test_a_queue_with_too_long_a_past_has_no_trial(monkeypatch, bound, enough):
         assert bool(world.trial) == (limit == enough)
 
 
+@pytest.mark.parametrize(
+    ("moves", "has_trial"),
+    [
+        (["submit fine"] * 16, True),  # that makes 20 pending jobs
+        (["submit fine"] * 17, False),
+        (["rule lease 10"], False),
+        (["rate 0"], False),
+        (["cure storm on"], False),
+        (["crash B", "submit fine"], False),
+        (["bank off", "submit fine"], False),
+    ],
+)
+def test_only_an_ordinary_queue_gets_a_trial(moves, has_trial):
+    world = FrontWorld()
+    for move in (*moves, "submit broken"):
+        world.play(move)
+    assert bool(world.trial) == has_trial
+
+
+def test_a_worker_keeps_the_job_that_the_visitor_follows_even_if_a_trial_needs_another():
+    world = FrontWorld()
+    world.play("next zombie")
+    job_id = world.workers["A"].lease.job_id
+    world.play(f"show {job_id}")
+    world.play("freeze A")
+    assert (world.workers["A"].lease.job_id, world.trial) == (job_id, None)
+
+
+def test_a_trial_ends_when_the_queue_deletes_its_job(visitor):
+    visitor.make_a_zombie()
+    visitor.press("play")
+    visitor.wait(200)
+    assert (visitor.world.trial, "Now wake A" in visitor.caption) == (None, True)
+
+
 # -- ignoring the tour -------------------------------------------------------------------------------------
 
 
@@ -280,6 +315,32 @@ def test_a_move_that_needs_leases_gets_them_unless_the_visitor_has_switched_them
     visitor.press("wake B", "cure lease off", "freeze C")
     visitor.wait(6)
     assert "zombie" not in re.search(r'aria-label="Worker C"[^>]*>', visitor.html)[0]
+
+
+@pytest.mark.parametrize(
+    ("trouble", "moves"),
+    [
+        ("crash", ["rate 0", "submit slow"]),
+        ("crash", ["rule lease 2"]),
+        ("outage", ["rule backoff 2"]),
+        ("poison", ["rule attempts 2"]),
+    ],
+)
+def test_a_move_brings_back_the_fix_that_the_tour_took_away_if_it_needs_that_fix(trouble, moves):
+    world = FrontWorld()
+    world.play(f"next {trouble}")
+    for move in moves:
+        assert TROUBLES[trouble].fix not in world.fixes
+        world.play(move)
+    assert TROUBLES[trouble].fix in world.fixes
+
+
+def test_heartbeats_give_a_queue_without_leases_no_time_limit():
+    world = FrontWorld(ALL_FIXED)
+    for move in ("cure lease off", "crash A"):
+        world.play(move)
+    world.run(100)
+    assert "A" in {job.worker_id for job in world.queue.list_jobs(status="RUNNING")}
 
 
 def test_without_leases_a_restarted_worker_hands_its_job_back_and_with_them_the_lease_does(visitor):
