@@ -161,9 +161,9 @@ def test_the_clock_waits_for_the_visitor_to_wake_the_zombie_unless_they_press_pl
     assert visitor.offer == "cure twice on"
 
 
-def test_after_play_at_a_result_the_fixs_switch_still_replays_the_trouble(visitor):
+def test_after_other_moves_at_a_result_the_fixs_switch_still_replays_the_trouble(visitor):
     cause(visitor, "zombie")
-    visitor.press("play")
+    visitor.press("play", "submit fine")
     visitor.wait(20)
     assert visitor.nudged == ["cure zombie on"]
     visitor.press("cure zombie on")
@@ -179,6 +179,20 @@ def test_backoff_counts_in_free_play_only_once_a_delay_has_doubled(app, seconds,
     script.press("bank on")
     script.wait(15)
     assert (script.found, "outage" in script.green) == ({"outage"}, is_fixed)
+
+
+def test_a_worker_that_wakes_too_late_to_finish_is_a_zombie_and_its_job_is_not_slow(visitor):
+    visitor.press("next zombie", "freeze A")
+    visitor.world.skip_to(visitor.world.clock.now() + 4000)
+    visitor.press("wake A")
+    visitor.wait_for("The queue accepted a zombie's report")
+    assert (visitor.found, visitor.offer) == ({"zombie"}, "cure zombie on")
+
+
+def test_a_freeze_that_ends_at_once_leaves_the_tour_at_its_start(visitor):
+    visitor.press("freeze A", "wake A")
+    visitor.wait(5)
+    assert "Next: a crash" in words(visitor.html)
 
 
 def test_a_faster_clock_says_how_fast_it_is_and_so_does_the_step(visitor):
@@ -349,8 +363,7 @@ def test_without_leases_a_restarted_worker_hands_its_job_back_and_with_them_the_
     visitor.press("play", "restart A")
     assert (visitor.followed.status, f"handed {job_id} back" in visitor.caption) == ("PENDING", True)
 
-    cause(visitor, "crash")
-    visitor.press("play", "submit fine", "cure lease on")
+    visitor.press("next crash", "crash A", "submit fine", "cure lease on")
     visitor.wait_for("so the queue took", seconds=6)
     assert visitor.green == {"crash"}
 
@@ -489,7 +502,7 @@ def claims(visitor):
     return {
         r"(\w) is frozen": lambda who: f"wake {who}" in moves,
         r"([ABC]) (?:crashed|is still down)": lambda who: faces[who] == "crashed",
-        r"^Worker (\w) .*Watch the worker's lease": lambda who: has_leases and f"{who} has " in text,
+        r"^Worker (\w) .*Leases are on": lambda who: has_leases and f"{who} has " in text,
         r"Without leases, no other|will wait forever": lambda: not has_leases,
         r"(\w) woke up, and": lambda who: f"freeze {who}" in moves,
         r"(\w) doesn't know that (?:the queue took|its lease)": lambda who: faces[who] == "zombie",
