@@ -95,6 +95,14 @@ def test_the_pages_own_ticks_are_held_too(page, site):
     expect(page.locator("#scene.held")).to_be_visible()
 
 
+def test_a_double_click_on_the_clocks_step_counts_twice_in_a_trial(page, site):
+    page.add_init_script("window.setInterval = () => 0")
+    page.goto(site)
+    page.locator("#freeze-A").click()
+    page.get_by_role("button", name="+3 s").dblclick()
+    expect(page.locator("time")).to_have_text("0:31")
+
+
 def test_with_reduced_motion_the_page_waits_for_a_press(page, site):
     page.emulate_media(reduced_motion="reduce")
     page.goto(site)

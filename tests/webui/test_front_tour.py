@@ -195,6 +195,39 @@ def test_a_freeze_that_ends_at_once_leaves_the_tour_at_its_start(visitor):
     assert "Next: a crash" in words(visitor.html)
 
 
+def test_a_new_rate_applies_at_once_even_just_after_a_crash(visitor):
+    visitor.press("crash A", "rate 5")
+    submitted = len(visitor.world.queue.list_jobs(limit=1000))
+    visitor.wait(1)
+    assert len(visitor.world.queue.list_jobs(limit=1000)) >= submitted + 4
+
+
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize("frozen_millis", range(3800, 9000, 400))
+def test_whenever_a_zombie_wakes_the_worker_that_paid_again_is_lit_and_the_key_replays(visitor, frozen_millis):
+    visitor.press("next twice", "freeze A")
+    job_id = visitor.world.trial.job_id
+    visitor.world.skip_to(visitor.world.clock.now() + frozen_millis)
+    visitor.press("wake A")
+    watch_until_held(visitor)
+    (lit,) = re.findall(r'id="worker-(\w)"\s+class="[^"]* lit"', visitor.html)
+    assert f"then {lit} paid it again" in visitor.caption
+    assert f"Follow {job_id}, which {lit} is working on" in visitor.html
+    visitor.press(visitor.offer)
+    watch_until_held(visitor)
+    assert visitor.comparison["duplicates"] == [1, 0]
+
+
+@pytest.mark.parametrize(("spare_millis", "has_trial"), [(0, True), (TICK, False)])
+def test_a_trial_ends_if_its_worker_wakes_in_time_to_finish(spare_millis, has_trial):
+    world = FrontWorld()
+    world.play("next zombie")
+    world.play("freeze A")
+    world.skip_to(world.clock.now() + 5000 - 2000 - spare_millis)  # the lease, less the work
+    world.play("wake A")
+    assert bool(world.trial) == has_trial
+
+
 def test_a_faster_clock_says_how_fast_it_is_and_so_does_the_step(visitor):
     visitor.press("crash A", "step")
     assert "+12 s ▶▶ 12\N{MULTIPLICATION SIGN} speed" in words(visitor.html)

@@ -228,6 +228,7 @@ class Simulation(ABC):
         match move.split():
             case ["rate", "0" | "1" | "5" as rate]:
                 self.jobs_a_second = int(rate)
+                self.jobs_due = max(self.jobs_due, 0)  # this ends the lull after a crash
                 self.caption.show(News("rate"))
             case ["bank", "on" | "off" as state]:
                 self.switch_bank(is_up=state == "on")
