@@ -95,7 +95,8 @@ def test_the_pages_own_ticks_are_held_too(page, site):
     expect(page.locator("#scene.held")).to_be_visible()
 
 
-def test_a_double_click_on_the_clocks_step_counts_twice_in_a_trial(page, site):
+def test_a_double_click_on_the_clocks_step_counts_twice_in_a_trial(new_context, site):
+    page = new_context().new_page()  # the script would stay in the page that other tests share
     page.add_init_script("window.setInterval = () => 0")
     page.goto(site)
     page.locator("#freeze-A").click()
