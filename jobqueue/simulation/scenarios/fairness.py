@@ -1,4 +1,4 @@
-"""Stories about fairness: bands that lend their slots, tenants that take turns, aging, cost, limits.
+"""Stories about fairness: bands whose slots are skipped, tenants that take turns, aging, cost, limits.
 
 Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
 the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
@@ -177,8 +177,8 @@ BORROWING = story(
             "low-priority job"
         ),
         (
-            "a high-priority job that arrives later gets the next high slot, and no band has to pay back "
-            "borrowed slots"
+            "a high-priority job that arrives later gets the next high slot, but its band gets no extra turns "
+            "for the slots that were skipped"
         ),
     ),
     guide=Guide(
@@ -223,15 +223,15 @@ BORROWING = story(
             Caption(
                 On("lease", "J16"),
                 "The new job gets the next high slot.",
-                "The other bands don't have to pay back the time that they borrowed.",
+                "The high band gets no extra turns for the slots that were skipped.",
             ),
         ),
         answer=Answer(
             Count(On("lease", band="N"), after=On("lease", "J12"), by=On("lease", "J13")),
             "2 normal jobs run for each low-priority job, as before.",
             (
-                "The pointer skips a slot if its band has no jobs. So the other bands keep their ratio, and "
-                "the worker is never idle."
+                "The pointer skips a slot if its band has no jobs. So the other bands borrow that band's time, "
+                "but use only their own slots, which keeps their ratio."
             ),
             mark="{} normal jobs in between",
             line="a low job starts",
@@ -869,7 +869,7 @@ BAND_LIMIT = story(
     watch=(
         "the trade-off: two workers stay idle although low-priority jobs are ready",
         "both payments start at the next poll",
-        "when a band is at its limit, other bands borrow its slots, as if it were empty",
+        "when a band is at its limit, the pointer skips its slots, as if the band were empty",
     ),
     guide=Guide(
         Subject.BANDS,

@@ -50,7 +50,7 @@ LENDS_TO_THE_HIGHEST = story(
             Caption(
                 On("lease", "J5"),
                 "An extra normal job runs when it should be the low band's turn.",
-                "The normal band has used the borrowed slot in addition to its own slots.",
+                "The normal band has used the high band's slot in addition to its own slots.",
                 is_crack=True,
                 about="J5 A L",
             ),
