@@ -7,6 +7,7 @@ interrupted (its *switches*). `l06_calls.py` sets the threads up, and `l06_trace
 
 from collections.abc import Sequence
 
+from exercises.grader.races.events import EventKind
 from exercises.grader.races.patched_primitives import patched
 from exercises.grader.races.play import Outcome
 from exercises.grader.races.schedules import Bounds, Schedule
@@ -22,6 +23,7 @@ from lesson.props.l06_calls import (
     is_undecided,
 )
 from lesson.props.l06_trace import show_trace
+from lesson.props.l06_values import Moments, make_watched, show_values
 from lesson.scene_parts import setup
 
 _NOTHING_TO_RACE_FOR = "But every call returned None, so the test couldn't check who got which job."
@@ -56,11 +58,35 @@ class Race:
         message = f"✗ {self.found}. The test tried {self.tried} schedules, and this one fails:"
         return show_trace(message, self._calls, self._failing, right=False)
 
+    def list_interruptions(self) -> dict[int, str]:
+        """Return the steps at which `meeting` can interrupt A, each with its place, such as "before line 7".
+
+        A line takes several steps, so a step is left out if its place and its results repeat the previous one.
+        """
+        places = {}
+        previous = None
+        with patched():
+            steps = len(self._calls.runner.run(Schedule("AB"), all_steps=True).step_lines["A"])
+            for step in range(1, steps + 2):  # the last one comes after A has returned
+                outcome = self._calls.runner.run(Schedule("AB", (ThreadStep("A", step),)), watch=True)
+                place = _describe_interruption(outcome)
+                if (place, outcome.calls) != previous:
+                    places[step] = place
+                previous = place, outcome.calls
+        return places
+
     def __repr__(self) -> str:
         return repr(self.build_output())
 
     def _repr_html_(self) -> str:
         return self.build_output()._repr_html_()
+
+
+def _describe_interruption(outcome: Outcome) -> str:
+    for event in outcome.events:
+        if event.kind is EventKind.IS_INTERRUPTED:
+            return f"{'within' if event.is_within_line else 'before'} line {event.line}"
+    return "never"
 
 
 def race(kind: type, call: str = "poll", threads: str = "AB") -> Race:
@@ -105,8 +131,10 @@ def _find_first_wrong_outcome(outcomes: Sequence[Outcome]) -> Outcome | None:
 def meeting(kind: type, step: int, call: str = "poll") -> Shown:
     """Show the interleaving in which thread A runs `step` steps, B makes its whole call, and A finishes."""
     calls = ThreadCalls(kind, call, "AB")
+    moments: Moments = {}
     with patched():
         calls.runner.run(Schedule("AB"))  # a warm-up: some Pythons set up their tracing in the first run
+        calls.runner.make = lambda: make_watched(kind, call, moments)
         outcome = calls.runner.run(Schedule("AB", (ThreadStep("A", step),)), watch=True)
     is_safe = not has_hang_error_or_duplicate(outcome)
     if is_safe and has_only_none_results(outcome):
@@ -114,7 +142,9 @@ def meeting(kind: type, step: int, call: str = "poll") -> Shown:
     message = (
         f"{describe_results(outcome)}. {'✓ Safe this time.' if is_safe else '✗ This order causes the bug.'}"
     )
-    return show_trace(message, calls, outcome, right=is_safe)
+    if outcome.end:  # the run was aborted, which `moments` would show as a finished call
+        return show_trace(message, calls, outcome, right=False)
+    return show_trace(message, calls, outcome, show_values(moments), right=is_safe)
 
 
 def two_threads(kind: type, call: str = "poll") -> Shown:

@@ -18,8 +18,8 @@ _TINTS = ("rgba(36,86,199,.11)", "rgba(168,31,114,.11)", "rgba(11,95,107,.14)")
 """The background of each thread's column."""
 
 
-def show_trace(verdict: str, calls: ThreadCalls, outcome: Outcome, *, right: bool) -> Shown:
-    """Show a verdict above a table of the lines that each thread ran.
+def show_trace(verdict: str, calls: ThreadCalls, outcome: Outcome, *extras: Shown, right: bool) -> Shown:
+    """Show a verdict and any `extras` above a table of the lines that each thread ran.
 
     The outcome's schedule must have been run with `watch=True`.
     """
@@ -27,8 +27,9 @@ def show_trace(verdict: str, calls: ThreadCalls, outcome: Outcome, *, right: boo
     rows = race_rows(calls.test, seen, outcome.events, calls.source_lines)
     threads = sorted(calls.test.threads)
     steps = [_build_trace_table_cell(row, threads) for row in rows if row.kind is not RowKind.HEADING]
-    html = card([tag("b", verdict), worker_columns(threads, steps)], right=right)
-    return Shown(html, "\n".join([verdict, *printed(rows, calls.test)]))
+    parts = [tag("b", verdict), *(extra.html for extra in extras), worker_columns(threads, steps)]
+    lines = [verdict, *(extra.text for extra in extras), *printed(rows, calls.test)]
+    return Shown(card(parts, right=right), "\n".join(lines))
 
 
 def _build_trace_table_cell(row: RaceRow, threads: Sequence[str]) -> Step:
