@@ -58,6 +58,7 @@ class Page(NamedTuple):
         news: the last entry that isn't an `Advance`.
         workers: each worker's status, by its name.
         forgotten: the tokens that workers have lost in a crash.
+        renewal: the last renewal, even if it's too old for `entries`.
     """
 
     entries: tuple[Event | Note | Advance, ...] = ()
@@ -65,6 +66,7 @@ class Page(NamedTuple):
     news: Event | Note | None = None
     workers: Mapping[str, WorkerStatus] = {}
     forgotten: frozenset[str] = frozenset()
+    renewal: Event | None = None
 
 
 class Journal:
@@ -80,6 +82,7 @@ class Journal:
         self._entries = deque[Event | Note | Advance](maxlen=MAX_ENTRIES)
         self._total = 0
         self._news: Event | Note | None = None
+        self._renewal: Event | None = None
         self._workers: dict[str, WorkerStatus] = {}
         self._holders: dict[str, str] = {}  # the worker that got each token
         self._forgotten: set[str] = set()
@@ -121,7 +124,8 @@ class Journal:
         """Return the entries since the last call of `turn_page`, and the workers' current state."""
         self._record_clock_advance(self._clock.now())
         workers = dict(self._workers)
-        return Page(tuple(self._entries), self._total, self._news, workers, frozenset(self._forgotten))
+        forgotten = frozenset(self._forgotten)
+        return Page(tuple(self._entries), self._total, self._news, workers, forgotten, self._renewal)
 
     def turn_page(self) -> Page:
         """Return the entries recorded so far as a `Page`, and start an empty page."""
@@ -129,11 +133,14 @@ class Journal:
         self._entries.clear()
         self._total = 0
         self._news = None
+        self._renewal = None
         return page
 
     def _add_event(self, event: Event, noticed_at: int) -> None:
         if event.kind in _NOT_LISTED:
             return
+        if event.kind is EventKind.RENEWED:
+            self._renewal = event
         if name := event.worker_id:
             if event.kind is EventKind.LEASED:
                 self._holders[event.detail["token"]] = name
