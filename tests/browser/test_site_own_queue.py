@@ -250,6 +250,19 @@ def test_part_two_can_be_loaded_into_a_browser_that_lacks_part_one(tab, top):  #
 
 
 @pytest.mark.long
+def test_part_two_can_begin_as_the_kits_queue(tab, top):  # noqa: F811
+    tab.goto(f"{top}/build/ex19.html")
+    tab.get_by_role("button", name="Skip part one").click()
+    tab.get_by_role("button", name="Start part two").click()
+    shows(tab, "#verdict", "Task 1: to do")
+    tab.reload()
+    shows(tab, "#caption", "Leases now last")
+    tab.goto(f"{top}/course.html")
+    shows(tab, ".continue", "Heartbeats")
+    expect(tab.locator("a.item.done")).to_have_count(0)
+
+
+@pytest.mark.long
 def test_part_two_replays_a_power_cut(tab, top):  # noqa: F811
     tab.goto(f"{top}/build/ex19.html")
     tab.locator("#part-one-first").wait_for()

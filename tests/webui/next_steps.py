@@ -13,6 +13,8 @@ STEPS = {
     for step in [*PATHS["all"].steps, *map(CourseStep, IDEAS.values())]
 }
 """Each step by a short name, such as "02b", "ex18:3" or "ex14". The main way's come first, in order."""
+FROM_KIT = "kit"
+"""At the start of a case's `done`: part two began as the kit's queue."""
 
 
 class Case(NamedTuple):
@@ -28,7 +30,7 @@ class Case(NamedTuple):
     def names(self):
         """Return the done steps. "..03" stands for the main way up to that step, and "-00" takes one back."""
         names = []
-        for word in self.done.split():
+        for word in self.done.removeprefix(FROM_KIT).split():
             if word.startswith(".."):
                 names += list(STEPS)[: list(STEPS).index(word[2:]) + 1]
             elif word.startswith("-"):
@@ -43,6 +45,8 @@ class Case(NamedTuple):
 
     def on_a_board(self):
         progress = Progress(Path(), course=Standing(self.path))
+        if self.done.startswith(FROM_KIT):
+            progress.of(QUEUE_IDS["ex19"]).has_used_kit_queue = True
         for step in (STEPS[name] for name in self.names):
             if not step.exercise:
                 progress.course.note_finished(step.idea.number)
@@ -57,11 +61,15 @@ class Case(NamedTuple):
         return progress
 
     def on_a_site(self):
-        return {"path": self.path, "done": [STEPS[name].key for name in self.names], "undecided": []}
+        done = [STEPS[name].key for name in self.names]
+        if self.done.startswith(FROM_KIT):
+            done.append("exercises/ex19#from-kit")
+        return {"path": self.path, "done": done, "undecided": []}
 
 
 SAFE = "01b 02 03 04 05 08 08b 08c 12"
 LESSONS_OF_0_9_0 = " ".join(number for number in IDEAS if number != "14")
+AFTER_PART_ONE = " ".join(list(STEPS)[list(STEPS).index("02b") : list(STEPS).index("14") + 1])
 
 CASES = [
     # The map's button
@@ -119,4 +127,18 @@ CASES = [
     Case("", "01", "02", path="safe"),
     Case("ex18:1", "02", "ex18:2", path="safe"),
     Case("01b", "12", "02", path="safe"),
+    # Part two from the kit's queue
+    Case("kit", "", "02b"),
+    Case("kit 02b", "", "ex19:1"),
+    Case("kit 02b", "", "ex19:1", path="all"),
+    Case("kit ..03 02b ex19:1", "", "07"),
+    Case("kit ..ex18:3 02b ex19:1 07", "", "ex19:2"),
+    Case("kit", "02b", "ex19:1"),
+    Case("kit", "08", "ex19:1"),
+    Case("kit", "00", "01"),
+    Case("kit 00", "02", "ex18:1"),
+    Case(f"kit {AFTER_PART_ONE}", "", "", is_done=True),
+    Case(f"kit {AFTER_PART_ONE} -14", "14", "", is_done=True),
+    Case("kit ..ex18:8 -06", "", "06"),
+    Case("kit 01b", "", "02", path="safe"),
 ]

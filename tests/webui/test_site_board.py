@@ -356,3 +356,14 @@ def test_only_the_first_endless_call_of_a_check_gets_a_browsers_longer_limit(tmp
         tab.move(1)
         assert limits[:4] == [4, 4, 1, 1]  # the first is the scene's
         tab.edit("save", text=tab.stored["files"][ANSWER]["content"], replace="yes")
+
+
+@pytest.mark.slow
+def test_a_visitor_whose_part_one_hangs_can_start_from_the_kits_queue(tmp_path):
+    tab = Tab(tmp_path, f"{STARTER}\nMINE = True\n", trouble="hang", exercise="ex19")
+    assert "ask-kit" in tab.move(1)
+    assert "shows you the solution" in tab.move(1, "move=ask-kit")
+    tab.move(1, "move=start-from-kit")
+    assert "Python had to restart" not in tab.settled(1)
+    assert "def retry_dead" in tab.stored["opened"]["text"]
+    assert tab.stored["done"] == ["exercises/ex19#from-kit"]

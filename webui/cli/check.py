@@ -14,10 +14,11 @@ import click
 
 from exercises.course import OWN_QUEUE_ID, PART_TWO_ID, QUEUE_IDS
 from exercises.grader import IN_BROWSER
-from exercises.grader.checking import CheckedAnswer, check_answer
+from exercises.grader.checking import CheckedAnswer, check_answer, describe_kit_queue_offer
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, format_exercises_option
+from exercises.grader.judging.provenance import COPIED
 from exercises.grader.judging.records import HANG_LABELS, Result, Verdict
 from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import after_pass, lesson_before_task
@@ -155,10 +156,25 @@ def _build_report_lines(checked: CheckedAnswer, *, every: bool, commands: bool, 
         yield from _build_next_task_lines(checked, commands=commands)
     else:
         yield from checked.report(_format_board_link(checked), every=every, commands=commands)
+    yield from _explain_zero_for_copy(checked, commands=commands)
     yield from map(Line, filter(None, [checked.breakpoint_note, checked.challenge_timer_note]))
     if checked.result.passed:
         yield from _build_interview_lines(checked, pauses=pauses)
         yield from _suggest_steps_after_pass(checked, commands=commands)
+
+
+def _explain_zero_for_copy(checked: CheckedAnswer, *, commands: bool) -> Iterator[Line]:
+    """If the answer is the kit's own solution, yield why it has no points, and what to do instead."""
+    exercise = checked.exercise
+    if not checked.result.checks[0].reason.endswith(COPIED):
+        return
+    yield Line()
+    yield Line("The 0 points are for copying, not for a bug: no check has run.", "strong")
+    if not commands:
+        return
+    if exercise.id in QUEUE_IDS.values() and (offer := describe_kit_queue_offer(checked.progress)):
+        yield Line(offer)
+    yield Line(f"To test the kit's own solution: {jobkit()} verify {exercise.as_argument}")
 
 
 def _build_next_task_lines(checked: CheckedAnswer, *, commands: bool) -> Iterator[Line]:

@@ -314,6 +314,8 @@ class Board:
         done = [f"{key}#task-{tick}" for tick in ticks]
         if state.has_passed:
             done.append(key)
+        if state.has_used_kit_queue:
+            done.append(f"{key}#from-kit")  # for next_step.js
         held_up = [
             f"{key}#task-{name}"
             for name, step in bench.steps.items()

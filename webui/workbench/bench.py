@@ -9,7 +9,14 @@ from dataclasses import replace
 from pathlib import Path
 
 from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
-from exercises.grader.checking import Original, hash_pay_function, is_in_no_hints_challenge, save
+from exercises.grader.checking import (
+    Original,
+    find_rehearsed_exercise,
+    hash_pay_function,
+    is_in_no_hints_challenge,
+    save,
+    start_from_kit_queue,
+)
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
@@ -111,6 +118,19 @@ class Workbench:
             progress.record_reset(self.exercise.id)
             self._save_progress(progress)
 
+    def offers_kit_queue(self) -> bool:
+        """Return whether the learner can begin part two from the kit's queue, instead of waiting."""
+        return self.waits_for_part_one() and find_rehearsed_exercise(self.progress()) is None
+
+    def start_from_kit_queue(self) -> None:
+        """Create the answer from the kit's queue, if that is on offer."""
+        with self.editing:
+            if self.offers_kit_queue():
+                progress = self.progress()
+                start_from_kit_queue(self.exercise, self.file, progress)
+                write_conftest(self.file.path.parent)
+                self._save_progress(progress)
+
     def add_pay_stub(self, answer: OpenAnswer) -> None:
         """Add a stub of the function `pay` to the learner's own queue, unless the file already defines it."""
         if PAY_ONCE in self.steps:
@@ -149,7 +169,8 @@ class Workbench:
         is_unbegun = self.is_unstarted()
         if self.file.path.exists() and not is_unbegun:
             text = self.file.read(self.exercise)
-            part_one = self.file.starter(self.exercise) if self.part_one else ""
+            origin = load_own_queue_exercise()
+            part_one = self.file.get_sibling_answer(origin).work(origin) if self.part_one else ""
             return RevisionContent(text, self.file.helpers(text), has_hints, part_one=part_one)
         if is_unbegun and not self.part.has_scenes:  # viewing leaves no file for pytest or a teacher
             return RevisionContent(self.exercise.text("starter.py").encode(), {}, has_hints, is_saved=False)

@@ -11,6 +11,8 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import NamedTuple
 
+from exercises.course import OWN_QUEUE_ID
+from exercises.grader.judging.answers import KIT_QUEUE_MARK
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.copies import dump_normalized_tree, is_copy
 from exercises.grader.judging.records import SourceLine
@@ -24,6 +26,10 @@ EXAMPLES = "exercises.examples"  # what the examples in a task import
 CLOCKS = frozenset({"ManualClock", "SystemClock", "TimeSource"})  # they do none of any task's work
 LOADERS = {"__import__", "import_module", "find_spec", "run_module"}
 WHOLE_MODULE = ""  # in place of an imported name
+COPIED = (
+    "This is jobkit's own solution, perhaps with different names. Write your own code, and use the hints if "
+    "you get stuck."
+)
 
 
 class Objection(NamedTuple):
@@ -61,11 +67,15 @@ def find_borrowed_code(exercise: Exercise, source: str, *, copies: bool = True) 
 
     kits_answers = [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]
     if copies and is_copy(source, (path.read_text(encoding="utf-8") for path in kits_answers)):
-        return Objection(
-            "This is jobkit's own solution, perhaps with different names. Write your own code, and use the "
-            "hints if you get stuck."
-        )
+        return Objection(COPIED)
+    if is_kit_queue_for_part_one(exercise, source):
+        return Objection("This file began as jobkit's finished queue, so it counts only for part two (ex19).")
     return None
+
+
+def is_kit_queue_for_part_one(exercise: Exercise, source: str) -> bool:
+    """Return whether the exercise is part one, and the source began as the kit's solution to it."""
+    return exercise.id == OWN_QUEUE_ID and KIT_QUEUE_MARK in source
 
 
 def _describe_forbidden_import(found: _Import, allowed_names: set[str]) -> str | None:

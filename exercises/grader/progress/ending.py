@@ -54,11 +54,15 @@ def list_finished_queue_features(progress: Progress) -> list[QueueFeature]:
 def describe_passed_work(progress: Progress) -> list[str]:
     """Return one sentence each about the learner's queue, jobs and worker, for those that have passed."""
     sentences = []
-    if progress.has_built(1) or progress.has_built(1, PART_TWO):
-        features = [feat.feature for feat in list_finished_queue_features(progress)]
+    finished = list_finished_queue_features(progress)
+    added = [feat for feat in finished if feat.exercise == PART_TWO and progress.has_skipped_part_one()]
+    features = [feat.feature for feat in finished if feat not in added]
+    if features or progress.has_built(1):
         sentences.append(
             f"You built a job queue with {_join_with_and(features)}." if features else "You built a job queue."
         )
+    if added:
+        sentences.append(f"You added {_join_with_and([feat.feature for feat in added])} to the kit's queue.")
 
     jobs = [job for exercise, job in SAFE_JOBS.items() if progress.has_passed(exercise)]
     if jobs:

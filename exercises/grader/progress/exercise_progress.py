@@ -48,6 +48,7 @@ class ExerciseProgress:
         undecided_tasks: The tasks that lacked only races which a browser couldn't decide, until they pass.
         is_pay_outdated: Whether `pay` has changed or failed since "Pay once" last passed.
         passed_pay: A hash of the `pay` that passed then.
+        has_used_kit_queue: Whether an answer to part two has ever begun as the kit's finished queue.
     """
 
     points: int = 0
@@ -74,6 +75,7 @@ class ExerciseProgress:
     undecided_tasks: list[int] = field(default_factory=list)
     is_pay_outdated: bool = False
     passed_pay: str = ""
+    has_used_kit_queue: bool = False
 
     def __post_init__(self) -> None:
         """Derive `has_passed` from the scores, since older progress files lack it."""
@@ -184,6 +186,7 @@ IS_VALID: dict[str, Callable[[object], bool]] = {
     "way_on": _is_list_of_lines,
     "has_paid_once": lambda saved: isinstance(saved, bool),
     "passed_pay": _is_text,
+    "has_used_kit_queue": lambda saved: isinstance(saved, bool),
     "is_pay_outdated": lambda saved: isinstance(saved, bool),
     "undecided_tasks": lambda saved: isinstance(saved, list) and all(map(_is_valid_score, saved)),
 }
@@ -203,6 +206,7 @@ OPTIONAL_FIELDS = {
     "undecided_tasks",
     "is_pay_outdated",
     "passed_pay",
+    "has_used_kit_queue",
 }
 SCORE_FIELDS = ("points", "best", "possible", "passed")
 ALL_FIELDS = tuple(declared.name for declared in fields(ExerciseProgress))

@@ -89,6 +89,7 @@ def _merge_exercise(mine: ExerciseProgress, theirs: ExerciseProgress) -> None:
     mine.possible = max(mine.possible, theirs.possible)
     mine.has_passed = mine.has_passed or theirs.has_passed
     mine.has_paid_once = mine.has_paid_once or theirs.has_paid_once
+    mine.has_used_kit_queue = mine.has_used_kit_queue or theirs.has_used_kit_queue
     for hint_key, shown in theirs.hints.items():
         if hint_key in mine.hints or len(mine.hints) < MAX_HINT_COUNTS:
             mine.hints[hint_key] = max(shown, mine.hints.get(hint_key, 0))

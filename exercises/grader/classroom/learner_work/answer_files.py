@@ -35,6 +35,7 @@ from exercises.grader.classroom.downloads.file_names import NameReader, shorten_
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.provenance import is_kit_queue_for_part_one
 from exercises.grader.judging.stubs import is_copy_without_new_methods
 
 UPLOADED_AGAIN = r"(?:-\d+|[ ]?\(\d+\))"  # Canvas and browsers number a file that comes a second time
@@ -104,6 +105,7 @@ def has_work_beyond_starter(exercise: Exercise, path: PurePosixPath, content: by
         bool(answer.strip())
         and not is_unchanged_starter(exercise, answer)
         and not is_copy_without_new_methods(exercise, answer)
+        and not is_kit_queue_for_part_one(exercise, answer)
     )
 
 

@@ -29,7 +29,14 @@ class Visitor {
   hasBegun = (name) => !this.tasksOf(name).every(this.isDue);
   hasRead = (path) => path.lessons.every((lesson) => this.isDone(lesson) || !lesson.isRequired);
 
-  isOpen = (step) => (step.task === PAY_ONCE ? this.isPayOnceDue(step) : this.isDue(step));
+  isOpen = (step) => !this.skips(step.lesson) && (step.task === PAY_ONCE ? this.isPayOnceDue(step) : this.isDue(step));
+
+  /** Return whether a lesson is in part one, which the visitor has skipped by starting from the kit's queue. */
+  skips(lesson) {
+    const { paths, usual, whole, partOne, partTwo } = this.course;
+    const hasSkipped = this.done.has(`exercises/${partTwo}#from-kit`) && !this.hasPassed(partOne);
+    return hasSkipped && [usual, whole].includes(this.chosen) && includes(paths[usual].lessons, lesson);
+  }
 
   /** "Pay once" follows task 3 until the visitor has moved on, and then task 8. */
   isPayOnceDue(step) {
@@ -72,7 +79,8 @@ class Visitor {
   /** Nobody lands in the middle of an exercise: a task waits for those before it. */
   fromFirstOpenTask(step) {
     if (!step || !isNumbered(step)) return step;
-    return this.whole.steps.find((task) => task.key === step.key || (isNumbered(task) && this.isDue(task)));
+    const holdsUp = (task) => isNumbered(task) && this.isDue(task) && (task.exercise === step.exercise || !this.skips(task.lesson));
+    return this.whole.steps.find((task) => task.key === step.key || holdsUp(task));
   }
 
   /** Return a path's first unfinished lesson after the lesson `after`, or else before it. */
@@ -101,7 +109,10 @@ export function outlook(course, progress, after = "") {
   const isDetour = after && !includes([...visitor.whole.lessons, ...course.paths[visitor.chosen].lessons], after);
   if (isDetour) return outlook(course, { ...progress, done: [...progress.done, after] });
 
-  const name = visitor.pathName(after);
+  const skipped = visitor.skips(after) ? [] : visitor.whole.lessons.filter(({ key }) => visitor.skips(key));
+  for (const { key } of skipped) visitor.done.add(key);
+
+  const name = skipped.length ? course.whole : visitor.pathName(after);
   const path = course.paths[name];
   const hasRead = after ? path.lessons.every(visitor.isDone) : visitor.hasRead(path);
   const isDone = hasRead && visitor.hasPassed(path.endsWith);
