@@ -56,17 +56,13 @@ RULES = {
     "07_priorities_and_fairness": {
         "order": ["A gets: login code", "A gets: overdue", "A gets: receipt", "A gets: news"]
     },
-    "08_durability_and_idempotency": {
-        "shelf": ["In the store: {'status': 'PENDING', 'attempts': 0}"],
-        "restart": ["A has T1, and B has T1. The zombie's token is accepted."],
-    },
     "08b_is_your_job_safe": {
         "checkpoint": [
-            "A saves page 1",
-            "A saves page 2",
-            "A saves page 3",
-            "B saves page 3",
-            "B saves page 4",
+            "Attempt 1 saves page 1",
+            "Attempt 1 saves page 2",
+            "Attempt 1 saves page 3",
+            "Attempt 2 saves page 3",
+            "Attempt 2 saves page 4",
         ],
     },
 }

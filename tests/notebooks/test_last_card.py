@@ -15,7 +15,7 @@ pytestmark = pytest.mark.slow
 OPEN = "You haven't solved the puzzle yet."
 
 
-def test_the_last_card_follows_the_latest_verdict_of_each_round(learner):
+def test_the_last_card_waits_until_each_round_has_been_solved_once(learner):
     solution = re.findall(r"(?s)```python\n(.*?)```", prose("04_backoff_and_jitter"))[-1]
     finish = 'lesson.finish("04")'
     assert OPEN not in learner.run("import lesson, random", finish)  # an earlier kernel may have solved it
@@ -24,7 +24,7 @@ def test_the_last_card_follows_the_latest_verdict_of_each_round(learner):
     assert Progress.read(learner.folder).course.finished == ["04"]
     assert OPEN in learner.run(solution, 'lesson.puzzle("outages", wait)', finish)
     assert OPEN not in learner.run('lesson.puzzle("rush", wait)', finish)
-    assert OPEN in learner.run('lesson.puzzle("rush", lambda attempt: 10_000)', finish)
+    assert OPEN not in learner.run('lesson.puzzle("rush", lambda attempt: 10_000)', finish)
 
 
 def test_the_last_card_of_lesson_14_follows_the_projects_worker(learner):

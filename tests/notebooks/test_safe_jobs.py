@@ -9,45 +9,78 @@ import pytest
 
 from jobqueue.testing import crash_test
 from tests.notebooks.conftest import code_cells, prose, run
-from tests.notebooks.edits import visible_cells
 from tests.recipes.blocks import printed
 
 pytestmark = pytest.mark.slow
 
 NAME = "08b_is_your_job_safe"
-KEY = ', key="order 17, payment 1"'
+FIRST_COMMIT = ".rowcount\n    db.commit()\n"
 
 
-def test_a_stable_key_holds_also_for_a_reader_who_skips_the_three_ideas():
-    report = run(NAME, ["imports", "test", "stable"]).shown["stable"][0]
-    assert (report.story, report.stopped_at) == (None, None)
-
-
-@pytest.mark.parametrize("cell", ["test", "after-run", "ask-run"])
-def test_no_report_names_the_cure_before_the_lesson_does(cell, in_order):
-    assert "unsafe when" in in_order.text(cell)
-    assert "key" not in in_order.text(cell)
-
-
-@pytest.mark.parametrize("idea", ["after", "ask", "key"])
-def test_a_repaired_job_passes_without_a_warning(idea):
-    cells = code_cells(NAME)
-    session = run(NAME, ["imports", "test"])
-    head = re.search(r"def .*", cells[f"{idea}-job"])[0]
-    session.run("job", f"{head}\n    bank.charge(17{KEY})\n    cache.set('paid')")
-    session.run("run", cells[f"{idea}-run"])
-    session.run("reveal", cells[f"{idea}-reveal"])
-    assert session.failed == {}
-    assert re.search(r"Your run's answer is “(1 charge|none)”", session.text("reveal"))
-    assert "Warning" not in session.text("run")
-
-
-@pytest.mark.parametrize(("expected", "failure"), [("== 1", "2 receipts"), (">= 1", None)])
-def test_a_receipt_arrives_at_least_once(expected, failure):
+def choose(cell, old="", new=""):
+    """Run a cell that lets the learner choose a crash, with one edit. Return its session."""
+    source = code_cells(NAME)[cell]
+    assert old in source
     session = run(NAME, ["imports"])
-    session.run("mail", code_cells(NAME)["mail"].replace("== 1", expected))
-    story = session.shown["mail"][0].story
-    assert (story and str(story.failure)) == failure
+    session.run(cell, source.replace(old, new))
+    return session
+
+
+@pytest.mark.parametrize(
+    ("cell", "old", "new", "stocks", "summary"),
+    [
+        ("first", "", "", [7, 7, 4], "goes wrong at 1 of the 3"),
+        ("first", "mugs=3", "mugs=8", [2, 2, -6], "goes wrong at 1 of the 3"),
+        ("two-commits-run", "", "", [7, 7, 10, 10, 7], "goes wrong at 2 of the 5"),
+        ("two-commits-run", FIRST_COMMIT, ".rowcount\n", [7, 7, 7, 7], "safe at all 4"),
+        ("two-commits-run", "OR IGNORE ", "", [7, 7, 10, 10, 7], "goes wrong at 3 of the 5"),
+    ],
+)
+def test_each_crash_point_shows_the_stock_that_its_run_leaves(cell, old, new, stocks, summary):
+    choice = choose(cell, old, new).shown[cell][0]
+    pictures = [choice.draw(point).text for point in choice.values]
+    assert [int(re.search(r"in the end: (-?\d+)", text)[1]) for text in pictures] == stocks
+    assert all(summary in text for text in pictures)
+
+
+def test_a_crash_shows_what_was_saved_by_then_and_marks_only_a_write_that_counts_twice():
+    choice = choose("first").shown["first"][0]
+    before_commit, after_commit = (choice.draw(point) for point in choice.values[1:])
+    assert "Saved when A crashes: 10 mugs\nSaved in the end: 7 mugs | ✓ right" in before_commit.text
+    assert "Saved when A crashes: 7 mugs\nSaved in the end: 4 mugs | ✗ 3 mugs too few" in after_commit.text
+    assert [picture.html.count("&lt;-- again") for picture in (before_commit, after_commit)] == [0, 1]
+    assert [picture.html.count(' fm-wrong"') for picture in (before_commit, after_commit)] == [0, 3]
+
+
+def test_a_job_that_never_completes_is_wrong_even_with_the_right_stock():
+    choice = choose("two-commits-run", "OR IGNORE ", "").shown["two-commits-run"][0]
+    picture = choice.draw(choice.values[-1])
+    assert "7 mugs | keys: order 17 | ✗ the job never completes" in picture.text
+    assert re.findall(r"attempt (\d+)", picture.text) == ["2", "3"]
+    assert "until the job has used up its attempts" in picture.html
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "words"),
+    [
+        ("    db.commit()\n", "", "leaves 10 mugs in stock instead of 7. A change is only saved by"),
+        ("UPDATE stock", "UPDATE stok", "OperationalError: no such table: stok"),
+        ("db.commit()", "while True: db.commit()", "endless loop"),
+        ("mugs=3", "mugs=11", "mugs: .* 10"),
+    ],
+)
+def test_a_mistake_in_a_job_is_explained(old, new, words):
+    assert re.search(words, str(choose("first", old, new).failed["first"]))
+
+
+def test_a_known_key_adds_no_row(in_order):
+    assert re.findall(r"added: (\d)", in_order.text("keys")) == ["1", "1", "0"]
+
+
+def test_an_import_without_a_crash_saves_each_page_once():
+    session = choose("checkpoint", "page == 3", "page == 7")
+    assert session.failed == {}
+    assert re.findall(r"(\d) saves page (\d)", session.text("checkpoint")) == [("1", page) for page in "1234"]
 
 
 def test_a_lock_is_free_at_the_instant_of_its_timeout():
@@ -84,13 +117,6 @@ def test_an_old_payment_needs_the_lookup_and_a_zombie_needs_the_key(has_lookup, 
         assert len(bank.charges) == 1
 
     assert (pays_once.report().story is None) is is_safe
-
-
-def test_a_trace_marks_the_second_charge_and_cites_no_line_of_a_folded_cell(in_order):
-    citing = [cell for cell in in_order.shown if re.search(r"line \d", in_order.text(cell))]
-    assert citing == ["mail"]
-    assert "mail" in visible_cells(NAME)
-    assert "bank.charge(17) <-- again" in in_order.text("test")
 
 
 FAKE = """

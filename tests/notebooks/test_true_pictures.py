@@ -10,7 +10,7 @@ from lesson.props.l09_locks import find_double_claims
 from jobqueue import EventLog, JobQueue, ManualClock
 from tests.databases import need_postgres
 from tests.notebooks.conftest import code_cells, read, run
-from tests.notebooks.test_steps import HEARTBEATS, ZOMBIES, learner  # noqa: F401 - a fixture
+from tests.notebooks.stepping import HEARTBEATS, ZOMBIES, learner  # noqa: F401 - a fixture
 
 # ruff: noqa: F811 - the fixture `learner`
 

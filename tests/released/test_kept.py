@@ -110,11 +110,13 @@ def test_a_copy_is_not_taken_for_an_edited_lesson(release):
     assert [question for question in is_edited if is_edited[question]] == []
 
 
-def test_a_kernel_knows_the_cells_of_the_last_release_without_steps():
+def test_a_kernel_knows_the_cells_that_each_lesson_had_before_it_was_rewritten():
     kept = json.loads((NOTEBOOKS / "lesson/released/cells.json").read_text(encoding="utf-8"))
-    assert len(kept) == 18
-    for name, cells in kept.items():
-        assert list(cells.values()) == [cell.strip() for cell in lessons("36bba253")[name]]
+    assert len(kept) == 21
+    for title, cells in kept.items():
+        name, _, version = title.partition(" in ")
+        release = {"": "36bba253", "0.11.0": "1a603bf8"}[version]
+        assert list(cells.values()) == [cell.strip() for cell in lessons(release)[name]]
 
 
 def test_an_old_prediction_is_judged_and_a_question_that_is_gone_says_so():

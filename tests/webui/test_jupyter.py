@@ -323,6 +323,10 @@ def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:
                 session.run(cell["id"], "".join(cell["source"]))
             assert session.failed == {}
             continue
+        if path.name.startswith("08_"):
+            place = [cell["id"] for cell in ours["cells"]].index("kill")
+            code = "".join(ours["cells"].pop(place)["source"])
+            assert theirs["cells"].pop(place)["source"].startswith(f"```python\n{code}\n```\n\nThis cell needs")
         if path.name[:3] in {"02_", "03_", "04_"}:
             assert "optional" not in "".join(theirs["cells"].pop(0)["source"])
             ours["cells"] = [

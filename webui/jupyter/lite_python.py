@@ -124,8 +124,10 @@ def _belongs_in_wheel(path: Path) -> bool:
     """
     if any(part.startswith(".") or part == "__pycache__" for part in path.parts):
         return False
-    if path.parts[0] == "webui":  # only for commands such as `jobkit check`, which need no web pages
-        return path.suffix == ".py" and (path.parent.name in {"webui", "cli", "jupyter"})
+    if path.parts[0] == "webui":  # only for commands such as `jobkit check`, and for the films' still pictures
+        return path.name == "film.css" or (
+            path.suffix == ".py" and path.parent.name in {"webui", "cli", "jupyter"}
+        )
     if path.parts[1] == OWN_QUEUE_ID:  # a teacher's ex18 takes its place
         return EXERCISES / OWN_QUEUE_ID in folders()
     if path.parts[1] == PART_TWO_ID:  # so does a teacher's ex19, and its checks need those of ex18

@@ -1,10 +1,5 @@
-"""The fake shop of lesson 08b: a bank, and a cache.
+"""Lesson 08b's fake bank, and a way to show a crash test's report without giving its fix away."""
 
-The lesson runs a job under the crash test (`jobqueue.testing`), which repeats a test with crashes injected.
-The result is a `Report`.
-"""
-
-from collections.abc import Callable
 from dataclasses import fields, replace
 from typing import TYPE_CHECKING, Any
 
@@ -38,38 +33,6 @@ class Bank:
     def has_charged(self, order: int) -> bool:
         """Return whether the order has been charged."""
         return any(order == charged for charged, _ in self.charges)
-
-
-class Cache:
-    """Keeps flags and locks, as Redis does.
-
-    Args:
-        now: returns the time in milliseconds.
-    """
-
-    def __init__(self, now: Callable[[], int]) -> None:
-        self._now = now
-        self._flags: set[str] = set()
-        self._locked_until: dict[str, int] = {}
-
-    def is_set(self, flag: str) -> bool:
-        """Return whether a flag is set."""
-        return flag in self._flags
-
-    def set(self, flag: str) -> None:
-        """Set a flag."""
-        self._flags.add(flag)
-
-    def lock(self, name: str, timeout_millis: int) -> bool:
-        """Try to take a lock that expires, and return False if the lock is already taken."""
-        if self._now() < self._locked_until.get(name, 0):
-            return False
-        self._locked_until[name] = self._now() + timeout_millis
-        return True
-
-    def unlock(self, name: str) -> None:
-        """Release a lock."""
-        self._locked_until.pop(name, None)
 
 
 def without_advice(report: "Report") -> "Report":

@@ -2,12 +2,12 @@
 
 Readers of the current lessons can skip this folder.
 
-    cells.json          the code cells of release 0.10.0's lessons, which cell_errors.py compares with
+    cells.json          the code cells of rewritten lessons, which cell_errors.py compares with
     keyed_questions.py  the questions of release 056418b
     own_function.py     `own`: checks a function that a learner writes in a cell
     logs.py             `facts`, `same` and others that read a log
     pictures.py         `parts`, `tiles` and other pictures
-    l08b_ledger.py      a database for the crash test
+    l08b_ledger.py      a cache and a database for the crash test
     l09_speed.py        claims per second, and bloat
     l11_night.py        a queue that runs through a night, and its numbers
 
@@ -22,15 +22,16 @@ from lesson.display import Shown
 from lesson.props.l09_sessions import Sessions
 from lesson.questions import Box, Quiz
 from lesson.released.keyed_questions import KeyedBox, KeyedQuiz, compare
-from lesson.released.l08b_ledger import shop_database, verdict
+from lesson.released.l08b_ledger import Cache, shop_database, verdict
 from lesson.released.l09_speed import CLAIMS, claims_per_second, pages, recorded_claims
 from lesson.released.l11_night import night
 from lesson.released.logs import Fact, done_by, facts, got, same
 from lesson.released.own_function import own
-from lesson.released.pictures import parts, slow_report, story_link, tiles, two_requests
+from lesson.released.pictures import parts, rounds, slow_report, story_link, tiles, two_requests
 
 __all__ = [
     "CLAIMS",
+    "Cache",
     "Fact",
     "add_compatibility_aliases",
     "compare",
@@ -41,6 +42,7 @@ __all__ = [
     "own",
     "parts",
     "recorded_claims",
+    "rounds",
     "same",
     "shop_database",
     "slow_report",

@@ -1,4 +1,4 @@
-"""The database and the slider of older copies of lesson 08b."""
+"""The cache, the database and the slider of older copies of lesson 08b."""
 
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
@@ -7,6 +7,38 @@ from lesson.display import Shown
 
 if TYPE_CHECKING:
     from jobqueue.testing import Report, Trial
+
+
+class Cache:
+    """Keeps flags and locks, as Redis does.
+
+    Args:
+        now: returns the time in milliseconds.
+    """
+
+    def __init__(self, now: Callable[[], int]) -> None:
+        self._now = now
+        self._flags: set[str] = set()
+        self._locked_until: dict[str, int] = {}
+
+    def is_set(self, flag: str) -> bool:
+        """Return whether a flag is set."""
+        return flag in self._flags
+
+    def set(self, flag: str) -> None:
+        """Set a flag."""
+        self._flags.add(flag)
+
+    def lock(self, name: str, timeout_millis: int) -> bool:
+        """Try to take a lock that expires, and return False if the lock is already taken."""
+        if self._now() < self._locked_until.get(name, 0):
+            return False
+        self._locked_until[name] = self._now() + timeout_millis
+        return True
+
+    def unlock(self, name: str) -> None:
+        """Release a lock."""
+        self._locked_until.pop(name, None)
 
 
 def shop_database(trial: "Trial") -> Callable[[], Any]:

@@ -1,6 +1,7 @@
 """Pictures and a link that only older copies of the lessons show."""
 
 from collections.abc import Callable
+from math import ceil
 from typing import cast
 
 from jobqueue.simulation import find_scenario
@@ -11,10 +12,12 @@ from lesson.display import Shown
 from lesson.embedding import board, board_url
 from lesson.lanes import Bar, EndLabel, Lane, draw_timeline_rows
 from lesson.scene_parts import draw_scene_halves
-from lesson.shapes import build_drawing, draw_arrow, draw_box, draw_centered_text
+from lesson.shapes import build_drawing, draw_arrow, draw_box, draw_centered_text, draw_text
 from lesson.slider import Drag
 
 _SAVE_MILLIS = 100
+_SLOT_SPACING = 60
+_ROUND_SPACING = 56
 
 
 def two_requests(mail_millis: int, *, work: str = "sends the email", icon: str = "mail") -> Shown:
@@ -106,3 +109,63 @@ def story_link(name: str) -> Shown | Drag:
     address = board_url(f"scenarios/{story.name}")
     link = tag("a", f"Open “{story.title}” on the board", href=address, target="_blank", rel="noopener")
     return Shown(link, embedded.text, essay=embedded.html)
+
+
+def rounds(cycle: str, bands: str, yours: int | None = None) -> Shown:
+    """Draw deliveries in the slots of a priority cycle, with one row for each round.
+
+    A skipped slot is dashed.
+
+    Args:
+        cycle: the slots, such as "HHHNNL".
+        bands: the band of each job that the queue delivered, in order.
+        yours: the index in `bands` of a job to highlight.
+    """
+    if not set(bands) <= set(cycle):
+        raise ValueError(f"rounds: the cycle {cycle} must have a slot for each of {bands}")
+    slots = _assign_jobs_to_slots(cycle, bands)
+    row_width = _SLOT_SPACING * len(cycle)
+
+    shapes = []
+    for slot, job_index in enumerate(slots):
+        row, column = divmod(slot, len(cycle))
+        x = 100 + _SLOT_SPACING * column
+        y = 14 + _ROUND_SPACING * row
+        if column == 0:
+            shapes.append(draw_text(f"round {row + 1}", x=16, y=y + 28, look="dr-quiet"))
+        shapes += _draw_priority_slot(cycle[column], job_index, x, y)
+        if yours is not None and job_index == yours:
+            shapes.append(draw_box(x=x - 3, y=y - 3, width=56, height=52, look="dr-ring"))
+            shapes.append(draw_text("yours", x=104 + row_width, y=y + 28, look="dr-bold dr-pink"))
+    height = 18 + _ROUND_SPACING * ceil(len(slots) / len(cycle))
+    return build_drawing(shapes, f"Deliveries: {' '.join(bands)}", height=height, width=170 + row_width)
+
+
+def _assign_jobs_to_slots(cycle: str, bands: str) -> list[int | None]:
+    """Return the job that took each slot of a repeating priority cycle, or None for a skipped slot.
+
+    `bands` has one priority letter for each delivered job, and a job is given as its index in `bands`.
+
+    >>> _assign_jobs_to_slots("HHL", "HLH")
+    [0, None, 1, 2]
+    """
+    slots: list[int | None] = []
+    for job_index, band in enumerate(bands):
+        while cycle[len(slots) % len(cycle)] != band:
+            slots.append(None)
+        slots.append(job_index)
+    return slots
+
+
+def _draw_priority_slot(band: str, job_index: int | None, x: int, y: int) -> list[str]:
+    if job_index is None:
+        return [
+            draw_box(x=x, y=y, width=50, height=46, look="dr-never"),
+            draw_centered_text(f"no {band}", x=x + 25, y=y + 28, look="dr-quiet"),
+        ]
+    return [
+        draw_box(x=x, y=y, width=50, height=46, look="dr-ok"),
+        tag("rect", cls=f"cap-{band}", x=x + 2, y=y + 2, width=46, height=19, rx=4),
+        draw_centered_text(band, x=x + 25, y=y + 17, look=f"on-cap on-{band}"),
+        draw_centered_text(f"#{job_index + 1}", x=x + 25, y=y + 39, look="dr-code"),
+    ]
