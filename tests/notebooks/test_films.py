@@ -55,14 +55,14 @@ def test_after_any_step_any_other_step_plays_the_same_film(learner, real_time, n
     ("name", "number", "old", "new", "words"),
     [
         (FAIRNESS, 2, "", "", "N: 6 waiting, L: 1 waiting. Deliveries: H H H H H H\n"),
-        (FAIRNESS, 2, "range(6)", "range(60)", "The longest wait so far is 60 s: the export."),
+        (FAIRNESS, 2, "range(6)", "range(60)", "Waiting longest now: the export, for 60 s."),
         (FAIRNESS, 3, "", "", "H: 3 waiting, N: 4 waiting, L: empty. Deliveries: H H H N N L\n"),
-        (FAIRNESS, 3, "HHHNNL", "HLHHHH", "H: 1 waiting, N: 6 waiting, L: empty. Deliveries: H L H H H H\n"),
-        (FAIRNESS, 5, "", "", "H H H N N L - - - N N L - - - N N L\n"),
-        (FAIRNESS, 6, "", "", "The longest wait so far is 5 s: Bo's photo."),
+        (FAIRNESS, 3, "HHHNNL", "HHHHHL", "H: 1 waiting, N: 6 waiting, L: empty. Deliveries: H H H H H L\n"),
+        (FAIRNESS, 5, "", "", "Deliveries: - - - N N L - - - N N L\n"),
+        (FAIRNESS, 6, "", "", "Waiting longest now: Bo's photo, for 5 s."),
         (FAIRNESS, 7, "", "", "N: 499 waiting, L: empty. Deliveries: - - - A B\n"),
-        (FAIRNESS, 8, "", "", "A A A B C - A A A B C\n"),
-        (FAIRNESS, 9, "", "", "The worker finished the export."),
+        (FAIRNESS, 9, "", "", "A A A B C - A A A B C\n"),
+        (FAIRNESS, 10, "", "", "The worker finished the export."),
         (FAIRNESS, 1, ", log=EventLog()", "", "can only show a `JobQueue` that was created with `log="),
         (DURABILITY, 2, "", "", "Memory: counter 0. Disk: empty.\nThe queue has restarted without 2 jobs."),
         (DURABILITY, 3, "", "", "the shop already has that id for order 1071"),
@@ -77,6 +77,42 @@ def test_after_any_step_any_other_step_plays_the_same_film(learner, real_time, n
 def test_a_steps_still_picture_has_the_result_that_the_text_claims(learner, *, name, number, old, new, words):
     learner.open(name, is_watching=False).walk(1, number - 1)
     assert words in learner.run(number, old, new).replace("\N{EN DASH}", "-")
+
+
+def test_if_everybody_cheats_nobody_gains(learner):
+    learner.open(FAIRNESS).walk(1, 7)
+    learner.run(8, ", 0)", ", 1)")
+    assert "A B C - - - A B C - - - A B C - - - A\n" in learner.run(9).replace("\N{EN DASH}", "-")
+
+
+@pytest.mark.parametrize(
+    ("number", "old", "new", "is_marked"),
+    [
+        (2, "range(6)", "range(60)", False),
+        (2, "advance(1000)", "advance(900)", True),
+        (4, "HHHNNL", "HNL", True),
+    ],
+)
+def test_an_edit_marks_a_later_guess_only_if_it_outlives_its_queue(learner, *, number, old, new, is_marked):
+    learner.open(FAIRNESS).walk(1, 4)
+    learner.run(number, old, new)
+    assert learner.run("next-six").startswith("The original lesson asks: ") == is_marked
+
+
+def test_a_tenant_that_goes_ahead_gets_a_caption():
+    _clock, queue, film = start_film(WeightedBands("N"))
+    for tenant in "Ann", "Ann", "Bo":
+        queue.submit("photo", tenant=tenant)
+    queue.poll_many("A", 1000, 3)
+    turns = [frame.caption for frame in film.take_frames() if "turn" in frame.caption]
+    assert turns == ["**In lane N, it's Bo's turn,** so that job goes ahead."]
+
+
+def test_a_queue_that_has_lost_its_jobs_explains_a_missing_lease(learner):
+    learner.open(DURABILITY).walk(1, 3)
+    learner.run(4, '["jobs"]', "[]")
+    learner.run(5)
+    assert "poll returned None: no job was ready." in learner.run(6)
 
 
 def test_with_a_saved_counter_the_zombie_is_rejected(learner):

@@ -63,7 +63,7 @@ def test_a_job_that_never_completes_is_wrong_even_with_the_right_stock():
 @pytest.mark.parametrize(
     ("old", "new", "words"),
     [
-        ("    db.commit()\n", "", "leaves 10 mugs in stock instead of 7. A change is only saved by"),
+        ("    db.commit()\n", "", "leaves 10 mugs instead of 7. A change is only saved by"),
         ("UPDATE stock", "UPDATE stok", "OperationalError: no such table: stok"),
         ("db.commit()", "while True: db.commit()", "endless loop"),
         ("mugs=3", "mugs=11", "mugs: .* 10"),
@@ -71,6 +71,19 @@ def test_a_job_that_never_completes_is_wrong_even_with_the_right_stock():
 )
 def test_a_mistake_in_a_job_is_explained(old, new, words):
     assert re.search(words, str(choose("first", old, new).failed["first"]))
+
+
+def test_the_table_says_what_each_statement_did():
+    choice = choose("two-commits-run").shown["two-commits-run"][0]
+    assert choice.values[1:3] == ["after call 1, the INSERT", "after call 2, db.commit()"]
+    table = " ".join(choice.draw(choice.values[3]).text.split())
+    assert "INSERT adds 'order 17' db.commit() UPDATE mugs: 10 → 7 crashes before db.commit" in table
+    assert "attempt 2 INSERT -> 0 rows" in table
+
+
+def test_a_job_prints_once():
+    session = choose("first", "db.commit()", "db.commit(); print('hi')")
+    assert session.shown["first"][-1] == "hi\n"
 
 
 def test_a_known_key_adds_no_row(in_order):

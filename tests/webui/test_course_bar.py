@@ -198,3 +198,13 @@ def test_a_finished_lesson_offers_the_next_open_step_and_saves_nothing(monkeypat
     monkeypatch.setattr(Progress, "write", lambda _: pytest.fail("the progress was saved"))
     for number in "00", "01", "02":
         assert re.search(r'class="jobkit-next"[^>]*href="BOARD/build\?task=2"', lesson.finish(number).html)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("in_the_lab")
+def test_a_lesson_of_part_two_offers_to_skip_part_one_until_that_is_built():
+    offer = '<a href="BOARD/build?exercise=ex19" target="jobkit-board">skip to part two</a>'
+    assert offer in lesson.finish("02b").html
+    assert offer not in lesson.finish("03").html
+    build_up_to(None, "ex18")
+    assert offer not in lesson.finish("02b").html

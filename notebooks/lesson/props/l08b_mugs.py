@@ -2,7 +2,6 @@
 
 from collections.abc import Callable
 from functools import partial
-from textwrap import shorten
 from typing import TYPE_CHECKING, NamedTuple
 
 from jobqueue.arguments import check_integer
@@ -12,7 +11,7 @@ from lesson.cell_errors import LessonError
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label
 from lesson.kernel import not_in_browser
-from lesson.props.l08b_runs import DatabaseJob, Result, draw_run, open_database
+from lesson.props.l08b_runs import KEYS_TABLE, DatabaseJob, Result, draw_run, open_database
 from lesson.puzzles.guard import Stop
 from lesson.slider import Drag
 
@@ -20,11 +19,12 @@ if TYPE_CHECKING:
     from sqlite3 import Connection
 
 _MUGS = 10
-_MAX_LABEL_LENGTH = 44
 _SCHEMA = """
     CREATE TABLE stock (mugs INTEGER NOT NULL);
-    CREATE TABLE done (key TEXT PRIMARY KEY);
     INSERT INTO stock VALUES (10);
+    CREATE TRIGGER stock_changed AFTER UPDATE ON stock BEGIN
+        SELECT note(printf('mugs: %s → %s', old.mugs, new.mugs));
+    END;
 """
 
 
@@ -54,7 +54,7 @@ class CrashChoice(Drag):
 def mug_shop() -> "Connection":
     """Return a connection to a new database, with ten mugs in the table `stock`, and an empty table `done`."""
     not_in_browser("threads")
-    return open_database(_SCHEMA)
+    return open_database(_SCHEMA + KEYS_TABLE)
 
 
 def choose_crash(job: Callable[..., object], mugs: int) -> CrashChoice:
@@ -62,7 +62,7 @@ def choose_crash(job: Callable[..., object], mugs: int) -> CrashChoice:
     order = Order("order 17", check_integer("mugs", mugs, low=1, high=_MUGS))
     expected = _MUGS - order.mugs
     try:
-        results = _crash_at_each_point(DatabaseJob(job, _SCHEMA, _read_shop), order)
+        results = _crash_at_each_point(DatabaseJob(job, _SCHEMA + KEYS_TABLE, _read_shop), order)
     except Stop as stop:
         raise LessonError(str(stop)) from None
 
@@ -90,15 +90,17 @@ def _read_shop(db: "Connection") -> _Saved:
 def _crash_at_each_point(job: DatabaseJob, order: Order) -> dict[str, Result]:
     """Return the result of a crash at each point of the job, by the name of that point."""
     expected = _MUGS - order.mugs
-    left = job.try_once(order).mugs
-    if left != expected:
-        advice = " A change is only saved by `db.commit()`." if left == _MUGS else ""
-        raise Stop(f"Even without a crash, your job leaves {left} mugs in stock instead of {expected}.{advice}")
 
-    crash_test = partial(job.test, [order], lambda saved: saved.mugs == expected)
+    def find_mistake(saved: _Saved) -> str:
+        return "" if saved.mugs == expected else f"your job leaves {saved.mugs} mugs instead of {expected}."
+
+    job.require_result(order, find_mistake)
+    crash_test = partial(job.test, [order], lambda saved: not find_mistake(saved))
+    plain = crash_test(story="crash@1").plain
     points = ["before it starts"]
-    for number, step in enumerate(crash_test(story="crash@1").plain.steps, start=1):
-        points.append(f"after call {number}: {shorten(step.words, _MAX_LABEL_LENGTH, placeholder=' …')}")
+    for number, step in enumerate(plain.story.steps, start=1):
+        call = f"the {plain.notes[step][0]}" if step in plain.notes else step.words
+        points.append(f"after call {number}, {call}")
     return {point: crash_test(story=f"crash@{number}") for number, point in enumerate(points, start=1)}
 
 

@@ -3,10 +3,13 @@
 The crash test and sqlite3 are imported late, because every lesson imports this module.
 """
 
+import io
 from collections.abc import Callable, Sequence
-from contextlib import closing
+from contextlib import closing, redirect_stdout, suppress
 from dataclasses import replace
 from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from jobqueue.simulation.drawing.svg import tag
@@ -19,15 +22,37 @@ if TYPE_CHECKING:
     from sqlite3 import Connection
 
     from jobqueue.testing import Report, Story, Trial
+    from jobqueue.testing.story import Line
 
+KEYS_TABLE = """
+    CREATE TABLE done (key TEXT PRIMARY KEY);
+    CREATE TRIGGER key_added AFTER INSERT ON done BEGIN SELECT note('adds ' || quote(new.key)); END;
+"""
 _MAX_SHOWN_ATTEMPTS = 3
 
 
 class Run(NamedTuple):
-    """One run of the crash test. `saved` is what was committed before each attempt, and at the end."""
+    """One run of the crash test.
+
+    Attributes:
+        story: its record.
+        saved: what was committed before each attempt, and at the end.
+        notes: for each statement, its SQL verb, followed by what it changed or read.
+    """
 
     story: "Story"
     saved: list[Any]
+    notes: dict["Line", list[str]]
+
+    def abbreviate(self, line: "Line") -> "Line":
+        """Return a copy of a line that says what its statement did, in place of the whole SQL."""
+        if line not in self.notes:
+            return replace(line, where="")
+        verb, *effects = self.notes[line]
+        outcome = "" if effects and not line.fault else line.outcome
+        if verb == "SELECT" and not effects and not outcome:
+            effects = ["finds nothing"]
+        return replace(line, words=f"{verb} {'; '.join(effects)}".strip(), outcome=outcome, where="")
 
 
 class Result(NamedTuple):
@@ -42,16 +67,44 @@ class Result(NamedTuple):
 
     run: Run
     has_failed: bool
-    plain: "Story"
+    plain: Run
     runs: int
 
 
 def open_database(schema: str, file: object = ":memory:") -> "Connection":
-    """Open a SQLite database, and run the statements of `schema` in it."""
+    """Open a SQLite database, and run the statements of `schema` in it.
+
+    The schema's triggers can call `note(text)` to describe a change for the picture.
+    """
     import sqlite3  # noqa: PLC0415 - a browser's Python has no sqlite3
 
-    db = sqlite3.connect(str(file))
-    db.executescript(f"PRAGMA synchronous = OFF; {schema}")  # the file only has to last for one run
+    db = sqlite3.connect(str(file), timeout=0)
+    db.create_function("note", 1, lambda _text: None)
+    # With a write-ahead log, the picture can read the database while a frozen worker holds a lock.
+    db.executescript(f"PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; {schema}")
+    return db
+
+
+def _describe_statements(db: "Connection", notes: dict["Line", list[str]]) -> "Connection":
+    """Make a connection fill `notes` with each step's SQL verb, followed by what the step changed or read."""
+    from jobqueue.testing.databases.sql import first_word  # noqa: PLC0415 - see above
+    from jobqueue.testing.workers.attempt import running_attempt  # noqa: PLC0415 - see above
+
+    latest: list[str] = []
+
+    def note_statement(sql: str) -> None:
+        nonlocal latest
+        attempt = running_attempt.get()
+        if attempt and attempt.open_step and first_word(sql) not in {"BEGIN", "COMMIT", "PRAGMA"}:
+            latest = notes.setdefault(attempt.open_step, [first_word(sql)])
+
+    def note_row(_cursor: object, row: tuple[object, ...]) -> tuple[object, ...]:
+        latest.append(f"finds {', '.join(map(repr, row))}")
+        return row
+
+    db.set_trace_callback(note_statement)
+    db.create_function("note", 1, lambda text: latest.append(text))  # noqa: PLW0108 - `latest` is replaced
+    db.row_factory = note_row
     return db
 
 
@@ -71,11 +124,22 @@ class DatabaseJob:
         self._read = read
         self._reset_variables = remember_variables(job)
 
-    def try_once(self, order: object) -> Any:
-        """Run the job without a fault, and return what it has committed. Raise `Stop` at a typo or an error."""
-        with closing(open_database(self._schema)) as db:
-            call_learner_code(self._job, db, order)
-            db.rollback()
+    def require_result(self, order: object, find_mistake: Callable[[Any], str]) -> None:
+        """Run the job without a fault. Raise `Stop` if it fails, or if `find_mistake` objects to its result."""
+        with TemporaryDirectory(ignore_cleanup_errors=True) as folder:
+            file = Path(folder, "shop.db")
+            with closing(open_database(self._schema, file)) as db:
+                call_learner_code(self._job, db, order)
+                only_lacks_commit = False
+                with suppress(db.ProgrammingError):  # the job has closed the connection
+                    only_lacks_commit = not find_mistake(self._read(db))
+            mistake = find_mistake(self._read_saved_state(file))
+        if mistake:
+            advice = " A change is only saved by db.commit()." if only_lacks_commit else ""
+            raise Stop(f"Even without a fault, {mistake}{advice}")
+
+    def _read_saved_state(self, file: Path) -> Any:
+        with closing(open_database("", file)) as db:
             return self._read(db)
 
     def test(self, orders: Sequence[object], is_right: Callable[[Any], bool], **options: Any) -> Result:
@@ -87,36 +151,34 @@ class DatabaseJob:
         def your_job(trial: "Trial") -> None:
             file = trial.folder / "shop.db"
             open_database(self._schema, file).close()
-            connect = trial.connect(partial(open_database, "", file))
-            run = Run(trial.story, [])
+            run = Run(trial.story, [], {})
             runs.append(run)
-
-            def note_saved_state() -> None:
-                with closing(open_database("", file)) as db:
-                    run.saved.append(self._read(db))
+            connect = trial.connect(lambda: _describe_statements(open_database("", file), run.notes))
 
             def attempt(order: object) -> None:
-                note_saved_state()
+                run.saved.append(self._read_saved_state(file))
                 self._reset_variables()  # each attempt is a new process
                 self._job(connect(), order)
 
             try:
                 trial.run(*(partial(attempt, order) for order in orders))
             finally:
-                note_saved_state()
+                run.saved.append(self._read_saved_state(file))
             assert is_right(run.saved[-1])  # noqa: S101 - this is the test
 
         try:
-            report: Report = crash_test(your_job, **options).report()
+            with redirect_stdout(io.StringIO()):  # `require_result` has shown what the job prints
+                report: Report = crash_test(your_job, **options).report()
         except CrashTestError as error:
             raise Stop(f"The crash test can't judge this job: {error}") from None
         except Exception:  # if even the run without faults fails, the crash test raises that run's error
             if runs[-1].story.plan:
                 raise
-            return Result(runs[-1], has_failed=True, plain=runs[-1].story, runs=1)
+            return Result(runs[-1], has_failed=True, plain=runs[-1], runs=1)
 
         shown = max(reversed(runs), key=lambda run: (run.story is report.story, len(run.story.plan)))
-        return Result(shown, report.is_unsafe, report.plain, report.stories)
+        plain = next(run for run in runs if run.story is report.plain)
+        return Result(shown, report.is_unsafe, plain, report.stories)
 
 
 def draw_run(result: Result) -> Shown:
@@ -125,8 +187,8 @@ def draw_run(result: Result) -> Shown:
     from jobqueue.testing.verdict.repeats import repeats  # noqa: PLC0415 - see above
 
     run = result.run
-    repeated = repeats(run.story, result.plain) if result.has_failed else {}
-    copies = {line: replace(line, where="") for line in run.story.lines if line.attempt <= _MAX_SHOWN_ATTEMPTS}
+    repeated = repeats(run.story, result.plain.story) if result.has_failed else {}
+    copies = {line: run.abbreviate(line) for line in run.story.lines if line.attempt <= _MAX_SHOWN_ATTEMPTS}
     marked = [copy for line, copy in copies.items() if line in repeated]
     story = replace(run.story, lines=list(copies.values()))
     html = story_html(story, marked)

@@ -7,8 +7,7 @@ from jobqueue.simulation.drawing.svg import tag
 from jobqueue.wording import plural
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label
-from lesson.props.l08b_runs import DatabaseJob, draw_run
-from lesson.puzzles.guard import Stop
+from lesson.props.l08b_runs import KEYS_TABLE, DatabaseJob, draw_run
 from lesson.puzzles.rounds import Round
 
 if TYPE_CHECKING:
@@ -17,8 +16,10 @@ if TYPE_CHECKING:
 _START = {"Ada": 100, "O'Hara": 0}
 _SCHEMA = """
     CREATE TABLE points (name TEXT PRIMARY KEY, total INTEGER NOT NULL);
-    CREATE TABLE done (key TEXT PRIMARY KEY);
     INSERT INTO points VALUES ('Ada', 100), ('O''Hara', 0);
+    CREATE TRIGGER points_changed AFTER UPDATE ON points BEGIN
+        SELECT note(printf('%s: %s → %s', new.name, old.total, new.total));
+    END;
 """
 _POINTS_PER_COIN = 10
 
@@ -34,12 +35,9 @@ class Gift(NamedTuple):
 
 def play(send_gift: Callable[..., object]) -> Iterator[Round]:
     """Yield a round with a crash, one with a zombie, and one with two gifts that look alike."""
-    job = DatabaseJob(send_gift, _SCHEMA, _read_points)
+    job = DatabaseJob(send_gift, _SCHEMA + KEYS_TABLE, _read_points)
     gift = Gift("gift 7", "Ada", "O'Hara", 30)
-    totals = job.try_once(gift)
-    if totals != _compute_totals([gift]):
-        advice = " A change is only saved by db.commit()." if totals == _START else ""
-        raise Stop(f"Even without a fault, {_describe_totals(totals, [gift])}{advice}")
+    job.require_result(gift, lambda totals: _describe_wrong_totals(totals, [gift]))
 
     yield _play_round(job, "Round 1 of 3: Ada gives O'Hara 30 points, and a worker crashes", [gift], ["crash"])
     yield _play_round(job, "Round 2 of 3: a worker freezes, and wakes up as a zombie", [gift], ["zombie"])
@@ -49,7 +47,8 @@ def play(send_gift: Callable[..., object]) -> Iterator[Round]:
 
 
 def _read_points(db: "Connection") -> dict[str, object]:
-    return dict.fromkeys(_START) | dict(db.execute("SELECT name, total FROM points"))
+    totals = dict(db.execute("SELECT name, total FROM points"))
+    return {name: totals.get(name) for name in _START}
 
 
 def _compute_totals(gifts: Sequence[Gift]) -> dict[str, int]:
@@ -60,11 +59,11 @@ def _compute_totals(gifts: Sequence[Gift]) -> dict[str, int]:
     return totals
 
 
-def _describe_totals(totals: dict[str, object], gifts: Sequence[Gift]) -> str:
+def _describe_wrong_totals(totals: dict[str, object], gifts: Sequence[Gift]) -> str:
     expected = _compute_totals(gifts)
     wrong = [name for name in expected if totals[name] != expected[name]]
     parts = [f"{name} ends up with {totals[name]} points instead of {expected[name]}" for name in wrong]
-    return ", and ".join(parts or ["your job adds a customer"]) + "."
+    return ", and ".join(parts) + "." if parts else ""
 
 
 def _play_round(job: DatabaseJob, title: str, gifts: Sequence[Gift], faults: Sequence[str]) -> Round:
@@ -77,7 +76,7 @@ def _play_round(job: DatabaseJob, title: str, gifts: Sequence[Gift], faults: Seq
         mistakes.append("The points are right, but every retry fails, so the job ends up as a dead letter.")
     elif result.has_failed:
         cause = "" if result.run.story.plan else " This run didn't even have a fault."
-        mistakes.append(_describe_totals(totals, gifts) + cause)
+        mistakes.append(_describe_wrong_totals(totals, gifts) + cause)
 
     rows = [_draw_points(name, totals[name], expected[name]) for name in expected]
     heading = "The shortest run that fails" if result.has_failed else "One of the runs"
