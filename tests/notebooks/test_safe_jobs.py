@@ -77,7 +77,7 @@ def test_the_table_says_what_each_statement_did():
     choice = choose("two-commits-run").shown["two-commits-run"][0]
     assert choice.values[1:3] == ["after call 1, the INSERT", "after call 2, db.commit()"]
     table = " ".join(choice.draw(choice.values[3]).text.split())
-    assert "INSERT adds 'order 17' db.commit() UPDATE mugs: 10 → 7 crashes before db.commit" in table
+    assert "INSERT adds “order 17” db.commit() UPDATE mugs: 10 → 7 crashes before db.commit" in table
     assert "attempt 2 INSERT -> 0 rows" in table
 
 

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 KEYS_TABLE = """
     CREATE TABLE done (key TEXT PRIMARY KEY);
-    CREATE TRIGGER key_added AFTER INSERT ON done BEGIN SELECT note('adds ' || quote(new.key)); END;
+    CREATE TRIGGER key_added AFTER INSERT ON done BEGIN SELECT note('adds “' || new.key || '”'); END;
 """
 _MAX_SHOWN_ATTEMPTS = 3
 
