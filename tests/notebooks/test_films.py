@@ -8,14 +8,15 @@ from itertools import product
 
 import lesson
 import pytest
-from lesson.films import Frame, render_ticks
+from lesson.films import Frame, draw_still, render_ticks
 from lesson.props.l07_bands import film_bands
 
 from jobqueue import EventLog, IllegalStateError, JobQueue, Limits, ManualClock, StrictPriority, WeightedBands
-from tests.notebooks.conftest import prose
+from tests.notebooks.conftest import code_cells, prose
 from tests.notebooks.stepping import DURABILITY, FAIRNESS, REPLAYED, learner  # noqa: F401 - a fixture
 from webui.front.workers import TICK
 from webui.own import watch
+from webui.reading.notebook_cleanup import strip_helper_code
 
 LONG_ENOUGH = 600_000
 
@@ -252,3 +253,35 @@ def test_a_mistyped_name_gets_the_choices():
         lesson.SmallQueue(ManualClock(), saves="jobs")
     with pytest.raises(LookupError, match="bands, plug"):
         lesson.pin_board("lanes")
+
+
+def test_the_small_queue_has_room_for_200_jobs():
+    queue = lesson.SmallQueue(ManualClock())
+    for number in range(200):
+        queue.submit(f"order {number}")
+    with pytest.raises(ValueError, match="only 200 jobs"):
+        queue.submit("one more")
+
+
+def test_the_board_shows_a_reused_id_in_red_and_a_frozen_worker(learner, real_time):
+    learner.open(DURABILITY).walk(1, 3)
+    real_time.advance(LONG_ENOUGH)
+    assert '<b class="fm-tag fm-dead">J1</b>' in learner.html()
+    learner.walk(4, 5)
+    real_time.advance(LONG_ENOUGH)
+    assert "A is frozen" in learner.sees()
+
+
+def test_a_step_that_changes_nothing_shows_the_picture_as_it_was(learner):
+    learner.open(DURABILITY).run(1)
+    assert "J1 PENDING, J2 PENDING. Disk: empty." in learner.run(2, "queue.pull_the_plug()", "")
+
+
+def test_a_still_picture_has_no_ids_because_a_page_has_several():
+    frame = lesson.SmallQueue(ManualClock()).take_frames()[-1]
+    assert " id=" in frame.render()
+    assert " id=" not in draw_still(frame).html
+
+
+def test_the_lessons_page_shows_what_each_queue_saves():
+    assert 'queue = SmallQueue(clock, saves=["jobs"])' in strip_helper_code(code_cells(DURABILITY)["on-disk"])

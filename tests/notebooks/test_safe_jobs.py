@@ -81,6 +81,13 @@ def test_the_table_says_what_each_statement_did():
     assert "attempt 2 INSERT -> 0 rows" in table
 
 
+def test_a_write_that_is_harmless_to_repeat_is_not_marked():
+    choice = choose("first", "mugs = mugs - ?", "mugs = 10 - ?").shown["first"][0]
+    picture = choice.draw(choice.values[-1]).text
+    assert "UPDATE mugs: 7 → 7" in picture
+    assert "again" not in picture
+
+
 def test_a_job_prints_once():
     session = choose("first", "db.commit()", "db.commit(); print('hi')")
     assert session.shown["first"][-1] == "hi\n"
