@@ -72,7 +72,7 @@ def test_after_any_step_any_other_step_plays_the_same_film(learner, real_time, n
         (DURABILITY, 6, "a.job_id, a.token", "b.job_id, b.token", "B's report is accepted. That token"),
         (DURABILITY, 6, "advance(30_000)", "advance(29_999)", "A's report is accepted. That token"),
         (DURABILITY, 7, "", "", "Now it has order 1073 more than once."),
-        (DURABILITY, 8, "", "", "Disk: J1 PENDING.\nThe queue replies “J1”. It knows this key"),
+        (DURABILITY, 8, "", "", "Disk: counter 0, J1 PENDING.\nThe queue replies “J1”. It knows this key"),
     ],
 )
 def test_a_steps_still_picture_has_the_result_that_the_text_claims(learner, *, name, number, old, new, words):
@@ -120,7 +120,7 @@ def test_with_a_saved_counter_the_zombie_is_rejected(learner):
     assert 'change `["jobs"]` to `["jobs", "counter"]`. Run step 4, and then step 6.' in prose(DURABILITY)
     learner.open(DURABILITY).walk(1, 6)
     learner.run(4, '["jobs"]', '["jobs", "counter"]')
-    assert "J1 RUNNING T2, J2 PENDING, counter 2.\nA's report is rejected." in learner.run(6)
+    assert "Disk: counter 2, J1 RUNNING T2, J2 PENDING.\nA's report is rejected." in learner.run(6)
     assert "Your run's answer is “rejected”" in learner.run("zombie-reveal")
 
 
@@ -285,3 +285,19 @@ def test_a_still_picture_has_no_ids_because_a_page_has_several():
 
 def test_the_lessons_page_shows_what_each_queue_saves():
     assert 'queue = SmallQueue(clock, saves=["jobs"])' in strip_helper_code(code_cells(DURABILITY)["on-disk"])
+
+
+def test_the_invited_experiments_leave_the_later_explanations_alone(learner):
+    learner.open(FAIRNESS).walk(1, 2)
+    learner.run(2, "range(6)", "range(60)")
+    learner.run(3)
+    learner.run(3, "HHHNNL", "HHHHHL")
+    learner.walk(4, 9)
+    for reveal in "next-six-reveal", "anns-share-reveal":
+        assert "You didn't guess this time.\n" in learner.run(reveal)
+        assert "differs" not in learner.run(reveal)
+
+    learner.open("08b_is_your_job_safe").run("first", "mugs=3", "mugs=8")
+    learner.run("keys")
+    learner.run("two-commits-run")
+    assert "differs" not in learner.run("two-commits-reveal")

@@ -88,6 +88,11 @@ def test_a_write_that_is_harmless_to_repeat_is_not_marked():
     assert "again" not in picture
 
 
+def test_a_stock_below_zero_shows_every_missing_mug():
+    choice = choose("first", "mugs=3", "mugs=8").shown["first"][0]
+    assert choice.draw(choice.values[-1]).html.count(' fm-wrong"') == 8
+
+
 def test_a_job_prints_once():
     session = choose("first", "db.commit()", "db.commit(); print('hi')")
     assert session.shown["first"][-1] == "hi\n"

@@ -132,7 +132,7 @@ def _draw_saved_states(result: Result, expected: int) -> list[Shown]:
 def _render_mugs(stock: int, right_stock: int) -> str:
     """Return a place for each mug. It's red if it should have a mug but doesn't, or the other way around."""
     places = ""
-    for place in range(_MUGS):
+    for place in range(max(min(stock, 0), -_MUGS), _MUGS):  # a stock below 0 needs more places
         look = "fm-mug" if place < stock else "fm-mug fm-taken"
         is_wrong = (place < stock) != (place < right_stock)
         places += tag("i", cls=f"{look} fm-wrong" if is_wrong else look)

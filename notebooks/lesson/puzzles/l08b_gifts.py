@@ -41,9 +41,9 @@ def play(send_gift: Callable[..., object]) -> Iterator[Round]:
 
     yield _play_round(job, "Round 1 of 3: Ada gives O'Hara 30 points, and a worker crashes", [gift], ["crash"])
     yield _play_round(job, "Round 2 of 3: a worker freezes, and wakes up as a zombie", [gift], ["zombie"])
-    title = "Round 3 of 3: Ada gives O'Hara 30 points twice, on purpose, and a call can fail too"
+    title = "Round 3 of 3: Ada gives O'Hara 30 points twice, on purpose. Calls can fail, and jobs can overlap"
     gifts = [gift, gift._replace(id="gift 8")]
-    yield _play_round(job, title, gifts, ["crash", "error", "lost_reply"])
+    yield _play_round(job, title, gifts, ["crash", "error", "lost_reply", "overlap"])
 
 
 def _read_points(db: "Connection") -> dict[str, object]:
