@@ -59,6 +59,7 @@ def test_after_any_step_any_other_step_plays_the_same_film(learner, real_time, n
         (FAIRNESS, 2, "range(6)", "range(60)", "Waiting longest now: the export, for 60 s."),
         (FAIRNESS, 3, "", "", "H: 3 waiting, N: 4 waiting, L: empty. Deliveries: H H H N N L\n"),
         (FAIRNESS, 3, "HHHNNL", "HHHHHL", "H: 1 waiting, N: 6 waiting, L: empty. Deliveries: H H H H H L\n"),
+        (FAIRNESS, 3, "HHHNNL", "L", "Deliveries: L, plus 5 without a slot\n"),
         (FAIRNESS, 5, "", "", "Deliveries: - - - N N L - - - N N L\n"),
         (FAIRNESS, 6, "", "", "Waiting longest now: Bo's photo, for 5 s."),
         (FAIRNESS, 7, "", "", "N: 499 waiting, L: empty. Deliveries: - - - A B\n"),

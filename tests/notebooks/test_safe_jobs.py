@@ -93,6 +93,18 @@ def test_a_stock_below_zero_shows_every_missing_mug():
     assert choice.draw(choice.values[-1]).html.count(' fm-wrong"') == 8
 
 
+@pytest.mark.parametrize(
+    ("setup", "row"),
+    [("pass", "SELECT reads 7"), ("db.row_factory = lambda _, row: row", "db.execute('SELECT")],
+)
+def test_a_select_shows_its_rows_or_else_its_sql(setup, row):
+    choice = choose(
+        "first", "db.commit()", f"db.commit(); {setup}; db.execute('SELECT * FROM stock').fetchall()"
+    )
+    choice = choice.shown["first"][0]
+    assert row in choice.draw(choice.values[0]).text
+
+
 def test_a_job_prints_once():
     session = choose("first", "db.commit()", "db.commit(); print('hi')")
     assert session.shown["first"][-1] == "hi\n"

@@ -51,7 +51,7 @@ class Run(NamedTuple):
         verb, *effects = self.notes[line]
         outcome = "" if effects and not line.fault else line.outcome
         if verb == "SELECT" and not effects and not outcome:
-            effects = ["finds nothing"]
+            effects = ["reads nothing"]
         return replace(line, words=f"{verb} {'; '.join(effects)}".strip(), outcome=outcome, where="")
 
 
@@ -95,11 +95,13 @@ def _describe_statements(db: "Connection", notes: dict["Line", list[str]]) -> "C
     def note_statement(sql: str) -> None:
         nonlocal latest
         attempt = running_attempt.get()
-        if attempt and attempt.open_step and first_word(sql) not in {"BEGIN", "COMMIT", "PRAGMA"}:
-            latest = notes.setdefault(attempt.open_step, [first_word(sql)])
+        verb = first_word(sql)
+        hides_its_rows = verb == "SELECT" and db.row_factory is not note_row  # the job has its own row factory
+        if attempt and attempt.open_step and verb not in {"BEGIN", "COMMIT", "PRAGMA"} and not hides_its_rows:
+            latest = notes.setdefault(attempt.open_step, [verb])
 
     def note_row(_cursor: object, row: tuple[object, ...]) -> tuple[object, ...]:
-        latest.append(f"finds {', '.join(map(repr, row))}")
+        latest.append(f"reads {', '.join(map(repr, row))}")
         return row
 
     db.set_trace_callback(note_statement)
@@ -144,6 +146,8 @@ class DatabaseJob:
 
     def test(self, orders: Sequence[object], is_right: Callable[[Any], bool], **options: Any) -> Result:
         """Run the crash test with a job for each order. `options` are those of `crash_test`."""
+        from sqlite3 import OperationalError  # noqa: PLC0415 - see above
+
         from jobqueue.testing import CrashTestError, crash_test  # noqa: PLC0415 - see above
 
         runs: list[Run] = []
@@ -153,7 +157,9 @@ class DatabaseJob:
             open_database(self._schema, file).close()
             run = Run(trial.story, [], {})
             runs.append(run)
-            connect = trial.connect(lambda: _describe_statements(open_database("", file), run.notes))
+            connect = trial.connect(
+                lambda: _describe_statements(open_database("", file), run.notes), raises=OperationalError
+            )
 
             def attempt(order: object) -> None:
                 run.saved.append(self._read_saved_state(file))
