@@ -198,7 +198,7 @@ KIT = {
         "The step after task 3 of your own queue, in which you write a payment that is safe to run twice."
     ),
     "puzzle": Term("An ungraded problem in a lesson, which you solve by writing a few lines of code."),
-    "receiver": Term("The outside system that a job acts on, such as a bank or an email server.", "08"),
+    "receiver": Term("The outside system that a job acts on, such as a bank or an email server.", "08b"),
     "report": Term(
         "To tell the queue how an attempt ended, by calling `complete` or `fail`. A check's feedback on "
         "your code is also called a report."
