@@ -94,14 +94,19 @@ def test_a_stock_below_zero_shows_every_missing_mug():
 
 
 @pytest.mark.parametrize(
-    ("setup", "row"),
-    [("pass", "SELECT reads 7"), ("db.row_factory = lambda _, row: row", "db.execute('SELECT")],
+    ("code", "row"),
+    [
+        ("db.execute('SELECT * FROM stock')", "SELECT finds 7"),
+        ("db.row_factory = lambda *_: 0; db.execute('SELECT * FROM stock').fetchone()", "SELECT finds 7"),
+        (
+            "a = db.execute('SELECT * FROM stock'); db.execute('SELECT * FROM done'); a.fetchone()",
+            "finds nothing",
+        ),
+        ("db.cursor().execute('SELECT * FROM stock')", "execute('SELECT * FROM stock')"),
+    ],
 )
-def test_a_select_shows_its_rows_or_else_its_sql(setup, row):
-    choice = choose(
-        "first", "db.commit()", f"db.commit(); {setup}; db.execute('SELECT * FROM stock').fetchall()"
-    )
-    choice = choice.shown["first"][0]
+def test_a_select_shows_its_rows_or_else_its_sql(code, row):
+    choice = choose("first", "db.commit()", f"db.commit(); {code}").shown["first"][0]
     assert row in choice.draw(choice.values[0]).text
 
 

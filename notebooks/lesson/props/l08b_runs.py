@@ -37,7 +37,7 @@ class Run(NamedTuple):
     Attributes:
         story: its record.
         saved: what was committed before each attempt, and at the end.
-        notes: for each statement, its SQL verb, followed by what it changed or read.
+        notes: for each statement, its SQL verb, followed by what it changed or found.
     """
 
     story: "Story"
@@ -50,8 +50,6 @@ class Run(NamedTuple):
             return replace(line, where="")
         verb, *effects = self.notes[line]
         outcome = "" if effects and not line.fault else line.outcome
-        if verb == "SELECT" and not effects and not outcome:
-            effects = ["reads nothing"]
         return replace(line, words=f"{verb} {'; '.join(effects)}".strip(), outcome=outcome, where="")
 
 
@@ -71,42 +69,46 @@ class Result(NamedTuple):
     runs: int
 
 
-def open_database(schema: str, file: object = ":memory:") -> "Connection":
+def open_database(schema: str, file: object = ":memory:", factory: Any = None) -> "Connection":
     """Open a SQLite database, and run the statements of `schema` in it.
 
     The schema's triggers can call `note(text)` to describe a change for the picture.
     """
     import sqlite3  # noqa: PLC0415 - a browser's Python has no sqlite3
 
-    db = sqlite3.connect(str(file), timeout=0)
+    db = sqlite3.connect(str(file), timeout=0, factory=factory or sqlite3.Connection)
     db.create_function("note", 1, lambda _text: None)
     # With a write-ahead log, the picture can read the database while a frozen worker holds a lock.
     db.executescript(f"PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; {schema}")
     return db
 
 
-def _describe_statements(db: "Connection", notes: dict["Line", list[str]]) -> "Connection":
-    """Make a connection fill `notes` with each step's SQL verb, followed by what the step changed or read."""
+def _connect_with_notes(file: Path, notes: dict["Line", list[str]]) -> "Connection":
+    """Open a connection that fills `notes` with the verb of each `execute`, and what it changed or found."""
+    import sqlite3  # noqa: PLC0415 - see above
+
     from jobqueue.testing.databases.sql import first_word  # noqa: PLC0415 - see above
     from jobqueue.testing.workers.attempt import running_attempt  # noqa: PLC0415 - see above
 
-    latest: list[str] = []
+    effects: list[str] = []
 
-    def note_statement(sql: str) -> None:
-        nonlocal latest
-        attempt = running_attempt.get()
-        verb = first_word(sql)
-        hides_its_rows = verb == "SELECT" and db.row_factory is not note_row  # the job has its own row factory
-        if attempt and attempt.open_step and verb not in {"BEGIN", "COMMIT", "PRAGMA"} and not hides_its_rows:
-            latest = notes.setdefault(attempt.open_step, [verb])
+    class NotingConnection(sqlite3.Connection):
+        def execute(self, sql: str, parameters: Any = (), /) -> sqlite3.Cursor:
+            effects.clear()
+            cursor = super().execute(sql, parameters)
+            verb = first_word(sql)
+            if verb == "SELECT":  # run it again, since the job may fetch its rows late or never
+                other = self.cursor()
+                other.row_factory = None
+                rows = [", ".join(map(repr, row)) for row in other.execute(sql, parameters)]
+                effects.append(f"finds {'; '.join(rows) or 'nothing'}")
+            attempt = running_attempt.get()
+            if attempt and attempt.open_step and verb != "PRAGMA":  # the crash test sends those itself
+                notes[attempt.open_step] = [verb, *effects]
+            return cursor
 
-    def note_row(_cursor: object, row: tuple[object, ...]) -> tuple[object, ...]:
-        latest.append(f"reads {', '.join(map(repr, row))}")
-        return row
-
-    db.set_trace_callback(note_statement)
-    db.create_function("note", 1, lambda text: latest.append(text))  # noqa: PLW0108 - `latest` is replaced
-    db.row_factory = note_row
+    db = open_database("", file, NotingConnection)
+    db.create_function("note", 1, effects.append)
     return db
 
 
@@ -132,6 +134,7 @@ class DatabaseJob:
             file = Path(folder, "shop.db")
             with closing(open_database(self._schema, file)) as db:
                 call_learner_code(self._job, db, order)
+                db.row_factory = None  # the job can have set its own
                 only_lacks_commit = False
                 with suppress(db.ProgrammingError):  # the job has closed the connection
                     only_lacks_commit = not find_mistake(self._read(db))
@@ -157,9 +160,8 @@ class DatabaseJob:
             open_database(self._schema, file).close()
             run = Run(trial.story, [], {})
             runs.append(run)
-            connect = trial.connect(
-                lambda: _describe_statements(open_database("", file), run.notes), raises=OperationalError
-            )
+            locked = OperationalError("database is locked")
+            connect = trial.connect(partial(_connect_with_notes, file, run.notes), raises=locked)
 
             def attempt(order: object) -> None:
                 run.saved.append(self._read_saved_state(file))
