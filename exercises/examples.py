@@ -9,9 +9,9 @@ from contextlib import ExitStack, closing
 from types import SimpleNamespace
 from typing import Any
 
-from exercises import postgres_server
 from exercises.harness.jobs import charging, importing, syncing
 from exercises.harness.jobs.syncing import Change
+from exercises.system import postgres_server
 
 __all__ = ["Change", "Crm", "postgres_connections", "sales_import", "shop", "sqlite_connections"]
 

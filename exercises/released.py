@@ -27,7 +27,7 @@ MOVED = {
     "exercises.grader.proving.verify_flaws": "exercises.grader.verify.verify_flaws",
     "exercises.grader.running.child": "exercises.grader.process.child",
     "exercises.grader.running.interpreter": "exercises.grader.process.interpreter",
-    "exercises.grader.running.postgres_server": "exercises.postgres_server",
+    "exercises.grader.running.postgres_server": "exercises.system.postgres_server",
     "exercises.grader.running.process": "exercises.grader.process.answer_process",
     "exercises.grader.running.process_tree": "exercises.grader.process.process_tree",
     "exercises.grader.running.remote_objects": "exercises.grader.process.remote_objects",
@@ -93,4 +93,7 @@ MOVED_WHOLE = {
         "gradebooks": "column_checks column_evidence column_option columns gradebook results",
     }.items()
     for module in modules.split()
+} | {
+    f"exercises.{module}": f"exercises.system.{module}"
+    for module in ("files", "installed_postgres", "postgres_server", "process_groups")
 }

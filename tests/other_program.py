@@ -6,7 +6,7 @@ import os
 import sys
 from pathlib import Path
 
-from exercises import files
+from exercises.system import files
 
 FOREVER = sys.maxsize
 OPENING = ("open",)

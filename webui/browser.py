@@ -10,7 +10,7 @@ from html import escape
 from pathlib import Path
 from threading import Thread
 
-from exercises.files import remove
+from exercises.system.files import remove
 
 
 def has_screen(platform: str, environment: Mapping[str, str]) -> bool:

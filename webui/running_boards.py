@@ -16,7 +16,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from urllib.parse import quote, urlsplit
 
-from exercises.files import remove
+from exercises.system.files import remove
 from webui.user_folder import get_user_data_folder
 
 if sys.platform != "win32":

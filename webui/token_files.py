@@ -20,7 +20,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from exercises.files import read_bytes_with_retry, remove
+from exercises.system.files import read_bytes_with_retry, remove
 from jobqueue.arguments import check_name
 from webui.auth import Access, Grant, Role, hash_token, new_token
 

@@ -14,7 +14,6 @@ from typing import Any, NamedTuple
 
 from exercises.cell_starter import for_a_cell
 from exercises.course import OWN_QUEUE_ID, QUEUE_IDS
-from exercises.files import read_bytes_with_retry, write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import about_the_copy
 from exercises.grader.judging.answer_session import needs_the_kit
@@ -26,6 +25,7 @@ from exercises.grader.progress.outlook import lesson_before_task
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from exercises.grader.reports.feedback import Feedback
+from exercises.system.files import read_bytes_with_retry, write_whole
 from jobqueue.installation import NO_COLORS, module_command
 from lesson import browser, kernel
 from lesson.definitions import define_answer_in_kernel

@@ -5,7 +5,7 @@ import subprocess
 import sys
 import time
 
-from exercises import postgres_server
+from exercises.system import postgres_server
 from jobqueue.testing import crash_test
 
 

@@ -12,7 +12,7 @@ import psycopg
 import pytest
 from psycopg.conninfo import conninfo_to_dict
 
-from exercises.installed_postgres import SERVER_USER
+from exercises.system.installed_postgres import SERVER_USER
 from tests.children import Child
 from tests.contract.observations import outcome
 from tests.patience import until

@@ -11,7 +11,7 @@ import psycopg
 import pytest
 from psycopg.conninfo import conninfo_to_dict
 
-from exercises.postgres_server import start_temporary_server
+from exercises.system.postgres_server import start_temporary_server
 from jobqueue import Lease, Limits, ManualClock, StoreError, SystemClock, WeightedBands, Worker, open_queue
 from jobqueue.stores.postgres import connection as postgres_connection
 from tests.contract.observations import outcome

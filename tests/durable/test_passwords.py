@@ -6,7 +6,7 @@ import traceback
 import pytest
 from click.testing import CliRunner
 
-from exercises import postgres_server
+from exercises.system import postgres_server
 from jobqueue import StoreError, open_queue
 from jobqueue.client import QueueClient
 from jobqueue.wording import masked

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from click.testing import CliRunner
 
-from exercises import installed_postgres, postgres_server
+from exercises.system import installed_postgres, postgres_server
 from jobqueue import ManualClock, StoreError, open_queue
 from tests.cases import one_in
 from tests.children import Child

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from exercises.files import create_if_missing, find_file_mode, write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import (
     LESSON_COPIES_MARKER,
@@ -19,6 +18,7 @@ from exercises.grader.judging.answers import (
     work_folder,
 )
 from exercises.grader.judging.catalogue import find
+from exercises.system.files import create_if_missing, find_file_mode, write_whole
 
 EXERCISE = find("ex18")
 has_modes = pytest.mark.skipif(os.name == "nt", reason="Windows has no such permissions")

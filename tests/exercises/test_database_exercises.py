@@ -9,12 +9,12 @@ from pathlib import Path, PurePosixPath
 import pytest
 from click.testing import CliRunner
 
-from exercises import postgres_server
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.records import How, Result, Verdict
 from exercises.grader.verify.verify import describe_skip_reason, verify
 from exercises.harness.databases import sqlite_database
 from exercises.harness.interleaving import WAITS, Interleaving
+from exercises.system import postgres_server
 from tests.cases import one_in, weekly
 from tests.exercises.graded_answers import named, need_server_for, report_text
 from webui.cli.verify import verify_

@@ -16,7 +16,7 @@ from nbclient import NotebookClient
 from nbformat.v4 import new_code_cell, new_notebook
 
 from exercises.course import IDEAS
-from exercises.postgres_server import NoServerError
+from exercises.system.postgres_server import NoServerError
 from tests.cases import one_in, slow
 from tests.databases import postgres_url
 from tests.notebooks.conftest import LESSONS, NAMES, NOTEBOOKS, WITH_A_PUZZLE, WITH_STEPS, code_cells, read, run

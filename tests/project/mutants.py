@@ -32,7 +32,7 @@ OWN_TESTS = {
     "jobqueue/lifecycle.py": CONTRACT,
     "jobqueue/memory.py": (*CONTRACT, "tests/webui/test_own_board.py"),
     "jobqueue/retry.py": CONTRACT,
-    "exercises/files.py": ANSWERS,
+    "exercises/system/files.py": ANSWERS,
     "exercises/grader/judging/answers.py": ANSWERS,
     "webui/workbench/editing.py": (EDITOR, "tests/webui/test_site_board.py"),
     "webui/workbench/status.py": DECISIONS,

@@ -151,13 +151,17 @@ def _notebooks() -> str:
 
 
 def _exercises() -> str:
-    """Return the exercises, for the README in their folder."""
-    rows = []
+    """Return the course's exercises in order, and then the others, for the README in their folder."""
+    rows = {}
     for exercise in catalogue():
         idea = find_topic_for_exercise(exercise.short)
         lesson = f"[{idea.number} {idea.title}](../notebooks/{idea.lesson}.ipynb)" if idea else ""
-        rows.append((f"[{exercise.short} {exercise.title}]({exercise.id}/task.md)", lesson))
-    return reference.table(("Exercise", "Its lesson"), rows) + "\n"
+        rows[exercise.short] = (f"[{exercise.short} {exercise.title}]({exercise.id}/task.md)", lesson)
+
+    in_course = dict.fromkeys(step.exercise for step in PATHS["all"].steps if step.exercise)
+    course = reference.table(("Exercise", "Start it after"), [rows.pop(short) for short in in_course])
+    practice = reference.table(("Exercise", "Its lesson"), list(rows.values()))
+    return f"## The course\n\n{course}\n\n## Optional practice\n\n{practice}\n"
 
 
 def _glossary() -> str:

@@ -7,9 +7,9 @@ from tempfile import NamedTemporaryFile
 
 import pytest
 
-from exercises.files import write_whole
 from exercises.grader.judging.answers import LESSON_PACKAGE
 from exercises.grader.progress.progress_file import Progress
+from exercises.system.files import write_whole
 from tests.exercises.own_queue_stages import STARTER
 from tests.patience import until
 from webui.jupyter.course_folders import FIRST_LESSON, choose_work_folder, find_lessons_folder

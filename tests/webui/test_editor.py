@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from exercises.files import find_file_mode
 from exercises.grader.checking import check_answer
 from exercises.grader.judging.answers import MAX_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.catalogue import find
+from exercises.system.files import find_file_mode
 from tests.exercises.own_queue_stages import STARTER, after_task
 from webui import create_app, running_boards
 from webui.cli import main

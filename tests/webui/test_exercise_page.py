@@ -82,7 +82,7 @@ def test_an_example_that_fails_drops_its_schema(work):
     need_server_for(exercise)
     import psycopg  # noqa: PLC0415 - an extra
 
-    from exercises import postgres_server  # noqa: PLC0415
+    from exercises.system import postgres_server  # noqa: PLC0415
 
     source = (
         "def ServerQueue(connection):\n    raise KeyError(*connection.execute('SHOW search_path').fetchone())"

@@ -14,7 +14,7 @@ from pathlib import Path
 from tempfile import mkdtemp
 from typing import Any
 
-from exercises import postgres_server
+from exercises.system import postgres_server
 from webui.bench import consumers, memory, sqlite
 from webui.bench.race import Benchmark, NewQueueUrl
 

@@ -16,7 +16,6 @@ from typing import Any
 
 import click
 
-from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.gradebooks import gradebook as gradebooks
 from exercises.grader.classroom.gradebooks.gradebook import Gradebook
@@ -33,6 +32,7 @@ from exercises.grader.classroom.rosters.matching import RosterMatches
 from exercises.grader.judging.catalogue import Exercise, find, folders, load_valid_exercises
 from exercises.grader.judging.runner import MAX_SEED
 from exercises.grader.process.interpreter import count_usable_processors
+from exercises.system.files import write_whole
 from jobqueue.wording import plural
 from webui.cli import class_report
 from webui.cli.class_plan import GradeOptions, PlannedGradebook, plan_grading

@@ -4,9 +4,9 @@ from pathlib import Path
 
 import click
 
-from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
+from exercises.system.files import write_whole
 from jobqueue.installation import jobkit
 from webui.cli.common import find_named_or_last_exercise, with_one_line_errors
 from webui.cli.own_exercises import own_exercises

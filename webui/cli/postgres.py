@@ -4,7 +4,7 @@ from pathlib import Path
 
 import click
 
-from exercises import installed_postgres, postgres_server
+from exercises.system import installed_postgres, postgres_server
 from jobqueue.installation import install_command
 from webui.cli.terminal import format_examples, say
 from webui.stopping import interrupt_on_stop_signals, wait_for_stop

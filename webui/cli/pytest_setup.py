@@ -6,7 +6,7 @@ import sysconfig
 from contextlib import suppress
 from pathlib import Path
 
-from exercises.files import create_if_missing
+from exercises.system.files import create_if_missing
 from jobqueue.installation import argument, is_for_powershell, program
 
 PLUGIN = "webui.pytest_plugin"

@@ -10,8 +10,8 @@ from hashlib import sha256
 from pathlib import Path
 
 from exercises.course import OWN_QUEUE_ID
-from exercises.files import create_if_missing, read_bytes_with_retry, write_whole
 from exercises.grader.judging.answers import LESSON_COPIES_MARKER
+from exercises.system.files import create_if_missing, read_bytes_with_retry, write_whole
 from webui.jupyter.terms import mark_glossary_terms, render_tooltip, strip_tooltips
 
 NOTEBOOKS = Path(__file__).resolve().parents[2] / "notebooks"

@@ -14,11 +14,11 @@ from typing import Any
 
 from exercises.cell_starter import for_a_cell
 from exercises.course import OWN_QUEUE_ID, PATHS, WHOLE_COURSE
-from exercises.files import create_if_missing, write_whole
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders, load
 from exercises.grader.progress.outlook import group_exercise_folders, steps_of, titled
 from exercises.grader.reports import tasks
+from exercises.system.files import create_if_missing, write_whole
 from webui.jupyter.course_folders import find_lessons_folder
 
 _HOW_TO_ANSWER = """\

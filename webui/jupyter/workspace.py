@@ -8,7 +8,7 @@ import json
 from pathlib import Path
 from typing import Any
 
-from exercises.files import read_bytes_with_retry, write_whole
+from exercises.system.files import read_bytes_with_retry, write_whole
 from webui.jupyter.proxy import FIRST_LESSON, NAME
 
 _BOARD_TAB = f"server-proxy:server-proxy:{NAME}"  # the tab that the launcher's tile opens, too

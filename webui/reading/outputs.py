@@ -16,7 +16,7 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from exercises.files import write_whole
+from exercises.system.files import write_whole
 from jobqueue.installation import NO_COLORS, PLAIN_COMMANDS, install_command, module_command
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.proxy import ADDRESS_VARIABLE

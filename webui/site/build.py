@@ -6,7 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from exercises.course import IDEAS
-from exercises.files import rename
+from exercises.system.files import rename
 from jobqueue.installation import plain_commands
 from webui.jupyter import lite
 from webui.jupyter.lite_tools import LiteFailedError

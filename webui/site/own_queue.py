@@ -21,13 +21,13 @@ from typing import Any, NamedTuple, Protocol, TypedDict
 from urllib.parse import parse_qsl, urlsplit
 
 from exercises.course import IDEAS, OWN_QUEUE, PATHS, PAY_ONCE, CourseStep
-from exercises.files import write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.checking import save
 from exercises.grader.judging.catalogue import find
 from exercises.grader.process.browser_answer import CALL_SLOWDOWN, PAGE, BrowserAnswer
 from exercises.grader.process.watchdog import awake_seconds
 from exercises.grader.progress.progress_file import ExerciseProgress
+from exercises.system.files import write_whole
 from webui.site import bridge
 from webui.workbench.bench import Workbench
 from webui.workbench.editor_requests import handle_editor_request

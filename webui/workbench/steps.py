@@ -13,7 +13,7 @@ from exercises.grader.judging.stubs import find_first_method_to_write
 from exercises.grader.progress.outlook import after_pass, list_steps_after_exercise
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.tasks import read_runnable_example
-from exercises.postgres_server import NEEDS_SERVER
+from exercises.system.postgres_server import NEEDS_SERVER
 from webui.reading.prose import highlight_python
 from webui.workbench import texts
 from webui.workbench.given_types import list_types_and_tables

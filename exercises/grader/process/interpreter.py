@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import IO
 
 from exercises.grader.process.process_tree import MARK, end_process_tree
-from exercises.process_groups import build_new_process_group_options
+from exercises.system.process_groups import build_new_process_group_options
 from jobqueue.installation import NO_COLORS, module_command
 
 PACKAGE_ROOT = Path(__file__).resolve().parents[3]

@@ -7,13 +7,13 @@ import json
 from dataclasses import dataclass
 from pathlib import Path
 
-from exercises.files import create_if_missing
 from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import FOLDER_NAME
 from exercises.grader.progress.exercise_progress import MAX_HINT_COUNTS, ExerciseProgress
 from exercises.grader.progress.mission_wins import record_win
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
+from exercises.system.files import create_if_missing
 from jobqueue.installation import jobkit
 
 MAX_EXERCISES = 1_000

@@ -15,7 +15,6 @@ import os
 from collections.abc import Callable, Iterator
 from functools import partial
 
-from exercises import postgres_server
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.misconceptions import FILE
 from exercises.grader.judging.queues_under_test import subjects
@@ -33,6 +32,7 @@ from exercises.grader.verify.verify_mistakes import (
     list_known_mistake_problems,
     list_verdicts_file_problems,
 )
+from exercises.system import postgres_server
 
 STARTER_VERDICTS = {
     Verdict.NOT_ATTEMPTED,

@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from exercises import postgres_server
 from exercises.grader.judging.acts import Act, attach_step_fields
 from exercises.grader.judging.case import Broken, Case, Hole
 from exercises.grader.judging.records import TIME_PASSES, SourceLine
@@ -19,6 +18,7 @@ from exercises.harness.databases.database_driver import LOCKED, LOST, DatabaseDr
 from exercises.harness.databases.database_steps import Action, time_words
 from exercises.harness.driver import AnswerClass, as_fault, by_worker, seconds
 from exercises.harness.queues.queue_words import several
+from exercises.system import postgres_server
 
 WAITS_FOR_A_ROW = "waits for a row"
 LEFT_OPEN = database_driver.LEFT_OPEN

@@ -20,9 +20,9 @@ from functools import cache
 from pathlib import Path
 from typing import IO
 
-from exercises.files import remove
 from exercises.grader.judging.answers import FOLDER
-from exercises.process_groups import build_new_process_group_options
+from exercises.system.files import remove
+from exercises.system.process_groups import build_new_process_group_options
 from jobqueue import JobQueue
 from jobqueue.installation import NO_COLORS
 from jobqueue.wording import WORKS_ON

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
 from typing import Any
 
-from exercises.postgres_server import schema
+from exercises.system.postgres_server import schema
 
 _ADMIN = "setup"
 _LOCK_TIMEOUT_MILLIS = 300

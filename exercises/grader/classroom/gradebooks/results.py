@@ -15,7 +15,6 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from exercises.files import read_bytes_with_retry, write_whole
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.formats.autograders import format_gradescope_json
 from exercises.grader.classroom.formats.github import format_github_json, format_step_output
@@ -23,6 +22,7 @@ from exercises.grader.classroom.formats.junit import format_junit_xml
 from exercises.grader.classroom.formats.page import page, render_class_page
 from exercises.grader.classroom.formats.table import build_workbook, table
 from exercises.grader.classroom.grading.record import VERSION, Course, Record
+from exercises.system.files import read_bytes_with_retry, write_whole
 
 GRADES_JSON = "grades.json"  # it also marks a folder as one that an earlier run wrote
 RESERVED = re.compile(r"(?i)(con|prn|aux|nul|com\d|lpt\d)(\..*)?")  # device names on Windows

@@ -31,7 +31,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.interpreter import PACKAGE_ROOT, was_suspended
 from exercises.grader.process.stopwatch import WALL_LIMIT_FACTOR
 from exercises.grader.process.workspace import remove_tree, working_folder
-from exercises.process_groups import build_new_process_group_options
+from exercises.system.process_groups import build_new_process_group_options
 from jobqueue.installation import NO_COLORS, module_command
 
 GRACE_SECONDS = 60.0  # added to the exercise's own limit, so that Python's startup doesn't count

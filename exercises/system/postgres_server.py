@@ -19,14 +19,14 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Protocol
 
-from exercises.installed_postgres import (
+from exercises.system.installed_postgres import (
     CONNECT_SECONDS,
     SHORT_FOLDER,
     InstalledServer,
     can_server_access_folder,
     list_installations,
 )
-from exercises.process_groups import build_detached_popen_options
+from exercises.system.process_groups import build_detached_popen_options
 from jobqueue.installation import install_command, module_command
 
 DSN_VARIABLE = "JOBKIT_PG_DSN"  # the environment variable that names a server
@@ -179,8 +179,8 @@ def _start_watchdog(folder: str) -> subprocess.Popen[bytes]:
 
     The watchdog notices the exit because its stdin closes.
     """
-    environment = {**os.environ, "PYTHONPATH": str(Path(__file__).resolve().parents[1])}
-    command = module_command("exercises.postgres_server", folder)  # this module, which then runs `run_watchdog`
+    environment = {**os.environ, "PYTHONPATH": str(Path(__file__).resolve().parents[2])}
+    command = module_command("exercises.system.postgres_server", folder)  # it runs `run_watchdog`
     return subprocess.Popen(  # noqa: S603
         command,
         stdin=subprocess.PIPE,
