@@ -75,7 +75,9 @@ class ManualClock:
         try:
             with self._lock:
                 if target < self._now:
-                    raise ValueError(f"instant: the clock is at {self._now} and can't go back to {target}")
+                    error = ValueError(f"instant: the clock is at {self._now} and can't go back to {target}")
+                    error.now_and_target = (self._now, target)  # type: ignore[attr-defined]  # lessons read it
+                    raise error
                 self._now = target
         except KeyboardInterrupt:
             release_all(self._lock)

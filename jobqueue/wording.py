@@ -6,6 +6,7 @@ import re
 IT_IS_NEXT = "it is next"  # what `why_not` returns when nothing holds a job back
 DUE_IN = "due in "  # how `why_not` starts for a job whose run_at is in the future
 WORKS_ON = "works on "  # how the line starts that `jobkit worker` prints when it's ready
+NO_HANDLER_FOR = "no handler for its type "  # in its line on a job that it can't run
 PAYLOAD_ADVICE = "pass a corrected payload, or unchanged=True to retry it as it is"
 DEADLINE_ADVICE = "pass a later deadline"
 

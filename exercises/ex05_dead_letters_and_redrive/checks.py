@@ -25,6 +25,7 @@ queue = partial(QueueDriver, QUEUE)
 ACTS = {"submit": 3, "poll": 8, "complete": 1, "fail": 4, "fail for good": 3, "retry": 2, "many": 2, "look": 4}
 STEPS = 50
 RECENT = 3
+MANY_ATTEMPTS = 257  # CPython shares the integers up to 256, so for those `is` works like `==`
 CROWDS = (
     # Retries among new jobs.
     Crowd(
@@ -181,6 +182,18 @@ def any_story(case: Case) -> None:
         with broken_as("in one method"):
             take(partial(queue, case), steps_of(script))
     crowded_walks(case, _followed, CROWDS)
+    _use_up_many_attempts(case)
+
+
+def _use_up_many_attempts(case: Case) -> None:
+    case.retell(())
+    dead = queue(case, MANY_ATTEMPTS, 0)
+    dead.submit(gives="J1")
+    for _ in range(MANY_ATTEMPTS):
+        dead.poll("A", gives="J1")
+        dead.fail("A", "disk full")
+    with broken_as("after many attempts"):
+        dead.view("J1", status="DEAD")
 
 
 def _scripts_for_each_method() -> Iterator[str]:

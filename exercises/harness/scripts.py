@@ -22,8 +22,9 @@ from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple, NoReturn
 
+from exercises.grader import BadExerciseError
 from exercises.grader.judging.case import Broken, Case
-from exercises.grader.judging.catalogue import read_check_tables
+from exercises.grader.judging.catalogue import SETTINGS, read_check_tables
 from exercises.grader.judging.check import Check, Story, check
 from exercises.harness.random_scripts import Timed, shortest
 from exercises.harness.script_syntax import FLOAT, Step, steps_of, type_hints_in
@@ -89,8 +90,13 @@ def checks(folder: Path, make: Make, *code: Story, all_can_go: bool = False) -> 
             if "story" in table:
                 steps = list(steps_of(table["story"], type_hints))
                 run = _build_script_runner(make, steps, all_can_go=all_can_go)
-            else:
+            elif name in functions:
                 run = functions[name]
+            else:
+                raise BadExerciseError(
+                    f"{folder.name}: {SETTINGS}: [{task}.{name}] has no `story`, and checks.py doesn't pass a "
+                    f"function called {name} to `checks`"
+                )
             found.append(_build_check(name, task, table, run))
     return tuple(found)
 

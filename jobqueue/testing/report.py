@@ -31,12 +31,11 @@ from jobqueue.testing.verdict.repeats import repeats
 from jobqueue.testing.workers.run_queue import NeverCompletesError
 from jobqueue.wording import plural
 
-# Lesson 08c and its copies replace "a worker" in the headline, so those words must stay.
 _FAULT_DESCRIPTIONS = {
-    CRASH: "a worker crashes",
+    CRASH: "{who} crashes",
     ERROR: "a call fails",
     LOST_REPLY: "a reply is lost",
-    ZOMBIE: "a worker freezes",
+    ZOMBIE: "{who} freezes",
     OVERLAP: "two jobs overlap",
 }
 
@@ -168,7 +167,8 @@ class Report:
         ]
         return escape_control_characters("\n\n".join(sections).strip())
 
-    def _headline(self) -> str:
+    # Older copies of lesson 08c replace the words "a worker", so they must stay.
+    def _headline(self, who: str = "a worker") -> str:
         """Return the report's first sentence, which says whether the job is unsafe and under which faults."""
         if self.story is None:
             return f"{self.name}: no failure in {plural(self.stories, 'run')}."
@@ -177,7 +177,7 @@ class Report:
         if not faults:
             return f"{self.name}: unsafe even without a fault."
 
-        cause = " and then ".join(_FAULT_DESCRIPTIONS[fault] for fault in faults)
+        cause = " and then ".join(_FAULT_DESCRIPTIONS[fault].format(who=who) for fault in faults)
         return f"{self.name}: unsafe when {cause}."
 
     def _describe_unwatched_calls(self) -> str:

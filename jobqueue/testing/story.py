@@ -188,6 +188,7 @@ class Story:
         differences: with `auto`, how the effects differ from those of a run without faults.
         harm: a reason why this run is unsafe even if its effects are right, such as a task that used up
             its retries.
+        titles: by worker, the heading of its column in a table, if that isn't the usual "worker A".
     """
 
     plan: Plan
@@ -198,6 +199,7 @@ class Story:
     failure: BaseException | None = None
     differences: list[Difference] = field(default_factory=list)
     harm: str = ""
+    titles: dict[str, str] = field(default_factory=dict)
 
     @property
     def steps(self) -> list[Line]:

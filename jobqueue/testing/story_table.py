@@ -47,7 +47,7 @@ def story_text(story: Story, again: Container[Line] = ()) -> str:
     column_width = text_width + _COLUMN_GAP
     table_width = column_width * len(workers)
 
-    header = "".join(f"worker {worker}".ljust(column_width) for worker in workers)
+    header = "".join(title.ljust(column_width) for title in _list_column_titles(story))
     output = [header]
     for line, text in rows:
         indent = " " * column_width * workers.index(line.worker)
@@ -79,7 +79,11 @@ def story_html(story: Story, repeated: Container[Line]) -> str:
         description = tag("span", text, style=font)
         location = tag("small", line.where, style="opacity:.75;display:inline-block")
         steps.append(Step(line.worker, f"{description} {location}", tint))
-    return worker_columns(story.workers, steps)
+    return worker_columns(story.workers, steps, _list_column_titles(story))
+
+
+def _list_column_titles(story: Story) -> list[str]:
+    return [story.titles.get(worker, f"worker {worker}") for worker in story.workers]
 
 
 def _build_table_rows(story: Story, repeated: Container[Line]) -> list[tuple[Line, str]]:

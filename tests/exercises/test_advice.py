@@ -10,6 +10,7 @@ import pytest
 
 from exercises import grader
 from exercises.grader.judging import runner
+from exercises.grader.judging.acts import Act, attach_step_fields
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.causes import describe_obvious_cause
@@ -32,6 +33,7 @@ from exercises.grader.judging.time_repairs import make_millis_division_float
 from exercises.grader.reports import interview, report
 from exercises.grader.reports.explanation import list_advice_after_hints
 from exercises.grader.reports.trace import shorten_race_trace
+from exercises.harness.driver import as_fault
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, patient, report_text, up_to
 
 
@@ -378,10 +380,19 @@ def test_a_stopped_call_is_worth_another_check_only_with_a_database(wrong_id, sh
 
 def test_a_long_script_keeps_the_calls_for_the_job_that_fails(wrong_id):
     others = [f"B completes J{number} -> accepted" for number in range(70, 100)]
-    views = [f"{second} s  view J7 -> fine" for second in range(3)]
+    view = Act("view J7", method="view")
+    views = [attach_step_fields(f"{second} s  view J7 -> fine", view) for second in range(3)]
     trace = (*others, "A fails J7 -> accepted", *views, *others, "view J7 -> attempts 0")
     said = report_on(with_check(wrong_id, trace=trace))
     assert "28 more steps, see --all A fails J7 -> accepted ..." in said
+
+
+@pytest.mark.parametrize("words", ["the power fails", "the connection of A is cut", "anything else"])
+def test_a_long_script_keeps_a_fault_whatever_its_words_are(wrong_id, words):
+    others = [f"B completes J{number} -> accepted" for number in range(70, 100)]
+    with_fault = (*others, as_fault(words), *others, "view J7 -> attempts 0")
+    assert words in report_on(with_check(wrong_id, trace=with_fault))
+    assert words not in report_on(with_check(wrong_id, trace=tuple(map(str, with_fault))))
 
 
 def test_a_long_race_keeps_its_switch_and_the_interrupted_call(wrong_id):

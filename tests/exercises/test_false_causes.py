@@ -7,6 +7,7 @@ from pathlib import PurePosixPath
 import pytest
 
 from exercises.grader.judging import runner
+from exercises.grader.judging.acts import Act, attach_step_fields
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.diagnosis import diagnose, is_repeated_token_failure
 from exercises.grader.judging.misconceptions import Form, Misconception, RecordedVerdicts
@@ -136,17 +137,17 @@ def test_a_mistakes_words_are_not_about_a_later_task_unless_the_code_shows_it(sh
                 assert not re.search(pattern, words, re.IGNORECASE), known.id
 
 
-AGAIN = "  1.0 s  B polls -> J1, token abc"
+WITH_REPEATED_TOKEN = attach_step_fields(B_COMPLETES, Act("completes J1", has_repeated_token=True))
 
 
 @pytest.mark.parametrize(
     ("failed", "is_repeated"),
     [
         (failure(how="token again, later"), True),
-        (failure(A_POLLS, AGAIN, B_COMPLETES, how="accepted"), True),
-        (failure(A_POLLS, AGAIN + "d", B_COMPLETES, how="accepted"), False),
-        (failure(A_POLLS, AGAIN, B_COMPLETES, how="wrong status"), False),
-        (failure(A_POLLS, AGAIN, "  1.0 s  cancel J1 -> accepted", how="accepted"), False),
+        (failure(A_POLLS, WITH_REPEATED_TOKEN, how="accepted"), True),
+        (failure(A_POLLS, B_COMPLETES, how="accepted"), False),
+        (failure(A_POLLS, WITH_REPEATED_TOKEN, how="wrong status"), False),
+        (failure(WITH_REPEATED_TOKEN, "  1.0 s  cancel J1 -> accepted", how="accepted"), False),
     ],
 )
 def test_a_repeated_token_counts_only_if_the_failure_is_about_it(failed, is_repeated):

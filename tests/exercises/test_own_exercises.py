@@ -305,7 +305,34 @@ def settings(own, tmp_path, monkeypatch):
         ("exercise.toml", '"\n', "\n", "exercise.toml: TOMLDecodeError: .*line 1"),
         ("exercise.toml", "title =", "tile =", "exercise.toml: 'title' is missing"),
         ("exercise.toml", "promise =", "prom =", "a check in exercise.toml: 'promise' is missing"),
-        ("exercise.toml", "points = 4", 'points = "4"', "exercise.toml: task 1 is worth '4' points"),
+        (
+            "exercise.toml",
+            "points = 4",
+            'points = "4"',
+            "exercise.toml: in task 1, `points` must be a number without",
+        ),
+        ("exercise.toml", "number = 1", 'number = "1"', "in task 1, `number` must be a number without quotes"),
+        (
+            "exercise.toml",
+            "story =",
+            'points = "1"\nstory =',
+            r"in \[1.happy_path\], `points` must be a number",
+        ),
+        (
+            "exercise.toml",
+            "[[tasks]]",
+            '[limits]\ncall_seconds = "2"\n[[tasks]]',
+            "`call_seconds` must be a number",
+        ),
+        (
+            "exercise.toml",
+            "points = 4",
+            "pionts = 4",
+            "task 1 has the unknown key `pionts`. The keys are number,",
+        ),
+        ("exercise.toml", "points = 4", "", "exercise.toml: task 1 has no `points`"),
+        ("exercise.toml", "story =", "stroy =", r"\[1.happy_path\] has the unknown key `stroy`. .* `story`"),
+        ("exercise.toml", "story =", "calls =", r"\[1.happy_path\] has no `story`, and checks.py doesn't pass"),
         ("mutants.toml", "killed_by =", "killedby =", "mutants.toml: .*killed_?by"),
         ("mutants.toml", 'killed_by = "', 'killed_by = "x', "mutants.toml: "),
         ("checks.py", "CHECKS =", "CHECKS = 1 / 0,", "checks.py.*ZeroDivisionError"),
@@ -315,6 +342,16 @@ def test_a_typo_is_named_with_its_file(settings, name, old, new, said):
     file = settings.with_name(name)
     file.write_text(file.read_text(encoding="utf-8").replace(old, new, 1), encoding="utf-8")
     with pytest.raises(BadExerciseError, match=said):
+        load(settings.parent)
+
+
+def test_a_checks_unknown_key_is_blamed_only_if_the_exercise_cannot_be_loaded(settings):
+    text = settings.read_text(encoding="utf-8").replace("story =", "pionts = 2\nstory =", 1)
+    settings.write_text(text, encoding="utf-8")
+    assert load(settings.parent).points == 4
+
+    settings.write_text(text.replace("points = 4", "points = 5"), encoding="utf-8")
+    with pytest.raises(BadExerciseError, match=r"has the unknown key `pionts`\. Did you mean `points`\?"):
         load(settings.parent)
 
 

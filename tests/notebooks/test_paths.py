@@ -15,6 +15,7 @@ from exercises.course.pace import (
     WORDS_A_MINUTE,
     estimate_exercise_minutes,
     estimate_lesson_minutes,
+    format_optional_minutes,
     format_path_duration,
 )
 from exercises.grader.judging.catalogue import folders
@@ -81,7 +82,7 @@ def header(idea, minutes, optional):
     """Return the line below a lesson's title. The lesson's page has the part above the title."""
     links = "; ".join(f"[{IDEAS[need].title}]({IDEAS[need].lesson}.ipynb)" for need in idea.needs)
     after = f" Builds on: {links}." if idea.needs else ""
-    more = f" The optional tasks take {optional} more." if optional else ""
+    more = format_optional_minutes(optional)
     part = f"This is lesson {idea.number}. Section: “{get_part_title(idea)}”."
     return f'*{minutes} minutes.{more}{after} <span class="jupyter by-hand">{part}</span>*'
 

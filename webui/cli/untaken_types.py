@@ -12,6 +12,7 @@ from difflib import get_close_matches
 
 from jobqueue import JobQueueError, SystemClock
 from jobqueue.client import QueueClient
+from jobqueue.wording import NO_HANDLER_FOR
 from webui.cli.worker_log import WorkerLog
 from webui.live.served_queue import ServedQueue
 from webui.live.sightings import SERVED_MILLIS
@@ -91,6 +92,6 @@ class UntakenTypeMonitor:
         similar = get_close_matches(job_type, self._own_types, n=1)
         guess = f" Did you mean {similar[0]!a}?" if similar else ""
         self._log.say(
-            f"{job_id} is ready, but no worker has taken it, and this worker has no handler for its type "
+            f"{job_id} is ready, but no worker has taken it, and this worker has {NO_HANDLER_FOR}"
             f"{job_type!a}.{guess}"
         )

@@ -12,7 +12,7 @@ answer_session.py     keeps the answer loaded in its process, within its time li
 in_browser.py         which exercises a browser can check, and what a site publishes of a teacher's own
 check.py              a check: a named requirement with points
 case.py               what a check sees: passes calls on to the answer, and writes the trace
-acts.py               the fields of a trace's steps, which pictures read
+acts.py               the fields of a trace's steps, which reports and pictures read
 replies.py            interprets what comes back; shown_lines.py chooses the learner's line to show
 endings.py            the exceptions that end a check
 race_checks.py        checks with threads; race_search.py searches, and race_failures.py explains a failure
@@ -22,6 +22,7 @@ causes.py             the obvious cause of a failure: an exception, or a forgott
 missing_imports.py    the import statement that a NameError calls for
 misconceptions.py     the known mistakes, from mutants.toml
 diagnosis.py          matches the failures with a known mistake
+released.py           compares a failure with a recorded report, in any release's words
 slips.py              the one-line mistake (a slip) behind an exception, and its repair
 repairs.py            mistakes of any exercise, found by repairing them in a copy of the answer
 order_repairs.py, time_repairs.py, lock_repairs.py   the repairs for heaps, for rounded times, and for locks

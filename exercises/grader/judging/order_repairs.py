@@ -2,9 +2,9 @@
 
 Each changes a syntax tree in place:
 
-    restore_heap_order  heappop(self._ready)          ->  heappop(MEND_HEAP(self._ready))
-    ReplaceIfWithWhile  if due and due[0] <= now:     ->  while due and due[0] <= now:
-    insert_in_order     self._ready.append(job)       ->  insort(self._ready, job)
+    restore_heap_order               heappop(self._ready)       ->  heappop(MEND_HEAP(self._ready))
+    ReplaceIfWithWhile               if due and due[0] <= now:  ->  while due and due[0] <= now:
+    replace_appends_to_sorted_lists  self._ready.append(job)    ->  insort(self._ready, job)
 
 A repair changes a copy of a learner's code (the *answer*). If a failed check passes afterwards, the report can
 name that mistake. So a repair that guesses wrong only fails to help. `repairs.py` calls them.

@@ -25,7 +25,7 @@ class OutputReader:
     Args:
         pipe: The process's stderr, to which its stdout is redirected too.
         nonce: A random text, which makes the separators unique.
-        most_bytes: How much output is held in memory before it's cut.
+        max_bytes: How much output is held in memory before it's cut.
         kill: Ends the process. Called if it prints more than `FLOOD_MEGABYTES` during one command.
     """
 

@@ -13,9 +13,10 @@ The text is for a terminal, and teachers' verdicts.toml records it. Anything els
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
+from exercises.grader.judging.acts import Act, ActKind, attach_step_fields
 from exercises.grader.judging.records import RaceRow, RowKind
 from exercises.grader.races.events import Event, EventKind, describe_wait
-from exercises.grader.races.play import AFTER, BEFORE
+from exercises.grader.races.play import AFTER, BEFORE, RESTART
 from exercises.grader.races.race_test import RaceTest, Seen
 
 WIDTH = 94
@@ -42,7 +43,11 @@ def race_rows(
 
 def printed(rows: Sequence[RaceRow], test: RaceTest) -> tuple[str, ...]:
     """Format each row of a trace as a line of text, with one column for each thread."""
-    return tuple(_format_row(row, sorted(test.threads)) for row in rows)
+    steps = []
+    for row in rows:
+        text = _format_row(row, sorted(test.threads))
+        steps.append(attach_step_fields(text, Act(text, kind=ActKind.FAULT)) if row.is_fault else text)
+    return tuple(steps)
 
 
 def _format_row(row: RaceRow, threads: Sequence[str]) -> str:
@@ -83,7 +88,8 @@ def _build_phase_rows(test: RaceTest, seen: Seen, phase: str) -> Iterator[RaceRo
     for index, (call, got) in enumerate(zip(test.all[phase], seen.of(phase), strict=False)):
         if got.kind == "passed over":
             continue
-        yield RaceRow(RowKind.ALONE, f"{prefix}{call.words} -> {test.tell(got)}", call=(phase, index))
+        words = f"{prefix}{call.words} -> {test.tell(got)}"
+        yield RaceRow(RowKind.ALONE, words, call=(phase, index), is_fault=call.method == RESTART)
         if got.kind == "unfinished":
             return
 

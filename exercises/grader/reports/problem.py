@@ -16,7 +16,6 @@ from exercises.grader.reports.explanation import Explanation, describe_debugging
 from exercises.grader.reports.hints import format_hint
 from exercises.grader.reports.trace import (
     FAILURE_MARKER,
-    FAULT_OR_NEW_OBJECT,
     OPENING_STEPS,
     find_most_relevant_steps,
     format_failed_check,
@@ -94,11 +93,7 @@ def _shorten_trace_to_fit(check: CheckResult, result: Result, room: int) -> list
             break
         lines = list(
             format_failed_check(
-                check,
-                result,
-                max_steps=max_steps,
-                printed=PRINTED_LINES_IF_SHORTENED,
-                keeps=FAULT_OR_NEW_OBJECT,
+                check, result, max_steps=max_steps, printed=PRINTED_LINES_IF_SHORTENED, keeps_new_objects=True
             )
         )
     return lines

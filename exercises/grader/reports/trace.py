@@ -8,20 +8,17 @@
     got        no error; the call succeeded
     returned   at answers/ex03_tokens.py:41, in complete
 
-A script's trace is plain text, so the patterns below depend on how the harness words its steps.
-
 In a `CheckResult`, `trace` has the rows, and `here` is the index of the failing one, or None for the last. Only
 a race test has a `schedule`, which is the id of its thread switches. A `Line`'s second argument is its tone.
 """
 
-import re
 import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 from typing import NamedTuple
 
-from exercises.grader.judging.acts import Act
+from exercises.grader.judging.acts import Act, ActKind
 from exercises.grader.judging.catalogue import format_exercises_option
 from exercises.grader.judging.records import (
     JOB_ID,
@@ -49,12 +46,6 @@ STEPS_OF_A_JOB = 3  # and the latest calls for each job that the failure names
 MAX_JOBS = 2
 READING_METHODS = {"view", "dead_letters", "history", "notes", "counts", "waiting", "balance"}
 
-# From the crash test, the database drivers and the shop.
-FAULT = re.compile(
-    r"crashes before|freezes;|raises; no effect|the reply is lost|the power (fails|will fail)|is restarted"
-)
-FAULT_OR_NEW_OBJECT = re.compile(f"{FAULT.pattern}|^{NEW_OBJECT}")
-
 
 class TraceStep(NamedTuple):
     """One row of a trace."""
@@ -62,6 +53,7 @@ class TraceStep(NamedTuple):
     text: str
     is_failing: bool = False
     is_deciding: bool = False
+    is_fault: bool = False
 
 
 def format_failed_check(
@@ -71,16 +63,17 @@ def format_failed_check(
     max_steps: int | None = None,
     printed: int = PRINTED_LINES,
     *,
-    keeps: re.Pattern[str] = FAULT,
+    keeps_new_objects: bool = False,
 ) -> Iterator[Line]:
     """Yield the report lines for a failed check's steps, expected and actual result, source line and output.
 
     `max_steps` limits the number of steps and `printed` the lines of output. `where` marks the failing step.
-    A shortened trace still has the check's `deciding` steps, and the last ones that match `keeps`.
+    A shortened trace still has the check's `deciding` steps, and its last faults. With `keeps_new_objects`, the
+    creation of an object counts as a fault.
     """
     if check.trace:
         yield Line()
-        yield from _format_steps(check, where, max_steps, keeps)
+        yield from _format_steps(check, where, max_steps, keeps_new_objects=keeps_new_objects)
     if check.expected:
         yield Line()
         yield from format_labeled_value("  expected   ", check.expected)
@@ -107,7 +100,7 @@ def format_labeled_value(label: str, value: str) -> list[Line]:
 
 
 def _format_steps(
-    check: CheckResult, marker: str, max_steps: int | None, keeps: re.Pattern[str]
+    check: CheckResult, marker: str, max_steps: int | None, *, keeps_new_objects: bool
 ) -> Iterator[Line]:
     """Yield a report line for each step of a trace.
 
@@ -124,7 +117,11 @@ def _format_steps(
     shown = set(range(len(steps)))
     if max_steps is not None and len(steps) > max_steps:
         failing = next(index for index, step in enumerate(steps) if step.is_failing)
-        kept = [index for index in range(failing) if keeps.search(steps[index].text)]
+        kept = [
+            index
+            for index, step in enumerate(steps[:failing])
+            if step.is_fault or (keeps_new_objects and step.text.startswith(NEW_OBJECT))
+        ]
         opening = 0 if is_race else OPENING_STEPS  # in a race test, the setup steps matter least
         shown = _choose_step_indexes_to_show(len(steps), failing, max_steps, opening, kept[-MAX_FAULT_STEPS:])
     if check.deciding:
@@ -157,10 +154,11 @@ def find_most_relevant_steps(check: CheckResult) -> tuple[int, ...]:
 
     steps = _build_trace_steps(check)
     failing = next(index for index, step in enumerate(steps) if step.is_failing)
+    changes = [index for index, act in enumerate(check.acts[:failing]) if act.method != "view"]
     job_ids = JOB_ID.findall(f"{steps[failing].text} {check.expected}")
     deciding = []
     for job_id in list(dict.fromkeys(job_ids))[:MAX_JOBS]:
-        calls = [index for index in range(failing) if _acts_on_job(job_id, steps[index])]
+        calls = [index for index in changes if job_id in JOB_ID.findall(steps[index].text)]
         deciding += calls[-STEPS_OF_A_JOB:]
     return tuple(deciding)
 
@@ -225,24 +223,20 @@ def _find_switch_and_call_rows(check: CheckResult) -> Iterator[int]:
             yield index
 
 
-def _acts_on_job(job_id: str, step: TraceStep) -> bool:
-    return job_id in JOB_ID.findall(step.text) and f"view {job_id}" not in step.text
-
-
 def _build_trace_steps(check: CheckResult) -> list[TraceStep]:
     last = len(check.trace) - 1
     failing = last if check.here is None else min(check.here, last)
     return [
-        TraceStep(text, is_failing=index == failing, is_deciding=index in check.deciding)
-        for index, text in enumerate(check.trace)
+        TraceStep(text, index == failing, index in check.deciding, is_fault=act.kind == ActKind.FAULT)
+        for index, (text, act) in enumerate(zip(check.trace, check.acts, strict=True))
     ]
 
 
 def _collapse_repeats(steps: Sequence[TraceStep]) -> Iterator[TraceStep]:
     """Merge consecutive steps that differ only in their result, except for the failing step.
 
-    >>> list(_collapse_repeats([TraceStep("poll -> J1"), TraceStep("poll -> J2"), TraceStep("poll -> J3")]))
-    [TraceStep(text='poll, 3 times -> J1 ... J3', is_failing=False, is_deciding=False)]
+    >>> [step.text for step in _collapse_repeats([TraceStep(f"poll -> J{number}") for number in (1, 2, 3)])]
+    ['poll, 3 times -> J1 ... J3']
     """
 
     def strip_result(step: TraceStep) -> TraceStep:
@@ -257,7 +251,8 @@ def _collapse_repeats(steps: Sequence[TraceStep]) -> Iterator[TraceStep]:
         last = repeats[-1].text.removeprefix(f"{call.text} -> ")
         results = first if first == last else f"{first} ... {last}"
         is_deciding = any(step.is_deciding for step in repeats)
-        yield TraceStep(f"{call.text}, {len(repeats)} times -> {results}", is_deciding=is_deciding)
+        text = f"{call.text}, {len(repeats)} times -> {results}"
+        yield repeats[0]._replace(text=text, is_deciding=is_deciding)
 
 
 def _choose_step_indexes_to_show(

@@ -25,9 +25,9 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, Literal, NamedTuple
 
-from exercises.grader.judging.acts import Mismatch
+from exercises.grader.judging.acts import Act, Mismatch, attach_step_fields
 from exercises.grader.judging.case import IT_RETURNED, Broken, Case
-from exercises.grader.judging.records import How
+from exercises.grader.judging.records import WITH_TOKEN, How
 from exercises.grader.wire import Record
 from exercises.harness.driver import (
     AnswerClass,
@@ -112,6 +112,7 @@ class QueueDriver(Driver):
         # By name. With "somebody", a script reports on a job without ever having polled.
         self.leases = {"somebody": HeldLease("J1", MADE_UP, "somebody")}
         self._ends: dict[str | None, Any] = {}  # the expiry times of renewed leases, by token
+        self._polled_tokens: list[Any] = []
 
     # -- the life of a job ---------------------------------------------------------------------------------
 
@@ -165,7 +166,10 @@ class QueueDriver(Driver):
         """Poll as this worker, and return the result unchecked."""
         length = "" if lease_millis is None else f", lease {lease_millis / 1_000:g} s"
         args = (worker_id,) if lease_millis is None else (worker_id, lease_millis)
-        return self.call(f"{worker_id} polls{length}", "poll", *args, expected=expected, tell=lease_words)
+        got = self.call(f"{worker_id} polls{length}", "poll", *args, expected=expected, tell=lease_words)
+        if isinstance(got, Record):
+            self._polled_tokens.append(got.fields.get("token"))
+        return got
 
     def lease(self, held: str, **wanted: Any) -> None:
         """Require the lease that a poll returned to have these field values."""
@@ -368,7 +372,9 @@ class QueueDriver(Driver):
         """Return the lease, the job id and the trace text for a complete, fail or renew call."""
         held = self.find(held)
         job_id = job or held.job_id
-        return held, job_id, f"{by or held.worker_id} {verb} {job_id} with token {token_words(held.token)}"
+        words = f"{by or held.worker_id} {verb} {job_id}{WITH_TOKEN}{token_words(held.token)}"
+        act = Act(words, has_repeated_token=self._polled_tokens.count(held.token) > 1)
+        return held, job_id, attach_step_fields(words, act)
 
     def _require_same_order(self, what: str, wanted: list[Any], got: Any) -> None:
         """Require two lists to be equal, with a failure label for a wrong order or for extra items."""

@@ -24,9 +24,10 @@ class Step(NamedTuple):
     tint: str = "none"
 
 
-def worker_columns(workers: Sequence[str], steps: Iterable[Step]) -> str:
+def worker_columns(workers: Sequence[str], steps: Iterable[Step], titles: Sequence[str] = ()) -> str:
     """Render an HTML table with a column for each worker and a row for each step."""
-    rows = ["".join(tag("th", f"worker {name}", style=_CELL_STYLE) for name in workers)]
+    titles = titles or [f"worker {name}" for name in workers]
+    rows = ["".join(tag("th", title, style=_CELL_STYLE) for title in titles)]
     for step in steps:
         if step.worker is None:
             rows.append(tag("td", raw=step.html, colspan=len(workers), style=_REMARK_STYLE))

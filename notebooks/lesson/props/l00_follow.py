@@ -5,10 +5,10 @@ which `l00_moment.py` draws. It returns when the job has ended, and raises if th
 """
 
 import time
-from itertools import chain
 from typing import Any
 
 from jobqueue import Attempt, JobQueue, JobStatus, JobView
+from jobqueue.wording import NO_HANDLER_FOR
 from lesson.cell_errors import LessonError
 from lesson.kernel import find_ipython_shell
 from lesson.props.l00_moment import Moment, draw_job_snapshot
@@ -97,8 +97,7 @@ def _check_worker_can_run_job(view: JobView) -> None:
                 "The worker has stopped. Fix the error in its log below, and then run `worker.restart()`.",
                 worker.log[-_MAX_LOG_LINES:],
             )
-    # The worker logs this text for a job that it can't run.
-    no_handler_text = f"no handler for its type {view.type!a}"
+    no_handler_text = f"{NO_HANDLER_FOR}{view.type!a}"
     if running and all(any(no_handler_text in line for line in worker.log) for worker in running):
         raise LessonError(
             "The job type in `@handler(...)` must match the type in `queue.submit(...)`. Fix the type, "
@@ -119,7 +118,8 @@ def _build_job_snapshot(queue: JobQueue, view: JobView) -> Moment:
     log = []
     for worker in WORKERS.values():
         log += _list_log_lines_since_lease(view.id, worker.log)
-    return Moment(view.id, str(view.status), remark, _build_worker_row(view), attempts, log[-_MAX_LOG_LINES:])
+    worker_row = _build_worker_row(history[-1] if view.status is JobStatus.RUNNING else None)
+    return Moment(view.id, str(view.status), remark, worker_row, attempts, log[-_MAX_LOG_LINES:])
 
 
 def _describe_attempt(attempt: Attempt, *, is_last: bool, view: JobView) -> str:
@@ -142,26 +142,28 @@ def _describe_attempt(attempt: Attempt, *, is_last: bool, view: JobView) -> str:
     return f"{failed} Next try in {_BACKOFFS[attempt] / 1000:g} s." if attempt in _BACKOFFS else failed
 
 
-def _build_worker_row(view: JobView) -> list[str]:
-    """Return the picture's row for the worker process, as an icon or state, a title and a remark."""
-    running = _list_running_workers()
-    is_leased = view.status is JobStatus.RUNNING
-    if not running:
+def _build_worker_row(attempt: Attempt | None) -> list[str]:
+    """Return the picture's row for the worker process, as an icon or state, a title and a remark.
+
+    `attempt` is the job's running attempt, if it has one.
+    """
+    if not _list_running_workers():
         if any(worker.log for worker in WORKERS.values()):
             return ["crashed", "The worker crashed", "start a new one with `worker.start()`"]
         return ["clock", "No worker", "has been started"]
-    leased = f"{view.id} leased: {view.type}, attempt {view.attempts},"  # as a worker logs it
-    log = chain.from_iterable(worker.log for worker in running)
-    if is_leased and any(line.startswith(leased) for line in log):
+    if attempt is None:
+        return ["idle", "The worker is idle", "it's waiting for the next job"]
+    holder = WORKERS.get(attempt.worker_id) or WORKERS.get("")
+    # An attempt from before a restart belongs to the process that was killed.
+    if holder and holder.is_running and holder.started_at <= attempt.started_at:
         return ["working", "The worker is working", "it's running your handler"]
-    remark = "it's waiting for a lease to expire" if is_leased else "it's waiting for the next job"
-    return ["idle", "The worker is idle", remark]
+    return ["idle", "The worker is idle", "it's waiting for a lease to expire"]
 
 
 def _list_log_lines_since_lease(job: str, log: list[str]) -> list[str]:
     """Return the lines of a worker's log from its first lease of this job onward."""
     lines = list(log)  # the worker may be writing
     for index, line in enumerate(lines):
-        if line.startswith(f"{job} leased"):
+        if line.startswith(f"{job} ") and NO_HANDLER_FOR not in line:
             return lines[index:]
     return []

@@ -23,7 +23,7 @@ from typing import IO
 from exercises.grader.judging.answers import FOLDER
 from exercises.system.files import remove
 from exercises.system.process_groups import build_new_process_group_options
-from jobqueue import JobQueue
+from jobqueue import JobQueue, SystemClock
 from jobqueue.installation import NO_COLORS
 from jobqueue.wording import WORKS_ON
 from lesson.cell_errors import LessonError
@@ -58,12 +58,14 @@ class WorkerProcess:
     Attributes:
         arguments: the words of its command after `jobkit`.
         log: what the worker has printed since its start, without the time and its name.
+        started_at: when its latest process was started, on the queue's clock.
         was_killed: whether a cell ended it, as opposed to an error of its own.
     """
 
     def __init__(self) -> None:
         self.arguments: list[str] = []
         self.log: list[str] = []
+        self.started_at = 0
         self.was_killed = False
         self._process: subprocess.Popen[str] | None = None
         self._output: _Output | None = None
@@ -86,6 +88,7 @@ class WorkerProcess:
             LessonError: the worker didn't start. The message includes its log.
         """
         self.kill()
+        self.started_at = SystemClock().now()
         self._process = _spawn_jobkit(self.arguments)
         self._output = _Output(self._process)  # a new one: the last process's thread can still be writing
         self.log = self._output.lines

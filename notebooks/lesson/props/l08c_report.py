@@ -41,8 +41,8 @@ class ProducerReport(Report):
             report = replace(report, story=_reword_crash_trace(report.story))
         return cls(**{field.name: getattr(report, field.name) for field in fields(report)})
 
-    def _headline(self) -> str:
-        return super()._headline().replace("a worker", "it")
+    def _headline(self, who: str = "it") -> str:
+        return super()._headline(who)
 
     def _coverage(self) -> str:
         return (
@@ -52,18 +52,6 @@ class ProducerReport(Report):
 
     def _paragraphs_after_failure(self, story: Story) -> list[str]:  # noqa: ARG002 - as in `Report`
         return []
-
-    def __repr__(self) -> str:
-        text = super().__repr__()
-        for worker, title in _COLUMNS.items():
-            text = text.replace(f"worker {worker}", title.ljust(len("worker A")), 1)
-        return text
-
-    def _repr_html_(self) -> str:
-        html = super()._repr_html_()
-        for worker, title in _COLUMNS.items():
-            html = html.replace(f">worker {worker}<", f">{title}<")
-        return html
 
 
 def _reword_crash_trace(story: Story) -> Story:
@@ -75,7 +63,7 @@ def _reword_crash_trace(story: Story) -> Story:
     lines = []
     for line in story.lines:
         text = _REWORDINGS.get(line.words, line.words)
-        if text.startswith(f"{TAKES} J"):
+        if line.words.startswith(TAKES) and not line.name:
             text = "starts" if line.attempt == 1 else "starts again"
 
         if line.job == story.lines[0].job:
@@ -85,4 +73,4 @@ def _reword_crash_trace(story: Story) -> Story:
         else:
             worker = "B"
         lines.append(replace(line, worker=worker, words=text))
-    return replace(story, lines=lines)
+    return replace(story, lines=lines, titles=_COLUMNS)

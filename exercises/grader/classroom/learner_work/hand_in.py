@@ -8,7 +8,6 @@ it, and its `order` sorts it by when it was handed in. A `FileFinding` says what
 
     exercises      the ids of the exercises that it answers; if there are none, `why_not` has the reason
     is_generated   it's a supporting file, such as one of jobkit's own or a receipt
-    is_identified  it's an answer, or it's generated
     could_be_work  it may hold an answer, although it isn't graded
     holds_work_on  exercises that it contains work on but isn't graded for, as in a backup or in ex19
     may_answer     other exercises that it fits as well, if nothing says which is meant

@@ -1,0 +1,93 @@
+"""Compares a failed check with a report that verdicts.toml has recorded as text.
+
+A teacher's verdicts.toml and checks.py can be from any earlier release, so this module reads their words.
+"""
+
+import re
+
+from exercises.grader.judging.case import IT_RETURNED, SUCCEEDED
+from exercises.grader.judging.records import WITH_TOKEN, CheckResult
+
+# An earlier release's words, and today's for each.
+REWORDED = {
+    "refused with ": "",
+    "rejected with ": "",  # in a race's results
+    "got accepted": f"got {SUCCEEDED}",
+    "an answer;": "a result;",
+    "got it waits forever": "got the call waits forever",
+    "never given back": "never released",
+    "a generation for each hand-out": "a new generation for each delivery",
+    "a token that is text": "a token that is a string",
+    "what is committed is on the disk": "committed changes are on the disk",
+    ": it may not be": ": they can be lost",
+    "fails the job at once": "immediately fails the job",
+    "new end ": "new expiry time ",
+    "leases ended": "expired leases",
+    "ended leases": "expired leases",
+    " ended; got": " expired leases; got",
+}
+
+
+def gets_past_recorded_failure(check: CheckResult, report: str) -> bool:
+    """Return whether a check has made the call at which a recorded report fails, and failed at another."""
+    recorded = _extract_time_and_call(_find_failing_step_in_report(report))
+    calls = [_extract_time_and_call(step) for step in check.trace]
+    failing_call = calls[-1 if check.here is None else check.here]
+    return bool(recorded) and recorded in calls and recorded != failing_call
+
+
+def matches_recorded_failure(check: CheckResult, report: str) -> bool:
+    """Return whether a check failed at the same call, and with the same values, as a recorded report."""
+    lines = [_normalize_for_comparison(line) for line in report.splitlines()]
+    is_same_call = _normalize_for_comparison(_find_failing_step_in_report(report)).startswith(
+        _format_failing_call(check)
+    )
+    return is_same_call and _format_expected_and_got(check) in lines
+
+
+def is_same_failure(check: CheckResult, other: CheckResult | None) -> bool:
+    """Return whether two runs of a check failed at the same call, with the same expected and actual values."""
+    if other is None or not other.trace:
+        return False
+    return _format_failing_call(check) == _format_failing_call(other) and _format_expected_and_got(
+        check
+    ) == _format_expected_and_got(other)
+
+
+def _format_failing_call(check: CheckResult) -> str:
+    call, _, _ = check.trace[-1 if check.here is None else check.here].partition(" -> ")
+    return _normalize_for_comparison(call)
+
+
+def _format_expected_and_got(check: CheckResult) -> str:
+    return _normalize_for_comparison(f"expected {check.expected}; got {check.got}")
+
+
+def _normalize_for_comparison(text: str) -> str:
+    """Remove the details that differ between answers, such as generation numbers and error messages."""
+    text = _update_old_wording(text)
+    return " ".join(re.sub(rf"generation \d+|(?<=Error):.*| \({IT_RETURNED} .*", "", text).split())
+
+
+def _update_old_wording(text: str) -> str:
+    for earlier, today in REWORDED.items():
+        text = text.replace(earlier, today)
+    return text
+
+
+def _find_failing_step_in_report(report: str) -> str:
+    return next((line for line in report.splitlines() if line.endswith("<-- here")), "")
+
+
+def _extract_time_and_call(step: str) -> str:
+    """Return the time and the call in a trace step, without the token.
+
+    Return "" for a step whose position can depend on the answer.
+
+    >>> _extract_time_and_call("  8.0 s  A completes J1 with token T1 -> accepted")
+    '8.0 s  A completes J1'
+    >>> _extract_time_and_call("A  db.commit()")
+    ''
+    """
+    found = re.match(rf" *([\d.]+ s  .*?)(?:{WITH_TOKEN}| -> )", _update_old_wording(step))
+    return found[1] if found else ""
