@@ -1,6 +1,7 @@
-"""Helpers for the kit's messages: shared phrases, plurals, and hiding passwords, even in a malformed URL."""
+"""Helpers for the kit's messages: shared phrases, small formats, and hiding passwords, even in a bad URL."""
 
 import re
+from collections.abc import Sequence
 
 # Other modules recognize a message by these words, and so do saved tests and learners' copies of the lessons.
 IT_IS_NEXT = "it is next"  # what `why_not` returns when nothing holds a job back
@@ -31,6 +32,15 @@ def plural(number: int, one: str, many: str = "") -> str:
     if number == 1:
         return f"{number:,} {one}"
     return f"{number:,} {many or one + 's'}"
+
+
+def listed(names: Sequence[str]) -> str:
+    """Join names into an English list.
+
+    >>> listed([]), listed(["A"]), listed(["A", "B", "C"])
+    ('', 'A', 'A, B and C')
+    """
+    return f"{', '.join(names[:-1])} and {names[-1]}" if len(names) > 1 else "".join(names)
 
 
 def scheme_of(url: str) -> str:

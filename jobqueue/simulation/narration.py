@@ -15,6 +15,7 @@ from jobqueue.simulation.citations import SUBMIT_OPERATIONS, Rule, rule_behind
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.scenario import Flaw
 from jobqueue.simulation.units import in_seconds, seconds
+from jobqueue.wording import listed
 
 PRODUCER = "producer"
 QUEUE = "queue"
@@ -129,15 +130,6 @@ def _describe_duplicate_effect(note: Note) -> str:
         return ""
     once_more = "a second time" if note.times == 2 else "yet again"  # noqa: PLR2004 - the words say it
     return f" {once_more}: a naive receiver now has {note.times} copies, but one that checks job ids has 1"
-
-
-def listed(names: Sequence[str]) -> str:
-    """Join names into an English list, such as "A, B and C".
-
-    >>> listed(["A"]), listed(["A", "B", "C"])
-    ('A', 'A, B and C')
-    """
-    return names[0] if len(names) == 1 else f"{', '.join(names[:-1])} and {names[-1]}"
 
 
 def due(job_ids: Sequence[str]) -> str:

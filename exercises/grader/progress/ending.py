@@ -10,6 +10,7 @@ from exercises.course import OWN_QUEUE, PART_TWO, CourseStep, idea_for_task
 from exercises.grader.judging.answers import PROJECT
 from exercises.grader.progress.built import count_most_puzzle_rounds_won, count_puzzle_rounds_won
 from exercises.grader.progress.progress_file import Progress
+from jobqueue.wording import listed
 
 
 class QueueFeature(NamedTuple):
@@ -59,14 +60,14 @@ def describe_passed_work(progress: Progress) -> list[str]:
     features = [feat.feature for feat in finished if feat not in added]
     if features or progress.has_built(1):
         sentences.append(
-            f"You built a job queue with {_join_with_and(features)}." if features else "You built a job queue."
+            f"You built a job queue with {listed(features)}." if features else "You built a job queue."
         )
     if added:
-        sentences.append(f"You added {_join_with_and([feat.feature for feat in added])} to the kit's queue.")
+        sentences.append(f"You added {listed([feat.feature for feat in added])} to the kit's queue.")
 
     jobs = [job for exercise, job in SAFE_JOBS.items() if progress.has_passed(exercise)]
     if jobs:
-        sentences.append(f"You wrote {_join_with_and(jobs)} that passed the crash test.")
+        sentences.append(f"You wrote {listed(jobs)} that passed the crash test.")
 
     project = progress.path.parent / PROJECT
     if rounds := count_puzzle_rounds_won(project):
@@ -80,7 +81,7 @@ def summarize_course(progress: Progress) -> list[str]:
     """Return sentences about the learner's passed work, and about the failures that their queue survived."""
     sentences = describe_passed_work(progress)
     if troubles := [feat.trouble for feat in list_finished_queue_features(progress)]:
-        sentences.append(f"In its checks, your queue has survived {_join_with_and(troubles)}.")
+        sentences.append(f"In its checks, your queue has survived {listed(troubles)}.")
     return sentences
 
 
@@ -88,8 +89,3 @@ def find_readme(progress: Progress) -> Path | None:
     """Return the path of the README in lesson 14's project, or None if there is none."""
     readme = progress.path.parent / PROJECT / "README.md"
     return readme if readme.is_file() else None
-
-
-def _join_with_and(words: list[str]) -> str:
-    *first, last = words
-    return f"{', '.join(first)} and {last}" if first else last

@@ -10,8 +10,9 @@ from collections.abc import Sequence
 from jobqueue.simulation.animation.moves import Move
 from jobqueue.simulation.chronicle import EmptyPolls
 from jobqueue.simulation.drawing.icons import kind_of
-from jobqueue.simulation.narration import OPERATOR, PRODUCER, QUEUE, Sentence, listed
+from jobqueue.simulation.narration import OPERATOR, PRODUCER, QUEUE, Sentence
 from jobqueue.simulation.units import seconds
+from jobqueue.wording import listed
 
 _STATUS_TEXTS = {
     "PENDING": "in line",

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 
 from jobqueue import EventLog, JobQueue, JobQueueError, ManualClock, RetryPolicy
-from jobqueue.simulation.narration import listed
+from jobqueue.wording import listed
 from lesson.puzzles.guard import Stop, call_learner_code, is_none_attribute_error
 from lesson.puzzles.rounds import (
     Round,

@@ -7,7 +7,7 @@ from http import HTTPStatus
 from typing import NamedTuple
 
 from jobqueue import EventLog, JobQueue, Lease, ManualClock, RetryPolicy
-from jobqueue.simulation.narration import listed
+from jobqueue.wording import listed
 from lesson.puzzles.guard import Stop, call_learner_code
 from lesson.puzzles.rounds import (
     Round,

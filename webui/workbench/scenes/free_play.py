@@ -12,7 +12,7 @@ from typing import NamedTuple
 from jobqueue import JobStatus
 from jobqueue.display.markup import excerpt
 from jobqueue.simulation.units import seconds
-from jobqueue.wording import plural
+from jobqueue.wording import listed, plural
 from webui.front.options import NewJob
 from webui.workbench.scenes.answer_calls import Delivery
 from webui.workbench.scenes.part_one import STUCK_AFTER_MILLIS
@@ -309,7 +309,7 @@ class FreePlaySimulation:
             (len(self._missed), "outage", ""),
             (len([job_id for job_id in broken if world.queue.list_deliveries(job_id)]), "poison job", ""),
         ]
-        troubles = _join_with_and([plural(*count) for count in counts if count[0]])
+        troubles = listed([plural(*count) for count in counts if count[0]])
         tally = f"{bank.paid_twice} paid twice, {len(bank.unpaid)} unpaid."
         summary = f"This run had {troubles}." if troubles else ""
 
@@ -319,13 +319,13 @@ class FreePlaySimulation:
             job.status for job in unfinished if job.id not in broken or job.status is not JobStatus.DEAD
         ]
         if statuses:
-            left = _join_with_and([f"{statuses.count(status)} {status}" for status in dict.fromkeys(statuses)])
+            left = listed([f"{statuses.count(status)} {status}" for status in dict.fromkeys(statuses)])
             summary += f" Unfinished jobs, according to your `view`: {left}."
         elif not troubles:
             summary = "Nothing went wrong in this simulation."
         holding = [worker.name for worker in world.workers.values() if worker.lease]
         if holding:  # such a worker can still pay
-            summary += f" {_join_with_and(holding)} still had a job at the end."
+            summary += f" {listed(holding)} still had a job at the end."
         if late_reports := self._list_accepted_late_reports():
             summary += f" Your queue accepted {plural(len(late_reports), 'late report')}."
 
@@ -340,12 +340,3 @@ class FreePlaySimulation:
             )
         paid = plural(len(bank.payments), "invoice")
         return Caption(f"Your queue survived {troubles}.", f"The bank paid {paid}: {tally}", Ending.HELD)
-
-
-def _join_with_and(parts: list[str]) -> str:
-    """Join phrases with commas and a final "and".
-
-    >>> _join_with_and([]), _join_with_and(["1 crash"]), _join_with_and(["1 crash", "2 zombies", "1 outage"])
-    ('', '1 crash', '1 crash, 2 zombies and 1 outage')
-    """
-    return " and ".join(filter(None, [", ".join(parts[:-1]), *parts[-1:]]))
