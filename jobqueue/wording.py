@@ -43,6 +43,15 @@ def listed(names: Sequence[str]) -> str:
     return f"{', '.join(names[:-1])} and {names[-1]}" if len(names) > 1 else "".join(names)
 
 
+def truncate(text: str, max_chars: int, ending: str = "…") -> str:
+    """Cut a text to at most `max_chars` characters, including the `ending` that marks the cut.
+
+    >>> truncate("receipt", 7), truncate("receipts", 7), truncate("receipts", 7, "...")
+    ('receipt', 'receip…', 'rece...')
+    """
+    return text if len(text) <= max_chars else text[: max_chars - len(ending)] + ending
+
+
 def scheme_of(url: str) -> str:
     """Return the scheme of an invalid URL, which is the only part that is safe to show.
 

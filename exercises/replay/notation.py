@@ -7,6 +7,7 @@ from exercises.harness.queues.grown_model import DEFAULT_TENANT, find_band
 from exercises.harness.queues.grown_queue import TURN
 from exercises.replay.comparing import Replay
 from exercises.replay.observing import RESTART, Call, get_fields
+from jobqueue.wording import truncate
 
 MAX_VALUE_CHARS = 40
 MAX_TEXT_CHARS = 20
@@ -28,7 +29,7 @@ def write_value(value: Any) -> str:
 
 def shorten(text: str) -> str:
     """Cut a value's text so that it fits on a line."""
-    return f"{text[:MAX_VALUE_CHARS]}…" if len(text) > MAX_VALUE_CHARS else text
+    return truncate(text, MAX_VALUE_CHARS + len("…"))
 
 
 def write_time(value: Any) -> str:

@@ -3,7 +3,7 @@
 import re
 from html import escape
 
-from jobqueue.wording import masked
+from jobqueue.wording import masked, truncate
 
 COLOURS = {
     "bg": ("#f5f2ea", "#110f0c"),
@@ -59,7 +59,7 @@ def excerpt(text: str, most: int) -> str:
     # Mask first, because truncating could remove the @ by which a URL's password is recognized.
     safe = without_passwords(text)
     line = "".join(char if char.isprintable() else ascii(char)[1:-1] for char in " ".join(safe.split()))
-    return line if len(line) <= most else line[: most - 1] + "…"
+    return truncate(line, most)
 
 
 def escaped(text: str) -> str:

@@ -9,6 +9,7 @@ from itertools import islice
 from typing import Any
 
 from jobqueue.display.markup import escaped, excerpt, panel, tag, without_passwords
+from jobqueue.wording import truncate
 
 _MAX_ITEMS = 8
 """How many items of a mapping or a tuple are shown."""
@@ -65,8 +66,7 @@ def _format_value(value: object) -> str:
 
 
 def _format_short_repr(value: object) -> str:
-    text = without_passwords(repr(value))
-    return text if len(text) <= _MAX_VALUE_CHARS else text[: _MAX_VALUE_CHARS - 1] + "…"
+    return truncate(without_passwords(repr(value)), _MAX_VALUE_CHARS)
 
 
 def _join_first_items(items: Iterable[str], count: int) -> str:

@@ -15,7 +15,7 @@ from collections.abc import Container
 from itertools import groupby
 
 from jobqueue.testing.story import Line, Story
-from jobqueue.wording import plural
+from jobqueue.wording import plural, truncate
 
 _REPEAT_MARKER = "<-- again"
 _CONTROL_CHARACTERS = re.compile(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]")  # all but the newline
@@ -119,18 +119,12 @@ def _choose_visible_indexes(lines: list[Line], repeated: Container[Line]) -> set
 
 
 def _format_line(line: Line, repeated: Container[Line]) -> str:
-    parts = [_truncate(text) for text in (line.shown_words, line.outcome) if text]
+    parts = [truncate(text, _MAX_CALL_LENGTH, "...") for text in (line.shown_words, line.outcome) if text]
     if line.error_class:
         parts.append(f"({line.error_class})")
     if line in repeated:
         parts.append(_REPEAT_MARKER)
     return " ".join(parts)
-
-
-def _truncate(text: str) -> str:
-    if len(text) <= _MAX_CALL_LENGTH:
-        return text
-    return text[: _MAX_CALL_LENGTH - len("...")] + "..."
 
 
 def escape_control_characters(text: str) -> str:

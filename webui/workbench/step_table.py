@@ -14,6 +14,7 @@ from typing import Literal, NamedTuple
 
 from exercises.grader.judging.acts import Act, ActKind
 from exercises.grader.judging.records import CheckResult
+from jobqueue.wording import truncate
 
 RowMark = Literal["", "ghost", "dead"]  # a CSS class
 FAULT_MARK: RowMark = "ghost"  # a fault, a wait or a thread switch
@@ -139,8 +140,8 @@ def _choose_calls_to_expand(acts: Sequence[Act], damage: int | None) -> set[int]
 
 def _build_step_row(act: Act, *, is_race: bool) -> StepRow:
     is_sql = act.kind == ActKind.SQL or bool(act.in_full)
-    text = shorten_sql(act.what, is_race=is_race) if is_sql else _truncate(act.what, MAX_CALL_CHARS)
-    result = _truncate(act.result, MAX_RESULT_CHARS)
+    text = shorten_sql(act.what, is_race=is_race) if is_sql else truncate(act.what, MAX_CALL_CHARS)
+    result = truncate(act.result, MAX_RESULT_CHARS)
     details = [_format_step_with_result(part) for part in act.inside]
     if (text, result) != (act.what, act.result):
         details.append(_format_step_with_result(act))
@@ -164,10 +165,6 @@ def _build_step_row(act: Act, *, is_race: bool) -> StepRow:
 
 def _format_step_with_result(act: Act) -> str:
     return f"{act.what} → {act.result}" if act.result else act.what
-
-
-def _truncate(text: str, max_chars: int) -> str:
-    return text if len(text) <= max_chars else f"{text[: max_chars - 1]}…"
 
 
 def shorten_sql(statement: str, *, is_race: bool = False) -> str:

@@ -11,6 +11,7 @@ import ast
 from collections.abc import Sequence
 
 from exercises.grader.judging.syntax import FUNCTIONS, contains_line, parse_statements
+from jobqueue.wording import truncate
 
 MAX_QUOTED_CODE_CHARS = 2_000  # generous, because the mistake can be at the end of the quoted code
 BRANCHING = ast.If | ast.For | ast.While | ast.Match | ast.Try
@@ -116,7 +117,7 @@ def get_statement_text(lines: Sequence[str], number: int) -> str:
 
 def truncate_text(text: str, longest: int) -> str:
     """Return the text, or its beginning with " ..." if it has more than `longest` characters."""
-    return text if len(text) <= longest else text[: longest - len(" ...")] + " ..."
+    return truncate(text, longest, " ...")
 
 
 def _join_source_lines(lines: list[str]) -> str:

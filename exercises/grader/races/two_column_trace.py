@@ -18,6 +18,7 @@ from exercises.grader.judging.records import RaceRow, RowKind
 from exercises.grader.races.events import Event, EventKind, describe_wait
 from exercises.grader.races.play import AFTER, BEFORE, RESTART
 from exercises.grader.races.race_test import RaceTest, Seen
+from jobqueue.wording import truncate
 
 WIDTH = 94
 COLUMN_GAP = 2
@@ -70,9 +71,7 @@ def _format_row(row: RaceRow, threads: Sequence[str]) -> str:
 
     indent = threads.index(row.thread) * width
     room = WIDTH - indent if row.thread == threads[-1] else width - COLUMN_GAP
-    if len(text) > room:
-        text = text[: room - len("...")] + "..."
-    return " " * indent + text
+    return " " * indent + truncate(text, room, "...")
 
 
 def _has_finished(seen: Seen, thread: str) -> bool:

@@ -24,7 +24,7 @@ from exercises.grader.reports.trace import (
     shorten_race_trace,
 )
 from jobqueue.display.markup import excerpt
-from jobqueue.wording import plural
+from jobqueue.wording import plural, truncate
 
 MIN_STEPS = 5  # of a shortened trace, unless the check has named the steps that decide
 PRINTED_LINES_IF_SHORTENED = 2
@@ -104,7 +104,7 @@ def _truncate(line: Line) -> Line:
     if len(line.text) <= WIDTH:
         return line
     end = f"...{FAILURE_MARKER}" if line.text.endswith(FAILURE_MARKER) else "..."
-    return Line(line.text[: WIDTH - len(end)] + end, line.tone)
+    return Line(truncate(line.text, WIDTH, end), line.tone)
 
 
 def _format_next_task(check: CheckResult, task: Task, exercise: Exercise) -> list[Line]:

@@ -11,6 +11,7 @@ from exercises.grader.judging.acts import attach_step_fields
 from exercises.harness.jobs.run_log import act_of_line
 from exercises.harness.jobs.world import Harm
 from jobqueue.testing.story import CHECKPOINT, COMPLETES, FAILS, TAKES, Line
+from jobqueue.wording import truncate
 
 # Widths in the report, in characters. The marked step is shorter, to leave room for its mark.
 MAX_STEP_CHARS = 98
@@ -116,10 +117,7 @@ def _format_report_row(line: Line, width: int) -> str:
     """
     indent = "" if line.worker == "A" else "    "
     worker = f"{indent}{line.worker}  "
-
-    outcome = line.outcome
-    if len(outcome) > MAX_OUTCOME_CHARS:
-        outcome = f"{outcome[: MAX_OUTCOME_CHARS - 3]}..."
+    outcome = truncate(line.outcome, MAX_OUTCOME_CHARS, "...")
 
     words = line.shown_words
     room = width - len(worker) - len(outcome) - 1

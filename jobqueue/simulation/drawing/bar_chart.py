@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 
 from jobqueue.simulation.drawing.svg import frame, style_sheet, tag
+from jobqueue.wording import truncate
 
 # In pixels. From left to right, a row has its label, a rail with the bar on it, and its value.
 _LABEL_WIDTH = 76
@@ -72,7 +73,7 @@ class BarChart:
 
         parts = [
             tag("title", f"{row.label} {row.words}"),
-            tag("text", _truncate_label(row.label), cls="tl-text tl-name", x=0, y=baseline),
+            tag("text", truncate(row.label, _MAX_LABEL_CHARS), cls="tl-text tl-name", x=0, y=baseline),
             _render_rect("ch-rail", top, _RAIL_WIDTH),
         ]
         bar_width = self._compute_bar_end_x(row.value) - _LABEL_WIDTH
@@ -91,7 +92,3 @@ class BarChart:
 
 def _render_rect(cls: str, top: int, width: float) -> str:
     return tag("rect", cls=cls, x=_LABEL_WIDTH, y=top, width=width, height=_BAR_HEIGHT, rx=4)
-
-
-def _truncate_label(label: str) -> str:
-    return label if len(label) <= _MAX_LABEL_CHARS else label[: _MAX_LABEL_CHARS - 1] + "…"

@@ -15,6 +15,7 @@ from jobqueue.testing.outside.ignoring import ignore_patterns
 from jobqueue.testing.story import Difference, DifferenceKind
 from jobqueue.testing.verdict.matching import Unmatched
 from jobqueue.testing.verdict.patterns import Patterns
+from jobqueue.wording import truncate
 
 _MAX_VALUE_CHARS = 60
 _MAX_CANDIDATES = 50  # how many extra effects are compared with each missing effect
@@ -98,5 +99,4 @@ def _format_effect_name(effect: Effect) -> str:
 def _format_field_value(effect: Effect, name: str) -> str:
     if name not in effect.fields:
         return "untouched"
-    text = repr(effect.fields[name])
-    return text if len(text) <= _MAX_VALUE_CHARS else f"{text[: _MAX_VALUE_CHARS - 3]}..."
+    return truncate(repr(effect.fields[name]), _MAX_VALUE_CHARS, "...")
