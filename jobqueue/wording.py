@@ -52,6 +52,17 @@ def truncate(text: str, max_chars: int, ending: str = "…") -> str:
     return text if len(text) <= max_chars else text[: max_chars - len(ending)] + ending
 
 
+def format_seconds(millis: int) -> str:
+    """Format milliseconds as an exact number of seconds, without trailing zeros or a unit.
+
+    >>> format_seconds(1500), format_seconds(60_000), format_seconds(-20)
+    ('1.5', '60', '-0.02')
+    """
+    sign = "-" if millis < 0 else ""
+    whole, fraction = divmod(abs(millis), 1000)
+    return f"{sign}{whole}.{fraction:03}".rstrip("0").rstrip(".")
+
+
 def scheme_of(url: str) -> str:
     """Return the scheme of an invalid URL, which is the only part that is safe to show.
 

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable
 
-from jobqueue.wording import DUE_IN
+from jobqueue.wording import DUE_IN, format_seconds
 
 # Each pattern has two groups: the words that announce a time in the queue's messages, and its milliseconds.
 # For example "held by B until " and "61000". If the queue rewords such a message, the pattern must follow.
@@ -19,10 +19,7 @@ def seconds(millis: int) -> str:
     >>> seconds(31_000), seconds(1234), seconds(250)
     ('31.0 s', '1.234 s', '0.25 s')
     """
-    sign = "-" if millis < 0 else ""
-    whole, fraction = divmod(abs(millis), 1000)
-    digits = f"{fraction:03}".rstrip("0") or "0"
-    return f"{sign}{whole}.{digits} s"
+    return brief(millis) if millis % 1000 else f"{millis // 1000}.0 s"
 
 
 def brief(millis: int) -> str:
@@ -31,7 +28,7 @@ def brief(millis: int) -> str:
     >>> brief(31_000), brief(1250)
     ('31 s', '1.25 s')
     """
-    return seconds(millis).replace(".0 s", " s")
+    return f"{format_seconds(millis)} s"
 
 
 def brief_rounded(millis: int) -> str:

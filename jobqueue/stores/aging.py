@@ -11,6 +11,7 @@ import logging
 
 from jobqueue.store import CHANGING, READING
 from jobqueue.stores.connections import Connections
+from jobqueue.wording import format_seconds
 
 _logger = logging.getLogger(__name__)
 
@@ -94,7 +95,9 @@ class Aging:
 
 
 def _warn_about_aging_change(who_changes: str, old_millis: int | None, new_millis: int | None) -> None:
-    old, new = ("none" if millis is None else f"{millis / 1000:g} s" for millis in (old_millis, new_millis))
+    old, new = (
+        "none" if millis is None else f"{format_seconds(millis)} s" for millis in (old_millis, new_millis)
+    )
     _logger.warning(
         "%s the store's aging from %s to %s. Give every worker process the same --aging, or aging_millis.",
         who_changes,

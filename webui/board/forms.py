@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from jobqueue.simulation.saved_runs.parameters import Parameter, Unit
+from jobqueue.wording import format_seconds
 
 _PLAIN_DECIMAL = re.compile(r"[+-]?[0-9]+(\.[0-9]+)?")
 _MAX_NUMBER_CHARS = 20  # parsing a number with a million digits would be slow
@@ -80,17 +81,6 @@ def format_as_form(record: object, parameters: Iterable[Parameter], prefix: str 
             text = str(value)
         form[prefix + parameter.name] = text
     return form
-
-
-def format_seconds(millis: int) -> str:
-    """Format milliseconds as seconds for a form field, without trailing zeros.
-
-    >>> format_seconds(1500), format_seconds(60_000), format_seconds(-20)
-    ('1.5', '60', '-0.02')
-    """
-    sign = "-" if millis < 0 else ""
-    whole, fraction = divmod(abs(millis), 1000)
-    return f"{sign}{whole}.{fraction:03}".rstrip("0").rstrip(".")
 
 
 # -- from a form to values ---------------------------------------------------------------------------------

@@ -17,6 +17,7 @@ from werkzeug.wrappers import Response
 from jobqueue import JobQueueError, JobStatus, JobView, Redrivable, StoreError
 from jobqueue.arguments import MAX_INTEGER
 from jobqueue.ids import ID_PATTERN, id_of, job_number
+from jobqueue.wording import format_seconds
 from webui.api.calls import get_service
 from webui.api.table import MAX_PAGE_SIZE, MAX_REDRIVEN_JOBS
 from webui.live.access import get_operator_grant, live
@@ -96,7 +97,7 @@ def confirm() -> str:
         cause=None if group is None else build_cause_row(group),
         back=listed | parse_pagination(request.values),
         last_start=starts[0] if starts else None,
-        spread=f"{gap_millis / 1000:.3f}".rstrip("0").rstrip("."),
+        spread=format_seconds(gap_millis),
         is_all=is_all,  # False if the limit has left some out
         most=MAX_REDRIVEN_JOBS,
     )

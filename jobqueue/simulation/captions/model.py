@@ -11,6 +11,7 @@ from enum import StrEnum
 from typing import Any
 
 from jobqueue.simulation.captions.measures import Measure, On
+from jobqueue.wording import format_seconds
 
 
 class Subject(StrEnum):
@@ -167,7 +168,7 @@ class Knob:
     def label(self, value: int | str) -> str:
         """Format one of the knob's values for display, with its unit."""
         if self.unit == "s":
-            return f"{int(value) / 1000:g} s"
+            return f"{format_seconds(int(value))} s"
         return f"{value} {self.unit}".strip()
 
     def name_at(self, story: str, stop: Stop) -> str:
