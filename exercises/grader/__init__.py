@@ -39,3 +39,8 @@ class UnknownExerciseError(ExerciseError):
 
 class BadExerciseError(ExerciseError):
     """An exercise folder lacks something or contradicts itself."""
+
+
+def shorten_exercise_id(exercise_id: str) -> str:
+    """Return the short form of an exercise's id, such as "ex03" for "ex03_tokens"."""
+    return exercise_id.partition("_")[0]

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from exercises.course import OWN_QUEUE_ID, PART_TWO, PATHS, READ_AT_THE_END, Idea, idea_for_task
+from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.catalogue import Exercise, folders
 from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import Outlook, after_pass
@@ -249,14 +250,14 @@ def exercise_link(name: str) -> Shown:
 
     If the current folder has no such notebook, return instructions for starting the exercise in a cell.
     """
-    folder = next((path for path in folders() if name in {path.name, _shorten_exercise_id(path.name)}), None)
+    folder = next((path for path in folders() if name in {path.name, shorten_exercise_id(path.name)}), None)
     if folder is None:
         raise LookupError(f'there is no exercise {name!r}. A name looks like "ex03"')
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
     if Path(f"{folder.name}.ipynb").exists():
         topic = title.partition(": ")[2] or title  # the heading begins with the id, as in "ex03: tokens"
         return Shown(_render_notebook_link(topic[:1].upper() + topic[1:], folder.name), title)
-    text = f"{title}. To begin, run this in an empty cell: %%exercise {_shorten_exercise_id(folder.name)}"
+    text = f"{title}. To begin, run this in an empty cell: %%exercise {shorten_exercise_id(folder.name)}"
     return Shown(escape(text), text)
 
 
@@ -266,8 +267,3 @@ def _build_lesson_link(idea: Idea) -> Shown:
 
 def _render_notebook_link(label: str, notebook: str) -> str:
     return tag("a", raw=tag("b", label), href=f"{notebook}.ipynb")
-
-
-def _shorten_exercise_id(exercise_id: str) -> str:
-    """Return "ex03" for an id like "ex03_name", by cutting it at its first underscore."""
-    return exercise_id.partition("_")[0]

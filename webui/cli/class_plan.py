@@ -15,9 +15,8 @@ from datetime import datetime
 from pathlib import Path
 from typing import NamedTuple
 
-from exercises.grader import ExerciseError
+from exercises.grader import ExerciseError, shorten_exercise_id
 from exercises.grader.classroom.downloads.download import DownloadListing, read_download
-from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
 from exercises.grader.classroom.gradebooks.columns import ColumnRequest
 from exercises.grader.classroom.gradebooks.gradebook import Gradebook
 from exercises.grader.classroom.grading.assigned_tasks import format_tasks_label

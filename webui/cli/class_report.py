@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path, PurePosixPath
 
-from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
+from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.gradebooks.gradebook import FilledGradebook
 from exercises.grader.classroom.grading.assigned_tasks import format_assignment_name
 from exercises.grader.classroom.grading.class_run import ClassRun

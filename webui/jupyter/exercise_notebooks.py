@@ -14,7 +14,7 @@ from typing import Any
 
 from exercises.cell_starter import for_a_cell
 from exercises.course import OWN_QUEUE_ID, PATHS, WHOLE_COURSE
-from exercises.grader import BadExerciseError
+from exercises.grader import BadExerciseError, shorten_exercise_id
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, folders, load
 from exercises.grader.progress.outlook import group_exercise_folders, steps_of, titled
 from exercises.grader.reports import tasks
@@ -156,7 +156,7 @@ def build_exercise_notebook(
     """
     task = (folder / "task.md").read_text(encoding="utf-8-sig").rstrip()
     starter = (folder / "starter.py").read_text(encoding="utf-8-sig").rstrip()
-    short = folder.name.partition("_")[0]
+    short = shorten_exercise_id(folder.name)
     example = EXAMPLES.get(short, "")
     example_name = "the worked example"
     instructions = _HOW_TO_ANSWER.format(name=folder.name)

@@ -12,7 +12,7 @@ from pathlib import Path
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, url_for
 
 from exercises.course import IDEAS, OWN_QUEUE_ID, find_topic_for_exercise
-from exercises.grader import BadExerciseError
+from exercises.grader import BadExerciseError, shorten_exercise_id
 from exercises.grader.judging.catalogue import folders, load
 from jobqueue.installation import jobkit, with_programs
 from jobqueue.simulation import Scenario
@@ -65,7 +65,7 @@ def find_further_reading(scenario: Scenario) -> FurtherReading:
 
 def _list_task_files() -> dict[str, Path]:
     """Return each exercise's task.md by its short name, such as "ex03"."""
-    return {folder.name.partition("_")[0]: folder / "task.md" for folder in folders()}
+    return {shorten_exercise_id(folder.name): folder / "task.md" for folder in folders()}
 
 
 @texts.get("/lessons/<name>")

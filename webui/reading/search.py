@@ -12,6 +12,7 @@ from typing import TypedDict
 from flask import url_for
 
 from exercises.course import IDEAS, Idea
+from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.catalogue import folders
 from jobqueue.simulation import SCENARIOS
 from webui.jupyter.copies import NOTEBOOKS
@@ -61,7 +62,7 @@ def _list_manual_passages(entry: Entry, markdown: str) -> Iterator[Passage]:
 
 
 def _list_exercise_passages(folder: Path) -> Iterator[Passage]:
-    short_name, _, _ = folder.name.partition("_")  # such as "ex03"
+    short_name = shorten_exercise_id(folder.name)
     title, task = split_title((folder / "task.md").read_text(encoding="utf-8-sig"))
     for section in sections(task):
         href = url_for("texts.exercise", name=short_name, _anchor=section.anchor or None)

@@ -27,6 +27,7 @@ from exercises.course import (
     Idea,
     get_part_title,
 )
+from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue, find, folders
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.progress.outlook import group_exercise_folders, steps_of, titled
@@ -150,7 +151,7 @@ class Site:
 
     def list_exercise_titles(self) -> dict[str, str]:
         """Return the titles of the exercises that the site can check, by short name, in the course's order."""
-        names = [folder.name.partition("_")[0] for folder in chain(*group_exercise_folders().values())]
+        names = [shorten_exercise_id(folder.name) for folder in chain(*group_exercise_folders().values())]
         return {name: load_exercises()[name].title for name in names if name in self.exercises_with_editor}
 
     def build_lesson_url(self, idea: Idea) -> str:

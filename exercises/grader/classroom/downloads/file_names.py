@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.downloads.spelling import normalize_spaces
 
 GAP = r"[ _.+-]"  # what people put between the words of a file's name
@@ -183,12 +184,3 @@ def _parse_version(remarks: str) -> Version:
     is_negated = _has_word(remarks, "not|non|no|never|un|almost|nearly|semi|pre|before|maybe")  # "not final"
     numbers = [int(digits) for digits in VERSION_NUMBER.findall(remarks)]
     return Version(is_final=is_called_final and not is_negated, number=max(numbers, default=0))
-
-
-def shorten_exercise_id(exercise_id: str) -> str:
-    """Return the short form of an exercise's id, for use in messages.
-
-    >>> shorten_exercise_id("ex03_tokens")
-    'ex03'
-    """
-    return exercise_id[: len("ex03")]

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from itertools import chain
 from typing import Any
 
-from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
+from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.grading.record import CheckMark, Grade, Record
 from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE
 from exercises.grader.judging.records import Verdict

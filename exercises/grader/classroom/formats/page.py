@@ -21,7 +21,7 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
+from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.grading.record import BROKEN, UNDECIDED, CheckMark, Course, Grade, Record
 from exercises.grader.judging.records import Verdict
 

@@ -7,7 +7,7 @@ import csv
 import io
 from collections.abc import Iterator, Mapping, Sequence
 
-from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
+from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.formats.junit import NOT_IN_XML
 from exercises.grader.classroom.grading.record import Course, Grade, Record, format_scaled_points
 

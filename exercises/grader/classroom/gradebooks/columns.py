@@ -19,8 +19,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
 
-from exercises.grader import ExerciseError
-from exercises.grader.classroom.downloads.file_names import NameReader, shorten_exercise_id
+from exercises.grader import ExerciseError, shorten_exercise_id
+from exercises.grader.classroom.downloads.file_names import NameReader
 from exercises.grader.classroom.gradebooks.column_checks import (
     find_reason_not_to_fill_column,
     resolve_column_maximum,

@@ -7,7 +7,7 @@ chooses them. After grading it calls `Gradebook.fill_in_points`, with each learn
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
+from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.classroom.gradebooks.columns import ColumnRequest, choose_columns
 from exercises.grader.classroom.grading.record import Record, format_scaled_points

@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any, Self
 
+from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.grading.similarity import SimilarityGroup
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
@@ -75,7 +76,7 @@ class Grade:
     @property
     def short(self) -> str:
         """The exercise's short name, like ex03."""
-        return self.exercise.partition("_")[0]
+        return shorten_exercise_id(self.exercise)
 
     def sum_task_points(self, task: int) -> int:
         """Return the points earned in one task."""

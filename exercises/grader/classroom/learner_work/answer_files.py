@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from itertools import chain
 from pathlib import PurePosixPath
 
+from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.answer_code.answer_cells import read_answer_source
 from exercises.grader.classroom.answer_code.cells import (
     DEFINITION,
@@ -31,7 +32,7 @@ from exercises.grader.classroom.answer_code.required_code import (
     list_required_names,
 )
 from exercises.grader.classroom.downloads.download import is_notebook
-from exercises.grader.classroom.downloads.file_names import NameReader, shorten_exercise_id
+from exercises.grader.classroom.downloads.file_names import NameReader
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.judging.answers import source_of
 from exercises.grader.judging.catalogue import Exercise

@@ -17,7 +17,8 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from exercises.grader.classroom.downloads.file_names import KIT_EXERCISE_ID, shorten_exercise_id
+from exercises.grader import shorten_exercise_id
+from exercises.grader.classroom.downloads.file_names import KIT_EXERCISE_ID
 from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE, AnswerRecognizer, Findings
 from exercises.grader.classroom.learner_work.candidates import CandidateFile
 from exercises.grader.classroom.owners.uploads import Upload

@@ -11,8 +11,8 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
+from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.downloads.download import DownloadListing
-from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
 from exercises.grader.classroom.learner_work.answer_files import A_TEST_FILE, AnswerRecognizer, Findings
 from exercises.grader.classroom.learner_work.candidates import CandidateFile, FileChoice, choose_file_to_grade
 from exercises.grader.classroom.learner_work.hand_in import HandIn

@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
 
-from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
+from exercises.grader import shorten_exercise_id
 
 MAX_LEARNERS = 5_000
 

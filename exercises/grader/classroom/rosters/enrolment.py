@@ -19,7 +19,7 @@ learners that the second has added.
 
 from collections.abc import Callable
 
-from exercises.grader.classroom.downloads.file_names import shorten_exercise_id
+from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.owners.learners import Learner, SortedDownload
 from exercises.grader.classroom.rosters import name_keys as keys
 from exercises.grader.classroom.rosters.matching import RosterMatches
