@@ -16,7 +16,7 @@ import random
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import combinations
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, NamedTuple, TypeVar
 
 from exercises.grader.judging.case import Broken, Case
 
@@ -53,6 +53,14 @@ class Timed(Generic[Step]):
 
 BY_PLACE: Timed[tuple[Any, ...]] = Timed(lambda step: step[1], lambda step, now: (step[0], now, *step[2:]))
 """The time accessors for the tuples that `drawn` yields, whose second item is the time."""
+
+
+class Failure(NamedTuple, Generic[Step]):
+    """The steps of a script that fails, with the error and the trace of that run."""
+
+    steps: list[Step]
+    broken: Broken
+    trace: tuple[str, ...]
 
 
 def drawn(
@@ -129,7 +137,7 @@ def shortest(
     timed: Timed[Step] | None = None,
     *,
     same: bool = False,
-) -> tuple[list[Step], Broken, tuple[str, ...]]:
+) -> Failure[Step]:
     """Shrink a failing script, and return the remaining steps, their failure and their trace.
 
     Steps are dropped as long as the script still fails: in chunks, then singly, then in pairs. With `same`, the
@@ -145,7 +153,7 @@ def shortest(
     case.begin_output()
     shrinker.keep_if_still_failing(shrinker.kept, shrinker.broken.how)
     case.depends_on_earlier_runs = shrinker.differs_after_reload
-    return shrinker.kept, shrinker.broken, shrinker.trace
+    return Failure(shrinker.kept, shrinker.broken, shrinker.trace)
 
 
 @dataclass(slots=True)

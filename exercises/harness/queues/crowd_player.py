@@ -12,7 +12,7 @@ from typing import Any
 from exercises.grader.judging.case import Broken, Case
 from exercises.harness.oracle import Followed
 from exercises.harness.queues.whole_queue import WholeQueue
-from exercises.harness.random_scripts import SPARE_SECONDS
+from exercises.harness.random_scripts import SPARE_SECONDS, Failure
 
 HOUR = 3_600_000  # as a lease, it outlasts every script
 MAX_SHRINKING_STEPS = 2_500  # how many steps are replayed at most: about a second's worth
@@ -39,15 +39,6 @@ class Step:
     jobs: tuple[int, ...] = ()  # of a redrive_many
 
 
-@dataclass(frozen=True, slots=True)
-class Failure:
-    """The steps of a script up to the one that failed, with the error and the trace of that run."""
-
-    steps: list[Step]
-    broken: Broken
-    trace: tuple[str, ...]
-
-
 class Player:
     """Makes the calls of a script on a new queue, and records them in `steps`.
 
@@ -64,7 +55,7 @@ class Player:
         if isinstance(self.queue, WholeQueue):
             self.queue.views_changes = False  # a view can expire a lease that the call before it has missed
 
-    def play(self, steps: Iterable[Step]) -> Failure | None:
+    def play(self, steps: Iterable[Step]) -> Failure[Step] | None:
         """Play the steps until one fails, and return that failure or None.
 
         Each step is played before the next is taken from `steps`.
@@ -124,7 +115,7 @@ class Player:
             self.queue.report(step.act, lease, *arguments)
 
 
-def shrunk(case: Case, new_empty_queue: Callable[[], Queue], failure: Failure) -> Broken:
+def shrunk(case: Case, new_empty_queue: Callable[[], Queue], failure: Failure[Step]) -> Broken:
     """Shrink a failing script by dropping steps, and return the error of the shortest version.
 
     That version's trace becomes the check's trace.
@@ -148,7 +139,7 @@ class _Shrinker:
 
     case: Case
     new_empty_queue: Callable[[], Queue]
-    failure: Failure
+    failure: Failure[Step]
     steps_played: int = 0
 
     def shrink(self) -> None:

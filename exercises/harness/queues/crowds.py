@@ -42,8 +42,8 @@ from typing import NamedTuple
 
 from exercises.grader.judging.case import Case
 from exercises.harness.oracle import DEAD, PENDING, RUNNING, Job
-from exercises.harness.queues.crowd_player import HOUR, Failure, NewQueue, Player, Queue, Step, shrunk
-from exercises.harness.random_scripts import SPARE_SECONDS
+from exercises.harness.queues.crowd_player import HOUR, NewQueue, Player, Queue, Step, shrunk
+from exercises.harness.random_scripts import SPARE_SECONDS, Failure
 
 FIRST_SIX_DIGIT_INSTANT = (
     100_000  # a script starts shortly before this instant, where times sort differently as text
@@ -112,7 +112,7 @@ class _ScriptResult(NamedTuple):
     """How many steps a script has played, and its failure if it had one."""
 
     steps: int
-    failure: Failure | None
+    failure: Failure[Step] | None
 
 
 def _run_many_jobs_script(
@@ -124,8 +124,8 @@ def _run_many_jobs_script(
 
 
 def _find_shorter_failing_script(
-    case: Case, run: Callable[[Crowd, int], _ScriptResult], crowd: Crowd, failure: Failure
-) -> Failure:
+    case: Case, run: Callable[[Crowd, int], _ScriptResult], crowd: Crowd, failure: Failure[Step]
+) -> Failure[Step]:
     """Run random scripts with fewer jobs, and return a shorter failure if one occurs, or else `failure`.
 
     Shrinking the failing script alone gets stuck: leaving a job out of a large heap moves the others, and often

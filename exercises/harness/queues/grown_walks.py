@@ -13,6 +13,7 @@ from exercises.grader.judging.case import Broken, Case
 from exercises.harness.oracle import DEAD, PENDING
 from exercises.harness.queues.grown_model import DEFAULT_TENANT, Policy
 from exercises.harness.queues.grown_queue import GrownQueue, start_over
+from exercises.harness.random_scripts import Failure
 
 T = TypeVar("T")
 
@@ -38,12 +39,6 @@ WEIGHTS = {
 class _WalkStep(NamedTuple):
     kind: str
     seed: float
-
-
-class _WalkFailure(NamedTuple):
-    steps: list[_WalkStep]  # up to the one that failed
-    broken: Broken
-    trace: tuple[str, ...]
 
 
 def walks(case: Case, family: str, arguments: Collection[str], count: int) -> None:
@@ -76,8 +71,8 @@ def walks(case: Case, family: str, arguments: Collection[str], count: int) -> No
 
 
 def _shrink_failing_script(
-    failure: _WalkFailure, run: Callable[[list[_WalkStep]], _WalkFailure | None]
-) -> _WalkFailure:
+    failure: Failure[_WalkStep], run: Callable[[list[_WalkStep]], Failure[_WalkStep] | None]
+) -> Failure[_WalkStep]:
     """Drop smaller and smaller chunks of steps, as long as the walk fails in the same way."""
     steps_left = MAX_SHRINKING_STEPS
     for size in (16, 8, 4, 2, 1, 1):
@@ -94,14 +89,14 @@ def _shrink_failing_script(
 
 def _run_random_script(
     case: Case, policy: Policy, options: dict[str, Any], arguments: Collection[str], steps: list[_WalkStep]
-) -> _WalkFailure | None:
+) -> Failure[_WalkStep] | None:
     start_over(case)
     queue = GrownQueue(case, policy, **options)
     for count, step in enumerate(steps, start=1):
         try:
             _run_step(queue, step.kind, Random(step.seed), arguments)  # noqa: S311  a script, no secret
         except Broken as broken:
-            return _WalkFailure(steps[:count], broken, case.trace)
+            return Failure(steps[:count], broken, case.trace)
     return None
 
 

@@ -10,7 +10,8 @@ from functools import partial
 from itertools import cycle
 
 from exercises.grader.judging.case import Case
-from exercises.harness.queues.crowd_player import HOUR, Failure, NewQueue, Player, Step, shrunk
+from exercises.harness.queues.crowd_player import HOUR, NewQueue, Player, Step, shrunk
+from exercises.harness.random_scripts import Failure
 
 RANK_MILLIS = 500  # the time between one rank and the next
 
@@ -54,7 +55,7 @@ def removal_walks(case: Case, new_queue: NewQueue, acts: Sequence[str], policy: 
     """
     new_empty_queue = partial(new_queue, case, *policy)
 
-    def find_script_failure(script: list[Step]) -> Failure | None:
+    def find_script_failure(script: list[Step]) -> Failure[Step] | None:
         return Player(case, new_empty_queue).play(script)
 
     reports = [act for act in acts if act != "cancel"]
