@@ -16,6 +16,7 @@ from typing import Any
 
 from jobqueue.ids import number_of
 from jobqueue.model import JobStatus, JobView
+from jobqueue.wording import truncate
 
 MAX_INTEGER = 2**53 - 1
 """The largest integer that every reader of JSON keeps exactly."""
@@ -229,10 +230,7 @@ def error_text(error: object) -> str:
     if error is None:
         return "failed"
     text = _UNSTORABLE.sub("\N{REPLACEMENT CHARACTER}", _describe_error(error))
-    if len(text) <= MAX_ERROR_CHARS:
-        return text
-    note = f" [cut: {len(text)} characters in total]"
-    return text[: MAX_ERROR_CHARS - len(note)] + note
+    return truncate(text, MAX_ERROR_CHARS, f" [cut: {len(text)} characters in total]")
 
 
 def _describe_error(error: object) -> str:

@@ -101,8 +101,6 @@ def _shorten_trace_to_fit(check: CheckResult, result: Result, room: int) -> list
 
 def _truncate(line: Line) -> Line:
     """Truncate a report line to the screen's width, keeping its "<-- here" marker."""
-    if len(line.text) <= WIDTH:
-        return line
     end = f"...{FAILURE_MARKER}" if line.text.endswith(FAILURE_MARKER) else "..."
     return Line(truncate(line.text, WIDTH, end), line.tone)
 
