@@ -14,6 +14,7 @@ from jobqueue.errors import IllegalStateError, StaleTokenError
 from jobqueue.events import EventDispatcher, EventKind
 from jobqueue.model import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED, Attempt, Job, JobStatus, Outcome
 from jobqueue.tokens import token_generation
+from jobqueue.wording import get_message
 
 Details = Callable[[], Mapping[str, Any]]
 """Returns more details for an event. It's called only if somebody listens."""
@@ -179,7 +180,7 @@ def _refusal_detail(refusal: Exception, job: Job | None) -> dict[str, Any]:
         "status": None,
         "token": None,
         "reason": "wrong_state",
-        "message": str(refusal),
+        "message": get_message(refusal),
     }
     if isinstance(refusal, IllegalStateError):
         detail |= {"operation": refusal.operation, "status": str(refusal.status)}

@@ -20,7 +20,7 @@ from jobqueue.ids import job_number
 from jobqueue.lifecycle import PERMANENT
 from jobqueue.model import DEAD, Job, Redrive, RedriveRow
 from jobqueue.transitions import Changes
-from jobqueue.wording import DEADLINE_ADVICE, PAYLOAD_ADVICE
+from jobqueue.wording import DEADLINE_ADVICE, PAYLOAD_ADVICE, message
 
 MAX_LISTED_IDS = 10
 """The maximum number of job ids that an error message lists."""
@@ -125,15 +125,14 @@ def redrive_obstacle(job: Job, run_at: int, *, is_corrected: bool, deadline: int
         deadline: its new deadline; None to keep the one that it has.
     """
     if job.status is not DEAD:
-        return Obstacle("wrong_state", f"it is {job.status}, and only a DEAD job can be redriven")
+        found = message("it is {status}, and only a DEAD job can be redriven", status=job.status)
+        return Obstacle("wrong_state", found)
     if job.dead_reason == PERMANENT and not is_corrected:
         return Obstacle("permanent", f"its failure was permanent; {PAYLOAD_ADVICE}")
     until = job.deadline if deadline is None else deadline
     if until is not None and until <= run_at:
-        return Obstacle(
-            "deadline",
-            f"its deadline {until} is not after {run_at}, when it would start; {DEADLINE_ADVICE}",
-        )
+        template = "its deadline {valid_until} is not after {run_at}, when it would start; " + DEADLINE_ADVICE
+        return Obstacle("deadline", message(template, valid_until=until, run_at=run_at))
     return None
 
 
@@ -202,15 +201,15 @@ def check_retry_dead(job: Job, now: int) -> None:
         arguments += ", unchanged=True"
     if job.deadline is not None and job.deadline <= now:
         arguments += ", deadline_millis=..."
+    advice = f"Use redrive for that: queue.redrive({arguments})"
     raise _build_state_error(
-        "retry_dead", job, f"{obstacle.sentence}. Use redrive for that: queue.redrive({arguments})"
+        "retry_dead", job, message("{why}. {advice}", why=obstacle.sentence, advice=advice)
     )
 
 
 def _build_state_error(operation: str, job: Job, sentence: str) -> IllegalStateError:
-    return IllegalStateError(
-        f"cannot {operation} {job.id}: {sentence}", job_id=job.id, operation=operation, status=job.status
-    )
+    text = message("cannot {operation} {job_id}: {found}", operation=operation, job_id=job.id, found=sentence)
+    return IllegalStateError(text, job_id=job.id, operation=operation, status=job.status)
 
 
 def record_of(job: Job, changes: Changes, now: int) -> Redrive:

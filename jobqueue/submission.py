@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 from jobqueue.arguments import MAX_COST, Document, check_document, check_integer, check_name
 from jobqueue.errors import RequestKeyConflictError
 from jobqueue.model import Job
+from jobqueue.wording import message
 
 
 def content_hash(**content: object) -> str:
@@ -48,10 +49,13 @@ class RequestKeys:
 def check_same(job: Job, asked: str) -> None:
     """Raise `RequestKeyConflictError` unless the job's content hash equals `asked`, the new request's hash."""
     if job.content_hash != asked:
+        found = (
+            f"{job.id} already has that key, with different content: {job.content_hash} instead of {asked}. "
+            "If this repeats the first request, send the same arguments, with no new UUID or time in them; "
+            "use a new key only for a new request"
+        )
         raise RequestKeyConflictError(
-            f"cannot submit with request key {job.request_key!a}: {job.id} already has that key, with "
-            f"different content: {job.content_hash} instead of {asked}. If this repeats the first request, "
-            "send the same arguments, with no new UUID or time in them; use a new key only for a new request",
+            message("cannot submit with request key {key!a}: {found}", key=job.request_key, found=found),
             job_id=job.id,
             operation="submit_once",
             status=job.status,

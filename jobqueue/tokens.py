@@ -5,6 +5,7 @@ from typing import Literal, NamedTuple
 from jobqueue.errors import StaleTokenError
 from jobqueue.ids import generation_in, job_id_in
 from jobqueue.model import RUNNING, Job, Outcome
+from jobqueue.wording import message
 
 _MAX_SHOWN_TOKEN_CHARS = 40  # of a token in a message
 
@@ -24,8 +25,9 @@ class Staleness(NamedTuple):
 def stale_token(job: Job, token: str, operation: str) -> StaleTokenError:
     """Return the error for a token that doesn't belong to the job's current lease."""
     reason, found = staleness(job, token)
+    asked = f"cannot {operation} {job.id}: token {quoted(token)} is stale"
     return StaleTokenError(
-        f"cannot {operation} {job.id}: token {quoted(token)} is stale, {found}{token_advice(job.id, token)}",
+        message("{asked}, {found}{advice}", asked=asked, found=found, advice=token_advice(job.id, token)),
         job_id=job.id,
         operation=operation,
         status=job.status,
@@ -50,13 +52,17 @@ def token_advice(job_id: str, token: str) -> str:
 def staleness(job: Job, token: str) -> Staleness:
     """Return why the queue rejects a token."""
     if job.status is RUNNING:
-        holder = f"the current lease is {job.token}, held by {job.worker_id} until {job.lease_until}"
-        return Staleness("stale_generation", holder)
+        lease = f"the current lease is {job.token}, held by {job.worker_id}"
+        found = message("{lease} until {lease_until}", lease=lease, lease_until=job.lease_until)
+        return Staleness("stale_generation", found)
     generation = token_generation(job, token)
     if generation and generation < job.generation:
         return Staleness("stale_generation", f"the latest one was {job.token}, and the job is {job.status}")
     if generation and job.outcome is Outcome.EXPIRED:
-        return Staleness("lease_expired", f"its lease expired at {job.ended_at}, and the job is {job.status}")
+        found = message(
+            "its lease expired at {ended_at}, and the job is {status}", ended_at=job.ended_at, status=job.status
+        )
+        return Staleness("lease_expired", found)
     if generation:
         return Staleness(
             "wrong_state", f"its attempt has already ended ({job.outcome}), and the job is {job.status}"

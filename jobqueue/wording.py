@@ -1,7 +1,8 @@
 """Helpers for the kit's messages: shared phrases, small formats, and hiding passwords, even in a bad URL."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from typing import Any
 
 # Other modules recognize a message by these words, and so do saved tests and learners' copies of the lessons.
 IT_IS_NEXT = "it is next"  # what `why_not` returns when nothing holds a job back
@@ -21,6 +22,50 @@ _BEFORE_HOST = re.compile(
 )
 # "password=" and all that follows it: there's no telling where the password ends.
 _NAMED = re.compile(r"((?:password|passwd|pwd)\s*=).*", re.IGNORECASE | re.DOTALL)
+
+
+class Message(str):  # noqa: SLOT000  it has attributes
+    """A message that remembers the values in it, so that a page can show them in its own way.
+
+    A value's name says what it is: `status`, an instant (`..._at`, `..._until`) or a duration (`..._millis`).
+    """
+
+    template: str
+    values: dict[str, Any]
+
+
+def message(template: str, /, **values: Any) -> Message:
+    """Fill in a template as `str.format` does, and give each duration its unit.
+
+    >>> message("{job} is due in {wait_millis}", job="J1", wait_millis=3000)
+    'J1 is due in 3000 ms'
+    """
+    units = {
+        name: f"{value} ms" for name, value in values.items() if name.endswith("_millis") and type(value) is int
+    }
+    filled = Message(template.format_map(values | units))
+    filled.template = template
+    filled.values = values
+    return filled
+
+
+def replace_values(text: str, replace: Callable[[str, Any], Any]) -> str:
+    """Return a `Message` with each value replaced by `replace(name, value)`, also in the messages inside it.
+
+    Any other text is returned as it is.
+    """
+    if not isinstance(text, Message):
+        return text
+    values = {
+        name: replace_values(value, replace) if isinstance(value, Message) else replace(name, value)
+        for name, value in text.values.items()
+    }
+    return message(text.template, **values)
+
+
+def get_message(error: BaseException) -> str:
+    """Return an error's text. Unlike `str(error)`, this keeps the values of a `Message`."""
+    return error.args[0] if error.args and isinstance(error.args[0], Message) else str(error)
 
 
 def plural(number: int, one: str, many: str = "") -> str:

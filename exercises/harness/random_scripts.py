@@ -8,13 +8,14 @@ A check passes two functions to `tell_drawn`:
     draw(chance)        returns the steps; `drawn` and `around` help to write it
     tell(case, script)  runs the steps on a new object, and raises `Broken` at a wrong result
 
-`shortest` does the shrinking, also for scripts that come from elsewhere.
+`shortest` shrinks such a script. `Shrinker` does that work, also for scripts that come from elsewhere.
 """
 
 import logging
 import random
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from itertools import combinations
 from typing import Any, Generic, NamedTuple, TypeVar
 
@@ -143,61 +144,74 @@ def shortest(
     Steps are dropped as long as the script still fails: in chunks, then singly, then in pairs. With `same`, the
     script must keep failing in the same way.
     """
-    shrinker = _Shrinker(case, tell, list(script), broken, case.trace)
+
+    def play(steps: list[Step]) -> Failure[Step] | None:
+        broken = _find_script_failure(case, steps, tell)
+        return Failure(steps, broken, case.trace) if broken else None
+
+    shrinker = Shrinker(case, play, Failure(list(script), broken, case.trace))
     how = broken.how if same else None
     shrinker.drop_chunks_of_steps(how)
     shrinker.drop_pairs_of_steps(how)
     if timed is not None:
         shrinker.shorten_time_between_steps(timed)
-    # Run the result once more, so that the report shows only what the answer prints during this script.
-    case.begin_output()
-    shrinker.keep_if_still_failing(shrinker.kept, shrinker.broken.how)
-    case.depends_on_earlier_runs = shrinker.differs_after_reload
-    return Failure(shrinker.kept, shrinker.broken, shrinker.trace)
+    failure = shrinker.finish()
+    case.depends_on_earlier_runs = partial(_differs_after_reload, case, failure, tell)
+    return failure
+
+
+def _differs_after_reload(case: Case, failure: Failure[Step], tell: Tell[Step]) -> bool:
+    """Return whether a failing script consistently has another result after the answer is reloaded."""
+    if case.seconds_left() < SPARE_SECONDS:
+        return False
+
+    def reload_and_run() -> str:
+        case.begin_again()
+        return str(_find_script_failure(case, failure.steps, tell))
+
+    ending = reload_and_run()
+    return ending != str(failure.broken) and all(reload_and_run() == ending for _ in range(FRESH_REPEATS))
 
 
 @dataclass(slots=True)
-class _Shrinker(Generic[Step]):
-    """The shortest failing script so far, with its failure and trace, and the ways to make it shorter.
+class Shrinker(Generic[Step]):
+    """The shortest failure so far, and the ways to make its script shorter.
 
-    `kept`, `broken` and `trace` always describe the same run, and only `keep_if_still_failing` replaces them. A
-    method's `how` is the label that the failure must keep (`Broken.how`); with None, any failure will do.
+    `play` runs a script on a new object, and returns its failure or None. A method's `how` is the label that
+    the failure must keep (`Broken.how`); with None, any failure will do.
     """
 
     case: Case
-    run: Tell[Step]
-    kept: list[Step]
-    broken: Broken
-    trace: tuple[str, ...]
+    play: Callable[[list[Step]], Failure[Step] | None]
+    failure: Failure[Step]
     tries: int = 0
 
-    def keep_if_still_failing(self, script: list[Step], how: str | None) -> bool:
-        """Run a candidate script, store it as `kept` if it still fails, and return whether it did.
+    @property
+    def kept(self) -> list[Step]:
+        """The steps of the shortest script so far."""
+        return self.failure.steps
+
+    def keep_if_still_failing(self, script: list[Step], how: str | None = None) -> bool:
+        """Run a candidate script, store its failure if it still fails, and return whether it did.
 
         With too little time left, nothing is run, and the shortest script so far stays.
         """
         self.tries += 1
         if self.case.seconds_left() < SPARE_SECONDS:
             return False
-        broken = _find_script_failure(self.case, script, self.run, how)
-        if broken is None:
+        failure = self.play(script)
+        if failure is None or how not in {None, failure.broken.how}:
             return False
-        self.kept = script
-        self.broken = broken
-        self.trace = self.case.trace
+        self.failure = failure
         return True
 
-    def differs_after_reload(self) -> bool:
-        """Return whether the script consistently has another result after the answer is reloaded."""
-        if self.case.seconds_left() < SPARE_SECONDS:
-            return False
-
-        def reload_and_run() -> str:
-            self.case.begin_again()
-            return str(_find_script_failure(self.case, self.kept, self.run))
-
-        ending = reload_and_run()
-        return ending != str(self.broken) and all(reload_and_run() == ending for _ in range(FRESH_REPEATS))
+    def finish(self) -> Failure[Step]:
+        """Make the shortest script's trace the check's trace, and return its failure."""
+        # Run it once more, so that the report shows only what the answer prints during this script.
+        self.case.begin_output()
+        self.keep_if_still_failing(self.kept, self.failure.broken.how)
+        self.case.retell(self.failure.trace)
+        return self.failure
 
     def drop_chunks_of_steps(self, how: str | None) -> None:
         """Try dropping each half of the script, then each quarter, and so on down to single steps."""
@@ -207,7 +221,8 @@ class _Shrinker(Generic[Step]):
             # From the end, so that dropping a chunk doesn't move those still to try. The last one tried
             # can start before index 0, and is then shorter.
             for start in range(length_before - size, -size, -size):
-                self.keep_if_still_failing(self.kept[: max(start, 0)] + self.kept[start + size :], how)
+                if start < len(self.kept):  # `play` can drop the steps after the failing one
+                    self.keep_if_still_failing(self.kept[: max(start, 0)] + self.kept[start + size :], how)
             if size == 1 and len(self.kept) == length_before:
                 return
             size = max(size // 2, 1)
@@ -230,7 +245,7 @@ class _Shrinker(Generic[Step]):
         """Shorten the time before each step as far as possible while the script still fails."""
         for index in range(len(self.kept)):
             for sooner in _generate_shorter_gaps(self.kept, index, timed):
-                if self.keep_if_still_failing(sooner, self.broken.how):
+                if self.keep_if_still_failing(sooner, self.failure.broken.how):
                     break
 
 
@@ -252,16 +267,10 @@ def _generate_shorter_gaps(script: Sequence[Step], index: int, timed: Timed[Step
             yield [*script[:index], *moved]
 
 
-def _find_script_failure(
-    case: Case, script: Sequence[Step], tell: Tell[Step], how: str | None = None
-) -> Broken | None:
-    """Run the script, and return its failure or None.
-
-    If `how` is given, a failure with another label also gives None.
-    """
+def _find_script_failure(case: Case, script: Sequence[Step], tell: Tell[Step]) -> Broken | None:
     case.retell(())
     try:
         tell(case, script)
     except Broken as broken:
-        return broken if how in {None, broken.how} else None
+        return broken
     return None

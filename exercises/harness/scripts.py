@@ -153,9 +153,8 @@ def retell(
         with suppress(KeyError):  # a step names a job or a worker that only a dropped step introduced
             take(partial(make, case), [numbered.step for numbered in in_order])
 
-    remaining, failure, trace = shortest(case, droppable, run_kept_steps, broken, timed, same=True)
+    remaining, failure, _ = shortest(case, droppable, run_kept_steps, broken, timed, same=True)
     case.is_cut = all_can_go and len(remaining) < len(droppable) and not case.hidden
-    case.retell(trace)
     raise failure
 
 

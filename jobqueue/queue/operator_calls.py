@@ -35,7 +35,7 @@ from jobqueue.store import (
     Access,
     Search,
 )
-from jobqueue.wording import DUE_IN, IT_IS_NEXT
+from jobqueue.wording import DUE_IN, IT_IS_NEXT, message
 
 
 class OperatorCalls(CoreQueue):
@@ -165,9 +165,9 @@ class OperatorCalls(CoreQueue):
             now = self._read_clock_and_expire()
             job = self._find(job_id)
             if job.status is not PENDING:
-                return f"it is {job.status}: {_describe_job_state(job)}"
+                return message("it is {status}: {state}", status=job.status, state=_describe_job_state(job))
             if job.run_at > now:
-                return f"{DUE_IN}{job.run_at - now} ms"
+                return message(DUE_IN + "{wait_millis}", wait_millis=job.run_at - now)
             maximum = self.max_attempts
             if job.attempts >= maximum:
                 attempts = f"{job.attempts} of {maximum} attempts"
@@ -239,8 +239,10 @@ class OperatorCalls(CoreQueue):
 def _describe_job_state(job: Job) -> str:
     """Return a phrase that describes the state of a job that isn't PENDING, for `why_not`."""
     return {
-        RUNNING: f"held by {job.worker_id} until {job.lease_until}",
-        SUCCEEDED: f"done at {job.finished_at}",
-        CANCELLED: f"cancelled at {job.finished_at}",
-        DEAD: f"given up at {job.failed_at}, {job.dead_reason}",
+        RUNNING: message(
+            "held by {worker} until {lease_until}", worker=job.worker_id, lease_until=job.lease_until
+        ),
+        SUCCEEDED: message("done at {finished_at}", finished_at=job.finished_at),
+        CANCELLED: message("cancelled at {finished_at}", finished_at=job.finished_at),
+        DEAD: message("given up at {failed_at}, {reason}", failed_at=job.failed_at, reason=job.dead_reason),
     }[job.status]

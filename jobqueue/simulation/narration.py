@@ -15,7 +15,7 @@ from jobqueue.simulation.citations import SUBMIT_OPERATIONS, Rule, rule_behind
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.scenario import Flaw
 from jobqueue.simulation.units import in_seconds, seconds
-from jobqueue.wording import listed
+from jobqueue.wording import Message, listed, message
 
 PRODUCER = "producer"
 QUEUE = "queue"
@@ -152,20 +152,21 @@ def _format_attempt_count(event: Event, max_attempts: int | None) -> str:
 
 def _describe_submit(event: Event, _: int | None) -> str:
     detail = event.detail
-    traits = [detail["type"]]
+    traits = ""
     if detail["priority"]:
-        traits.append(f"priority {detail['priority']}")
+        traits += f", priority {detail['priority']}"
     if detail["cost"] != 1:
-        traits.append(f"cost {detail['cost']}")
+        traits += f", cost {detail['cost']}"
 
-    text = f"submits {event.job_id} ({', '.join(traits)})"
+    terms = ""
     if detail["tenant"] != "default":
-        text += f" for {detail['tenant']}"
+        terms += f" for {detail['tenant']}"
     if detail["run_at_millis"] is not None and detail["run_at_millis"] > event.at:
-        text += f", due at {seconds(detail['run_at_millis'])}"
+        terms += f", due at {seconds(detail['run_at_millis'])}"
     if detail["deadline_millis"] is not None:
-        text += f", deadline {seconds(detail['deadline_millis'])}"
-    return text
+        terms += f", deadline {seconds(detail['deadline_millis'])}"
+    template = "submits {job_id} ({type}{traits}){terms}"
+    return message(template, job_id=event.job_id, type=detail["type"], traits=traits, terms=terms)
 
 
 def _describe_delivery(event: Event, max_attempts: int | None) -> str:
@@ -192,8 +193,8 @@ def _describe_failure(event: Event, max_attempts: int | None) -> str:
 
 def _describe_lease_expiry(event: Event, max_attempts: int | None) -> str:
     attempt = f"attempt {_format_attempt_count(event, max_attempts)}"
-    # `animation/beat_texts.py` looks for " expires:" in this text.
-    return f"{event.worker_id}'s lease on {event.job_id} expires: {attempt} failed"
+    lease = f"{event.worker_id}'s lease on {event.job_id}"
+    return message("{lease} {expires}: {attempt} failed", lease=lease, expires="expires", attempt=attempt)
 
 
 def _describe_scheduled_retry(event: Event, _: int | None) -> str:
@@ -246,7 +247,8 @@ def _describe_deletion(event: Event, _: int | None) -> str:
 
 
 def _describe_rejection(event: Event, _: int | None) -> str:
-    return f"{_describe_rejected_call(event)}. Rejected: {_describe_rejection_reason(event)}"
+    call = _describe_rejected_call(event)
+    return message("{call}. Rejected: {reason}", call=call, reason=_describe_rejection_reason(event))
 
 
 def _describe_rejected_call(event: Event) -> str:
@@ -264,8 +266,8 @@ def _describe_rejection_reason(event: Event) -> str:
     if detail["reason"] == "admission":
         return "the limit on waiting jobs has been reached"
     if detail["operation"] in {"redrive", "retry_dead", "submit_once"}:
-        # These messages say what was asked, then a colon, then what was found.
-        return in_seconds(str(detail["message"]).partition(": ")[2])
+        text = detail["message"]
+        return in_seconds(text.values["found"] if isinstance(text, Message) else text)
     if "holder" in detail:
         until = seconds(detail["lease_until"])
         return f"the current lease is {detail['held_token']}, held by {detail['holder']} until {until}"
@@ -273,7 +275,7 @@ def _describe_rejection_reason(event: Event) -> str:
         return f"that lease expired at {seconds(detail['ended_at'])}"
     if detail["reason"] == "stale_generation":
         return f"the job has since been delivered again, and is now {detail['status']}"
-    return f"the job is {detail['status']}"
+    return message("the job is {status}", status=detail["status"])
 
 
 _DESCRIBERS: dict[EventKind, Callable[[Event, int | None], str]] = {

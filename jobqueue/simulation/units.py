@@ -1,16 +1,9 @@
 """Formats instants and durations as seconds, with the unit."""
 
-import re
 from collections.abc import Callable
+from typing import Any
 
-from jobqueue.wording import DUE_IN, format_seconds
-
-# Each pattern has two groups: the words that announce a time in the queue's messages, and its milliseconds.
-# For example "held by B until " and "61000". If the queue rewords such a message, the pattern must follow.
-_BARE_INSTANT = re.compile(
-    r"\b(held by .+? until |(?:done|cancelled|given up|expired) at |its deadline |is not after )(-?\d+)\b"
-)
-_BARE_DURATION = re.compile(rf"\b({DUE_IN})(\d+) ms\b")
+from jobqueue.wording import format_seconds, replace_values
 
 
 def seconds(millis: int) -> str:
@@ -47,8 +40,14 @@ def in_seconds(text: str, instant: Callable[[int], str] = seconds) -> str:
         text: a reason of `why_not`, or the message of a rejected call.
         instant: formats an instant; durable queues show dates.
 
-    >>> in_seconds("it is RUNNING: held by B until 61000"), in_seconds("due in 3000 ms")
-    ('it is RUNNING: held by B until 61.0 s', 'due in 3.0 s')
+    >>> from jobqueue.wording import message
+    >>> in_seconds(message("held until {lease_until}, for {left_millis}", lease_until=61_000, left_millis=3000))
+    'held until 61.0 s, for 3.0 s'
     """
-    text = _BARE_INSTANT.sub(lambda match: match[1] + instant(int(match[2])), text)
-    return _BARE_DURATION.sub(lambda match: match[1] + seconds(int(match[2])), text)
+
+    def format_time(name: str, value: Any) -> Any:
+        if name.endswith(("_at", "_until")) and value is not None:
+            return instant(value)
+        return seconds(value) if name.endswith("_millis") else value
+
+    return replace_values(text, format_time)

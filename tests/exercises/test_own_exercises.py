@@ -327,11 +327,11 @@ def settings(own, tmp_path, monkeypatch):
         (
             "exercise.toml",
             "points = 4",
-            "pionts = 4",
-            "task 1 has the unknown key `pionts`. The keys are number,",
+            "point = 4",
+            "task 1 has the unknown key `point`. The keys are number,",
         ),
         ("exercise.toml", "points = 4", "", "exercise.toml: task 1 has no `points`"),
-        ("exercise.toml", "story =", "stroy =", r"\[1.happy_path\] has the unknown key `stroy`. .* `story`"),
+        ("exercise.toml", "story =", "Story =", r"\[1.happy_path\] has the unknown key `Story`. .* `story`"),
         ("exercise.toml", "story =", "calls =", r"\[1.happy_path\] has no `story`, and checks.py doesn't pass"),
         ("mutants.toml", "killed_by =", "killedby =", "mutants.toml: .*killed_?by"),
         ("mutants.toml", 'killed_by = "', 'killed_by = "x', "mutants.toml: "),
@@ -346,12 +346,12 @@ def test_a_typo_is_named_with_its_file(settings, name, old, new, said):
 
 
 def test_a_checks_unknown_key_is_blamed_only_if_the_exercise_cannot_be_loaded(settings):
-    text = settings.read_text(encoding="utf-8").replace("story =", "pionts = 2\nstory =", 1)
+    text = settings.read_text(encoding="utf-8").replace("story =", "point = 2\nstory =", 1)
     settings.write_text(text, encoding="utf-8")
     assert load(settings.parent).points == 4
 
     settings.write_text(text.replace("points = 4", "points = 5"), encoding="utf-8")
-    with pytest.raises(BadExerciseError, match=r"has the unknown key `pionts`\. Did you mean `points`\?"):
+    with pytest.raises(BadExerciseError, match=r"has the unknown key `point`\. Did you mean `points`\?"):
         load(settings.parent)
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pickle
 import re
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
@@ -14,6 +15,7 @@ from jobqueue.simulation import SCENARIOS, run
 from jobqueue.simulation.chronicle import Note
 from jobqueue.simulation.narration import narrate
 from jobqueue.simulation.units import in_seconds, seconds
+from jobqueue.wording import get_message
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -44,7 +46,7 @@ def reasons() -> dict[str, str]:
     }.items():
         with pytest.raises(JobQueueError) as refusal:
             act()  # type: ignore[no-untyped-call]
-        said[what] = str(refusal.value)
+        said[what] = get_message(refusal.value)
     return said
 
 
@@ -55,6 +57,17 @@ def test_no_instant_of_the_queue_is_shown_in_bare_milliseconds(what: str, said: 
     shown = in_seconds(said)
     assert not re.search(r"\d{4}| ms", shown)
     assert re.search(r"\d\.\d s\b", shown)
+
+
+def test_a_workers_name_stays_as_it_is_in_a_message_with_times():
+    queue = JobQueue(ManualClock())
+    queue.submit("mail")
+    queue.poll("{0} done at 5000", 61_000)
+    why = queue.why_not("J1")
+
+    assert why == "it is RUNNING: held by {0} done at 5000 until 61000"
+    for copied in (why, pickle.loads(pickle.dumps(why))):
+        assert in_seconds(copied) == "it is RUNNING: held by {0} done at 5000 until 61.0 s"
 
 
 class Story:

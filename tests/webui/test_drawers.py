@@ -124,6 +124,11 @@ def test_a_job_is_told_by_the_queue_itself(app: Flask, position: int) -> None:
         assert f"{why[:1].upper()}{why[1:]}" in words(client.page(path))
 
 
+def test_a_finished_job_says_since_when_it_is_done(app: Flask) -> None:
+    client = BoardClient(app, "zombie")
+    assert "It is done, since 45.0 s" in words(client.page("/jobs/J1"))
+
+
 @pytest.mark.parametrize("name", [name for name, scenario in SCENARIOS.items() if scenario.flaw])
 def test_a_flawed_queue_can_be_asked_after_it_broke(app: Flask, name: str) -> None:
     """Cards and drawers open even if its events can't be replayed."""

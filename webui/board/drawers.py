@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 from flask import Blueprint, abort, render_template, request, url_for
 
-from jobqueue import UnknownJobError
+from jobqueue import JobStatus, UnknownJobError
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beat_texts import in_stage_words
 from jobqueue.simulation.animation.scene import CRASHED, DEAD, FROZEN, READY, RUNNING, WAITING, WORKING, where
@@ -21,6 +21,7 @@ from jobqueue.simulation.saved_runs.free_lab import FREE
 from jobqueue.simulation.saved_runs.link import MAX_SHARED_CODE_CHARS
 from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
 from jobqueue.simulation.units import in_seconds, seconds
+from jobqueue.wording import message
 from webui.board import drawer_rows
 from webui.board.boards import Board
 from webui.board.charts import build_charts
@@ -180,6 +181,12 @@ def build_job_context(board: Board, job_id: str) -> dict[str, Any]:
         job = None
     if job is None:
         abort(404, "There is no such job at this point of the story.")
+
+    view = board.queue.view(job_id)
+    if view.status is JobStatus.SUCCEEDED:  # "it is done: done at" would say it twice
+        why_not = message(
+            "it is {status}, since {finished_at}", status=view.status, finished_at=view.finished_at
+        )
 
     verbs = _JOB_VERBS.get(job.state, [])
     if job.state == RUNNING and board.scene.workers[job.worker].state != WORKING:

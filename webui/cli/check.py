@@ -13,7 +13,7 @@ from contextlib import suppress
 import click
 
 from exercises.course import OWN_QUEUE_ID, PART_TWO_ID, QUEUE_IDS
-from exercises.grader import IN_BROWSER
+from exercises.grader import IN_BROWSER, shorten_exercise_id
 from exercises.grader.checking import CheckedAnswer, check_answer, describe_kit_queue_offer
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
@@ -276,7 +276,7 @@ def _describe_next_step(progress: Progress, done: Exercise) -> str:
     next_up = after_pass(progress, done)
     if not next_up.exercise:
         return next_up.closing_words
-    short = next_up.exercise.partition("_")[0]  # "ex03" for "ex03_tokens"
+    short = shorten_exercise_id(next_up.exercise)
     next_step = f"Next: {jobkit()} start {short}{format_exercises_option(next_up.exercise)}"
     if lesson := next_up.lesson:
         return f"First read lesson {lesson.number}, “{lesson.title}” ({jobkit()} lab). {next_step}"

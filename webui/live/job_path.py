@@ -22,11 +22,7 @@ _LABELS = STATUS_LABELS | {"bury": "give up", MISS: "miss deadline", "retry_dead
 
 
 def format_timestamps(text: str) -> str:
-    """Return a message of the queue with its millisecond timestamps replaced by UTC dates.
-
-    >>> format_timestamps("cannot cancel J1: the current lease is J1:1, held by w until 1627824019000")
-    'cannot cancel J1: the current lease is J1:1, held by w until 2021-08-01 13:20:19Z'
-    """
+    """Return a message of the queue with its millisecond timestamps replaced by UTC dates."""
     return in_seconds(text, format_utc)
 
 

@@ -18,6 +18,7 @@ from dataclasses import replace
 from itertools import groupby
 from typing import NamedTuple
 
+from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.acts import Act, ActKind
 from exercises.grader.judging.catalogue import format_exercises_option
 from exercises.grader.judging.records import (
@@ -82,7 +83,7 @@ def format_failed_check(
         yield from wrap_lines(check.note, indent="  ")
     yield from format_source_line(check.line, result.path, label=check.line_label)
     if check.schedule:
-        argument = result.exercise.partition("_")[0] + format_exercises_option(result.exercise)
+        argument = shorten_exercise_id(result.exercise) + format_exercises_option(result.exercise)
         yield Line(f"{REPLAY_LABEL}{jobkit()} check {argument} --replay {check.name}/{check.schedule}")
     if check.printed.strip():
         yield Line("  printed")

@@ -12,7 +12,7 @@ from typing import Any
 from exercises.grader.judging.case import Broken, Case
 from exercises.harness.oracle import Followed
 from exercises.harness.queues.whole_queue import WholeQueue
-from exercises.harness.random_scripts import SPARE_SECONDS, Failure
+from exercises.harness.random_scripts import Failure, Shrinker
 
 HOUR = 3_600_000  # as a lease, it outlasts every script
 MAX_SHRINKING_STEPS = 2_500  # how many steps are replayed at most: about a second's worth
@@ -116,71 +116,40 @@ class Player:
 
 
 def shrunk(case: Case, new_empty_queue: Callable[[], Queue], failure: Failure[Step]) -> Broken:
-    """Shrink a failing script by dropping steps, and return the error of the shortest version.
+    """Shrink a failing script, and return the error of the shortest version.
 
-    That version's trace becomes the check's trace.
+    Drop the reads, then whole jobs, then single steps, and repeat while the script gets shorter. That version's
+    trace becomes the check's trace.
     """
-    shrinker = _Shrinker(case, new_empty_queue, failure)
-    shrinker.shrink()
+    steps_played = 0
 
-    # Play the result once more, so that the report shows only what the answer prints during this script.
-    case.begin_output()
-    shrinker.replay(shrinker.failure.steps)
-    case.retell(shrinker.failure.trace)
-    return shrinker.failure.broken
+    def play(steps: list[Step]) -> Failure[Step] | None:
+        nonlocal steps_played
+        player = Player(case, new_empty_queue)
+        found = player.play(steps)
+        steps_played += len(player.steps)
+        return found
 
-
-@dataclass(slots=True)
-class _Shrinker:
-    """Tries shorter versions of a failing script until its budget of steps or time is used up.
-
-    `failure` is the shortest failure so far.
-    """
-
-    case: Case
-    new_empty_queue: Callable[[], Queue]
-    failure: Failure[Step]
-    steps_played: int = 0
-
-    def shrink(self) -> None:
-        """Drop the reads, then whole jobs, then single steps, and repeat while the script gets shorter."""
-        length = None
-        while length != len(self.failure.steps):
-            length = len(self.failure.steps)
-            self._replay_without_steps(
-                {index for index, step in enumerate(self.failure.steps) if step.act in READS}
-            )
-
-            # Without a job's submit alone, its polls would get other jobs and change the whole script.
-            submitted = [step.job for step in self.failure.steps if step.act == "submit"]
-            for jobs in _split_into_smaller_chunks(submitted):
-                self._replay_without_steps(
-                    {index for index, step in enumerate(self.failure.steps) if step.job in jobs}
-                )
-
-            for index in reversed(range(len(self.failure.steps))):
-                self._replay_without_steps({index})
-
-    def _replay_without_steps(self, indexes: set[int]) -> None:
-        """Replay the script without the steps at these indexes.
-
-        The last step always stays, because it shows the failure.
-        """
-        *earlier, last = self.failure.steps
+    def drop(indexes: set[int]) -> None:
+        *earlier, last = shrinker.kept  # the last step stays, because it shows the failure
         remaining = [step for index, step in enumerate(earlier) if index not in indexes]
-        if len(remaining) < len(earlier) and self.steps_played < MAX_SHRINKING_STEPS:
-            self.replay([*remaining, last])
+        if len(remaining) < len(earlier) and steps_played < MAX_SHRINKING_STEPS:
+            shrinker.keep_if_still_failing([*remaining, last])
 
-    def replay(self, steps: Sequence[Step]) -> None:
-        """Play these steps on a new queue, and store the failure if they fail.
+    shrinker = Shrinker(case, play, failure)
+    length = None
+    while length != len(shrinker.kept):
+        length = len(shrinker.kept)
+        drop({index for index, step in enumerate(shrinker.kept) if step.act in READS})
 
-        Do nothing if the check is almost out of time.
-        """
-        if self.case.seconds_left() < SPARE_SECONDS:
-            return
-        player = Player(self.case, self.new_empty_queue)
-        self.failure = player.play(steps) or self.failure
-        self.steps_played += len(player.steps)
+        # Without a job's submit alone, its polls would get other jobs and change the whole script.
+        submitted = [step.job for step in shrinker.kept if step.act == "submit"]
+        for jobs in _split_into_smaller_chunks(submitted):
+            drop({index for index, step in enumerate(shrinker.kept) if step.job in jobs})
+
+        for index in reversed(range(len(shrinker.kept))):
+            drop({index})
+    return shrinker.finish().broken
 
 
 def _split_into_smaller_chunks(jobs: Sequence[int | None]) -> Iterator[Sequence[int | None]]:

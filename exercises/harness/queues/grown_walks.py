@@ -13,13 +13,12 @@ from exercises.grader.judging.case import Broken, Case
 from exercises.harness.oracle import DEAD, PENDING
 from exercises.harness.queues.grown_model import DEFAULT_TENANT, Policy
 from exercises.harness.queues.grown_queue import GrownQueue, start_over
-from exercises.harness.random_scripts import Failure
+from exercises.harness.random_scripts import Failure, Shrinker
 
 T = TypeVar("T")
 
 STEPS = 90
 BACKLOG = 16
-MAX_SHRINKING_STEPS = 2_500  # in all tries together
 POLICIES = (Policy(2, 1_000, 1_000), Policy(3, 0, 0), Policy(4, 500, 1_500), Policy(1, 0, 0))
 CYCLES = ("HHHNNL", "LNH", "NHLHN")
 WEIGHTS = {
@@ -63,28 +62,11 @@ def walks(case: Case, family: str, arguments: Collection[str], count: int) -> No
         if number % 2 == 0:  # turns matter only while several jobs wait
             kinds = ["submit"] * BACKLOG + kinds
         if failure := run([_WalkStep(kind, chance.random()) for kind in kinds]):
-            failure = _shrink_failing_script(failure, run)
-            case.begin_output()  # what was printed belongs to another try
-            case.retell(failure.trace)
+            shrinker = Shrinker(case, run, failure)
+            shrinker.drop_chunks_of_steps(failure.broken.how)
+            failure = shrinker.finish()
             case.shows_hidden = True
             raise failure.broken
-
-
-def _shrink_failing_script(
-    failure: Failure[_WalkStep], run: Callable[[list[_WalkStep]], Failure[_WalkStep] | None]
-) -> Failure[_WalkStep]:
-    """Drop smaller and smaller chunks of steps, as long as the walk fails in the same way."""
-    steps_left = MAX_SHRINKING_STEPS
-    for size in (16, 8, 4, 2, 1, 1):
-        start = 0
-        while start + size < len(failure.steps) and steps_left > 0:
-            steps_left -= len(failure.steps)
-            shorter = run(failure.steps[:start] + failure.steps[start + size :])
-            if shorter and shorter.broken.how == failure.broken.how:
-                failure = shorter
-            else:
-                start += size
-    return failure
 
 
 def _run_random_script(

@@ -4,15 +4,15 @@
 a job's status. The other texts here are for beats that have several events, or none. `beats.py` uses them all.
 """
 
-import re
 from collections.abc import Sequence
+from typing import Any
 
 from jobqueue.simulation.animation.moves import Move
 from jobqueue.simulation.chronicle import EmptyPolls
 from jobqueue.simulation.drawing.icons import kind_of
 from jobqueue.simulation.narration import OPERATOR, PRODUCER, QUEUE, Sentence
 from jobqueue.simulation.units import seconds
-from jobqueue.wording import listed
+from jobqueue.wording import listed, replace_values
 
 _STATUS_TEXTS = {
     "PENDING": "in line",
@@ -21,31 +21,31 @@ _STATUS_TEXTS = {
     "DEAD": "a dead letter",
     "CANCELLED": "cancelled",
 }
-_STATUS_PATTERN = re.compile(rf"(?<=\b[ia]s )({'|'.join(_STATUS_TEXTS)})\b")
-"""Matches a status after "is" or "as", as in "it is PENDING" or "shows as RUNNING"."""
 
 
-def in_stage_words(text: str) -> str:
-    """Return a queue's message with status names such as PENDING replaced by plain words.
+def in_stage_words(text: str, **wordings: str) -> str:
+    """Return a `Message` with plain words for its status, and with `wordings` in place of the values so named.
 
-    >>> in_stage_words("no worker holds it: it is PENDING")
-    'no worker held it: it was in line'
+    >>> from jobqueue.wording import message
+    >>> in_stage_words(message("{job} is {status}", job="J1", status="PENDING"), job="it")
+    'it is in line'
     """
-    text = _STATUS_PATTERN.sub(lambda match: _STATUS_TEXTS[match[0]], text).replace(
-        "is done: done at", "is done, since"
-    )
-    # The stage already shows what came after that report.
-    return text.replace("no worker holds it: it is", "no worker held it: it was")
+    wordings["not_held"] = "no worker held it: it was"  # the stage already shows what came after that report
+
+    def reword(name: str, value: Any) -> Any:
+        return _STATUS_TEXTS.get(value, value) if name == "status" else wordings.get(name, value)
+
+    return replace_values(text, reword)
 
 
 def move_text(move: Move, sentence: Sentence) -> str:
     """Return the sentence to display for an animated event, given the event's narration."""
-    text = sentence.text
-    if move["kind"] == "expire" and "at" in move:  # noticed late; " expires:" comes from `narration.py`
-        text = text.replace(" expires:", f" expired at {seconds(move['at'])}:")
+    wordings = {}
+    if move["kind"] == "expire" and "at" in move:  # noticed late
+        wordings["expires"] = f"expired at {seconds(move['at'])}"
     if move["kind"] == "submit":  # the picture says "email" for the type "mail"
-        text = text.replace(f"({move['type']}", f"({kind_of(move['type']).noun}", 1)
-    text = in_stage_words(text)
+        wordings["type"] = kind_of(move["type"]).noun
+    text = in_stage_words(sentence.text, **wordings)
 
     if sentence.who == QUEUE:  # such a text has its own subject
         text = capitalised(text)

@@ -24,6 +24,7 @@ from jobqueue.simulation.guarantees.fairness import (
 from jobqueue.simulation.guarantees.ledger import ENDINGS, JobRecord, Ledger
 from jobqueue.simulation.scenario import Promises
 from jobqueue.simulation.units import seconds
+from jobqueue.wording import message
 
 _REPORT_VERBS = {
     EventKind.COMPLETED: "completes",
@@ -107,7 +108,8 @@ def current_lease(ledger: Ledger, event: Event, promises: Promises) -> str | Non
     elif event.kind in _REPORT_VERBS:
         accepted = f"{event.worker_id} {_REPORT_VERBS[event.kind]} {job.id} with token {token} and is accepted"
         if job.status is not JobStatus.RUNNING:
-            return f"{accepted}, but no worker holds it: it is {job.status}"
+            template = "{accepted}, but {not_held} {status}"
+            return message(template, accepted=accepted, not_held="no worker holds it: it is", status=job.status)
         if token != job.token:
             return f"{accepted}, but the current lease is {job.token}, held by {job.worker}"
         if not is_in_time:
@@ -156,7 +158,8 @@ def none_runs_past_its_end(ledger: Ledger, now: int, statuses: Mapping[str, str]
     """Return a message if a job still shows as RUNNING after its lease has expired."""
     for job in ledger.jobs.values():
         if statuses.get(job.id) == JobStatus.RUNNING and job.has_open_attempt and now >= job.lease_until:
-            return f"{job.id} still shows as RUNNING, but its lease expired at {seconds(job.lease_until)}"
+            template = "{job_id} still shows as {status}, but its lease expired at {expiry}"
+            return message(template, job_id=job.id, status=JobStatus.RUNNING, expiry=seconds(job.lease_until))
     return None
 
 
@@ -234,7 +237,8 @@ def nothing_lost(ledger: Ledger, _: int, statuses: Mapping[str, str]) -> str | N
             return f"{job.id} was submitted, but the queue no longer has it"
         is_in_an_attempt = job.has_open_attempt and statuses[job.id] == JobStatus.RUNNING
         if statuses[job.id] != job.status and not is_in_an_attempt:
-            return f"{job.id} is {statuses[job.id]}, but according to its events, it should be {job.status}"
+            template = "{job_id} is {status}, but according to its events, it should be {expected}"
+            return message(template, job_id=job.id, status=statuses[job.id], expected=job.status)
     expected_count = ledger.submitted - ledger.dropped
     if len(statuses) != expected_count:
         return f"jobs in the queue: {len(statuses)}, expected: {expected_count}"

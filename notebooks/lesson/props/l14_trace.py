@@ -6,6 +6,7 @@ from typing import Any
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import PRE, Shown, build_message_card
+from lesson.job_lanes import build_attempt_bar
 from lesson.lanes import Bar, EndLabel, Lane, LaneLook, LaneMarker
 from lesson.puzzles.rounds import add_result_label, draw_titled_timeline, stack_outputs
 
@@ -157,14 +158,12 @@ def _build_lease_bars(trace: Trace, job_id: str) -> list[Bar]:
             continue
         at = trace.to_elapsed_millis(note.at)
         if note.is_delivery:
-            bars.append(
-                Bar("run", at, trace.to_elapsed_millis(note.value["lease_until"]), f"{note.who}'s lease")
-            )
+            bars.append(build_attempt_bar(note.who, at, trace.to_elapsed_millis(note.value["lease_until"])))
         elif bars and note.what == "renew":
             bars[-1] = bars[-1]._replace(end=trace.to_elapsed_millis(note.value["lease_until"]))
         elif bars and note.what in {"complete", "fail"}:
-            verb = "works" if note.what == "complete" else "fails"
-            bars[-1] = bars[-1]._replace(end=at, words=f"{note.who} {verb}")
+            outcome = "succeeded" if note.what == "complete" else "failed"
+            bars[-1] = build_attempt_bar(note.who, bars[-1].start, at, outcome)
     return bars
 
 
