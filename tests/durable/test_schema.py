@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, StoreError, open_queue
+from jobqueue.errors import NOT_DONE
 from jobqueue.stores import schema
 from jobqueue.stores.postgres.connection import PostgresDatabase
 from jobqueue.stores.rows import ATTEMPT_COLUMNS, COLUMN_TYPES, COLUMNS
@@ -242,7 +243,7 @@ def test_an_old_sqlite_is_refused_before_a_file_is_made(tmp_path, clock, monkeyp
     monkeypatch.setattr(sqlite3, "sqlite_version", "3.34.1")
     with pytest.raises(StoreError, match=r"has SQLite 3\.34\.1, and the queue needs 3\.35 or newer") as refusal:
         open_queue(f"sqlite:///{tmp_path}/x.db", clock, POLICY)
-    assert "try again" not in str(refusal.value)
+    assert NOT_DONE not in str(refusal.value)
     assert list(tmp_path.iterdir()) == []
 
 

@@ -109,7 +109,7 @@ def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> 
     assert (ada["points"], ada["grades"][0]["file"]) == (39, "ada/ex03_tokens.py")
     assert "didn't return within" in str(json.loads(written["learners/eve.json"])["grades"][0]["report"])
     assert {"grades.csv", "junit.xml", "learners/Böb.html", "gradescope/eve/results.json"} <= set(written)
-    assert not {name for name in written if name.endswith(".new")}
+    assert {Path(name).suffix for name in written} == {".csv", ".html", ".json", ".output", ".xlsx", ".xml"}
     assert "\nZoe,0,39,,,,,,,,\n" in written["grades.csv"].decode()
     assert written["grades.csv"].startswith(b"learner,")
     assert "No answer from:</strong> Zoe<" in written["class.html"].decode()

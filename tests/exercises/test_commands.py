@@ -153,6 +153,7 @@ def test_without_a_known_misconception_the_hint_says_what_the_story_is_about() -
     assert "This check fails: poll() must return a Lease with a token" in said
     assert "expected attempt 1, got attempt 2" in said
     assert "Two jobs are submitted. Worker A must get J1" in said
+    assert "What the check is about" in said
 
 
 def test_a_new_misconception_begins_at_the_first_hint() -> None:
@@ -313,14 +314,15 @@ def test_progress_counts_the_best_result() -> None:
 def test_progress_says_which_mistakes_were_met() -> None:
     """Each once, also after a reset and once all is right."""
     jobkit("start", "ex03")
-    assert "Mistakes" not in jobkit("progress").output
+    heading = "Known mistakes that you have run into"
+    assert heading not in jobkit("progress").output
     for text in (mutant("late_by_one"), mutant("late_by_one"), mutant("fail_unchecked"), OWN_ANSWER):
         ANSWER.write_text(text, encoding="utf-8")
         jobkit("check")
     jobkit("reset")
     said = jobkit("progress").output.partition("\nYour path")[0]
     assert said.endswith(
-        "\nChecks that you have seen fail: 2. Known mistakes that you have run into: 2.\n"
+        f"\nChecks that you have seen fail: 2. {heading}: 2.\n"
         "  ex03  A lease expires one millisecond late\n"
         "  ex03  `fail` accepts a zombie's token\n"
     )

@@ -11,6 +11,7 @@ from unittest import mock
 
 import pytest
 
+from exercises.grader.debugging import check_run, debug_run
 from exercises.grader.judging import catalogue, runner
 from tests.exercises.graded_answers import (
     MEETING,
@@ -65,8 +66,8 @@ def test_it_stops_in_the_call_marked_here_and_saves_nothing():
     assert "A completes J1 with token J1:1 -> accepted   <-- here" in said
     assert ")complete()\n" in said
     assert "('J1:1', 13000)" in said
-    assert "check_run.py" not in said
-    assert "debug_run.py" not in said
+    assert Path(check_run.__file__).name not in said
+    assert Path(debug_run.__file__).name not in said
     assert said.endswith("The check fails: expected StaleTokenError, got no error; the call succeeded.\n")
     assert not Path("answers/progress.json").exists()
 

@@ -1,5 +1,6 @@
 """A beginner's slip gets its repair, but only where the exception and the file prove it."""
 
+import re
 from pathlib import PurePosixPath
 
 import pytest
@@ -80,7 +81,8 @@ def test_a_mistake_in_the_tasks_own_idea_is_shown_without_its_repair(mistake, ri
     diagnosis = grade(changed(RIGHT, (right, wrong))).diagnosis
     (repair,) = diagnosis.repaired
     assert (diagnosis.misconception, repair.line.text, repair.repaired) == (mistake, wrong, "")
-    assert "passes if" not in diagnosis.sentence
+    assert "check passes if" in EXERCISE.find_mistake("compared_with_is").sentence
+    assert "check passes if" not in diagnosis.sentence
 
 
 @pytest.mark.slow
@@ -238,7 +240,7 @@ def test_an_error_that_a_helper_returns_is_shown_at_its_own_line(check, edits, e
     (repair,) = result.diagnosis.repaired
     assert repair.line.text.startswith(f"return {error}(")
     assert repair.repaired.startswith(f"raise {error}(")
-    assert "in view" not in report_text(result, exercise)
+    assert re.findall(r"answer\.py:(\d+)", report_text(result, exercise)) == [str(repair.line.number)]
 
 
 NO_REPAIR = {

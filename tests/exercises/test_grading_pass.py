@@ -18,6 +18,7 @@ from exercises.grader.verify import cache, grading_pool
 from exercises.grader.verify.cache import GradingCache, collect_files_with_imports, compute_version_hash
 from exercises.grader.verify.grading_pool import AnswerSource, detect_failing_answers, grade_answers
 from exercises.grader.verify.verify import Tell
+from exercises.harness.queues import whole_queue_races
 from webui.cli import verify as verify_command
 from webui.cli.verify import verify_
 
@@ -141,7 +142,7 @@ def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
         "exercises/harness/queues/queue_driver.py",
         "jobqueue/clock.py",
     } <= files
-    assert "exercises/harness/queues/whole_queue_races.py" not in files
+    assert Path(whole_queue_races.__file__).relative_to(cache.KIT).as_posix() not in files
 
 
 @pytest.mark.sampled(2)

@@ -115,6 +115,7 @@ def test_the_commands_name_the_way_while_part_one_is_unfinished(monkeypatch):
     monkeypatch.setattr(play, "_open_board_page", lambda *_, **__: None)
     for command in "build ex19", "start ex19", "reset ex19":
         assert OFFER in jobkit(command)
+    assert "finish that exercise first" in jobkit("build ex19")
     assert KIT_QUEUE_MARK in start_from_kit()
     assert "finish that exercise first" not in jobkit("build ex19")
 

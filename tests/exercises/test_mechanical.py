@@ -84,7 +84,9 @@ def test_an_alternative_with_a_heap_gets_the_small_changes_and_the_slips(
     assert "two_heaps.py: TokenQueue._end_lease: heapq.heapify(self._ends) -> dropped" in said
     assert "-> _, job_id = self._ends.pop(0)" in said
     assert "-> self._ends.append((until, job_id))" in said
-    assert "leases_by_token.py" not in said
+    assert [path.name for path in EXERCISE.list_alternative_solutions() if path.name in said] == [
+        "two_heaps.py"
+    ]
 
 
 def test_a_sorted_list_is_appended_to() -> None:

@@ -44,11 +44,11 @@ def test_a_mistake_in_foreign_code_is_named_without_doubt(text: str, misconcepti
 
 
 def test_a_right_refusal_with_another_error_is_called_a_refusal() -> None:
-    """Not "it believes whoever calls": the call was refused."""
+    """It isn't said to accept a wrong token, because the call was refused."""
     _, words = reported(newcomers.ASSERTION)
     assert "got AssertionError: not yours" in words
     assert "Your queue was right to reject the call, but it raised a different exception" in words
-    assert "believes" not in words
+    assert EXERCISE.find_mistake("by_id_only").title not in words
 
 
 def test_a_silent_refusal_is_reported_as_nothing_raised_and_nothing_changed() -> None:
@@ -61,9 +61,9 @@ def test_a_silent_refusal_is_reported_as_nothing_raised_and_nothing_changed() ->
 
 def test_a_token_made_from_the_time_is_not_called_a_counter() -> None:
     """There is none: the clock stood still."""
-    _, words = reported(newcomers.CLOCK_TOKEN)
+    result, words = reported(newcomers.CLOCK_TOKEN)
     assert "Two polls can happen in the same millisecond" in words
-    assert "counter" not in words
+    assert (result.diagnosis.misconception, result.diagnosis.rivals) == ("token_from_the_clock", ())
 
 
 def test_a_forgotten_reason_costs_only_the_checks_for_the_reason() -> None:

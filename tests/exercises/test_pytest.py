@@ -15,6 +15,7 @@ from exercises.grader.judging import catalogue
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from webui.cli import main
+from webui.pytest_parts import nodes
 
 ROOT = Path(__file__).parents[2]
 ANSWER = Path("answers", "ex03_tokens.py")
@@ -70,7 +71,7 @@ def test_a_failure_shows_the_report_of_jobkit_check_and_no_traceback():
     assert "Task 2 of 4 done" in done.stdout
     assert "Task 3 of 4: " in jobkit("start")
     assert jobkit("check", "ex03") in done.stdout
-    assert "pytest_plugin" not in done.stdout
+    assert Path(nodes.__file__).name not in done.stdout
     assert "Captured stdout" not in done.stdout  # this answer prints nothing
     assert "run pytest again with --pdb" in done.stdout
     assert "ex03_tokens.py: Skipped until you pass zombie_fails.\n" in done.stdout

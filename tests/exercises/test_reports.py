@@ -195,8 +195,9 @@ def test_several_possible_misconceptions_are_all_reported_and_none_of_them_is_hi
     assert "Common causes of this failure. Check whether one of these describes your code:" in text
     assert f"  - {WRONG[0].title}." in text
     assert "  - Another. So it is." in text
-    assert "Hint 1" not in text
-    assert "jobkit hint" not in text
+    for offer in "Hint 1", "jobkit hint":
+        assert offer in report_text(result, EXERCISE)
+        assert offer not in text
 
 
 @pytest.mark.slow

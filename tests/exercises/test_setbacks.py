@@ -48,6 +48,12 @@ def check(*sources, options=()):
     return report
 
 
+def first_steps_in(text):
+    """Return the numbers of the tasks whose first step the text quotes."""
+    unwrapped = " ".join(text.split())
+    return [task.number for task in EXERCISE.tasks if task.first_step in unwrapped]
+
+
 def number_of(text, source):
     return next(number for number, line in enumerate(source.splitlines(), start=1) if text in line)
 
@@ -71,7 +77,7 @@ def test_a_slip_that_breaks_an_earlier_task_is_shown_with_the_step_and_the_view(
 
     assert BROKEN_RULE in report
     assert BROKEN_RULE in jobkit("hint")
-    assert "first step" not in report + jobkit("hint")
+    assert first_steps_in(report + jobkit("hint")) == []
     assert f", {number_of(SLIP, slipped)}" in jobkit("hint")
     assert "Task 4 of 8: backoff" in jobkit("start", "ex18")
     assert Progress.read(Path()).has_built(3)
@@ -263,8 +269,7 @@ def test_a_method_that_has_gone_missing_is_a_setback_and_no_task_to_begin():
     assert "Task 1 has passed before" in report
     assert "There is no JobQueue.complete" in report
     assert "-  def complete(" in report
-    assert "first step" not in report
-    assert "Task 1. " not in jobkit("hint")
+    assert first_steps_in(report + jobkit("hint")) == []
 
 
 @pytest.mark.slow

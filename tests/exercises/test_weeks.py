@@ -169,6 +169,7 @@ def test_each_week_gets_its_own_marks_and_its_own_folder():
     assert [cell.value for cell in sheet["F"]] == ["task 3", 0, None, 13]
     html = (second / "class.html").read_text(encoding="utf-8")
     assert "jobkit grade FOLDER --only ex18 --tasks 2,3 --seed" in html
+    assert "Below full marks" in html
     assert grid_in(html) == [
         ["Student", "Task 2 of 5", "Task 3 of 13", "Total of 18"],
         ["Marsh, Ben (marshben)", "1", "0", "1"],
@@ -247,7 +248,7 @@ def test_a_failure_in_an_assigned_task_still_skips_what_builds_on_it():
 def test_a_report_speaks_only_of_the_assigned_tasks():
     passed, failed = (dict(graded(after_task(stage), 2, 3).report) for stage in (3, 2))
     assert "All 18 checks pass. Build your own queue, tasks 2-3: done." in passed
-    assert "Why it works" not in passed
+    assert EX18.why[:40] not in " ".join(passed)
     assert re.fullmatch(r"ex18 Build your own queue, tasks 2-3 +\d+ of 18 points", next(iter(failed)))
 
 
@@ -299,6 +300,7 @@ def test_the_grid_marks_what_is_not_final_and_keeps_names_as_text():
         ["bo flagged for review", "5", "4?", "9"],
     ]
     assert re.findall(r'<td class="(full|partial|zero)"', html) == ["full", "partial"]
+    assert "Points by task" in html
     assert "Points by task" not in render_class_page(Course(records[:1]))
 
 
