@@ -12,6 +12,7 @@ from typing import Any
 
 import nbformat
 import pytest
+from lesson.questions import written
 from nbclient import NotebookClient
 from nbformat.v4 import new_code_cell, new_notebook
 
@@ -215,7 +216,7 @@ def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom) -> None:
     assert session.failed == {}
     for cell in read(name).cells:
         if cell.cell_type == "markdown":
-            assert "**Why?**" not in cell.source
+            assert not [question for question in asked if written(question)["because"].strip() in cell.source]
             continue
         if question := ASKED.search(cell.source):
             assert cell.metadata == {"jupyter": {"source_hidden": True}}

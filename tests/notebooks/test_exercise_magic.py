@@ -130,7 +130,8 @@ def test_an_answer_from_the_terminal_is_checked_and_later_cells_can_call_it(less
     starter = f"%%exercise ex01\n{for_a_cell(exercise.text('starter.py'))}"
     _, report, author, _ = shown(lessons, "import lesson", starter, "AUTHOR", starter)
     assert "checks pass" in report
-    assert "holes" not in report
+    assert "The cell now has the starter" not in report
+    assert "Compare your code" in report
     assert (author, file.read_text(encoding="utf-8")) == ("'Ada'", solved)
 
 

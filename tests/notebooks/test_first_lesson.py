@@ -107,6 +107,7 @@ def test_an_older_copy_in_a_browser_still_replays_its_own_cells():
 
     shown = {cell_id: list(l00_recording.load_recorded_outputs(cell_id)) for cell_id in released}
     assert "FileNotFoundError. Next try in 2 s.\nattempt 3 succeeded." in shown["outage"][-1].text
+    assert " open>" in shown["first-worker"][0].html
     assert " open>" not in shown["outage"][0].html  # a log with tracebacks starts folded
     assert shown["kill-answer"][0].text.startswith("The answer is “1 report, 2 emails”.")
 

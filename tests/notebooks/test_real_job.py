@@ -6,6 +6,7 @@ import re
 import subprocess
 import sys
 from importlib.util import find_spec
+from pathlib import Path
 
 import lesson
 import pytest
@@ -99,7 +100,7 @@ def test_a_mistake_is_shown_with_the_learners_own_line():
     said = session.names["shop"].place_order().text
     assert "tasks.py" in said
     assert "SyntaxError" in said
-    assert "l01b_process" not in said
+    assert Path(find_spec("lesson.props.l01b_process").origin).stem not in said
 
 
 @pytest.mark.slow

@@ -12,10 +12,12 @@ import tarfile
 from contextlib import ExitStack
 from io import BytesIO
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from click.testing import CliRunner
 from lesson.props.l14_project import read_project_template_files
+from lesson.released.keyed_questions import KeyedBox
 
 from exercises.grader.classroom.grading.record import Record
 from exercises.grader.judging import runner
@@ -39,6 +41,7 @@ from lesson import Project  # isort: skip
 
 pytestmark = pytest.mark.slow
 
+MISSING_VARIABLE = "Run the cells above first"
 KEPT = Path(__file__).parent / "kept"
 RELEASES = sorted(path.name for path in KEPT.iterdir())
 STORIES = [(release, story) for release in RELEASES for story in ("walk_1", "free_0")]
@@ -87,8 +90,13 @@ def test_a_copy_of_a_lesson_runs_to_its_end(release, name, tmp_path, monkeypatch
     session = run(release, name)
     assert session.failed == {}
     said = "\n".join(map(session.text, session.shown))
-    assert "Run the cells above first" not in said
+    assert MISSING_VARIABLE not in said
     assert "in the lesson as written" not in said
+
+
+def test_an_old_question_says_when_a_variable_is_missing():
+    question = KeyedBox("How many?", Mock(side_effect=NameError(name="queue")))
+    assert MISSING_VARIABLE in question.reply().text
 
 
 def test_without_a_server_the_recording_answers_each_statement_of_a_copy(monkeypatch, tmp_path):
