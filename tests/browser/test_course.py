@@ -138,13 +138,16 @@ def test_a_search_hit_opens_its_fold_and_skips_only_the_guesses_above_it(page, w
     page.goto(f"{with_outputs}/lessons/06_exactly_one_worker#at-hints")
     expect(page.get_by_text("Find the place in the two columns")).to_be_in_viewport()
     expect(page.locator(".guess:has(:checked)")).to_have_count(1)
-    expect(page.get_by_role("heading", name="What you know now")).to_be_hidden()
+    summary = page.get_by_role("heading", name="What you know now", include_hidden=True)
+    expect(summary).to_be_attached()
+    expect(summary).to_be_hidden()
 
 
 @pytest.mark.weekly
 def test_options_that_are_numbers_have_no_keys(page, with_outputs):
     page.goto(f"{with_outputs}/lessons/03_zombies_and_fencing")
     expect(page.locator("[data-question='03/outside'] kbd")).to_have_count(3)
+    expect(page.locator("[data-question='03/invoices']")).to_be_attached()
     expect(page.locator("[data-question='03/invoices'] kbd")).to_have_count(0)
 
 

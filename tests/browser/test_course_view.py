@@ -281,6 +281,7 @@ def test_a_held_key_runs_each_cell_once_and_stops_at_the_question(learner):
         "jupyterapp.shell.currentWidget.content.widgets.map(({ model }) => model.executionCount ?? 0)"
     )
     assert max(counts) == len(learner.list_cells_that_ran())
+    expect(learner.cell("held-run")).to_be_attached()
     assert "held-run" not in learner.list_cells_that_ran()
 
 

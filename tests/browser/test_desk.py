@@ -168,6 +168,7 @@ def test_a_hint_and_an_example_stay_open_while_the_learner_uses_them(tab):
     tab.click("#tab-example")
     tab.click("#run-example")
     expect_in_view(tab, "#banner.dead", "#example-output")
+    expect(tab.locator("#checks")).to_be_attached()
     expect(tab.locator("#checks")).to_be_hidden()
 
 

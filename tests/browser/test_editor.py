@@ -477,6 +477,7 @@ def test_a_learner_adds_pay_below_a_draft_finds_the_key_and_breaks_it_in_free_pl
     answer.write_text(after_task(8), encoding="utf-8")
     tab.goto(with_key(f"{board}build?task=pay"))
     type_at_the_end(tab, "MINE = True")
+    expect(tab.locator("#stub")).to_be_attached()
     tab.get_by_role("button", name="Add it to my file").click()
     expect(tab.locator("#stub")).to_have_count(0)
     assert answer.read_text(encoding="utf-8") == f"{after_task(8)}MINE = True\n\n\n{STUB}"

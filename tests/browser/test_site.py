@@ -532,6 +532,7 @@ def test_only_the_front_pages_form_is_kept(new_context, lite_top):
 @pytest.mark.weekly
 def test_the_sites_map_shows_what_was_done_beyond_the_path(page, publish):
     page.goto(f"{publish('/paths/safe')}/paths/safe.html")
+    expect(page.get_by_text("Beyond this path")).to_be_attached()
     expect(page.get_by_text("Beyond this path")).to_be_hidden()
     progress = '{"version": 1, "done": ["scenarios/aging", "scenarios/zombie"]}'
     page.evaluate("text => localStorage.setItem('progress /a/b/', text)", progress)

@@ -435,6 +435,7 @@ def test_storage_that_is_cleared_or_fills_up_under_the_open_page_loses_no_code(t
     shows(tab, "#code-state", "Saved")
     tab.reload()
     assert downloaded(tab) == after_task(3)
+    expect(tab.locator("#conflict")).to_be_attached()
     expect(tab.locator("#conflict")).to_be_hidden()
 
 

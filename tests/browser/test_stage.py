@@ -356,6 +356,7 @@ def test_a_presenter_moves_from_caption_to_caption(page: Page, site: str) -> Non
     words = page.locator(".doing b, .pending-count .count, #asked")
     sizes = "all => all.map((one) => parseFloat(getComputedStyle(one).fontSize))"
     before = words.evaluate_all(sizes)
+    expect(page.locator("#tinker")).to_be_visible()
     page.get_by_role("button", name="Present").click()
     assert all(now > 1.2 * then for now, then in zip(words.evaluate_all(sizes), before, strict=True))
     expect(page.locator(".top nav, .bar, #tinker").locator("visible=true")).to_have_count(0)

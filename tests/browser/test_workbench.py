@@ -66,6 +66,7 @@ def test_a_slow_board_is_not_called_unreachable_until_a_request_fails(page, own_
     expect(page.get_by_text("The jobkit server isn't responding")).to_be_visible()
 
     held.pop().continue_()
+    expect(page.locator("#lost")).to_be_attached()
     expect(page.locator("#lost")).to_be_hidden()
     complaints.clear()
 

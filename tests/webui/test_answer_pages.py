@@ -100,6 +100,7 @@ def test_a_right_answer_plays_at_once_under_a_heading_that_names_it(learner, fol
     assert "play=1" in url
     assert "<h1>Your ex03 code: " in page
     assert "Nothing has happened yet" not in words(page)
+    assert "Nothing has happened yet" in words(learner.get(f"{url.partition('?')[0]}?position=0").text)
 
 
 def test_the_stage_shows_the_tokens_that_the_answer_gave(learner: FlaskClient, folder: Path) -> None:

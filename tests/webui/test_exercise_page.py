@@ -243,6 +243,7 @@ def test_the_verdict_is_there_before_the_picture(work, monkeypatch):
     assert "Drawing this run…" in meanwhile
     assert "L has jobs waiting" in page.result()
     assert "Drawing this" not in page.html
+    assert 'id="figure"' in page.html
 
 
 @pytest.mark.slow

@@ -13,7 +13,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.records import Result
+from exercises.grader.judging.records import TIME_PASSES, Result
 from jobqueue.display.markup import excerpt
 from tests.cases import weekly_except
 from tests.exercises.graded_answers import built, need_server_for, patient
@@ -344,7 +344,7 @@ def test_plain_steps_make_a_plain_list():
 def test_a_plain_list_has_the_time_of_each_step():
     figure = of_mistake("ex02", "late_by_one")
     assert_in_order(figure, "0.0 s  A polls | x : | 10.0 s  view J1")
-    assert "time passes" not in in_view(figure)
+    assert TIME_PASSES not in in_view(figure)
 
 
 @pytest.mark.slow

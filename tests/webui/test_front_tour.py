@@ -261,6 +261,7 @@ def test_interfering_ends_the_comparison_and_looking_does_not_and_the_fix_counts
 ):
     cause(visitor, "slow")
     visitor.press(visitor.offer)
+    assert "↻" in visitor.caption
     visitor.post(move)
     visitor.world.run(100)
     visitor.post("tick")

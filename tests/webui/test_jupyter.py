@@ -317,6 +317,7 @@ def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:
         if path.stem in lite.MISSING_FEATURES:
             assert f"needs {lite.MISSING_FEATURES[path.stem]}" in theirs["cells"].pop(1)["source"]
         if path.stem == "00_start_here":
+            assert "lesson.start(" in path.read_text()
             session = Session()
             for cell in (cell for cell in theirs["cells"] if cell["cell_type"] == "code"):
                 assert "lesson.start(" not in "".join(cell["source"])

@@ -13,6 +13,7 @@ from flask.testing import FlaskClient
 
 from exercises.course import IDEAS
 from jobqueue.simulation.animation.moves import KINDS
+from jobqueue.simulation.glossary import KIT
 from jobqueue.simulation.missions import MISSIONS
 from jobqueue.simulation.missions.mission import codes_of
 from jobqueue.simulation.missions.proofs import proofs
@@ -229,7 +230,7 @@ def test_after_a_detour_the_page_says_what_is_still_possible(client: FlaskClient
 def test_the_words_of_a_mission_are_explained(client: FlaskClient) -> None:
     said = words(client.get("/missions/no_cap").text)
     assert "The delay between a failed attempt and the next attempt." in said
-    assert "A priority class" not in said
+    assert KIT["band"].meaning not in said
 
 
 def test_a_learner_makes_a_mission_in_the_free_lab_and_plays_it(client: FlaskClient) -> None:

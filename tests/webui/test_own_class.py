@@ -78,6 +78,7 @@ def test_the_board_stops_at_an_accepted_zombie_until_the_next_step(notebook, new
     _, queue = new_queue(edited(SOLUTION, " or token != job.token", ""))
     page = Page(notebook, get_or_create_mirror(queue), 2, greet)
     text = page.press(*ZOMBIE[:-2], "skip")
+    assert "Check your queue" in text
     assert "At 9.0 s, your complete() accepted a token that isn't J1's current token." in text
     assert page.watch.clock.now() == 9000
     assert re.search(r"B's token T2 is stale", text)  # it hasn't expired
@@ -125,6 +126,7 @@ def test_the_last_job_that_fits_is_shown(notebook, new_queue):
     assert "missing" not in page.press()
     queue.submit("email", "")
     assert "only your first 200 jobs" in page.press()
+    assert "missing" in page.press()
 
 
 def raising(error):

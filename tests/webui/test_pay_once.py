@@ -293,6 +293,7 @@ def test_a_save_replays_the_presses_and_the_bank_shows_each_call(tmp_path):
     press(tab, "Freeze A")
     press(tab, "Wake A")
     tab.wait_for("Invoice J1 was paid twice.")
+    assert "pays J1" in tab.html
 
     tab.save(with_pay("if not bank.has_paid(lease):\n    bank.pay(lease)", after_task(3)))
     tab.wait_for("Replaying your actions")

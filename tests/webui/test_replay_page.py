@@ -40,6 +40,7 @@ def test_a_replay_opens_at_the_first_wrong_call_and_steps_to_the_others(tmp_path
     assert 'fail("J1", "T1", "disk full") → None ✕ leaves run_at wrong' in result
     assert 'poll("B", 10_000) → None ✕ expected a lease on J1' in result
     assert "After call 3 of 7, at 2,000 ms" in result
+    assert 'id="replay"' in page.html
     fields = "run_at = 4_000 was 0 ✕ should be 3_000 status = PENDING was RUNNING attempts = 1 last"
     assert re.search(rf'self.jobs\["J1"\] .* {fields}', result)
     assert "job.last_error = error" in marked_code(page, CARET)
@@ -99,7 +100,8 @@ def test_a_setback_offers_a_comparison_and_no_advice_to_undo(tmp_path):
         r"passed task 3 .* - ready = .*PENDING\] \+ ready = .* job.run_at < now\]", part(page, "changes")
     )
     assert "+         ready = " in page.html  # with its indentation
-    assert not re.search("undo|passes without|Start with submit", result)
+    assert "undo" not in result
+    assert page.exercise.tasks[0].first_step.replace("`", "").partition(".")[0] not in result
 
 
 def test_the_replay_of_an_earlier_tasks_check_has_its_rule_and_its_prints_and_the_queues_lists(tmp_path):
@@ -195,6 +197,7 @@ def test_part_two_shows_what_the_store_holds_before_and_after_a_power_cut(tmp_pa
     page = run_mistake(tmp_path, "ex19", "success_not_written", task=6)
     assert "→ None ✕ doesn't save status # power cut → JobQueue(…, store=store)" in part(page, "script")
     assert 'store["J1"] = <RUNNING job> differs from the queue' in part(page, "store")
+    assert "self.last_turn" in page.exercise.text("solution.py")
     assert "self.last_turn" not in part(page, "fields")
 
     page.post("call 3")

@@ -217,12 +217,14 @@ def test_without_jspi_part_two_begins_as_a_copy_and_an_undecided_task_leads_on_w
     page = tab.settled(1)
     assert "Task 1 is undecided" in page
     assert 'href="/a/build/ex19.html?task=2">Next task' in page
+    assert "✓ <span>Task</span> 2" in page
     assert [
         claim for claim in ("Task 1 passes", "✓ <span>Task</span> 1", "watch your code") if claim in page
     ] == []
     assert (tab.stored["step"], tab.stored["done"]) == ("3", ["exercises/ex19#task-2"])
     assert tab.stored["undecided"] == ["exercises/ex19#task-1"]
     assert tab.stored["opened"]["earlier"][-1]["title"] == "First version that finished task 1"
+    assert "watch your code" in tab.settled(2)
 
 
 @pytest.mark.slow
