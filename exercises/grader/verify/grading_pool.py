@@ -15,6 +15,7 @@ from queue import SimpleQueue
 from typing import Any, TypeVar
 
 from exercises.grader.judging import runner
+from exercises.grader.judging.acts import Act, attach_step_fields
 from exercises.grader.judging.catalogue import Exercise, scale_time_limits
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.records import CheckResult, RaceRow, Result, RowKind, SourceLine, Verdict
@@ -80,7 +81,7 @@ def grade_answers(
             for text, checks in zip(missing, pool.grade(missing), strict=True):
                 known[text] = checks
                 if not _any_check_has_verdict(checks, UNSETTLED):
-                    cache.put(text.cache_key, text.source, [asdict(check) for check in checks])
+                    cache.put(text.cache_key, text.source, list(map(_build_cached_check, checks)))
 
     path = str(get_displayed_path(exercise))
     return [
@@ -118,10 +119,16 @@ def _any_check_has_verdict(checks: Iterable[CheckResult], verdicts: set[Verdict]
     return any(check.verdict in verdicts for check in checks)
 
 
+def _build_cached_check(check: CheckResult) -> dict[str, Any]:
+    # A step's kind decides whether a shortened report keeps the step.
+    return asdict(check) | {"step_kinds": [act.kind for act in check.acts]}
+
+
 def _parse_cached_check(
     *,
     verdict: str,
     trace: Sequence[str],
+    step_kinds: Sequence[str],
     line: dict[str, Any] | None,
     rows: list[dict[str, Any]],
     deciding: Sequence[int],
@@ -129,9 +136,12 @@ def _parse_cached_check(
 ) -> CheckResult:
     source_line = SourceLine(**line) if line is not None else None
     race_rows = tuple(_parse_cached_race_row(**fields) for fields in rows)
+    steps = [
+        attach_step_fields(text, Act(text, kind=kind)) for text, kind in zip(trace, step_kinds, strict=True)
+    ]
     return CheckResult(
         verdict=Verdict(verdict),
-        trace=tuple(trace),
+        trace=tuple(steps),
         line=source_line,
         rows=race_rows,
         deciding=tuple(deciding),
