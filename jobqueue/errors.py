@@ -6,6 +6,7 @@ A message says what you asked, what the queue found, and what to do. A rejected 
 from typing import Self
 
 from jobqueue.ids import job_id_in, number_of
+from jobqueue.wording import Message
 
 
 class JobQueueError(Exception):
@@ -47,6 +48,10 @@ class IllegalStateError(JobQueueError, RuntimeError):
         self.job_id = job_id
         self.operation = operation
         self.status = status
+
+    def __str__(self) -> str:
+        # The default would copy the text, and so lose the values of a `Message`.
+        return self.args[0] if self.args and isinstance(self.args[0], Message) else super().__str__()
 
 
 class StaleTokenError(IllegalStateError):

@@ -14,7 +14,6 @@ from jobqueue.errors import IllegalStateError, StaleTokenError
 from jobqueue.events import EventDispatcher, EventKind
 from jobqueue.model import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED, Attempt, Job, JobStatus, Outcome
 from jobqueue.tokens import token_generation
-from jobqueue.wording import get_message
 
 Details = Callable[[], Mapping[str, Any]]
 """Returns more details for an event. It's called only if somebody listens."""
@@ -180,7 +179,7 @@ def _refusal_detail(refusal: Exception, job: Job | None) -> dict[str, Any]:
         "status": None,
         "token": None,
         "reason": "wrong_state",
-        "message": get_message(refusal),
+        "message": str(refusal),
     }
     if isinstance(refusal, IllegalStateError):
         detail |= {"operation": refusal.operation, "status": str(refusal.status)}

@@ -63,11 +63,6 @@ def replace_values(text: str, replace: Callable[[str, Any], Any]) -> str:
     return message(text.template, **values)
 
 
-def get_message(error: BaseException) -> str:
-    """Return an error's text. Unlike `str(error)`, this keeps the values of a `Message`."""
-    return error.args[0] if error.args and isinstance(error.args[0], Message) else str(error)
-
-
 def plural(number: int, one: str, many: str = "") -> str:
     """Return a number followed by the singular or plural form of a noun.
 
@@ -97,15 +92,23 @@ def truncate(text: str, max_chars: int, ending: str = "…") -> str:
     return text if len(text) <= max_chars else text[: max_chars - len(ending)] + ending
 
 
-def format_seconds(millis: int) -> str:
+def format_seconds(millis: float, separator: str = "") -> str:
     """Format milliseconds as an exact number of seconds, without trailing zeros or a unit.
 
-    >>> format_seconds(1500), format_seconds(60_000), format_seconds(-20)
-    ('1.5', '60', '-0.02')
+    >>> format_seconds(1500), format_seconds(-20), format_seconds(2500.0), format_seconds(3_600_000, ",")
+    ('1.5', '-0.02', '2.5', '3,600')
     """
-    sign = "-" if millis < 0 else ""
-    whole, fraction = divmod(abs(millis), 1000)
-    return f"{sign}{whole}.{fraction:03}".rstrip("0").rstrip(".")
+    if isinstance(millis, int):  # a float would round the largest
+        whole, fraction = divmod(abs(millis), 1000)
+        text = f"{'-' if millis < 0 else ''}{whole:{separator}}.{fraction:03}"
+    else:  # from a learner's code
+        text = f"{millis / 1000:{separator}.3f}"
+    return text.rstrip("0").rstrip(".")
+
+
+def capitalised(text: str) -> str:
+    """Return a text with its first letter in uppercase. Unlike `str.capitalize`, this leaves the rest alone."""
+    return text[:1].upper() + text[1:]
 
 
 def scheme_of(url: str) -> str:

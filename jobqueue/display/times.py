@@ -1,6 +1,7 @@
 """Formats timestamps and durations for display."""
 
 from jobqueue.clock import utc_text
+from jobqueue.wording import format_seconds
 
 _MILLIS_IN = {"days": 86_400_000, "h": 3_600_000, "min": 60_000}
 _WALL_TIMES = range(10**12, 10**13)  # the years 2001 to 2286
@@ -17,7 +18,7 @@ def duration(millis: int) -> str:
     for unit, size in _MILLIS_IN.items():
         if millis >= 5 * size:
             return f"{round(millis / size):,} {unit}"
-    return _format_as_seconds(millis)
+    return f"{format_seconds(millis, ',')} s"
 
 
 def instant(millis: int) -> str:
@@ -28,8 +29,4 @@ def instant(millis: int) -> str:
     """
     if millis in _WALL_TIMES:
         return utc_text(millis)
-    return _format_as_seconds(millis)
-
-
-def _format_as_seconds(millis: int) -> str:
-    return f"{millis / 1000:,.3f}".rstrip("0").rstrip(".") + " s"
+    return f"{format_seconds(millis, ',')} s"

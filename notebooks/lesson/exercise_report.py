@@ -20,6 +20,7 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.feedback import Feedback
 from jobqueue.installation import with_programs
 from jobqueue.simulation.drawing.svg import tag
+from jobqueue.wording import capitalised
 from lesson.display import PRE, Shown, card, coloured, render_scroll_into_view
 from lesson.kernel import widgets_work
 from lesson.references import read_more
@@ -256,7 +257,7 @@ def exercise_link(name: str) -> Shown:
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
     if Path(f"{folder.name}.ipynb").exists():
         topic = title.partition(": ")[2] or title  # the heading begins with the id, as in "ex03: tokens"
-        return Shown(_render_notebook_link(topic[:1].upper() + topic[1:], folder.name), title)
+        return Shown(_render_notebook_link(capitalised(topic), folder.name), title)
     text = f"{title}. To begin, run this in an empty cell: %%exercise {shorten_exercise_id(folder.name)}"
     return Shown(escape(text), text)
 

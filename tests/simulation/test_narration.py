@@ -15,7 +15,6 @@ from jobqueue.simulation import SCENARIOS, run
 from jobqueue.simulation.chronicle import Note
 from jobqueue.simulation.narration import narrate
 from jobqueue.simulation.units import in_seconds, seconds
-from jobqueue.wording import get_message
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -46,7 +45,7 @@ def reasons() -> dict[str, str]:
     }.items():
         with pytest.raises(JobQueueError) as refusal:
             act()  # type: ignore[no-untyped-call]
-        said[what] = get_message(refusal.value)
+        said[what] = str(refusal.value)
     return said
 
 

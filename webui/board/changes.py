@@ -22,7 +22,6 @@ from jobqueue.simulation.saved_runs.playback import REJECTION_ERRORS, Playback
 from jobqueue.simulation.saved_runs.recipe import MAX_INTERVENTIONS, Recipe
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from jobqueue.simulation.units import in_seconds, seconds
-from jobqueue.wording import get_message
 from webui.board.boards import Board
 
 
@@ -64,7 +63,7 @@ def _add_intervention(so_far: Recipe, verb: str, arguments: Mapping[str, object]
         # If the queue itself rejected the action, that is a recorded event, and the story shows it.
         has_reached_queue = playback.recipe.applied != so_far.applied
         if not has_reached_queue:
-            raise RefusedError(f"Rejected: {in_seconds(get_message(error))}.") from error
+            raise RefusedError(f"Rejected: {in_seconds(str(error))}.") from error
     else:
         if result is False:  # a method of `World` returns False if it changed nothing, but None is a success
             target = str(next(iter(arguments.values())))  # the first argument is what the action applies to

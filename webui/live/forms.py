@@ -8,7 +8,7 @@ from flask import abort, request
 from jobqueue import JobStatus
 from jobqueue.arguments import check_text
 from jobqueue.ids import number_of
-from jobqueue.wording import DEADLINE_ADVICE, PAYLOAD_ADVICE, get_message
+from jobqueue.wording import DEADLINE_ADVICE, PAYLOAD_ADVICE, capitalised
 from webui.api.problems import API_FIELD_NAMES
 from webui.live.job_path import format_timestamps
 
@@ -107,9 +107,9 @@ def describe_error(error: Exception) -> str:
     >>> describe_error(ValueError("request_key: is too long"))
     'RequestKey: is too long.'
     """
-    text = format_timestamps(get_message(error))
+    text = format_timestamps(str(error))
     for parameter, field in API_FIELD_NAMES.items():
         text = text.replace(f"{parameter}: ", f"{field}: ")
     for advice, replacement in _ADVICE_FOR_OPERATORS.items():
         text = text.replace(advice, replacement)
-    return text[:1].upper() + text[1:].removesuffix(".") + "."
+    return capitalised(text).removesuffix(".") + "."

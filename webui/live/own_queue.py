@@ -18,6 +18,7 @@ from jobqueue.worker.handler_calls import traceback_of
 from webui.cli.terminal import say_lines
 from webui.handlers.importing import HandlersError, explain_name_clashes, import_user_module
 from webui.live.opening import format_store_address
+from webui.live.rule_flags import get_parameter_source
 
 _NAME = re.compile(r"(?P<module>\w[\w.-]*?)(\.py)?:(?P<attribute>\w+)(\(\))?")
 _STORE = re.compile(r"://|@|^(sqlite|memory):|\.(db|sqlite3?)$")
@@ -84,7 +85,7 @@ def load_queue(name: str, *, is_shared: bool, is_worker: bool = False) -> JobQue
         is_worker: the command applies --timeout itself.
     """
     for flag in ("db", "url", "token"):
-        if _get_parameter_source(flag) is ParameterSource.COMMANDLINE:
+        if get_parameter_source(flag) is ParameterSource.COMMANDLINE:
             remedy = "pass only one of them"
             if flag == "url" and is_worker:
                 remedy = "to work through a board, name your handlers with --handlers MODULE instead"
@@ -159,7 +160,7 @@ def _reject_conflicting_flags(name: str, queue: JobQueue, *, is_worker: bool) ->
     }
     for parameter, value in queue_values.items():
         given: Any = click.get_current_context().params.get(parameter)
-        source = _get_parameter_source(parameter)
+        source = get_parameter_source(parameter)
         if source in {None, ParameterSource.DEFAULT} or given == value:
             continue
         if parameter == "timeout" and is_worker and (value is None or given < value):
@@ -176,12 +177,8 @@ def _millis_to_seconds(millis: int | None) -> float | None:
     return None if millis is None else millis / 1000
 
 
-def _get_parameter_source(parameter: str) -> ParameterSource | None:
-    return click.get_current_context().get_parameter_source(parameter)
-
-
 def _build_usage_error(message: str) -> click.UsageError:
-    flag = "JOBKIT_QUEUE" if _get_parameter_source("queue_name") is ParameterSource.ENVIRONMENT else "--queue"
+    flag = "JOBKIT_QUEUE" if get_parameter_source("queue_name") is ParameterSource.ENVIRONMENT else "--queue"
     return click.UsageError(f"{flag}: {message}")
 
 

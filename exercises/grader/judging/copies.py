@@ -8,7 +8,7 @@ Two texts with the same shape are copies of each other.
 import ast
 from collections.abc import Iterable, Iterator
 
-from exercises.grader.judging.syntax import UNREADABLE, parse
+from exercises.grader.judging.syntax import UNREADABLE, is_docstring, parse
 
 NAME_FIELDS = ("name", "id", "arg", "attr")  # where the nodes of a syntax tree keep a name
 TYPE_HINT_FIELDS = ("annotation", "returns")
@@ -75,7 +75,7 @@ class _TreeNormalizer(ast.NodeTransformer):
                 # An annotated assignment can't be without an annotation.
                 setattr(node, field, ast.Constant(None) if isinstance(node, ast.AnnAssign) else None)
             elif field == "body" and isinstance(value, list):
-                setattr(node, field, [statement for statement in value if not _is_docstring(statement)])
+                setattr(node, field, [statement for statement in value if not is_docstring(statement)])
         return super().generic_visit(node)
 
 
@@ -85,11 +85,7 @@ def _count_statements(tree: ast.Module) -> int:
     waiting = list(tree.body)
     while waiting:
         statement = waiting.pop()
-        if not _is_docstring(statement):
+        if not is_docstring(statement):
             count += 1
             waiting += getattr(statement, "body", [])
     return count
-
-
-def _is_docstring(statement: ast.AST) -> bool:
-    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)

@@ -39,19 +39,16 @@ def gets_past_recorded_failure(check: CheckResult, report: str) -> bool:
 def matches_recorded_failure(check: CheckResult, report: str) -> bool:
     """Return whether a check failed at the same call, and with the same values, as a recorded report."""
     lines = [_normalize_for_comparison(line) for line in report.splitlines()]
-    is_same_call = _normalize_for_comparison(_find_failing_step_in_report(report)).startswith(
-        _format_failing_call(check)
-    )
-    return is_same_call and _format_expected_and_got(check) in lines
+    failing_step = _normalize_for_comparison(_find_failing_step_in_report(report))
+    return failing_step.startswith(_format_failing_call(check)) and _format_expected_and_got(check) in lines
 
 
 def is_same_failure(check: CheckResult, other: CheckResult | None) -> bool:
     """Return whether two runs of a check failed at the same call, with the same expected and actual values."""
     if other is None or not other.trace:
         return False
-    return _format_failing_call(check) == _format_failing_call(other) and _format_expected_and_got(
-        check
-    ) == _format_expected_and_got(other)
+    is_same_call = _format_failing_call(check) == _format_failing_call(other)
+    return is_same_call and _format_expected_and_got(check) == _format_expected_and_got(other)
 
 
 def _format_failing_call(check: CheckResult) -> str:

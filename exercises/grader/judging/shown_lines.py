@@ -112,12 +112,7 @@ def get_statement_text(lines: Sequence[str], number: int) -> str:
     if statement is None or statement.lineno == statement.end_lineno:
         return lines[number - 1].strip()
     text = _join_source_lines([line.strip() for line in lines[statement.lineno - 1 : statement.end_lineno]])
-    return truncate_text(text, MAX_QUOTED_CODE_CHARS)
-
-
-def truncate_text(text: str, longest: int) -> str:
-    """Return the text, or its beginning with " ..." if it has more than `longest` characters."""
-    return truncate(text, longest, " ...")
+    return truncate(text, MAX_QUOTED_CODE_CHARS, " ...")
 
 
 def _join_source_lines(lines: list[str]) -> str:

@@ -118,6 +118,11 @@ def strip_comments_and_docstrings(source: str) -> str:
         return source
 
 
+def is_docstring(statement: ast.AST) -> bool:
+    """Return whether a statement is only a constant, as a docstring is."""
+    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
+
+
 class _WithoutDocstrings(ast.NodeTransformer):
     def visit_Expr(self, node: ast.Expr) -> ast.stmt:
         return ast.Pass() if isinstance(node.value, ast.Constant) else node

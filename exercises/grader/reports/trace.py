@@ -31,10 +31,10 @@ from exercises.grader.judging.records import (
     RowKind,
     SourceLine,
 )
-from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS, truncate_text
+from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS
 from exercises.grader.lines import WIDTH, Line, wrap_lines
 from jobqueue.installation import jobkit
-from jobqueue.wording import plural
+from jobqueue.wording import plural, truncate
 
 FAILURE_MARKER = "   <-- here"
 REPLAY_LABEL = "  again      "
@@ -293,7 +293,7 @@ def format_source_line(line: SourceLine | None, path: str, *, label: str = "your
         inside = f", in {line.function}" if line.function not in {"", "<module>"} else ""
         aligned = label.removesuffix(" at").ljust(len("expected  ")) + (" at" if label.endswith(" at") else "")
         yield Line(f"  {aligned} {path}:{line.number}{inside}")
-        yield Line(f"               {truncate_text(line.text, MAX_QUOTED_CODE_CHARS)}", "quiet")
+        yield Line(f"               {truncate(line.text, MAX_QUOTED_CODE_CHARS, ' ...')}", "quiet")
 
 
 def shorten_race_trace(check: CheckResult) -> CheckResult:

@@ -12,7 +12,7 @@ from jobqueue.simulation.chronicle import EmptyPolls
 from jobqueue.simulation.drawing.icons import kind_of
 from jobqueue.simulation.narration import OPERATOR, PRODUCER, QUEUE, Sentence
 from jobqueue.simulation.units import seconds
-from jobqueue.wording import listed, replace_values
+from jobqueue.wording import capitalised, listed, replace_values
 
 _STATUS_TEXTS = {
     "PENDING": "in line",
@@ -99,11 +99,3 @@ def mark_of(move: Move) -> str:
     if move["kind"] == "expire" and "at" in move:
         return "lease has expired"
     return _MOVE_LABELS.get(move["kind"], "").format(worker=move.get("worker", ""))
-
-
-def capitalised(text: str) -> str:
-    """Return a text with its first letter in uppercase.
-
-    Unlike `str.capitalize`, this leaves the other letters unchanged.
-    """
-    return text[:1].upper() + text[1:]

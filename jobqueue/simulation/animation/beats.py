@@ -22,6 +22,7 @@ from jobqueue.simulation.chronicle import EmptyPolls, Entry
 from jobqueue.simulation.citations import Rule
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.narration import due
+from jobqueue.wording import capitalised
 
 Credit = tuple[tuple[str, int], ...]
 """Each tenant with its credit, in alphabetical order."""
@@ -248,7 +249,7 @@ class BeatWriter:
                 if beat.last_seq >= violation.seq:
                     self._beats[index] = replace(beat, rule=None, mark="broken", broken=(*beat.broken, broken))
                     return
-        text = f"{beat_texts.capitalised(sentence)}."
+        text = f"{capitalised(sentence)}."
         self._append_beat(Beat(self._source.now(), user_actions, (), text, mark="broken", broken=(broken,)))
 
 

@@ -22,6 +22,7 @@ from jobqueue.simulation.missions.mission import Mission, Move
 from jobqueue.simulation.missions.play import Play, Step
 from jobqueue.simulation.narration import due, narrate
 from jobqueue.simulation.units import seconds
+from jobqueue.wording import capitalised
 
 
 def happened(play: Play, step: Step) -> list[str]:
@@ -40,12 +41,10 @@ def happened(play: Play, step: Step) -> list[str]:
 def as_sentence(phrase: str) -> str:
     """Capitalize a phrase's first letter, and append a period.
 
-    Unlike `str.capitalize`, this leaves the other letters unchanged.
-
     >>> as_sentence("acme submits J1")
     'Acme submits J1.'
     """
-    return f"{phrase[:1].upper()}{phrase[1:]}."
+    return f"{capitalised(phrase)}."
 
 
 def job_title(job: JobView) -> str:

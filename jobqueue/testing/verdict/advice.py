@@ -10,7 +10,7 @@ import json
 from collections import Counter
 
 from jobqueue.testing.story import CHECKPOINT, COMPLETES, ERROR, LOST_REPLY, NO_RETRY, Line, Story, faults_of
-from jobqueue.testing.verdict.repeats import repeats
+from jobqueue.testing.verdict.repeats import get_call_site_key, repeats
 
 
 def advice(story: Story, plain: Story) -> list[str]:
@@ -111,9 +111,9 @@ def _both_read_before_writing(story: Story, first: Line, second: Line) -> bool:
 
 def _advise_on_missing_effect(story: Story, plain: Story) -> list[str]:
     """Return advice if the job completed although one of its effects never happened, or else an empty list."""
-    call_counts = Counter(_get_call_site_key(line) for line in story.steps if line.fault != ERROR)
-    lacking = Counter(map(_get_call_site_key, _list_effect_steps(plain))) - call_counts
-    missing = [line for line in _list_effect_steps(plain) if _get_call_site_key(line) in lacking]
+    call_counts = Counter(get_call_site_key(line) for line in story.steps if line.fault != ERROR)
+    lacking = Counter(map(get_call_site_key, _list_effect_steps(plain))) - call_counts
+    missing = [line for line in _list_effect_steps(plain) if get_call_site_key(line) in lacking]
     if not missing:
         return []
     jobs_lines = [line for line in story.lines if line.job == missing[0].job]
@@ -164,11 +164,6 @@ def _advise_on_late_older_job(story: Story) -> list[str]:
 
 def _list_effect_steps(story: Story) -> list[Line]:
     return [line for line in story.lines if line.changed]
-
-
-def _get_call_site_key(line: Line) -> tuple[int, str, str]:
-    """Return the job, name and source line of a call, which identify it across runs whatever its arguments."""
-    return line.job, line.name, line.where
 
 
 def named(*steps: Line) -> str:

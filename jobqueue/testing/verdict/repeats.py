@@ -27,12 +27,12 @@ def repeats(story: Story, plain: Story) -> dict[Line, Line]:
     usual_by_site: dict[object, Counter[object]] = defaultdict(Counter)  # the counts, by call
     for step in plain.lines:
         if step.changed:
-            usual_by_site[_get_call_site_key(step, by_job=by_job)][get_call_key(step)] += 1
+            usual_by_site[get_call_site_key(step, by_job=by_job)][get_call_key(step)] += 1
 
     earlier: dict[object, list[Line]] = defaultdict(list)
     first_of = {}
     for step in _list_suspect_write_steps(story):
-        site = _get_call_site_key(step, by_job=by_job)
+        site = get_call_site_key(step, by_job=by_job)
         usual = usual_by_site[site]
         is_in_loop = usual.total() > 1  # then other arguments are just the next item, and no repeat
         same_calls = earlier[site, get_call_key(step) if is_in_loop else None]
@@ -57,6 +57,6 @@ def _list_suspect_write_steps(story: Story) -> list[Line]:
     return [step for step in effects if (step.subject or step.name) in wrong_subjects]
 
 
-def _get_call_site_key(step: Line, *, by_job: bool) -> object:
+def get_call_site_key(step: Line, *, by_job: bool = True) -> object:
     """Return a key that identifies a call across runs, whatever its arguments."""
     return (step.job, step.name, step.where) if by_job else (step.name, step.where)

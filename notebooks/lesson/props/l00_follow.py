@@ -8,6 +8,7 @@ import time
 from typing import Any
 
 from jobqueue import Attempt, JobQueue, JobStatus, JobView
+from jobqueue.simulation.units import brief
 from jobqueue.wording import NO_HANDLER_FOR
 from lesson.cell_errors import LessonError
 from lesson.kernel import find_ipython_shell
@@ -139,7 +140,7 @@ def _describe_attempt(attempt: Attempt, *, is_last: bool, view: JobView) -> str:
         )
     if is_last and attempt.ended_at is not None:
         _BACKOFFS[attempt] = view.next_run_at - attempt.ended_at
-    return f"{failed} Next try in {_BACKOFFS[attempt] / 1000:g} s." if attempt in _BACKOFFS else failed
+    return f"{failed} Next try in {brief(_BACKOFFS[attempt])}." if attempt in _BACKOFFS else failed
 
 
 def _build_worker_row(attempt: Attempt | None) -> list[str]:

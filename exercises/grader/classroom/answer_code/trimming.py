@@ -17,7 +17,7 @@ from exercises.grader.classroom.answer_code.global_names import (
     find_referenced_globals,
 )
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.syntax import UNREADABLE, parse, split_lines
+from exercises.grader.judging.syntax import UNREADABLE, is_docstring, parse, split_lines
 
 IMPORTS = (ast.Import, ast.ImportFrom)
 SAVED_ANSWER = re.compile(r"(?:answers\.)?ex\d\d")  # a module like answers.ex01_who_is_next
@@ -66,17 +66,13 @@ def _find_unneeded_statements(body: Sequence[ast.stmt], wanted: set[str]) -> set
     needed = wanted | {"*", "__future__"}
     # All statements start as unneeded, with the names that they bind. Each round moves some to the needed.
     unneeded = {
-        statement: set(find_bound_names(statement)) for statement in body if not _is_docstring(statement)
+        statement: set(find_bound_names(statement)) for statement in body if not is_docstring(statement)
     }
     while newly_needed := [statement for statement, names in unneeded.items() if names & needed]:
         for statement in newly_needed:
             needed |= find_referenced_globals(statement)
             del unneeded[statement]
     return set(unneeded)
-
-
-def _is_docstring(statement: ast.stmt) -> bool:
-    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
 
 
 def strip_scratch_code(cell: str, wanted: set[str], answer: str) -> str:
