@@ -150,10 +150,11 @@ $(READY): pyproject.toml constraints.txt
 
 # A stamp, so that a second run starts at once; removed first, so that a broken install is not taken for done.
 # pip compiles nothing: that takes longer than the install, and most of those files are never imported.
+# An upgrade keeps the Python that .venv has: another would only rewrite its settings, and the two don't mix.
 $(FOR_LEARNERS): pyproject.toml constraints.txt
 	@rm -f $@
 	@python=""; \
-	for p in $(PYTHON) python3.13 python3.12 python3.11 python3 python3.14 python3.15 python; do \
+	for p in $(BIN)/python $(PYTHON) python3.13 python3.12 python3.11 python3 python3.14 python3.15 python; do \
 	  if "$$p" -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1; then python="$$p"; break; fi; \
 	done; \
 	if [ -z "$$python" ]; then echo "jobkit needs Python 3.11 or newer, and found none. Install it (on Debian and Ubuntu with the package python3-venv), or say where it is: make lab PYTHON=/path/to/python3"; exit 1; fi; \

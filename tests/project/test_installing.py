@@ -101,3 +101,19 @@ def test_make_lab_finds_the_kit_if_icloud_may_hide_its_path_file(tmp_path, syste
     environment = {"PATH": f"{programs}:{os.environ['PATH']}"}
     said = subprocess.run(command, cwd=clone, env=environment, capture_output=True, text=True, check=True)
     assert said.stdout == (f"{clone}\n" if is_exported else "")
+
+
+@needs_make
+@pytest.mark.skipif(os.name == "nt", reason="the Makefile is for POSIX shells")
+@pytest.mark.parametrize(("is_usable", "chosen"), [(True, ".venv/bin/python"), (False, "./newer")])
+def test_an_upgrade_keeps_the_python_of_a_usable_environment(tmp_path, is_usable, chosen):
+    for name in ("Makefile", "pyproject.toml", "constraints.txt"):
+        shutil.copy(ROOT / name, tmp_path)
+    (tmp_path / ".venv/bin").mkdir(parents=True)
+    for name, status in {".venv/bin/python": int(not is_usable), "newer": 0}.items():
+        (tmp_path / name).write_text(f'#!/bin/sh\n[ "$2" = venv ] && echo "$0" >> chosen\nexit {status}\n')
+        (tmp_path / name).chmod(0o755)
+
+    command = ["make", ".venv/for-learners", "PYTHON=./newer"]
+    subprocess.run(command, cwd=tmp_path, env={"PATH": os.environ["PATH"]}, capture_output=True, check=False)
+    assert (tmp_path / "chosen").read_text().split() == [chosen]
