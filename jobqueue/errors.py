@@ -44,14 +44,11 @@ class IllegalStateError(JobQueueError, RuntimeError):
     """The job exists, but its state does not allow the operation."""
 
     def __init__(self, message: str, *, job_id: str = "", operation: str = "", status: str = "") -> None:
-        super().__init__(message)
+        super().__init__(str(message) if isinstance(message, Message) else message)
+        self._wording = message
         self.job_id = job_id
         self.operation = operation
         self.status = status
-
-    def __str__(self) -> str:
-        # The default would copy the text, and so lose the values of a `Message`.
-        return self.args[0] if self.args and isinstance(self.args[0], Message) else super().__str__()
 
 
 class StaleTokenError(IllegalStateError):
@@ -107,3 +104,9 @@ NEEDS_WRITABLE = "nothing was changed; pass a connection that can write to the q
 
 REFUSALS = (IllegalStateError, AdmissionError)
 """The errors that are recorded as events: the call was valid, but not possible now."""
+
+
+def get_wording(error: Exception) -> str:
+    """Return an error's text, as a `Message` with its values if the queue has raised it with one."""
+    wording = getattr(error, "_wording", None)
+    return wording if isinstance(wording, Message) else str(error)

@@ -10,8 +10,8 @@ from hashlib import sha256
 from typing import Any
 
 from jobqueue.arguments import MAX_NAME_CHARS
-from jobqueue.errors import IllegalStateError, StaleTokenError
-from jobqueue.events import EventDispatcher, EventKind
+from jobqueue.errors import IllegalStateError, StaleTokenError, get_wording
+from jobqueue.events import Detail, EventDispatcher, EventKind
 from jobqueue.model import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED, Attempt, Job, JobStatus, Outcome
 from jobqueue.tokens import token_generation
 
@@ -107,7 +107,9 @@ class Recorder:
             attempt = record.attempt
             detail["ended_at"] = record.ended_at
         job_id = None if job is None else job.id
-        self.dispatcher.post(at, EventKind.REFUSED, job_id, worker_id, attempt, generation, detail)
+        read_only = Detail(detail)
+        read_only.wording = get_wording(refusal)
+        self.dispatcher.post(at, EventKind.REFUSED, job_id, worker_id, attempt, generation, read_only)
 
 
 # The event for an attempt that ended without success, and for each other change of state.

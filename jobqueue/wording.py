@@ -28,10 +28,14 @@ class Message(str):  # noqa: SLOT000  it has attributes
     """A message that remembers the values in it, so that a page can show them in its own way.
 
     A value's name says what it is: `status`, an instant (`..._at`, `..._until`) or a duration (`..._millis`).
+    The queue's public calls return plain strings, because serializers such as YAML reject a subclass.
     """
 
     template: str
     values: dict[str, Any]
+
+    def __reduce__(self) -> tuple[type[str], tuple[str]]:
+        return str, (str(self),)  # so that any release can load a pickled error
 
 
 def message(template: str, /, **values: Any) -> Message:

@@ -12,6 +12,7 @@ A check passes two functions to `tell_drawn`:
 """
 
 import logging
+import math
 import random
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -184,6 +185,7 @@ class Shrinker(Generic[Step]):
     case: Case
     play: Callable[[list[Step]], Failure[Step] | None]
     failure: Failure[Step]
+    steps_left: float = math.inf  # for all tries together
     tries: int = 0
 
     @property
@@ -194,11 +196,12 @@ class Shrinker(Generic[Step]):
     def keep_if_still_failing(self, script: list[Step], how: str | None = None) -> bool:
         """Run a candidate script, store its failure if it still fails, and return whether it did.
 
-        With too little time left, nothing is run, and the shortest script so far stays.
+        With too little time or no steps left, nothing is run, and the shortest script so far stays.
         """
         self.tries += 1
-        if self.case.seconds_left() < SPARE_SECONDS:
+        if self.case.seconds_left() < SPARE_SECONDS or self.steps_left <= 0:
             return False
+        self.steps_left -= len(script)
         failure = self.play(script)
         if failure is None or how not in {None, failure.broken.how}:
             return False

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from exercises.playback.interfaces import RETRY_IMMEDIATELY
-from jobqueue import RetryPolicy, wording
+from jobqueue import RetryPolicy
 from jobqueue.arguments import MAX_INTEGER
 from jobqueue.events import Event, EventKind
 from jobqueue.lifecycle import ATTEMPTS_EXHAUSTED, DEADLINE, PERMANENT
@@ -195,7 +195,7 @@ class EventWriter:
             "operation": operation,
             "token": token,
             # Where there's no token, the narration can quote the part after the first colon.
-            "message": message if token is not None else wording.message("rejected: {found}", found=message),
+            "message": message if token is not None else f"rejected: {message}",
             "status": "RUNNING" if job.is_open else "not RUNNING",
             "reason": "wrong_state",
         }

@@ -164,10 +164,8 @@ class OperatorCalls(CoreQueue):
         ):
             now = self._read_clock_and_expire()
             job = self._find(job_id)
-            if job.status is not PENDING:
-                return message("it is {status}: {state}", status=job.status, state=_describe_job_state(job))
-            if job.run_at > now:
-                return message(DUE_IN + "{wait_millis}", wait_millis=job.run_at - now)
+            if reason := explain_state(job, job.run_at - now):
+                return str(reason)
             maximum = self.max_attempts
             if job.attempts >= maximum:
                 attempts = f"{job.attempts} of {maximum} attempts"
@@ -236,9 +234,14 @@ class OperatorCalls(CoreQueue):
                 self._recorder.paused(type_, self._now, EventKind.PAUSED if paused else EventKind.RESUMED)
 
 
-def _describe_job_state(job: Job) -> str:
-    """Return a phrase that describes the state of a job that isn't PENDING, for `why_not`."""
-    return {
+def explain_state(job: Job | JobView, wait_millis: int) -> str:
+    """Return what `why_not` says of a job that isn't ready, as a `Message`, or "" for a job that is.
+
+    `wait_millis` is the time until the job's run_at.
+    """
+    if job.status is PENDING:
+        return message(DUE_IN + "{wait_millis}", wait_millis=wait_millis) if wait_millis > 0 else ""
+    state = {
         RUNNING: message(
             "held by {worker} until {lease_until}", worker=job.worker_id, lease_until=job.lease_until
         ),
@@ -246,3 +249,4 @@ def _describe_job_state(job: Job) -> str:
         CANCELLED: message("cancelled at {finished_at}", finished_at=job.finished_at),
         DEAD: message("given up at {failed_at}, {reason}", failed_at=job.failed_at, reason=job.dead_reason),
     }[job.status]
+    return message("it is {status}: {state}", status=job.status, state=state)

@@ -15,7 +15,7 @@ from typing import Literal
 from jobqueue.events import Event
 from jobqueue.model import JobStatus, JobView
 from jobqueue.queue import JobQueue
-from jobqueue.simulation.units import in_seconds, seconds
+from jobqueue.simulation.units import seconds
 
 NoteKind = Literal["crashed", "restarted", "froze", "thawed", "effect", "report_lost", "went_down", "came_up"]
 
@@ -133,6 +133,6 @@ def why_nothing(queue: JobQueue, jobs: Iterable[JobView], now: int) -> str:
     first = min(pending, key=lambda job: job.next_run_at)
     if first.next_run_at > now:
         return f"{first.id} isn't due until {seconds(first.next_run_at)}"
-    # A learner's queue can replace the kit's, but gives no reasons. The kit's reasons use milliseconds.
-    why = in_seconds(queue.why_not(first.id)) if isinstance(queue, JobQueue) else "poll didn't return it"
+    # A learner's queue can replace the kit's, but gives no reasons.
+    why = queue.why_not(first.id) if isinstance(queue, JobQueue) else "poll didn't return it"
     return f"{first.id} is ready, but {why}"

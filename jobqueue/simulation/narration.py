@@ -266,8 +266,9 @@ def _describe_rejection_reason(event: Event) -> str:
     if detail["reason"] == "admission":
         return "the limit on waiting jobs has been reached"
     if detail["operation"] in {"redrive", "retry_dead", "submit_once"}:
-        text = detail["message"]
-        return in_seconds(text.values["found"] if isinstance(text, Message) else text)
+        wording = getattr(detail, "wording", "")
+        after_colon = str(detail["message"]).partition(": ")[2]  # for a learner's queue, or a pickled event
+        return in_seconds(wording.values["found"]) if isinstance(wording, Message) else after_colon
     if "holder" in detail:
         until = seconds(detail["lease_until"])
         return f"the current lease is {detail['held_token']}, held by {detail['holder']} until {until}"

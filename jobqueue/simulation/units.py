@@ -37,7 +37,7 @@ def in_seconds(text: str, instant: Callable[[int], str] = seconds) -> str:
     """Return a queue's message with its times converted from milliseconds to seconds.
 
     Args:
-        text: a reason of `why_not`, or the message of a rejected call.
+        text: a `Message`. Any other text is returned as it is.
         instant: formats an instant; durable queues show dates.
 
     >>> from jobqueue.wording import message

@@ -316,7 +316,7 @@ def settings(own, tmp_path, monkeypatch):
             "exercise.toml",
             "story =",
             'points = "1"\nstory =',
-            r"in \[1.happy_path\], `points` must be a number",
+            r"\[1.happy_path\]: `points` must be a number",
         ),
         (
             "exercise.toml",
@@ -331,7 +331,9 @@ def settings(own, tmp_path, monkeypatch):
             "task 1 has the unknown key `point`. The keys are number,",
         ),
         ("exercise.toml", "points = 4", "", "exercise.toml: task 1 has no `points`"),
-        ("exercise.toml", "story =", "Story =", r"\[1.happy_path\] has the unknown key `Story`. .* `story`"),
+        ("exercise.toml", "story =", "Story =", "no `story`, .*; happy_path has the unknown key `Story`"),
+        ("exercise.toml", "promise =", "promis =", "'promise' is missing$"),
+        ("exercise.toml", "[[tasks]]", "[tasks]", "with double brackets"),
         ("exercise.toml", "story =", "calls =", r"\[1.happy_path\] has no `story`, and checks.py doesn't pass"),
         ("mutants.toml", "killed_by =", "killedby =", "mutants.toml: .*killed_?by"),
         ("mutants.toml", 'killed_by = "', 'killed_by = "x', "mutants.toml: "),
@@ -345,14 +347,20 @@ def test_a_typo_is_named_with_its_file(settings, name, old, new, said):
         load(settings.parent)
 
 
-def test_a_checks_unknown_key_is_blamed_only_if_the_exercise_cannot_be_loaded(settings):
+def test_a_checks_unknown_key_is_named_only_if_the_points_do_not_add_up(settings):
     text = settings.read_text(encoding="utf-8").replace("story =", "point = 2\nstory =", 1)
     settings.write_text(text, encoding="utf-8")
     assert load(settings.parent).points == 4
 
     settings.write_text(text.replace("points = 4", "points = 5"), encoding="utf-8")
-    with pytest.raises(BadExerciseError, match=r"has the unknown key `point`\. Did you mean `points`\?"):
+    with pytest.raises(BadExerciseError, match=r"add up to 4; happy_path has the unknown key `point`$"):
         load(settings.parent)
+
+
+def test_a_quoted_limit_that_has_worked_still_loads(settings):
+    text = settings.read_text(encoding="utf-8")
+    settings.write_text(text.replace("[[tasks]]", '[limits]\noutput_kilobytes = "512"\n[[tasks]]'), "utf-8")
+    assert load(settings.parent).points == 4
 
 
 def test_the_other_exercises_work_until_a_typo_is_repaired(settings, tmp_path):

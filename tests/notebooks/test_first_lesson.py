@@ -24,6 +24,15 @@ from webui.jupyter.copies import copy_lessons
 IDS = list(CELLS)
 LIVE = IDS[IDS.index("folder") : IDS.index("reading")]
 
+ENDLESS_HANDLER = """
+import threading
+from jobqueue import handler
+
+@handler("report")
+def report(context):
+    threading.Event().wait()
+"""
+
 
 def recording_of(learner, cell):
     """Run a cell, and return its outputs as the recording keeps them."""
@@ -136,3 +145,21 @@ def test_a_missing_package_is_reported_at_the_top(monkeypatch):
 def test_only_a_worker_can_be_started():
     with pytest.raises(RuntimeError, match="begins with `jobkit worker`"):
         lesson.start("jobkit board")
+
+
+@pytest.mark.slow
+def test_a_worker_is_drawn_at_work_only_on_its_own_present_attempt(learner):
+    learner.run(
+        "import time, lesson, pathlib",
+        "from jobqueue import open_queue",
+        "from lesson.props.l00_follow import _build_worker_row",
+        "lesson.fresh_folder()",
+        f"pathlib.Path('tasks.py').write_text({ENDLESS_HANDLER!r})",
+        "queue = open_queue('sqlite:///jobs.db'); queue.submit('report'); queue.submit('other')",
+        "queue.poll('me', 60_000, types=['other'])",
+        """worker = lesson.start('jobkit worker --handlers tasks --db sqlite:///jobs.db --id "C"')""",
+        "while not queue.history('J1'): time.sleep(0.01)",
+    )
+    states = "print(*(_build_worker_row(queue.history(job)[-1])[0] for job in ('J1', 'J2')))"
+    assert learner.run(states).split() == ["working", "idle"]
+    assert learner.run("worker.restart()", states).split() == ["idle", "idle"]

@@ -10,7 +10,9 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import EventLog, JobQueue, JobQueueError, Limits, ManualClock, RetryPolicy
+from jobqueue.errors import get_wording
 from jobqueue.events import Event, EventKind
+from jobqueue.queue.operator_calls import explain_state
 from jobqueue.simulation import SCENARIOS, run
 from jobqueue.simulation.chronicle import Note
 from jobqueue.simulation.narration import narrate
@@ -37,7 +39,7 @@ def reasons() -> dict[str, str]:
     queue.fail("J3", tokens[2], "x")
     queue.renew("J1", tokens[0], 41_000)
     clock.advance_to(30_000)
-    said = {job.id: queue.why_not(job.id) for job in queue.list_jobs()}
+    said = {job.id: explain_state(job, job.next_run_at - clock.now()) for job in queue.list_jobs()}
     for what, act in {
         "stale": lambda: queue.complete("J1", "J1:9"),
         "expired": lambda: queue.complete("J4", tokens[3]),
@@ -45,7 +47,7 @@ def reasons() -> dict[str, str]:
     }.items():
         with pytest.raises(JobQueueError) as refusal:
             act()  # type: ignore[no-untyped-call]
-        said[what] = str(refusal.value)
+        said[what] = get_wording(refusal.value)
     return said
 
 
@@ -62,11 +64,24 @@ def test_a_workers_name_stays_as_it_is_in_a_message_with_times():
     queue = JobQueue(ManualClock())
     queue.submit("mail")
     queue.poll("{0} done at 5000", 61_000)
-    why = queue.why_not("J1")
+    why = explain_state(queue.view("J1"), 0)
 
-    assert why == "it is RUNNING: held by {0} done at 5000 until 61000"
-    for copied in (why, pickle.loads(pickle.dumps(why))):
-        assert in_seconds(copied) == "it is RUNNING: held by {0} done at 5000 until 61.0 s"
+    assert why == queue.why_not("J1") == "it is RUNNING: held by {0} done at 5000 until 61000"
+    assert in_seconds(why) == "it is RUNNING: held by {0} done at 5000 until 61.0 s"
+
+
+def test_a_program_gets_only_plain_strings():
+    """YAML and marshal reject a subclass of str, and an earlier release couldn't unpickle one."""
+    log = EventLog()
+    queue = JobQueue(ManualClock(), log=log)
+    queue.submit("mail")
+    queue.poll("A", 61_000)
+    with pytest.raises(JobQueueError) as refusal:
+        queue.complete("J1", "J1:9")
+
+    texts = [queue.why_not("J1"), str(refusal.value), *refusal.value.args, log.events[-1].detail["message"]]
+    assert {type(text) for text in texts} == {str}
+    assert b"jobqueue.wording" not in pickle.dumps((refusal.value, log.events))
 
 
 class Story:

@@ -11,6 +11,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 import jobqueue
+from jobqueue.queue.operator_calls import explain_state
 from jobqueue.simulation import SCENARIOS, Habits, World
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beat_texts import in_stage_words
@@ -114,19 +115,22 @@ def test_the_log_says_what_the_trace_says(app: Flask, name: str) -> None:
     assert ("Breaks:" in text) is bool([v for v in world.watch.violations if v.invariant.check_event])
 
 
-@pytest.mark.parametrize("position", [1, 2, 5, 6, 8, 14, 19])
+@pytest.mark.parametrize("position", [1, 2, 5, 6, 8, 14])
 def test_a_job_is_told_by_the_queue_itself(app: Flask, position: int) -> None:
     """Where it is and why it isn't handed out, at exactly the step that is shown."""
     client = BoardClient(app, "zombie", position)
     queue = client.board.story.queue(position, client.at)
-    why = in_stage_words(in_seconds(queue.why_not("J1")))
+    view = queue.view("J1")
+    reason = explain_state(view, view.next_run_at - client.at) or queue.why_not("J1")
+    assert reason == queue.why_not("J1")
+    why = in_stage_words(in_seconds(reason))
     for path in ("/jobs/J1", "/drawers/job-J1"):
         assert f"{why[:1].upper()}{why[1:]}" in words(client.page(path))
 
 
 def test_a_finished_job_says_since_when_it_is_done(app: Flask) -> None:
-    client = BoardClient(app, "zombie")
-    assert "It is done, since 45.0 s" in words(client.page("/jobs/J1"))
+    client = BoardClient(app, "zombie", 19)
+    assert "It is done, since 41.0 s" in words(client.page("/jobs/J1"))
 
 
 @pytest.mark.parametrize("name", [name for name, scenario in SCENARIOS.items() if scenario.flaw])

@@ -15,6 +15,7 @@ played branch always has index 0, so a new fork goes to the front and the others
 from collections.abc import Mapping
 from dataclasses import replace
 
+from jobqueue.errors import get_wording
 from jobqueue.simulation import World
 from jobqueue.simulation.saved_runs.free_lab import MAX_JOBS
 from jobqueue.simulation.saved_runs.link import MAX_CODE_CHARS, MAX_RECIPES, encode
@@ -63,7 +64,7 @@ def _add_intervention(so_far: Recipe, verb: str, arguments: Mapping[str, object]
         # If the queue itself rejected the action, that is a recorded event, and the story shows it.
         has_reached_queue = playback.recipe.applied != so_far.applied
         if not has_reached_queue:
-            raise RefusedError(f"Rejected: {in_seconds(str(error))}.") from error
+            raise RefusedError(f"Rejected: {in_seconds(get_wording(error))}.") from error
     else:
         if result is False:  # a method of `World` returns False if it changed nothing, but None is a success
             target = str(next(iter(arguments.values())))  # the first argument is what the action applies to

@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 from flask import Blueprint, abort, render_template, request, url_for
 
 from jobqueue import JobStatus, UnknownJobError
+from jobqueue.queue.operator_calls import explain_state
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beat_texts import in_stage_words
 from jobqueue.simulation.animation.scene import CRASHED, DEAD, FROZEN, READY, RUNNING, WAITING, WORKING, where
@@ -175,14 +176,14 @@ def build_job_context(board: Board, job_id: str) -> dict[str, Any]:
     """Return the template variables for a job's state, history and actions at the displayed step."""
     job = board.scene.jobs.get(job_id)
     try:
-        why_not = board.queue.why_not(job_id)
+        view = board.queue.view(job_id)
         history = board.queue.history(job_id)
     except UnknownJobError:
         job = None
     if job is None:
         abort(404, "There is no such job at this point of the story.")
 
-    view = board.queue.view(job_id)
+    why_not = explain_state(view, view.next_run_at - board.at) or board.queue.why_not(job_id)
     if view.status is JobStatus.SUCCEEDED:  # "it is done: done at" would say it twice
         why_not = message(
             "it is {status}, since {finished_at}", status=view.status, finished_at=view.finished_at

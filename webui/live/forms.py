@@ -7,10 +7,12 @@ from flask import abort, request
 
 from jobqueue import JobStatus
 from jobqueue.arguments import check_text
+from jobqueue.errors import get_wording
 from jobqueue.ids import number_of
+from jobqueue.simulation.units import in_seconds
 from jobqueue.wording import DEADLINE_ADVICE, PAYLOAD_ADVICE, capitalised
 from webui.api.problems import API_FIELD_NAMES
-from webui.live.job_path import format_timestamps
+from webui.live.instants import format_utc
 
 FILTERS = ("status", "type", "tenant", "q")
 _MAX_FILTER_CHARS = 200
@@ -107,7 +109,7 @@ def describe_error(error: Exception) -> str:
     >>> describe_error(ValueError("request_key: is too long"))
     'RequestKey: is too long.'
     """
-    text = format_timestamps(str(error))
+    text = in_seconds(get_wording(error), format_utc)
     for parameter, field in API_FIELD_NAMES.items():
         text = text.replace(f"{parameter}: ", f"{field}: ")
     for advice, replacement in _ADVICE_FOR_OPERATORS.items():

@@ -12,18 +12,12 @@ from typing import NamedTuple
 
 from jobqueue import Attempt, JobStatus, JobView, Outcome, Redrive
 from jobqueue.simulation.drawing.state_diagram import MISS, LifeDiagram, Step
-from jobqueue.simulation.units import in_seconds, seconds
+from jobqueue.simulation.units import seconds
 from jobqueue.transitions import TRANSITIONS
-from webui.live.instants import format_utc
 from webui.live.labels import STATUS_LABELS
 
 MAX_TRANSITIONS = 60
 _LABELS = STATUS_LABELS | {"bury": "give up", MISS: "miss deadline", "retry_dead": "redrive"}
-
-
-def format_timestamps(text: str) -> str:
-    """Return a message of the queue with its millisecond timestamps replaced by UTC dates."""
-    return in_seconds(text, format_utc)
 
 
 class StepRow(NamedTuple):

@@ -15,7 +15,7 @@ from webui.api.calls import get_service
 from webui.live.access import get_operator_grant, live
 from webui.live.forms import parse_dead_filters, parse_job_filters, parse_pagination
 from webui.live.job_details import build_attempts_page, build_payload_preview, list_job_facts
-from webui.live.job_path import build_lifecycle, format_timestamps
+from webui.live.job_path import build_lifecycle
 from webui.live.job_rows import build_cause_row, build_job_row
 from webui.live.labels import STATUS_LABELS, format_count, truncate
 from webui.live.navigation import build_page_url, find_current_notice, get_job_or_404
@@ -145,7 +145,7 @@ def job(job_id: str) -> str:
 
 def _describe_why_job_waits(view: JobView) -> str:
     """Explain why a ready job isn't running, from the queue's reason and the workers' activity."""
-    reason = format_timestamps(get_service().queue.why_not(view.id))
+    reason = get_service().queue.why_not(view.id)
     if view.type in get_service().snapshots.current().untaken:
         return f"{reason}, but no worker has taken type {view.type} in the last minute"
     if reason == IT_IS_NEXT:  # `why_not` doesn't know which types workers take

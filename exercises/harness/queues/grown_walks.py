@@ -19,6 +19,7 @@ T = TypeVar("T")
 
 STEPS = 90
 BACKLOG = 16
+MAX_SHRINKING_STEPS = 2_500
 POLICIES = (Policy(2, 1_000, 1_000), Policy(3, 0, 0), Policy(4, 500, 1_500), Policy(1, 0, 0))
 CYCLES = ("HHHNNL", "LNH", "NHLHN")
 WEIGHTS = {
@@ -62,7 +63,7 @@ def walks(case: Case, family: str, arguments: Collection[str], count: int) -> No
         if number % 2 == 0:  # turns matter only while several jobs wait
             kinds = ["submit"] * BACKLOG + kinds
         if failure := run([_WalkStep(kind, chance.random()) for kind in kinds]):
-            shrinker = Shrinker(case, run, failure)
+            shrinker = Shrinker(case, run, failure, MAX_SHRINKING_STEPS)
             shrinker.drop_chunks_of_steps(failure.broken.how)
             failure = shrinker.finish()
             case.shows_hidden = True

@@ -22,7 +22,7 @@ from jobqueue.simulation.animation.source import WorldSource
 from jobqueue.simulation.saved_runs.playback import Playback
 from jobqueue.simulation.saved_runs.recipe import MAX_ENTRIES, MAX_STORY_MILLIS, Recipe, has_room
 from jobqueue.simulation.scenario import Scenario
-from jobqueue.simulation.units import in_seconds, seconds
+from jobqueue.simulation.units import seconds
 from jobqueue.simulation.worker import WorkerState
 from jobqueue.simulation.world import World
 
@@ -271,6 +271,4 @@ def _describe_why_story_ended(world: World) -> str:
     if all(worker.state in {WorkerState.CRASHED, WorkerState.FROZEN} for worker in world.workers.values()):
         # `why_not` can't be used: a flawed queue that sweeps only in polls may not have noticed this job.
         return f"{ready[0]} is ready, but no worker is awake to poll. Wake or restart one."
-    return (
-        f"{ready[0]} is ready, but the queue is holding it back: {in_seconds(world.queue.why_not(ready[0]))}."
-    )
+    return f"{ready[0]} is ready, but the queue is holding it back: {world.queue.why_not(ready[0])}."

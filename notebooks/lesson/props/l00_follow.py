@@ -154,9 +154,7 @@ def _build_worker_row(attempt: Attempt | None) -> list[str]:
         return ["clock", "No worker", "has been started"]
     if attempt is None:
         return ["idle", "The worker is idle", "it's waiting for the next job"]
-    holder = WORKERS.get(attempt.worker_id) or WORKERS.get("")
-    # An attempt from before a restart belongs to the process that was killed.
-    if holder and holder.is_running and holder.started_at <= attempt.started_at:
+    if any(worker.has_taken(attempt) for worker in _list_running_workers()):
         return ["working", "The worker is working", "it's running your handler"]
     return ["idle", "The worker is idle", "it's waiting for a lease to expire"]
 

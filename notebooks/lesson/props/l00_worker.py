@@ -23,7 +23,7 @@ from typing import IO
 from exercises.grader.judging.answers import FOLDER
 from exercises.system.files import remove
 from exercises.system.process_groups import build_new_process_group_options
-from jobqueue import JobQueue, SystemClock
+from jobqueue import Attempt, JobQueue, SystemClock
 from jobqueue.installation import NO_COLORS
 from jobqueue.wording import WORKS_ON
 from lesson.cell_errors import LessonError
@@ -34,7 +34,7 @@ from lesson.workplace import folder
 _MAX_START_SECONDS = 120
 _MADE_BY_CELLS = ("jobs.db", "jobs.db-wal", "jobs.db-shm", "mails.txt", "Ada.txt", "Bo.txt", "Cy.txt")
 """What a fresh start deletes, beside the reports. Learners' older copies name a report after its person."""
-_TIME_AND_NAME = re.compile(r"^\d{4}-\d\d-\d\dT\S+ (\S+: )?")
+_TIME_AND_NAME = re.compile(r"^\d{4}-\d\d-\d\dT\S+ (?:(?P<name>\S+): )?")
 """Matches the timestamp and the worker's name at the start of a line of its log."""
 
 # The worker exits when the pipe from the kernel closes. The system closes it however the kernel ends.
@@ -58,14 +58,13 @@ class WorkerProcess:
     Attributes:
         arguments: the words of its command after `jobkit`.
         log: what the worker has printed since its start, without the time and its name.
-        started_at: when its latest process was started, on the queue's clock.
         was_killed: whether a cell ended it, as opposed to an error of its own.
     """
 
     def __init__(self) -> None:
         self.arguments: list[str] = []
         self.log: list[str] = []
-        self.started_at = 0
+        self._started_at = 0
         self.was_killed = False
         self._process: subprocess.Popen[str] | None = None
         self._output: _Output | None = None
@@ -81,6 +80,11 @@ class WorkerProcess:
         """
         return self._process is not None and self._output is not None and not self._output.has_ended.is_set()
 
+    def has_taken(self, attempt: Attempt) -> bool:
+        """Return whether this attempt belongs to the worker's present process, and not to one before it."""
+        is_its_name = self._output is not None and self._output.worker_id == attempt.worker_id
+        return is_its_name and self._started_at <= attempt.started_at
+
     def start(self) -> None:
         """Start a new process in place of the old one, and wait until it polls.
 
@@ -88,7 +92,7 @@ class WorkerProcess:
             LessonError: the worker didn't start. The message includes its log.
         """
         self.kill()
-        self.started_at = SystemClock().now()
+        self._started_at = SystemClock().now()
         self._process = _spawn_jobkit(self.arguments)
         self._output = _Output(self._process)  # a new one: the last process's thread can still be writing
         self.log = self._output.lines
@@ -154,6 +158,7 @@ class _Output:
 
     def __init__(self, process: "subprocess.Popen[str]") -> None:
         self.lines: list[str] = []
+        self.worker_id: str | None = None
         self.is_ready_or_ended = threading.Event()
         self.has_ended = threading.Event()
         threading.Thread(target=self._collect_lines, args=[process.stdout], daemon=True).start()
@@ -163,6 +168,8 @@ class _Output:
             for line in stdout:
                 self.lines.append(_TIME_AND_NAME.sub("", line.rstrip()))
                 if self.lines[-1].startswith(WORKS_ON):  # `jobkit worker` prints this when it has started
+                    if prefix := _TIME_AND_NAME.match(line):
+                        self.worker_id = prefix["name"]
                     self.is_ready_or_ended.set()
         self.has_ended.set()
         self.is_ready_or_ended.set()
