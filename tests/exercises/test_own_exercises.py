@@ -332,7 +332,7 @@ def settings(own, tmp_path, monkeypatch):
         ),
         ("exercise.toml", "points = 4", "", "exercise.toml: task 1 has no `points`"),
         ("exercise.toml", "story =", "Story =", "no `story`, .*; happy_path has the unknown key `Story`"),
-        ("exercise.toml", "promise =", "promis =", "'promise' is missing$"),
+        ("exercise.toml", "promise =", "Promise =", "'promise' is missing$"),
         ("exercise.toml", "[[tasks]]", "[tasks]", "with double brackets"),
         ("exercise.toml", "story =", "calls =", r"\[1.happy_path\] has no `story`, and checks.py doesn't pass"),
         ("mutants.toml", "killed_by =", "killedby =", "mutants.toml: .*killed_?by"),
