@@ -107,6 +107,7 @@ def play(page, site, clock):
     devtools.send("Animation.setPlaybackRate", {"playbackRate": 0})
     camera = Camera(page, clock)
     camera.press("#freeze-A")
+    camera.wait(600)  # the first frame is also the still picture, so its caption must have faded in
     camera.frames.clear()  # the caption before that press continues the tour's earlier steps
     camera.wait_for("Now wake")
     camera.wait(2600)

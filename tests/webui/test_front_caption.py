@@ -14,7 +14,7 @@ ALL_CURED = ".".join(f"{trouble}-cured" for trouble in TROUBLES)
 PAID_TWICE = "freeze A; 8; wake A; hold"
 
 
-def picture_after(script):
+def world_after(script):
     """Play moves on an unguided world. A number waits that many seconds, and "hold" until the clock is held."""
     world = FrontWorld(is_guided=False)
     for move in script.split("; "):
@@ -25,7 +25,11 @@ def picture_after(script):
             world.run(5 * int(move))
         else:
             world.play(move)
-    return build_picture_context(world)
+    return world
+
+
+def picture_after(script):
+    return build_picture_context(world_after(script))
 
 
 @pytest.mark.parametrize(
@@ -117,3 +121,11 @@ def test_a_new_world_asks_for_the_next_trouble(cards, page, asked, has_ended, sa
 @pytest.mark.parametrize("what", ["cancelled", "not cancelled", "taken back"])
 def test_a_message_escapes_the_names_in_it(what):
     assert "<blink>" not in render_message(Advice(FrontWorld(), News(what, job_id="<blink>", worker="<blink>")))
+
+
+@pytest.mark.parametrize("move", ["show options", "close", "again", "wake A", "bank on"])
+def test_without_the_tour_any_move_restarts_the_clock_after_a_double_payment(move):
+    world = world_after(PAID_TWICE)
+    assert world.is_stopped
+    world.play(move)
+    assert not world.is_stopped
