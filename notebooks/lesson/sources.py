@@ -9,6 +9,7 @@ from typing import NamedTuple
 from jobqueue import Event, EventKind, EventLog, JobQueue, ManualClock
 from jobqueue.display.past import stored_events
 from jobqueue.display.snapshot import time_to_show
+from jobqueue.events import Detail
 from jobqueue.memory import MemoryStore
 from jobqueue.simulation import World
 from jobqueue.simulation.timeline import Timeline, timeline
@@ -112,4 +113,6 @@ def _shift_event_times(start: int, event: Event) -> Event:
     instants = {
         key: at - start for key, at in event.detail.items() if key in _TIMESTAMP_KEYS and at is not None
     }
-    return replace(event, at=event.at - start, detail={**event.detail, **instants})
+    detail = Detail({**event.detail, **instants})
+    detail.wording = getattr(event.detail, "wording", "")
+    return replace(event, at=event.at - start, detail=detail)

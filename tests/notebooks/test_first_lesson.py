@@ -157,7 +157,7 @@ def test_a_worker_is_drawn_at_work_only_on_its_own_present_attempt(learner):
         f"pathlib.Path('tasks.py').write_text({ENDLESS_HANDLER!r})",
         "queue = open_queue('sqlite:///jobs.db'); queue.submit('report'); queue.submit('other')",
         "queue.poll('me', 60_000, types=['other'])",
-        """worker = lesson.start('jobkit worker --handlers tasks --db sqlite:///jobs.db --id "C"')""",
+        """worker = lesson.start('jobkit worker --handlers tasks --db sqlite:///jobs.db --id "my worker"')""",
         "while not queue.history('J1'): time.sleep(0.01)",
     )
     states = "print(*(_build_worker_row(queue.history(job)[-1])[0] for job in ('J1', 'J2')))"

@@ -8,7 +8,7 @@ import lesson  # type: ignore[import-not-found]
 import pytest
 from lesson.props import l00_setup  # type: ignore[import-not-found]
 
-from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy, lifecycle
+from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPolicy, lifecycle
 from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
 
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
@@ -187,3 +187,13 @@ def test_an_old_python_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     """Before 3.11 the kit says which Python to install."""
     monkeypatch.setattr(l00_setup, "_MIN_PYTHON", (99, 0))
     assert "MISSING  Python      needed for everything. Install Python 3.11" in lesson.installed().text
+
+
+def test_a_queues_story_gives_a_rejections_times_in_seconds():
+    clock = ManualClock()
+    queue = JobQueue(clock, log=EventLog())
+    queue.submit("mail", deadline_millis=2500)
+    clock.advance(3000)
+    with pytest.raises(IllegalStateError):
+        queue.retry_dead("J1")
+    assert "its deadline 2.5 s is not after 3.0 s" in lesson.story(queue).text

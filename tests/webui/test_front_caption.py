@@ -129,3 +129,11 @@ def test_without_the_tour_any_move_restarts_the_clock_after_a_double_payment(mov
     assert world.is_stopped
     world.play(move)
     assert not world.is_stopped
+
+
+def test_a_freeze_while_the_clock_is_held_adds_no_job():
+    world = world_after(PAID_TWICE)
+    newest = world.queue.list_jobs(limit=1)[0].id
+    world.play("freeze A")
+    assert world.workers["A"].state == "frozen"
+    assert world.queue.list_jobs(limit=1)[0].id == newest
