@@ -57,7 +57,7 @@ def replay_mistake(exercise, mistake_id):
 
 # These have hidden inputs, hundreds of calls, or a loop that runs inside the answer's process.
 NOT_REPLAYED = {
-    "ex05": {"its_own_list"},
+    "ex05": {"its_own_list", "attempts_compared_with_is"},
     "ex07": {"dead_by_text", "doublings_limited", "renewal_may_shorten"},
     "ex17": {"dead_by_text", "doublings_limited", "backoff_overflows"},
     "ex19": {
