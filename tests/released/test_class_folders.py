@@ -10,8 +10,8 @@ import sys
 import pytest
 
 from exercises.course import IDEAS
-from exercises.files import write_whole
 from exercises.grader.progress.progress_file import Progress
+from exercises.system.files import write_whole
 from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import NOTEBOOKS, ROOT
 from tests.notebooks.first_lesson import Learner
