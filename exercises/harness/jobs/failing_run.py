@@ -89,21 +89,17 @@ def deciding_lines(lines: list[Line], marked: Line, harm: Harm) -> Iterator[Line
         if line.fault:
             yield line
             # What the attempt had just done, and what it leaves to the retry.
-            earlier = [step for step in lines[:index] if step.name and _is_same_attempt(step, line)]
+            earlier = [step for step in lines[:index] if step.name and step.is_same_attempt(line)]
             yield from earlier[-CONTEXT_STEPS:]
             yield from [step for step in earlier if step.name == CHECKPOINT][-1:]
 
     steps = [line for line in lines[: _find_line_index(marked, lines)] if line.name]
     # Which job the harmful attempt has taken, where it has started, and what it has found there.
-    yield next(line for line in lines if _is_same_attempt(line, marked))
-    yield from [step for step in steps if _is_same_attempt(step, marked)][:CONTEXT_STEPS]
+    yield next(line for line in lines if line.is_same_attempt(marked))
+    yield from [step for step in steps if step.is_same_attempt(marked)][:CONTEXT_STEPS]
     clues = [step for step in steps if _line_matches_pattern(harm.clue, step)]
-    changes_by_others = [step for step in steps if step.changed and not _is_same_attempt(step, marked)]
+    changes_by_others = [step for step in steps if step.changed and not step.is_same_attempt(marked)]
     yield from clues[-MAX_CLUES:] or changes_by_others[-1:]
-
-
-def _is_same_attempt(line: Line, other: Line) -> bool:
-    return (line.job, line.attempt) == (other.job, other.attempt)
 
 
 def _line_matches_pattern(pattern: str, line: Line) -> bool:

@@ -13,7 +13,7 @@ checks such a dict and fills in the defaults.
 from dataclasses import dataclass
 from typing import Any
 
-from jobqueue.simulation.saved_runs.parameters import Parameter, Unit, packed, unpacked
+from jobqueue.simulation.saved_runs.parameters import Parameter, Unit, packed, require_list, unpacked
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from jobqueue.simulation.scenario import Habits, Mishap, MishapKind, Outage, Scenario, Task
 
@@ -145,7 +145,7 @@ class FreeLab:
         tables = ("tasks", "workers", "outages", "durations")
         if not isinstance(values, dict) or not values.keys() <= set(tables):
             raise ValueError("a free lab has tasks, workers, outages and durations")
-        rows = {name: _require_row_list(values.get(name, [])) for name in tables}
+        rows = {name: require_list(values.get(name, []), MAX_ROWS) for name in tables}
         return cls(
             tasks=tuple(Task(**unpacked(row, TASKS)) for row in rows["tasks"]),
             workers=tuple(unpacked_worker(row) for row in rows["workers"]),
@@ -160,12 +160,6 @@ def is_hopeless(delay_millis: int, deadline_millis: int | None) -> bool:
     No queue accepts such a job.
     """
     return deadline_millis is not None and deadline_millis <= delay_millis
-
-
-def _require_row_list(value: object) -> list[Any]:
-    if not isinstance(value, list) or len(value) > MAX_ROWS:
-        raise ValueError(f"expected a list of at most {MAX_ROWS}")
-    return value
 
 
 def _parse_duration_row(row: object) -> tuple[str, int]:

@@ -16,7 +16,7 @@ from hashlib import sha256
 from typing import Any
 
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
-from jobqueue.simulation.saved_runs.parameters import packed, unpacked
+from jobqueue.simulation.saved_runs.parameters import packed, require_list, unpacked
 from jobqueue.simulation.saved_runs.recipe import (
     MAX_INTERVENTIONS,
     MAX_STORY_MILLIS,
@@ -209,7 +209,7 @@ def _parse_recipe(row: object) -> Recipe:
     if not isinstance(name, str) or name not in {FREE, *SCENARIOS, *VARIANTS}:
         raise LookupError(f"no scenario is called {str(name)[:40]!a}")
 
-    intervention_rows = _require_bounded_list(MAX_INTERVENTIONS, row.get("did", []))
+    intervention_rows = require_list(row.get("did", []), MAX_INTERVENTIONS)
     interventions = tuple(_parse_intervention(item) for item in intervention_rows)
     at = _require_non_negative_int(row.get("at", 0))
     free = None if row.get("free") is None else FreeLab.unpacked(row["free"])
@@ -231,12 +231,6 @@ def _parse_intervention(row: object) -> Intervention:
     if len(parameters) == 1:
         arguments = {parameters[0].name: arguments}
     return Intervention.of(_require_non_negative_int(at), verb, unpacked(arguments, parameters))
-
-
-def _require_bounded_list(max_length: int, rows: object) -> list[Any]:
-    if not isinstance(rows, list) or len(rows) > max_length:
-        raise ValueError(f"expected a list of at most {max_length}")
-    return rows
 
 
 def _require_non_negative_int(value: object) -> int:

@@ -113,3 +113,10 @@ def unpacked(values: object, parameters: Iterable[Parameter]) -> dict[str, Any]:
         if name not in known:
             raise ValueError(f"unknown name {str(name)[:40]!a}; the known ones are {', '.join(known)}")
     return {name: parameter.check(values.get(name, parameter.default)) for name, parameter in known.items()}
+
+
+def require_list(rows: object, max_length: int) -> list[Any]:
+    """Return `rows` if it's a list of at most `max_length` items, and raise `ValueError` otherwise."""
+    if not isinstance(rows, list) or len(rows) > max_length:
+        raise ValueError(f"expected a list of at most {max_length}")
+    return rows

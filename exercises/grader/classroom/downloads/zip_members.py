@@ -45,16 +45,9 @@ def list_members_to_read(archive: zipfile.ZipFile) -> list[ZipMember]:
         if is_folder or any(map(is_hidden_or_tool_file, parts)) or is_inside(parts, kit_folders):
             continue
         # In a clone, a file's time is that of the checkout.
-        saved_at = None if is_inside(parts[:-1], git_clones) else _read_modified_time(info)
+        saved_at = None if is_inside(parts[:-1], git_clones) else to_local_timestamp(*info.date_time)
         members.append(ZipMember(info, parts, saved_at))
     return members
-
-
-def _read_modified_time(info: zipfile.ZipInfo) -> float | None:
-    try:
-        return datetime(*info.date_time).timestamp()  # noqa: DTZ001  a zip file has the local time
-    except (ValueError, OverflowError, OSError):
-        return None
 
 
 def _split_member_path(member: zipfile.ZipInfo) -> PathParts:
@@ -76,3 +69,14 @@ def normalize_path(name: str) -> str:
     except UnicodeEncodeError:  # unpacked on Linux from a Windows zip file
         name = os.fsencode(name).decode("cp437")
     return unicodedata.normalize("NFC", name.replace("\\", "/"))
+
+
+def to_local_timestamp(*date_and_time: int) -> float | None:
+    """Convert a local year, month, day, hour and so on to seconds since the epoch.
+
+    Return None if there is no such date.
+    """
+    try:
+        return datetime(*date_and_time).timestamp()  # type: ignore[arg-type]  # noqa: DTZ001  the teacher's time zone
+    except (ValueError, OverflowError, OSError):
+        return None

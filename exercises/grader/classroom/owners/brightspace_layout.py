@@ -10,7 +10,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 
 from exercises.grader.classroom.downloads.download import DownloadListing
-from exercises.grader.classroom.owners.uploads import Upload, find_matching_files, to_local_timestamp
+from exercises.grader.classroom.downloads.zip_members import to_local_timestamp
+from exercises.grader.classroom.owners.uploads import Upload, find_matching_files
 
 BRIGHTSPACE_NAME = re.compile(
     r"""

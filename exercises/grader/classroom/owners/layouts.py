@@ -15,6 +15,7 @@ from typing import NamedTuple
 from exercises.grader.classroom.downloads.download import DownloadListing
 from exercises.grader.classroom.downloads.file_names import EXERCISE
 from exercises.grader.classroom.downloads.spelling import normalize_spaces
+from exercises.grader.classroom.downloads.zip_members import to_local_timestamp
 from exercises.grader.classroom.owners.brightspace_layout import read_brightspace_uploads
 from exercises.grader.classroom.owners.gradescope_layout import read_gradescope_uploads
 from exercises.grader.classroom.owners.uploads import (
@@ -22,7 +23,6 @@ from exercises.grader.classroom.owners.uploads import (
     Upload,
     are_minority_of_files,
     find_matching_files,
-    to_local_timestamp,
 )
 from exercises.grader.judging.answers import source_of
 

@@ -3,7 +3,6 @@
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import datetime
 from pathlib import PurePosixPath
 from typing import NamedTuple
 
@@ -85,14 +84,3 @@ def find_matching_files(listing: DownloadListing, pattern: re.Pattern[str]) -> l
 def are_minority_of_files(hits: Sequence[PathMatch], listing: DownloadListing) -> bool:
     """Return whether a pattern matches less than half of the download's files, and so may match by chance."""
     return len(hits) < len(listing.files) / 2
-
-
-def to_local_timestamp(*date_and_time: int) -> float | None:
-    """Convert a local year, month, day, hour and so on to seconds since the epoch.
-
-    Return None if there is no such date.
-    """
-    try:
-        return datetime(*date_and_time).timestamp()  # type: ignore[arg-type]  # noqa: DTZ001  the teacher's time zone
-    except (ValueError, OverflowError, OSError):
-        return None
