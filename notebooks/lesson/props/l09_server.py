@@ -10,6 +10,12 @@ from typing import Any
 
 from exercises.system.postgres_server import schema
 
+# Words in the results, which `l09_locks.py` reads. The recorded run has them too.
+DONE = "done"
+NO_ROW = "no row"
+WAITS_FOR = "waits for "
+THEN = ", then "
+
 _ADMIN = "setup"
 _LOCK_TIMEOUT_MILLIS = 300
 """A statement that has to wait for another session is ended after this time, so that the cell goes on."""
@@ -47,9 +53,9 @@ class PostgresSessions:
         except psycopg.Error as error:
             return str(error).partition("\n")[0]
         if cursor.description is None:
-            return "done"
+            return DONE
         rows = [" ".join(map(str, row)) for row in cursor.fetchall()]
-        return ", ".join(rows) or "no row"
+        return ", ".join(rows) or NO_ROW
 
     def run_and_unblock(
         self, session: str, sql: str, values: Sequence[object], other: str, other_sql: str
@@ -69,8 +75,8 @@ class PostgresSessions:
                 while not wait([result], timeout=0.01).done:
                     if not waited and self.run(_ADMIN, blocked_query) == "True":
                         other_result = self.run(other, other_sql)
-                        cause = other_sql if other_result == "done" else other_result
-                        waited = f"waits for {other}'s {cause}, then "
+                        cause = other_sql if other_result == DONE else other_result
+                        waited = f"{WAITS_FOR}{other}'s {cause}{THEN}"
             except KeyboardInterrupt:
                 self._get_connection(session).cancel()
                 raise
