@@ -361,6 +361,11 @@ def test_a_quoted_limit_that_has_worked_still_loads(settings):
     text = settings.read_text(encoding="utf-8")
     settings.write_text(text.replace("[[tasks]]", '[limits]\noutput_kilobytes = "512"\n[[tasks]]'), "utf-8")
     assert load(settings.parent).points == 4
+    assert load(settings.parent).limits.output_kilobytes == 512
+
+    settings.write_text(settings.read_text(encoding="utf-8").replace('"512"', '"512 KB"'), "utf-8")
+    with pytest.raises(BadExerciseError, match="`output_kilobytes` must be a number without quotes"):
+        load(settings.parent)
 
 
 def test_the_other_exercises_work_until_a_typo_is_repaired(settings, tmp_path):
