@@ -416,6 +416,31 @@ def test_stop_ends_an_endless_cell_even_after_a_reload(learner):
 
 
 @pytest.mark.weekly
+def test_a_cell_that_runs_by_itself_can_be_stopped_only_after_a_while(learner):
+    """Otherwise a click that was meant for Continue would interrupt it."""
+    learner.open("02")
+    learner.walk("02", until_cell="a-polls")  # a guess follows
+    learner.page.evaluate(
+        """() => {
+          const main = document.querySelector(".jobkit-lesson .jobkit-main");
+          window.states = [];
+          new MutationObserver(() => {
+            const state = `${main.firstChild.textContent}, disabled: ${main.ariaDisabled}`;
+            if (state !== states.at(-1)) states.push(state);
+          }).observe(main, { subtree: true, childList: true, attributes: true });
+        }"""
+    )
+    hang_next_cell = "get_ipython().events.register('pre_run_cell', lambda _: exec('while True: pass'))"
+    learner.rewrite("a-polls", hang_next_cell)
+    learner.page.keyboard.press("Shift+Enter")
+
+    last_states = ["■ Stop, disabled: true", "■ Stop, disabled: false"]
+    until(lambda: learner.page.evaluate("states.slice(-2)") == last_states)
+    learner.main.click()
+    assert learner.read()["main"] != "■ Stop"
+
+
+@pytest.mark.weekly
 def test_a_lesson_reopens_at_its_place_and_catches_up_after_a_restart(learner):
     learner.change_file("03", lambda _, by_id: by_id["imports"].update(source=by_id["imports"].source + " "))
     learner.open("03")

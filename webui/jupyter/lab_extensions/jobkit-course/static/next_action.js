@@ -26,7 +26,8 @@ function describeKernel(lesson) {
   const isSettingUp = running && cells.role(running) === "setup" && cells.isHelper(running);
   if (!runs.isBusy || isSettingUp) return undefined;
   // The second click of a double click on Run must not stop the cell.
-  return { status: "A cell is running…", label: "■ Stop", onClick: (click) => click.detail < 2 && lesson.stop(), onKey() {} };
+  const stop = (click) => click.detail < 2 && lesson.stop();
+  return { status: "A cell is running…", label: "■ Stop", onClick: lesson.canStop ? stop : undefined, onKey() {} };
 }
 
 function describeTarget(lesson) {
