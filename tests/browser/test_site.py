@@ -14,7 +14,7 @@ from tests.browser.built_site import OnlyFiles, finish_lesson
 from tests.browser.conftest import ALL_LOOKS, check_access, list_loaded_fonts, visit
 from tests.notebooks.conftest import ROOT
 from tests.patience import until
-from tests.released.sources import KEPT
+from tests.stored.samples import KEPT
 from tests.webui.next_steps import CASES, STEPS, Case
 from webui.site.files import SiteWriter
 from webui.site.pages import Site, create_static_board

@@ -155,7 +155,7 @@ def test_a_moved_page_keeps_its_old_address(board, name):
 
 
 def test_each_link_of_a_released_lesson_leads_to_its_heading():
-    lessons = (reference.DOCS.parent / "tests/released/lessons.txt").read_text(encoding="utf-8")
+    lessons = (reference.DOCS.parent / "tests/stored/lessons.txt").read_text(encoding="utf-8")
     links = set(re.findall(r'"docs/([\w/-]+\.md)#?([\w-]*)"', lessons))
     assert ("other-queues.md", "on-redis") in links
     for name, anchor in links:

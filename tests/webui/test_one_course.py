@@ -14,7 +14,7 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.built import DIGESTS, SOLVED, SOLVED_EIGHT, digest
 from exercises.grader.progress.outlook import outlook
 from exercises.grader.progress.progress_file import Progress
-from tests.released.sources import KEPT
+from tests.stored.samples import KEPT
 from tests.webui.course_steps import build_up_to, continues_with, jobkit, lesson
 from tests.webui.exercise_tab import Page
 from tests.webui.next_steps import CASES, Case

@@ -14,7 +14,7 @@ from exercises.grader.progress.outlook import after_pass, outlook
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises import own_queue_stages
 from tests.exercises.grown_queue_stages import after_task
-from tests.released.sources import KEPT
+from tests.stored.samples import KEPT
 from tests.webui.course_steps import (
     FIRST_PATH,
     add_teachers_exercise,

@@ -17,7 +17,7 @@ from exercises.grader.progress.progress_file import Progress
 from tests.exercises import grown_queue_stages
 from tests.exercises.browser_grading import NEEDS_A_TIMER, timer_ticks
 from tests.exercises.own_queue_stages import STARTER, after_task
-from tests.released.sources import KEPT
+from tests.stored.samples import KEPT
 from webui.site import bridge
 from webui.site.own_queue import Board
 from webui.site.pages import Site
