@@ -86,7 +86,7 @@ class DeadLetterCalls(CoreQueue):
         expected = expected_redrive_generation
         if expected is not None:
             expected = check_integer("expected_redrive_generation", expected, low=0)
-        with self._delivery, self._queue_lock, self._transaction(Access(job_id, "redrive")):
+        with self._delivery, self._lock, self._transaction(Access(job_id, "redrive")):
             now = self._read_clock_and_expire()
             job = self._find(job_id)
             check_version(job, expected)
@@ -153,7 +153,7 @@ class DeadLetterCalls(CoreQueue):
         """
         unique_ids = each_once(ids)
         spread_millis = check_integer("spread_millis", spread_millis, low=0)
-        with self._delivery, self._queue_lock, self._transaction(Access(operation="redrivable", reads=True)):
+        with self._delivery, self._lock, self._transaction(Access(operation="redrivable", reads=True)):
             self._read_clock_and_expire()
             plan = planned(unique_ids, self._store.find(unique_ids), self._now, spread_millis)
             return [Redrivable(step.job_id, step.skip_reason) for step in plan]
@@ -161,7 +161,7 @@ class DeadLetterCalls(CoreQueue):
     def redrives(self, job_id: str) -> list[Redrive]:
         """Return the job's redrives, oldest first."""
         job_id = check_string("job_id", job_id)
-        with self._delivery, self._queue_lock, self._transaction(Access(job_id, "redrives", reads=True)):
+        with self._delivery, self._lock, self._transaction(Access(job_id, "redrives", reads=True)):
             self._read_clock_and_expire()
             return self._store.redrives(self._find(job_id))
 
@@ -170,7 +170,7 @@ class DeadLetterCalls(CoreQueue):
 
         `text` works like the `q` of `list_jobs`. The web UI uses this.
         """
-        with self._delivery, self._queue_lock, self._transaction(READING):
+        with self._delivery, self._lock, self._transaction(READING):
             self._read_clock_and_expire()
             return self._store.deaths(numbers, text)
 
@@ -179,7 +179,7 @@ class DeadLetterCalls(CoreQueue):
 
         The latest comes first. The web UI uses this.
         """
-        with self._delivery, self._queue_lock, self._transaction(READING):
+        with self._delivery, self._lock, self._transaction(READING):
             self._read_clock_and_expire()
             return self._store.last_redriven_starts(type_, self._now)
 
@@ -202,7 +202,7 @@ class DeadLetterCalls(CoreQueue):
         """
         with (
             self._delivery,
-            self._queue_lock,
+            self._lock,
             self._transaction(Access(operation="redrive", job_ids=set(ids), redrives=skips_locked)),
         ):
             self._read_clock_and_expire()

@@ -43,7 +43,7 @@ class KeyCalls(CoreQueue):
             self._run_at_check.warn_if_seconds(run_at_millis)
         if connection is not None:
             return self._submit_in_transaction(connection, request)
-        with self._delivery, self._queue_lock, self._transaction(access_of_submits(request)):
+        with self._delivery, self._lock, self._transaction(access_of_submits(request)):
             self._read_clock_and_expire()
             return self._accept_once(request, self._now)
 

@@ -46,14 +46,14 @@ class OperatorCalls(CoreQueue):
     def payload(self, job_id: str) -> str:
         """Return the job's payload."""
         job_id = check_string("job_id", job_id)
-        with self._delivery, self._queue_lock, self._transaction(Access(job_id, "payload", reads=True)):
+        with self._delivery, self._lock, self._transaction(Access(job_id, "payload", reads=True)):
             self._read_clock_and_expire()
             return self._find(job_id).payload
 
     def traceback(self, job_id: str) -> str | None:
         """Return the traceback of the job's last reported failure, or None."""
         job_id = check_string("job_id", job_id)
-        with self._delivery, self._queue_lock, self._transaction(Access(job_id, "traceback", reads=True)):
+        with self._delivery, self._lock, self._transaction(Access(job_id, "traceback", reads=True)):
             self._read_clock_and_expire()
             return self._find(job_id).traceback
 
@@ -65,7 +65,7 @@ class OperatorCalls(CoreQueue):
     def history(self, job_id: str) -> list[Attempt]:
         """Return one record for each delivery of the job, oldest first."""
         job_id = check_string("job_id", job_id)
-        with self._delivery, self._queue_lock, self._transaction(Access(job_id, "history", reads=True)):
+        with self._delivery, self._lock, self._transaction(Access(job_id, "history", reads=True)):
             self._read_clock_and_expire()
             return self._store.attempts(self._find(job_id))
 
@@ -100,7 +100,7 @@ class OperatorCalls(CoreQueue):
             before=None if after is None else check_job_id("after", after),
             limit=check_integer("limit", limit, low=1, high=1000),
         )
-        with self._delivery, self._queue_lock, self._transaction(LISTING):
+        with self._delivery, self._lock, self._transaction(LISTING):
             self._read_clock_and_expire()
             return [view_of(job, self._store.blocked_by(job, self._now)) for job in self._store.search(search)]
 
@@ -109,7 +109,7 @@ class OperatorCalls(CoreQueue):
 
         `JobView.hold`, the reason why a ready job is held back, isn't filled in. The web UI uses this.
         """
-        with self._delivery, self._queue_lock, self._transaction(LISTING):
+        with self._delivery, self._lock, self._transaction(LISTING):
             self._read_clock_and_expire()
             return list(map(view_of, self._store.find(ids)))
 
@@ -118,7 +118,7 @@ class OperatorCalls(CoreQueue):
 
         The web UI uses this.
         """
-        with self._delivery, self._queue_lock, self._transaction(LISTING):
+        with self._delivery, self._lock, self._transaction(LISTING):
             self._read_clock_and_expire()
             return self._store.versions(search)
 
@@ -127,20 +127,20 @@ class OperatorCalls(CoreQueue):
 
         The web UI uses this.
         """
-        with self._delivery, self._queue_lock, self._transaction(READING):
+        with self._delivery, self._lock, self._transaction(READING):
             self._read_clock_and_expire()
             return self._store.types_attempted_since(self._now - within_millis)
 
     def stats(self) -> Stats:
         """Return a consistent snapshot of the statistics. An in-memory queue reads every job to compute it."""
-        with self._delivery, self._queue_lock, self._transaction(COUNTING):
+        with self._delivery, self._lock, self._transaction(COUNTING):
             self._read_clock_and_expire()
             return self._store.stats(self._recorder.counts, self._now)
 
     def next_up(self, n: int) -> list[str]:
         """Return the ids of the jobs that the next `n` polls would get right now, without leasing them."""
         n = check_integer("n", n, low=0)
-        with self._delivery, self._queue_lock, self._transaction(READING):
+        with self._delivery, self._lock, self._transaction(READING):
             self._read_clock_and_expire()
             return [id_of(number) for number in self._store.next_up(n, self.max_attempts)]
 
@@ -150,7 +150,7 @@ class OperatorCalls(CoreQueue):
         A queue in a database reads only the next 2,000 scheduled changes, so it can return fewer times.
         """
         n = check_integer("n", n, low=0)
-        with self._delivery, self._queue_lock, self._transaction(READING):
+        with self._delivery, self._lock, self._transaction(READING):
             self._read_clock_and_expire()
             return self._store.waiting_until(n, self._now)
 
@@ -159,7 +159,7 @@ class OperatorCalls(CoreQueue):
         job_id = check_string("job_id", job_id)
         with (
             self._delivery,
-            self._queue_lock,
+            self._lock,
             self._transaction(Access(job_id, "why_not", reads=True, needs="types")),
         ):
             now = self._read_clock_and_expire()
@@ -177,7 +177,7 @@ class OperatorCalls(CoreQueue):
 
         The messages are the same as those of `why_not`.
         """
-        with self._delivery, self._queue_lock, self._transaction(READING):
+        with self._delivery, self._lock, self._transaction(READING):
             self._read_clock_and_expire()
             return sorted(self._store.limits_reached())
 
@@ -193,13 +193,13 @@ class OperatorCalls(CoreQueue):
 
     def paused(self) -> list[str]:
         """Return the names of the paused job types, sorted."""
-        with self._delivery, self._queue_lock, self._transaction(READING):
+        with self._delivery, self._lock, self._transaction(READING):
             self._read_clock_and_expire()
             return self._store.paused()
 
     def sweep(self) -> int:
         """Expire the leases and deadlines that have passed, and return how many there were."""
-        with self._delivery, self._queue_lock, self._transaction(CHANGING):
+        with self._delivery, self._lock, self._transaction(CHANGING):
             self._read_clock()
             return self._expire_due()
 
@@ -215,7 +215,7 @@ class OperatorCalls(CoreQueue):
         access = Access(operation="prune", needs="finished")
         removed = 0
         try:
-            with self._delivery, self._queue_lock, self._transaction(access):
+            with self._delivery, self._lock, self._transaction(access):
                 self._read_clock_and_expire()
                 for job in self._store.prunable(keep, self._now, dead=dead):
                     self._drop(job, self._now)  # a store lets others in between: by then time may have gone on
@@ -228,7 +228,7 @@ class OperatorCalls(CoreQueue):
 
     def _set_paused(self, type_: str, *, paused: bool) -> None:
         type_ = check_name("type", type_)
-        with self._delivery, self._queue_lock, self._transaction(Access(needs="types")):
+        with self._delivery, self._lock, self._transaction(Access(needs="types")):
             self._read_clock_and_expire()
             if self._store.set_paused(type_, paused=paused):
                 self._recorder.paused(type_, self._now, EventKind.PAUSED if paused else EventKind.RESUMED)

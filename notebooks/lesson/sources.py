@@ -87,7 +87,7 @@ def read_event_history(source: Source, now: int | None = None) -> EventHistory:
 
     store = source._store
     if source._dispatcher._log is None and isinstance(store, MemoryStore):
-        with source._delivery, source._queue_lock, store.transaction(READING):
+        with source._delivery, source._lock, store.transaction(READING):
             events = _rebuild_events(store)
     else:
         events = require_event_log(source).events

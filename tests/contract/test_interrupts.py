@@ -106,7 +106,7 @@ def test_every_call_holds_the_lock() -> None:
     holds = []
 
     def now() -> int:
-        holds.append(is_held(queue._queue_lock))
+        holds.append(is_held(queue._lock))
         return 0
 
     queue._time = SimpleNamespace(now=now)
@@ -123,7 +123,7 @@ def test_ctrl_c_in_a_loop_cannot_skip_releasing_the_lock() -> None:
     Python 3.12 to 3.14 compile some of these jumps without an exception handler.
     """
     for name, method in getmembers(JobQueue, isfunction):
-        if "_queue_lock" not in method.__code__.co_names:
+        if "_lock" not in method.__code__.co_names:
             continue
         code = dis.Bytecode(method)
         handled = [range(entry.start, entry.end) for entry in code.exception_entries]
