@@ -110,7 +110,7 @@ def test_step_back_seek_and_address_show_the_same_picture(page: Page, site: str,
     visit(page, f"{site}/scenarios/{name}?position={position}")
     opened = drawn(page)
     assert {job: state for job, (state, _) in opened.items()} == {
-        job.id: job.state for job in story.scene(position).jobs.values() if job.id in opened
+        job.id: job.state for job in story.stage_state(position).jobs.values() if job.id in opened
     }
     page.keyboard.press(".")
     at(page, position + 1)
@@ -188,7 +188,7 @@ def test_a_line_is_in_the_order_of_hand_out_also_on_a_phone(page: Page, site: st
     visit(page, f"{site}/scenarios/retry_storm?position=49")
     shown = page.locator("#scene-0 .line [data-job]").evaluate_all("all => all.map((one) => one.dataset.job)")
     assert len(shown) > 7
-    assert shown == [job.id for job in animation_of(Recipe("retry_storm")).scene(49).in_state("ready")]
+    assert shown == [job.id for job in animation_of(Recipe("retry_storm")).stage_state(49).in_state("ready")]
 
 
 @pytest.mark.weekly
@@ -274,12 +274,14 @@ def test_the_page_describes_what_the_server_describes(page: Page, site: str, nam
     """Who can't see the stage reads the same text from the script as without it, in every story."""
     visit(page, f"{site}/scenarios/zombie?position=5")
     for position in (5, 6):
-        expect(page.locator("#described")).to_have_text(animation_of(Recipe("zombie")).scene(position).words())
+        expect(page.locator("#described")).to_have_text(
+            animation_of(Recipe("zombie")).stage_state(position).words()
+        )
         page.keyboard.press(".")
     for name, texts in zip(names, page.evaluate(DESCRIBED, names), strict=True):
         story = animation_of(Recipe(name))
         assert len(texts) > 5
-        assert texts == [story.scene(position).words() for position in range(len(texts))]
+        assert texts == [story.stage_state(position).words() for position in range(len(texts))]
 
 
 @pytest.mark.weekly

@@ -11,7 +11,16 @@ from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.animation.animation import Animation, animation_of
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.moves import KINDS, move_of
-from jobqueue.simulation.animation.scene import CRASHED, IDLE, READY, RUNNING, WAITING, WORKING, ZOMBIE, Scene
+from jobqueue.simulation.animation.stage_state import (
+    CRASHED,
+    IDLE,
+    READY,
+    RUNNING,
+    WAITING,
+    WORKING,
+    ZOMBIE,
+    StageState,
+)
 from jobqueue.simulation.chronicle import Note
 from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
@@ -53,9 +62,9 @@ def test_a_scene_is_what_the_queue_says(name: str, stride: int) -> None:
     story = animation_of(Recipe(name))
     states = {JobStatus.SUCCEEDED: "succeeded", JobStatus.DEAD: "dead", JobStatus.CANCELLED: "cancelled"}
     for position in range(1, len(story.steps) + 1, stride):
-        at, scene = story.at(position), story.scene(position)
+        at, stage_state = story.at(position), story.stage_state(position)
         queue = story.queue(position, at)
-        for job in scene.jobs.values():
+        for job in stage_state.jobs.values():
             view = queue.view(job.id)
             if view.deadline == at and position < len(story.steps) and story.at(position + 1) == at:
                 continue  # asking the queue buries the job; the story does so in a later step of this instant
@@ -89,9 +98,9 @@ def test_the_line_is_the_order_of_the_hand_outs(name: str) -> None:
 def test_a_worker_is_a_zombie_until_it_is_told() -> None:
     """A loses its job while it is frozen, wakes up as a zombie, and is refused."""
     story = animation_of(Recipe("zombie"))
-    states = [story.scene(position).workers["A"].state for position in (0, 2, 4, 5, 8, 10)]
+    states = [story.stage_state(position).workers["A"].state for position in (0, 2, 4, 5, 8, 10)]
     assert states == [IDLE, WORKING, "frozen", "frozen", ZOMBIE, IDLE]
-    assert story.scene(10).workers["A"].refused == "J1:1"
+    assert story.stage_state(10).workers["A"].refused == "J1:1"
 
 
 def test_a_flawed_queue_stands_beside_the_right_one() -> None:
@@ -145,7 +154,7 @@ def test_an_intervention_is_a_step_with_its_number() -> None:
     story = animation_of(Recipe("zombie", interventions=(Intervention.of(34_000, "crash", {"worker": "B"}),)))
     position = next(n for n in range(len(story.steps) + 1) if story.applied(n) == 1)
     assert (story.at(position), story.applied(position - 1)) == (34_000, 0)
-    assert story.scene(position).workers["B"].state == CRASHED
+    assert story.stage_state(position).workers["B"].state == CRASHED
 
 
 def test_a_note_needs_no_job() -> None:
@@ -178,7 +187,7 @@ def test_a_job_that_only_a_poll_notices_is_waited_for() -> None:
     """It's due between two polls, and in no line until the next one: the story isn't over."""
     rules = RuleSettings(base_backoff_millis=18_625)
     story = animation_of(Recipe("flawed_sweep_date", rules=rules))
-    assert story.scene(len(story.steps)).jobs["J1"].state == "succeeded"
+    assert story.stage_state(len(story.steps)).jobs["J1"].state == "succeeded"
     assert [beat.at for step in story.steps if (beat := step[0])][-1] == 82_000
 
 
@@ -205,9 +214,9 @@ def test_an_empty_poll_has_the_reason_that_the_queue_gives() -> None:
 
 def test_a_scene_and_its_captions_use_the_pictures_words() -> None:
     story = animation_of(Recipe("life_of_a_job"))
-    scenes = " ".join(story.scene(position).words() for position in range(len(story.steps)))
+    descriptions = " ".join(story.stage_state(position).words() for position in range(len(story.steps)))
     for words in ("Pending: J1 ready", "J1 backing off", "J5 scheduled", "Dead: none. Done: "):
-        assert words in scenes
+        assert words in descriptions
 
     captions = " ".join(beat.text for beat in story.beats())
     assert "(email" in captions
@@ -217,12 +226,12 @@ def test_a_scene_and_its_captions_use_the_pictures_words() -> None:
 def test_a_scene_in_words_has_every_job_of_a_worker() -> None:
     """Also the second of a batch, and that of a worker that has crashed: the queue still counts its lease."""
     story = animation_of(Recipe("flawed_batch"))
-    words = next(words for at in range(len(story.steps)) if " and " in (words := story.scene(at).words()))
+    words = next(words for at in range(len(story.steps)) if " and " in (words := story.stage_state(at).words()))
     assert "Running: J1 on A, J2 on A" in words
     assert "A is working with J1 and J2" in words
     crashed = animation_of(Recipe("zombie", interventions=(Intervention.of(5000, "crash", {"worker": "A"}),)))
     position = next(n for n in range(len(crashed.steps)) if crashed.applied(n) == 1)
-    assert "Running: J1 on A. A is crashed." in crashed.scene(position).words()
+    assert "Running: J1 on A. A is crashed." in crashed.stage_state(position).words()
 
 
 @pytest.mark.parametrize("name", [name for name, scenario in SCENARIOS.items() if scenario.flaw])
@@ -246,8 +255,12 @@ def test_a_released_job_gets_its_attempt_back() -> None:
         {"kind": "lease", "job": "J1", "worker": "A", "token": "J1:1", "attempt": 1, "until": 5000},
         {"kind": "release", "job": "J1", "worker": "A"},
     )
-    scene = Scene.after(["A"], [Beat(0, 0, (move,), "") for move in moves])
-    assert (scene.jobs["J1"].state, scene.jobs["J1"].attempts, scene.workers["A"].state) == (READY, 0, IDLE)
+    stage_state = StageState.after(["A"], [Beat(0, 0, (move,), "") for move in moves])
+    assert (stage_state.jobs["J1"].state, stage_state.jobs["J1"].attempts, stage_state.workers["A"].state) == (
+        READY,
+        0,
+        IDLE,
+    )
 
 
 def test_five_backoffs_bring_only_two_questions() -> None:

@@ -87,14 +87,14 @@ def test_a_dead_letter_is_redriven(app: Flask) -> None:
     """By its button, with a new set of attempts."""
     client = BoardClient(app, "crash_loop", 25)
     board = client.do("redrive", target="J1")
-    assert board.story.scene(board.position).jobs["J1"].attempts == 0
+    assert board.story.stage_state(board.position).jobs["J1"].attempts == 0
 
 
 def test_a_job_is_submitted_as_typed(app: Flask) -> None:
     """Type, payload, priority, delay and tenant; what is left out has its default."""
     client = BoardClient(app, "zombie", 3)
     board = client.do("submit", type="fax", payload="to bo", priority="5", delay="2.5", tenant="bo")
-    job = board.story.scene(board.position).jobs["J2"]
+    job = board.story.stage_state(board.position).jobs["J2"]
     assert (job.type, job.band, job.tenant, job.state, job.due) == (
         "fax",
         "H",
@@ -102,7 +102,7 @@ def test_a_job_is_submitted_as_typed(app: Flask) -> None:
         "waiting",
         client.at + 2500,
     )
-    assert client.do("submit", type="mail").story.scene(client.position).jobs["J3"].tenant == ""
+    assert client.do("submit", type="mail").story.stage_state(client.position).jobs["J3"].tenant == ""
 
 
 @pytest.mark.parametrize(

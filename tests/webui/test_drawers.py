@@ -91,7 +91,7 @@ def test_a_request_builds_its_view_once(app: Flask, monkeypatch: pytest.MonkeyPa
 def test_the_events_say_what_the_simulation_says(app: Flask, name: str) -> None:
     """Outages, shares and ages are those of the simulated world, also beside a branch that differs."""
     client = BoardClient(app, name, 6)
-    type_ = client.board.scene.jobs["J1"].type
+    type_ = client.board.stage_state.jobs["J1"].type
     client.do("fork")
     client.do("bring_up" if client.board.world.is_down(type_) else "take_down", target=type_)
     for client.position, client.at in ((position, 0) for position in range(0, 30, 6)):
@@ -162,7 +162,7 @@ def test_every_button_can_be_pressed(app: Flask) -> None:
         client = BoardClient(app, "zombie", position)
         if client.board.seek_to_time(client.at).position > position:
             continue
-        jobs = client.board.scene.jobs
+        jobs = client.board.stage_state.jobs
         for path in [*(f"/jobs/{job}" for job in jobs), "/workers/A", "/workers/B"]:
             html = client.page(path)
             for verb, target in re.findall(
@@ -325,7 +325,7 @@ def test_a_long_history_shows_its_latest_attempts(monkeypatch: pytest.MonkeyPatc
 def test_a_payload_of_the_greatest_length_is_submitted(app: Flask) -> None:
     client = BoardClient(app, "zombie", 2)
     assert "the limit" in client.refused("submit", type="mail", payload="x" * (MAX_PAYLOAD_CHARS + 1))
-    assert "J2" in client.do("submit", type="mail", payload="x" * MAX_PAYLOAD_CHARS).scene.jobs
+    assert "J2" in client.do("submit", type="mail", payload="x" * MAX_PAYLOAD_CHARS).stage_state.jobs
 
 
 def test_refused_settings_come_back_as_typed_with_the_wrong_field_marked(app: Flask) -> None:

@@ -1,7 +1,7 @@
 """`Board`: a simulation with its forks, and the step that is displayed.
 
 A board's whole state is in its URL, `/b/<code>?position=7&at=5000&beside=1`, so the server stores nothing. A
-route reads one `Board` from the URL and hands it to everything that renders the page. Its scene, queue and
+route reads one `Board` from the URL and hands it to everything that renders the page. Its stage, queue and
 world are each built once, on first use. A `Board` is immutable: `changes.py` returns changed copies.
 
 The terms of this file:
@@ -22,7 +22,7 @@ from werkzeug.utils import cached_property  # in Python 3.11, functools' own mak
 from jobqueue import JobQueue, JobQueueError
 from jobqueue.simulation import World
 from jobqueue.simulation.animation.animation import Animation, animation_of
-from jobqueue.simulation.animation.scene import Scene
+from jobqueue.simulation.animation.stage_state import StageState
 from jobqueue.simulation.saved_runs.link import decode, encode
 from jobqueue.simulation.saved_runs.recipe import MAX_STORY_MILLIS, Recipe
 from webui.board.forms import parse_query_number
@@ -97,9 +97,9 @@ class Board:
     # -- the played branch at the displayed step ---------------------------------------------------------
 
     @cached_property
-    def scene(self) -> Scene:
+    def stage_state(self) -> StageState:
         """The state of the jobs and workers at the displayed step, for drawing."""
-        return self.story.scene(self.position)
+        return self.story.stage_state(self.position)
 
     @cached_property
     def queue(self) -> JobQueue:
@@ -116,7 +116,7 @@ class Board:
     def world(self) -> World:
         """The running simulation, with its queue, clock and workers, at the displayed step.
 
-        Building it replays the simulation, so prefer `scene` or `queue`.
+        Building it replays the simulation, so prefer `stage_state` or `queue`.
         """
         return self.recipe_so_far.replay()
 

@@ -40,7 +40,7 @@ def apply_user_action(board: Board, verb: str, arguments: Mapping[str, object]) 
     so_far = board.recipe_so_far
     if so_far.applied >= MAX_INTERVENTIONS:
         raise RefusedError(f"You've made {MAX_INTERVENTIONS} changes, which is the limit.")
-    if verb == "submit" and len(board.scene.jobs) >= MAX_JOBS:
+    if verb == "submit" and len(board.stage_state.jobs) >= MAX_JOBS:
         raise RefusedError(f"This simulation has {MAX_JOBS} jobs, which is the limit. Start again.")
     changed = _add_intervention(so_far, verb, arguments)
 

@@ -136,7 +136,7 @@ def build_job_type_rows(board: Board) -> list[TypeRow]:
     """
     paused = board.queue.paused()
     down = board.story.outages(board.at_replay_end.position, board.at)
-    names = sorted({*paused, *(job.type for job in board.scene.jobs.values())})
+    names = sorted({*paused, *(job.type for job in board.stage_state.jobs.values())})
     return [TypeRow(name, is_paused=name in paused, is_down=name in down) for name in names]
 
 

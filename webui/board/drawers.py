@@ -15,7 +15,16 @@ from jobqueue import JobStatus, UnknownJobError
 from jobqueue.queue.operator_calls import explain_state
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beat_texts import in_stage_words
-from jobqueue.simulation.animation.scene import CRASHED, DEAD, FROZEN, READY, RUNNING, WAITING, WORKING, where
+from jobqueue.simulation.animation.stage_state import (
+    CRASHED,
+    DEAD,
+    FROZEN,
+    READY,
+    RUNNING,
+    WAITING,
+    WORKING,
+    where,
+)
 from jobqueue.simulation.drawing.state_diagram import LifeDiagram, path_of
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from jobqueue.simulation.saved_runs.free_lab import FREE
@@ -78,7 +87,7 @@ def job_card(code: str, job_id: str) -> str:
 def worker_card(code: str, name: str) -> str:
     """Return a worker's pop-up card, with its state and its possible actions, as an HTML fragment."""
     board = Board.from_code(code, request.args)
-    worker = board.scene.workers.get(name)
+    worker = board.stage_state.workers.get(name)
     if worker is None:
         abort(404, "There is no such worker.")
     verbs = _STOPPED_WORKER_VERBS.get(worker.state, _AWAKE_WORKER_VERBS)
@@ -174,7 +183,7 @@ def _build_settings_context(
 
 def build_job_context(board: Board, job_id: str) -> dict[str, Any]:
     """Return the template variables for a job's state, history and actions at the displayed step."""
-    job = board.scene.jobs.get(job_id)
+    job = board.stage_state.jobs.get(job_id)
     try:
         view = board.queue.view(job_id)
         history = board.queue.history(job_id)
@@ -190,7 +199,7 @@ def build_job_context(board: Board, job_id: str) -> dict[str, Any]:
         )
 
     verbs = _JOB_VERBS.get(job.state, [])
-    if job.state == RUNNING and board.scene.workers[job.worker].state != WORKING:
+    if job.state == RUNNING and board.stage_state.workers[job.worker].state != WORKING:
         verbs = []  # only a worker that is working can report a failure
     return {
         "job": job,

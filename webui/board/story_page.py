@@ -8,7 +8,6 @@ A *guide* is a story's question, captions and answer. Only an unchanged story fr
 
     story   the animation of one queue, or of two side by side
     step    one frame of it: a `Beat` for each queue, or None where a queue does nothing
-    scene   the jobs and workers as they are drawn after some steps
     pin     one of the guide's captions, with its moment
     cards   the guide's question and answer; `guess` in the query is the option that the reader has picked
     drawer  a side panel, such as the log
@@ -25,7 +24,7 @@ from flask import render_template, request, url_for
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.placed_captions import Moment, PlacedGuide, place_guide
-from jobqueue.simulation.animation.scene import Scene
+from jobqueue.simulation.animation.stage_state import StageState
 from jobqueue.simulation.units import seconds
 from webui.board.boards import Board
 from webui.board.cards import build_cards
@@ -42,7 +41,7 @@ class StoryView:
     base: str
     position: int
     at: int
-    scene: Scene
+    stage_state: StageState
     beside: int = 0  # the index of the fork that is shown beside the played one; 0 for none
 
 
@@ -91,7 +90,7 @@ def render_board(board: Board, said: str = "") -> str:
     drawer_name = request.args.get("drawer", "")
     drawer = render_drawer(board, drawer_name) if drawer_name else ""
     view = StoryView(
-        board.story, build_board_base_url(board), board.position, board.at, board.scene, board.beside
+        board.story, build_board_base_url(board), board.position, board.at, board.stage_state, board.beside
     )
     stage = _build_stage_context(view, is_whole=False)
     return render_template("board.html", **stage, drawers=TITLES, drawer=drawer, said=said, can_act=True)
@@ -110,7 +109,7 @@ def render_story(
         variables: for the template. It needs `drawers`: the titles of the side panels to offer, by name.
     """
     position = min(parse_query_number(request.args.get("position", "")) or 0, len(story.steps))
-    view = StoryView(story, base, position, story.at(position), story.scene(position))
+    view = StoryView(story, base, position, story.at(position), story.stage_state(position))
     return render_template(template, **_build_stage_context(view, is_whole=is_whole), **variables)
 
 
@@ -131,7 +130,7 @@ def _build_stage_context(view: StoryView, *, is_whole: bool) -> dict[str, object
         "base": view.base,
         "position": view.position,
         "at": at,
-        "scene": view.scene,
+        "stage_state": view.stage_state,
         "beat": _pick_one_beat_per_step(story)[view.position - 1] if view.position else None,
         "pin": next((pin for pin in pins if pin.moment == moment), None),  # the caption at this moment
         "cards": cards,

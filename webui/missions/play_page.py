@@ -106,7 +106,7 @@ def _build_stage_context(staged_play: StagedPlay, rule: Sequence[Line]) -> dict[
     summary |= {f"Worker {worker}": worker_words(play, worker) for worker in play.mission.workers}
     return {
         "story": animation,
-        "scene": animation.scene(len(animation.steps)),
+        "stage_state": animation.stage_state(len(animation.steps)),
         "begins": staged_play.beats_before_last_move,
         "payload": build_mission_payload(staged_play, rule, summary),
         "summary": summary,

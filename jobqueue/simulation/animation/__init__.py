@@ -3,7 +3,7 @@
 moves.py            what happened in a world, as plain records
 source.py           what has to be known about a run to animate it
 beats.py            groups moves into beats, which are shown one at a time; beat_texts.py has their words
-scene.py            what is on the stage after some beats
+stage_state.py      what is on the stage after some beats
 cycle.py            a queue's position in its band cycle, and its tenants' credit
 questions.py        the predictions that come right before a deciding beat
 animation.py        `Animation`: all steps of a run, alone or beside a second queue

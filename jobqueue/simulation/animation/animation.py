@@ -17,8 +17,8 @@ from jobqueue.simulation.animation.beats import Beat, BeatWriter
 from jobqueue.simulation.animation.cycle import CreditTracker, SlotTracker
 from jobqueue.simulation.animation.moves import Move, comparable, types_down
 from jobqueue.simulation.animation.questions import Question, questions_about
-from jobqueue.simulation.animation.scene import Scene
 from jobqueue.simulation.animation.source import WorldSource
+from jobqueue.simulation.animation.stage_state import StageState
 from jobqueue.simulation.saved_runs.playback import Playback
 from jobqueue.simulation.saved_runs.recipe import MAX_ENTRIES, MAX_STORY_MILLIS, Recipe, has_room
 from jobqueue.simulation.scenario import Scenario
@@ -133,9 +133,9 @@ class Animation:
         moves = chain.from_iterable(beat.moves for beat in self.beats(position))
         return types_down(self.scenario.outages, moves, now)
 
-    def scene(self, position: int, queue_index: int = 0) -> Scene:
+    def stage_state(self, position: int, queue_index: int = 0) -> StageState:
         """Return the state of one queue's jobs and workers after `position` steps."""
-        return Scene.after(self.workers, self.beats(position, queue_index))
+        return StageState.after(self.workers, self.beats(position, queue_index))
 
 
 @lru_cache(maxsize=96)

@@ -3,7 +3,7 @@
     {"kind": "lease", "job": "J1", "worker": "A", "token": "J1:1", "until": 30000, "attempt": 1}
 
 Most moves come from an event of the queue, or from a `Note` of what the queue can't see. `beats.py` groups
-them, and adds the kinds "due", "age" and "empty", for which there is no event. Both `scene.py` and the
+them, and adds the kinds "due", "age" and "empty", for which there is no event. Both `stage_state.py` and the
 JavaScript in `webui/static/js/stage/` apply moves, so a new kind or key has to be handled in both.
 """
 

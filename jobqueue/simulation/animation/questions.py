@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.moves import Move, begins_delay
-from jobqueue.simulation.animation.scene import READY, Scene, StagedJob
+from jobqueue.simulation.animation.stage_state import READY, StagedJob, StageState
 from jobqueue.simulation.scenario import Scenario
 from jobqueue.simulation.units import seconds
 
@@ -54,21 +54,21 @@ def _iter_candidate_questions(scenario: Scenario, beats: Sequence[Beat]) -> Iter
     deliveries_with_choice = _find_scheduler_choice_steps(workers, beats)
     has_jitter = scenario.options.jitter is not None  # then nobody can predict when a retry is due
 
-    for index, (scene, beat) in enumerate(_pair_steps_with_prior_state(workers, beats)):
+    for index, (stage_state, beat) in enumerate(_pair_steps_with_prior_state(workers, beats)):
         if beat.moves:
             # After a failure, the beat's last move says what becomes of the job.
             move, last = beat.moves[0], beat.moves[-1]
             match move["kind"]:
                 case "lease" if index in deliveries_with_choice:
-                    yield _CandidateQuestion(index, "next job", _build_next_job_question(scene, move))
-                case "done" | "refuse" if _is_late_report(scene, move, beat.at):
+                    yield _CandidateQuestion(index, "next job", _build_next_job_question(stage_state, move))
+                case "done" | "refuse" if _is_late_report(stage_state, move, beat.at):
                     yield _CandidateQuestion(index, "late report", _build_late_report_question(move))
                 case "expire" | "fail" if begins_delay(last) and not has_jitter:
                     yield _CandidateQuestion(
                         index, "retry", _build_retry_time_question(beat, later=beats[index + 1 :])
                     )
                 case "expire" | "fail" if last["kind"] == "dead":
-                    job = scene.jobs[move["job"]]
+                    job = stage_state.jobs[move["job"]]
                     yield _CandidateQuestion(
                         index, "last attempt", _build_last_attempt_question(job, scenario.policy.max_attempts)
                     )
@@ -93,12 +93,12 @@ def _find_scheduler_choice_steps(workers: Sequence[str], beats: Sequence[Beat]) 
     notable = set()
     last_chosen: _JobClass | None = None
     choices_seen: set[frozenset[_JobClass]] = set()
-    for index, (scene, beat) in enumerate(_pair_steps_with_prior_state(workers, beats)):
+    for index, (stage_state, beat) in enumerate(_pair_steps_with_prior_state(workers, beats)):
         if "lease" not in beat.kinds:
             continue
         classes = {
             job.id: _JobClass(job.band, job.tenant, is_retry=job.attempts > 0)
-            for job in _list_ready_jobs(scene)
+            for job in _list_ready_jobs(stage_state)
         }
         chosen = classes.get(beat.moves[0]["job"])
         if chosen is None:  # a flawed queue delivers a job that isn't ready
@@ -113,30 +113,32 @@ def _find_scheduler_choice_steps(workers: Sequence[str], beats: Sequence[Beat]) 
     return notable
 
 
-def _pair_steps_with_prior_state(workers: Sequence[str], beats: Sequence[Beat]) -> Iterator[tuple[Scene, Beat]]:
+def _pair_steps_with_prior_state(
+    workers: Sequence[str], beats: Sequence[Beat]
+) -> Iterator[tuple[StageState, Beat]]:
     """Yield each animation step (beat) together with the state of the jobs and workers right before it.
 
-    Every pair has the same `Scene` object, which changes in place.
+    Every pair has the same `StageState` object, which changes in place.
     """
-    scene = Scene.after(workers, beats=())
+    stage_state = StageState.after(workers, beats=())
     for beat in beats:
-        yield scene, beat
-        scene.play(beat)
+        yield stage_state, beat
+        stage_state.play(beat)
 
 
-def _list_ready_jobs(scene: Scene) -> list[StagedJob]:
+def _list_ready_jobs(stage_state: StageState) -> list[StagedJob]:
     """Return the ready jobs, oldest first."""
-    return [job for job in scene.jobs.values() if job.state == READY]
+    return [job for job in stage_state.jobs.values() if job.state == READY]
 
 
-def _build_next_job_question(scene: Scene, delivery: Move) -> Question:
-    ready = [job.id for job in _list_ready_jobs(scene)]
+def _build_next_job_question(stage_state: StageState, delivery: Move) -> Question:
+    ready = [job.id for job in _list_ready_jobs(stage_state)]
     # After the correct option come the most tempting: the oldest job, the next two in line, and the newest.
-    by_appeal = dict.fromkeys([delivery["job"], ready[0], *scene.line[1:3], ready[-1], *ready])
+    by_appeal = dict.fromkeys([delivery["job"], ready[0], *stage_state.line[1:3], ready[-1], *ready])
     offered = [job_id for job_id in by_appeal if job_id in ready][:_MAX_OPTIONS]
     offered.sort(key=ready.index)
 
-    options = tuple(_format_job_option(scene.jobs[job_id]) for job_id in offered)
+    options = tuple(_format_job_option(stage_state.jobs[job_id]) for job_id in offered)
     return Question(
         f"{delivery['worker']} polls. Which job does it get?", options, offered.index(delivery["job"])
     )
@@ -149,10 +151,10 @@ def _format_job_option(job: StagedJob) -> str:
     return f"{job.id} ({listed})" if listed else job.id
 
 
-def _is_late_report(scene: Scene, report: Move, at: int) -> bool:
+def _is_late_report(stage_state: StageState, report: Move, at: int) -> bool:
     """Return whether a worker reports on its job after its lease has expired."""
-    worker = scene.workers.get(report.get("worker", ""))
-    job = scene.jobs.get(report.get("job", ""))
+    worker = stage_state.workers.get(report.get("worker", ""))
+    job = stage_state.jobs.get(report.get("job", ""))
     if worker is None or job is None or worker.task.job != job.id:
         return False
     return worker.task.lost or at >= job.lease_until

@@ -10,8 +10,8 @@ from jobqueue.model import JobStatus
 from jobqueue.simulation.animation import moves as motions
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beats import Beat, BeatWriter
-from jobqueue.simulation.animation.scene import RUNNING, Scene
 from jobqueue.simulation.animation.source import MAX_JOBS_IN_LINE, Source
+from jobqueue.simulation.animation.stage_state import RUNNING, StageState
 from jobqueue.simulation.chronicle import Entry
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.missions.mission import POLLING_VERBS, Mission, Move
@@ -77,7 +77,7 @@ def _make_and_animate_move(move: Move, play: Play, writer: BeatWriter) -> None:
     if move.verb == "restarts":
         # No event records a restart. Its beat comes before the update's: if the restart has broken the
         # guarantee, the update writes the beat that says so, and the animation ends there.
-        before_restart = Scene.after(play.mission.workers, writer.beats)
+        before_restart = StageState.after(play.mission.workers, writer.beats)
         writer.add_extra(
             _build_step_without_queue_event(play, _animate_state_lost_in_restart(before_restart, play), remark)
         )
@@ -99,11 +99,11 @@ def _build_step_without_queue_event(play: Play, beat_motions: Iterable[Motion], 
     return Beat(play.now(), user_actions=len(play.steps), moves=tuple(beat_motions), text=text, line=ready_jobs)
 
 
-def _animate_state_lost_in_restart(scene: Scene, play: Play) -> list[Motion]:
+def _animate_state_lost_in_restart(stage_state: StageState, play: Play) -> list[Motion]:
     """Return the animation events that remove each job and lease that the queue lost in a restart."""
     statuses = {job.id: job.status for job in play.jobs()}
     forgotten = []
-    for job in scene.jobs.values():
+    for job in stage_state.jobs.values():
         if job.id not in statuses:
             forgotten += motions.forgotten_job(job.id)
         elif job.state == RUNNING and statuses[job.id] is not JobStatus.RUNNING:

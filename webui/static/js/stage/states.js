@@ -166,7 +166,7 @@ export function doneOf(task, now) {
 /** Return how long a job has waited for its first hand-out. */
 export const waitOf = (job, now) => Math.max(0, (job.started ?? job.ended ?? now) - job.ready);
 
-/** Return a state as text, for those who can't see the stage; the server's `Scene.words` says the same. */
+/** Return a state as text, for those who can't see the stage; the server's `StageState.words` says the same. */
 export function described(state) {
   const list = (name, words = (job) => job.id) => `${jobsIn(state, name).map(words).join(", ") || "none"}.`;
   const pending = [...jobsIn(state, "ready"), ...jobsIn(state, "waiting")].map((job) => `${job.id} ${stateWordOf(job)}`);

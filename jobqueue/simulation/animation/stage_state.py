@@ -106,7 +106,7 @@ class StagedWorker:
 
 
 @dataclass(slots=True)
-class Scene:
+class StageState:
     """The state of all jobs and workers at one point in an animation.
 
     `effects` counts how many times each job's side effect has happened.
@@ -118,12 +118,12 @@ class Scene:
     line: tuple[str, ...] = ()  # the ready jobs that polls would get, in that order
 
     @classmethod
-    def after(cls, workers: Iterable[str], beats: Iterable[Beat]) -> "Scene":
-        """Build the scene that results from playing these beats, starting with idle workers and no jobs."""
-        scene = cls(workers={name: StagedWorker(name) for name in workers})
+    def after(cls, workers: Iterable[str], beats: Iterable[Beat]) -> "StageState":
+        """Build the state that results from playing these beats, starting with idle workers and no jobs."""
+        stage_state = cls(workers={name: StagedWorker(name) for name in workers})
         for beat in beats:
-            scene.play(beat)
-        return scene
+            stage_state.play(beat)
+        return stage_state
 
     def play(self, beat: Beat) -> None:
         """Update the jobs and workers with the events of one animation step."""
