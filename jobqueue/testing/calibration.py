@@ -18,7 +18,7 @@ from functools import partial
 from jobqueue.testing.outside import chance
 from jobqueue.testing.outside.effects import Outcome
 from jobqueue.testing.outside.findings import Findings
-from jobqueue.testing.outside.world import RunOptions
+from jobqueue.testing.outside.testbed import RunOptions
 from jobqueue.testing.player import Run
 from jobqueue.testing.runner import Runner
 from jobqueue.testing.story import CrashTestError, Line, Story
@@ -57,7 +57,7 @@ def build_judge(runner: Runner, first: Run, second: Run) -> Judge:
 
 
 def _play_without_fault(runner: Runner, options: RunOptions, shift_seconds: int) -> Outcome:
-    return runner.run(runner.new_world(plan=(), options=options), shift_seconds)
+    return runner.run(runner.new_testbed(plan=(), options=options), shift_seconds)
 
 
 def _build_judge_from_runs(runner: Runner, first: Run, second: Run, shifted: Outcome) -> Judge:

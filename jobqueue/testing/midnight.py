@@ -14,7 +14,7 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple
 
-from jobqueue.testing.outside.world import RunOptions
+from jobqueue.testing.outside.testbed import RunOptions
 from jobqueue.testing.runner import Runner
 from jobqueue.testing.story import CRASH, CrashTestError, Plan, Story
 
@@ -120,13 +120,13 @@ def _run_test_with_clock_at(runner: Runner, start_seconds: float, plan: Plan) ->
     if runner.clocks is not None:
         runner.clocks.patch_calendar()
     # This run isn't judged, so its notes and warnings must stay out of the report.
-    world = runner.new_world(plan, RunOptions(), findings=replace(runner.findings, notes={}, warnings={}))
+    testbed = runner.new_testbed(plan, RunOptions(), findings=replace(runner.findings, notes={}, warnings={}))
     try:
-        outcome = runner.run(world, shift_seconds=round(start_seconds - time.time()))
+        outcome = runner.run(testbed, shift_seconds=round(start_seconds - time.time()))
     except CrashTestError:
-        if not world.is_restored:  # then no later run could be trusted
+        if not testbed.is_restored:  # then no later run could be trusted
             raise
         return None
-    if not world.has_outcome:
+    if not testbed.has_outcome:
         return None
-    return _DatedRun(world.story, Counter(effect.subject for effect in outcome.effects))
+    return _DatedRun(testbed.story, Counter(effect.subject for effect in outcome.effects))

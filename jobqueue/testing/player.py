@@ -7,7 +7,7 @@ of a run without faults. A run that passed can still add warnings to the finding
     step      a job's watched call; a *point* is the place before a step or before the worker's report
     plan      which fault to inject at which point, such as `((2, "crash"),)`; `()` is a run without faults
     story     the record of one run; a hook that finds the run unsafe puts the reason into `story.harm`
-    world     the story, the queue and the workers of one run, to which the hooks in the libraries report
+    testbed   the story, the queue and the workers of one run, to which the hooks in the libraries report
     findings  the settings and the warnings that all runs of one crash test (a *search*) share
     auto      `crash_test(auto=True)`: libraries' calls are steps too, and their effects are compared
 """
@@ -19,7 +19,7 @@ from jobqueue.arguments import error_text
 from jobqueue.testing.outside import chance, process_id
 from jobqueue.testing.outside.effects import Outcome
 from jobqueue.testing.outside.probe import probe
-from jobqueue.testing.outside.world import RunOptions, World
+from jobqueue.testing.outside.testbed import RunOptions, Testbed
 from jobqueue.testing.runner import Runner
 from jobqueue.testing.story import CrashTestError, Plan, Story
 from jobqueue.testing.story_table import story_text
@@ -93,15 +93,15 @@ class Player:
         """
         findings = self.findings
         options = RunOptions(tries_unwatched_calls=self.tries_unwatched_calls)
-        world = self.runner.new_world(plan, options, records_details=records_details or findings.auto)
+        testbed = self.runner.new_testbed(plan, options, records_details=records_details or findings.auto)
         # Only the probe can tell whether the job uses a library that lacks a hook.
         if probes or (findings.missing_hooks and findings.auto):
-            world.delivery.profile = probe  # each worker's thread passes it to `sys.setprofile`
+            testbed.delivery.profile = probe  # each worker's thread passes it to `sys.setprofile`
         with chance.noticed(findings) if probes else nullcontext():
-            outcome = self.runner.run(world)
+            outcome = self.runner.run(testbed)
 
-        self._judge_run(world, outcome)
-        return Run(world.story, outcome, world.delivery.first_steps, world.delivery.changed_moves)
+        self._judge_run(testbed, outcome)
+        return Run(testbed.story, outcome, testbed.delivery.first_steps, testbed.delivery.changed_moves)
 
     def fits_with_dropped_errors(self, plan: Plan) -> bool:
         """Return whether a plan can be replayed in full if the errors of earlier releases are allowed too.
@@ -109,38 +109,40 @@ class Player:
         A dropped error is one that only an earlier release injected. This runs the test with the step's usual
         error in its place.
         """
-        world = self.runner.new_world(plan, RunOptions(), records_details=self.findings.auto)
-        world.delivery.injects_dropped_errors = True
-        outcome = self.runner.run(world)
-        return not Run(world.story, outcome, world.delivery.first_steps, world.delivery.changed_moves).misfits()
+        testbed = self.runner.new_testbed(plan, RunOptions(), records_details=self.findings.auto)
+        testbed.delivery.injects_dropped_errors = True
+        outcome = self.runner.run(testbed)
+        return not Run(
+            testbed.story, outcome, testbed.delivery.first_steps, testbed.delivery.changed_moves
+        ).misfits()
 
-    def _judge_run(self, world: World, outcome: Outcome) -> None:
+    def _judge_run(self, testbed: Testbed, outcome: Outcome) -> None:
         """Decide whether a finished run failed in a way that the test's own assertions missed.
 
-        If so, set `world.story.failure`. If the run passed, add any warnings about it.
+        If so, set `testbed.story.failure`. If the run passed, add any warnings about it.
         """
-        story = world.story
-        jobs_finished = world.has_outcome and not isinstance(story.failure, NeverCompletesError)
+        story = testbed.story
+        jobs_finished = testbed.has_outcome and not isinstance(story.failure, NeverCompletesError)
         if self.judge is not None and jobs_finished:
-            self.judge.judge(story, outcome, world.producers)  # it sets `story.failure` if effects differ
+            self.judge.judge(story, outcome, testbed.producers)  # it sets `story.failure` if effects differ
         # In a search of unwatched calls, only the test's own assertion counts.
-        counts_harm = world.has_faults and not self.tries_unwatched_calls
+        counts_harm = testbed.has_faults and not self.tries_unwatched_calls
         if counts_harm and story.harm and story.failure is None:
             story.failure = AssertionError(story.harm)
-        self._check_process_id_use(world)
+        self._check_process_id_use(testbed)
         if story.failure is None:
-            self.runner.unchecked_calls.check(world)
-            doubts.check(world)
+            self.runner.unchecked_calls.check(testbed)
+            doubts.check(testbed)
 
-    def _check_process_id_use(self, world: World) -> None:
+    def _check_process_id_use(self, testbed: Testbed) -> None:
         """Warn if the job read back its own process id, for example from a lock file.
 
         If the run failed, raise `CrashTestError` instead. The simulated workers are threads with one process
         id, so the result of such a run can't be trusted.
         """
-        story = world.story
-        where = process_id.line_that_read_pid(world)
-        if not where or not world.has_faults:
+        story = testbed.story
+        where = process_id.line_that_read_pid(testbed)
+        if not where or not testbed.has_faults:
             return
         problem = (
             f"reads a stored process id at {where}. The crash test's workers are threads, so they all have "
@@ -149,7 +151,7 @@ class Player:
         )
         if story.failure is not None:
             raise CrashTestError(f"{self.name}: the job {problem}\n\n{story_text(story)}")
-        world.findings.warn(f"The job {problem}")
+        testbed.findings.warn(f"The job {problem}")
 
     def confirm(self, story: Story, *, probes: bool = False) -> Story:
         """Repeat a run to check that it's reproducible, and return the new run's record.

@@ -1,17 +1,17 @@
-"""Calls the test function once, in a fresh world that is restored afterwards.
+"""Calls the test function once, in a fresh testbed that is restored afterwards.
 
 This module doesn't judge the result.
 
 search.py creates one `Runner` for a search. A run takes two calls:
 
-    world = runner.new_world(plan)   # a new queue and new workers, with the faults to inject
-    outcome = runner.run(world)      # `world.story` then has the steps, and the test's error if it failed
+    testbed = runner.new_testbed(plan)   # a new queue and new workers, with the faults to inject
+    outcome = runner.run(testbed)        # `testbed.story` then has the steps, and the test's error if it failed
 
 player.py does that for the runs that are judged, and midnight.py for those on another date.
 
 A *search* is all runs of one crash test, and its `Findings` has the settings and the warnings that they share.
-A `World` holds the state of one run, and undoes that run's writes. A *step* is a job's watched call. `auto` is
-`crash_test(auto=True)`, in which a run's *effects*, such as its rows and emails, go into an `Outcome`.
+A `Testbed` holds the state of one run, and undoes that run's writes. A *step* is a job's watched call. `auto`
+is `crash_test(auto=True)`, in which a run's *effects*, such as its rows and emails, go into an `Outcome`.
 """
 
 import time
@@ -26,7 +26,7 @@ from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.ignoring import without_ignored
 from jobqueue.testing.outside.story_time import StoryTime
-from jobqueue.testing.outside.world import RunOptions, World
+from jobqueue.testing.outside.testbed import RunOptions, Testbed
 from jobqueue.testing.story import CrashTestError, Plan, Story
 from jobqueue.testing.story_table import story_text
 from jobqueue.testing.trial import Trial
@@ -80,10 +80,10 @@ class Runner:
         log_locks.install(hooks)
         chance.install(hooks)
 
-    def new_world(
+    def new_testbed(
         self, plan: Plan, options: RunOptions, *, records_details: bool = True, findings: Findings | None = None
-    ) -> World:
-        """Build the `World`, with a new queue and new workers, for one run with the faults in `plan`.
+    ) -> Testbed:
+        """Build the `Testbed`, with a new queue and new workers, for one run with the faults in `plan`.
 
         Args:
             plan: the faults to inject.
@@ -93,21 +93,21 @@ class Runner:
         """
         garbage.start_run()
         delivery = Delivery(Story(plan), self.usual_calls, self._hang_millis, records_details=records_details)
-        return World(delivery, findings or self.findings, options)
+        return Testbed(delivery, findings or self.findings, options)
 
-    def run(self, world: World, shift_seconds: int = 0) -> Outcome:
+    def run(self, testbed: Testbed, shift_seconds: int = 0) -> Outcome:
         """Call the test function once, with the clock set ahead by `shift_seconds`.
 
         With `crash_test(auto=True)`, return the run's effects. Otherwise the returned `Outcome` is empty.
         """
-        story = world.story
+        story = testbed.story
         started = time.time()
         if self.clocks is not None:
             self.clocks.shift_seconds = shift_seconds
             self.clocks.patch_imported_names()
 
         try:
-            self._call_test(world)
+            self._call_test(testbed)
         except CrashTestError as error:  # there can be no verdict; show how far the run got
             message = f"{self.name}: {error}\n\n{story_text(story)}".strip()
             raise type(error)(message) from error.__cause__
@@ -118,25 +118,28 @@ class Runner:
 
         if not self.findings.auto:
             return Outcome()
-        simulated_seconds = world.delivery.now() / 1000  # how far the queue's clock has moved in this run
+        simulated_seconds = testbed.delivery.now() / 1000  # how far the queue's clock has moved in this run
         ended = time.time() + shift_seconds + simulated_seconds
-        effects = world.outcome.effects + effects_on_fakes(world, asserts=self.asserts)
+        effects = testbed.outcome.effects + effects_on_fakes(testbed, asserts=self.asserts)
         return replace(
-            world.outcome, effects=without_ignored(effects, self.findings.ignore), started=started, ended=ended
+            testbed.outcome,
+            effects=without_ignored(effects, self.findings.ignore),
+            started=started,
+            ended=ended,
         )
 
-    def _call_test(self, world: World) -> None:
-        # The world is restored after the test's connections have closed, and before its folder is deleted.
-        with ExitStack() as folders, world.entered(), ExitStack() as cleanup:
-            trial = Trial(world.delivery, cleanup)
-            trial._attach_to_run(world, self._hooks, folders)  # noqa: SLF001 - kept out of the API that tests use
+    def _call_test(self, testbed: Testbed) -> None:
+        # The testbed is restored after the test's connections have closed, and before its folder is deleted.
+        with ExitStack() as folders, testbed.entered(), ExitStack() as cleanup:
+            trial = Trial(testbed.delivery, cleanup)
+            trial._attach_to_run(testbed, self._hooks, folders)  # noqa: SLF001 - kept out of the API that tests use
             try:
                 self._body(trial)
             finally:
-                # `World.abort_search` has raised this error already. But a library can have caught it, or
+                # `Testbed.abort_search` has raised this error already. But a library can have caught it, or
                 # raised its own error instead.
-                if world.abort_error is not None:
-                    raise world.abort_error
+                if testbed.abort_error is not None:
+                    raise testbed.abort_error
 
 
 def _is_test_failure(error: BaseException) -> bool:

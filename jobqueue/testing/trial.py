@@ -25,7 +25,7 @@ from jobqueue.testing.outside import pools
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_off
-from jobqueue.testing.outside.world import RunOptions, World
+from jobqueue.testing.outside.testbed import RunOptions, Testbed
 from jobqueue.testing.story import CrashTestError, Story
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.verdict import reach
@@ -50,18 +50,18 @@ class Trial:
         self._delivery = delivery
         self._cleanup = cleanup
         # The constructor's signature is public, so these are placeholders until `_attach_to_run` sets them.
-        self._world = World(delivery, Findings(), RunOptions())
-        self._hooks = Hooks(self._world.findings)
+        self._testbed = Testbed(delivery, Findings(), RunOptions())
+        self._hooks = Hooks(self._testbed.findings)
         self._folder_cleanup = cleanup
 
         self._connect_functions: list[object] = []  # the functions that `connect` has returned
 
-    def _attach_to_run(self, world: World, hooks: Hooks, folders: ExitStack) -> None:
-        """Attach the trial to a run's world and the search's hooks.
+    def _attach_to_run(self, testbed: Testbed, hooks: Hooks, folders: ExitStack) -> None:
+        """Attach the trial to a run's testbed and the search's hooks.
 
         `folders` deletes the temporary folders after the other clean-up, since Windows can't delete open files.
         """
-        self._world = world
+        self._testbed = testbed
         self._hooks = hooks
         self._folder_cleanup = folders
 
@@ -81,14 +81,14 @@ class Trial:
         watcher = self._build_watcher(thing, raises)
         if watcher.fake_object is not None and not isinstance(thing, Proxy):
             watcher = replace(watcher, fake_name=name)
-            self._world.fakes.by_name.setdefault(name, thing)
+            self._testbed.fakes.by_name.setdefault(name, thing)
         return cast("T", watched(thing, name, watcher))
 
     def patch(self, target: str, thing: T, name: str | None = None, *, raises: Raises = None) -> T:
         """Watch `thing`, and use it to replace `target`, such as "shop.tasks.bank", until the run ends."""
         name = name or target.rpartition(".")[2]
         stand_in = self.watch(thing, name, raises=raises)
-        self._world.fakes.patched.add(name)
+        self._testbed.fakes.patched.add(name)
         return self._cleanup.enter_context(mock.patch(target, stand_in))
 
     def connect(
@@ -103,7 +103,7 @@ class Trial:
 
         def connect(*args: object, **kwargs: object) -> T:
             opener = partial(factory, *args, **kwargs)
-            return cast("T", open_connection(self._world, opener, name, watcher, self._cleanup))
+            return cast("T", open_connection(self._testbed, opener, name, watcher, self._cleanup))
 
         self._connect_functions.append(connect)
         return connect
@@ -118,22 +118,22 @@ class Trial:
         With `retry=False`, each job runs only once, like a web request or a cron command. Use that to test
         code that submits jobs.
         """
-        world = self._world
-        converted_jobs = jobs_from(jobs, world, self._hooks.adapters)
+        testbed = self._testbed
+        converted_jobs = jobs_from(jobs, testbed, self._hooks.adapters)
         if not retry:
             numbered = enumerate(converted_jobs, start=len(self._delivery.queue.jobs))
             converted_jobs = [
-                world.add_producer(replace(job, retries=False), number) for number, job in numbered
+                testbed.add_producer(replace(job, retries=False), number) for number, job in numbered
             ]
 
         with hooks_off():
             for prepare in self._hooks.before_run:
-                prepare(world)
-        with self._hooks.rewrapped(), world.running():
+                prepare(testbed)
+        with self._hooks.rewrapped(), testbed.running():
             run_jobs(self._delivery, converted_jobs)
 
-        pools.check(world)
-        if not world.has_faults:
+        pools.check(testbed)
+        if not testbed.has_faults:
             self._check_run_without_faults()
 
     def _check_run_without_faults(self) -> None:
@@ -142,10 +142,10 @@ class Trial:
         Without `crash_test(auto=True)`, record the fakes that no assertion can read. With `auto`, raise
         `CrashTestError` if a job failed.
         """
-        world = self._world
-        if not world.auto and world.fakes.by_name:
-            world.fakes.unread = reach.unread_fakes(world.fakes.by_name, _list_test_function_frames())
-        if world.auto and self._delivery.final_errors:
+        testbed = self._testbed
+        if not testbed.auto and testbed.fakes.by_name:
+            testbed.fakes.unread = reach.unread_fakes(testbed.fakes.by_name, _list_test_function_frames())
+        if testbed.auto and self._delivery.final_errors:
             failure = self._delivery.final_errors[0]
             raise CrashTestError(f"the job fails without any fault: {error_text(failure)}") from failure
 
@@ -182,7 +182,7 @@ class Trial:
             return Watcher(self._delivery, errors, tags=frozenset({Tag.ORM}))
         if library in self._hooks.errors:  # a real client: its own data says nothing about its effects
             return Watcher(self._delivery, self._hooks.errors[library] if raises is None else errors)
-        return Watcher(self._delivery, errors, fake_object=thing, ignore=self._world.findings.ignore)
+        return Watcher(self._delivery, errors, fake_object=thing, ignore=self._testbed.findings.ignore)
 
 
 def _list_test_function_frames() -> list[FrameType]:

@@ -21,7 +21,7 @@ from jobqueue.testing.databases.locks import is_lock_error, retry_while_locked
 from jobqueue.testing.databases.own_connection import OwnConnection
 from jobqueue.testing.databases.sql import first_word
 from jobqueue.testing.outside.hooks_off import hooks_off
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import ERROR, CrashTestError, Line
 from jobqueue.testing.workers.attempt import Attempt, stepping_attempt
 from jobqueue.testing.workers.fault_errors import FaultErrors
@@ -34,7 +34,7 @@ _EXECUTE_METHODS = {"execute", "executemany", "executescript"}
 
 
 def open_connection(
-    world: World, connect: Callable[[], Any], name: str, watcher: Watcher, tests_cleanup: ExitStack
+    testbed: Testbed, connect: Callable[[], Any], name: str, watcher: Watcher, tests_cleanup: ExitStack
 ) -> "Connection":
     """Open a connection with the user's `connect`, and return a proxy that reports refer to as `name`.
 
@@ -44,10 +44,10 @@ def open_connection(
     attempt = stepping_attempt.get()
     with hooks_off():
         engine = engine_of(connect())
-    if world.auto:
-        tables = watch_tables(world, _build_database_record(engine, connect))
+    if testbed.auto:
+        tables = watch_tables(testbed, _build_database_record(engine, connect))
         tables.changes_unseen = True  # these connections don't report a CREATE TABLE
-        if world.options.uses_unusual_ids and attempt:
+        if testbed.options.uses_unusual_ids and attempt:
             engine.rewrite_sql = tables.with_unusual_id
 
     if attempt is None:
@@ -55,7 +55,7 @@ def open_connection(
     else:
         attempt.cleanup.callback(engine.close)
         engine.turn_lock_waits_off()
-    tries_variants = world.auto and watcher.errors == FaultErrors()  # the test names no error with `raises`
+    tries_variants = testbed.auto and watcher.errors == FaultErrors()  # the test names no error with `raises`
     return Connection(engine.connection, Session(engine, name, watcher, tries_variants=tries_variants))
 
 

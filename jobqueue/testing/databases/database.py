@@ -16,7 +16,7 @@ from jobqueue.testing.databases.postgres_tables import PostgresTables
 from jobqueue.testing.databases.row_effects import RowEffects
 from jobqueue.testing.databases.sqlite_tables import SqliteTables
 from jobqueue.testing.databases.tables import Tables
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import CrashTestError
 
 ONE_CONNECTION_PROBLEM = (
@@ -57,34 +57,34 @@ def scratch_problem(vendor: str, name: str) -> str:
     )
 
 
-def watch_tables(world: World, database: Database) -> Tables:
+def watch_tables(testbed: Testbed, database: Database) -> Tables:
     """Register a database so that this run compares and restores its rows, and return its `Tables`."""
-    return world.per_run(("tables", database.address), partial(_start_watching_tables, world, database))
+    return testbed.per_run(("tables", database.address), partial(_start_watching_tables, testbed, database))
 
 
-def _start_watching_tables(world: World, database: Database) -> Tables:
+def _start_watching_tables(testbed: Testbed, database: Database) -> Tables:
     if database.vendor not in {SQLITE, POSTGRES}:
-        world.report_unsupported(
+        testbed.report_unsupported(
             f"the test uses {database.vendor}",
             "With auto=True, the test can restore only PostgreSQL and SQLite databases.",
         )
     if database.problem:
-        world.abort_search(CrashTestError(database.problem))
+        testbed.abort_search(CrashTestError(database.problem))
 
-    tables = _open_tables(world, database)
+    tables = _open_tables(testbed, database)
     try:
         effects = RowEffects(tables)
     except CrashTestError as error:
-        world.abort_search(error)
+        testbed.abort_search(error)
 
     # Undo functions run in reverse order, so this one runs before the connection is closed.
-    world.undo_later(partial(tables.restore, effects.original))
-    world.before_first_jobs.append(effects.read_before_jobs)
-    world.effect_collectors.append(effects.add_to)
+    testbed.undo_later(partial(tables.restore, effects.original))
+    testbed.before_first_jobs.append(effects.read_before_jobs)
+    testbed.effect_collectors.append(effects.add_to)
     return tables
 
 
-def _open_tables(world: World, database: Database) -> Tables:
+def _open_tables(testbed: Testbed, database: Database) -> Tables:
     """Return the `Tables` object that reads and restores a database, connecting if necessary.
 
     PostgreSQL is connected once for all runs. SQLite is connected once per run, because each run can have a new
@@ -92,12 +92,12 @@ def _open_tables(world: World, database: Database) -> Tables:
     """
     if database.vendor == SQLITE:
         connection = database.connect()
-        world.undo_later(connection.close)
+        testbed.undo_later(connection.close)
         return SqliteTables(connection)
 
     def open_postgres() -> Tables:
         connection = database.connect()
-        world.findings.cleanup.callback(connection.close)
+        testbed.findings.cleanup.callback(connection.close)
         return PostgresTables(connection)
 
-    return world.per_search(database.address, open_postgres)
+    return testbed.per_search(database.address, open_postgres)

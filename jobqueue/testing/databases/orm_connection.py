@@ -11,7 +11,7 @@ from typing import Any, cast
 
 from jobqueue.testing.databases.database import Database
 from jobqueue.testing.databases.locks import SQLITE
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import Line
 from jobqueue.testing.workers.attempt import Attempt, running_attempt
 from jobqueue.testing.workers.fault_errors import FaultErrors
@@ -39,7 +39,7 @@ class OrmConnection:
     Creating the record adds it to `orm_connections`.
 
     Attributes:
-        world: the state of the present run of the crash test.
+        testbed: the state of the present run of the crash test.
         library: `Tag.DJANGO` or `Tag.SQLALCHEMY`.
         dbapi: the DB-API connection.
         driver: the driver's own connection. It's `dbapi`, unless that adapts an async driver.
@@ -48,7 +48,7 @@ class OrmConnection:
         attempt: the attempt that has the connection; None for the test.
     """
 
-    world: World
+    testbed: Testbed
     library: str
     database: Database
     dbapi: Any
@@ -59,12 +59,12 @@ class OrmConnection:
     transaction: Transaction = field(default_factory=Transaction)
 
     def __post_init__(self) -> None:
-        orm_connections(self.world).append(self)
+        orm_connections(self.testbed).append(self)
 
     @property
     def emulates_postgres(self) -> bool:
         """Whether this is a job's SQLite connection that is made to behave like PostgreSQL."""
-        return self.world.auto and self.attempt is not None and self.database.vendor == SQLITE
+        return self.testbed.auto and self.attempt is not None and self.database.vendor == SQLITE
 
     def execute(self, sql: str) -> Any:
         """Run one of the crash test's own statements, bypassing the ORM, and return its first row or None."""
@@ -89,19 +89,19 @@ def driver_error(driver: Any, vendor: str) -> Exception:
     return cast("Exception", error)
 
 
-def orm_connections(world: World) -> list[OrmConnection]:
+def orm_connections(testbed: Testbed) -> list[OrmConnection]:
     """Return the current run's list of ORM connections, which starts empty and which callers append to."""
-    return world.per_run("ORM connections", list[OrmConnection])
+    return testbed.per_run("ORM connections", list[OrmConnection])
 
 
-def connections_of(world: World, attempt: Attempt | None) -> list[OrmConnection]:
+def connections_of(testbed: Testbed, attempt: Attempt | None) -> list[OrmConnection]:
     """Return the ORM connections of one attempt, or the test's own connections if `attempt` is None."""
-    return [connection for connection in orm_connections(world) if connection.attempt is attempt]
+    return [connection for connection in orm_connections(testbed) if connection.attempt is attempt]
 
 
-def early_sub_tasks(world: World) -> dict[int, Attempt]:
+def early_sub_tasks(testbed: Testbed) -> dict[int, Attempt]:
     """Map the number of each job that was submitted inside a transaction to the attempt that submitted it.
 
     Such a job can start before the transaction commits. libraries/sub_tasks.py adds to this dict.
     """
-    return world.per_run("early sub-tasks", dict[int, Attempt])
+    return testbed.per_run("early sub-tasks", dict[int, Attempt])

@@ -29,7 +29,7 @@ def run_when_unlocked(connection: OrmConnection, run: Callable[[], Any], table: 
         return run()
     try:
         return retry_while_locked(
-            connection.world.delivery,
+            connection.testbed.delivery,
             attempt,
             run=partial(_run_without_waiting_for_locks, connection, run),
             on_lock=partial(_handle_lock_wait, connection, attempt, table),
@@ -43,7 +43,7 @@ def run_when_unlocked(connection: OrmConnection, run: Callable[[], Any], table: 
 
 def _run_without_waiting_for_locks(connection: OrmConnection, run: Callable[[], Any]) -> Any:
     """Run a statement so that it fails instead of waiting for the other worker's lock."""
-    if not connection.world.delivery.is_contested:
+    if not connection.testbed.delivery.is_contested:
         return run()
     vendor = connection.database.vendor
     if vendor == SQLITE:
@@ -67,17 +67,17 @@ def _handle_lock_wait(connection: OrmConnection, attempt: Attempt, table: str) -
     The run fails if a sub-task waits for a table in which its parent job has uncommitted rows. PostgreSQL
     wouldn't wait, and would show the table without those rows.
     """
-    world = connection.world
+    testbed = connection.testbed
     if connection.emulates_postgres:
-        world.findings.note(_SQLITE_LOCK_WAIT_NOTE)
-    parent = early_sub_tasks(world).get(attempt.job)
+        testbed.findings.note(_SQLITE_LOCK_WAIT_NOTE)
+    parent = early_sub_tasks(testbed).get(attempt.job)
     if parent is None or connection.database.vendor != SQLITE:
         return
-    for parents_connection in connections_of(world, parent):
+    for parents_connection in connections_of(testbed, parent):
         if any(step.subject == table for step in parents_connection.transaction.writes):
             message = (
                 f"A sub-task uses {table} before the job that submitted it has committed its rows to that "
                 "table. SQLite makes the sub-task wait, but on PostgreSQL the sub-task would see the table "
                 "without those rows."
             )
-            world.delivery.stop(attempt, TooEarlyError(message))
+            testbed.delivery.stop(attempt, TooEarlyError(message))

@@ -20,7 +20,7 @@ from functools import partial
 
 from jobqueue.testing.databases.orm_connection import OrmConnection, connections_of
 from jobqueue.testing.databases.orm_locks import run_when_unlocked
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import running_attempt
 
 _FOR_UPDATE_NOTE = (
@@ -55,7 +55,7 @@ def start_writing(connection: OrmConnection, table: str, *, locks: bool) -> None
     `locks` is True for a locking read, such as SELECT FOR UPDATE.
     """
     if locks:
-        connection.world.findings.note(_FOR_UPDATE_NOTE)
+        connection.testbed.findings.note(_FOR_UPDATE_NOTE)
     if connection.driver.in_transaction:
         return
     run_when_unlocked(connection, partial(connection.execute, "BEGIN IMMEDIATE"), table)
@@ -65,12 +65,12 @@ def start_writing(connection: OrmConnection, table: str, *, locks: bool) -> None
         connection.execute(savepoint)
 
 
-def warn_of_uncommitted_id(world: World, key: str, where: str) -> None:
+def warn_of_uncommitted_id(testbed: Testbed, key: str, where: str) -> None:
     """Warn of an idempotency key that holds the id of a row that the running attempt hasn't committed."""
     numbers = set(_NUMBER.findall(key))
-    connections = connections_of(world, running_attempt.get())
+    connections = connections_of(testbed, running_attempt.get())
     if any(connection.transaction.new_ids & numbers for connection in connections):
-        world.findings.warn(
+        testbed.findings.warn(
             f"The idempotency key at {where} seems to contain the id of a row that isn't committed yet. After "
             "a rollback, SQLite gives the retry's row the same id, but PostgreSQL gives it a new one. Derive "
             "the key from the job's arguments, or test on PostgreSQL."

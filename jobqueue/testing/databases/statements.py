@@ -2,7 +2,7 @@
 
 The crash test runs a user's test many times, and injects faults such as a crash or a lost reply.
 
-    step     a job's call at which a fault can be injected; `world.step` makes one, and can raise that fault
+    step     a job's call at which a fault can be injected; `testbed.step` makes one, and can raise that fault
     line     a step's entry in the record of the run
     auto     `crash_test(auto=True)`: library calls are steps, and what they change is compared and undone
     attempt  the attempt at a job that has the connection; None if the test itself has it
@@ -71,10 +71,10 @@ def run_statement(
         cursor: tells afterwards how many rows were written.
         locks: whether the ORM was asked for FOR UPDATE, which it leaves out of SQLite's SQL.
     """
-    world = connection.world
+    testbed = connection.testbed
     verb, table, writes = parsed(sql)
-    if world.auto:
-        tables = watch_tables(world, connection.database)
+    if testbed.auto:
+        tables = watch_tables(testbed, connection.database)
         if verb not in _ROW_STATEMENTS and verb not in CONTROL:  # such as CREATE TABLE
             tables.is_stale = True  # the next read lists the tables again
     if verb in CONTROL:
@@ -105,13 +105,13 @@ def commit(connection: OrmConnection, run: Callable[[], Any]) -> None:
 
     Inside a job, the commit is a step at which the crash test can inject a fault.
     """
-    world = connection.world
+    testbed = connection.testbed
     try:
-        with world.step(name="COMMIT", words="COMMIT", errors=connection.errors, tags={connection.library}):
+        with testbed.step(name="COMMIT", words="COMMIT", errors=connection.errors, tags={connection.library}):
             if connection.database.vendor == SQLITE:
                 run_when_unlocked(connection, run)
             else:
-                other_worker_may_hold_locks = world.delivery.is_contested
+                other_worker_may_hold_locks = testbed.delivery.is_contested
                 if connection.transaction.writes and other_worker_may_hold_locks:
                     # A deferred constraint can wait for a lock too, and a COMMIT can't be tried again.
                     run_when_unlocked(connection, partial(connection.execute, "SET CONSTRAINTS ALL IMMEDIATE"))
@@ -142,7 +142,7 @@ def _run_control_statement(connection: OrmConnection, verb: str, sql: str, run: 
     Such a statement touches no rows, so it isn't a step.
     """
     attempt = connection.attempt
-    if attempt and attempt.is_dead and connection.world.auto:
+    if attempt and attempt.is_dead and connection.testbed.auto:
         attempt.die()  # a crashed worker can't send anything, even from a `finally` block
 
     ends_transaction = verb == "ROLLBACK" and not re.search(r"(?i)\bTO\b", sql)  # not ROLLBACK TO a savepoint
@@ -165,7 +165,9 @@ def _report_unsupported_sql(connection: OrmConnection, verb: str, sql: str) -> N
     notifies = "pg_notify" in sql
     if connection.attempt and (notifies or (verb and verb not in _ROW_STATEMENTS)):
         operation = "pg_notify" if notifies else verb
-        connection.world.report_unsupported(f"the job runs {operation}, which the test can't compare or undo,")
+        connection.testbed.report_unsupported(
+            f"the job runs {operation}, which the test can't compare or undo,"
+        )
 
 
 def _build_statement_step(
@@ -185,7 +187,7 @@ def _build_statement_step(
     only_reads = bool(table) and not writes
     faults = (CRASH, ERROR, ZOMBIE) if in_transaction or only_reads else FAULTS
     name = f"{verb} {table}".strip()
-    return connection.world.step(name, text, connection.errors, subject=table, tags=tags, faults=faults)
+    return connection.testbed.step(name, text, connection.errors, subject=table, tags=tags, faults=faults)
 
 
 def _record_written_rows(

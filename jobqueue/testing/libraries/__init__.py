@@ -26,7 +26,7 @@ The other modules import no library:
     sub_tasks.py        submits a job for a running Celery or RQ task
     task_failures.py    ends an attempt at such a task that has failed
 
-A function named `_intercept_...` replaces one of the library's functions. It gets the run's `World`, the
+A function named `_intercept_...` replaces one of the library's functions. It gets the run's `Testbed`, the
 original function (`real`), and then the call's own arguments.
 
 To add a library, copy requests.py, and add a row below.

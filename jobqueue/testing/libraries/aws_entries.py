@@ -1,6 +1,6 @@
 """Reads and restores the S3 objects and DynamoDB items that a call to AWS can change.
 
-boto3.py asks for a call's entries, and the world compares each before and after the call (`Entry` in
+boto3.py asks for a call's entries, and the testbed compares each before and after the call (`Entry` in
 outside/effects.py). `client` is the job's own boto3 client, and `given` is the dict of the call's parameters.
 """
 

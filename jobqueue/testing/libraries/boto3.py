@@ -28,7 +28,7 @@ from jobqueue.testing.outside.effects import MAIL, Effect, Fields
 from jobqueue.testing.outside.flattening import flat, parsed
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.keys import FirstUses
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import Line
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.attempt import in_job, running_attempt
@@ -68,19 +68,19 @@ def install(hooks: Hooks) -> None:
 
 
 def _intercept_api_call(
-    world: World, real: Callable[..., Any], client: Any, operation: str, params: dict[str, Any]
+    testbed: Testbed, real: Callable[..., Any], client: Any, operation: str, params: dict[str, Any]
 ) -> Any:
     """Replace botocore's `_make_api_call`, to run an AWS call as a step and record its effect."""
     service = client.meta.service_model.service_name
     name = f"{service}.{operation}"
-    if world.auto and not is_mocked_or_local(client):
-        world.report_unsupported(
+    if testbed.auto and not is_mocked_or_local(client):
+        testbed.report_unsupported(
             f"{name} would go to {client.meta.endpoint_url}", "Use moto, or a local endpoint."
         )
     takes_messages = service == "sqs" and operation.startswith(("Receive", "DeleteMessage", "Purge"))
     if takes_messages and in_job():
         advice = "Test the function that handles the message instead."
-        world.report_unsupported(f"the job calls {name}, which can't be undone,", advice)
+        testbed.report_unsupported(f"the job calls {name}, which can't be undone,", advice)
 
     subject = _choose_effect_group_name(service, operation)
     token = next((params[key] for key in _TOKEN_PARAMETERS if key in params), None)
@@ -91,14 +91,14 @@ def _intercept_api_call(
 
     call_text = f"{name} {_format_resource_path(params)}".strip()
     errors = _build_fault_errors(client.meta.endpoint_url, _build_server_error(client, operation))
-    with world.step(name, call_text, errors, subject=subject, tags=tags, host=host_of(client)) as line:
+    with testbed.step(name, call_text, errors, subject=subject, tags=tags, host=host_of(client)) as line:
         # Before the call: botocore adds to the parameters.
-        entries = list(entries_of(client, operation, params)) if world.auto else []
+        entries = list(entries_of(client, operation, params)) if testbed.auto else []
         fields = _build_email_fields(params) if subject == MAIL else _build_effect_fields(params)
-        with world.tracking_changes(line, entries):
+        with testbed.tracking_changes(line, entries):
             reply = real(client, operation, params)
         if not (entries or is_read or operation in _MULTIPART_STEPS):
-            _record_write(world, line, params, fields, token)
+            _record_write(testbed, line, params, fields, token)
     return reply
 
 
@@ -161,7 +161,9 @@ def _format_resource_path(params: dict[str, Any]) -> str:
     return "/".join(str(params[key]) for key in ("Bucket", "TableName", "Key") if key in params)
 
 
-def _record_write(world: World, line: Line, params: dict[str, Any], fields: Fields, token: str | None) -> None:
+def _record_write(
+    testbed: Testbed, line: Line, params: dict[str, Any], fields: Fields, token: str | None
+) -> None:
     """Record the effect of a write that changes no S3 object or DynamoDB item, such as sending a message."""
     name = line.name  # such as "sqs.SendMessage"
     operation = name.rpartition(".")[2]
@@ -170,43 +172,43 @@ def _record_write(world: World, line: Line, params: dict[str, Any], fields: Fiel
     if operation in _REPEATABLE:
         target = _format_resource_path(params)
         resource = (name, target, params.get("QueueName"), params.get("Name"))
-        world.record_effect(line, Effect(name, target, fields), key=resource, replaces=True)
+        testbed.record_effect(line, Effect(name, target, fields), key=resource, replaces=True)
     elif operation == "SendMessageBatch":
         for message in params["Entries"]:
-            _record_batch_message(world, line, queue, message)
+            _record_batch_message(testbed, line, queue, message)
     elif token:
         receiver = (name, queue, topic)
-        _check_token_reuse(world, line, receiver, token, fields)
-        world.record_effect(line, Effect(line.subject, label="", fields=fields), key=(name, queue, token))
+        _check_token_reuse(testbed, line, receiver, token, fields)
+        testbed.record_effect(line, Effect(line.subject, label="", fields=fields), key=(name, queue, token))
     else:
-        world.record_effect(line, Effect(line.subject, label="", fields=fields))
+        testbed.record_effect(line, Effect(line.subject, label="", fields=fields))
 
     if token:
         line.key = f"{token} {queue or topic}"
-        world.findings.note(
+        testbed.findings.note(
             f"The test assumes that {name} drops a duplicate with the same token, however late the duplicate "
             "arrives."
         )
 
 
-def _record_batch_message(world: World, line: Line, queue: str | None, message: dict[str, Any]) -> None:
+def _record_batch_message(testbed: Testbed, line: Line, queue: str | None, message: dict[str, Any]) -> None:
     """Record the effect of one message in an SQS batch, using that message's own deduplication id."""
     fields = _build_effect_fields({**message, "Id": ""})  # that id only numbers the batch's messages
     effect = Effect(line.name, label="", fields=fields)
     if token := message.get("MessageDeduplicationId"):
-        _check_token_reuse(world, line, queue, token, fields)
-        world.record_effect(line, effect, key=(queue, token))
+        _check_token_reuse(testbed, line, queue, token, fields)
+        testbed.record_effect(line, effect, key=(queue, token))
     else:
-        world.record_effect(line, effect)
+        testbed.record_effect(line, effect)
 
 
-def _check_token_reuse(world: World, line: Line, receiver: object, token: str, fields: Fields) -> None:
+def _check_token_reuse(testbed: Testbed, line: Line, receiver: object, token: str, fields: Fields) -> None:
     """Mark the run as unsafe if one attempt sends two different messages with the same token."""
-    if world.auto and (attempt := running_attempt.get()) is not None:
+    if testbed.auto and (attempt := running_attempt.get()) is not None:
         description = f"{call_words(line.name, (), fields)[:_MAX_CALL_CHARS]} at {line.where}"
-        first_uses = world.per_run("keys", FirstUses)
+        first_uses = testbed.per_run("keys", FirstUses)
         if conflict := first_uses.conflict((receiver, attempt), token, fields, description):
-            world.mark_unsafe(conflict)
+            testbed.mark_unsafe(conflict)
 
 
 def _build_effect_fields(params: dict[str, Any]) -> Fields:

@@ -8,16 +8,16 @@
    with it.
 
 The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. Each wrapper
-here gets the run's `World`, Celery's real function, and then the call's own arguments.
+here gets the run's `Testbed`, Celery's real function, and then the call's own arguments.
 
-    step     a job's call at which a fault can be injected; `world.step` makes one, and can raise that fault
+    step     a job's call at which a fault can be injected; `testbed.step` makes one, and can raise that fault
     auto     `crash_test(auto=True)`: sub-tasks, chains and groups run too; without it, a message is really sent
     effect   a lasting change, which is compared with those of a run without faults
     story    the record of one run; its `plan` says which faults it gets
     zombie   an attempt that goes on after its lease has expired and a later attempt has begun
 
-`world.findings` collects the report's notes and warnings. With `auto`, `report_unsupported` raises and ends the
-test.
+`testbed.findings` collects the report's notes and warnings. With `auto`, `report_unsupported` raises and ends
+the test.
 """
 
 import inspect
@@ -41,7 +41,7 @@ from jobqueue.testing.libraries.celery_messages import Message
 from jobqueue.testing.outside.effects import Effect
 from jobqueue.testing.outside.flattening import flat
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import CRASH, CrashTestError, faults_of
 from jobqueue.testing.workers.attempt import Attempt, calls_are_steps, in_job, running_attempt
 from jobqueue.testing.workers.call_sites import users_line
@@ -106,8 +106,8 @@ class _QueuedTask:
     A retry replaces the stored message.
     """
 
-    def __init__(self, world: World, message: Message) -> None:
-        self._world = world
+    def __init__(self, testbed: Testbed, message: Message) -> None:
+        self._testbed = testbed
         self._message = message
         self._attempts: list[Attempt | None] = []  # one for each delivery so far, oldest first
 
@@ -119,7 +119,7 @@ class _QueuedTask:
             payload="",
             work=lambda *_: self.run_attempt(),
             name=message.task.name.rpartition(".")[2],
-            delay_millis=round(message.delay_seconds(self._world) * 1000),
+            delay_millis=round(message.delay_seconds(self._testbed) * 1000),
             max_attempts=POLICY.max_attempts,
             call=(message.task.name, list(message.args), message.kwargs),
         )
@@ -129,15 +129,15 @@ class _QueuedTask:
 
         The task is delivered again only after a retry or a requeue.
         """
-        world = self._world
+        testbed = self._testbed
         message = self._message
         attempt = running_attempt.get()
         self._attempts.append(attempt)
-        _note_if_crash_loses_task(world, message.task)
+        _note_if_crash_loses_task(testbed, message.task)
 
         running = _RunningTask(message)
         _running_task.set(running)  # each attempt has its own context, so a zombie keeps its own value
-        state, value = _run_task_as_worker(world, message, deliveries=len(self._attempts))
+        state, value = _run_task_as_worker(testbed, message, deliveries=len(self._attempts))
 
         if (retry := running.retry_message) is not None and state != _HANDLER_FAILED:
             is_zombie = attempt is not self._attempts[-1]
@@ -145,33 +145,33 @@ class _QueuedTask:
                 self._message = replace(retry, task=message.task)
             # Celery's `Retry` exception has the error that caused it in `exc`.
             reason = None if state == states.SUCCESS else getattr(value, "exc", None)
-            raise task_failures.Retry(retry.delay_seconds(world), reason)
+            raise task_failures.Retry(retry.delay_seconds(testbed), reason)
         if state == states.REJECTED and value.requeue:
             raise task_failures.Retry(_REQUEUE_SECONDS, value)
         if state in {states.FAILURE, states.REJECTED, states.RETRY}:
             used_up = message.retries if running.has_called_retry else 0
             # This always raises. Usually the job becomes a dead letter, but with `auto` an error that the crash
             # test has injected is retried.
-            task_failures.give_up(world, "Celery", message.task.name, value, retries=used_up)
+            task_failures.give_up(testbed, "Celery", message.task.name, value, retries=used_up)
         return value if state == states.SUCCESS else None
 
 
-def _note_if_crash_loses_task(world: World, task: Any) -> None:
+def _note_if_crash_loses_task(testbed: Testbed, task: Any) -> None:
     """Add a note to the report if the task's settings would make Celery lose it in a crash.
 
     Only a run with a crash adds the note.
     """
     lacking = [name for name in ("acks_late", "reject_on_worker_lost") if not getattr(task, name)]
-    if lacking and CRASH in faults_of(world.story.plan):
-        world.findings.note(
+    if lacking and CRASH in faults_of(testbed.story.plan):
+        testbed.findings.note(
             f"The test assumes that {task.name} is delivered again after a crash, but the task doesn't set "
             f'{" or ".join(lacking)}. See "My job vanished" in docs/other-queues.md.'
         )
 
 
-def _run_task_as_worker(world: World, message: Message, deliveries: int) -> _TaskResult:
+def _run_task_as_worker(testbed: Testbed, message: Message, deliveries: int) -> _TaskResult:
     """Run a message's task with Celery's `build_tracer`, as a worker does, and return its result."""
-    if world.auto:
+    if testbed.auto:
         message = _copy_through_serializer(message)
     task = message.task
     # "Eager" only keeps the tracer from storing results. The task's own request says that it isn't.
@@ -183,7 +183,7 @@ def _run_task_as_worker(world: World, message: Message, deliveries: int) -> _Tas
     except Exception as error:
         # The tracer returns the task's own errors. This one is from a handler, or from sending a message.
         next_task_not_sent = message.has_next_task and isinstance(error, OperationalError)
-        if world.has_faults and not next_task_not_sent:
+        if testbed.has_faults and not next_task_not_sent:
             return _TaskResult(_HANDLER_FAILED, error)
         return _TaskResult(states.FAILURE, error)
     return _TaskResult(failure.state, failure.retval) if failure else _TaskResult(states.SUCCESS, result)
@@ -198,7 +198,7 @@ def _copy_through_serializer(message: Message) -> Message:
 
 
 def _intercept_build_tracer(
-    hooks: Hooks, _world: World, real: Callable[..., Any], name: str, task: Any, *args: Any, **options: Any
+    hooks: Hooks, _testbed: Testbed, real: Callable[..., Any], name: str, task: Any, *args: Any, **options: Any
 ) -> Any:
     """Replace Celery's `build_tracer`, to wrap the task's handlers before the task runs."""
     celery_handlers.watch(hooks, task.__class__, base=Task, deliberate=TaskPredicate)
@@ -208,31 +208,31 @@ def _intercept_build_tracer(
 # -- sending messages ----------------------------------------------------------------------------------------
 
 
-def _convert_signature_to_jobs(world: World, signature: Any, number: int) -> list[Job] | None:
+def _convert_signature_to_jobs(testbed: Testbed, signature: Any, number: int) -> list[Job] | None:
     """Convert a Celery signature to the `Job`s that it submits first.
 
     Return None if the argument isn't a signature.
     """
-    if world.auto and isinstance(signature, Task):
+    if testbed.auto and isinstance(signature, Task):
         signature = signature.s()
     if not isinstance(signature, Signature):
         return None
     options = signature.options
     is_chain_or_group = bool(signature.subtask_type)
-    if not world.auto and is_chain_or_group:
+    if not testbed.auto and is_chain_or_group:
         raise CrashTestError("chains and groups run only with @crash_test(auto=True).")
     if is_chain_or_group:
         return _start_chain_or_group(signature)
 
-    if not world.auto and (options.get("link") or options.get("link_error")):
+    if not testbed.auto and (options.get("link") or options.get("link_error")):
         options = {**options, "link": None, "link_error": None}
-        world.findings.warn(
+        testbed.findings.warn(
             f"The tasks linked to {signature.task} ({users_line(inspect.currentframe())}) weren't tested. "
             "Links run only with @crash_test(auto=True)."
         )
     options = {"task_id": f"task-{number}", **options}
     message = Message(signature.type, signature.args, signature.kwargs, options)
-    return [_QueuedTask(world, message).build_job()]
+    return [_QueuedTask(testbed, message).build_job()]
 
 
 def _start_chain_or_group(chain_or_group: Any) -> list[Job]:
@@ -246,7 +246,7 @@ def _start_chain_or_group(chain_or_group: Any) -> list[Job]:
     return jobs
 
 
-def _intercept_retry(_world: World, real: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
+def _intercept_retry(_testbed: Testbed, real: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
     """Replace `Task.retry`, to record that the running task asked for a retry."""
     if running := _running_task.get():
         running.has_called_retry = True
@@ -254,7 +254,7 @@ def _intercept_retry(_world: World, real: Callable[..., Any], *args: Any, **kwar
 
 
 def _intercept_apply_async(
-    world: World,
+    testbed: Testbed,
     real: Callable[..., Any],
     task: Any,
     args: Any = None,
@@ -272,13 +272,13 @@ def _intercept_apply_async(
         if options.get("task_id") == running.message.task_id and sent.retries > running.message.retries:
             running.retry_message = sent
             return task.AsyncResult(sent.task_id)
-    if not world.auto and calls_are_steps() and task.app.conf.task_always_eager:
-        world.report_unwatched(f"runs {task.name} eagerly")
+    if not testbed.auto and calls_are_steps() and task.app.conf.task_always_eager:
+        testbed.report_unwatched(f"runs {task.name} eagerly")
     return real(task, args, kwargs, *rest, **options)
 
 
 def _intercept_send_task(
-    world: World, real: Callable[..., Any], app: Any, name: str, *given: Any, **named: Any
+    testbed: Testbed, real: Callable[..., Any], app: Any, name: str, *given: Any, **named: Any
 ) -> Any:
     """Replace `Celery.send_task`, which every message goes through, to make sending a step.
 
@@ -291,29 +291,29 @@ def _intercept_send_task(
     call_text = sub_tasks.words_of(name.rpartition(".")[2], args, kwargs)
     first_jobs = _first_jobs.get()
     is_sent_by_the_test = not in_job() and first_jobs is None
-    if not world.auto or is_sent_by_the_test:
-        with world.step(f"submit {name}", call_text, _ERRORS):
+    if not testbed.auto or is_sent_by_the_test:
+        with testbed.step(f"submit {name}", call_text, _ERRORS):
             return real(app, name, *given, **named)
 
     if options.get("chord"):
-        _reject_chord(world)
+        _reject_chord(testbed)
     options["task_id"] = options.get("task_id") or uuid()
     if (task := app.tasks.get(name)) is None:  # another program runs it, so the message is the effect
-        with world.step(f"submit {name}", call_text, _ERRORS, subject=name) as line:
-            world.record_effect(line, Effect(name, label="", fields=flat({"args": args, "kwargs": kwargs})))
+        with testbed.step(f"submit {name}", call_text, _ERRORS, subject=name) as line:
+            testbed.record_effect(line, Effect(name, label="", fields=flat({"args": args, "kwargs": kwargs})))
     else:
         # Copied now, because the sender can change its own arguments later.
         message = _copy_through_serializer(Message(task, args or (), kwargs or {}, options))
-        job = _QueuedTask(world, message).build_job()
+        job = _QueuedTask(testbed, message).build_job()
         if first_jobs is None:
-            sub_tasks.submit(world, job, call_text, _ERRORS)
+            sub_tasks.submit(testbed, job, call_text, _ERRORS)
         else:
             first_jobs.append(job)
     return app.AsyncResult(options["task_id"])
 
 
-def _reject_chord(world: World, *_: Any, **__: Any) -> None:
-    world.report_unsupported(
+def _reject_chord(testbed: Testbed, *_: Any, **__: Any) -> None:
+    testbed.report_unsupported(
         "a Celery chord starts",
         "The test can't run a chord, because chords need a result backend. Test its tasks one by one.",
     )
@@ -327,6 +327,6 @@ def _is_eager(settings: Any) -> bool:
     return not in_job() and _first_jobs.get() is None and bool(settings["task_always_eager"])
 
 
-def _get_backoff_without_jitter(_world: World, real: Callable[..., Any], **options: Any) -> Any:
+def _get_backoff_without_jitter(_testbed: Testbed, real: Callable[..., Any], **options: Any) -> Any:
     """Return Celery's backoff delay without jitter, so that a repeated run behaves the same."""
     return real(**{**options, "full_jitter": False})

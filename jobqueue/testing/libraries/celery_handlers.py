@@ -10,7 +10,7 @@ from typing import Any
 
 from jobqueue.arguments import error_text
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import ERROR, LOST_REPLY
 from jobqueue.testing.workers.attempt import Attempt, running_attempt
 from jobqueue.testing.workers.error_handling import line_of
@@ -36,7 +36,7 @@ def watch(hooks: Hooks, task_class: type, base: type, deliberate: type[Exception
 def _run_handler(
     name: str,
     deliberate: type[Exception],
-    world: World,
+    testbed: Testbed,
     real: Callable[..., Any],
     task: Any,
     *args: Any,
@@ -47,33 +47,35 @@ def _run_handler(
     Injected errors and Celery's deliberate exceptions aren't reported.
     """
     attempt = running_attempt.get()
-    lines_before = len(world.story.lines)
+    lines_before = len(testbed.story.lines)
     try:
         return real(task, *args, **kwargs)
     except Exception as error:
-        was_injected = any(line.fault in {ERROR, LOST_REPLY} for line in world.story.lines[lines_before:])
+        was_injected = any(line.fault in {ERROR, LOST_REPLY} for line in testbed.story.lines[lines_before:])
         if attempt is None or was_injected or isinstance(error, deliberate):
             raise
-        _report_broken_handler(world, attempt, task.name, name, error)
+        _report_broken_handler(testbed, attempt, task.name, name, error)
 
-        always_raising = world.per_search("hooks that always raise", set[tuple[str, str]])
-        if not world.has_faults:
+        always_raising = testbed.per_search("hooks that always raise", set[tuple[str, str]])
+        if not testbed.has_faults:
             always_raising.add((task.name, name))
         # Without `auto`, the task goes on regardless. But a `before_start` that usually works can stop it.
-        if world.auto or (name == "before_start" and (task.name, name) not in always_raising):
+        if testbed.auto or (name == "before_start" and (task.name, name) not in always_raising):
             raise
         return None
 
 
-def _report_broken_handler(world: World, attempt: Attempt, task_name: str, name: str, error: Exception) -> None:
+def _report_broken_handler(
+    testbed: Testbed, attempt: Attempt, task_name: str, name: str, error: Exception
+) -> None:
     """Warn that a Celery task's handler raised an error.
 
     With `crash_test(auto=True)`, an error in `on_retry` or `on_failure` also marks the run as unsafe.
     """
     problem = f"The hook {name} of {task_name} raises {error_text(error)}, at {line_of(error)}."
-    if world.auto and name in _ERROR_HANDLERS and world.delivery.live.has_lease(attempt):
-        world.mark_unsafe(f"{problem} As a result, the task's error handling never finishes.")
-    world.findings.warn(
+    if testbed.auto and name in _ERROR_HANDLERS and testbed.delivery.live.has_lease(attempt):
+        testbed.mark_unsafe(f"{problem} As a result, the task's error handling never finishes.")
+    testbed.findings.warn(
         f"{problem} Fix the hook, or replace the service that it calls with a fake.",
         about=f"{task_name}.{name}",
     )

@@ -6,7 +6,7 @@ celery.py creates one for each task that is sent, and gives it to Celery's trace
 from dataclasses import dataclass
 from typing import Any
 
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +57,7 @@ class Message:
             "delivery_info": {"redelivered": deliveries > self.retries + 1},  # a retry is a new message
         }
 
-    def delay_seconds(self, world: World) -> float:
+    def delay_seconds(self, testbed: Testbed) -> float:
         """Return the delay before the message is delivered, from its countdown or its ETA."""
         if countdown := self.options.get("countdown"):
             return float(countdown)
@@ -65,8 +65,8 @@ class Message:
         if not hasattr(eta, "timestamp"):
             return 0
         seconds = eta.timestamp() - self.task.app.now().timestamp()
-        if world.auto:  # the job has read the simulated clock, and Celery reads the real one
-            seconds -= world.delivery.now() / 1000
+        if testbed.auto:  # the job has read the simulated clock, and Celery reads the real one
+            seconds -= testbed.delivery.now() / 1000
         return float(max(0, round(seconds)))
 
 

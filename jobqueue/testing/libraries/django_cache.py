@@ -2,10 +2,10 @@
 
 It reads two private dicts of `LocMemCache`: the pickled values, and the times at which they expire.
 
-A *step* is a call at which the crash test can inject a fault. `world` holds the state of one run of the test.
-`world.step` wraps the real call and yields its `line` in the run's record, whose `tags` later choose the
-advice. `world.auto` is true with `crash_test(auto=True)`: then the changed keys are compared between runs, and
-the cache is restored after each run.
+A *step* is a call at which the crash test can inject a fault. `testbed` holds the state of one run of the test.
+`testbed.step` wraps the real call and yields its `line` in the run's record, whose `tags` later choose the
+advice. `testbed.auto` is true with `crash_test(auto=True)`: then the changed keys are compared between runs,
+and the cache is restored after each run.
 """
 
 import errno
@@ -20,7 +20,7 @@ from django.core.cache.backends.locmem import LocMemCache
 from jobqueue.testing.outside.effects import Entry, Fields
 from jobqueue.testing.outside.flattening import flat
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import CRASH, ERROR, FAULTS, ZOMBIE
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.fault_errors import FaultErrors, Raises
@@ -49,7 +49,7 @@ def _build_fault_errors() -> FaultErrors:
 
 
 def _intercept_cache_call(
-    method: str, world: World, real: Callable[..., Any], cache: Any, *args: Any, **kwargs: Any
+    method: str, testbed: Testbed, real: Callable[..., Any], cache: Any, *args: Any, **kwargs: Any
 ) -> Any:
     """Run the cache's `method` as a step, and record the keys that it changes.
 
@@ -57,8 +57,8 @@ def _intercept_cache_call(
     """
     values = cache._cache  # noqa: SLF001 - a cache can't list its keys
     timeouts = cache._expire_info  # noqa: SLF001
-    if world.auto:  # even a read drops a key that has expired
-        world.save_for_undo(id(values), partial(_save_dicts_for_undo, values, timeouts))
+    if testbed.auto:  # even a read drops a key that has expired
+        testbed.save_for_undo(id(values), partial(_save_dicts_for_undo, values, timeouts))
 
     name = f"{CACHE}.{method}"
     call_text = call_words(name, args[:1], {"key": kwargs["key"]} if "key" in kwargs else {})
@@ -66,11 +66,11 @@ def _intercept_cache_call(
     # A read gets every fault but the lost reply, because for a read that is the same as an error.
     faults = (CRASH, ERROR, ZOMBIE) if is_read else FAULTS
     tags = [Tag.READ] if is_read else []
-    with world.step(
-        name, call_text, world.per_search(CACHE, _build_fault_errors), subject=CACHE, tags=tags, faults=faults
+    with testbed.step(
+        name, call_text, testbed.per_search(CACHE, _build_fault_errors), subject=CACHE, tags=tags, faults=faults
     ) as line:
         keys = list(values) if method == "clear" else _list_written_keys(cache, method, args, kwargs)
-        with world.tracking_changes(line, [_build_cache_entry(values, timeouts, key) for key in keys]):
+        with testbed.tracking_changes(line, [_build_cache_entry(values, timeouts, key) for key in keys]):
             result = real(cache, *args, **kwargs)
         line.outcome = returned(result)
         if method == "add":  # it sets a key only if that is missing, so jobs use it as a lock

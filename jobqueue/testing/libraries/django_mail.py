@@ -2,7 +2,7 @@
 
 The effect has the message's recipients and text.
 
-A wrapper gets the run's `World`, Django's real function, and then the call's own arguments. With `auto`, the
+A wrapper gets the run's `Testbed`, Django's real function, and then the call's own arguments. With `auto`, the
 test backend's `mail.outbox` is restored after each run.
 """
 
@@ -19,7 +19,7 @@ from django.core.mail.backends.base import BaseEmailBackend
 from jobqueue.testing.outside.effects import MAIL, Effect
 from jobqueue.testing.outside.flattening import flat
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
 
@@ -27,7 +27,7 @@ def install(hooks: Hooks) -> None:
     """Hook every existing email backend class, and each later class when it's first instantiated."""
 
     def intercept_backend_init(
-        _world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any
+        _testbed: Testbed, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any
     ) -> None:
         _hook_backend_class(hooks, type(backend))
         real(backend, *args, **kwargs)
@@ -46,18 +46,20 @@ def _hook_backend_class(hooks: Hooks, backend_class: type) -> None:
     hooks.wrap(backend_class, "close", _intercept_close, any_thread=True)
 
 
-def _intercept_open(world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> Any:
-    _get_open_backends(world).add(backend)
+def _intercept_open(testbed: Testbed, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> Any:
+    _get_open_backends(testbed).add(backend)
     return real(backend, *args, **kwargs)
 
 
-def _intercept_close(world: World, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any) -> Any:
-    _get_open_backends(world).discard(backend)
+def _intercept_close(
+    testbed: Testbed, real: Callable[..., Any], backend: Any, *args: Any, **kwargs: Any
+) -> Any:
+    _get_open_backends(testbed).discard(backend)
     return real(backend, *args, **kwargs)
 
 
-def _get_open_backends(world: World) -> set[object]:
-    return world.per_run("open mail backends", set[object])
+def _get_open_backends(testbed: Testbed) -> set[object]:
+    return testbed.per_run("open mail backends", set[object])
 
 
 def _build_fault_errors(*, is_first: bool, is_open: bool) -> FaultErrors:
@@ -80,26 +82,28 @@ def _build_fault_errors(*, is_first: bool, is_open: bool) -> FaultErrors:
     return errors._replace(before=while_connecting)
 
 
-def _intercept_send_messages(world: World, real: Callable[..., Any], backend: Any, email_messages: Any) -> int:
+def _intercept_send_messages(
+    testbed: Testbed, real: Callable[..., Any], backend: Any, email_messages: Any
+) -> int:
     """Replace a backend's `send_messages`, to send each message as a separate step.
 
     Return the number of messages that were sent.
     """
-    if world.auto and (outbox := getattr(mail, "outbox", None)) is not None:
-        world.save_for_undo(MAIL, partial(_save_outbox_for_undo, outbox))
+    if testbed.auto and (outbox := getattr(mail, "outbox", None)) is not None:
+        testbed.save_for_undo(MAIL, partial(_save_outbox_for_undo, outbox))
 
     sent = 0
     for index, message in enumerate(email_messages):
         recipients = ", ".join(map(str, message.recipients()))
         subject = str(message.subject)
         call_text = f"mail {subject!r} to {recipients}"
-        errors = _build_fault_errors(is_first=index == 0, is_open=backend in _get_open_backends(world))
+        errors = _build_fault_errors(is_first=index == 0, is_open=backend in _get_open_backends(testbed))
         try:
-            with world.step(MAIL, call_text, errors, subject=MAIL, host=getattr(backend, "host", "")) as line:
+            with testbed.step(MAIL, call_text, errors, subject=MAIL, host=getattr(backend, "host", "")) as line:
                 if real(backend, [message]) != 0:
                     sent += 1
                     fields = flat({"to": recipients, "subject": subject, **_read_email_contents(message)})
-                    world.record_effect(line, Effect(MAIL, "", fields))
+                    testbed.record_effect(line, Effect(MAIL, "", fields))
         except OSError:  # also any SMTPException
             # An injected error bypasses the backend, so honor its option here. Django 6.1 renamed it.
             if not (vars(backend).get("fail_silently") or vars(backend).get("_fail_silently")):

@@ -3,12 +3,12 @@
 A `wrapper` is Django's `DatabaseWrapper`, known as `django.db.connection`. Its `connection` is the driver's.
 
 Each connection gets an `OrmConnection`, with which databases/statements.py makes the steps. Each hook's
-function gets the run's `World`, Django's real function, and then the call's own arguments.
+function gets the run's `Testbed`, Django's real function, and then the call's own arguments.
 
     step                  a call at which the crash test can inject a fault
-    world.auto            whether the test uses `crash_test(auto=True)`, which watches libraries by itself
-    world.abort_search    raises its error and ends the whole crash test, so it never returns
-    world.per_run         caches a value by key for one run of the test; `per_search` does so for all its runs
+    testbed.auto          whether the test uses `crash_test(auto=True)`, which watches libraries by itself
+    testbed.abort_search  raises its error and ends the whole crash test, so it never returns
+    testbed.per_run       caches a value by key for one run of the test; `per_search` does so for all its runs
     hooks_off()           a block in which calls go straight to Django, and aren't steps
     Killed                the `BaseException` that ends a crashed worker's thread
 """
@@ -34,7 +34,7 @@ from jobqueue.testing.databases.own_connection import OwnConnection
 from jobqueue.testing.databases.sql import parsed
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_off
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import CrashTestError
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.attempt import Killed, in_job, running_attempt
@@ -68,25 +68,25 @@ def install(hooks: Hooks) -> None:
 
 
 def _intercept_execute(
-    world: World, real: Callable[..., Any], cursor: Any, sql: Any, *args: Any, **kwargs: Any
+    testbed: Testbed, real: Callable[..., Any], cursor: Any, sql: Any, *args: Any, **kwargs: Any
 ) -> Any:
     """Replace a cursor's `execute` and `executemany`, to run the SQL statement as a step."""
     wrapper = cursor.db
     # Django marks the atomic block that its `TestCase` puts around a test.
-    if world.auto and any(getattr(block, "_from_testcase", False) for block in wrapper.atomic_blocks):
-        world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
+    if testbed.auto and any(getattr(block, "_from_testcase", False) for block in wrapper.atomic_blocks):
+        testbed.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
     text = sql if isinstance(sql, str) else sql.as_string(wrapper.connection)
     parameters = next(iter([*args, *kwargs.values()]), None)  # `params` or `param_list`, however it's passed
     is_locking_read = vars(wrapper).pop(_LOCKING_READ, False)
 
-    if not world.auto and _job_uses_test_transaction(world, wrapper):
-        _require_nonlocking_read(world, text, is_locking_read=is_locking_read)
+    if not testbed.auto and _job_uses_test_transaction(testbed, wrapper):
+        _require_nonlocking_read(testbed, text, is_locking_read=is_locking_read)
 
     run = partial(real, cursor, sql, *args, **kwargs)
     try:
         with wrapper.wrap_database_errors:
             return statements.run_statement(
-                _get_orm_connection(world, wrapper), text, parameters, run, cursor, locks=is_locking_read
+                _get_orm_connection(testbed, wrapper), text, parameters, run, cursor, locks=is_locking_read
             )
     except Killed:
         with suppress(Exception):  # Django closes the cursor after an `Exception`, which `Killed` isn't
@@ -95,14 +95,14 @@ def _intercept_execute(
 
 
 def _intercept_callproc(
-    world: World, real: Callable[..., Any], cursor: Any, name: str, *args: Any, **kwargs: Any
+    testbed: Testbed, real: Callable[..., Any], cursor: Any, name: str, *args: Any, **kwargs: Any
 ) -> Any:
     """Replace a cursor's `callproc`, to run the stored procedure as a step."""
-    if _job_uses_test_transaction(world, cursor.db):
-        world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
+    if _job_uses_test_transaction(testbed, cursor.db):
+        testbed.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
     run = partial(real, cursor, name, *args, **kwargs)
     return statements.run_statement(
-        _get_orm_connection(world, cursor.db),
+        _get_orm_connection(testbed, cursor.db),
         f"CALL {name}",
         parameters=(),
         run=run,
@@ -112,7 +112,7 @@ def _intercept_callproc(
 
 
 def _intercept_execute_sql(
-    _world: World, real: Callable[..., Any], compiler: Any, *args: Any, **kwargs: Any
+    _testbed: Testbed, real: Callable[..., Any], compiler: Any, *args: Any, **kwargs: Any
 ) -> Any:
     """Replace `SQLCompiler.execute_sql`, to mark the next statement if it uses `select_for_update`.
 
@@ -125,29 +125,29 @@ def _intercept_execute_sql(
         vars(compiler.connection).pop(_LOCKING_READ, None)
 
 
-def _intercept_commit(world: World, real: Callable[..., Any], wrapper: Any) -> None:
+def _intercept_commit(testbed: Testbed, real: Callable[..., Any], wrapper: Any) -> None:
     with wrapper.wrap_database_errors:
-        statements.commit(_get_orm_connection(world, wrapper), partial(real, wrapper))
+        statements.commit(_get_orm_connection(testbed, wrapper), partial(real, wrapper))
 
 
-def _intercept_rollback(world: World, real: Callable[..., Any], wrapper: Any) -> None:
+def _intercept_rollback(testbed: Testbed, real: Callable[..., Any], wrapper: Any) -> None:
     with hooks_off():
         real(wrapper)
-    statements.after_rollback(_get_orm_connection(world, wrapper))
+    statements.after_rollback(_get_orm_connection(testbed, wrapper))
 
 
 # -- a test that runs inside a transaction -------------------------------------------------------------------
 
 
-def _record_open_transactions(world: World) -> None:
+def _record_open_transactions(testbed: Testbed) -> None:
     """Record the databases on which the test has a transaction open, since jobs must not use those."""
     wrappers = connections.all(initialized_only=True) if settings.configured else []
-    aliases = _get_aliases_in_transaction(world)
+    aliases = _get_aliases_in_transaction(testbed)
     aliases.clear()
     aliases.update(wrapper.alias for wrapper in wrappers if wrapper.in_atomic_block)
 
 
-def _require_nonlocking_read(world: World, text: str, *, is_locking_read: bool) -> None:
+def _require_nonlocking_read(testbed: Testbed, text: str, *, is_locking_read: bool) -> None:
     """Check a job's statement on a database where the test has an open transaction.
 
     A plain read causes a warning. A locking read aborts the crash test, and so does a write, which would really
@@ -155,33 +155,33 @@ def _require_nonlocking_read(world: World, text: str, *, is_locking_read: bool) 
     """
     verb, _, writes = parsed(text)
     if is_locking_read or (writes and verb not in statements.CONTROL):
-        world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
+        testbed.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
     where = users_line(inspect.currentframe())
-    world.findings.warn(
+    testbed.findings.warn(
         f"The job reads the database at {where}, but {_TRANSACTION_PROBLEM}", about="transaction"
     )
 
 
-def _job_uses_test_transaction(world: World, wrapper: Any) -> bool:
+def _job_uses_test_transaction(testbed: Testbed, wrapper: Any) -> bool:
     """Return whether a job uses a database on which the test has a transaction open."""
-    return in_job() and wrapper.alias in _get_aliases_in_transaction(world)
+    return in_job() and wrapper.alias in _get_aliases_in_transaction(testbed)
 
 
-def _get_aliases_in_transaction(world: World) -> set[str]:
-    return world.per_run("in a transaction", set[str])
+def _get_aliases_in_transaction(testbed: Testbed) -> set[str]:
+    return testbed.per_run("in a transaction", set[str])
 
 
 # -- connections ---------------------------------------------------------------------------------------------
 
 
-def _intercept_connect(world: World, real: Callable[..., Any], wrapper: Any) -> None:
+def _intercept_connect(testbed: Testbed, real: Callable[..., Any], wrapper: Any) -> None:
     """Replace Django's `connect`, to reuse an idle connection and release it when the attempt ends."""
     attempt = running_attempt.get()
-    if world.auto and _job_uses_test_transaction(world, wrapper):
-        world.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
+    if testbed.auto and _job_uses_test_transaction(testbed, wrapper):
+        testbed.abort_search(CrashTestError(_TRANSACTION_PROBLEM))
     if attempt is not None and attempt.is_own_thread():
-        attempt.cleanup.callback(_release_connection, world, wrapper)
-        if idle := _get_idle_connections(world, wrapper):
+        attempt.cleanup.callback(_release_connection, testbed, wrapper)
+        if idle := _get_idle_connections(testbed, wrapper):
             # This hides Django's method for one call. The `finally` below takes it away again.
             wrapper.get_new_connection = lambda _: idle.pop()
     try:
@@ -191,7 +191,7 @@ def _intercept_connect(world: World, real: Callable[..., Any], wrapper: Any) -> 
         vars(wrapper).pop("get_new_connection", None)
 
 
-def _get_idle_connections(world: World, wrapper: Any) -> list[Any]:
+def _get_idle_connections(testbed: Testbed, wrapper: Any) -> list[Any]:
     """Return the list of idle connections that earlier workers left.
 
     Reusing them saves much time.
@@ -199,10 +199,10 @@ def _get_idle_connections(world: World, wrapper: Any) -> list[Any]:
 
     def create_idle_list() -> list[Any]:
         idle: list[Any] = []
-        world.findings.cleanup.callback(_close_idle_connections, idle)
+        testbed.findings.cleanup.callback(_close_idle_connections, idle)
         return idle
 
-    return world.per_search(("idle", wrapper.alias), create_idle_list)
+    return testbed.per_search(("idle", wrapper.alias), create_idle_list)
 
 
 def _close_idle_connections(idle: list[Any]) -> None:
@@ -210,18 +210,18 @@ def _close_idle_connections(idle: list[Any]) -> None:
         connection.close()
 
 
-def _release_connection(world: World, wrapper: Any) -> None:
+def _release_connection(testbed: Testbed, wrapper: Any) -> None:
     """Close or recycle a worker's connection without a commit, which frees its locks immediately."""
     if wrapper.connection is None:
         return
     with hooks_off():
         if wrapper.vendor == POSTGRES:
             with suppress(Exception):  # the job can have closed it
-                _recycle_connection(world, wrapper)
+                _recycle_connection(testbed, wrapper)
         BaseDatabaseWrapper.close(wrapper)  # SQLite's own `close` leaves a database in memory open
 
 
-def _recycle_connection(world: World, wrapper: Any) -> None:
+def _recycle_connection(testbed: Testbed, wrapper: Any) -> None:
     """Reset a PostgreSQL session, and move its connection to the idle list if it can be reused."""
     connection = wrapper.connection
     connection.rollback()
@@ -231,11 +231,11 @@ def _recycle_connection(world: World, wrapper: Any) -> None:
     # A server-side cursor can be closed much later, when the next worker would have the connection.
     has_had_server_cursor = getattr(wrapper, "_named_cursor_idx", 0)
     if not getattr(wrapper, "pool", None) and not has_had_server_cursor:
-        _get_idle_connections(world, wrapper).append(connection)
+        _get_idle_connections(testbed, wrapper).append(connection)
         wrapper.connection = None
 
 
-def _get_orm_connection(world: World, wrapper: Any) -> OrmConnection:
+def _get_orm_connection(testbed: Testbed, wrapper: Any) -> OrmConnection:
     """Return the `OrmConnection` that tracks the current connection of Django's `DatabaseWrapper`.
 
     It's created on first use, once for each connection.
@@ -243,7 +243,7 @@ def _get_orm_connection(world: World, wrapper: Any) -> OrmConnection:
 
     def build_orm_connection() -> OrmConnection:
         return OrmConnection(
-            world,
+            testbed,
             library=Tag.DJANGO,
             database=_build_database_info(wrapper),
             dbapi=wrapper.connection,  # it differs from `driver` only for an async driver
@@ -252,7 +252,7 @@ def _get_orm_connection(world: World, wrapper: Any) -> OrmConnection:
             errors=_build_fault_errors(wrapper),
         )
 
-    return world.per_run((wrapper, wrapper.connection), build_orm_connection)
+    return testbed.per_run((wrapper, wrapper.connection), build_orm_connection)
 
 
 def _build_fault_errors(wrapper: Any) -> FaultErrors:

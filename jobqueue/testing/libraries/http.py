@@ -23,7 +23,7 @@ from jobqueue.testing.outside.effects import Effect
 from jobqueue.testing.outside.flattening import flat
 from jobqueue.testing.outside.ignoring import matches_ignore, without_ignored
 from jobqueue.testing.outside.keys import FirstUses, warn_of_possible_reuse
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import FAULTS, UNAVAILABLE, Line
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.fault_errors import FaultErrors
@@ -51,7 +51,7 @@ class Exchange(NamedTuple):
 
 @contextmanager
 def request(
-    world: World,
+    testbed: Testbed,
     method: str,
     url: str,
     headers: Mapping[str, str],
@@ -64,8 +64,8 @@ def request(
 
     If `retries_503` is true, the client retries a 503 by itself, so no 503 is injected.
     """
-    sent = Request(method, url, headers, body, world.findings.ignore)
-    with world.step(
+    sent = Request(method, url, headers, body, testbed.findings.ignore)
+    with testbed.step(
         sent.subject,
         sent.words(),
         errors,
@@ -74,36 +74,36 @@ def request(
         faults=FAULTS if retries_503 else (*FAULTS, UNAVAILABLE),
         host=sent.host,
     ) as line:
-        yield Exchange(UNAVAILABLE in line.tags, partial(_record_response, world, line, sent))
+        yield Exchange(UNAVAILABLE in line.tags, partial(_record_response, testbed, line, sent))
 
 
-def _record_response(world: World, line: Line, sent: Request, response: Any) -> None:
+def _record_response(testbed: Testbed, line: Line, sent: Request, response: Any) -> None:
     """Record a response's status and the request's effect, and warn if a repeat may do hidden harm."""
     # The first reply counts, because a redirect's target can fail after the effect.
     status = (response.history[0] if response.history else response).status_code
     line.outcome = f"-> {status}"
     if sent.reads:
-        world.findings.note(f"The test assumes that a {sent.method} to {sent.host} changes nothing.")
+        testbed.findings.note(f"The test assumes that a {sent.method} to {sent.host} changes nothing.")
     if status >= _FIRST_ERROR_STATUS:  # the receiver has rejected the request
         return
 
-    is_ignored = matches_ignore(world.findings.ignore, sent.subject, sent.endpoint)
-    if _is_job_step_in_auto_mode(world, line) and not is_ignored:
+    is_ignored = matches_ignore(testbed.findings.ignore, sent.subject, sent.endpoint)
+    if _is_job_step_in_auto_mode(testbed, line) and not is_ignored:
         # Both libraries keep a body here once it has been read. Reading it ourselves would use up a stream.
-        http_warnings.check(world, line, sent, getattr(response, "_content", None))
+        http_warnings.check(testbed, line, sent, getattr(response, "_content", None))
     if not sent.reads:
-        _record_effect(world, line, sent)
+        _record_effect(testbed, line, sent)
 
 
-def _is_job_step_in_auto_mode(world: World, line: Line) -> bool:
+def _is_job_step_in_auto_mode(testbed: Testbed, line: Line) -> bool:
     """Return whether a job made this request as a step, in a test with `crash_test(auto=True)`.
 
     The test's own requests have no `where`.
     """
-    return world.auto and bool(line.where)
+    return testbed.auto and bool(line.where)
 
 
-def _record_effect(world: World, line: Line, sent: Request) -> None:
+def _record_effect(testbed: Testbed, line: Line, sent: Request) -> None:
     """Record a request's effect on the server.
 
     Only the last PUT or DELETE to a URL counts, and only the first request with each idempotency key. Every
@@ -113,37 +113,39 @@ def _record_effect(world: World, line: Line, sent: Request) -> None:
     query = flat(sent.query, "query") if sent.query else {}
     effect = Effect(sent.subject, sent.parts.path, query | sent.fields)
     own_content = None  # set if the key seems to be a credential, so that only content tells requests apart
-    if key and _is_job_step_in_auto_mode(world, line):
-        warn_of_uncommitted_id(world, key.value, line.where)
-        own_content = _check_key_reuse(world, line, sent.parts.netloc, key, effect)
+    if key and _is_job_step_in_auto_mode(testbed, line):
+        warn_of_uncommitted_id(testbed, key.value, line.where)
+        own_content = _check_key_reuse(testbed, line, sent.parts.netloc, key, effect)
 
     if sent.replaces:
-        world.findings.note(f"The test assumes that repeating a {sent.method} to {sent.host} does no harm.")
-        world.record_effect(line, effect, ("url", sent.url), replaces=True)
+        testbed.findings.note(f"The test assumes that repeating a {sent.method} to {sent.host} does no harm.")
+        testbed.record_effect(line, effect, ("url", sent.url), replaces=True)
     elif key:
-        world.findings.note(f"The test assumes that {sent.host} honors {key.name}.")
+        testbed.findings.note(f"The test assumes that {sent.host} honors {key.name}.")
         line.key = key.value
-        world.record_effect(line, effect, (sent.parts.netloc, sent.parts.path, key.value, own_content))
+        testbed.record_effect(line, effect, (sent.parts.netloc, sent.parts.path, key.value, own_content))
     else:
-        world.record_effect(line, effect)
+        testbed.record_effect(line, effect)
 
 
-def _check_key_reuse(world: World, line: Line, receiver: str, key: guesses.Key, effect: Effect) -> str | None:
+def _check_key_reuse(
+    testbed: Testbed, line: Line, receiver: str, key: guesses.Key, effect: Effect
+) -> str | None:
     """Mark the run as unsafe, or warn, if an idempotency key was sent with a different request before.
 
     Returns:
         The request's content, if the key seems to be a credential and only the content tells requests apart.
     """
-    not_ignored = without_ignored([effect], world.findings.ignore)
+    not_ignored = without_ignored([effect], testbed.findings.ignore)
     if not not_ignored:
         return None
 
     (effect,) = not_ignored
     call = call_words(f"{effect.subject}{effect.label} ", (), effect.fields)
     description = f"{call[:_MAX_CALL_CHARS]} at {line.where}"
-    conflict = world.per_run("keys", FirstUses).conflict(receiver, key.value, effect, description)
+    conflict = testbed.per_run("keys", FirstUses).conflict(receiver, key.value, effect, description)
     if key.is_certain:
-        world.mark_unsafe(conflict)
-    elif conflict and warn_of_possible_reuse(world, receiver, key.name, conflict):
+        testbed.mark_unsafe(conflict)
+    elif conflict and warn_of_possible_reuse(testbed, receiver, key.name, conflict):
         return repr(effect.fields)
     return None

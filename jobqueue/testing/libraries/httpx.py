@@ -3,7 +3,7 @@
 respx and `MockTransport` still work, because `send` calls them.
 
 The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. A *step* is a
-job's call at which it can do that, and `World` is the state of the current run. `install` is called once the
+job's call at which it can do that, and `Testbed` is the state of the current run. `install` is called once the
 test or a job has imported httpx.
 
 `_open_request_step` can raise an injected error in place of the request, or after it. Otherwise it yields an
@@ -20,7 +20,7 @@ import httpx
 from jobqueue.testing import guesses
 from jobqueue.testing.libraries import http
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
 
@@ -31,12 +31,14 @@ def install(hooks: Hooks) -> None:
     hooks.wrap(httpx.AsyncClient, "send", _intercept_send_async)
 
 
-def _intercept_send(world: World, real: Callable[..., Any], client: Any, request: Any, **options: Any) -> Any:
+def _intercept_send(
+    testbed: Testbed, real: Callable[..., Any], client: Any, request: Any, **options: Any
+) -> Any:
     """Replace `Client.send`, to run the request as a step.
 
     `real` is the original method.
     """
-    with _open_request_step(world, client, request) as exchange:
+    with _open_request_step(testbed, client, request) as exchange:
         if exchange.gets_503:
             response = _build_503_response(request)
             for hook in client.event_hooks["response"]:  # as the real `send` does; one can raise
@@ -48,10 +50,10 @@ def _intercept_send(world: World, real: Callable[..., Any], client: Any, request
 
 
 async def _intercept_send_async(
-    world: World, real: Callable[..., Any], client: Any, request: Any, **options: Any
+    testbed: Testbed, real: Callable[..., Any], client: Any, request: Any, **options: Any
 ) -> Any:
     """Replace `AsyncClient.send`, to run the request as a step."""
-    with _open_request_step(world, client, request) as exchange:
+    with _open_request_step(testbed, client, request) as exchange:
         if exchange.gets_503:
             response = _build_503_response(request)
             for hook in client.event_hooks["response"]:
@@ -91,7 +93,7 @@ def _build_fault_errors(request: Any) -> FaultErrors:
     )
 
 
-def _open_request_step(world: World, client: Any, request: Any) -> AbstractContextManager[http.Exchange]:
+def _open_request_step(testbed: Testbed, client: Any, request: Any) -> AbstractContextManager[http.Exchange]:
     try:
         body = request.content
     except httpx.RequestNotRead:  # a streamed upload
@@ -99,7 +101,7 @@ def _open_request_step(world: World, client: Any, request: Any) -> AbstractConte
     # A 503 is simulated above the transport, so a retrying transport couldn't handle it and gets none.
     transport_retries_503 = guesses.is_retrying_transport(type(getattr(client, "_transport", None)).__name__)
     return http.request(
-        world,
+        testbed,
         request.method,
         str(request.url),
         request.headers,

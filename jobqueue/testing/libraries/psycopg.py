@@ -6,8 +6,8 @@ from typing import Any
 import psycopg
 
 from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.outside.unwatched_io import USE_CONNECT, notice
-from jobqueue.testing.outside.world import World
 
 
 def install(hooks: Hooks) -> None:
@@ -17,10 +17,12 @@ def install(hooks: Hooks) -> None:
             hooks.wrap(cursor, method, _report_unwatched_statement, any_thread=True)
 
 
-def _report_unwatched_statement(world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+def _report_unwatched_statement(
+    testbed: Testbed, real: Callable[..., Any], /, *args: Any, **kwargs: Any
+) -> Any:
     """Report a call of a psycopg cursor as unwatched I/O, and then make the call.
 
     The hooks are off inside a step, so only an unwatched call gets here.
     """
-    notice(world, "uses a database driver", USE_CONNECT)
+    notice(testbed, "uses a database driver", USE_CONNECT)
     return real(*args, **kwargs)

@@ -2,18 +2,18 @@
 
 The crash test runs a user's test many times, and injects faults such as a crash or a lost reply.
 
-    step     a job's call at which a fault can be injected; `world.step` makes one, and can raise that fault
+    step     a job's call at which a fault can be injected; `testbed.step` makes one, and can raise that fault
     line     a step's entry in the record of the run
     auto     `crash_test(auto=True)`: library calls are steps, and what they change is compared and undone
-    search   all runs of one test; `world.per_search` and `world.per_run` cache a value for that long
-    Entry    tells `world.tracking_changes` how to read and restore one key
+    search   all runs of one test; `testbed.per_search` and `testbed.per_run` cache a value for that long
+    Entry    tells `testbed.tracking_changes` how to read and restore one key
 
 Any argument could be a key. So with `auto`, each is read before and after the command, on a connection of our
 own, and restored when the run ends. No other key is touched. What can't be restored goes to
 `report_unsupported`, which with `auto` raises and ends the test.
 
-A wrapper gets the run's `World`, the library's real function, and then the call's own arguments. A command is a
-sequence of its verb and its arguments, such as ("SET", "lock", "1", "NX"). Inside `hooks_off()`, calls bypass
+A wrapper gets the run's `Testbed`, the library's real function, and then the call's own arguments. A command is
+a sequence of its verb and its arguments, such as ("SET", "lock", "1", "NX"). Inside `hooks_off()`, calls bypass
 the wrappers.
 """
 
@@ -33,7 +33,7 @@ from jobqueue.testing.outside.flattening import flat, parsed, text_of
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.sockets import is_local
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import Line
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.attempt import in_job
@@ -76,49 +76,53 @@ def install(hooks: Hooks) -> None:
 # -- the wrappers; each has an async twin, which must change with it -----------------------------------------
 
 
-def _intercept_command(world: World, real: Callable[..., Any], client: Any, *args: Any, **options: Any) -> Any:
-    with _open_command_step(world, client, [args]) as line:
+def _intercept_command(
+    testbed: Testbed, real: Callable[..., Any], client: Any, *args: Any, **options: Any
+) -> Any:
+    with _open_command_step(testbed, client, [args]) as line:
         return _record_reply(line, args, real(client, *args, **options))
 
 
 async def _intercept_command_async(
-    world: World, real: Callable[..., Any], client: Any, *args: Any, **options: Any
+    testbed: Testbed, real: Callable[..., Any], client: Any, *args: Any, **options: Any
 ) -> Any:
-    with _open_command_step(world, client, [args]) as line:
+    with _open_command_step(testbed, client, [args]) as line:
         return _record_reply(line, args, await real(client, *args, **options))
 
 
 def _intercept_pipeline(
-    world: World, real: Callable[..., Any], pipeline: Any, *args: Any, **options: Any
+    testbed: Testbed, real: Callable[..., Any], pipeline: Any, *args: Any, **options: Any
 ) -> Any:
     try:
-        with _open_command_step(world, pipeline, [command for command, _ in pipeline.command_stack]):
+        with _open_command_step(testbed, pipeline, [command for command, _ in pipeline.command_stack]):
             return real(pipeline, *args, **options)
     finally:
         pipeline.reset()  # as `execute` does when it fails
 
 
 async def _intercept_pipeline_async(
-    world: World, real: Callable[..., Any], pipeline: Any, *args: Any, **options: Any
+    testbed: Testbed, real: Callable[..., Any], pipeline: Any, *args: Any, **options: Any
 ) -> Any:
     try:
-        with _open_command_step(world, pipeline, [command for command, _ in pipeline.command_stack]):
+        with _open_command_step(testbed, pipeline, [command for command, _ in pipeline.command_stack]):
             return await real(pipeline, *args, **options)
     finally:
         await pipeline.reset()
 
 
-def _intercept_pipeline_reset(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
+def _intercept_pipeline_reset(_testbed: Testbed, real: Callable[..., Any], pipeline: Any) -> None:
     with hooks_off():  # it sends UNWATCH, which isn't a step: after a real crash the server unwatches too
         real(pipeline)
 
 
-async def _intercept_async_pipeline_reset(_world: World, real: Callable[..., Any], pipeline: Any) -> None:
+async def _intercept_async_pipeline_reset(_testbed: Testbed, real: Callable[..., Any], pipeline: Any) -> None:
     with hooks_off():
         await real(pipeline)
 
 
-def _intercept_script(_world: World, real: Callable[..., Any], script: Any, *args: Any, **options: Any) -> Any:
+def _intercept_script(
+    _testbed: Testbed, real: Callable[..., Any], script: Any, *args: Any, **options: Any
+) -> Any:
     """Load a Lua script before every call, so that the first call has no more steps than later ones."""
     with hooks_off():
         _choose_script_client(script, *args, **options).script_load(script.script)
@@ -126,7 +130,7 @@ def _intercept_script(_world: World, real: Callable[..., Any], script: Any, *arg
 
 
 async def _intercept_script_async(
-    _world: World, real: Callable[..., Any], script: Any, *args: Any, **options: Any
+    _testbed: Testbed, real: Callable[..., Any], script: Any, *args: Any, **options: Any
 ) -> Any:
     with hooks_off():
         await _choose_script_client(script, *args, **options).script_load(script.script)
@@ -158,32 +162,32 @@ def _record_reply(line: Line, command: Sequence[Any], reply: Any) -> Any:
 
 
 @contextmanager
-def _open_command_step(world: World, client: Any, commands: list[Sequence[Any]]) -> Iterator[Line]:
+def _open_command_step(testbed: Testbed, client: Any, commands: list[Sequence[Any]]) -> Iterator[Line]:
     """Run the block as one step for these Redis commands, and record the keys that they change."""
     verbs = [as_text(command[0]).upper() for command in commands]
-    connection = _get_own_connection(world, client) if world.auto else None
+    connection = _get_own_connection(testbed, client) if testbed.auto else None
     if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):  # these touch no key, so they aren't steps
         with hooks_off():
             yield Line(words="")  # a placeholder that isn't recorded
         return
     if in_job() and (unrestorable := _UNRESTORABLE_COMMANDS.intersection(verbs)):
-        world.report_unsupported(f"the job sends {min(unrestorable)} to Redis, which can't be undone,")
+        testbed.report_unsupported(f"the job sends {min(unrestorable)} to Redis, which can't be undone,")
 
     name = f"redis {' '.join(dict.fromkeys(verbs))}"
     call_text = f"redis {'; '.join(map(_format_command, commands))}"
     errors = _ERRORS_AFTER_WATCH if getattr(client, "watching", False) else _ERRORS
-    with world.step(name, call_text, errors, subject=REDIS) as line:
+    with testbed.step(name, call_text, errors, subject=REDIS) as line:
         entries = (
-            [connection.build_key_entry(world, key) for key in _list_possible_keys(commands)]
+            [connection.build_key_entry(testbed, key) for key in _list_possible_keys(commands)]
             if connection
             else []
         )
-        with world.tracking_changes(line, entries):
+        with testbed.tracking_changes(line, entries):
             yield line
         for verb, command in zip(verbs, commands, strict=True):
             if verb in {"PUBLISH", "SPUBLISH"}:
                 channel, message = map(as_text, command[1:3])
-                world.record_effect(line, Effect(REDIS, channel, flat(parsed(message), "published")))
+                testbed.record_effect(line, Effect(REDIS, channel, flat(parsed(message), "published")))
 
 
 def _format_command(command: Sequence[Any]) -> str:
@@ -220,21 +224,21 @@ class _OwnConnection:
             connection_pool=redis.ConnectionPool(connection_class=connection_class, **address)
         )
 
-    def build_key_entry(self, world: World, key: bytes) -> Entry:
+    def build_key_entry(self, testbed: Testbed, key: bytes) -> Entry:
         """Return the `Entry` that reads a Redis key, and arrange to restore the key when the run ends."""
         save = partial(self._save_key_for_undo, key)
-        world.save_for_undo((self, text_of(key)), save)
+        testbed.save_for_undo((self, text_of(key)), save)
         if not self._is_fake:  # fakeredis's keys already expire by the simulated clock
-            self._reduce_ttl_by_simulated_time(world, key)
+            self._reduce_ttl_by_simulated_time(testbed, key)
         read = partial(read_value, self.client, key)
         return Entry(
             REDIS, text_of(key), store=self, read=read, save=save, expires=lambda: self.client.pttl(key) > 0
         )
 
-    def _reduce_ttl_by_simulated_time(self, world: World, key: bytes) -> None:
+    def _reduce_ttl_by_simulated_time(self, testbed: Testbed, key: bytes) -> None:
         """Shorten a key's timeout by the simulated time that has passed since the run last used the key."""
-        last_used = world.per_run(self, dict[bytes, int])
-        now = world.delivery.now()
+        last_used = testbed.per_run(self, dict[bytes, int])
+        now = testbed.delivery.now()
         passed_millis = now - last_used.get(key, 0)
         last_used[key] = now
         if passed_millis and (left_millis := self.client.pttl(key)) > 0:
@@ -248,21 +252,21 @@ class _OwnConnection:
         return partial(self.client.restore, key, max(0, self.client.pttl(key)), dump, replace=True)
 
 
-def _get_own_connection(world: World, client: Any) -> _OwnConnection:
+def _get_own_connection(testbed: Testbed, client: Any) -> _OwnConnection:
     """Return the crash test's own connection to a client's Redis server.
 
     The connection is opened once for all runs of the test.
     """
     pool = client.connection_pool
     is_fake = any(kind.__module__.startswith("fakeredis") for kind in pool.connection_class.__mro__)
-    address = _read_fakeredis_address(world, pool) if is_fake else _read_server_address(world, pool)
+    address = _read_fakeredis_address(testbed, pool) if is_fake else _read_server_address(testbed, pool)
 
     def connect() -> _OwnConnection:
         connection = _OwnConnection(address, is_fake=is_fake)
-        world.findings.cleanup.callback(connection.client.connection_pool.disconnect)
+        testbed.findings.cleanup.callback(connection.client.connection_pool.disconnect)
         return connection
 
-    return world.per_search((REDIS, *address.items()), connect)
+    return testbed.per_search((REDIS, *address.items()), connect)
 
 
 def _read_address_options(pool: Any) -> dict[str, Any]:
@@ -270,16 +274,16 @@ def _read_address_options(pool: Any) -> dict[str, Any]:
     return {name: options[name] for name in _ADDRESS_OPTIONS if options.get(name) is not None}
 
 
-def _read_fakeredis_address(world: World, pool: Any) -> dict[str, Any]:
+def _read_fakeredis_address(testbed: Testbed, pool: Any) -> dict[str, Any]:
     """Return the connection options that reach the same data as a fakeredis pool."""
     address = _read_address_options(pool)
     if "server" not in address:  # ask a connection, so that we surely read the same data
-        connection = world.per_search(pool, partial(pool.connection_class, **pool.connection_kwargs))
+        connection = testbed.per_search(pool, partial(pool.connection_class, **pool.connection_kwargs))
         address["server"] = connection._server  # noqa: SLF001 - fakeredis has no public name for it
     return address
 
 
-def _read_server_address(world: World, pool: Any) -> dict[str, Any]:
+def _read_server_address(testbed: Testbed, pool: Any) -> dict[str, Any]:
     """Return the connection options for a pool's Redis server.
 
     A server on another machine is reported as unsupported.
@@ -287,12 +291,12 @@ def _read_server_address(world: World, pool: Any) -> dict[str, Any]:
     address = _read_address_options(pool)
     if hasattr(pool, "sentinel_manager"):  # such a pool has no address of its own
         if inspect.iscoroutinefunction(pool.get_master_address):
-            world.report_unsupported(
+            testbed.report_unsupported(
                 "the test uses an async Sentinel", "Use fakeredis, or connect to the server itself."
             )
-        address["host"], address["port"] = world.per_run(("master", pool), pool.get_master_address)
+        address["host"], address["port"] = testbed.per_run(("master", pool), pool.get_master_address)
     if not is_local(address.get("host", "")):
-        world.report_unsupported(
+        testbed.report_unsupported(
             f"the test uses the Redis server on {address['host']}",
             "Every run would write to that server. Use fakeredis, or a server on this machine.",
         )

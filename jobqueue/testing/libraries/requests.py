@@ -19,7 +19,7 @@ from urllib3.connectionpool import ConnectionPool
 
 from jobqueue.testing.libraries import http
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
 
@@ -31,14 +31,16 @@ def install(hooks: Hooks) -> None:
     hooks.wrap(requests.Session, "send", _intercept_send)
 
 
-def _intercept_send(world: World, real: Callable[..., Any], session: Any, request: Any, **options: Any) -> Any:
+def _intercept_send(
+    testbed: Testbed, real: Callable[..., Any], session: Any, request: Any, **options: Any
+) -> Any:
     """Replace `Session.send`, to run the request as a step.
 
     `real` is the original method.
     """
     reads_body = request.method != "HEAD" and not options.get("stream", session.stream)
     with http.request(
-        world,
+        testbed,
         request.method,
         request.url,
         request.headers,

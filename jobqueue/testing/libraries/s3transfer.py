@@ -3,7 +3,7 @@
 boto3 does these transfers through s3transfer's `TransferManager`, which starts threads. But the crash test can
 inject faults only into the calls of the job's own thread.
 
-`hooks.wrap` replaces a method. The replacement gets the state of the run (`World`), the original method
+`hooks.wrap` replaces a method. The replacement gets the state of the run (`Testbed`), the original method
 (`real`), and then the call's own arguments, beginning with `self`.
 """
 
@@ -14,7 +14,7 @@ from s3transfer.futures import NonThreadedExecutor
 from s3transfer.manager import TransferManager
 
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import running_attempt
 
 
@@ -25,7 +25,7 @@ def install(hooks: Hooks) -> None:
         hooks.wrap(TransferManager, "__exit__", _intercept_manager_exit)
 
 
-def _intercept_manager_exit(_world: World, real: Callable[..., Any], *args: Any) -> Any:
+def _intercept_manager_exit(_testbed: Testbed, real: Callable[..., Any], *args: Any) -> Any:
     """Replace `TransferManager.__exit__`, so that a crashed worker doesn't wait for its transfer."""
     attempt = running_attempt.get()  # None in the test's own code
     if attempt is not None and attempt.is_dead:
@@ -34,7 +34,7 @@ def _intercept_manager_exit(_world: World, real: Callable[..., Any], *args: Any)
 
 
 def _intercept_manager_init(
-    _world: World,
+    _testbed: Testbed,
     real: Callable[..., Any],
     manager: Any,
     client: Any,

@@ -4,7 +4,7 @@ An async engine goes through the same functions.
 
 Each of SQLAlchemy's connections gets an `OrmConnection`, with which databases/statements.py makes the steps.
 Statements arrive through SQLAlchemy's events. Connecting, committing and rolling back arrive through
-wrappers, which get the run's `World`, SQLAlchemy's real function, and then the call's own arguments.
+wrappers, which get the run's `Testbed`, SQLAlchemy's real function, and then the call's own arguments.
 """
 
 import asyncio
@@ -31,7 +31,7 @@ from jobqueue.testing.databases.orm_connection import OrmConnection, connections
 from jobqueue.testing.databases.own_connection import OwnConnection
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on, hooks_off
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import CrashTestError
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt
@@ -77,15 +77,15 @@ def _on_execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
     """
     context = rest[-1]
     parameters = rest[0] if len(rest) > 1 else ()
-    world = World.active
-    if world is None or not hooks_are_on() or context is None or not world.check_caller("SQLAlchemy"):
+    testbed = Testbed.active
+    if testbed is None or not hooks_are_on() or context is None or not testbed.check_caller("SQLAlchemy"):
         return False
 
-    tracked = _get_caller_connection(world, context.root_connection)
+    tracked = _get_caller_connection(testbed, context.root_connection)
     query = getattr(context.compiled, "statement", None)
     locks = getattr(query, "_for_update_arg", None) is not None  # SQLite's SQL leaves FOR UPDATE out
-    if world.options.uses_unusual_ids and tracked.attempt:
-        sql = watch_tables(world, tracked.database).with_unusual_id(sql)
+    if testbed.options.uses_unusual_ids and tracked.attempt:
+        sql = watch_tables(testbed, tracked.database).with_unusual_id(sql)
     run = partial(getattr(context.dialect, method), cursor, sql, *rest)
     statements.run_statement(tracked, sql, parameters, run, cursor, locks=locks)
     tracked.errors = _build_fault_errors(context.dialect, pool=None)
@@ -93,19 +93,19 @@ def _on_execute(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
 
 
 def _intercept_commit(
-    world: World, real: Callable[..., None], dialect: DefaultDialect, connection: object
+    testbed: Testbed, real: Callable[..., None], dialect: DefaultDialect, connection: object
 ) -> None:
-    if tracked := _find_tracked_connection(world, connection):
+    if tracked := _find_tracked_connection(testbed, connection):
         statements.commit(tracked, partial(real, dialect, connection))
     else:
         real(dialect, connection)
 
 
 def _intercept_rollback(
-    world: World, real: Callable[..., None], dialect: DefaultDialect, connection: object
+    testbed: Testbed, real: Callable[..., None], dialect: DefaultDialect, connection: object
 ) -> None:
     real(dialect, connection)
-    if tracked := _find_tracked_connection(world, connection):
+    if tracked := _find_tracked_connection(testbed, connection):
         statements.after_rollback(tracked)
 
 
@@ -113,15 +113,15 @@ def _intercept_rollback(
 
 
 def _intercept_connection_init(
-    world: World, real: Callable[..., None], connection: Connection, *args: Any, **kwargs: Any
+    testbed: Testbed, real: Callable[..., None], connection: Connection, *args: Any, **kwargs: Any
 ) -> None:
     """Replace `Connection.__init__`, to track the new connection.
 
     With `crash_test(auto=True)`, the connection is closed when its attempt ends.
     """
     real(connection, *args, **kwargs)
-    _track_connection(world, connection)
-    if world.auto and (attempt := running_attempt.get()) is not None:
+    _track_connection(testbed, connection)
+    if testbed.auto and (attempt := running_attempt.get()) is not None:
         attempt.cleanup.callback(_close_connection, connection)
 
 
@@ -137,11 +137,11 @@ def _close_connection(connection: Connection) -> None:
             connection.close()
 
 
-def _intercept_raw_connection(world: World, real: Callable[..., Any], engine: Engine) -> Any:
+def _intercept_raw_connection(testbed: Testbed, real: Callable[..., Any], engine: Engine) -> Any:
     """Replace `Engine.raw_connection`, so that the pool's own calls while connecting aren't steps."""
     with hooks_off():
         # An async connection belongs to one event loop, and each attempt has its own.
-        if engine.dialect.is_async and world.auto and not _is_limited_to_one_connection(engine):
+        if engine.dialect.is_async and testbed.auto and not _is_limited_to_one_connection(engine):
             return _open_unpooled_connection(engine)
         return real(engine)
 
@@ -153,30 +153,30 @@ def _open_unpooled_connection(engine: Engine) -> Any:
     return pool.connect()
 
 
-def _get_tracked_connections(world: World) -> dict[object, OrmConnection]:
+def _get_tracked_connections(testbed: Testbed) -> dict[object, OrmConnection]:
     """Return the dict that maps each DB-API connection of this run to its `OrmConnection`."""
-    return world.per_run("sqlalchemy", dict[object, OrmConnection])
+    return testbed.per_run("sqlalchemy", dict[object, OrmConnection])
 
 
-def _find_tracked_connection(world: World, connection: object) -> OrmConnection | None:
+def _find_tracked_connection(testbed: Testbed, connection: object) -> OrmConnection | None:
     """Return the `OrmConnection` for a DB-API connection or its pool proxy, or None if it isn't tracked."""
-    return _get_tracked_connections(world).get(getattr(connection, "dbapi_connection", connection))
+    return _get_tracked_connections(testbed).get(getattr(connection, "dbapi_connection", connection))
 
 
-def _get_caller_connection(world: World, connection: Connection) -> OrmConnection:
+def _get_caller_connection(testbed: Testbed, connection: Connection) -> OrmConnection:
     """Return the calling job's or test's `OrmConnection` for a SQLAlchemy connection.
 
     With `crash_test(auto=True)`, abort the crash test if a job uses a connection that it didn't open.
     """
-    tracked = _get_tracked_connections(world).get(connection.connection.dbapi_connection)
+    tracked = _get_tracked_connections(testbed).get(connection.connection.dbapi_connection)
     if tracked is not None and tracked.attempt is running_attempt.get():
         return tracked
-    if world.auto and in_job():
-        world.abort_search(CrashTestError(_SHARING_PROBLEM))
-    return _track_connection(world, connection)
+    if testbed.auto and in_job():
+        testbed.abort_search(CrashTestError(_SHARING_PROBLEM))
+    return _track_connection(testbed, connection)
 
 
-def _track_connection(world: World, connection: Connection) -> OrmConnection:
+def _track_connection(testbed: Testbed, connection: Connection) -> OrmConnection:
     """Create and register the `OrmConnection` for a connection, with the caller as its owner."""
     engine = connection.engine
     dbapi: Any = connection.connection.dbapi_connection
@@ -189,15 +189,15 @@ def _track_connection(world: World, connection: Connection) -> OrmConnection:
         return not getattr(dbapi, "autocommit", False)
 
     tracked = OrmConnection(
-        world,
+        testbed,
         library=Tag.SQLALCHEMY,
-        database=world.per_run(engine, partial(_build_database_info, engine)),
+        database=testbed.per_run(engine, partial(_build_database_info, engine)),
         dbapi=dbapi,
         driver=driver,
         in_transaction=in_transaction,
         errors=_build_fault_errors(engine.dialect, pool=engine.pool),
     )
-    _get_tracked_connections(world)[dbapi] = tracked
+    _get_tracked_connections(testbed)[dbapi] = tracked
     return tracked
 
 
@@ -276,9 +276,9 @@ def _is_limited_to_one_connection(engine: Engine) -> bool:
     return bool(engine.dialect.name == SQLITE and is_in_memory)
 
 
-def _reject_uncommitted_rows(world: World) -> None:
+def _reject_uncommitted_rows(testbed: Testbed) -> None:
     """Raise `CrashTestError` if the test has written rows without committing them before the jobs start."""
-    for tracked in connections_of(world, None):
+    for tracked in connections_of(testbed, None):
         if tracked.library == Tag.SQLALCHEMY and tracked.transaction.writes:
             raise CrashTestError(
                 "the test hasn't committed its rows, so no worker can see them. Commit before trial.run."
@@ -290,8 +290,8 @@ def _reject_shared_session(session: Session, *_: object) -> None:
 
     In production, each worker is a process with its own session.
     """
-    if (world := World.active) is None:
+    if (testbed := Testbed.active) is None:
         return
-    first_users = world.per_search("sessions", WeakKeyDictionary[Session, Attempt | None])
+    first_users = testbed.per_search("sessions", WeakKeyDictionary[Session, Attempt | None])
     if first_users.setdefault(session, running_attempt.get()) is not running_attempt.get():
-        world.abort_search(CrashTestError(_SHARING_PROBLEM))
+        testbed.abort_search(CrashTestError(_SHARING_PROBLEM))

@@ -13,7 +13,7 @@ from typing import NoReturn
 
 from jobqueue import PermanentError, RetryAfter
 from jobqueue.arguments import error_text
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import NO_RETRY, CrashTestError
 from jobqueue.testing.workers.attempt import Attempt, running_attempt
 from jobqueue.testing.workers.error_handling import handler_bug_in, line_of
@@ -35,26 +35,26 @@ class Retry(RetryAfter):
         return f"{delay}, after {error_text(self._reason)}" if self._reason else delay
 
 
-def give_up(world: World, queue: str, name: str, error: BaseException, *, retries: int = 0) -> NoReturn:
+def give_up(testbed: Testbed, queue: str, name: str, error: BaseException, *, retries: int = 0) -> NoReturn:
     """End an attempt whose error Celery or RQ wouldn't retry, and record whether that makes the run unsafe.
 
     Args:
-        world: the run's world.
+        testbed: the run's testbed.
         queue: "Celery" or "RQ".
         name: the task's name.
         error: its last error.
         retries: how many retries it has used up, if that is why there is no further one.
     """
     attempt = running_attempt.get()
-    if not world.has_faults:
-        _handle_failure_without_fault(world, name, error)
-    elif attempt is not None and name not in world.findings.task_errors:
-        if world.delivery.live.has_lease(attempt):  # a zombie's failure counts for nothing
-            _judge_failure_after_fault(world, attempt, name, error, retries)
-        if world.auto and attempt.got_injected_error and not world.story.harm:
+    if not testbed.has_faults:
+        _handle_failure_without_fault(testbed, name, error)
+    elif attempt is not None and name not in testbed.findings.task_errors:
+        if testbed.delivery.live.has_lease(attempt):  # a zombie's failure counts for nothing
+            _judge_failure_after_fault(testbed, attempt, name, error, retries)
+        if testbed.auto and attempt.got_injected_error and not testbed.story.harm:
             # Raising the error itself makes the run's queue retry it. Otherwise every job without automatic
             # retries would be unsafe, and its real bugs would stay hidden.
-            world.findings.note(
+            testbed.findings.note(
                 f"{queue} wouldn't retry {name} after some of the injected errors. The test ran the task "
                 "again anyway, as if you had retried it by hand."
             )
@@ -62,56 +62,56 @@ def give_up(world: World, queue: str, name: str, error: BaseException, *, retrie
     raise PermanentError(f"{queue} {NO_RETRY} {error_text(error)}") from error
 
 
-def _handle_failure_without_fault(world: World, name: str, error: BaseException) -> None:
+def _handle_failure_without_fault(testbed: Testbed, name: str, error: BaseException) -> None:
     """Handle a task that fails although no fault was injected.
 
     With `crash_test(auto=True)`, abort the crash test. Otherwise only warn.
     """
     problem = CrashTestError(f"{name} fails without any fault: {error_text(error)}")
     problem.__cause__ = error
-    if world.auto:
-        world.abort_search(problem)
-    world.findings.task_errors[name] = problem
-    world.findings.warn(
+    if testbed.auto:
+        testbed.abort_search(problem)
+    testbed.findings.task_errors[name] = problem
+    testbed.findings.warn(
         f"{problem}, at {line_of(error)}. Check that you meant to test a failing task.", about=name
     )
 
 
 def _judge_failure_after_fault(
-    world: World, attempt: Attempt, name: str, error: BaseException, retries: int
+    testbed: Testbed, attempt: Attempt, name: str, error: BaseException, retries: int
 ) -> None:
     """Mark the run as unsafe, or warn, when a task ends as failed after a fault."""
     if attempt.got_injected_error:
-        _report_bug_in_except_block(world, attempt, error)
+        _report_bug_in_except_block(testbed, attempt, error)
         return
 
     cause = f"{error_text(error)}, at {line_of(error)}"
     is_deliberate = type(error).__name__ == "Reject"  # with which a Celery task drops its message
     if retries:
-        world.mark_unsafe(
+        testbed.mark_unsafe(
             f"{name} fails again and again until its retries are used up: {cause}. Make a retry recognize what "
             "an earlier attempt has done. If a dead worker's lock blocks the retries, keep retrying until "
             "that lock has expired."
         )
-    elif world.auto and not is_deliberate:
-        world.findings.warn(
+    elif testbed.auto and not is_deliberate:
+        testbed.findings.warn(
             f"After some faults, {name} ends as failed, with {cause}. The test compared only the task's "
             "effects. Make a second delivery recognize what the first delivery has done.",
             about=name,
         )
 
 
-def _report_bug_in_except_block(world: World, attempt: Attempt, error: BaseException) -> None:
+def _report_bug_in_except_block(testbed: Testbed, attempt: Attempt, error: BaseException) -> None:
     """Mark the run as unsafe, or warn, if the error came from a bug in an `except` or `finally` block."""
     bug = handler_bug_in(error, attempt)
     if bug is None:
         return
-    if bug.is_certain and world.auto:
-        world.mark_unsafe(
+    if bug.is_certain and testbed.auto:
+        testbed.mark_unsafe(
             f"{bug.words} As a result, the rest of that except or finally block never runs, and the task ends "
             "as failed."
         )
     else:
-        world.findings.warn(
+        testbed.findings.warn(
             f"{bug.words} The task ends as failed. Check that this is what you intend.", about=line_of(error)
         )

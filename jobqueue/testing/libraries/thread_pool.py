@@ -2,7 +2,7 @@
 
 The crash test can inject faults only into the calls of that thread. Each of the pool's methods comes down to
 `apply_async`, which does the work immediately through outside/pools.py. That file returns a finished future
-(`pools.Work`), and checks that the job waits for it. `world` is the state of the present run of the test.
+(`pools.Work`), and checks that the job waits for it. `testbed` is the state of the present run of the test.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -14,7 +14,7 @@ from typing import Any, cast
 
 from jobqueue.testing.outside import pools
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import calls_are_steps
 
 Function = Callable[..., Any]
@@ -26,7 +26,7 @@ def install(hooks: Hooks) -> None:
         hooks.wrap(ThreadPool, "__init__", _intercept_pool_init, any_thread=True)
 
 
-def _intercept_pool_init(world: World, real: Function, pool: Any, *args: Any, **kwargs: Any) -> None:
+def _intercept_pool_init(testbed: Testbed, real: Function, pool: Any, *args: Any, **kwargs: Any) -> None:
     """Replace `ThreadPool.__init__`, to turn a pool that a job creates into a `_Pool`.
 
     `real` is the original method. It stays in use for the test's own pools, for those that are created inside a
@@ -38,7 +38,7 @@ def _intercept_pool_init(world: World, real: Function, pool: Any, *args: Any, **
     else:
         # The object exists already, so change its class. The real `__init__` would start threads.
         object.__setattr__(pool, "__class__", _Pool)
-        _Pool.__init__(cast("_Pool", pool), world, *args, **kwargs)
+        _Pool.__init__(cast("_Pool", pool), testbed, *args, **kwargs)
 
 
 class _AsyncResult:
@@ -67,9 +67,13 @@ class _Pool:
     """A stand-in for `ThreadPool`, with the same methods, that runs all work in the job's own thread."""
 
     def __init__(
-        self, world: World, processes: object = None, initializer: Function | None = None, initargs: Any = ()
+        self,
+        testbed: Testbed,
+        processes: object = None,
+        initializer: Function | None = None,
+        initargs: Any = (),
     ) -> None:
-        self._world = world
+        self._testbed = testbed
         self._processes = processes
         self._set_up = partial(initializer, *initargs) if initializer else lambda: None
 
@@ -92,7 +96,7 @@ class _Pool:
                 callback(result)
             return result
 
-        return _AsyncResult(pools.submit(self._world, self, call_with_callbacks, self._set_up))
+        return _AsyncResult(pools.submit(self._testbed, self, call_with_callbacks, self._set_up))
 
     def starmap_async(
         self,
@@ -128,7 +132,7 @@ class _Pool:
         return self.starmap_async(*args, **kwargs).get()
 
     def join(self) -> None:
-        pools.join(self._world, self)
+        pools.join(self._testbed, self)
 
     def close(self, *_: object) -> None:
         """Do nothing, because this pool has no threads to stop.

@@ -13,7 +13,7 @@ from typing import Any
 from jobqueue.testing.outside import files
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import in_job
 from jobqueue.testing.workers.call_sites import called_through, users_line
 
@@ -31,13 +31,13 @@ def install(hooks: Hooks) -> None:
             hooks.wrap(generator_class, method, _intercept_random_call, any_thread=True)
 
 
-def _intercept_random_call(world: World, real: Callable[..., Any], *args: Any) -> Any:
+def _intercept_random_call(testbed: Testbed, real: Callable[..., Any], *args: Any) -> Any:
     """Replace a random generator's method, to record the first source line that generates random data.
 
     A line in the test overrides a line in a job, since random test data is the likelier cause of a difference.
     """
-    findings = world.findings
-    is_tests_own = world.is_tests_thread()
+    findings = testbed.findings
+    is_tests_own = testbed.is_tests_thread()
     is_first_of_the_test = is_tests_own and not findings.has_random_data
     is_first_of_a_job = not is_tests_own and in_job() and not findings.random_source
     frame = inspect.currentframe()

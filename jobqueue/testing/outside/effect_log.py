@@ -2,7 +2,7 @@
 
 A request that is repeated with the same idempotency key is one effect. So is a Redis key that is set twice:
 only its last value counts. Rows and files don't come here, because they are read when the jobs have ended.
-world.py has one `EffectLog` for each run.
+testbed.py has one `EffectLog` for each run.
 """
 
 from collections.abc import Hashable

@@ -24,7 +24,7 @@ from typing import Any
 from jobqueue.testing.outside.files import PLUMBING, file_step, os_error
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt
 from jobqueue.testing.workers.call_sites import called_through, users_line
 from jobqueue.testing.workers.fault_errors import FaultErrors
@@ -46,7 +46,7 @@ def install(hooks: Hooks) -> None:
             hooks.wrap(importlib.import_module("fcntl"), "flock", _intercept_flock, any_thread=True)
 
 
-def _intercept_open(_world: World, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+def _intercept_open(_testbed: Testbed, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
     """Replace `open`, so that a job's writes to the opened file are steps.
 
     A file that a job opens for writing is built on a `_SteppingFile`.
@@ -97,22 +97,22 @@ class _SteppingFile(io.FileIO):
     def __init__(self, *args: Any) -> None:
         self._writes = 0
         self._opener = running_attempt.get()
-        self._world = World.active
+        self._testbed = Testbed.active
         super().__init__(*args)
 
     def write(self, data: Any, /) -> int:
         if self._is_write_after_crash():
             return len(data)  # a dead worker's buffer is lost
         self._writes += 1
-        world = World.active
+        testbed = Testbed.active
         is_jobs_own = in_job() and hooks_are_on()
-        if world is None or not is_jobs_own or self._writes > _MAX_WRITE_STEPS:
+        if testbed is None or not is_jobs_own or self._writes > _MAX_WRITE_STEPS:
             return super().write(data)
 
         name = Path(os.fsdecode(self.name)).name if isinstance(self.name, str | bytes | Path) else "the file"
         call_text = f"write {len(data)} bytes to {name}"
         errors = FaultErrors(on_error=os_error(errno.EIO), dropped=("error:PermissionError",))
-        with file_step(world, "write file", call_text, errors) as line:
+        with file_step(testbed, "write file", call_text, errors) as line:
             line.changed = True
             line.content_hash = hash(bytes(data))
             return super().write(data)
@@ -133,17 +133,19 @@ class _SteppingFile(io.FileIO):
             return False
         # A dead worker opened this file. A later attempt of the same run can still use it on purpose.
         stack = traceback.walk_stack(inspect.currentframe())
-        return self._world is not World.active or any(frame.f_code.co_name == "__del__" for frame, _ in stack)
+        return self._testbed is not Testbed.active or any(
+            frame.f_code.co_name == "__del__" for frame, _ in stack
+        )
 
 
-def _intercept_flock(world: World, real: Callable[..., Any], file: object, operation: int) -> Any:
+def _intercept_flock(testbed: Testbed, real: Callable[..., Any], file: object, operation: int) -> Any:
     """Replace `fcntl.flock`, to let the other worker run while that worker holds the lock."""
     attempt = running_attempt.get()
     without_waiting = sys.modules["fcntl"].LOCK_NB
     while attempt is not None and not operation & without_waiting:
         with suppress(BlockingIOError):
             return real(file, operation | without_waiting)
-        if not world.delivery.wait_for_other(attempt):
+        if not testbed.delivery.wait_for_other(attempt):
             where = users_line(inspect.currentframe())
-            world.delivery.give_up(attempt, f"it waits forever for a lock, at {where}")
+            testbed.delivery.give_up(attempt, f"it waits forever for a lock, at {where}")
     return real(file, operation)

@@ -18,7 +18,7 @@ from typing import Any
 
 from jobqueue.testing.outside import saved_files
 from jobqueue.testing.outside.hooks_off import hooks_off
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import CRASH, ERROR, ZOMBIE, Line
 from jobqueue.testing.workers.attempt import in_job
 from jobqueue.testing.workers.call_sites import called_through, is_users, users_line
@@ -41,13 +41,13 @@ PLUMBING = ("logging.", "importlib._bootstrap", "_frozen_importlib", "_pytest.as
 """Modules whose file writes, such as logs and compiled modules, don't count as effects."""
 
 
-def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
+def audit(testbed: Testbed, event: str, args: tuple[Any, ...]) -> None:
     """Handle the audit event of a file operation that is about to happen, by making the operation a step.
 
     With `crash_test(auto=True)`, also save the affected paths so that they can be restored.
     """
     frame = inspect.currentframe()
-    if not _is_watched_file_event(world, event, args, frame):
+    if not _is_watched_file_event(testbed, event, args, frame):
         return
 
     given_paths = [Path(os.fsdecode(args[index])) for index in EVENTS[event]]
@@ -60,7 +60,7 @@ def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
 
     # Making a folder twice does no harm, and `tempfile` also cleans up whenever the garbage collector runs.
     if event == "os.mkdir" or (event != "open" and called_through(frame, ("tempfile.",))):
-        _save_paths_for_undo(world, event, paths)
+        _save_paths_for_undo(testbed, event, paths)
         return
 
     verb = event.rpartition(".")[2]
@@ -69,12 +69,14 @@ def audit(world: World, event: str, args: tuple[Any, ...]) -> None:
         errors = FaultErrors(on_error=OSError, dropped=(ERROR, "error:PermissionError"))
     else:
         errors = _build_fault_errors(event, args)
-    with file_step(world, f"{verb} file", call_text, errors) as line:
+    with file_step(testbed, f"{verb} file", call_text, errors) as line:
         line.changed = event != "open" or not paths[0].exists()
-        _save_paths_for_undo(world, event, paths)
+        _save_paths_for_undo(testbed, event, paths)
 
 
-def _is_watched_file_event(world: World, event: str, args: tuple[Any, ...], frame: FrameType | None) -> bool:
+def _is_watched_file_event(
+    testbed: Testbed, event: str, args: tuple[Any, ...], frame: FrameType | None
+) -> bool:
     """Return whether an audit event is a change to a path by the test or a job.
 
     Changes by modules such as `logging` don't count.
@@ -83,19 +85,19 @@ def _is_watched_file_event(world: World, event: str, args: tuple[Any, ...], fram
         return False
     if event == "open" and not open_flags(args) & (os.O_WRONLY | os.O_RDWR | os.O_CREAT):
         return False
-    if not (in_job() or world.is_tests_thread()) or called_through(frame, PLUMBING):
+    if not (in_job() or testbed.is_tests_thread()) or called_through(frame, PLUMBING):
         return False
     # Deleting a tree is one step, and not one for each of its files.
     return event == "shutil.rmtree" or not called_through(frame, ("shutil.rmtree",))
 
 
-def file_step(world: World, name: str, words: str, errors: FaultErrors) -> AbstractContextManager[Line]:
+def file_step(testbed: Testbed, name: str, words: str, errors: FaultErrors) -> AbstractContextManager[Line]:
     """Return a context manager that runs a file operation as a step.
 
     No lost reply or timeout is injected, because a disk has neither.
     """
     errors = errors._replace(dropped=(*errors.dropped, "error:TimeoutError"))
-    return world.step(name, words, errors, subject=saved_files.FILE, faults=(CRASH, ERROR, ZOMBIE))
+    return testbed.step(name, words, errors, subject=saved_files.FILE, faults=(CRASH, ERROR, ZOMBIE))
 
 
 def os_error(code: int, *details: object) -> OSError:
@@ -135,20 +137,20 @@ def is_unwatched(file: io.IOBase, frame: FrameType) -> bool:
     return Path(os.fsdecode(raw.name)).is_file() and not called_through(frame, ("tempfile.",))
 
 
-def _save_paths_for_undo(world: World, event: str, paths: list[Path]) -> None:
+def _save_paths_for_undo(testbed: Testbed, event: str, paths: list[Path]) -> None:
     """Save the contents of these paths so that they can be restored after the run.
 
     That includes everything inside a folder that is moved or deleted. Nothing is saved without
     `crash_test(auto=True)`.
     """
-    if not world.auto:
+    if not testbed.auto:
         return
     site = _format_call_site(inspect.currentframe()) if event == "open" else ""
     with hooks_off():
         if event in {"os.rename", "shutil.rmtree"} and paths[0].is_dir():
             contents = [path.relative_to(paths[0]) for path in paths[0].rglob("*")]
             paths = [*paths, *(folder / path for folder, path in product(paths, contents))]
-        saved_files.save(world, paths, site)
+        saved_files.save(testbed, paths, site)
 
 
 def _format_call_site(frame: FrameType | None) -> str:

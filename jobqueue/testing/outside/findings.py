@@ -4,7 +4,7 @@ The crash test runs a user's test many times, and injects faults such as a crash
 one test are a *search*. A *hook* is our wrapper around a library's function. With `auto`, the hooks watch and
 compare what a job does; without it, the test has to watch its fakes by hand.
 
-search.py creates one `Findings` for a search, and each run's `World` adds to it. A *line* is a place in the
+search.py creates one `Findings` for a search, and each run's `Testbed` adds to it. A *line* is a place in the
 user's code, given as text such as "tasks.py:12"; it's "" until one is noticed. A dict whose values are None
 serves as an ordered set.
 """
@@ -62,7 +62,7 @@ class Findings:
 
     # -- resources
     cache: dict[Hashable, Any] = field(default_factory=dict)
-    """The values of `World.per_search`, such as connections."""
+    """The values of `Testbed.per_search`, such as connections."""
     cleanup: ExitStack = field(default_factory=ExitStack)
     """Closes the cached values, and removes the hooks, when the search ends."""
 

@@ -8,7 +8,7 @@ A *step* is a job's call at which the crash test can inject a fault. `notice` re
 outside any step. With `crash_test(auto=True)` it raises and ends the crash test, and otherwise the report lists
 that I/O. The hooks are off during a library's step, and while the crash test does its own work.
 
-runner.py installs these guards once for each crash test. `World.active` is the run in progress, if any.
+runner.py installs these guards once for each crash test. `Testbed.active` is the run in progress, if any.
 """
 
 import os
@@ -23,8 +23,8 @@ from jobqueue.testing.outside import files, process_id, sockets, thread_guards
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on
 from jobqueue.testing.outside.ignoring import matches_ignore
+from jobqueue.testing.outside.testbed import WATCH_IT, Testbed
 from jobqueue.testing.outside.unwatched_io import USE_CONNECT, notice
-from jobqueue.testing.outside.world import WATCH_IT, World
 from jobqueue.testing.workers.attempt import calls_are_steps
 
 # Python's audit events for I/O that can't be a step, each with its description for a report.
@@ -63,29 +63,29 @@ def _handle_audit_event(event: str, args: tuple[Any, ...]) -> None:
 
     Every event in the process comes here, so this function must return quickly.
     """
-    if event not in _AUDITED or (world := World.active) is None:
+    if event not in _AUDITED or (testbed := Testbed.active) is None:
         return
     if event in _EVENTS and hooks_are_on():
         advice = USE_CONNECT if event == "sqlite3.connect" else WATCH_IT
-        notice(world, _EVENTS[event], advice)
+        notice(testbed, _EVENTS[event], advice)
     if event in sockets.EVENTS:
-        sockets.keep_local(world, event, args)
+        sockets.keep_local(testbed, event, args)
     elif event in files.EVENTS and hooks_are_on():
         opens_for_reading = event == "open" and not files.open_flags(args) & os.O_WRONLY
         if opens_for_reading:  # it can be a lock file that holds a process id
             path = args[0]
-            process_id.notice_read(world, path)
-        files.audit(world, event, args)
+            process_id.notice_read(testbed, path)
+        files.audit(testbed, event, args)
 
 
 def _intercept_mock_call(
-    world: World, real: Callable[..., Any], fake: Any, /, *args: Any, **kwargs: Any
+    testbed: Testbed, real: Callable[..., Any], fake: Any, /, *args: Any, **kwargs: Any
 ) -> Any:
     """Replace `Mock.__call__`, to reject a job's call to a mock that the test doesn't watch."""
     if calls_are_steps():
         name = fake._extract_mock_name()  # noqa: SLF001 - a mock has no public name
         is_harmless = name.rpartition(".")[2] in guesses.HARMLESS_MOCKS
-        if not is_harmless and not matches_ignore(world.findings.ignore, name):
+        if not is_harmless and not matches_ignore(testbed.findings.ignore, name):
             advice = f'Set up the mock with trial.patch. If the call changes nothing, pass ignore=["{name}"].'
-            notice(world, f"calls the mock {name}", advice)
+            notice(testbed, f"calls the mock {name}", advice)
     return real(fake, *args, **kwargs)

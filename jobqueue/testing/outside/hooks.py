@@ -1,12 +1,13 @@
 """Wraps libraries' functions for the duration of one search, and restores them afterwards.
 
 The crash test runs a user's test many times, and injects faults such as a crash or a lost reply. All runs of
-one test are a *search*, and `World.active` is the state of the run in progress. The test starts its jobs with
+one test are a *search*, and `Testbed.active` is the state of the run in progress. The test starts its jobs with
 `trial.run`.
 
 A hook is a wrapper of ours in place of a library's function. Each module in libraries/ has an `install` that
 calls `wrap`. After `hooks.wrap(Session, "send", wrapper)`, a job's `session.send(request)` becomes
-`wrapper(world, real_send, session, request)`. Between runs, and inside `hooks_off()`, it goes straight through.
+`wrapper(testbed, real_send, session, request)`. Between runs, and inside `hooks_off()`, it goes straight
+through.
 """
 
 import importlib
@@ -20,16 +21,16 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks_off import hooks_are_on, hooks_off
 from jobqueue.testing.outside.late_imports import ImportWatcher
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.run_queue import Job
 
 if TYPE_CHECKING:
     from jobqueue.testing.workers.fault_errors import FaultErrors
 
 Wrapper = Callable[..., Any]
-"""A function that replaces a library's; it gets the world, the real function and the call's arguments."""
+"""A function that replaces a library's; it gets the testbed, the real function and the call's arguments."""
 
-Adapter = Callable[[World, Any, int], list[Job] | None]
+Adapter = Callable[[Testbed, Any, int], list[Job] | None]
 """Converts an argument of `trial.run`, given its number, if it's a job of one library; else returns None."""
 
 _SEARCH_LOCK = threading.RLock()  # the wrappers are global, so only one search can run at a time
@@ -53,7 +54,7 @@ class Hooks:
         auto: whether the test has `crash_test(auto=True)`, for which some libraries need more hooks.
         errors: for each library, what an error and a lost reply raise. `trial.watch` uses them too.
         adapters: one for each queue library, to convert its jobs, such as Celery's signatures.
-        before_run: functions that `trial.run` calls first, with the world.
+        before_run: functions that `trial.run` calls first, with the testbed.
     """
 
     def __init__(self, findings: Findings) -> None:
@@ -61,7 +62,7 @@ class Hooks:
         self.auto = findings.auto
         self.errors: dict[str, FaultErrors] = {}
         self.adapters: list[Adapter] = []
-        self.before_run: list[Callable[[World], object]] = []
+        self.before_run: list[Callable[[Testbed], object]] = []
         # Both dicts are keyed by the class or module, and the function's name.
         self._hooks: dict[tuple[Any, str], _Hook] = {}
         self._stand_ins: dict[tuple[Any, str], object] = {}  # the function that `wrap` has put there
@@ -89,7 +90,7 @@ class Hooks:
     def wrap(self, holder: Any, name: str, wrapper: Wrapper, *, any_thread: bool = False) -> None:
         """Send the test's and the jobs' calls of a function or method through `wrapper`.
 
-        A call from any other thread goes straight through, and `World.check_caller` can report it as I/O that
+        A call from any other thread goes straight through, and `Testbed.check_caller` can report it as I/O that
         no fault reaches. With `any_thread` it goes to the wrapper like any other.
         """
         if (holder, name) not in self._hooks:
@@ -143,9 +144,9 @@ def _build_stand_in(hook: _Hook) -> Callable[..., Any]:
 
     @wraps(real)
     def call(*args: Any, **kwargs: Any) -> Any:
-        world = World.active
-        if world is not None and hooks_are_on() and (hook.any_thread or world.check_caller(dotted_name)):
-            return hook.wrapper(world, real, *args, **kwargs)
+        testbed = Testbed.active
+        if testbed is not None and hooks_are_on() and (hook.any_thread or testbed.check_caller(dotted_name)):
+            return hook.wrapper(testbed, real, *args, **kwargs)
         return real(*args, **kwargs)
 
     return call

@@ -7,7 +7,7 @@ AWS, and verdict/fake_effects.py, pass the keys that they see through a `FirstUs
 from collections.abc import Hashable
 from typing import NamedTuple
 
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 
 
 class _KeyUse(NamedTuple):
@@ -38,7 +38,7 @@ class FirstUses:
         )
 
 
-def warn_of_possible_reuse(world: World, receiver: str, name: str, conflict: str) -> bool:
+def warn_of_possible_reuse(testbed: Testbed, receiver: str, name: str, conflict: str) -> bool:
     """Warn that two different requests used the same value, which may or may not be an idempotency key.
 
     An example is a `client_token`, which can also be a credential.
@@ -47,10 +47,10 @@ def warn_of_possible_reuse(world: World, receiver: str, name: str, conflict: str
         Whether to count that request as an effect of its own. That's so if a run without faults reuses the
         value too, as it would a credential. Otherwise the request is taken for a retry of the first one.
     """
-    world.findings.warn(
+    testbed.findings.warn(
         f'{conflict} If {name} isn\'t an idempotency key, pass ignore=["{name}"].', about=f"{receiver} {name}"
     )
-    credentials = world.per_search("keys that are reused without a fault", set[tuple[str, str]])
-    if not world.has_faults:
+    credentials = testbed.per_search("keys that are reused without a fault", set[tuple[str, str]])
+    if not testbed.has_faults:
         credentials.add((receiver, name))
     return (receiver, name) in credentials

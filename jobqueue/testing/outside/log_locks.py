@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any
 
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import in_job
 
 
@@ -21,7 +21,7 @@ def install(hooks: Hooks) -> None:
 
 
 def _handle_log_record(
-    hooks: Hooks, _world: World, real: Callable[..., Any], handler: Any, record: object
+    hooks: Hooks, _testbed: Testbed, real: Callable[..., Any], handler: Any, record: object
 ) -> Any:
     """Replace `logging.Handler.handle`, to swap in a `_SkippedLock` when a job first logs."""
     if in_job() and handler.lock and not isinstance(handler.lock, _SkippedLock):

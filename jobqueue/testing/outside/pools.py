@@ -13,7 +13,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
 
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import UnwatchedError
 from jobqueue.testing.workers.attempt import Attempt, stepping_attempt
 from jobqueue.testing.workers.call_sites import called_through, users_line
@@ -33,8 +33,8 @@ class Work(Future[Any]):
         ended_at: how many lines the story had when the work ended.
     """
 
-    def __init__(self, world: World, attempt: Attempt, pool: object) -> None:
-        self.world = world
+    def __init__(self, testbed: Testbed, attempt: Attempt, pool: object) -> None:
+        self.testbed = testbed
         self.attempt = attempt
         self.pool = pool
         self.where = users_line(inspect.currentframe())
@@ -77,7 +77,7 @@ class Work(Future[Any]):
             self.set_exception(error)
         finally:
             asyncio._set_running_loop(loop)  # noqa: SLF001 - exported
-        self.ended_at = len(self.world.story.lines)
+        self.ended_at = len(self.testbed.story.lines)
         self._counts_waits = True
 
     def awaited(self) -> None:
@@ -88,35 +88,35 @@ class Work(Future[Any]):
         if self.is_awaited:
             return
         self.is_awaited = True
-        story = self.world.story
+        story = self.testbed.story
         if story.plan:
             return
 
-        work_ended_at = max(work.ended_at for work in _get_submitted_work(self.world))
+        work_ended_at = max(work.ended_at for work in _get_submitted_work(self.testbed))
         early = [line for line in story.lines[work_ended_at:] if line.changed]
         if early:
-            self.world.findings.warn(
+            self.testbed.findings.warn(
                 f"The job calls {early[0].name} ({early[0].where}) before it waits for the thread pool at "
                 f"{self.where}. The test ran the pool's work first, but a real pool may finish later. Wait "
                 "for the pool before you make that call."
             )
 
 
-def submit(world: World, pool: object, work: Callable[[], object], set_up: Callable[[], object]) -> Work:
+def submit(testbed: Testbed, pool: object, work: Callable[[], object], set_up: Callable[[], object]) -> Work:
     """Run one task of a thread pool immediately in the job's thread, and return its finished future.
 
     `set_up` is the pool's initializer, which runs once in each attempt.
     """
     attempt = stepping_attempt.get()
     assert attempt is not None  # noqa: S101 - only a job gets here
-    future = Work(world, attempt, pool)
+    future = Work(testbed, attempt, pool)
     is_first = not any(
-        earlier.pool is pool and earlier.attempt is attempt for earlier in _get_submitted_work(world)
+        earlier.pool is pool and earlier.attempt is attempt for earlier in _get_submitted_work(testbed)
     )
-    _get_submitted_work(world).append(future)
+    _get_submitted_work(testbed).append(future)
     if is_first:
-        world.findings.pool_at = future.where
-        world.findings.note(
+        testbed.findings.pool_at = future.where
+        testbed.findings.note(
             f"The thread pool's tasks ({future.where}) ran in the job's own thread, one after another, and "
             "used the job's connections. The test didn't try races between those tasks."
         )
@@ -125,18 +125,18 @@ def submit(world: World, pool: object, work: Callable[[], object], set_up: Calla
     return future
 
 
-def join(world: World, pool: object) -> None:
+def join(testbed: Testbed, pool: object) -> None:
     """Record that the running job has waited for all the work that it submitted to a pool."""
-    for work in _get_submitted_work(world):
+    for work in _get_submitted_work(testbed):
         if work.pool is pool and work.attempt is stepping_attempt.get():
             work.awaited()
 
 
-def check(world: World) -> None:
+def check(testbed: Testbed) -> None:
     """Raise `UnwatchedError` if, in a run without faults, a job completed without waiting for its pool."""
-    if world.has_faults:
+    if testbed.has_faults:
         return
-    for work in _get_submitted_work(world):
+    for work in _get_submitted_work(testbed):
         if not work.is_awaited and work.attempt.error is None:
             raise UnwatchedError(
                 f"the job uses a thread pool at {work.where}, and doesn't wait for that work. If the worker "
@@ -145,6 +145,6 @@ def check(world: World) -> None:
             )
 
 
-def _get_submitted_work(world: World) -> list[Work]:
+def _get_submitted_work(testbed: Testbed) -> list[Work]:
     """Return the work that this run's jobs have given to pools."""
-    return world.per_run("pools' work", list[Work])
+    return testbed.per_run("pools' work", list[Work])

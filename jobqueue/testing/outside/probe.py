@@ -18,8 +18,8 @@ from typing import Any, cast
 from jobqueue.testing import guesses
 from jobqueue.testing.outside import files, unhooked_libraries, unwatched_fakes
 from jobqueue.testing.outside.hooks_off import hooks_are_on
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.outside.unwatched_io import USE_CONNECT, notice
-from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import calls_are_steps
 from jobqueue.testing.workers.call_sites import is_users, place
 
@@ -30,53 +30,53 @@ def probe(frame: FrameType, event: str, function: Any) -> None:
     For "call" and "return", `frame` is the called function's. For "c_call", a call of a C function, `frame` is
     the caller's, and `function` is the C function.
     """
-    if not hooks_are_on() or (world := World.active) is None:
+    if not hooks_are_on() or (testbed := Testbed.active) is None:
         return
     if event == "call":
-        _on_python_call(world, frame)
+        _on_python_call(testbed, frame)
     elif event == "c_call":
-        _on_c_call(world, frame, function)
+        _on_c_call(testbed, frame, function)
     elif event == "return":
         if is_users(frame.f_code.co_filename):
-            unwatched_fakes.left(world, frame)
-        unhooked_libraries.left(world, frame)
+            unwatched_fakes.left(testbed, frame)
+        unhooked_libraries.left(testbed, frame)
 
 
-def _on_python_call(world: World, frame: FrameType) -> None:
+def _on_python_call(testbed: Testbed, frame: FrameType) -> None:
     caller = frame.f_back
     if caller is not None and is_users(caller.f_code.co_filename):
-        world.findings.lines_run.add(place(caller))
-        if _is_job_code_in_auto_mode(world) and not _record_clock_or_random_call(
-            world, caller, frame.f_code.co_name
+        testbed.findings.lines_run.add(place(caller))
+        if _is_job_code_in_auto_mode(testbed) and not _record_clock_or_random_call(
+            testbed, caller, frame.f_code.co_name
         ):
-            unwatched_fakes.entered(world, frame, caller)
-    unhooked_libraries.entered(world, frame)
+            unwatched_fakes.entered(testbed, frame, caller)
+    unhooked_libraries.entered(testbed, frame)
 
 
-def _on_c_call(world: World, caller: FrameType, function: Any) -> None:
+def _on_c_call(testbed: Testbed, caller: FrameType, function: Any) -> None:
     if is_users(caller.f_code.co_filename):
-        world.findings.lines_run.add(place(caller))
-        if _is_job_code_in_auto_mode(world) and not _record_clock_or_random_call(
-            world, caller, function.__name__
+        testbed.findings.lines_run.add(place(caller))
+        if _is_job_code_in_auto_mode(testbed) and not _record_clock_or_random_call(
+            testbed, caller, function.__name__
         ):
-            unwatched_fakes.calls_builtin(world, caller, function)
-    _record_unwatchable_c_call(world, caller, function)
+            unwatched_fakes.calls_builtin(testbed, caller, function)
+    _record_unwatchable_c_call(testbed, caller, function)
 
 
-def _is_job_code_in_auto_mode(world: World) -> bool:
+def _is_job_code_in_auto_mode(testbed: Testbed) -> bool:
     """Return whether a job's own code is running, outside any watched call.
 
     The result is always False without `crash_test(auto=True)`.
     """
-    return world.auto and calls_are_steps()
+    return testbed.auto and calls_are_steps()
 
 
-def _record_clock_or_random_call(world: World, caller: FrameType, function_name: str) -> bool:
+def _record_clock_or_random_call(testbed: Testbed, caller: FrameType, function_name: str) -> bool:
     """Record the calling line if a function's name suggests that it reads the clock or is random.
 
     Return whether the line was recorded.
     """
-    findings = world.findings
+    findings = testbed.findings
     if function_name in guesses.CLOCK_FUNCTIONS or function_name == "read_clock":  # story_time.py's stand-in
         findings.reads_clock_at[place(caller)] = None
         return True
@@ -86,7 +86,7 @@ def _record_clock_or_random_call(world: World, caller: FrameType, function_name:
     return False
 
 
-def _record_unwatchable_c_call(world: World, frame: FrameType, function: Any) -> None:
+def _record_unwatchable_c_call(testbed: Testbed, frame: FrameType, function: Any) -> None:
     """Record a job's call to a C function that the crash test can't watch or simulate.
 
     That's a call of a database driver or another client, a write to a file that was already open, or `getpid`.
@@ -95,15 +95,15 @@ def _record_unwatchable_c_call(world: World, frame: FrameType, function: Any) ->
     name = function.__name__
     packages = _get_class_packages(cast("type", type(target)))
     if packages & guesses.DATABASE_DRIVERS and name.startswith(("execute", "query", "callproc", "copy")):
-        notice(world, "uses a database driver", USE_CONNECT)
+        notice(testbed, "uses a database driver", USE_CONNECT)
     elif packages & guesses.C_CLIENTS:
-        notice(world, f"calls {type(target).__name__}.{name}")
+        notice(testbed, f"calls {type(target).__name__}.{name}")
     elif name.startswith("write") and isinstance(target, io.IOBase) and files.is_unwatched(target, frame):
-        notice(world, "writes to an open file", "Open the file inside the job.")
+        notice(testbed, "writes to an open file", "Open the file inside the job.")
     elif function is os.getpid:
         module = str(frame.f_globals.get("__name__"))
         if guesses.LOCK_MODULE.search(module) or is_users(frame.f_code.co_filename):
-            world.findings.asks_for_pid = True
+            testbed.findings.asks_for_pid = True
 
 
 @cache

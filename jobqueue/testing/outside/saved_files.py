@@ -3,7 +3,7 @@
 files.py calls `save` just before each change. When the jobs have ended, each path that differs from before
 them gives effects, such as `Effect("file", "/tmp/out.csv", {"line": "17,paid"})` for each line of a text.
 
-A *run* is one call of the test, and `world` holds its state. A *site* is the source line of a call, such as
+A *run* is one call of the test, and `testbed` holds its state. A *site* is the source line of a call, such as
 "tasks.py:12". The sites that create temporary files are recorded, so that the comparison can excuse such a file
 if a crashed worker leaves it behind.
 """
@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from jobqueue.testing.outside.effects import Effect, Fields, Outcome
 from jobqueue.testing.outside.flattening import content
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import in_job
 
 FILE = "file"
@@ -43,16 +43,16 @@ class _StateBeforeJobs(NamedTuple):
     site: str
 
 
-def save(world: World, paths: Iterable[Path], site: str) -> None:
+def save(testbed: Testbed, paths: Iterable[Path], site: str) -> None:
     """Save the contents of these paths before the call at the source line `site` changes them."""
 
     def create_saved_files() -> _SavedFiles:
         saved = _SavedFiles()
-        world.effect_collectors.append(saved.add_effects)  # called whenever `trial.run` has finished its jobs
-        world.undo_later(saved.restore)  # called at the end of the run
+        testbed.effect_collectors.append(saved.add_effects)  # called whenever `trial.run` has finished its jobs
+        testbed.undo_later(saved.restore)  # called at the end of the run
         return saved
 
-    saved_files = world.per_run(FILE, create_saved_files)  # only a run's first call creates it
+    saved_files = testbed.per_run(FILE, create_saved_files)  # only a run's first call creates it
     saved_files.save_paths(paths, site)
 
 

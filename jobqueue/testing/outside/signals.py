@@ -4,7 +4,7 @@ The workers are threads, and Python lets only the main thread set a handler. So 
 stores the handler for that attempt, and a signal that the job sends to its own process calls the stored
 handler. Timers never go off. runner.py installs this for each search.
 
-Each stand-in gets the run's `World`, the real function, and then the call's own arguments.
+Each stand-in gets the run's `Testbed`, the real function, and then the call's own arguments.
 """
 
 import inspect
@@ -17,7 +17,7 @@ from typing import Any
 
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_off
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import in_job, running_attempt
 from jobqueue.testing.workers.call_sites import users_line
 
@@ -41,29 +41,29 @@ def install(hooks: Hooks) -> None:
 
 
 def _call_stand_in_if_in_job(
-    stand_in: Callable[..., Any], world: World, real: Callable[..., Any], *args: Any, **kwargs: Any
+    stand_in: Callable[..., Any], testbed: Testbed, real: Callable[..., Any], *args: Any, **kwargs: Any
 ) -> Any:
     """Call `stand_in` if a job is running, and the real signal function otherwise."""
-    return stand_in(world, real, *args, **kwargs) if in_job() else real(*args, **kwargs)
+    return stand_in(testbed, real, *args, **kwargs) if in_job() else real(*args, **kwargs)
 
 
-def _get_signal_handlers(world: World) -> dict[int, Any]:
+def _get_signal_handlers(testbed: Testbed) -> dict[int, Any]:
     """Return the running attempt's signal handlers, by the signals' numbers."""
-    return world.per_run(("signals", running_attempt.get()), dict[int, Any])
+    return testbed.per_run(("signals", running_attempt.get()), dict[int, Any])
 
 
-def _set_handler(world: World, _real: object, number: int, handler: object) -> object:
+def _set_handler(testbed: Testbed, _real: object, number: int, handler: object) -> object:
     """Replace `signal.signal`, to store the handler for this attempt and return the previous handler."""
     where = users_line(inspect.currentframe())
-    world.findings.note(
+    testbed.findings.note(
         f"The job sets a signal handler at {where}. The test doesn't send signals or trigger alarms, so that "
         "handler wasn't tested."
     )
     if (attempt := running_attempt.get()) is not None and number == getattr(signal, "SIGALRM", None):
         # `from signal import alarm` gets past the hook, and a real alarm would end the test's process.
         attempt.cleanup.callback(_restore_alarm_timer, signal.getitimer(signal.ITIMER_REAL))
-    old = _get_handler(world, None, number)
-    _get_signal_handlers(world)[number] = handler
+    old = _get_handler(testbed, None, number)
+    _get_signal_handlers(testbed)[number] = handler
     return old
 
 
@@ -72,22 +72,22 @@ def _restore_alarm_timer(timer: tuple[float, float]) -> None:
         signal.setitimer(signal.ITIMER_REAL, *timer)
 
 
-def _get_handler(world: World, _real: object, number: int) -> object:
-    return _get_signal_handlers(world).get(number, int(signal.SIG_DFL))
+def _get_handler(testbed: Testbed, _real: object, number: int) -> object:
+    return _get_signal_handlers(testbed).get(number, int(signal.SIG_DFL))
 
 
-def _raise_signal(world: World, real: Callable[[int], object], number: int) -> None:
+def _raise_signal(testbed: Testbed, real: Callable[[int], object], number: int) -> None:
     """Replace `signal.raise_signal`, to call the handler that this attempt has set.
 
     If the attempt has set no handler for the signal, the signal is really sent.
     """
-    if number not in _get_signal_handlers(world):
+    if number not in _get_signal_handlers(testbed):
         real(number)
-    elif callable(handler := _get_signal_handlers(world)[number]):
+    elif callable(handler := _get_signal_handlers(testbed)[number]):
         handler(number, inspect.currentframe())
 
 
-def _intercept_os_kill(world: World, real: Callable[[int, int], object], pid: int, number: int) -> None:
+def _intercept_os_kill(testbed: Testbed, real: Callable[[int, int], object], pid: int, number: int) -> None:
     """Replace `os.kill`, to simulate a signal that a job sends to its own process.
 
     A signal to another process is really sent.
@@ -95,6 +95,6 @@ def _intercept_os_kill(world: World, real: Callable[[int, int], object], pid: in
     if pid != os.getpid():
         real(pid, number)
     elif number:
-        _raise_signal(world, partial(real, pid), number)
+        _raise_signal(testbed, partial(real, pid), number)
     else:  # a lock uses signal 0 to check whether its holder is alive (process_id.py)
-        world.reads_pid_at = users_line(inspect.currentframe())
+        testbed.reads_pid_at = users_line(inspect.currentframe())

@@ -19,7 +19,7 @@ from typing import Any
 from jobqueue.testing.outside import files
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on, host_of_call
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import calls_are_steps, in_job
 from jobqueue.testing.workers.call_sites import called_through
 
@@ -70,20 +70,20 @@ def is_local(host: str) -> bool:
     return address.is_loopback or address.is_unspecified
 
 
-def helper_threads(world: World) -> set[threading.Thread]:
+def helper_threads(testbed: Testbed) -> set[threading.Thread]:
     """Return the set of threads that a watched function has started in this run.
 
     Their sockets count as the job's sockets.
     """
-    return world.per_run("helper threads", set[threading.Thread])
+    return testbed.per_run("helper threads", set[threading.Thread])
 
 
-def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
+def keep_local(testbed: Testbed, event: str, args: tuple[Any, ...]) -> None:
     """Abort the crash test if the test or a job makes a socket call to another machine.
 
     This applies only with `crash_test(auto=True)`.
     """
-    if not world.auto or not _is_caller_part_of_run(world):
+    if not testbed.auto or not _is_caller_part_of_run(testbed):
         return
     if event == "socket.getaddrinfo":
         if hooks_are_on() and calls_are_steps():
@@ -96,7 +96,7 @@ def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
     step_host = host_of_call()  # where the library's call says that it goes
     remote = [candidate for candidate in (step_host, name) if not is_local(candidate)]
     if remote and not called_through(inspect.currentframe(), _ALLOWED):
-        world.report_unsupported(
+        testbed.report_unsupported(
             f"a real call goes to {remote[0]}",
             "Every run would repeat that call. Use a fake, a mocking library such as responses, or a server "
             "on localhost instead. Note that moto doesn't mock a client that has its own endpoint, or that "
@@ -104,11 +104,11 @@ def keep_local(world: World, event: str, args: tuple[Any, ...]) -> None:
         )
 
 
-def _is_caller_part_of_run(world: World) -> bool:
+def _is_caller_part_of_run(testbed: Testbed) -> bool:
     """Return whether the caller is the test, a job, or a thread that does work for a job."""
-    if in_job() or not hooks_are_on() or world.is_tests_thread():
+    if in_job() or not hooks_are_on() or testbed.is_tests_thread():
         return True
-    return threading.current_thread() in helper_threads(world)
+    return threading.current_thread() in helper_threads(testbed)
 
 
 def _find_peer_host(connection: socket.socket, address: Any) -> object:

@@ -18,7 +18,7 @@ from typing import Any
 
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.story_datetime import REAL_DATE, REAL_DATETIME, StoryDate, StoryDatetime
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import calls_are_steps
 from jobqueue.testing.workers.call_sites import is_users
 
@@ -87,50 +87,50 @@ class StoryTime:
         self._patched_modules.clear()  # so `patch_imported_names` gives each module the new stand-ins too
 
     def _patch_time_function(self, name: str, clock: Callable[..., Any]) -> None:
-        """Replace a function in `time` with one that calls `clock(world, real, *args)` during a run."""
+        """Replace a function in `time` with one that calls `clock(testbed, real, *args)` during a run."""
         real = getattr(time, name)
 
         def read_clock(*args: Any) -> Any:  # probe.py checks for this function name
-            return real(*args) if World.active is None else clock(World.active, real, *args)
+            return real(*args) if Testbed.active is None else clock(Testbed.active, real, *args)
 
         self._stand_ins_by_id[id(real)] = read_clock
         self._hooks.replace(time, name, read_clock)
 
-    def _read_simulated_time(self, world: World, real: Callable[[], float]) -> float:
+    def _read_simulated_time(self, testbed: Testbed, real: Callable[[], float]) -> float:
         """Return the simulated time in seconds, in place of `time.time`.
 
         The test gets this time too, so that the test and its jobs agree.
         """
-        return real() + self.shift_seconds + world.delivery.now() / 1000
+        return real() + self.shift_seconds + testbed.delivery.now() / 1000
 
-    def _read_simulated_time_ns(self, world: World, real: Callable[[], int]) -> int:
-        return real() + (self.shift_seconds * 1000 + world.delivery.now()) * 1_000_000
+    def _read_simulated_time_ns(self, testbed: Testbed, real: Callable[[], int]) -> int:
+        return real() + (self.shift_seconds * 1000 + testbed.delivery.now()) * 1_000_000
 
-    def _read_simulated_monotonic(self, world: World, real: Callable[[], float]) -> float:
+    def _read_simulated_monotonic(self, testbed: Testbed, real: Callable[[], float]) -> float:
         """Return a value for `time.monotonic` that includes simulated time only in a job's own code."""
         # An event loop's timers stay real: a frozen worker's would all fire at the same time.
         is_in_event_loop = asyncio._get_running_loop() is not None  # noqa: SLF001 - exported
         if not calls_are_steps() or is_in_event_loop:
             return real()
-        return real() + world.delivery.now() / 1000
+        return real() + testbed.delivery.now() / 1000
 
-    def _simulate_sleep(self, world: World, real: Callable[[float], None], seconds: float) -> None:
+    def _simulate_sleep(self, testbed: Testbed, real: Callable[[float], None], seconds: float) -> None:
         """Replace `time.sleep`, so that a job's sleep advances simulated time and returns immediately."""
         if not calls_are_steps():
             real(seconds)
         else:
-            world.delivery.sleep(round(seconds * 1000))
+            testbed.delivery.sleep(round(seconds * 1000))
 
 
 def _read_simulated_struct_time(
-    _world: World, real: Callable[[float], time.struct_time], seconds: float | None = None
+    _testbed: Testbed, real: Callable[[float], time.struct_time], seconds: float | None = None
 ) -> time.struct_time:
     """Call `time.gmtime` or `time.localtime`, with the simulated time as the default."""
     return real(time.time() if seconds is None else seconds)
 
 
 def _format_simulated_time(
-    _world: World, real: Callable[..., str], template: str, parts: time.struct_time | None = None
+    _testbed: Testbed, real: Callable[..., str], template: str, parts: time.struct_time | None = None
 ) -> str:
     """Call `time.strftime`, with the simulated time as the default."""
     return real(template, parts or time.localtime())

@@ -3,7 +3,7 @@
 With `auto`, the work for a `ThreadPoolExecutor` runs in the job's own thread instead (pools.py). Any other
 thread is unwatched I/O, unless a watched function starts it: then it's part of that function's step.
 
-A wrapper gets the run's `World`, Python's real method, and then the call's own arguments.
+A wrapper gets the run's `Testbed`, Python's real method, and then the call's own arguments.
 """
 
 import inspect
@@ -17,8 +17,8 @@ from typing import Any
 from jobqueue.testing.outside import pools, sockets
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_off
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.outside.unwatched_io import notice
-from jobqueue.testing.outside.world import World
 from jobqueue.testing.workers.attempt import calls_are_steps, in_job
 from jobqueue.testing.workers.call_sites import called_through
 
@@ -31,17 +31,17 @@ def install(hooks: Hooks) -> None:
         hooks.wrap(ThreadPoolExecutor, "shutdown", _intercept_pool_shutdown, any_thread=True)
 
 
-def _intercept_thread_start(world: World, real: Callable[..., Any], thread: threading.Thread) -> Any:
+def _intercept_thread_start(testbed: Testbed, real: Callable[..., Any], thread: threading.Thread) -> Any:
     """Replace `Thread.start`, to report a thread that a job starts outside any step."""
     advice = "Do that work in the job's own thread, or watch the function that starts the thread."
-    notice(world, "starts a thread", advice)
+    notice(testbed, "starts a thread", advice)
     if in_job():
-        sockets.helper_threads(world).add(thread)
+        sockets.helper_threads(testbed).add(thread)
     return real(thread)
 
 
 def _intercept_pool_submit(
-    world: World, real: Callable[..., Any], pool: Any, work: Any, /, *args: Any, **kwargs: Any
+    testbed: Testbed, real: Callable[..., Any], pool: Any, work: Any, /, *args: Any, **kwargs: Any
 ) -> Any:
     """Replace `ThreadPoolExecutor.submit`, to handle work that a job gives to a pool.
 
@@ -52,15 +52,15 @@ def _intercept_pool_submit(
     keeps_attempt = isinstance(work, partial) and isinstance(getattr(work.func, "__self__", None), Context)
     if called_through(inspect.currentframe(), ("asgiref.",)):
         advice = "Those calls run in another thread, so test the synchronous code instead."
-        notice(world, "uses sync_to_async or Django's async ORM", advice)
-    elif world.auto and calls_are_steps():
-        return pools.submit(world, pool, partial(work, *args, **kwargs), partial(_call_initializer, pool))
-    elif world.auto or not keeps_attempt:
+        notice(testbed, "uses sync_to_async or Django's async ORM", advice)
+    elif testbed.auto and calls_are_steps():
+        return pools.submit(testbed, pool, partial(work, *args, **kwargs), partial(_call_initializer, pool))
+    elif testbed.auto or not keeps_attempt:
         advice = "Do that work in the job's own thread, or watch the function that uses the pool."
-        notice(world, "uses a thread pool", advice)
+        notice(testbed, "uses a thread pool", advice)
 
-    if world.auto and in_job():
-        work = partial(_run_in_helper_thread, sockets.helper_threads(world), work)
+    if testbed.auto and in_job():
+        work = partial(_run_in_helper_thread, sockets.helper_threads(testbed), work)
     with hooks_off():
         return real(pool, work, *args, **kwargs)
 
@@ -82,7 +82,7 @@ def _call_initializer(pool: Any) -> None:
 
 
 def _intercept_pool_shutdown(
-    world: World,
+    testbed: Testbed,
     real: Callable[..., Any],
     pool: object,
     wait: bool = True,  # noqa: FBT001, FBT002 - the library's signature
@@ -90,5 +90,5 @@ def _intercept_pool_shutdown(
 ) -> Any:
     """Replace `ThreadPoolExecutor.shutdown`, to record that `wait=True` waits for all the pool's work."""
     if wait:
-        pools.join(world, pool)
+        pools.join(testbed, pool)
     return real(pool, wait, **options)

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from jobqueue.testing import guesses
 from jobqueue.testing.outside import files
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import CrashTestError
 from jobqueue.testing.workers.attempt import calls_are_steps
 from jobqueue.testing.workers.call_sites import called_through, is_users, users_line
@@ -29,58 +29,60 @@ class _SendCall(NamedTuple):
     lines_before: int
 
 
-def entered(world: World, frame: FrameType) -> None:
+def entered(testbed: Testbed, frame: FrameType) -> None:
     """Check whether the function that a job has just called belongs to a library without working hooks.
 
     If so, report the call, or track it until `left` sees it return.
     """
-    may_matter = world.findings.missing_hooks or _is_send_function_name(frame.f_code.co_name)
+    may_matter = testbed.findings.missing_hooks or _is_send_function_name(frame.f_code.co_name)
     if not may_matter or not calls_are_steps():
         return
     module = str(frame.f_globals.get("__name__"))
     version_problems = [
-        problem for name, problem in world.findings.missing_hooks.items() if f"{module}.".startswith(f"{name}.")
+        problem
+        for name, problem in testbed.findings.missing_hooks.items()
+        if f"{module}.".startswith(f"{name}.")
     ]
     sender = _get_sending_library_name(frame.f_code, module)
     if not (version_problems or sender) or called_through(frame, files.PLUMBING):
         return
 
     if version_problems:
-        _report_unsupported_version(world, frame, module, version_problems[0])
+        _report_unsupported_version(testbed, frame, module, version_problems[0])
     elif guesses.KNOWN_SENDER.match(module):
-        _warn_of_unwatched_sender(world, frame, sender)
+        _warn_of_unwatched_sender(testbed, frame, sender)
     else:  # it may only wrap a library that has a hook, so `left` warns only if it made no step
-        _get_sends_in_progress(world)[frame] = _SendCall(sender, lines_before=len(world.story.lines))
+        _get_sends_in_progress(testbed)[frame] = _SendCall(sender, lines_before=len(testbed.story.lines))
 
 
-def left(world: World, frame: FrameType) -> None:
+def left(testbed: Testbed, frame: FrameType) -> None:
     """Warn if a function that seemed to send a message has returned without making a watched call."""
     if not _is_send_function_name(frame.f_code.co_name):
         return
-    call = _get_sends_in_progress(world).pop(frame, None)
-    if call is not None and call.lines_before == len(world.story.lines):
-        _warn_of_unwatched_sender(world, frame, call.library)
+    call = _get_sends_in_progress(testbed).pop(frame, None)
+    if call is not None and call.lines_before == len(testbed.story.lines):
+        _warn_of_unwatched_sender(testbed, frame, call.library)
 
 
-def _report_unsupported_version(world: World, frame: FrameType, module: str, problem: str) -> None:
-    if not world.auto:
-        world.report_unwatched(problem)
+def _report_unsupported_version(testbed: Testbed, frame: FrameType, module: str, problem: str) -> None:
+    if not testbed.auto:
+        testbed.report_unwatched(problem)
         return
     where = _get_calling_line(frame, module.partition(".")[0])
     message = f"{problem}. The job uses that library at {where}. The test can't see the library's calls"
-    world.abort_search(CrashTestError(f"{message}, so it can't tell whether the job is safe."))
+    testbed.abort_search(CrashTestError(f"{message}, so it can't tell whether the job is safe."))
 
 
-def _get_sends_in_progress(world: World) -> dict[FrameType, _SendCall]:
-    return world.per_run("sending", dict[FrameType, _SendCall])
+def _get_sends_in_progress(testbed: Testbed) -> dict[FrameType, _SendCall]:
+    return testbed.per_run("sending", dict[FrameType, _SendCall])
 
 
-def _warn_of_unwatched_sender(world: World, frame: FrameType, sender: str) -> None:
-    if not world.auto:
-        world.report_unwatched(f"sends through {sender}")
+def _warn_of_unwatched_sender(testbed: Testbed, frame: FrameType, sender: str) -> None:
+    if not testbed.auto:
+        testbed.report_unwatched(f"sends through {sender}")
         return
     where = _get_calling_line(frame, sender)
-    world.findings.warn(
+    testbed.findings.warn(
         f"The job sends through {sender} at {where}, and the crash test can't watch that library. A lost or "
         "repeated message could go unnoticed. Watch the function that sends the message, with "
         'trial.patch("module.function", Mock()).'

@@ -4,15 +4,15 @@ The crash test runs a user's test many times, and injects faults such as a crash
 them only at a *step*: a call that it watches, such as a hooked library's or a fake's. I/O outside any step is
 never tried with a fault, so a pass would prove nothing about it.
 
-guards.py, thread_guards.py and probe.py find such I/O, and call `notice` with the current run's `World`. With
-`crash_test(auto=True)`, which `world.auto` reflects, `report_unwatched` then raises and ends the whole test.
+guards.py, thread_guards.py and probe.py find such I/O, and call `notice` with the current run's `Testbed`. With
+`crash_test(auto=True)`, which `testbed.auto` reflects, `report_unwatched` then raises and ends the whole test.
 Without it, the report only lists the call as not watched.
 """
 
 import inspect
 
 from jobqueue.testing.outside import files, sockets
-from jobqueue.testing.outside.world import WATCH_IT, World
+from jobqueue.testing.outside.testbed import WATCH_IT, Testbed
 from jobqueue.testing.workers.attempt import calls_are_steps, running_attempt
 from jobqueue.testing.workers.call_sites import called_through
 
@@ -33,7 +33,7 @@ _PLUMBING = (
 )
 
 
-def notice(world: World, what: str, cure: str = WATCH_IT) -> None:
+def notice(testbed: Testbed, what: str, cure: str = WATCH_IT) -> None:
     """Report I/O as unwatched if a job does it outside any step.
 
     `what` describes the I/O, such as "opens a socket". `cure` tells the user how to fix the test.
@@ -41,13 +41,13 @@ def notice(world: World, what: str, cure: str = WATCH_IT) -> None:
     attempt = running_attempt.get()  # None if the test itself does the I/O, and not a job
     if attempt is None or called_through(inspect.currentframe(), _PLUMBING):
         return
-    if world.auto and attempt.is_dead:
+    if testbed.auto and attempt.is_dead:
         # A simulated crash is an exception, so the job's `finally` blocks still run. After a real crash they
         # wouldn't, so `die` raises that exception again before the I/O happens.
         attempt.die()
 
     if calls_are_steps():
-        world.report_unwatched(what, cure)
-    elif attempt.open_step is not None and world.auto:
+        testbed.report_unwatched(what, cure)
+    elif attempt.open_step is not None and testbed.auto:
         # The I/O is part of the step in progress, `attempt.open_step`. So that step may have changed something.
         attempt.open_step.changed = True

@@ -8,32 +8,32 @@ the keys are checked here. runner.py calls `effects_on_fakes` after each run.
 from jobqueue.testing.outside.effects import Effect
 from jobqueue.testing.outside.ignoring import matches_ignore
 from jobqueue.testing.outside.keys import FirstUses, warn_of_possible_reuse
-from jobqueue.testing.outside.world import World
+from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import ERROR, Line
 
 
-def calls_to_fakes(world: World) -> list[Line]:
+def calls_to_fakes(testbed: Testbed) -> list[Line]:
     """Return a run's calls that reached one of the test's fakes.
 
     Calls that got an injected error never reached the fake, and are left out.
     """
-    return [line for line in world.story.lines if line.fake and line.fault != ERROR]
+    return [line for line in testbed.story.lines if line.fake and line.fault != ERROR]
 
 
-def effects_on_fakes(world: World, *, asserts: bool) -> list[Effect]:
+def effects_on_fakes(testbed: Testbed, *, asserts: bool) -> list[Effect]:
     """Return the effects of a run's calls to the test's fakes.
 
     If `asserts` is true, the test has its own assertions, and the list is empty.
     """
     first_uses = FirstUses()
     effects: dict[object, Effect] = {}  # calls with the same dict key count as one effect
-    for call in _list_writing_calls(calls_to_fakes(world)):
+    for call in _list_writing_calls(calls_to_fakes(testbed)):
         if asserts:
-            world.findings.note(f"Calls to {call.name} are checked only by your own assertions.")
+            testbed.findings.note(f"Calls to {call.name} are checked only by your own assertions.")
         elif call.key:
-            world.findings.note(f"The test assumes that {call.name} honors its idempotency key.")
+            testbed.findings.note(f"The test assumes that {call.name} honors its idempotency key.")
 
-        key_is_credential = _report_key_reuse(world, call, first_uses, asserts=asserts)
+        key_is_credential = _report_key_reuse(testbed, call, first_uses, asserts=asserts)
         effect = Effect(call.name, "", {"call": call.words})
         if call.doubtful_key_name and not call.changed:
             # Only a guess says that this call changes anything. If it's repeated, fakes.py warns.
@@ -55,21 +55,21 @@ def _list_writing_calls(calls: list[Line]) -> list[Line]:
     return [call for call in calls if call.changed or (call.key and call.fake not in changed_fakes)]
 
 
-def _report_key_reuse(world: World, call: Line, first_uses: FirstUses, *, asserts: bool) -> bool:
+def _report_key_reuse(testbed: Testbed, call: Line, first_uses: FirstUses, *, asserts: bool) -> bool:
     """Warn, or mark the run as unsafe, if a call has the idempotency key of a different call.
 
     Returns:
         Whether the value seems to be a credential rather than a key, so that the call still counts by itself.
     """
-    if not call.key or matches_ignore(world.findings.ignore, call.name):
+    if not call.key or matches_ignore(testbed.findings.ignore, call.name):
         return False
     conflict = first_uses.conflict(call.name, call.key, call.words, f"{call.words} ({call.where})")
     if not conflict:
         return False
     if call.doubtful_key_name:
-        return warn_of_possible_reuse(world, call.name, call.doubtful_key_name, conflict)
+        return warn_of_possible_reuse(testbed, call.name, call.doubtful_key_name, conflict)
     if asserts:
-        world.findings.warn(conflict, about=call.name)
+        testbed.findings.warn(conflict, about=call.name)
     else:
-        world.mark_unsafe(conflict)
+        testbed.mark_unsafe(conflict)
     return False

@@ -15,7 +15,7 @@ from typing import Protocol
 
 from jobqueue.testing.outside.effects import MAIL, Outcome
 from jobqueue.testing.outside.findings import Findings
-from jobqueue.testing.outside.world import RunOptions
+from jobqueue.testing.outside.testbed import RunOptions
 from jobqueue.testing.story import CRASH, ERROR, LOST_REPLY, CrashTestError, Difference, Line, Story, faults_of
 from jobqueue.testing.verdict import mails
 from jobqueue.testing.verdict.comparison import Reference

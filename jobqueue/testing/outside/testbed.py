@@ -1,12 +1,12 @@
-"""`World`, the object to which the libraries' hooks report during one run of the test.
+"""`Testbed`, the object to which the libraries' hooks report during one run of the test.
 
 runner.py creates one for each run, and every hook gets it as its first argument. A hook for sending email could
 be:
 
-    world.save_for_undo("mail", save_outbox)                  # restored when the run ends
-    with world.step("mail", "mail to ann", errors) as line:   # a fault can be injected here
+    testbed.save_for_undo("mail", save_outbox)                  # restored when the run ends
+    with testbed.step("mail", "mail to ann", errors) as line:   # a fault can be injected here
         real(message)
-        world.record_effect(line, Effect("mail", "", fields)) # compared with a run without faults
+        testbed.record_effect(line, Effect("mail", "", fields)) # compared with a run without faults
 
 That is with `auto`. Without it, a library's call goes through, and is only listed in the report as not watched.
 """
@@ -45,7 +45,7 @@ class RunOptions:
 
     Attributes:
         tries_unwatched_calls: without `auto`, inject crashes and zombies at library calls too.
-        left_out_producers: which producers do nothing, by their indexes in `World.producers`.
+        left_out_producers: which producers do nothing, by their indexes in `Testbed.producers`.
         uses_unusual_ids: whether SQLite gives the jobs' new rows other ids, to show where those ids go.
     """
 
@@ -66,11 +66,11 @@ class WatchedFakes:
     unread: set[str] = field(default_factory=set)  # without `auto`, those that no assertion can look at
 
 
-class World:
+class Testbed:
     """Records the steps and effects of one run of the test, and undoes the run's writes afterwards."""
 
-    active: ClassVar["World | None"] = None
-    """The world of the run in progress. The hooks are global, so they find it here."""
+    active: ClassVar["Testbed | None"] = None
+    """The testbed of the run in progress. The hooks are global, so they find it here."""
 
     def __init__(self, delivery: Delivery, findings: Findings, options: RunOptions) -> None:
         self.delivery = delivery
@@ -113,13 +113,13 @@ class World:
 
     @contextmanager
     def entered(self) -> Iterator[None]:
-        """Make this the active `World` during the block, and afterwards undo all of the run's writes."""
-        outer = World.active
-        World.active = self
+        """Make this the active `Testbed` during the block, and afterwards undo all of the run's writes."""
+        outer = Testbed.active
+        Testbed.active = self
         try:
             yield
         finally:
-            World.active = outer
+            Testbed.active = outer
             try:
                 with hooks_off():
                     self._undo.close()
