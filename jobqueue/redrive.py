@@ -5,8 +5,6 @@ A *dead letter* is a job in the state DEAD, and a *redrive* makes it PENDING aga
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from contextvars import ContextVar
 from typing import Literal, NamedTuple
 
 from jobqueue.arguments import (
@@ -151,37 +149,14 @@ def is_changed(job: Job, expected: int | None) -> bool:
     return expected is not None and job.redrive_count != expected
 
 
-def check_version(job: Job, expected: int | None) -> None:
+def check_version(operation: str, job: Job, expected: int | None) -> None:
     """Raise `IllegalStateError` if a job's `redrive_generation` isn't the expected one.
 
-    This keeps a caller from overwriting a correction that it hasn't seen.
+    This keeps a caller from overwriting or cancelling a correction that it hasn't seen.
     """
     if is_changed(job, expected):
         sentence = f"its redrive generation is {job.redrive_count}, not {expected}; read the job again first"
-        raise _build_state_error("redrive", job, sentence)
-
-
-_VERSION_TO_CANCEL: ContextVar[tuple[str, int | None]] = ContextVar("version_to_cancel", default=("", None))
-
-
-@contextmanager
-def cancelling_only(job_id: str, version: int | None) -> Iterator[None]:
-    """Make `cancel` reject this job during the block, unless its `redrive_generation` is `version`.
-
-    The version isn't an argument, because it must pass through a subclass's own `cancel(job_id)`.
-    """
-    token = _VERSION_TO_CANCEL.set((job_id, version))
-    try:
-        yield
-    finally:
-        _VERSION_TO_CANCEL.reset(token)
-
-
-def check_version_to_cancel(job: Job) -> None:
-    """Raise `IllegalStateError` if `cancelling_only` names a different version of this job."""
-    job_id, version = _VERSION_TO_CANCEL.get()
-    if version not in {None, job.redrive_count} and job.id == job_id:
-        raise _build_state_error("cancel", job, f"its redrive generation is {job.redrive_count}, not {version}")
+        raise _build_state_error(operation, job, sentence)
 
 
 def check_retry_dead(job: Job, now: int) -> None:

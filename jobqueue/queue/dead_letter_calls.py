@@ -89,7 +89,7 @@ class DeadLetterCalls(CoreQueue):
         with self._delivery, self._lock, self._transaction(Access(job_id, "redrive")):
             now = self._read_clock_and_expire()
             job = self._find(job_id)
-            check_version(job, expected)
+            check_version("redrive", job, expected)
             if deadline_millis is not None and job.status is DEAD:
                 check_deadline(deadline_millis, now, now)
             corrected = unchanged or payload is not None

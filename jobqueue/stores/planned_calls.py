@@ -72,9 +72,9 @@ class PlannedCalls(JobQueue):
         _PLAN.set(_build_job_access(job_id, "redrive"))
         super().retry_dead(job_id)
 
-    def cancel(self, job_id: str) -> None:
+    def cancel(self, job_id: str, *, expected_redrive_generation: int | None = None) -> None:
         _PLAN.set(_build_job_access(job_id, "cancel"))
-        super().cancel(job_id)
+        super().cancel(job_id, expected_redrive_generation=expected_redrive_generation)
 
     def renew(self, job_id: str, token: str, lease_millis: int, checkpoint: str | None = None) -> Lease:
         _PLAN.set(_build_job_access(job_id, "renew"))

@@ -337,6 +337,16 @@ def test_a_redrive_that_expects_another_version_changes_nothing(one_try: JobQueu
     assert one_try.redrive("J1", **AUDIT, expected_redrive_generation=1).redrive_generation == 2
 
 
+def test_a_cancel_that_expects_another_version_changes_nothing(one_try: JobQueue) -> None:
+    make_dead_letters(one_try, 1)
+    one_try.retry_dead("J1")
+    with pytest.raises(IllegalStateError, match="cannot cancel J1: its redrive generation is 1, not 0"):
+        one_try.cancel("J1", expected_redrive_generation=0)
+    assert one_try.view("J1").status == "PENDING"
+    one_try.cancel("J1", expected_redrive_generation=1)
+    assert one_try.view("J1").status == "CANCELLED"
+
+
 def test_a_bulk_redrive_skips_dead_letters_of_another_version(one_try: JobQueue) -> None:
     ids = make_dead_letters(one_try, 4)
     one_try.retry_dead("J1")
@@ -351,6 +361,8 @@ def test_a_bulk_redrive_skips_dead_letters_of_another_version(one_try: JobQueue)
 def test_an_expected_version_must_be_a_count(one_try: JobQueue, version, error) -> None:
     with pytest.raises(error, match="expected_redrive_generation: "):
         one_try.redrive("J1", **AUDIT, expected_redrive_generation=version)
+    with pytest.raises(error, match="expected_redrive_generation: "):
+        one_try.cancel("J1", expected_redrive_generation=version)
     with pytest.raises(error, match="expected_redrive_generations: "):
         one_try.redrive_many(["J1"], **AUDIT, expected_redrive_generations={"J1": version})
     with pytest.raises(TypeError, match="expected a dict"):

@@ -83,12 +83,12 @@ def test_a_stale_confirmation_skips_a_job_that_died_again(each_live):
 
 
 def before_each_call(monkeypatch, queue, name, act):
-    """Give the queue a method that runs `act` first, and takes only one argument."""
+    """Give the queue a method that runs `act` first."""
     method = getattr(queue, name)
 
-    def overriding(argument):
+    def overriding(*args, **kwargs):
         act()
-        return method(argument)
+        return method(*args, **kwargs)
 
     monkeypatch.setattr(queue, name, overriding)
 
@@ -106,21 +106,6 @@ def test_a_redrive_just_before_the_cancels_transaction_is_noticed(each_live, mon
         html = live.act("/jobs/J1/cancel", version="0")
     assert "J1 wasn't cancelled. Since you opened the page, J1 was redriven by bo" in notice_of(html)
     assert live.store.view("J1").status == "PENDING"
-    live.store.cancel("J1")  # the form's version no longer applies
-
-
-def test_an_overriding_cancel_runs_only_for_a_current_form_and_can_cancel_other_jobs(each_live, monkeypatch):
-    live = each_live
-    live.dead(1)
-    correct(live, dies=False)
-    follow_up = live.store.submit("mail")
-    cancel = live.store.cancel
-    before_each_call(monkeypatch, live.store, "cancel", lambda: cancel(follow_up))
-
-    assert is_refusal(live.act("/jobs/J1/cancel", version="0"))
-    assert live.store.view(follow_up).status == "PENDING"
-    assert notice_of(live.act("/jobs/J1/cancel", version="1")) == "J1 was cancelled."
-    assert live.store.view(follow_up).status == "CANCELLED"
 
 
 def test_a_job_that_is_deleted_during_its_cancel_is_a_refusal(live, monkeypatch):

@@ -11,7 +11,6 @@ from flask import abort, render_template, request, url_for
 from werkzeug.wrappers import Response
 
 from jobqueue import JobQueueError, Redrive, StoreError, Submission, UnknownJobError
-from jobqueue.redrive import cancelling_only
 from webui.api.calls import get_service
 from webui.live.access import get_operator_grant, live
 from webui.live.forms import (
@@ -75,24 +74,16 @@ def cancel(job_id: str) -> Response:
     job = get_job_or_404(job_id)
     url = _choose_return_url(default=url_for("live.job", job_id=job.id))
     version = _read_form_version()
-    # The queue checks the version in its transaction, but a subclass's `cancel` can act before that.
-    if missed := _list_redrives_since(job.id, version):
-        return _reject_stale_cancel(url, missed)
     try:
-        with cancelling_only(job.id, version):
-            get_service().queue.cancel(job.id)
+        get_service().queue.cancel(job.id, expected_redrive_generation=version)
     except StoreError:
         raise
     except JobQueueError as error:
+        text = describe_error(error)
         if missed := _list_redrives_since(job.id, version):
-            return _reject_stale_cancel(url, missed)
-        return redirect_with_notice(url, describe_error(error), is_refusal=True)
+            text = f"{job.id} wasn't cancelled. {_describe_missed_redrives(missed)}"
+        return redirect_with_notice(url, text, is_refusal=True)
     return redirect_with_notice(url, f"{job.id} was cancelled.")
-
-
-def _reject_stale_cancel(url: str, missed: list[Redrive]) -> Response:
-    text = f"{missed[-1].job_id} wasn't cancelled. {_describe_missed_redrives(missed)}"
-    return redirect_with_notice(url, text, is_refusal=True)
 
 
 def _choose_return_url(default: str) -> str:
