@@ -131,36 +131,30 @@ class Search:
     def replay(self, plan: Plan) -> Report:
         """Run the test with one given plan of faults instead of searching, and return the report.
 
-        An error that only an earlier release injected is left out, with a warning.
+        An error that the real call has to raise, such as SQLite's "database is locked", is left out with a
+        warning if the call succeeds.
         """
         plain = play_baseline(self.player).story
         run = self.player.play(plan)
-        misfits = run.misfits()
-        # The plan's later moves can belong to the retry that a dropped error caused.
-        if misfits and not (run.changed_moves and self.player.fits_with_dropped_errors(plan)):
+        if not run.fits_plan():
             raise CrashTestError(
                 f"{self.name}: the value of story= doesn't fit the job's steps. Run the test without story=."
             )
 
-        usable_plan: Plan = ()
-        left_out: Plan = ()
-        for index, move in plan:
-            current_move = run.changed_moves.get(index, move)
-            if current_move is None or index in misfits:
-                left_out += ((index, move),)
-            else:
-                usable_plan += ((index, current_move),)
-        if left_out:
+        story = run.story
+        if run.unraised_errors:
+            left_out = tuple((index, move) for index, move in plan if index in run.unraised_errors)
             self.player.findings.warn(
-                f"{plan_text(left_out)} was left out, because this version of the crash test doesn't inject "
-                "that error at that step. Run the test without story= to try the errors that can happen."
+                f"{plan_text(left_out)} was left out, because that step can't raise that error. "
+                "Run the test without story= to try the errors that can happen."
             )
-        if not usable_plan and plain.harm:
-            return self._build_unsafe_baseline_report(plain)
+            plan = tuple((index, move) for index, move in plan if index not in run.unraised_errors)
+            if not plan and plain.harm:
+                return self._build_unsafe_baseline_report(plain)
+            story = self.player.play(plan).story
 
-        story = run.story if usable_plan == plan else self.player.play(usable_plan).story
         report = self._build_report(plain, [story] if story.failure else [], tried=1)
-        return replace(report, replayed=plan, left_out=left_out)
+        return replace(report, replayed=plan)
 
     def _build_unsafe_baseline_report(self, plain: Story) -> Report:
         plain.failure = AssertionError(plain.harm)

@@ -44,27 +44,18 @@ class Run(NamedTuple):
         story: its steps. Its `failure` is None if it passed.
         outcome: with `auto`, its effects.
         first_steps: the indexes in `story.points` at which an attempt makes its first step.
-        changed_moves: by point index, the current name of each planned move that an earlier release named
-            differently. The value is None for an error that wasn't injected.
+        unraised_errors: the indexes at which the planned error was provoked, but the real call succeeded.
     """
 
     story: Story
     outcome: Outcome
     first_steps: set[int]
-    changed_moves: dict[int, str | None]
+    unraised_errors: set[int]
 
-    def misfits(self) -> list[int]:
-        """Return the positions of the planned faults and worker switches that weren't possible in this run.
-
-        Each position is an index in `story.points`. A fault that an earlier release could have injected there
-        counts as possible.
-        """
+    def fits_plan(self) -> bool:
+        """Return whether each planned fault and worker switch was possible at its point in this run."""
         points = self.story.points
-        return [
-            index
-            for index, move in self.story.plan
-            if index >= len(points) or (move not in points[index].moves and index not in self.changed_moves)
-        ]
+        return all(index < len(points) and move in points[index].moves for index, move in self.story.plan)
 
 
 class Player:
@@ -101,20 +92,7 @@ class Player:
             outcome = self.runner.run(testbed)
 
         self._judge_run(testbed, outcome)
-        return Run(testbed.story, outcome, testbed.delivery.first_steps, testbed.delivery.changed_moves)
-
-    def fits_with_dropped_errors(self, plan: Plan) -> bool:
-        """Return whether a plan can be replayed in full if the errors of earlier releases are allowed too.
-
-        A dropped error is one that only an earlier release injected. This runs the test with the step's usual
-        error in its place.
-        """
-        testbed = self.runner.new_testbed(plan, RunOptions(), records_details=self.findings.auto)
-        testbed.delivery.injects_dropped_errors = True
-        outcome = self.runner.run(testbed)
-        return not Run(
-            testbed.story, outcome, testbed.delivery.first_steps, testbed.delivery.changed_moves
-        ).misfits()
+        return Run(testbed.story, outcome, testbed.delivery.first_steps, testbed.delivery.unraised_errors)
 
     def _judge_run(self, testbed: Testbed, outcome: Outcome) -> None:
         """Decide whether a finished run failed in a way that the test's own assertions missed.

@@ -43,7 +43,7 @@ SUB_TASK = "sub-task"
 COMPLETES = "completes"
 """The text of the line on which the queue accepts that an attempt has succeeded."""
 
-# The texts of other lines that aren't steps. Copies of lesson 08c match them, so they must not change.
+# The texts of other lines that aren't steps.
 TAKES = "takes"  # the start of the line on which a worker gets a job
 FAILS = "fails"  # the start of the line on which a worker reports an error
 FREEZES = "freezes; its lease expires"

@@ -184,9 +184,7 @@ class Postgres(Engine):
         A commit outside a transaction sends nothing to the server, so it gets no psycopg error.
         """
         if is_commit and not self.in_transaction():
-            return FaultErrors(
-                dropped=("error:psycopg.OperationalError", "lost_reply:psycopg.OperationalError")
-            )
+            return FaultErrors()
         return FaultErrors(before=(self._cancelled,), after=(self._shut_down,))
 
     def after_error(self, error: Exception) -> None:

@@ -115,7 +115,6 @@ def _build_fault_errors(url: str, server_error: Exception) -> FaultErrors:
         on_lost_reply=timeout,
         before=(ConnectTimeoutError(endpoint_url=url, error=TimeoutError()),),
         either_way=(timeout, closed, server_error),
-        renamed=(("botocore.ClientError", server_error),),
     )
 
 

@@ -69,9 +69,7 @@ def _build_fault_errors(*, is_first: bool, is_open: bool) -> FaultErrors:
     """
     errors = FaultErrors.both(smtplib.SMTPServerDisconnected)
     if not is_first:
-        return errors._replace(
-            dropped=("error:TimeoutError", "error:ConnectionRefusedError", "error:smtplib.SMTPConnectError")
-        )
+        return errors
     while_connecting = (
         TimeoutError("timed out"),
         ConnectionRefusedError(errno.ECONNREFUSED, "Connection refused"),

@@ -78,18 +78,15 @@ def _build_fault_errors(request: Any) -> FaultErrors:
         httpx.PoolTimeout,
         httpx.WriteTimeout,
     ]
-    dropped: tuple[str, ...] = ()
     timeouts = request.extensions.get("timeout")
     if timeouts and timeouts.get("pool") is None:  # only sockets get a timeout from the OS
         unsent_errors.remove(httpx.PoolTimeout)
-        dropped = ("error:httpx.PoolTimeout",)
     broken = (httpx.ReadError, httpx.RemoteProtocolError)  # also for a reply that is cut short
     return FaultErrors(
         on_error=httpx.ConnectError("no connection", request=request),
         on_lost_reply=timeout,
         before=tuple(error_class("not sent", request=request) for error_class in unsent_errors),
         either_way=(timeout, *(error_class("no reply", request=request) for error_class in broken)),
-        dropped=dropped,
     )
 
 

@@ -47,9 +47,7 @@ _ERRORS = FaultErrors(
     either_way=(redis.ConnectionError, redis.TimeoutError),
 )
 # After WATCH, redis-py turns both classes into a `WatchError`, so the job can't be guessing from them.
-_ERRORS_AFTER_WATCH = _ERRORS._replace(
-    either_way=(), dropped=("error:redis.TimeoutError", "lost_reply:redis.ConnectionError")
-)
+_ERRORS_AFTER_WATCH = _ERRORS._replace(either_way=())
 _ADDRESS_OPTIONS = ("host", "port", "path", "db", "username", "password", "server")
 # These commands change more than the keys that they name.
 _UNRESTORABLE_COMMANDS = {"FLUSHDB", "FLUSHALL", "SWAPDB", "MOVE", "SELECT", "MIGRATE"}

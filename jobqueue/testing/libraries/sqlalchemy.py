@@ -219,8 +219,6 @@ def _build_fault_errors(dialect: Dialect, *, pool: Pool | None) -> FaultErrors:
         errors = errors._replace(before=(driver.InterfaceError("connection is closed"),))
     if isinstance(pool, QueuePool):  # a real pool can time out at an earlier line than the first statement
         errors = errors._replace(doubtful=(*errors.doubtful, PoolTimeoutError))
-    elif pool is not None:
-        errors = errors._replace(dropped=("error:sqlalchemy.TimeoutError",))
     return errors
 
 

@@ -111,7 +111,7 @@ class _SteppingFile(io.FileIO):
 
         name = Path(os.fsdecode(self.name)).name if isinstance(self.name, str | bytes | Path) else "the file"
         call_text = f"write {len(data)} bytes to {name}"
-        errors = FaultErrors(on_error=os_error(errno.EIO), dropped=("error:PermissionError",))
+        errors = FaultErrors(on_error=os_error(errno.EIO))
         with file_step(testbed, "write file", call_text, errors) as line:
             line.changed = True
             line.content_hash = hash(bytes(data))

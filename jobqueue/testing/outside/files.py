@@ -65,10 +65,7 @@ def audit(testbed: Testbed, event: str, args: tuple[Any, ...]) -> None:
 
     verb = event.rpartition(".")[2]
     call_text = f"{verb} {' to '.join(path.name for path in paths)}"  # such as "rename a.tmp to a.csv"
-    if _is_rmtree_ignoring_errors(event, frame):
-        errors = FaultErrors(on_error=OSError, dropped=(ERROR, "error:PermissionError"))
-    else:
-        errors = _build_fault_errors(event, args)
+    errors = None if _is_rmtree_ignoring_errors(event, frame) else _build_fault_errors(event, args)
     with file_step(testbed, f"{verb} file", call_text, errors) as line:
         line.changed = event != "open" or not paths[0].exists()
         _save_paths_for_undo(testbed, event, paths)
@@ -91,13 +88,16 @@ def _is_watched_file_event(
     return event == "shutil.rmtree" or not called_through(frame, ("shutil.rmtree",))
 
 
-def file_step(testbed: Testbed, name: str, words: str, errors: FaultErrors) -> AbstractContextManager[Line]:
+def file_step(
+    testbed: Testbed, name: str, words: str, errors: FaultErrors | None
+) -> AbstractContextManager[Line]:
     """Return a context manager that runs a file operation as a step.
 
-    No lost reply or timeout is injected, because a disk has neither.
+    No lost reply or timeout is injected, because a disk has neither. `errors` is None for an operation that
+    can't raise an error.
     """
-    errors = errors._replace(dropped=(*errors.dropped, "error:TimeoutError"))
-    return testbed.step(name, words, errors, subject=saved_files.FILE, faults=(CRASH, ERROR, ZOMBIE))
+    faults = (CRASH, ZOMBIE) if errors is None else (CRASH, ERROR, ZOMBIE)
+    return testbed.step(name, words, errors or FaultErrors(), subject=saved_files.FILE, faults=faults)
 
 
 def os_error(code: int, *details: object) -> OSError:

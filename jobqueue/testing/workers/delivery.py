@@ -59,7 +59,6 @@ class Delivery:
         self.queue = RunQueue(story.log if records_details else None)
         self.live = LiveAttempts()
         self.profile: Profile | None = None  # a function for `sys.setprofile` in the workers' threads
-        self.injects_dropped_errors = False  # whether the usual error replaces an earlier release's error
         self._planned_moves = dict(story.plan)
         self._usual_calls = usual_calls
 
@@ -71,7 +70,7 @@ class Delivery:
 
         # Its results, beside the story.
         self.first_steps: set[int] = set()  # the indexes in `story.points` of each attempt's first step
-        self.changed_moves: dict[int, str | None] = {}  # by point, an old move's current name, or None
+        self.unraised_errors: set[int] = set()  # the points at which a provoked error didn't happen
         self.failed_attempts: list[Attempt] = []  # the attempts whose failure the queue has accepted
         self.final_errors: list[BaseException] = []  # the errors that ended a job permanently
 
@@ -94,13 +93,7 @@ class Delivery:
 
     # -- steps -------------------------------------------------------------------------------------------
 
-    def begin_step(
-        self,
-        attempt: Attempt,
-        line: Line,
-        faults: tuple[str, ...] = FAULTS,
-        old_moves: dict[str, str | None] | None = None,
-    ) -> None:
+    def begin_step(self, attempt: Attempt, line: Line, faults: tuple[str, ...] = FAULTS) -> None:
         """Before a step, inject the fault or switch workers, if the plan says so for this step.
 
         An error or a lost reply is only stored in `line.fault`, for the caller to raise.
@@ -110,7 +103,6 @@ class Delivery:
             attempt: the attempt that makes the step.
             line: the step.
             faults: the faults that can be injected at a step of this kind.
-            old_moves: what a saved story can also name here: see `FaultErrors.old_moves`.
         """
         if attempt.is_dead:
             attempt.die()
@@ -133,7 +125,6 @@ class Delivery:
             else:
                 break
 
-        move = move or self._translate_legacy_fault_name(old_moves or {})
         if move is None:
             return
         attempt.got_injected_error = True
@@ -142,21 +133,6 @@ class Delivery:
             line.tags |= {UNAVAILABLE}
         else:
             line.fault, _, line.error_class = move.partition(":")
-
-    def _translate_legacy_fault_name(self, old_moves: dict[str, str | None]) -> str | None:
-        """Translate a planned fault's name from an earlier release, and return its current name.
-
-        `old_moves` maps old names to current ones. Return None if the plan has no such fault at the current
-        step, or if the fault has no equivalent.
-        """
-        point = len(self.story.points) - 1
-        planned = self._planned_moves.get(point, "")
-        if planned not in old_moves:
-            return None
-        move = self.changed_moves[point] = old_moves[planned]
-        if move is None and self.injects_dropped_errors:
-            return planned.partition(":")[0]
-        return move
 
     def _list_possible_faults_and_switches(self, attempt: Attempt, faults: tuple[str, ...]) -> tuple[str, ...]:
         """Return the faults and worker switches that are possible before this attempt's next step.

@@ -7,7 +7,6 @@ But a class rarely says whether a call took effect. So the hooks also name the l
 becomes a *variant* of a fault, with a move such as "error:requests.ConnectTimeout".
 
 A hook names only what its library can raise at that call, with the attributes that the real error has.
-Users keep moves in `story=`, so a hook also lists those that only an earlier release made there.
 """
 
 from typing import NamedTuple, Self
@@ -29,8 +28,6 @@ class FaultErrors(NamedTuple):
         either_way: the errors that it raises with or without an effect.
         doubtful: like `before`, but a safe job can fail with them, so they only lead to a warning.
         provoked: like `before`, but the step makes the real call under conditions in which that can raise them.
-        dropped: the moves that only an earlier release made at this call, such as "error:TimeoutError".
-        renamed: pairs of an error's name in an earlier release's moves, and the error that it means here.
     """
 
     on_error: Raises = None
@@ -40,8 +37,6 @@ class FaultErrors(NamedTuple):
     either_way: tuple[Raises, ...] = ()
     doubtful: tuple[Raises, ...] = ()
     provoked: tuple[Raises, ...] = ()
-    dropped: tuple[str, ...] = ()
-    renamed: tuple[tuple[str, Raises], ...] = ()
 
     @classmethod
     def both(cls, raises: Raises) -> Self:
@@ -60,18 +55,6 @@ class FaultErrors(NamedTuple):
                     f"{fault}:{_format_error_name(other)}": other for other in others if other is not usual
                 }
         return variants
-
-    def old_moves(self, faults: tuple[str, ...]) -> dict[str, str | None]:
-        """Map the fault names that only earlier releases used at this call to their current names.
-
-        A name maps to None if that error isn't injected here by this release.
-        """
-        moves: dict[str, str | None] = dict.fromkeys(self.dropped)
-        for name, error in self.renamed:
-            moves |= {
-                f"{fault}:{name}": f"{fault}:{_format_error_name(error)}" for fault in (ERROR, LOST_REPLY)
-            }
-        return {old: new for old, new in moves.items() if old.partition(":")[0] in faults}
 
     def is_doubtful(self, step: Line) -> bool:
         """Return whether a step's injected error can fail even a safe job, and so only causes a warning."""

@@ -23,7 +23,7 @@ from django.core.cache import cache
 from django.core.mail import get_connection, send_mail, send_mass_mail
 from moto import mock_aws
 from urllib3.exceptions import NewConnectionError
-from verdicts import injected, left_out, refused, safe, unsafe
+from verdicts import injected, refused, safe, unsafe
 
 CHARGES = "http://bank.test/charges"
 
@@ -450,7 +450,7 @@ def test_a_handler_that_breaks_on_a_locked_database_is_named(trial):
     trial.run(job)
 
 
-# -- stories that were saved with an earlier release ---------------------------------------------------------
+# -- replaying an error that a step can't raise -----------------------------------------------------------
 
 
 def export(trial):
@@ -468,55 +468,28 @@ def export(trial):
 @pytest.mark.parametrize(
     "story",
     [
-        "error@1",
-        "error:PermissionError@1",
-        "error:PermissionError@3",
-        *(f"error:TimeoutError@{step}" for step in range(1, 5)),
-    ],
-)
-def test_a_files_dropped_error_is_left_out(story):
-    left_out(story)(export)()
-
-
-@pytest.mark.parametrize(
-    "story",
-    [
         "error@9",
         "error:TimeoutError@5",
         "error:KeyError@1",
         "lost_reply@1",
         "error_503@2",
-        "error@1 crash@99",
-        "error@1 lost_reply@3",
+        "error@1",
+        "error:PermissionError@3",
+        "error:TimeoutError@2",
+        "error@2 crash@99",
     ],
 )
-def test_a_story_that_no_release_could_play_does_not_fit(story):
+def test_an_error_that_a_file_operation_cannot_raise_does_not_fit(story):
     refused("doesn't fit", story=story)(export)()
 
 
-@refused("doesn't fit", auto=False, story="unwatched error:TimeoutError@2")
-def test_an_unwatched_call_never_had_an_error(trial):
-    trial.run(lambda: (send_two(), trial.watch([]).append(1)))
-    assert mail.outbox
-
-
-def test_the_other_faults_are_injected_where_they_still_fit():
-    safe("Only crash@3 was replayed. Warning: error@1 was left out", story="error@1 crash@3")(export)()
-    left_out("error@1 crash@7")(export)()
-
-
-@unsafe(r'unsafe when a worker crashes\..*story="crash@3"', story="error:TimeoutError@2 crash@3")
-def test_another_fault_of_such_a_story_can_fail_it(trial):
-    trial.run(send_two)
-
-
 @pytest.mark.parametrize("name", ["TimeoutError", "ConnectionRefusedError", "smtplib.SMTPConnectError"])
-def test_a_connection_error_between_two_mails_is_left_out(name):
-    left_out(f"error:{name}@2")(lambda trial: trial.run(send_two))()
+def test_a_connection_error_between_two_mails_does_not_fit(name):
+    refused("doesn't fit", story=f"error:{name}@2")(lambda trial: trial.run(send_two))()
 
 
-@left_out("error:httpx.PoolTimeout@1")
-def test_the_timeout_of_a_pool_without_one_is_left_out(trial):
+@refused("doesn't fit", story="error:httpx.PoolTimeout@1")
+def test_the_timeout_of_a_pool_without_one_does_not_fit(trial):
     client = httpx.Client(
         transport=httpx.MockTransport(lambda _: httpx.Response(200)), timeout=httpx.Timeout(5, pool=None)
     )
@@ -524,42 +497,20 @@ def test_the_timeout_of_a_pool_without_one_is_left_out(trial):
 
 
 @pytest.mark.parametrize("story", ["error:redis.TimeoutError@2", "lost_reply:redis.ConnectionError@2"])
-def test_another_class_after_watch_is_left_out(story):
+def test_another_class_after_watch_does_not_fit(story):
     store = fakeredis.FakeRedis()
-    left_out(story)(lambda trial: trial.run(lambda: store.transaction(lambda pipe: pipe.set("b", 1), "a")))()
+
+    def body(trial):
+        trial.run(lambda: store.transaction(lambda pipe: pipe.set("b", 1), "a"))
+
+    refused("doesn't fit", story=story)(body)()
 
 
-@pytest.mark.usefixtures("api")
-@unsafe("unsafe even without a fault", story="error:TimeoutError@1")
-def test_a_job_that_needs_no_fault_to_be_unsafe_still_fails(trial):
-    def job():
-        (trial.folder / "begun").write_text("")
-        for cents in (1, 2):
-            requests.post(CHARGES, json={"cents": cents}, headers={"Idempotency-Key": "k"}, timeout=5)
-
-    trial.run(job)
-
-
-@left_out("error:sqlite3.OperationalError@1")
+@safe(
+    "No fault was injected. Warning: error:sqlite3.OperationalError@1 was left out",
+    story="error:sqlite3.OperationalError@1",
+)
 def test_a_lock_that_sqlite_does_not_need_is_left_out(trial):
     connect = trial.connect(lambda: sqlite3.connect(trial.folder / "test.db", isolation_level=None))
     connect().executescript("PRAGMA journal_mode = WAL; CREATE TABLE paid (id PRIMARY KEY)")
     trial.run(lambda: connect().execute(READ).execute(WRITE))
-
-
-@pytest.mark.parametrize(("fault", "verdict"), [("error", unsafe), ("lost_reply", safe)])
-@pytest.mark.usefixtures("sqs")
-def test_a_500_is_still_injected_under_its_old_name(fault, verdict):
-    client = boto3.client("dynamodb")
-    client.create_table(
-        TableName=fault,
-        KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
-        AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}],
-        BillingMode="PAY_PER_REQUEST",
-    )
-
-    def job():
-        with suppress(aws.ClientError):
-            client.put_item(TableName=fault, Item={"id": {"S": "a"}})
-
-    verdict(story=f"{fault}:botocore.ClientError@1")(lambda trial: trial.run(job))()

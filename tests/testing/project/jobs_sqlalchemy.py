@@ -14,7 +14,7 @@ import sqlalchemy as sa
 from settings import POSTGRES
 from sqlalchemy import orm
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
-from verdicts import injected, left_out, refused, safe, unsafe
+from verdicts import injected, refused, safe, unsafe
 
 
 class Base(orm.DeclarativeBase):
@@ -285,15 +285,6 @@ def test_without_a_pool_there_is_no_pool_timeout(trial, engine):
     trial.run(lambda: update_despite(sa.exc.TimeoutError, unpooled))
 
 
-def test_a_saved_pool_timeout_is_left_out_only_at_the_first_statement(engine):
-    def body(trial):
-        unpooled = sa.create_engine(engine.url, poolclass=sa.NullPool)
-        trial.run(lambda: update_despite(sa.exc.TimeoutError, unpooled))
-
-    left_out("error:sqlalchemy.TimeoutError@1")(body)()
-    refused("doesn't fit", story="error:sqlalchemy.TimeoutError@2")(body)()
-
-
 def test_an_error_has_its_drivers_details(async_engine):
     async def update():
         async with async_engine.begin() as connection:
@@ -363,18 +354,3 @@ def test_psycopg_fails_a_commit_only_in_a_transaction(engine, has_transaction):
         db.commit()
 
     assert (psycopg.OperationalError in map(type, injected(job))) == has_transaction
-
-
-@pytest.mark.skipif(not POSTGRES, reason="it tests psycopg")
-@pytest.mark.parametrize("fault", ["error", "lost_reply"])
-def test_a_saved_error_at_a_commit_without_a_transaction_is_left_out(engine, fault):
-    def job(db):
-        db.commit()
-        db.execute("UPDATE wallet SET balance = 5")
-        db.commit()
-
-    def body(trial):
-        connect = driver_connect(trial, engine)
-        trial.run(lambda: job(connect()))
-
-    left_out(f"{fault}:psycopg.OperationalError@1")(body)()

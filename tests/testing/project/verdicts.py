@@ -60,8 +60,3 @@ def injected(call, faults=("error", "lost_reply")):
 
 def refused(pattern, error=CrashTestError, **options):
     return expect(error, pattern, **options)
-
-
-def left_out(story):
-    """Expect a pass that says that the story's only error wasn't injected."""
-    return safe(rf"No fault was injected. Warning: {story} was left out", story=story)
