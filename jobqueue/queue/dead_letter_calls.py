@@ -144,7 +144,7 @@ class DeadLetterCalls(CoreQueue):
             rows += later_rows
         return sorted(rows, key=by_place)
 
-    def redrivable(self, ids: Iterable[str], *, spread_millis: int = 0) -> list[Redrivable]:
+    def redrivable(self, ids: Iterable[str]) -> list[Redrivable]:
         """Check which of these jobs `redrive_many` would redrive right now, without changing anything.
 
         Returns:
@@ -152,10 +152,9 @@ class DeadLetterCalls(CoreQueue):
             would be skipped, or is None if the job can be redriven.
         """
         unique_ids = each_once(ids)
-        spread_millis = check_integer("spread_millis", spread_millis, low=0)
         with self._delivery, self._lock, self._transaction(Access(operation="redrivable", reads=True)):
             self._read_clock_and_expire()
-            plan = planned(unique_ids, self._store.find(unique_ids), self._now, spread_millis)
+            plan = planned(unique_ids, self._store.find(unique_ids), self._now, spread_millis=0)
             return [Redrivable(step.job_id, step.skip_reason) for step in plan]
 
     def redrives(self, job_id: str) -> list[Redrive]:

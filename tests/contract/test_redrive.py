@@ -205,10 +205,8 @@ def test_redrive_many_skips_a_job_that_the_spread_would_delay_to_its_deadline(on
     assert rows(answer) == [("J1", "done", None), ("J2", "skipped", "deadline")]
 
 
-@pytest.mark.parametrize(("now", "spread_millis"), [(0, 0), (100, 0), (100, 99), (100, 100), (200, 0)])
-def test_redrivable_is_a_dry_run_of_redrive_many(
-    one_try: JobQueue, clock: ManualClock, now, spread_millis
-) -> None:
+@pytest.mark.parametrize("now", [0, 100, 200])
+def test_redrivable_is_a_dry_run_of_redrive_many(one_try: JobQueue, clock: ManualClock, now) -> None:
     make_dead_letters(one_try, 2)
     one_try.submit("mail", "permanent")
     one_try.fail("J3", polled(one_try).token, permanent=True)
@@ -220,25 +218,22 @@ def test_redrivable_is_a_dry_run_of_redrive_many(
     clock.advance_to(now)
     ids = ["J404", "J6", "J7", "J1", "J3", "J1", "J4", "nothing", "J2", "J5"]
     before = everything(one_try, submitted=7)
-    found = one_try.redrivable(ids, spread_millis=spread_millis)
+    found = one_try.redrivable(ids)
     assert everything(one_try, submitted=7) == before
-    answer = one_try.redrive_many(ids, **AUDIT, spread_millis=spread_millis)
+    answer = one_try.redrive_many(ids, **AUDIT)
     assert found == [(row.job_id, row.reason) for row in answer]
     reasons = {row.job_id: row.reason for row in found}
     assert [row.job_id for row in found if row.reason is None][:2] == ["J1", "J2"]
-    assert reasons["J6"] == ("deadline" if now + 2 * spread_millis >= 200 else None)
+    assert reasons["J6"] == ("deadline" if now == 200 else None)
     assert [reasons[job_id] for job_id in ("J404", "nothing", "J3")] == ["unknown", "unknown", "permanent"]
     assert [reasons[job_id] for job_id in ("J4", "J5")] == ["wrong_state"] * 2
     assert reasons["J7"] == ("deadline" if now == 200 else "wrong_state")
 
 
-@pytest.mark.parametrize(
-    ("ids", "details", "error"),
-    [("J1", {}, TypeError), (["J1", 2], {}, TypeError), (["J1"], {"spread_millis": -1}, ValueError)],
-)
-def test_redrivable_refuses_invalid_arguments(one_try: JobQueue, ids, details, error) -> None:
-    with pytest.raises(error):
-        one_try.redrivable(ids, **details)
+@pytest.mark.parametrize("ids", ["J1", ["J1", 2]])
+def test_redrivable_refuses_invalid_arguments(one_try: JobQueue, ids) -> None:
+    with pytest.raises(TypeError):
+        one_try.redrivable(ids)
     assert one_try.redrivable([]) == []
 
 

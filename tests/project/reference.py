@@ -41,7 +41,7 @@ GROUPS = {
     "Workers": "handler Context PermanentError RetryAfter Worker",
     "Retries": "RetryPolicy Jitter RetryBudget DispatchLimit",
     "Scheduling": "StrictPriority WeightedBands RoundRobin DeficitRoundRobin Limits",
-    "Records": "Lease JobView JobStatus Attempt Outcome Submission Redrive RedriveRow Redrivable Stats",
+    "Records": "Lease JobView JobStatus Attempt Outcome Submission Redrive RedriveRow Stats",
     "Events": "EventLog Event EventKind",
     "Clocks": "SystemClock ManualClock MonotonicClock TimeSource",
     "Errors": (
@@ -65,6 +65,25 @@ GROUPS = {
 
 FOR_THE_QUEUE = {"admit", "allows", "append", "attach", "begin", "draw", "limits_submits", "of"}
 """Methods that only the queue itself calls."""
+
+INTERNAL = {
+    "JobQueue": {"listening", "redrivable", "waiting_until"},
+    "Context": {"stop"},
+    "Worker": {
+        "beat",
+        "end_grace_period",
+        "has_running_handlers",
+        "release_abandoned",
+        "rest_millis",
+        "waiting_for",
+    },
+    "StrictPriority": {"promised_share"},
+    "WeightedBands": {"promised_share"},
+    "Limits": {"admit_to_band"},
+    "Report": {"bounds", "replayed"},
+    "Story": {"differences", "lines", "notes", "plan", "points", "steps"},
+}
+"""By class, the methods and fields that only the kit uses. The page leaves them out, so they can change."""
 
 WIDTH = 100
 
@@ -132,7 +151,10 @@ def _entry(module: str, name: str) -> str:
     parts = reversed(thing.__mro__[:-1]) if name == "JobQueue" else [thing]
     bodies = [_definitions(part.__module__)[part.__name__].body for part in parts]
     methods = {method.name: method for method in chain(*bodies) if isinstance(method, ast.FunctionDef)}
-    shown = [one for key, one in methods.items() if key[0] != "_" and key not in FOR_THE_QUEUE]
+    hidden = FOR_THE_QUEUE | INTERNAL.get(name, set())
+    shown = [method for key, method in methods.items() if key[0] != "_" and key not in hidden]
+    if name == "QueueClient":  # its docstring lists how it differs from `JobQueue`
+        shown = []
     return _joined(
         head,
         _code(_outline(thing, node, methods.get("__init__"))),
@@ -151,8 +173,13 @@ def _outline(cls: type, node: ast.ClassDef, init: ast.FunctionDef | None) -> str
     if init is not None:
         fields += [ast.unparse(one) for one in init.args.kwonlyargs]
     bases = f"({', '.join(map(ast.unparse, node.bases))})" if node.bases else ""
-    fields = [field for field in fields if field[0] != "_"]
+    fields = [field for field in fields if field[0] != "_" and not _is_internal(node, field)]
     return "\n    ".join([f"class {node.name}{bases}{':' if fields else ''}", *fields])
+
+
+def _is_internal(node: ast.ClassDef | ast.FunctionDef, field: str) -> bool:
+    """Return whether the page leaves out a field, given as "name: type" or as "name: description"."""
+    return field.partition(":")[0] in INTERNAL.get(node.name, ())
 
 
 def _signature(name: str, node: ast.FunctionDef) -> str:
@@ -191,6 +218,7 @@ def _prose(node: ast.ClassDef | ast.FunctionDef) -> str:
         title, _, rest = paragraph.partition(":\n")
         items = [" ".join(item.split()) for item in re.split(r"\n(?=    \S)", rest)]
         if title in {"Args", "Attributes"}:
+            items = [item for item in items if not _is_internal(node, item)]
             parts.append("\n".join(re.sub(r"^(\w+):", r"- `\1`:", item) for item in items))
         elif title == "Raises":
             parts += [re.sub(r"^(\w+):", r"Raises `\1`:", item) for item in items]

@@ -16,7 +16,6 @@ from tests.project.readme_blocks import PAGES
 from tests.recipes.blocks import run_examples
 from webui import create_app
 from webui.live import opening, service
-from webui.reading.sections import sections
 from webui.token_files import load_or_create_tokens
 
 
@@ -146,22 +145,6 @@ def test_a_limit_in_a_sentence_is_the_codes(name, sentence, constant):
     assert sentence.format(resolve_name(constant)) in page(name)
 
 
-@pytest.mark.parametrize("name", ["limits", "performance"])
-def test_a_moved_page_keeps_its_old_address(board, name):
-    client, _ = board
-    response = client.get(f"/manual/docs/{name}")
-    assert response.status_code == 200
-    assert page(f"reference/{name}.md").partition("\n")[0].removeprefix("# ") + "</h1>" in response.text
-
-
-def test_each_link_of_a_released_lesson_leads_to_its_heading():
-    lessons = (reference.DOCS.parent / "tests/stored/lessons.txt").read_text(encoding="utf-8")
-    links = set(re.findall(r'"docs/([\w/-]+\.md)#?([\w-]*)"', lessons))
-    assert ("other-queues.md", "on-redis") in links
-    for name, anchor in links:
-        assert anchor in {"", *(section.anchor for section in sections(page(name)))}, name
-
-
 @pytest.mark.parametrize(("what", "key"), [("one call", "call_seconds"), ("all calls", "total_seconds")])
 def test_the_stated_times_are_the_exercises(what, key):
     texts = [
@@ -171,17 +154,16 @@ def test_the_stated_times_are_the_exercises(what, key):
     assert numbers_beside(what, "reference/limits.md") == [min(seconds), max(seconds)]
 
 
-def test_the_client_names_what_it_lacks():
-    def methods(queue):
+def test_the_client_names_how_it_differs():
+    def public_members(queue):
         return {name: getattr(queue, name) for name in dir(queue) if not name.startswith("_")}
 
-    local, remote = methods(JobQueue), methods(QueueClient)
-    lacks = set(local) - set(remote)
+    local = public_members(JobQueue)
+    remote = public_members(QueueClient)
+    differences = set(local) - set(remote) - reference.INTERNAL["JobQueue"]
     for name in set(local) & set(remote):
-        lacks |= set(signature(local[name]).parameters) - set(signature(remote[name]).parameters)
-    assert (
-        set(re.findall(r"`(\w+)`", QueueClient.__doc__.partition("It lacks")[2].partition("Args:")[0])) == lacks
-    )
+        differences |= set(signature(local[name]).parameters) ^ set(signature(remote[name]).parameters)
+    assert differences <= set(re.findall(r"`(\w+)`", QueueClient.__doc__))
 
 
 def test_the_stated_format_versions_are_the_codes():

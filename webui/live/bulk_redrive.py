@@ -14,9 +14,10 @@ from typing import NamedTuple
 from flask import abort, render_template, request
 from werkzeug.wrappers import Response
 
-from jobqueue import JobQueueError, JobStatus, JobView, Redrivable, StoreError
+from jobqueue import JobQueueError, JobStatus, JobView, StoreError
 from jobqueue.arguments import MAX_INTEGER
 from jobqueue.ids import ID_PATTERN, id_of, job_number
+from jobqueue.model import Redrivable
 from jobqueue.wording import format_seconds
 from webui.api.calls import get_service
 from webui.api.table import MAX_PAGE_SIZE, MAX_REDRIVEN_JOBS

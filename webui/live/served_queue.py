@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
 from typing import Any, Protocol
 
-from jobqueue import Attempt, JobQueueError, JobView, Lease, Redrivable, Redrive, RedriveRow, Stats, Submission
+from jobqueue import Attempt, JobQueueError, JobView, Lease, Redrive, RedriveRow, Stats, Submission
+from jobqueue.model import Redrivable
 from jobqueue.store import Death, Search
 
 Refusal = JobQueueError | ValueError
