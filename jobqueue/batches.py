@@ -33,13 +33,6 @@ class Report(NamedTuple):
     retry_after_millis: int | None = None
     traceback: str | None = None
 
-    @property
-    def options(self) -> dict[str, Any]:
-        """The keyword arguments for the rule `Lifecycle.failed`."""
-        if self.retry_after_millis is None:  # a subclass can override the rule without this argument
-            return {"permanent": self.permanent}
-        return {"permanent": self.permanent, "retry_after_millis": self.retry_after_millis}
-
 
 def checked(name: str, items: Iterable[Any], read: Callable[[Any], T]) -> list[T | ValueError]:
     """Validate each item with `read`, and return a list of the results.

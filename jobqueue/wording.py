@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Sequence
 from typing import Any
 
-# Other modules recognize a message by these words, and so do saved tests and learners' copies of the lessons.
+# Other modules recognize a message by these words.
 IT_IS_NEXT = "it is next"  # what `why_not` returns when nothing holds a job back
 DUE_IN = "due in "  # how `why_not` starts for a job whose run_at is in the future
 WORKS_ON = "works on "  # how the line starts that `jobkit worker` prints when it's ready
@@ -33,9 +33,6 @@ class Message(str):  # noqa: SLOT000  it has attributes
 
     template: str
     values: dict[str, Any]
-
-    def __reduce__(self) -> tuple[type[str], tuple[str]]:
-        return str, (str(self),)  # so that any release can load a pickled error
 
 
 def message(template: str, /, **values: Any) -> Message:

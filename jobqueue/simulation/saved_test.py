@@ -12,8 +12,6 @@ The board offers the file as a download. Its test looks like this:
     assert {job.id: fate(world, job.id) for job in world.jobs()} == {  # the expected results
         "J1": ("RUNNING", [("A", 0, None, None)]),
     }
-
-Users keep these files, so they may use only names that `tests/released` protects.
 """
 
 import re

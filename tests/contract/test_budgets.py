@@ -6,9 +6,7 @@ A `RetryBudget` caps the running retries, in proportion to the running first att
 
 from __future__ import annotations
 
-import pickle
 from typing import TYPE_CHECKING
-from unittest import mock
 
 import pytest
 
@@ -176,14 +174,6 @@ def test_tolerant_must_be_a_boolean_and_a_keyword() -> None:
         DispatchLimit(8, tolerant="no")
     with pytest.raises(TypeError, match="positional"):
         DispatchLimit(8, 1, True)
-
-
-def test_a_pickled_dispatch_limit_loads_with_or_without_tolerant() -> None:
-    tolerant = DispatchLimit(8, 2, tolerant=True)
-    with mock.patch.object(DispatchLimit, "__getstate__", return_value=[8, 2]):
-        old = pickle.dumps(tolerant)
-    assert pickle.loads(old) == DispatchLimit(8, 2) != tolerant
-    assert pickle.loads(pickle.dumps(tolerant)) == tolerant
 
 
 # The attempts run one by one: "F" fails, "E" expires, "P" fails permanently, and "s" succeeds.

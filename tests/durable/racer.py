@@ -3,7 +3,6 @@
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-import jobqueue
 from jobqueue import DispatchLimit, Limits, RetryBudget, RetryPolicy, open_queue
 
 POLICY = RetryPolicy(9, 0, 0)
@@ -17,7 +16,7 @@ LIMITS = {
 
 if __name__ == "__main__":
     queues = {name: open_queue(sys.argv[1], policy=POLICY, **options) for name, options in LIMITS.items()}
-    print(jobqueue.__file__, flush=True)
+    print("ready", flush=True)
     with ThreadPoolExecutor(3) as threads:
         for line in sys.stdin:
             limit, polls_alone = line.split()

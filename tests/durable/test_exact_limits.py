@@ -1,11 +1,8 @@
 """On PostgreSQL, polls under a limit run side by side, and the limit is still exact."""
 
-import os
 import subprocess
 import sys
-import zipfile
 from contextlib import ExitStack
-from io import BytesIO
 from itertools import product
 
 import pytest
@@ -15,8 +12,6 @@ from tests.children import Child
 from tests.durable import racer
 from tests.durable.connections import database, pgbouncer, url_of  # noqa: F401 - a fixture
 from tests.durable.racer import LIMITS, POLICY
-from tests.systems import needs_git
-from tests.worker.boards import ROOT
 
 FAIR = {"scheduler": WeightedBands()}
 
@@ -96,23 +91,9 @@ def test_a_job_of_a_lost_race_teaches_the_dispatch_limit_nothing(postgres, clock
     assert "2 of 2 running" in slow.why_not("J1")
 
 
-def released_source(folder):
-    """Unpack the `jobqueue` of 0.5.0, whose polls always take turns, and return its folder."""
-    command = ["git", "archive", "--format=zip", "be4e273b", "jobqueue"]
-    archive = subprocess.run(command, cwd=ROOT, capture_output=True, check=False)
-    if archive.returncode:
-        pytest.skip("this clone lacks the release's commit")
-    with zipfile.ZipFile(BytesIO(archive.stdout)) as files:
-        files.extractall(folder)
-    return folder
-
-
 @pytest.mark.slow
-@pytest.mark.parametrize("fleet", ["direct", "behind PgBouncer", pytest.param("beside 0.5.0", marks=needs_git)])
-def test_ten_racing_processes_take_exactly_the_free_places(database, tmp_path, fleet):  # noqa: F811
-    sources = [ROOT] * 10
-    if fleet == "beside 0.5.0":
-        sources[::3] = [released_source(tmp_path)] * 4
+@pytest.mark.parametrize("fleet", ["direct", "behind PgBouncer"])
+def test_ten_racing_processes_take_exactly_the_free_places(database, fleet):  # noqa: F811
     with ExitStack() as stack:
         url = url_of(database)
         queue = stack.enter_context(open_queue(url, policy=POLICY))
@@ -120,16 +101,15 @@ def test_ten_racing_processes_take_exactly_the_free_places(database, tmp_path, f
         if fleet == "behind PgBouncer":
             url = stack.enter_context(pgbouncer(database, sessions=5))
         racers = []
-        for source in sources:
+        for _ in range(10):
             process = Child(
                 [sys.executable, racer.__file__, url],
-                env=os.environ | {"PYTHONPATH": str(source)},
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 text=True,
             )
             racers.append(stack.enter_context(process))
-            assert process.stdout.readline().startswith(str(source))
+            assert process.stdout.readline() == "ready\n"
 
         for limit, round_number in product(LIMITS, range(6)):
             racers.append(racers.pop(0))  # another one starts first

@@ -13,7 +13,7 @@ from hypothesis.stateful import initialize, invariant, run_state_machine_as_test
 from jobqueue import UnknownJobError
 from jobqueue.scheduling import DeficitRoundRobin, WeightedBands
 from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.guarantees.checker import GuaranteeChecker
+from jobqueue.simulation.guarantees.checker import GuaranteeChecker, guarantees_after
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from jobqueue.simulation.scenario import Promises
 from tests.properties.naive_rules import ModelOptions
@@ -108,7 +108,8 @@ def test_what_is_not_promised_has_no_lamp_to_break() -> None:
     """Strict priority promises no turns; aging moves jobs between bands, so their slots are not certain."""
 
     def unpromised(name: str) -> set[str]:
-        return {lamp.invariant.name for lamp in played(name).watch.lamps() if not lamp.is_promised}
+        lamps = guarantees_after(played(name).watch.promises, violations=())
+        return {lamp.invariant.name for lamp in lamps if not lamp.is_promised}
 
     turns = {"bands_get_slots", "tenants_take_turns"}
     assert unpromised("starvation") == {*turns, "limits_hold"}

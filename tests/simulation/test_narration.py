@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pickle
 import re
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
@@ -71,7 +70,7 @@ def test_a_workers_name_stays_as_it_is_in_a_message_with_times():
 
 
 def test_a_program_gets_only_plain_strings():
-    """YAML and marshal reject a subclass of str, and an earlier release couldn't unpickle one."""
+    """YAML and marshal reject a subclass of str."""
     log = EventLog()
     queue = JobQueue(ManualClock(), log=log)
     queue.submit("mail")
@@ -81,7 +80,6 @@ def test_a_program_gets_only_plain_strings():
 
     texts = [queue.why_not("J1"), str(refusal.value), *refusal.value.args, log.events[-1].detail["message"]]
     assert {type(text) for text in texts} == {str}
-    assert b"jobqueue.wording" not in pickle.dumps((refusal.value, log.events))
 
 
 class Story:

@@ -133,9 +133,9 @@ class Animation:
         moves = chain.from_iterable(beat.moves for beat in self.beats(position))
         return types_down(self.scenario.outages, moves, now)
 
-    def stage_state(self, position: int, queue_index: int = 0) -> StageState:
-        """Return the state of one queue's jobs and workers after `position` steps."""
-        return StageState.after(self.workers, self.beats(position, queue_index))
+    def stage_state(self, position: int) -> StageState:
+        """Return the state of the first queue's jobs and workers after `position` steps."""
+        return StageState.after(self.workers, self.beats(position))
 
 
 @lru_cache(maxsize=96)

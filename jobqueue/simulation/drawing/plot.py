@@ -137,17 +137,6 @@ def shade(start: float, stop: float) -> str:
     )
 
 
-def interval(start: float, stop: float) -> str:
-    """Render a horizontal line with a filled circle at its start and a hollow circle at its end.
-
-    `start` and `stop` are fractions of the plot's width. Pass the result to `axis`.
-    """
-    left, right = _format_percent(100 * start), _format_percent(100 * stop)
-    line = tag("line", cls="ch-curve ch-plain", x1=left, x2=right, y1=12, y2=12)
-    filled = tag("circle", cls="ch-start", cx=left, cy=12, r=6)
-    return line + filled + tag("circle", cls="ch-column ch-plain", cx=right, cy=12, r=6)
-
-
 def key(look: str) -> str:
     """Render a legend's color swatch for the style named `look`."""
     return tag("i", cls=f"ch-key ch-{look}")

@@ -41,7 +41,6 @@ div:is(.ch-plot, .ch-axis) svg { overflow: visible; }
 .ch-shade { fill: var(--line); opacity: .6; }
 .ch-threshold { stroke: var(--dead); stroke-width: 1.5; stroke-dasharray: 6 4; }
 .ch-column { fill: var(--ch-b); stroke: var(--ch-c); stroke-width: 1.3; }
-.ch-start { fill: var(--ready); }
 .ch-area { fill: var(--ch-b, none); }
 .ch-curve { fill: none; stroke: var(--ch-c); stroke-width: var(--ch-w, 2px); vector-effect:
   non-scaling-stroke; }

@@ -82,10 +82,6 @@ class GuaranteeChecker:
                 self._reported.add((invariant.name, sentence))
                 self._record_violation(Violation(invariant, self.ledger.last_seq, now, sentence))
 
-    def lamps(self) -> list[Guarantee]:
-        """Return the current status of every guarantee, for the board's indicator lamps."""
-        return guarantees_after(self.promises, self._violations)
-
     def _record_violation(self, violation: Violation) -> None:
         if len(self._violations) < MAX_VIOLATIONS:
             self._violations.append(violation)

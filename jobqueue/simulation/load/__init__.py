@@ -10,6 +10,6 @@ samples, `verdict` the sentence about a run, and `curves` its charts.
 from jobqueue.simulation.load.meter import Sample
 from jobqueue.simulation.load.run import LoadRun, simulate
 from jobqueue.simulation.load.settings import PRESETS, LoadSettings
-from jobqueue.simulation.load.verdict import Verdict, verdict_of
+from jobqueue.simulation.load.verdict import verdict_of
 
-__all__ = ["PRESETS", "LoadRun", "LoadSettings", "Sample", "Verdict", "simulate", "verdict_of"]
+__all__ = ["PRESETS", "LoadRun", "LoadSettings", "Sample", "simulate", "verdict_of"]

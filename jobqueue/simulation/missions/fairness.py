@@ -16,8 +16,8 @@ _FAIRNESS = "07_priorities_and_fairness"
 _DURABILITY = "08_durability_and_idempotency"
 
 
-def _build_submit_move(tenant: str, type: str, priority: int = 0, cost: int = 1) -> Move:
-    return Move("submits", tenant, task=Task(0, type, tenant=tenant, priority=priority, cost=cost))
+def _build_submit_move(tenant: str, type: str) -> Move:
+    return Move("submits", tenant, task=Task(0, type, tenant=tenant))
 
 
 NOISY_NEIGHBOUR = Mission(
