@@ -40,7 +40,7 @@ def waits(run: LoadRun) -> Curves:
     }
 
 
-def draw(run: LoadRun, curves: Curves, summary: str, *, unit: str = "", full: int = 0) -> str:
+def draw(run: LoadRun, curves: Curves, summary: str, *, unit: str = "", full: int = 0, front: str = "") -> str:
     """Return curves as HTML, with the run's outage shaded.
 
     Args:
@@ -49,6 +49,7 @@ def draw(run: LoadRun, curves: Curves, summary: str, *, unit: str = "", full: in
         summary: what they show, for screen readers.
         unit: what follows each number of the scale.
         full: the scale reaches at least this high, so that runs can be compared.
+        front: SVG to draw over the curves.
     """
     highest = max(max(numbers) for numbers in curves.values())
     top = plot.round_top(max(full, highest))
@@ -56,7 +57,7 @@ def draw(run: LoadRun, curves: Curves, summary: str, *, unit: str = "", full: in
     if outage := run.settings.outage:
         shade = plot.shade(_to_fraction_of_run(outage.start), _to_fraction_of_run(outage.stop))
         marks.insert(0, shade)  # behind the curves
-    return plot.plot(marks, top, lambda number: f"{number:,}{unit}", summary)
+    return plot.plot([*marks, front], top, lambda number: f"{number:,}{unit}", summary)
 
 
 def time_axis(run: LoadRun) -> str:
