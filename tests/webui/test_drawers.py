@@ -71,7 +71,7 @@ def test_a_request_builds_its_view_once(app: Flask, monkeypatch: pytest.MonkeyPa
         monkeypatch.setattr(owner, name, counted)
 
     count("story", boards, "animation_of")
-    count("scene", Animation, "scene")
+    count("stage", Animation, "stage_state")
     count("queue", Animation, "queue")
     count("world", World, "__init__")
     names = [*TITLES, "job-J1"]
@@ -82,7 +82,7 @@ def test_a_request_builds_its_view_once(app: Flask, monkeypatch: pytest.MonkeyPa
         built.clear()
         answer = client.client.get(client.base + path, query_string=client.query | {"drawer": drawer})
         assert (answer.status_code, built["story"] > 0) == (200, True)
-        if extra := built - Counter(story=1, scene=1, queue=1, world=int("timeline" in path)):
+        if extra := built - Counter(story=1, stage=1, queue=1, world=int("timeline" in path)):
             offenders[path, drawer] = dict(extra)
     assert offenders == {}
 
