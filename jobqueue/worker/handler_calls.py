@@ -53,7 +53,7 @@ OnTask = Callable[["Task[Any]"], None]
 """A callback that receives the `asyncio` task in which an `async` handler is about to run."""
 
 
-def run_handler(function: Handler, context: Context, on_task: OnTask) -> Ending:
+def run_handler(function: Handler, context: Context, on_task: OnTask | None = None) -> Ending:
     """Run a handler, plain or `async`, and return its `Ending`. It never raises."""
     worker_pid = os.getpid()
     try:
