@@ -18,9 +18,11 @@ from tests.http.tls_server import certificate, serving
 REQUESTS = 100
 
 
-def millis_per_request(client: QueueClient) -> float:
+def millis_per_request(client: QueueClient, *, reloads: bool) -> float:
     start = time.thread_time()  # the server has other threads
     for _ in range(REQUESTS):
+        if reloads:
+            transport._load_tls_context.cache_clear()
         client.submit("mail")
     return (time.thread_time() - start) * 1000 / REQUESTS
 
@@ -36,8 +38,6 @@ if __name__ == "__main__":
         os.environ["SSL_CERT_FILE"] = str(trusted)
         with serving(own) as url:
             client = QueueClient(url, "token")
-            once = millis_per_request(client)
-            transport.RELOAD_MILLIS = 0
-            trusted.touch()
-            each_time = millis_per_request(client)
+            once = millis_per_request(client, reloads=False)
+            each_time = millis_per_request(client, reloads=True)
     print(f"HTTPS: {once:.1f} ms a request, {each_time:.1f} ms with a load for each: {once / each_time:.2f}")

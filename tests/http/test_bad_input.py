@@ -23,7 +23,6 @@ NOT_JSON = {
     "a control character in a text": b'{"type": "a\x01b"}',
     "not UTF-8": b'{"type": "\xff\xfe"}',
     "half a character of UTF-16": '{"type": "mail"}'.encode("utf-16")[:-1],
-    "an encoded surrogate": b'{"type": "\xed\xa0\x80"}',
     "NaN": b'{"type": "mail", "payload": {"x": [NaN]}}',
     "Infinity": b'{"type": "mail", "payload": {"x": {"y": {"z": Infinity}}}}',
     "-Infinity": b'{"type": "mail", "priority": -Infinity}',
@@ -62,6 +61,10 @@ def test_what_is_not_the_json_that_is_meant_is_a_400(api, body, path) -> None:
     assert answer.json["detail"]
     assert api.dump() == before
     assert api.post("/jobs/J1/fail", "worker", {"generation": lease["generation"]}).status_code == 200
+
+
+def test_an_encoded_surrogate_is_rejected_like_an_escaped_one(api) -> None:
+    assert api.post("/jobs", "producer:default", b'{"type": "\xed\xa0\x80"}').status_code == 422
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])

@@ -37,16 +37,9 @@ def parse_json_body(body: bytes) -> Any:
     Traceback (most recent call last):
     webui.api.bodies.UnreadableError: has the name "a" twice
     """
-    encoding = json.detect_encoding(body)  # a file that PowerShell wrote has a byte order mark, or is UTF-16
-    try:
-        text = body.decode(encoding)
-    except UnicodeDecodeError as error:
-        raise UnreadableError(
-            f"is not {encoding.removesuffix('-sig').upper()} at byte {error.start}"
-        ) from error
     try:
         return json.loads(
-            text,
+            body,
             parse_int=_parse_number,
             parse_float=_parse_number,
             parse_constant=_reject_nan_or_infinity,
@@ -54,7 +47,7 @@ def parse_json_body(body: bytes) -> Any:
         )
     except RecursionError:
         raise UnreadableError(f"is nested deeper than {MAX_DEPTH}") from None
-    except json.JSONDecodeError as error:
+    except (json.JSONDecodeError, UnicodeDecodeError) as error:
         raise UnreadableError(f"is not JSON: {error}") from error
 
 
