@@ -161,7 +161,7 @@ $(FOR_LEARNERS): pyproject.toml constraints.txt
 	echo "Setting up in $(VENV), once; this takes one to three minutes ..."; \
 	"$$python" -m venv $(VENV) && \
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --upgrade 'pip>=25.1' && \
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -e '.[postgres,jupyter,watch,demo,django]' -c constraints.txt
+	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -e '.[postgres,jupyter,demo,django]' -c constraints.txt
 	@$(BIN)/python -m compileall -qq jobqueue exercises webui   # an answer's process can't save what it compiles
 	@$(BIN)/python -c 'import webui.app, webui.cli, pytest'   # compiles what is used most
 	@touch $@

@@ -38,7 +38,7 @@ jobs:
       - name: Install
         run: |
           python -m pip install --upgrade pip
-          python -m pip install -e ".[postgres,jupyter,watch,demo,django]" --group dev -c constraints.txt
+          python -m pip install -e ".[postgres,jupyter,demo,django]" --group dev -c constraints.txt
       # With CI set, a missing browser or database server fails its tests. Here they are skipped, as for a learner.
       - name: Test
         run: env -u CI python -m pytest --need-tools -n auto --dist loadfile -m "not long and not slow"

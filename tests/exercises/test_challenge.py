@@ -163,9 +163,7 @@ def mistaken(exercise, text, path, **_more):
     return replace(untouched, checks=checks, diagnosis=diagnosis)
 
 
-@pytest.mark.parametrize(
-    "command", ["check", "check --all", "check --json", "watch --once", "hint", "progress"]
-)
+@pytest.mark.parametrize("command", ["check", "check --all", "check --json", "hint", "progress"])
 def test_a_rehearsal_withholds_the_mistake_until_its_time_is_over(clock, monkeypatch, command):
     monkeypatch.setattr(runner, "run", mistaken)
     jobkit("start", "ex07", "--clock", "--no-hints")

@@ -48,7 +48,7 @@ def workbook():
 
 
 ROSTERS = {
-    **{name: NAMES.encode(name) for name in ("utf-8-sig", "utf-16", "utf-16-le", "cp1252", "mac_roman")},
+    **{name: NAMES.encode(name) for name in ("utf-8-sig", "utf-16", "utf-16-le", "utf-16-be")},
     "old line ends": NAMES.replace("\n", "\r"),
     "title": f"Class list, spring 2026\n\n{NAMES}\n3 students",
     "last name first": "Quill, Ada\nMARRON, ZOE\nTern, Bo",
@@ -137,12 +137,29 @@ def test_people_are_matched_only_where_there_is_no_choice(tmp_path, files, roste
     assert [*names, *[None] * len([*matches.unclear, *matches.disputed, *matches.unknown])] == pairs
 
 
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("name", ["Bo", "李伟", "Łukasz Żak", "Nguyễn Thị Ánh", "Иван O\u2019Brien-Çelik"])
+def test_a_short_roster_keeps_its_letters(tmp_path, name, encoding):
+    assert [entry.name for entry in matched(tmp_path, CLASS, name.encode(encoding)).missing] == [name]
+
+
 @pytest.mark.parametrize(
     ("content", "says"),
     [
         (b"\n\n", "contains no names"),
         (b"PK\x03\x04", "isn't an .xlsx"),
-        (b"\xd0\xcf\x11\xe0\xa1", "Save it as CSV"),
+        (b"\xd0\xcf\x11\xe0\xa1", "neither text nor an .xlsx workbook"),
+        *[
+            (names.encode(code_page), 'isn.t saved as UTF-8 or UTF-16. Save it as .xlsx or "CSV UTF-8"')
+            for names, code_page in [
+                (NAMES, "cp1252"),
+                (NAMES, "mac_roman"),
+                ("Zoë\n", "cp1252"),  # its four bytes are also valid UTF-16
+                ("Łukasz Żak\n", "cp1250"),
+                ("Иван Петров\n", "cp1251"),
+                ("李伟", "gb18030"),
+            ]
+        ],
     ],
 )
 def test_what_is_no_roster_names_its_cause(tmp_path, content, says):

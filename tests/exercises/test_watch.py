@@ -1,8 +1,8 @@
 """`jobkit watch`: what it does with a file between two looks, and that real saves are seen."""
 
-import importlib.util
 import os
 import queue
+import shutil
 import signal
 import subprocess
 import sys
@@ -10,6 +10,7 @@ import threading
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from click.testing import CliRunner, Result
@@ -17,7 +18,6 @@ from click.testing import CliRunner, Result
 from exercises.grader.judging.catalogue import catalogue
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
-from jobqueue.installation import install_command
 from tests.cases import one_in
 from tests.children import Child
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
@@ -67,9 +67,7 @@ def watched(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Result]:
     monkeypatch.setattr(watching, "DEBOUNCE_SECONDS", 0.0)
 
     def play(scene: Scene, typed: str = "") -> Result:
-        monkeypatch.setattr(
-            watch_command, "choose_file_watcher", lambda *, poll: (scene, f"a scene, poll={poll}")
-        )
+        monkeypatch.setattr(watch_command, "watch_file", lambda path, **_: scene(path))
         return jobkit("watch", typed=typed)
 
     return play
@@ -176,26 +174,21 @@ def test_the_next_exercise_does_not_begin_unasked(watched: Callable[..., Result]
 def test_the_next_exercise_is_the_first_open_one_after_this() -> None:
     """Then those before it; a best result below the full points counts as open."""
     a, b, c = (replace(EXERCISE, folder=Path(name)) for name in ("ex01_a", "ex02_b", "ex03_c"))
+    ids = [a.id, b.id, c.id]
     progress = Progress(Path("progress.json"))
     progress.exercises["ex03_c"] = ExerciseProgress(best=EXERCISE.points, possible=EXERCISE.points)
     progress.exercises["ex01_a"] = ExerciseProgress(best=EXERCISE.points - 1, possible=EXERCISE.points)
-    assert progress.find_next_unpassed_exercise([a, b, c], a) is b
-    assert progress.find_next_unpassed_exercise([a, b, c], b) is a
+    assert progress.next_open_id(ids, a) == b.id
+    assert progress.next_open_id(ids, b) == a.id
     progress.exercises["ex01_a"].has_passed = True
-    assert progress.find_next_unpassed_exercise([a, b, c], b) is None
+    assert progress.next_open_id(ids, b) is None
 
 
-def test_once_checks_once_like_check() -> None:
-    """With its exit code."""
+def test_a_named_exercise_must_be_started_first() -> None:
     assert (
         jobkit("watch", "ex03").output
         == f"Error: There is no {ANSWER} yet. To create it, run: jobkit start ex03\n"
     )
-    jobkit("start", "ex03")
-    ANSWER.write_text(BROKEN, encoding="utf-8")
-    said = jobkit("watch", "--once")
-    assert said.exit_code == 1
-    assert "Python cannot read the file" in said.output
 
 
 class _Watching:
@@ -233,14 +226,11 @@ class _Watching:
 @pytest.fixture(params=one_in(2, ["polling", "events"]))
 def watching_process(request: pytest.FixtureRequest) -> Iterator[_Watching]:
     """Start it with a file that Python cannot read."""
-    if request.param == "events":
-        pytest.importorskip("watchfiles")
     jobkit("start", "ex03")
     done(but="ex03_tokens")
     ANSWER.write_text(BROKEN, encoding="utf-8")
     process = _Watching("ex03", *(["--poll"] if request.param == "polling" else []))
-    words = "looking every" if request.param == "polling" else "changes are noticed at once"
-    assert words in process.until(STARTED)
+    process.until(STARTED)
     yield process
     process.close()
 
@@ -266,9 +256,20 @@ def test_ctrl_c_ends_watching_cleanly(watching_process: _Watching) -> None:
     assert watching_process.process.wait(PATIENCE) == 0
 
 
-def test_without_the_library_watching_says_that_it_looks_itself(monkeypatch: pytest.MonkeyPatch) -> None:
-    """And how to get the other way."""
-    monkeypatch.setattr(importlib.util, "find_spec", lambda _: None)
-    looks, words = watching.choose_file_watcher(poll=False)
-    assert looks is watching.watch_by_polling
-    assert install_command("watch") in words
+def test_watching_continues_in_a_folder_that_was_replaced(watching_process: _Watching) -> None:
+    watching_process.until(WAITING)
+    ANSWER.write_text(BROKEN + "\n", encoding="utf-8")
+    watching_process.until(WAITING)
+    shutil.rmtree(ANSWER.parent)
+    watching_process.until("is gone")
+    ANSWER.parent.mkdir()
+    ANSWER.write_text("def again(:\n", encoding="utf-8")
+    assert "def again" in watching_process.until(WAITING)
+
+
+def test_the_limit_on_watches_is_reported_with_a_way_out(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(watch_command, "interrupt_on_stop_signals", lambda: None)
+    monkeypatch.setattr("watchfiles.watch", Mock(side_effect=OSError("OS file watch limit reached.")))
+    jobkit("start", "ex03")
+    said = jobkit("watch").output
+    assert said.endswith("answers can't be watched: OS file watch limit reached. Try again with --poll.\n")

@@ -165,7 +165,7 @@ print("loaded:", *[name for name in ("flask", "jobqueue.simulation") if name in 
 
 @pytest.mark.skipif(os.name == "nt", reason="shlex reads a POSIX shell's words")
 def test_the_install_command_names_the_clone_or_the_packages_and_never_the_kit(tmp_path, monkeypatch):
-    assert shlex.split(installation.install_command("watch"))[-2:] == ["-e", f"{ROOT.resolve()}[watch]"]
+    assert shlex.split(installation.install_command("demo"))[-2:] == ["-e", f"{ROOT.resolve()}[demo]"]
     monkeypatch.setattr(installation, "_ROOT", tmp_path)
     monkeypatch.setattr(sys, "executable", "/my $HOME/python")
     words = shlex.split(installation.install_command("postgres").replace("\\$", "$"))

@@ -7,13 +7,10 @@ after, and calls `schedule_forced_exit` if something is left, or `exit_now` if a
 
 import multiprocessing
 import os
-import signal
-import subprocess
 import sys
 import threading
 from collections.abc import Callable
 from contextlib import suppress
-from pathlib import Path
 from typing import NoReturn
 
 NORMAL_EXIT_SECONDS = 2
@@ -50,7 +47,7 @@ def exit_now(exit_code: int) -> NoReturn:
         with suppress(RuntimeError):  # since 3.12, Python starts no thread while it exits
             run_with_timeout(_flush_standard_streams)
         _kill_descendants()
-        for child in multiprocessing.active_children():  # for Windows, or if the listing above has failed
+        for child in multiprocessing.active_children():  # for Windows
             child.kill()
     finally:
         os._exit(exit_code)
@@ -68,36 +65,14 @@ def _kill_descendants() -> None:
     On Windows, this does nothing.
     """
     if sys.platform != "win32":
+        import psutil  # type: ignore[import-untyped]  # noqa: PLC0415  a browser's Python doesn't have it
+
         # A pool would replace its killed processes. So later forks wait for an event that nobody sets.
         os.register_at_fork(before=threading.Event().wait)
-        with suppress(OSError, subprocess.SubprocessError):
-            for pid in _list_descendant_pids():
-                with suppress(OSError):  # it may have ended meanwhile
-                    os.kill(pid, signal.SIGKILL)
-
-
-def _list_descendant_pids() -> list[int]:
-    """Return the ids of this process's descendants, parents first."""
-    # The resource tracker removes shared memory and semaphores once we're gone, and then ends by itself.
-    # So it's spared. Its id is only in private attributes of `multiprocessing`, hence the defaults.
-    tracker = getattr(sys.modules.get("multiprocessing.resource_tracker"), "_resource_tracker", None)
-    parents = _read_parent_pids()
-    parents.pop(getattr(tracker, "_pid", 0), None)
-    pids = [os.getpid()]
-    for pid in pids:  # breadth first: the loop also visits the children that it appends
-        pids.extend(child for child, parent in parents.items() if parent == pid)
-    return pids[1:]
-
-
-def _read_parent_pids() -> dict[int, int]:
-    """Return a dict from each running process's id to its parent's id."""
-    parents = {}
-    for file in Path("/proc").glob("[0-9]*/stat"):  # a Linux container often has no `ps`
-        with suppress(OSError, IndexError):  # it has ended
-            # The file reads "PID (NAME) STATE PARENT ...", and NAME can hold spaces and brackets.
-            after_name = file.read_bytes().rpartition(b")")[2].split()
-            parents[int(file.parent.name)] = int(after_name[1])
-    if parents:
-        return parents
-    table = subprocess.check_output(["/bin/ps", "-A", "-o", "pid=", "-o", "ppid="], timeout=NORMAL_EXIT_SECONDS)
-    return {int(pid): int(parent) for pid, parent in map(bytes.split, table.splitlines())}
+        # The resource tracker removes shared memory and semaphores once we're gone, and then ends by itself.
+        # So it's spared. Its id is only in private attributes of `multiprocessing`, hence the defaults.
+        tracker = getattr(sys.modules.get("multiprocessing.resource_tracker"), "_resource_tracker", None)
+        for child in psutil.Process().children(recursive=True):
+            if child.pid != getattr(tracker, "_pid", None):
+                with suppress(psutil.Error):  # it may have ended meanwhile
+                    child.kill()

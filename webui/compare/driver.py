@@ -39,7 +39,7 @@ def describe_why_cannot_run(system: str) -> str:
         return "Live runs are switched off here."
     if sys.platform in {"win32", "emscripten"}:
         return "Live runs need the processes and signals of Linux or macOS."
-    for package in (*SYSTEMS[system].packages, "psutil", "fakeredis"):  # the extra has all of these
+    for package in (*SYSTEMS[system].packages, "fakeredis"):  # the extra has all of these
         try:
             version(package)
         except PackageNotFoundError:

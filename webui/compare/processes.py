@@ -102,7 +102,7 @@ class Processes:
 
         Signaling the process group isn't enough, because RQ runs each job in a group of its own.
         """
-        import psutil  # noqa: PLC0415 - an optional dependency
+        import psutil  # noqa: PLC0415 - a browser's Python doesn't have it
 
         process = self._by_name[who]
         descendants = []
