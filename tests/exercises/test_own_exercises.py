@@ -357,14 +357,11 @@ def test_a_checks_unknown_key_is_named_only_if_the_points_do_not_add_up(settings
         load(settings.parent)
 
 
-def test_a_quoted_limit_that_has_worked_still_loads(settings):
+@pytest.mark.parametrize("key", ["output_kilobytes", "memory_megabytes", "call_seconds", "total_seconds"])
+def test_a_quoted_limit_is_rejected_by_its_key(settings, key):
     text = settings.read_text(encoding="utf-8")
-    settings.write_text(text.replace("[[tasks]]", '[limits]\noutput_kilobytes = "512"\n[[tasks]]'), "utf-8")
-    assert load(settings.parent).points == 4
-    assert load(settings.parent).limits.output_kilobytes == 512
-
-    settings.write_text(settings.read_text(encoding="utf-8").replace('"512"', '"512 KB"'), "utf-8")
-    with pytest.raises(BadExerciseError, match="`output_kilobytes` must be a number without quotes"):
+    settings.write_text(text.replace("[[tasks]]", f'[limits]\n{key} = "512"\n[[tasks]]'), "utf-8")
+    with pytest.raises(BadExerciseError, match=f"`{key}` must be a number without quotes"):
         load(settings.parent)
 
 

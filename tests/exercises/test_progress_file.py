@@ -175,8 +175,8 @@ def test_the_next_exercise_is_an_open_one_and_on_the_path_if_possible(
     progress.course.path = path
     for exercise in catalogue():
         progress.of(exercise.id).has_passed = exercise.short not in still_open
-    found = progress.find_next_unpassed_exercise(catalogue(), find(after))
-    assert (found.short if found else None) == following
+    found = progress.next_open_id([exercise.id for exercise in catalogue()], find(after))
+    assert (find(found).short if found else None) == following
 
 
 def test_the_closing_words_fit_what_was_finished(progress):

@@ -1,6 +1,6 @@
 """The grader is graded, and the grading itself must be able to find a fault."""
 
-import json
+import re
 import shutil
 from dataclasses import dataclass
 from pathlib import Path
@@ -101,35 +101,18 @@ def test_nothing_is_written_as_long_as_something_is_wrong(copy: Path) -> None:
 
 
 @pytest.mark.parametrize("flags", [[], ["ex51"], ["ex51", "--quick"]], ids=["all", "one", "quick"])
-def test_a_teachers_reworded_report_passes_with_a_note_until_it_is_written(tmp_path, flags):
+def test_a_teachers_reworded_report_fails_until_it_is_written(tmp_path, flags):
     def jobkit(*arguments):
-        result = CliRunner().invoke(main, [*arguments, "--exercises", str(tmp_path)])
-        assert result.exit_code == 0, result.output
-        return result.output
+        return CliRunner().invoke(main, [*arguments, "--exercises", str(tmp_path)])
 
     jobkit("new-exercise", "mine")
-    path = tmp_path / "ex51_mine" / "verdicts.toml"
-    path.write_text(path.read_text(encoding="utf-8").replace("; got", ", but got", 1), encoding="utf-8")
+    edit(tmp_path / "ex51_mine" / "verdicts.toml", "; got", ", but got")
 
-    *_, finding, advice, _summary = jobkit("verify", *flags).splitlines()
-    assert finding.startswith("  ex51_mine, note: for 1 of ")
-    has_run_all_checks = "--quick" not in flags
-    assert ("The same checks still catch each mistake" in finding) == has_run_all_checks
-    assert ": jobkit verify ex51" in advice
-    assert advice.endswith("--write") == has_run_all_checks
-    (note,) = json.loads(jobkit("verify", "ex51", "--json"))["ex51_mine"]["notes"]
-    assert note.endswith("--write")
-    assert "note:" not in jobkit("verify", "ex51", "--write")
-    assert "note:" not in jobkit("verify", "ex51")
-
-
-@pytest.mark.usefixtures("two_will_do")
-def test_a_reworded_report_fails_in_the_kits_exercises(copy, monkeypatch):
-    edit(copy / "verdicts.toml", "; got", ", but got")
-    exercise = load(copy)
-    monkeypatch.setattr(Exercise, "is_teacher_made", False)
-    (problem,) = PARTS["written verdicts"](exercise)
-    assert "but got" in problem
+    failed = jobkit("verify", *flags)
+    assert failed.exit_code == 1
+    assert re.search(r"To record them, run: jobkit verify ex51 --exercises=.* --write", failed.output)
+    assert jobkit("verify", "ex51", "--write").exit_code == 0
+    assert jobkit("verify", *flags).exit_code == 0
 
 
 def test_a_teachers_files_can_have_a_byte_order_mark(tmp_path):
@@ -141,26 +124,6 @@ def test_a_teachers_files_can_have_a_byte_order_mark(tmp_path):
     result = CliRunner().invoke(main, ["verify", "--exercises", str(tmp_path)])
     assert result.exit_code == 0, result.output
     assert build_exercise_notebook(tmp_path / "ex51_mine") == notebook
-
-
-@pytest.mark.usefixtures("two_will_do")
-@pytest.mark.parametrize(
-    ("old", "new"),
-    [
-        ('["zombie_fails"]', '["zombie_fails", "handed_out"]'),
-        ('["zombie_fails"]', "[]"),
-        ('accepted = ["zombie_fails"]', 'silent = ["zombie_fails"]'),
-    ],
-    ids=["one more check", "one check less", "another label"],
-)
-def test_a_teachers_reworded_report_hides_no_change_in_the_failing_checks(copy, old, new):
-    edit(copy / "verdicts.toml", "; got", ", but got")
-    assert list(PARTS["written verdicts"](load(copy))) == []
-    edit(copy / "verdicts.toml", old, new)
-    (problem,) = PARTS["written verdicts"](load(copy))
-    assert problem.startswith("verdicts.toml differs from the actual results")
-    assert '+fails.accepted = ["zombie_fails"]' in problem
-    assert "but got" not in problem
 
 
 @dataclass(frozen=True, slots=True)

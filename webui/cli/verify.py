@@ -7,14 +7,13 @@ this command once for each. The missions count as one more result (`verify_missi
 import json
 from collections.abc import Sequence
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 
 import click
 
 from exercises.grader.judging.catalogue import Exercise, catalogue, find, find_teacher_folder
 from exercises.grader.lines import Line
 from exercises.grader.verify.verify import describe_skip_reason, verify
-from exercises.grader.verify.verify_mistakes import list_outdated_wording_notes
 from jobqueue.installation import with_programs
 from webui.cli.common import with_one_line_errors
 from webui.cli.own_exercises import own_exercises
@@ -92,7 +91,7 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
     problems = sum(len(result.problems) for result in results.values())
     has_failed = problems > 0 or not results
     if as_json:
-        say(json.dumps({key: result.as_json() for key, result in results.items()}))
+        say(json.dumps({key: asdict(result) for key, result in results.items()}))
     else:
         verified = [result for result in results.values() if not result.skipped]
         how = " with --quick" if quick else ""
@@ -126,12 +125,7 @@ def _verify_exercise(exercise: Exercise, options: _VerifyOptions) -> Verificatio
         problems = verify(
             exercise, lambda part: options.progress(f"  {part}"), write=options.write, quick=options.quick
         )
-        notes = (
-            ()
-            if problems or options.write
-            else tuple(list_outdated_wording_notes(exercise, quick=options.quick))
-        )
-        result = VerificationResult(skipped="", problems=tuple(problems), notes=notes)
+        result = VerificationResult(skipped="", problems=tuple(problems))
     _show_result(exercise, result, options)
     return result
 
@@ -167,6 +161,3 @@ def _show_result(exercise: Exercise, result: VerificationResult, options: _Verif
     if result.skipped:
         options.progress(f"{exercise.id}: skipped. {result.skipped}")
     options.show_problems(result.problems)
-    for note in result.notes:
-        for line in note.splitlines():
-            options.progress("  " + with_programs(line, after=": "))

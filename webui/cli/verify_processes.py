@@ -30,14 +30,6 @@ class VerificationResult:
 
     skipped: str
     problems: tuple[str, ...]
-    notes: tuple[str, ...] = ()  # remarks that don't fail the verification
-
-    def as_json(self) -> dict[str, object]:
-        """Return the result as `--json` prints it, with the key `notes` only if there are any."""
-        fields: dict[str, object] = {"skipped": self.skipped, "problems": self.problems}
-        if self.notes:
-            fields["notes"] = self.notes
-        return fields
 
 
 def verify_in_parallel(
@@ -82,7 +74,7 @@ def _verify_in_subprocess(
         running.discard(process)
     try:
         result = json.loads(out)[exercise.id]
-        return VerificationResult(result["skipped"], tuple(result["problems"]), tuple(result.get("notes", ())))
+        return VerificationResult(result["skipped"], tuple(result["problems"]))
     except (ValueError, LookupError):
         last_line = (err.strip() or "it printed no error").splitlines()[-1]
         return VerificationResult(

@@ -14,7 +14,7 @@ from typing import Any, Self
 from exercises.course import FIRST_HOUR, IDEAS, PATHS, WHOLE_COURSE, CoursePath, Idea, find_topic_for_exercise
 
 STORY = "story"
-"""The prefix in the names of a story's questions, as in "story/zombie". A lesson's look like "03/lease_end"."""
+"""The prefix in the names of a story's questions, as in "story/zombie". A lesson's look like "03/invoices"."""
 
 _MAX_NAMES = 1000
 _NAME = re.compile(r"\w{1,50}(/\w{1,50})?")  # a lesson's number, a story's name, or a question's

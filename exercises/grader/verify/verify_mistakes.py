@@ -22,7 +22,7 @@ from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import FILE as VERDICTS_FILE
-from exercises.grader.judging.misconceptions import Form, Misconception, RecordedVerdicts, parse_verdicts
+from exercises.grader.judging.misconceptions import Form, Misconception, RecordedVerdicts
 from exercises.grader.judging.records import BY_A_GAP, CheckResult, Result, Verdict
 from exercises.grader.reports import report
 from exercises.grader.verify.grading_pool import AnswerSource, grade_answers
@@ -85,20 +85,13 @@ def list_known_mistake_problems(exercise: Exercise, *, quick: bool = False) -> I
 
 
 def list_verdicts_file_problems(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
-    """Yield a diff if verdicts.toml differs from the checks that the known mistakes really fail.
-
-    For the kit's exercises, the recorded report texts are compared too. For a teacher's exercise they aren't,
-    because an earlier release may have written them.
-    """
+    """Yield a diff if verdicts.toml differs from how the known mistakes really fail and are reported."""
     try:
         found = generate_verdicts_text(exercise, quick=quick, ignore_chance=True)
     except BadExerciseError:
         return  # an edit doesn't apply, which `list_known_mistake_problems` reports
     path = exercise.folder / VERDICTS_FILE
     written = path.read_text(encoding="utf-8-sig") if path.is_file() else ""
-    if exercise.is_teacher_made:
-        found = _strip_report_texts(found, exercise.short)
-        written = _strip_report_texts(written, exercise.short)
     if strip_builtin_error_messages(found) == strip_builtin_error_messages(written):
         return
     changes = difflib.unified_diff(
@@ -114,41 +107,6 @@ def list_verdicts_file_problems(exercise: Exercise, *, quick: bool = False) -> I
     yield "\n".join(
         [f"{VERDICTS_FILE} differs from the actual results. To record them, run: {command}", *shown]
     )
-
-
-def list_outdated_wording_notes(exercise: Exercise, *, quick: bool = False) -> Iterator[str]:
-    """Yield a note if the report texts in a teacher's verdicts.toml differ from the current ones.
-
-    Call this only for an exercise in which `verify` has found no problem.
-    """
-    if not exercise.is_teacher_made:
-        return
-    found = parse_verdicts(generate_verdicts_text(exercise, quick=quick, ignore_chance=True))
-    reworded = 0
-    for mistake in exercise.misconceptions:
-        recorded = strip_builtin_error_messages(mistake.forms[0].written.report)
-        if recorded != strip_builtin_error_messages(found[mistake.id][0].report):
-            reworded += 1
-    if not reworded:
-        return
-
-    finding = (
-        f"{exercise.id}, note: for {reworded} of {len(found)} mistakes, the report's text differs from "
-        f"the one in {VERDICTS_FILE}."
-    )
-    command = f"jobkit verify {exercise.as_argument}"
-    if quick:  # a mistake may fail further checks, which `--write` would record without a word
-        yield f"{finding}\nTo see whether anything else differs: {command}"
-    else:
-        yield f"{finding} The same checks still catch each mistake.\nTo record the new text: {command} --write"
-
-
-def _strip_report_texts(text: str, short: str) -> str:
-    """Return the text of a verdicts.toml with only the failures, in alphabetical order."""
-    verdicts = {}
-    for mistake, variants in sorted(parse_verdicts(text).items()):
-        verdicts[mistake] = [RecordedVerdicts(dict(sorted(variant.fails.items()))) for variant in variants]
-    return format_verdicts_file(short, verdicts)
 
 
 def strip_builtin_error_messages(text: str) -> str:

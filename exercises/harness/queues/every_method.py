@@ -1,7 +1,6 @@
 """Tests the general rules of ex07 and ex17, such as lease expiry, in each of the queue's methods.
 
-An answer without shared helpers has a copy of such a rule in each method, and any copy can be wrong. An
-exercise asks for these scripts itself, so a teacher's copy without them still fits its verdicts.toml.
+An answer without shared helpers has a copy of such a rule in each method, and any copy can be wrong.
 """
 
 from collections.abc import Callable

@@ -1,7 +1,4 @@
-"""Checks that need thousands of calls, which workloads.py makes in the answer's process.
-
-An exercise asks for these itself, so a teacher's copy without them still fits its verdicts.toml.
-"""
+"""Checks that need thousands of calls, which workloads.py makes in the answer's process."""
 
 from collections.abc import Callable, Iterable
 from typing import Any
