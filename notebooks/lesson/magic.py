@@ -17,7 +17,7 @@ from exercises.course import OWN_QUEUE_ID, QUEUE_IDS
 from exercises.grader import ExerciseError
 from exercises.grader.checking import about_the_copy
 from exercises.grader.judging.answer_session import needs_the_kit
-from exercises.grader.judging.answers import AnswerFile, source_of
+from exercises.grader.judging.answers import AnswerFile, EncodingError, declare_utf8, source_of
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.judging.syntax import UNREADABLE, parse
@@ -229,11 +229,18 @@ def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
 
     Return a note about the backup, or "" if none was needed.
     """
+    cell = declare_utf8(cell)
     backup: Path | None = None
 
     def back_up_external_edits() -> None:
         nonlocal backup
-        if _has_external_edits(answer, exercise) and _read_answer_text(answer).strip() != cell.strip():
+        try:
+            differs = (
+                _has_external_edits(answer, exercise) and _read_answer_text(answer).strip() != cell.strip()
+            )
+        except EncodingError:
+            differs = True
+        if differs:
             backup = answer.keep()
 
     try:
@@ -247,12 +254,7 @@ def _write_answer(answer: AnswerFile, cell: str, exercise: Exercise) -> str:
 
 
 def _read_answer_text(answer: AnswerFile) -> str:
-    """Return the answer file's text, in whichever encoding an editor has saved it."""
-    content = read_bytes_with_retry(answer.path)
-    try:
-        return source_of(content)
-    except ValueError:  # its coding line is wrong, which the check reports
-        return content.decode()
+    return source_of(read_bytes_with_retry(answer.path), answer.path.name)
 
 
 def _fill_cell_from_prior_answer(answer: AnswerFile, exercise: Exercise) -> Shown:

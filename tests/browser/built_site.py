@@ -101,6 +101,6 @@ def type_in(page, source):
     page.keyboard.insert_text(source)
 
 
-def is_checked(page, source, encoding="utf-8"):
-    version = hashlib.sha256(source.encode(encoding)).hexdigest()
+def is_checked(page, source):
+    version = hashlib.sha256(source.encode()).hexdigest()
     expect(page.locator("#playback")).to_have_attribute("data-version", version, **STARTED)

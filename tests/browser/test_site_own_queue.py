@@ -355,6 +355,29 @@ def test_before_python_has_loaded_the_page_has_the_task_the_text_and_the_ticks(t
 
 
 @pytest.mark.long
+def test_a_stored_answer_that_python_cannot_read_can_be_downloaded_and_replaced(tab, top, build):  # noqa: F811
+    content = after_task(1).encode("utf-16")
+    files = {f"answers/{EX18.id}.py": {"content": content.decode("latin-1"), "seconds": 1}}
+    tab.goto(f"{top}/index.html")
+    tab.evaluate(
+        "record => localStorage.setItem(`own queue ${new URL('.', location).pathname}`, record)",
+        json.dumps({"version": 1, "files": files, "pages": {}}),
+    )
+    tab.goto(build)
+    shows(tab, "#code-problem", "Save it as UTF-8")
+    with tab.expect_download() as download:
+        tab.click("#download-undecodable")
+    assert download.value.path().read_bytes() == content
+
+    with tab.expect_file_chooser() as chooser:
+        tab.click("#load-decodable")
+    chooser.value.set_files({"name": "mine.py", "mimeType": "text/plain", "buffer": after_task(1).encode()})
+    shows(tab, "#step-1", "✓")
+    assert downloaded(tab) == after_task(1)
+    expect(tab.locator("#undecodable")).to_be_hidden()
+
+
+@pytest.mark.long
 def test_the_answer_and_its_versions_survive_a_reload_a_second_tab_and_a_loaded_file(tab, build):
     tab.goto(build)
     run(tab, after_task(1))
@@ -371,13 +394,15 @@ def test_the_answer_and_its_versions_survive_a_reload_a_second_tab_and_a_loaded_
 
     load(tab, b'{"cells": []}', "ex18.ipynb")
     shows(tab, "#code-problem", "Choose a .py file")
-    load(tab, after_task(3).replace("\n", "\r\n").encode("utf-16"))
+    load(tab, after_task(3).encode("utf-16"))
+    shows(tab, "#code-problem", "Save it as UTF-8")
+    load(tab, after_task(3).replace("\n", "\r\n").encode("utf-8-sig"))
     shows(tab, "#step-3", "✓")
     assert downloaded(tab) == after_task(3)
     for version, text in ("Backup 1", unsaved), ("Backup 2", after_task(2)), ("passed task 1", after_task(1)):
         tab.click("#go-back")
         tab.get_by_role("button", name=version).click()
-        is_checked(tab, text.replace("\n", "\r\n"), "utf-16")
+        is_checked(tab, text)
         assert downloaded(tab) == text
 
 

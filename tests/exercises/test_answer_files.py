@@ -1,6 +1,5 @@
 """An answer's file, its backups and its earlier versions: where they are, and that no work is lost."""
 
-import codecs
 import errno
 import os
 from pathlib import Path
@@ -12,6 +11,7 @@ from exercises.grader.judging.answers import (
     LESSON_COPIES_MARKER,
     MAX_ANSWER_BYTES,
     AnswerFile,
+    EncodingError,
     read_imported_modules,
     read_regular_file,
     source_of,
@@ -128,10 +128,30 @@ def test_the_work_folder_is_the_nearest_with_a_learners_answers(tmp_path, files,
     assert work_folder(tmp_path / here) == tmp_path / found
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"])
-@pytest.mark.parametrize("mark", ["", codecs.BOM_UTF8.decode()], ids=["plain", "marked"])
-def test_an_answer_reads_alike_in_each_encoding(encoding, mark):
-    assert source_of(f"{mark}# Zoë\r\n".encode(encoding)) == "# Zoë\n"
+@pytest.mark.parametrize("newline", ["\n", "\r\n", "\r"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
+def test_an_answer_reads_alike_however_utf_8_is_saved(encoding, newline):
+    assert source_of(f"# Zoë{newline}x = 1".encode(encoding)) == "# Zoë\nx = 1"
+
+
+@pytest.mark.parametrize(
+    ("opening", "encoding", "as_read"),
+    [
+        ("# -*- coding: cp1252 -*-", "cp1252", "# -*- coding: utf-8 -*-"),
+        ("#!/bin/python\n# vim: fileencoding=latin-1", "latin-1", "#!/bin/python\n# vim: fileencoding=utf-8"),
+        ("# coding: UTF8", "utf-8", "# coding: UTF8"),
+        ("x = 1\n# coding: latin-1", "utf-8", "x = 1\n# coding: latin-1"),
+    ],
+)
+def test_a_coding_line_is_obeyed_and_then_names_utf_8(opening, encoding, as_read):
+    assert source_of(f"{opening}\n# Zoë\n".encode(encoding)) == f"{as_read}\n# Zoë\n"
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be", "utf-32", "cp1252", "mac-roman"])
+@pytest.mark.parametrize("text", ["# Zoë\n", "x = 1\ny = 2\n# Zoë\n"])
+def test_another_encoding_gets_advice(text, encoding):
+    with pytest.raises(EncodingError, match=r"cannot read mine\.py as text.* Save it as UTF-8"):
+        source_of(text.encode(encoding), "mine.py")
 
 
 def test_an_answers_own_modules_come_with_it(answer):
@@ -140,7 +160,7 @@ def test_an_answers_own_modules_come_with_it(answer):
         write_whole(answer.path.parent / name, text)
     imported = {"a.py": "from b.c import d", "b/c.py": "import a"}
     assert answer.helpers("import os, a") == imported
-    assert answer.helpers("import a".encode("utf-16")) == imported
+    assert answer.helpers("import a".encode("utf-8-sig")) == imported
     assert read_imported_modules("import os", texts, texts.__getitem__) == {}
 
 

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from exercises import OWN_EXERCISES
+from exercises.grader import ExerciseError
 from exercises.grader.classroom.grading.similarity import SubmittedAnswer, find_similar_answers
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
@@ -80,11 +81,20 @@ def test_an_early_start_freezes_nothing_and_a_later_one_gives_what_there_is():
     assert COPY.path.read_text().endswith("import mine\n")
 
 
-@pytest.mark.parametrize(("opening", "encoding"), [("", "utf-16"), ("# coding: latin-1\r\n", "latin-1")])
-def test_a_copy_has_the_same_code_in_utf_8(opening, encoding):
-    ORIGINAL.path.write_bytes(f"{opening}def pay(bank, lease):\r\n    'Zoë'\r\n".encode(encoding))
+def test_a_copy_has_the_same_code_in_utf_8():
+    ORIGINAL.path.write_bytes("# coding: latin-1\r\ndef pay(bank, lease):\r\n    'Zoë'\r\n".encode("latin-1"))
     COPY.start(PART_TWO)
-    assert COPY.path.read_text(encoding="utf-8") == "def pay(bank, lease):\n    'Zoë'\n"
+    assert COPY.path.read_text(encoding="utf-8") == "# coding: utf-8\ndef pay(bank, lease):\n    'Zoë'\n"
+
+
+def test_an_original_that_python_cannot_read_is_named_and_resets_nothing():
+    ORIGINAL.path.write_text(UNFINISHED, encoding="utf-16")
+    with pytest.raises(ExerciseError, match=f"cannot read {ORIGINAL.path.name}.* Save it as UTF-8"):
+        COPY.start(PART_TWO)
+    COPY.path.write_bytes(b"import mine\n")
+    with pytest.raises(ExerciseError, match="Save it as UTF-8"):
+        COPY.reset(PART_TWO)
+    assert COPY.path.read_bytes() == b"import mine\n"
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="it has no such modes")

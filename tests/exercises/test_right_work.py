@@ -16,10 +16,31 @@ pytestmark = pytest.mark.slow
 PATH = PurePosixPath("ex01.py")
 
 
-@pytest.mark.parametrize("encoding", ["cp1252", "utf-8-sig", "utf-16", "utf-16-be"])
-def test_an_answer_is_read_as_windows_saves_it(encoding):
-    text = f"{RIGHT}# Zoë, première tâche\n".replace("\n", "\r\n")
-    assert runner.run(EX01, text.encode(encoding), PATH).passed
+@pytest.mark.parametrize(("opening", "encoding"), [("", "utf-8-sig"), ("# coding: cp1252\n", "cp1252")])
+def test_an_answer_is_read_as_python_reads_it(opening, encoding):
+    content = f"{opening}{RIGHT}assert len('Zoë') == 3\n".replace("\n", "\r\n").encode(encoding)
+    assert runner.run(EX01, content, PATH).passed
+    graded = grade(EX01, PATH, content, seed=1)
+    assert (graded.passed, graded.note) == (True, "")
+
+
+def test_a_student_whose_file_python_cannot_read_is_flagged(tmp_path):
+    text = f"{RIGHT}# Zoë\n"
+    files = {
+        "ada/ex01.py": text.encode("utf-16"),
+        "bo/ex01.py": text.encode("cp1252"),
+        "cy/ex01.py": RIGHT.encode("utf-16-le"),
+        "di/mine.py": text.encode("utf-16"),
+        "ed/ex01.py": f"import tools\n{RIGHT}",
+        "ed/tools.py": "# Zoë\n".encode("cp1252"),
+        "flo/ex01.py": EX01.text("starter.py"),
+        "flo/mine.py": text.encode("utf-16"),
+    }
+    jobkit("grade", downloaded(tmp_path, files), "--out", tmp_path / "out")
+    rows = table_in(tmp_path / "out" / "grades.csv")
+    assert len(rows) == 6
+    for row in rows:
+        assert "Save it as UTF-8" in row["problems"], row
 
 
 def test_debug_prints_cost_nothing_and_their_start_is_shown():

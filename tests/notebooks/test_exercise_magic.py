@@ -217,9 +217,18 @@ def test_the_cell_of_part_two_gets_a_copy_of_part_one_once_there_is_one(lessons,
     assert re.fullmatch(r"(?s)%%exercise ex19\n.*# mine\n", shell.set_next_input.call_args.args[0])
 
 
-def test_an_empty_cell_gets_an_answer_that_an_editor_saved_as_utf_16(lessons, in_the_lab):
-    (lessons.parent / "ex03_tokens.py").write_bytes("name = 'Zoë'\r\n".encode("utf-16"))
-    assert in_the_lab.exercise("ex03", "").text.endswith("\n\nname = 'Zoë'\n")
+def test_an_empty_cell_gets_an_answer_in_its_declared_encoding(lessons, in_the_lab):
+    (lessons.parent / "ex03_tokens.py").write_bytes("# coding: cp1252\r\nname = 'Zoë'\r\n".encode("cp1252"))
+    assert in_the_lab.exercise("ex03", "").text.endswith("\n\n# coding: utf-8\nname = 'Zoë'\n")
+
+
+def test_an_answer_that_python_cannot_read_gets_advice_and_is_backed_up(lessons, in_the_lab):
+    content = "name = 'Zoë'\r\n".encode("utf-16")
+    (lessons.parent / "ex03_tokens.py").write_bytes(content)
+    assert "Save it as UTF-8" in in_the_lab.exercise("ex03", "").text
+    in_the_lab.exercise("ex03", "# coding: cp1252\nname = 'Zoë'\n")
+    assert (lessons.parent / "ex03_tokens.backup-1.py").read_bytes() == content
+    assert (lessons.parent / "ex03_tokens.py").read_text("utf-8") == "# coding: utf-8\nname = 'Zoë'\n"
 
 
 @pytest.mark.slow

@@ -1,6 +1,5 @@
 """The editor's requests: who can save, and that no text is lost."""
 
-import codecs
 import errno
 import os
 import stat
@@ -137,36 +136,32 @@ def test_a_first_visit_creates_the_file_and_a_later_request_does_not(editor):
     assert editor.file.with_name("conftest.py").exists()
 
 
-@pytest.mark.sampled(2)
-@pytest.mark.parametrize("newline", ["\n", "\r\n", "\r"])
+@pytest.mark.parametrize("newline", ["\n", "\r\n"])
 @pytest.mark.parametrize(
-    ("mark", "encoding", "first_line"),
-    [
-        (b"", "utf-8", "# mine"),
-        (codecs.BOM_UTF8, "utf-8", "# mine"),
-        (codecs.BOM_UTF16_LE, "utf-16-le", "# mine"),
-        (codecs.BOM_UTF16_BE, "utf-16-be", "# mine"),
-        (codecs.BOM_UTF32_LE, "utf-32-le", "# mine"),
-        (b"", "utf-16-le", "# mine"),
-        (b"", "cp1252", "# mine"),
-        (b"", "mac-roman", "# coding: mac-roman"),
-        (b"", "utf-8", "# coding: utf-9"),
-    ],
+    ("encoding", "coding"), [("utf-8", "utf-8"), ("utf-8-sig", "utf-8"), ("cp1252", "cp1252")]
 )
-def test_a_save_keeps_the_encoding_and_the_line_endings(editor, mark, encoding, first_line, newline):
-    text = f"{first_line}\n# Zoë\nx = 1\n"
-    edited = f"{text}y = 'é'\n"
-    if newline == "\r" and "coding" in first_line:
-        pytest.skip("Python finds no coding line there")
-    assert editor.open(mark + text.replace("\n", newline).encode(encoding))["text"] == text
-    editor.save(edited)
-    assert editor.file.read_bytes() == mark + edited.replace("\n", newline).encode(encoding)
+def test_a_save_writes_utf_8(editor, encoding, coding, newline):
+    text = editor.open(f"# coding: {coding}{newline}# Zoë{newline}".encode(encoding))["text"]
+    assert text == "# coding: utf-8\n# Zoë\n"
+    editor.save(f"{text}y = '→'\n")
+    assert editor.file.read_bytes() == f"{text}y = '→'\n".encode()
 
 
-def test_the_bytes_of_an_unknown_code_page_survive_a_save(editor):
-    content = "# ジョブ、\n".encode("shift-jis")
-    editor.save(editor.open(content)["text"] + "x = 1\n")
-    assert editor.file.read_bytes() == content + b"x = 1\n"
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "cp1252"])
+@pytest.mark.parametrize("action", ["go-back", "load"])
+def test_a_file_that_python_cannot_read_is_never_lost(editor, encoding, action):
+    content = "# Zoë\n".encode(encoding)
+    refusal = editor.open(content)
+    assert "Save it as UTF-8" in refusal["problem"]
+    assert refusal["content"].encode("latin-1") == content
+    assert editor.ask("save", text="x", base=editing.compute_version(content)).status_code == 422
+    assert editor.ask("save", text="x", replace="yes").status_code == 422
+    assert editor.ask("add-pay").status_code == 422
+    assert editor.file.read_bytes() == content
+
+    assert editor.ask(action, name="starter", content=STARTER).json["text"] == STARTER
+    assert editor.backups == [content]
+    assert editor.ask("go-back", name="backup-1").json["content"].encode("latin-1") == content
 
 
 def test_an_unchanged_text_leaves_mixed_line_endings_alone(editor):
@@ -175,21 +170,18 @@ def test_an_unchanged_text_leaves_mixed_line_endings_alone(editor):
 
 
 @pytest.mark.parametrize(
-    ("content", "text", "said"),
+    ("text", "said"),
     [
-        (
-            b"# Zo\xeb\n",
-            "# Zoë\n# →\n",
-            "Line 2 contains '→', which can't be saved in the file's encoding, cp1252.",
-        ),
-        (b"x = 1\n", "x = '\ud83d'\n", "Line 1 contains '\\ud83d'"),
-        (b"# Zo\xeb\n", "\n# →\n", "Line 2 contains '→'"),
+        ("x = '\ud83d'\n", "Line 1 contains '\\ud83d'"),
+        ("\nx = '\0'\n", "Line 2 contains '\\x00'"),
+        ("# coding: cp1252\n# Zoë\n", "the comment in line 1"),
+        ("# Mine\n# Token encoding: id and attempt\n", "the comment in line 2"),
     ],
 )
-def test_a_character_that_the_encoding_lacks_is_named(editor, content, text, said):
-    editor.open(content)
+def test_a_text_that_python_would_not_read_back_is_not_saved(editor, text, said):
+    editor.open(b"x = 1\n")
     assert said in editor.save(text).json["problem"]
-    assert editor.file.read_bytes() == content
+    assert editor.file.read_bytes() == b"x = 1\n"
 
 
 @pytest.mark.parametrize(("more", "status"), [(0, 200), (1, 413), (10 * MAX_ANSWER_BYTES, 413)])
@@ -204,7 +196,7 @@ def test_a_text_can_be_as_large_as_an_answer(editor, more, status):
 
 @pytest.mark.parametrize(
     ("content", "said"),
-    [(b"#" * (MAX_ANSWER_BYTES + 1), "larger than 256 KB"), ("mine".encode("utf-16")[:-1], "isn't valid")],
+    [(b"#" * (MAX_ANSWER_BYTES + 1), "larger than 256 KB"), ("mine".encode("utf-16")[:-1], "as UTF-8")],
     ids=["too large", "cut short"],
 )
 def test_a_file_that_a_save_would_damage_does_not_open(editor, content, said):
@@ -323,13 +315,13 @@ def test_going_back_keeps_the_file_and_the_draft_each_once(editor):
     editor.open(b"saved\r\n")
     editor.answer.save_passing_version(1, b"passed\n")
     reply = editor.ask("go-back", name="task-1", draft="typed\n").json
-    assert editor.file.read_bytes() == b"passed\r\n"
+    assert editor.file.read_bytes() == b"passed\n"
     assert [earlier["name"] for earlier in reply["earlier"]] == ["task-1", "backup-2", "backup-1"]
 
     for name in "backup-2", "starter", "backup-2":
         editor.ask("go-back", name=name)
-    assert editor.file.read_bytes() == b"saved\r\n"
-    assert editor.backups == [b"typed\r\n", b"saved\r\n", b"passed\r\n"]
+    assert editor.file.read_bytes() == b"saved\n"
+    assert editor.backups == [b"typed\n", b"saved\r\n", b"passed\n", b"saved\n"]
     assert editor.ask("go-back", name="../progress").status_code == 422
 
 

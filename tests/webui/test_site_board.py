@@ -313,20 +313,27 @@ def test_code_that_has_ended_python_runs_again_only_after_run_or_a_change(tmp_pa
     assert "0 of 5 checks pass" in tab.settled(1)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_loaded_file_replaces_the_answer_and_both_earlier_texts_are_kept(tmp_path, encoding):
     tab = Tab(tmp_path, "saved = 1\n")
     content = "# Zoë\r\nloaded = 1\r\n".encode(encoding).decode("latin-1")
     _, file = tab.edit("load", content=content, draft="unsaved = 1\n")
     assert file["text"] == "# Zoë\nloaded = 1\n"
     contents = {file["content"] for file in tab.stored["files"].values()}
-    assert contents >= {content, "saved = 1\n", "unsaved = 1\n"}
+    assert contents >= {file["text"].encode().decode("latin-1"), "saved = 1\n", "unsaved = 1\n"}
 
 
 @pytest.mark.parametrize(
     ("content", "status"),
-    [("", 422), (" \n", 422), ("PK\x03\x04\x14\x00\x00", 422), ("#" * 256_001, 413), ("#" * 256_000, 200)],
-    ids=["empty", "blank", "a zip file", "too large", "the largest"],
+    [
+        ("", 422),
+        (" \n", 422),
+        ("# Zo\xeb", 422),
+        ("PK\x03\x04\x14\x00\x00", 422),
+        ("#" * 256_001, 413),
+        ("#" * 256_000, 200),
+    ],
+    ids=["empty", "blank", "cp1252", "a zip file", "too large", "the largest"],
 )
 def test_a_file_that_is_no_answer_changes_nothing(tmp_path, content, status):
     tab = Tab(tmp_path, "saved = 1\n")

@@ -404,11 +404,19 @@ def test_a_file_that_cannot_be_read_is_named_and_the_page_lives_on(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-32"])
-def test_a_notebooks_page_checks_a_file_with_a_byte_order_mark(tmp_path, encoding):
+@pytest.mark.parametrize("address", ["/build?task=1", "/build?task=1&bare=1"])
+def test_a_page_says_how_to_save_a_file_that_python_cannot_read(tmp_path, address):
+    tab = Tab(tmp_path, address)
+    tab.file.parent.mkdir()
+    tab.file.write_bytes(after_task(1).encode("utf-16"))
+    tab.wait_for("Save it as UTF-8")
+
+
+@pytest.mark.slow
+def test_a_notebooks_page_checks_a_file_with_a_byte_order_mark(tmp_path):
     tab = Tab(tmp_path, "/build?task=1&bare=1")
     tab.file.parent.mkdir()
-    tab.file.write_bytes(after_task(0).encode(encoding))
+    tab.file.write_bytes(after_task(0).encode("utf-8-sig"))
     tab.wait_for("0 of 5 checks pass")
     assert "Line 97: " in tab.html
 

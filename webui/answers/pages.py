@@ -22,7 +22,7 @@ from flask import (
 from werkzeug.wrappers import Response as BaseResponse
 
 from exercises.grader import ExerciseError
-from exercises.grader.judging.answers import AnswerFile, source_of
+from exercises.grader.judging.answers import AnswerFile, EncodingError, source_of
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.playback.interfaces import STORIES
 from exercises.playback.player import play_scenario
@@ -76,12 +76,10 @@ def play(name: str) -> Response | BaseResponse:
 
     try:
         source = source_of(file.read(exercise))
+    except EncodingError as problem:
+        return render_error_page(400, "Your file can't be read", str(problem))
     except ExerciseError as missing:
         return render_error_page(404, "Your file doesn't exist yet", str(missing))
-    except ValueError:
-        return render_error_page(
-            400, "Your file can't be read", "Save the file as UTF-8, without an encoding declaration."
-        )
 
     running = _get_recordings().running
     if not running.acquire(timeout=_MAX_WAIT_SECONDS):

@@ -15,6 +15,7 @@ from exercises.grader.judging.answers import (
     LESSON_COPIES_MARKER,
     LESSON_PACKAGE,
     MAX_ANSWER_BYTES,
+    EncodingError,
     is_starter,
     read_regular_file,
     source_of,
@@ -121,6 +122,8 @@ def _is_edited(answer: Path) -> bool:
     try:
         source = source_of(read_regular_file(answer, MAX_ANSWER_BYTES))
         starters = [path.read_text(encoding="utf-8") for path in starter_paths if path.exists()]
+    except EncodingError:
+        return True
     except (OSError, ValueError):
         return False
     return not any(is_starter(source, starter) for starter in starters)

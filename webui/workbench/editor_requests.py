@@ -8,6 +8,7 @@ from http import HTTPStatus
 from typing import Any
 
 from exercises.grader import ExerciseError
+from exercises.grader.judging.answers import EncodingError
 from webui.workbench.bench import Workbench
 from webui.workbench.editing import MAX_ANSWER_SIZE_TEXT, ChangedElsewhereError, OpenAnswer, TooLargeError
 
@@ -46,10 +47,20 @@ def handle_editor_request(bench: Workbench, action: str, body: object) -> Reply:
     except TooLargeError:
         return TOO_LARGE
     except ExerciseError as error:
-        return {"problem": str(error)}, HTTPStatus.UNPROCESSABLE_ENTITY
+        return _describe_refusal(error, action), HTTPStatus.UNPROCESSABLE_ENTITY
     except OSError as error:
         problem = f"The server can't use the folder {bench.file.path.parent}: {error.strerror or error}."
         return {"problem": problem}, HTTPStatus.UNPROCESSABLE_ENTITY
+
+
+def _describe_refusal(error: ExerciseError, action: str) -> dict[str, Any]:
+    """Return an error as JSON data for the editor.
+
+    A stored file that can't be decoded comes with it, because on a site only the editor can download that file.
+    """
+    if isinstance(error, EncodingError) and action != "load":
+        return {"problem": str(error), "content": error.content.decode("latin-1")}
+    return {"problem": str(error)}
 
 
 def _serialize_answer(bench: Workbench, answer: OpenAnswer) -> dict[str, Any]:

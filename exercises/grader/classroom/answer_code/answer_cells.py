@@ -36,7 +36,7 @@ from exercises.grader.classroom.answer_code.required_code import (
 from exercises.grader.classroom.answer_code.trimming import strip_scratch_code
 from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.file_names import KIT_EXERCISE_ID
-from exercises.grader.judging.answers import source_of
+from exercises.grader.judging.answers import EncodingError, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.syntax import UNREADABLE
 
@@ -209,7 +209,7 @@ def read_answer_source(exercise: Exercise, file_name: str, content: bytes) -> st
             if is_notebook(file_name)
             else strip_magics(source_of(content))
         )
-    except (BadNotebookError, ValueError):
+    except (BadNotebookError, EncodingError):
         return ""
 
 

@@ -16,7 +16,7 @@ from exercises.grader.classroom.grading.record import Course, Grade, Record, bui
 from exercises.grader.classroom.grading.similarity import SimilarityGroup, SubmittedAnswer, find_similar_answers
 from exercises.grader.classroom.grading.worker_pool import Outcome, WorkerPool
 from exercises.grader.classroom.owners.learners import SortedDownload, Submission, build_name_sort_key
-from exercises.grader.judging.answers import source_of
+from exercises.grader.judging.answers import EncodingError, source_of
 from exercises.grader.judging.catalogue import Exercise
 
 NOT_REACHED = "Grading was stopped before it reached this answer."
@@ -236,5 +236,5 @@ def _read_submission_source(exercise: Exercise, submission: Submission) -> str:
     try:
         answer = read_answer_source(exercise, submission.path.name, submission.content)
         return "\n".join([answer, *map(source_of, submission.helpers.values())])
-    except ValueError:
+    except EncodingError:
         return ""

@@ -45,7 +45,7 @@ from exercises.grader.classroom.grading.failure_causes import (
 from exercises.grader.classroom.grading.from_result import build_grade
 from exercises.grader.classroom.grading.record import Grade, build_error_grade
 from exercises.grader.judging import provenance, runner
-from exercises.grader.judging.answers import source_of
+from exercises.grader.judging.answers import EncodingError, source_of
 from exercises.grader.judging.catalogue import Exercise, load, scale_time_limits
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.stubs import find_last_started_task, is_copy_without_new_methods
@@ -86,11 +86,9 @@ def grade(
     try:
         notebook = Notebook(exercise, content) if is_notebook(file.name) else None
         script = "" if notebook else strip_magics(source_of(content))
-        modules = {name: source_of(text) for name, text in (helpers or {}).items()}
-    except BadNotebookError as problem:
+        modules = {name: source_of(text, name) for name, text in (helpers or {}).items()}
+    except (BadNotebookError, EncodingError) as problem:
         return build_error_grade(exercise, str(file), str(problem))
-    except ValueError as problem:
-        return build_error_grade(exercise, str(file), f"Python can't read the file as text: {problem}")
     grader = _Grader(exercise, file, seed, modules)
     return grader.grade_notebook(notebook) if notebook else grader.grade_script(script)
 

@@ -34,7 +34,7 @@ from exercises.grader.classroom.answer_code.required_code import (
 from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.file_names import NameReader
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum
-from exercises.grader.judging.answers import source_of
+from exercises.grader.judging.answers import EncodingError, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.provenance import is_kit_queue_for_part_one
 from exercises.grader.judging.stubs import is_copy_without_new_methods
@@ -95,7 +95,7 @@ def read_python_source(path: PurePosixPath, content: bytes) -> str:
         if is_notebook(path.name):
             return read_notebook_code(content)
         return source_of(content)
-    except (BadNotebookError, ValueError):
+    except (BadNotebookError, EncodingError):
         return ""
 
 
@@ -354,15 +354,23 @@ class AnswerRecognizer:
             return FileFinding(ids_in_path[:1])
         if is_exported_notebook(source):
             return FileFinding(why_not=EXPORTED_NOTEBOOK_REASON, could_be_work=True)
+        return self._classify_unmatched_code(path, content, source)
 
+    def _classify_unmatched_code(self, path: PurePosixPath, content: bytes, source: str) -> FileFinding:
+        """Classify a Python file or a notebook that matches no exercise."""
         why_not = "neither its name nor its classes match an available exercise"
-        if is_notebook(path.name):
-            try:
+        try:
+            if is_notebook(path.name):
                 why_not = describe_misplaced_code(parse_cells(content), self._class_names) or why_not
-            except BadNotebookError:
-                why_not = "it can't be read as a notebook"
+            else:
+                source_of(content)  # only for its error
+        except BadNotebookError:
+            why_not = "it can't be read as a notebook"
+        except EncodingError as problem:
+            return FileFinding(why_not=str(problem).removesuffix("."), could_be_work=True)
         is_unreadable_notebook = is_notebook(path.name) and not source
-        return FileFinding(why_not=why_not, could_be_work=file_name.is_numbered or is_unreadable_notebook)
+        is_numbered = self.names.file(path.name).is_numbered
+        return FileFinding(why_not=why_not, could_be_work=is_numbered or is_unreadable_notebook)
 
 
 def _narrow_to_preferred(exercise_ids: list[str], preferred: Collection[str]) -> list[str]:

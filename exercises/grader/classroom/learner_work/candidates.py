@@ -96,9 +96,9 @@ class CandidateFile:
 
     @property
     def _is_copy_of_previous_exercise(self) -> bool:
-        return bool(self.exercise.grows_from) and not has_work_beyond_starter(
-            self.exercise, self.upload.path, self.content
-        )
+        if not self.exercise.grows_from or (self.content and not self.source):  # unreadable, so it may be work
+            return False
+        return not has_work_beyond_starter(self.exercise, self.upload.path, self.content)
 
     @property
     def may_contain_answer(self) -> bool:

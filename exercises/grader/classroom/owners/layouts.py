@@ -24,7 +24,7 @@ from exercises.grader.classroom.owners.uploads import (
     are_minority_of_files,
     find_matching_files,
 )
-from exercises.grader.judging.answers import source_of
+from exercises.grader.judging.answers import EncodingError, source_of
 
 PLAIN = "plain folders and files"
 
@@ -159,7 +159,7 @@ def _read_receipt_submitters(listing: DownloadListing, hits: Sequence[PathMatch]
             continue
         try:
             receipt = RECEIPT.match(source_of(listing.files.get(path, b"")))
-        except ValueError:  # it isn't text
+        except EncodingError:  # it isn't text
             continue
         if receipt and match["head"].casefold().endswith(f"_{receipt['user'].casefold()}"):
             people[match["head"]] = _Submitter(normalize_spaces(receipt["name"]), receipt["user"])
