@@ -27,9 +27,9 @@ from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.catalogue import SETTINGS, describe_unknown_keys, read_check_tables
 from exercises.grader.judging.check import Check, Story, check
 from exercises.harness.random_scripts import Timed, shortest
-from exercises.harness.script_syntax import FLOAT, Step, steps_of, type_hints_in
+from exercises.harness.script_syntax import Step, steps_of, type_hints_in
 
-__all__ = ["FLOAT", "TIMED", "Step", "checks", "retell", "steps_of", "take"]
+__all__ = ["TIMED", "Step", "checks", "retell", "steps_of", "take"]
 
 READ_ONLY_STEPS = {
     "view",

@@ -29,7 +29,7 @@ from exercises.grader.classroom.grading.record import CheckMark, Course, Grade, 
 from exercises.grader.classroom.grading.similarity import SimilarityGroup
 from exercises.grader.classroom.notebook import build_notebook, points
 from exercises.grader.judging.catalogue import Exercise, catalogue
-from exercises.grader.judging.provenance import dump_normalized_tree
+from exercises.grader.judging.copies import dump_normalized_tree
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from tests.patience import PATIENCE

@@ -14,7 +14,7 @@ from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.misconceptions import Misconception
 from exercises.grader.judging.records import Result as Found
-from exercises.grader.progress.progress_file import ExerciseProgress
+from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.reports.hints import build_hint_output
 from tests.exercises import newcomers
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SOLUTION, with_fail

@@ -1,19 +1,19 @@
 """Small wrong changes by rule: which ones are made, and that one which no check notices is reported."""
 
 import ast
+import copy
 from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
 
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
-from exercises.grader.verify import verify
+from exercises.grader.verify import mechanical, verify
 from exercises.grader.verify.grading_pool import detect_failing_answers
 from exercises.grader.verify.mechanical import (
     MechanicalMutant,
     build_mechanical_mutants,
     build_ordering_mutants,
-    build_split_lock_mutants,
 )
 from tests.exercises.graded_answers import EXERCISE, SOLUTION, need_server_for
 
@@ -131,6 +131,27 @@ HARMLESS = {
     },
 }
 """Steps that can be in a block of their own, and why no check has to notice."""
+
+
+def build_split_lock_mutants(source: str) -> list[MechanicalMutant]:
+    """Return mutants that split a `with` block in two, so that its lock is released between two statements."""
+    tree = ast.parse(source)
+    found = []
+    for index, node in enumerate(ast.walk(tree)):
+        if not isinstance(node, ast.With):
+            continue
+        for number in range(1, len(node.body)):
+            changed = copy.deepcopy(tree)
+            block = mechanical._get_node_by_index(changed, index)
+            assert isinstance(block, ast.With)
+            parents = mechanical._build_parent_map(changed)
+            scope = mechanical._format_scope_name(block, parents)
+            where = f"{scope}: {mechanical._format_first_line(block.body[number])}"
+            second = ast.With(copy.deepcopy(block.items), block.body[number:], lineno=block.lineno)
+            del block.body[number:]
+            mechanical._replace_statement(block, parents, [block, second])
+            found.append(MechanicalMutant(f"{where} -> in a block of its own", ast.unparse(changed) + "\n"))
+    return found
 
 
 @pytest.mark.long

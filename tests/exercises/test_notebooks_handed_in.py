@@ -22,7 +22,7 @@ from exercises.grader.classroom.grading.single import grade
 from exercises.grader.classroom.notebook import build_notebook
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
-from exercises.grader.judging.provenance import dump_normalized_tree
+from exercises.grader.judging.copies import dump_normalized_tree
 from tests.exercises.classes import EX01, RIGHT, STARTER, WRONG, sorted_out
 from tests.exercises.graded_answers import report_text
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks

@@ -19,7 +19,8 @@ from exercises.grader.judging.check import check
 from exercises.grader.progress.outlook import after_pass
 from exercises.grader.progress.progress_file import Progress
 from exercises.harness.driver import AnswerClass, Driver, Method
-from exercises.harness.scripts import FLOAT, steps_of, take
+from exercises.harness.script_syntax import FLOAT
+from exercises.harness.scripts import steps_of, take
 from tests.exercises.classes import RIGHT, WRONG, downloaded, jobkit, table_in
 from webui.app import create_app
 
@@ -118,12 +119,10 @@ def test_a_folder_without_exercises_or_with_one_of_the_kits_numbers_is_named(tmp
 
 
 @pytest.mark.weekly
-def test_a_teachers_ex18_from_an_earlier_release_takes_the_place_of_the_kits(own, tmp_path):
+def test_a_teachers_exercise_cannot_have_a_number_of_the_kit(own, tmp_path):
     shutil.copytree(own / "ex51_rate_limit", tmp_path / "ex18_rate_limit")
     listed = jobkit("list", "--exercises", tmp_path)
-    assert listed.exit_code == 0
-    assert "ex18" in listed.output
-    assert "Build your own queue" not in listed.output
+    assert "Give your own exercise a number of 51 or higher" in listed.output
 
 
 # Stands for Gradescope's Python 3.10: too old, but its pip can install uv, which brings a newer one.

@@ -1,7 +1,6 @@
 """The page of any exercise: its verdicts, its examples, the ways to it, and what a look leaves alone."""
 
 import re
-import shutil
 import subprocess
 import sys
 from contextlib import closing
@@ -13,7 +12,7 @@ from click.testing import CliRunner
 
 from exercises import OWN_EXERCISES
 from exercises.grader.judging.answer_session import Answer
-from exercises.grader.judging.catalogue import catalogue, find, load
+from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.stubs import find_first_method_to_write
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
@@ -304,16 +303,6 @@ def test_a_teachers_exercise_opens_and_follows_an_edit(work, tmp_path, monkeypat
     assert page.client.post(page.addresses["post"]).headers["HX-Refresh"] == "true"
     assert "TOML" in page.client.get("/build?exercise=ex51").text
     assert "TOML" in page.client.post(page.addresses["open"], headers={"Editor-Key": "key"}).json["problem"]
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(("name", "is_implied"), [("ex18_your_own_queue", True), ("ex68_mine", False)])
-def test_a_released_copy_of_ex18_has_the_settings_that_its_name_implied(tmp_path, name, is_implied):
-    settings = shutil.copytree(find("ex18").folder, tmp_path / name) / "exercise.toml"
-    fields = ["stays_on_task", "races_last", "has_last_step"]
-    assert [getattr(load(settings.parent), field) for field in fields] == [True] * 3
-    settings.write_text(re.sub(rf"({'|'.join(fields)}) = true", "", settings.read_text()))
-    assert [getattr(load(settings.parent), field) for field in fields] == [is_implied] * 3
 
 
 @pytest.mark.slow

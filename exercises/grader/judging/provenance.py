@@ -14,11 +14,9 @@ from typing import NamedTuple
 from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging.answers import KIT_QUEUE_MARK
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.copies import dump_normalized_tree, is_copy
+from exercises.grader.judging.copies import is_copy
 from exercises.grader.judging.records import SourceLine
 from exercises.grader.judging.syntax import UNREADABLE, get_unqualified_name, parse, split_lines
-
-__all__ = ["Objection", "dump_normalized_tree", "find_borrowed_code"]
 
 LIBRARY = "jobqueue"
 KIT = "exercises"

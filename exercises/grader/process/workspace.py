@@ -15,7 +15,6 @@ if TYPE_CHECKING:
     from exercises.grader.process.answer_process import AnswerProcess
     from exercises.grader.process.browser_answer import BrowserAnswer
 
-__all__ = ["Host", "open_host", "remove_tree", "working_folder"]
 
 ENDING_SIGNALS = ("SIGTERM", "SIGHUP")  # Windows knows no SIGHUP
 

@@ -6,7 +6,7 @@ from exercises.grader.judging.answers import AnswerFile, find_relative_work_fold
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
 from exercises.grader.lines import Line, wrap_lines
-from exercises.grader.progress.progress_file import ExerciseProgress
+from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.reports.explanation import describe_diagnosis
 from jobqueue.installation import with_programs
 

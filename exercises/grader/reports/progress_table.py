@@ -5,8 +5,9 @@ from itertools import chain
 
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line
+from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.mission_wins import build_missions_won_line
-from exercises.grader.progress.progress_file import ExerciseProgress, Progress
+from exercises.grader.progress.progress_file import Progress
 from jobqueue.installation import jobkit
 
 

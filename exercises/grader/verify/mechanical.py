@@ -8,7 +8,6 @@ To add a kind of change, add a case to `_list_mutations`. The description of a c
 """
 
 import ast
-import copy
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
@@ -95,30 +94,6 @@ def _build_mutant(source: str, rules: Rules, node_index: int, change_index: int)
     return MechanicalMutant(
         f"{_format_scope_name(node, parents)}: {before} -> {after}", ast.unparse(tree) + "\n"
     )
-
-
-def build_split_lock_mutants(source: str) -> list[MechanicalMutant]:
-    r"""Return mutants that split a `with` block in two, so that its lock is released between two statements.
-
-    >>> [mutant.text for mutant in build_split_lock_mutants("with lock:\n    a()\n    b()")]
-    ['with lock:\n    a()\nwith lock:\n    b()\n']
-    """
-    tree = parse(source)
-    found = []
-    for index, node in enumerate(ast.walk(tree)):
-        if not isinstance(node, ast.With):
-            continue
-        for number in range(1, len(node.body)):
-            changed = copy.deepcopy(tree)
-            block = _get_node_by_index(changed, index)
-            assert isinstance(block, ast.With)  # noqa: S101  it is the copy of one
-            parents = _build_parent_map(changed)
-            where = f"{_format_scope_name(block, parents)}: {_format_first_line(block.body[number])}"
-            second = ast.With(copy.deepcopy(block.items), block.body[number:], lineno=block.lineno)
-            del block.body[number:]
-            _replace_statement(block, parents, [block, second])
-            found.append(MechanicalMutant(f"{where} -> in a block of its own", ast.unparse(changed) + "\n"))
-    return found
 
 
 def _list_mutations(node: ast.AST, parents: Parents) -> Iterator[Change]:

@@ -13,7 +13,6 @@ from typing import Any
 from exercises.grader.judging.acts import Act, attach_step_fields
 from exercises.grader.judging.case import Broken, Case, Hole
 from exercises.grader.judging.records import TIME_PASSES, SourceLine
-from exercises.harness.databases import database_driver
 from exercises.harness.databases.database_driver import LOCKED, LOST, DatabaseDriver, closed_after_errors
 from exercises.harness.databases.database_steps import Action, time_words
 from exercises.harness.driver import AnswerClass, as_fault, by_worker, seconds
@@ -21,7 +20,6 @@ from exercises.harness.queues.queue_words import several
 from exercises.system import postgres_server
 
 WAITS_FOR_A_ROW = "waits for a row"
-LEFT_OPEN = database_driver.LEFT_OPEN
 # The columns of `postgres_database.SELECT_JOB`, in its order.
 FIELDS = ("status", "attempts", "last_error", "worker_id", "ready_in", "lease_until", "run_at", "generation")
 MODULE = "exercises.harness.databases.postgres_database"
@@ -33,10 +31,7 @@ class ServerDriver(DatabaseDriver):
     has_own_time = True  # the trace shows times, although there is no manual clock
 
     def __init__(self, case: Case, overdue_words: str = ", ready since {} s") -> None:
-        """Set up an empty table.
-
-        The default `overdue_words` must not change, because teachers have recorded it in verdicts.toml.
-        """
+        """Set up an empty table. `overdue_words` says in a trace how long a job has been due."""
         self._overdue_words = overdue_words
         declared = AnswerClass("ServerQueue", error="StaleLeaseError")
         super().__init__(declared, case, MODULE, postgres_server.url(), postgres_server.schema())

@@ -15,7 +15,8 @@ from typing import NamedTuple
 
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.process.workspace import Host, remove_tree
+from exercises.grader.process.remove_tree import remove_tree
+from exercises.grader.process.workspace import Host
 from exercises.playback.limited_run import LIMITS
 from jobqueue import ManualClock
 from webui.front.workers import TICK

@@ -47,6 +47,7 @@ from exercises.grader.classroom.grading.record import Grade, build_error_grade
 from exercises.grader.judging import provenance, runner
 from exercises.grader.judging.answers import EncodingError, source_of
 from exercises.grader.judging.catalogue import Exercise, load, scale_time_limits
+from exercises.grader.judging.copies import dump_normalized_tree
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.stubs import find_last_started_task, is_copy_without_new_methods
 
@@ -205,9 +206,9 @@ class _Grader:
     def _build_grade(self, result: Result, source: str, note: str) -> Grade:
         """Convert a check result into a grade, with a flag for the teacher if the points may be unfair."""
         exercise = self.exercise
-        starter_shape = provenance.dump_normalized_tree(exercise.text("starter.py"))
+        starter_shape = dump_normalized_tree(exercise.text("starter.py"))
         flag = describe_missing_dependency(result)
-        if not result.points and provenance.dump_normalized_tree(source) == starter_shape:
+        if not result.points and dump_normalized_tree(source) == starter_shape:
             note = UNCHANGED_STARTER_NOTE
         elif not result.points and is_copy_without_new_methods(exercise, source):
             note = ONLY_A_COPY_NOTE
@@ -303,8 +304,8 @@ def _defines_global_name(code: str, name: str) -> bool:
 
 def hash_code_structure(exercise: Exercise, source: str) -> str:
     """Return a hash that is equal for texts that differ only in names, comments and layout."""
-    shape = provenance.dump_normalized_tree(source)
-    if shape is None or shape == provenance.dump_normalized_tree(exercise.text("starter.py")):
+    shape = dump_normalized_tree(source)
+    if shape is None or shape == dump_normalized_tree(exercise.text("starter.py")):
         return ""
     return hashlib.sha256(str(shape).encode()).hexdigest()[:16]
 

@@ -29,8 +29,9 @@ from exercises.grader.classroom.owners.learners import Submission
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.interpreter import PACKAGE_ROOT, was_suspended
+from exercises.grader.process.remove_tree import remove_tree
 from exercises.grader.process.stopwatch import WALL_LIMIT_FACTOR
-from exercises.grader.process.workspace import remove_tree, working_folder
+from exercises.grader.process.workspace import working_folder
 from exercises.system.process_groups import build_new_process_group_options
 from jobqueue.installation import NO_COLORS, module_command
 

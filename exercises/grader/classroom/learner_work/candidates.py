@@ -20,7 +20,7 @@ from exercises.grader.classroom.downloads.file_names import Version
 from exercises.grader.classroom.learner_work.answer_files import AnswerRecognizer, has_work_beyond_starter
 from exercises.grader.classroom.owners.uploads import Upload
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.provenance import dump_normalized_tree
+from exercises.grader.judging.copies import dump_normalized_tree
 from exercises.grader.judging.stubs import find_first_method_to_write
 
 SAME_TIME_SECONDS = 5  # files that were copied together differ by less

@@ -21,7 +21,6 @@ NO_GRADE = {"", "-", "--", "\u2013", "\u2014", "N/A", "n/a", "NA"}
 EXCUSED = re.compile(r"(?i)ex$|exe[mn]|excus|befreit|entschuldigt|vrijgest|dispens|isent|esonerat")
 
 
-_POINTS = re.compile(rf"(?:(?<![\w.,])(?:-?[.,](?=\d)|-))?{NUMBER.pattern}")  # also -2 and .5
 _LETTER_GRADE = re.compile(r"[A-F][+-]?")
 
 
