@@ -388,6 +388,17 @@ def test_a_save_outlives_the_write_of_a_tab_that_has_not_seen_it_but_not_a_later
     until(lambda: first.evaluate(HAS_ANSWERS, "newer,eight"))
 
 
+def test_a_releases_progress_in_a_browser_opens_whole(new_context, lite_top):
+    """The visitor has finished lesson 01, and has passed two tasks."""
+    stored = (KEPT / "2553f9fd" / "site_progress.json").read_text(encoding="utf-8")
+    page = new_context().new_page()
+    page.goto(f"{lite_top}/course.html")
+    page.evaluate(STORE, ["progress", stored])
+    page.reload()
+    for key in json.loads(stored)["done"]:
+        expect(page.locator(f'a.item.done[data-key="{key}"]')).to_be_attached()
+
+
 def test_a_released_record_opens_whole_also_after_another_exercise_has_stored_its_page(new_context, lite_top):
     released = (KEPT / "10c8dc71" / "site_answers.json").read_text(encoding="utf-8")
     page = new_context().new_page()

@@ -24,7 +24,7 @@ WALKS = {
 }
 NEVER_WEEKLY = [
     "contract/",
-    "released/",
+    "stored/",
     "project/test_wheel.py",
     "notebooks/test_execution.py::test_a_notebook_runs_from_top_to_bottom",
 ]
