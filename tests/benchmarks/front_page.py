@@ -53,7 +53,7 @@ class Visitor:
             body = connection.getresponse().read()
         self.size = len(body)
         picture = gzip.decompress(body).decode()
-        self.fields = {"world": re.search(r'name="world" value="(\w+)"', picture)[1], "guided": 1}
+        self.fields = {"world": re.search(r'name="world" value="(\w+)"', picture)[1]}
         self.now = float(re.search(r'datetime="PT([\d.]+)S"', picture)[1])
 
     def watch(self, begins, seconds):

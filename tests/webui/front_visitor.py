@@ -5,19 +5,30 @@ import re
 import pytest
 
 from tests.webui.pages import HTMX, Parsed, words
+from webui.front.replay import Journal
+from webui.front.troubles import QUEUE_FIXES
 from webui.front.workers import TICK
+from webui.front.world import WARM_UP_MILLIS, FrontWorld
 
 UNDER_OPTIONS = ("rate", "cure dead", "cure storm", "cure backlog")
 
 
-class Visitor:
-    """Has the page open, and presses only the buttons that it shows. Posts without `guided`."""
+def world_in_free_play(cards=""):
+    """Return a world whose visitor has switched on a correct queue's fixes by hand, so that no trial begins."""
+    world = FrontWorld(cards)
+    world.start_over(Journal(QUEUE_FIXES, has_poison=True))
+    world.switched_by_hand |= QUEUE_FIXES
+    world.skip_to(WARM_UP_MILLIS)
+    return world
 
-    action = "/play/moves"
+
+class Visitor:
+    """Has the page open, and presses only the buttons that it shows."""
 
     def __init__(self, app, address="/"):
         self.app, self.client = app, app.test_client()
         self.html = self.client.get(address).text
+        self.action = re.search(r'action="(/play[^"]+)"', self.html)[1]
 
     def post(self, move, after=TICK):
         self.app.extensions["visitors"].real_time.advance(after if move == "tick" else 0)
@@ -100,14 +111,6 @@ class Visitor:
     @property
     def world(self):
         return self.app.extensions["visitors"].find(self.fields["world"])
-
-
-class GuidedVisitor(Visitor):
-    """Posts to the address that the page's form names, as a browser does."""
-
-    def __init__(self, app, address="/"):
-        super().__init__(app, address)
-        self.action = re.search(r'action="(/play[^"]+)"', self.html)[1]
 
     def wait_for_hold(self):
         """Return the seconds until the picture was held."""

@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.webui.front_visitor import world_in_free_play
 from tests.webui.pages import words
 from webui.front.advice import Advice
 from webui.front.caption import News
@@ -15,8 +16,8 @@ PAID_TWICE = "freeze A; 8; wake A; hold"
 
 
 def world_after(script):
-    """Play moves on an unguided world. A number waits that many seconds, and "hold" until the clock is held."""
-    world = FrontWorld(is_guided=False)
+    """Play moves in free play. A number waits that many seconds, and "hold" until the clock is held."""
+    world = world_in_free_play()
     for move in script.split("; "):
         if move == "hold":
             world.run(200)
@@ -121,14 +122,6 @@ def test_a_new_world_asks_for_the_next_trouble(cards, page, asked, has_ended, sa
 @pytest.mark.parametrize("what", ["cancelled", "not cancelled", "taken back"])
 def test_a_message_escapes_the_names_in_it(what):
     assert "<blink>" not in render_message(Advice(FrontWorld(), News(what, job_id="<blink>", worker="<blink>")))
-
-
-@pytest.mark.parametrize("move", ["show options", "close", "again", "wake A", "bank on"])
-def test_without_the_tour_any_move_restarts_the_clock_after_a_double_payment(move):
-    world = world_after(PAID_TWICE)
-    assert world.is_stopped
-    world.play(move)
-    assert not world.is_stopped
 
 
 def test_a_freeze_while_the_clock_is_held_adds_no_job():

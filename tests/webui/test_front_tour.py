@@ -13,7 +13,7 @@ from exercises.course import IDEAS
 from jobqueue import ManualClock
 from tests.exercises.own_queue_stages import after_task
 from tests.webui.exercise_tab import Page
-from tests.webui.front_visitor import GuidedVisitor, Visitor
+from tests.webui.front_visitor import Visitor
 from tests.webui.pages import HTMX, words
 from webui.front import replay, visitors
 from webui.front.troubles import TROUBLES
@@ -46,7 +46,7 @@ def no_worlds(app, monkeypatch):
 
 @pytest.fixture
 def visitor(app):
-    return GuidedVisitor(app)
+    return Visitor(app)
 
 
 def watch_until_held(visitor):
@@ -172,13 +172,14 @@ def test_after_other_moves_at_a_result_the_fixs_switch_still_replays_the_trouble
 
 
 @pytest.mark.parametrize(("seconds", "is_fixed"), [(1, False), (4, True)])
-def test_backoff_counts_in_free_play_only_once_a_delay_has_doubled(app, seconds, is_fixed):
-    script = Visitor(app)
-    script.press("bank off")
-    script.wait(seconds)
-    script.press("bank on")
-    script.wait(15)
-    assert (script.found, "outage" in script.green) == ({"outage"}, is_fixed)
+def test_backoff_counts_in_free_play_only_once_a_delay_has_doubled(visitor, seconds, is_fixed):
+    visitor.press("next outage")
+    visitor.post("cure backoff on")
+    visitor.press("bank off")
+    visitor.wait(seconds)
+    visitor.press("bank on")
+    visitor.wait(15)
+    assert (visitor.found, "outage" in visitor.green) == ({"outage"}, is_fixed)
 
 
 def test_a_worker_that_wakes_too_late_to_finish_is_a_zombie_and_its_job_is_not_slow(visitor):
@@ -400,17 +401,6 @@ def test_without_leases_a_restarted_worker_hands_its_job_back_and_with_them_the_
     visitor.press("next crash", "crash A", "submit fine", "cure lease on")
     visitor.wait_for("so the queue took", seconds=6)
     assert visitor.green == {"crash"}
-
-
-def test_a_script_that_knows_no_tour_keeps_its_clock_going_and_makes_progress(app):
-    script = Visitor(app)
-    script.press("crash A", "submit broken", "submit slow", "bank off")
-    began = script.world.clock.now()
-    for move in [*["tick"] * 10, "bank on", *["tick"] * 90]:
-        script.post(move)
-    assert script.world.clock.now() == began + 100 * TICK
-    assert script.fields["cards"] == "crash-cured.outage.poison-cured.slow.zombie-cured"
-    assert script.client.get_cookie("world").value.endswith(script.fields["cards"])
 
 
 # -- the first screen, and the cards -----------------------------------------------------------------------
