@@ -15,6 +15,7 @@ from importlib import import_module
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -23,6 +24,7 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.process.browser_answer import PAGE
 from exercises.grader.progress.progress_file import Progress
 from tests.notebooks.conftest import Session
+from webui.cli import serve
 from webui.cli.lite import create_site_app
 from webui.jupyter import copies, lite, lite_python
 from webui.jupyter.copies import NOTEBOOKS, copy_lessons, list_original_lessons
@@ -177,7 +179,7 @@ def test_all_lessons_are_copied_where_there_are_none(kit: Path, tmp_path: Path) 
 
 
 @pytest.mark.usefixtures("kit")
-def test_a_copy_is_never_overwritten(tmp_path: Path) -> None:
+def test_an_edited_copy_of_todays_lesson_stays(tmp_path: Path) -> None:
     """What the learner wrote stays, and a lesson that is missing is added."""
     copy_lessons(tmp_path)
     mine = notebook("one", "my own words")
@@ -197,29 +199,59 @@ def test_outputs_make_no_copy_outdated(tmp_path: Path) -> None:
     assert copy_lessons(tmp_path) == []
 
 
-def test_a_lesson_that_the_kit_has_changed_is_named(kit: Path, tmp_path: Path) -> None:
-    """The old copy stays, and the command prints its name."""
+def test_an_outdated_copy_is_moved_aside_and_overwrites_nothing_there(kit, tmp_path):
     copy_lessons(tmp_path)
-    (kit / "01_life.ipynb").write_text(notebook("one", "two", "three"), encoding="utf-8")
-    assert copy_lessons(tmp_path) == ["01_life.ipynb"]
-    (tmp_path / "01_life.ipynb").unlink()
+    copy = tmp_path / "01_life.ipynb"
+    for upgrade, name in enumerate(["01_life.ipynb", "01_life-2.ipynb", "01_life-3.ipynb"]):
+        copy.write_text(notebook(f"my solution {upgrade}"), encoding="utf-8")
+        (kit / copy.name).write_text(notebook(f"release {upgrade}"), encoding="utf-8")
+        assert copy_lessons(tmp_path) == [tmp_path / "earlier" / name]
+        assert copy.read_bytes() == (kit / copy.name).read_bytes()
+        assert copy_lessons(tmp_path) == []
+    kept = sorted(path.read_text(encoding="utf-8") for path in (tmp_path / "earlier").iterdir())
+    assert kept == [notebook(f"my solution {upgrade}") for upgrade in range(3)]
+
+
+def test_a_copy_with_todays_cells_stays_also_when_it_is_edited_later(kit, tmp_path):
+    copy_lessons(tmp_path)
+    (kit / "01_life.ipynb").write_text(notebook(["one\n"], ["two"]), encoding="utf-8")
+    assert copy_lessons(tmp_path) == []
+    (tmp_path / "01_life.ipynb").write_text(notebook("my own words"), encoding="utf-8")
     assert copy_lessons(tmp_path) == []
 
 
-def test_a_lesson_that_the_kit_no_longer_has_is_named(kit: Path, tmp_path: Path) -> None:
-    """The learner's copy stays, and a notebook of the learner's own is none of ours."""
+def test_the_copy_of_a_removed_lesson_is_moved_aside_and_a_notebook_of_ones_own_stays(kit, tmp_path):
     copy_lessons(tmp_path)
     (tmp_path / "mine.ipynb").write_text(notebook("one"), encoding="utf-8")
     (kit / "01_life.ipynb").unlink()
-    assert copy_lessons(tmp_path) == ["01_life.ipynb"]
-    (tmp_path / "01_life.ipynb").unlink()
-    assert copy_lessons(tmp_path) == []
+    assert copy_lessons(tmp_path) == [tmp_path / "earlier" / "01_life.ipynb"]
+    assert sorted(path.name for path in tmp_path.glob("*.ipynb")) == ["00_start.ipynb", "mine.ipynb"]
+
+
+def test_a_copy_that_cannot_be_moved_aside_stays_and_is_moved_the_next_time(kit, tmp_path, monkeypatch):
+    copy_lessons(tmp_path)
+    mine = (tmp_path / "01_life.ipynb").read_bytes()
+    (kit / "01_life.ipynb").write_text(notebook("new"), encoding="utf-8")
+    with monkeypatch.context() as patch:
+        patch.setattr(copies, "retry_while_in_use", Mock(side_effect=PermissionError))
+        with pytest.raises(PermissionError):
+            copy_lessons(tmp_path)
+    assert (tmp_path / "01_life.ipynb").read_bytes() == mine
+    assert copy_lessons(tmp_path) == [tmp_path / "earlier" / "01_life.ipynb"]
+
+
+def test_the_lab_says_where_an_outdated_copy_is(kit, tmp_path, capsys):
+    serve._copy_lessons(tmp_path)
+    assert capsys.readouterr().out == ""
+    (kit / "01_life.ipynb").write_text(notebook("new"), encoding="utf-8")
+    serve._copy_lessons(tmp_path)
+    assert str(tmp_path / "earlier" / "01_life.ipynb") in capsys.readouterr().out
 
 
 def test_copies_run_without_jobkit_lab(tmp_path: Path) -> None:
     """VS Code, Notebook 7 and nbconvert start a Python in the copy's folder: `import lesson` works there."""
     copy_lessons(tmp_path)
-    code = "import lesson; from lesson import story; print(lesson.__file__); lesson.installed()"
+    code = "import lesson; from lesson import timeline; print(lesson.__file__); lesson.problems()"
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
     command = [sys.executable, "-c", code]
     done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
@@ -238,12 +270,12 @@ def test_copies_in_a_python_without_the_kit_say_what_to_do(tmp_path: Path) -> No
 
 @pytest.mark.parametrize("text", ["", "{}", "[]", '{"cells": 5}', '{"cells": [{}]}', "<<<<<<< mine"])
 @pytest.mark.usefixtures("kit")
-def test_a_copy_that_cannot_be_read_is_named_and_stays(tmp_path: Path, text: str) -> None:
+def test_a_copy_that_is_damaged_is_moved_aside(tmp_path: Path, text: str) -> None:
     """A half-written notebook is the learner's all the same."""
     copy_lessons(tmp_path)
     (tmp_path / "00_start.ipynb").write_text(text, encoding="utf-8")
-    assert copy_lessons(tmp_path) == ["00_start.ipynb"]
-    assert (tmp_path / "00_start.ipynb").read_text(encoding="utf-8") == text
+    assert copy_lessons(tmp_path) == [tmp_path / "earlier" / "00_start.ipynb"]
+    assert (tmp_path / "earlier" / "00_start.ipynb").read_text(encoding="utf-8") == text
 
 
 def test_a_module_of_the_learners_own_is_never_overwritten(tmp_path: Path) -> None:

@@ -1,8 +1,9 @@
-"""Makes the learner's copies of the lessons, and detects outdated copies.
+"""Makes the learner's copies of the lessons, and replaces outdated copies.
 
-A lesson that was run and saved must not change the kit itself, so `jobkit lab` calls `copy_lessons`. A copy is
-never overwritten. Besides the notebooks, the folder gets a file of hashes (`HASHES_FILE`) and an *import shim*,
-a small `lesson.py` that replaces itself with the kit's package of that name.
+A lesson that was run and saved must not change the kit itself, so `jobkit lab` calls `copy_lessons`. An
+outdated copy can hold the learner's code, so it's moved to the subfolder `earlier`. Besides the notebooks, the
+folder gets a file of hashes (`HASHES_FILE`) and an *import shim*, a small `lesson.py` that replaces itself with
+the kit's package of that name.
 """
 
 import json
@@ -10,8 +11,14 @@ from hashlib import sha256
 from pathlib import Path
 
 from exercises.course import OWN_QUEUE_ID
-from exercises.grader.judging.answers import LESSON_COPIES_MARKER
-from exercises.system.files import create_if_missing, read_bytes_with_retry, write_whole
+from exercises.grader.judging.answers import LESSON_COPIES_MARKER, LESSON_PACKAGE
+from exercises.system.files import (
+    create_if_missing,
+    read_bytes_with_retry,
+    remove,
+    retry_while_in_use,
+    write_whole,
+)
 from webui.jupyter.terms import mark_glossary_terms, render_tooltip, strip_tooltips
 
 NOTEBOOKS = Path(__file__).resolve().parents[2] / "notebooks"
@@ -58,31 +65,38 @@ def list_original_lessons(folder: Path) -> list[Path]:
     return sorted(path for path in folder.glob("*.ipynb") if path.stem != OWN_QUEUE_ID)
 
 
-def copy_lessons(folder: Path) -> list[str]:
-    """Copy the lessons into a folder, without overwriting existing copies.
+def copy_lessons(folder: Path) -> list[Path]:
+    """Give a folder a copy of each of today's lessons, and move its outdated or damaged copies aside.
+
+    A `notebooks` folder, such as one that a teacher has handed out, holds originals and is left as it is.
 
     Returns:
-        The names of the copies that are damaged, or whose original has since changed or gone.
+        The new paths of the copies that were moved.
 
     Raises:
         FileExistsError: the folder has a `lesson.py` of the learner's own, which the lessons would import.
-        OSError: a file can't be written, or the file of hashes exists but can't be read.
+        OSError: a file can't be written or moved, or the file of hashes exists but can't be read.
     """
+    if (folder / LESSON_PACKAGE).exists():
+        return []
     folder.mkdir(parents=True, exist_ok=True)
     _write_lesson_import_shim(folder)
-    original_hashes = _read_hashes(folder / HASHES_FILE)
+    hashes_when_copied = _read_hashes(folder / HASHES_FILE)
+    originals = {original.name: original for original in list_original_lessons(NOTEBOOKS)}
+
     outdated = [
-        name for name in original_hashes if not (NOTEBOOKS / name).exists() and (folder / name).exists()
+        copy
+        for copy in sorted(folder.glob("*.ipynb"))
+        if _is_outdated(copy, originals.get(copy.name), hashes_when_copied.get(copy.name))
     ]
-    for original in list_original_lessons(NOTEBOOKS):
-        copy = folder / original.name
-        if not copy.exists():
-            create_if_missing(copy, _add_glossary_tooltips(original))
-            original_hashes[copy.name] = _hash_file(original)
-        elif _is_outdated(copy, original, hash_when_copied=original_hashes.get(copy.name)):
-            outdated.append(copy.name)
-    write_whole(folder / HASHES_FILE, json.dumps(original_hashes))
-    return outdated
+    moved = [_move_aside(copy) for copy in outdated]
+
+    for name, original in originals.items():
+        if not (folder / name).exists():
+            create_if_missing(folder / name, _add_glossary_tooltips(original))
+    hashes = {name: _hash_file(original) for name, original in originals.items()}
+    write_whole(folder / HASHES_FILE, json.dumps(hashes))
+    return moved
 
 
 def _write_lesson_import_shim(folder: Path) -> None:
@@ -92,18 +106,39 @@ def _write_lesson_import_shim(folder: Path) -> None:
     write_whole(shim, IMPORT_SHIM)
 
 
-def _is_outdated(copy: Path, original: Path, hash_when_copied: str | None) -> bool:
-    """Return whether a copy is damaged, or the kit's lesson has changed since it was copied.
+def _is_outdated(copy: Path, original: Path | None, hash_when_copied: str | None) -> bool:
+    """Return whether a copy is damaged, or the kit's lesson has changed or gone since it was copied.
 
     The learner's edits don't make a copy outdated.
     """
+    if original is None:
+        return hash_when_copied is not None  # otherwise it's a notebook of the learner's own, or an exercise's
+    is_todays_lesson = hash_when_copied == _hash_file(original)
     try:
         sources = _read_cell_sources(copy)
-    except OSError:  # it may be intact, so the learner mustn't be told to replace it
-        return False
+    except OSError:  # another program has it open, so it may well be intact
+        return not is_todays_lesson
     if sources is None:
         return True
-    return _hash_file(original) != hash_when_copied and sources != _read_cell_sources(original)
+    return not is_todays_lesson and sources != _read_cell_sources(original)
+
+
+def _move_aside(copy: Path) -> Path:
+    """Move a copy into the subfolder `earlier`, under a name that is still free, and return its new path."""
+    earlier = copy.parent / "earlier"
+    earlier.mkdir(exist_ok=True)
+    target = earlier / copy.name
+    number = 1
+    # A rename would overwrite an existing file, so an empty file claims the name first.
+    while not create_if_missing(target, b""):
+        number += 1
+        target = earlier / f"{copy.stem}-{number}{copy.suffix}"
+    try:
+        retry_while_in_use(copy, lambda source: source.replace(target))
+    except OSError:
+        remove(target)
+        raise
+    return target
 
 
 def _hash_file(file: Path) -> str:
