@@ -55,7 +55,6 @@ _REPORT_OUTCOMES: dict[str, ReportOutcome] = {
 }
 # The notes that begin a rest, each with its `Rest.kind`.
 _REST_KINDS: dict[str, RestKind] = {"crashed": "dead", "froze": "frozen"}
-_ENDS_A_WAIT = {EventKind.LEASED, EventKind.CANCELLED, EventKind.DEAD_LETTERED}
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,18 +114,6 @@ class Cap:
 
     word: str
     look: str
-
-
-@dataclass(frozen=True, slots=True)
-class Wait:
-    """The time from a job's submit to its first attempt.
-
-    `end` is None while the job is still waiting.
-    """
-
-    job_id: str
-    start: int
-    end: int | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -415,15 +402,3 @@ def caps_of(events: Iterable[Event], by: str, follow: Collection[str] = ()) -> d
     tenants = {job_id: detail.get("tenant", "default") for job_id, detail in submits.items()}
     followed = {tenant for job_id, tenant in tenants.items() if job_id in follow}
     return {job_id: Cap(name, "followed" if name in followed else "other") for job_id, name in tenants.items()}
-
-
-def waits_of(events: Iterable[Event], follow: Collection[str]) -> tuple[Wait, ...]:
-    """Return how long each job whose id is in `follow` waited for its first attempt."""
-    waits: dict[str, Wait] = {}
-    for event in events:
-        job_id = str(event.job_id)
-        if event.kind is EventKind.SUBMITTED and job_id in follow:
-            waits[job_id] = Wait(job_id, event.at, None)
-        elif event.kind in _ENDS_A_WAIT and job_id in waits and waits[job_id].end is None:
-            waits[job_id] = replace(waits[job_id], end=event.at)
-    return tuple(waits.values())

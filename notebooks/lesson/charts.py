@@ -21,8 +21,6 @@ def bars(
     axis: str = "",
     words: Callable[[int], str] = str,
     full: int = 0,
-    looks: Mapping[str, str] | None = None,
-    limit: tuple[str, int] | None = None,
     says: str = "",
 ) -> Shown:
     """Draw a bar chart with one row per name, all to the same scale, with the numbers as its text form.
@@ -34,27 +32,20 @@ def bars(
         axis: what the labels are, below the last row.
         words: how a number is written, such as `lesson.seconds` for durations.
         full: the value of a full-height bar, so that charts can be compared. The default is the highest value.
-        looks: colors, by a row's name or a label: "good", "bad", "other", "followed", "H", "N" or "L".
-        limit: the name and the height of a dashed line across the first row.
         says: a sentence to show below the chart.
     """
     if any(len(row) != len(labels) for row in rows.values()):
         raise ValueError(f"bars: each row needs {len(labels)} numbers, one for each label")
-    looks = looks or {}
     names = [str(label) for label in labels]
     highest = max((max(row, default=0) for row in rows.values()), default=0)
-    limit_name, limit_height = limit or ("", 0)
-    top = plot.round_top(max(highest, full, limit_height))
+    top = plot.round_top(max(highest, full))
 
     parts = []
-    for index, (name, row) in enumerate(rows.items()):
+    for name, row in rows.items():
         if len(rows) > 1:
-            parts.append(render_legend({name: looks.get(name, "plain")}))
-        row_looks = [looks.get(name) or looks.get(label, "plain") for label in names]
+            parts.append(render_legend({name: "plain"}))
         tooltips = [f"{name}, {label}: {words(number)}" for label, number in zip(names, row, strict=True)]
-        marks = [plot.bars(row, top, row_looks, tooltips), plot.numbers_on_bars(row, top, words)]
-        if limit and index == 0:
-            marks.append(plot.threshold(limit_name, limit_height, top))
+        marks = [plot.bars(row, top, ["plain"] * len(row), tooltips), plot.numbers_on_bars(row, top, words)]
         parts.append(plot.plot(marks, top, words, f"{title}: {_describe_peak(name, row, names, axis, words)}"))
 
     are_names = len(labels) <= _MAX_NAMED_BARS and all(isinstance(label, str) for label in labels)

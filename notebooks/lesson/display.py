@@ -93,12 +93,9 @@ def build_empty_log_card() -> Shown:
     )
 
 
-def picture(svg: str, share: float = 1) -> str:
-    """Wrap an SVG in HTML that scrolls sideways in a narrow notebook.
-
-    `share` is the fraction of the notebook's width that the SVG takes.
-    """
-    wide = svg.replace("<svg ", f'<svg style="min-width:{640 * share:.0f}px;width:{share:.0%}" ', 1)
+def picture(svg: str) -> str:
+    """Wrap an SVG in HTML that scrolls sideways in a narrow notebook."""
+    wide = svg.replace("<svg ", '<svg style="min-width:640px;width:100%" ', 1)
     return tag("div", raw=wide, style="overflow-x:auto;contain:inline-size")
 
 

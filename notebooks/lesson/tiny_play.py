@@ -5,46 +5,36 @@
 The kit's own `GuaranteeChecker` judges the queue's events, and its jobs after each call.
 """
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import fields
 from operator import methodcaller
 from typing import Any
 
 from jobqueue import RetryPolicy
 from jobqueue.simulation.drawing.time_axis import Flag
+from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker, Violation
 from jobqueue.simulation.scenario import Promises
-from jobqueue.simulation.timeline import timeline, waits_of
+from jobqueue.simulation.timeline import timeline
 from jobqueue.simulation.units import seconds
 from lesson.display import Shown, build_message_card
 from lesson.puzzles import guard
 from lesson.tiny_queue import TinyJob, TinyQueue
-from lesson.views import drawn
 
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
 
 
-def play(
-    kind: type[TinyQueue],
-    story: Iterable[tuple[Any, ...]],
-    policy: RetryPolicy = POLICY,
-    *,
-    by: str = "",
-    follow: Collection[str] = (),
-) -> Shown:
+def play(kind: type[TinyQueue], story: Iterable[tuple[Any, ...]]) -> Shown:
     """Run a script of calls on a `TinyQueue` class, and show the timeline and each broken guarantee.
 
     Args:
         kind: the queue, as you changed it.
         story: the calls, each with its instant, such as `(5000, "poll", "B", 10_000)`.
-        policy: what the backoff and the number of attempts should be.
-        by: "band", to mark each bar with it.
-        follow: the ids of jobs whose wait is drawn too.
     """
     calls = sorted(story, key=lambda call: call[0])  # by their instants, since a learner can edit one
     # The last argument of a poll or a renewal is the length of the lease.
     longest_lease = max(arguments[-1] for _, method, *arguments in calls if method in {"poll", "renew"})
-    checker = GuaranteeChecker(Promises(policy=policy, longest_lease_millis=longest_lease))
+    checker = GuaranteeChecker(Promises(policy=POLICY, longest_lease_millis=longest_lease))
     queue = kind()
     for rule in ("failed_at", "backoff", "new_end"):  # the rules that return a time
         setattr(queue, rule, _wrap_with_millis_check(getattr(queue, rule)))
@@ -63,9 +53,8 @@ def play(
 
     workers = dict.fromkeys(event.worker_id for event in queue.log if event.worker_id)
     end = max(now, queue.log.events[-1].at)
-    lanes = drawn(timeline(queue.log, workers, end), queue.log.events, by, follow, flags)
-    starved = [lanes.wait_words(wait) for wait in waits_of(queue.log, follow) if wait.end is None]
-    verdict = _build_verdict_card(checker.violations, starved)
+    lanes = TimelinePicture(timeline(queue.log, workers, end), standalone=True, flags=flags)
+    verdict = _build_verdict_card(checker.violations)
     return Shown(lanes.html() + verdict.html, f"{lanes.summary()}\n{verdict.text}")
 
 
@@ -78,14 +67,10 @@ def _flag_overdue_jobs(queue: TinyQueue, now: int) -> list[Flag]:
     return [Flag(now, now, (f"{job_id} is still running at {seconds(now)}", job_id)) for job_id in overdue]
 
 
-def _build_verdict_card(violations: Iterable[Violation], starved: list[str]) -> Shown:
-    """Return a card that lists the broken guarantees or the starved jobs, or says that all guarantees held."""
+def _build_verdict_card(violations: Iterable[Violation]) -> Shown:
+    """Return a card that lists the broken guarantees, or says that all guarantees held."""
     if broken := _describe_broken_guarantees(violations):
         return build_message_card(broken, right=False)
-    if starved:
-        return build_message_card(
-            [f"{wait}. That doesn't break any guarantee." for wait in starved], right=False
-        )
     return build_message_card(["✓ Every guarantee held."], right=True)
 
 

@@ -15,7 +15,7 @@ CELLS = code_cells(NAME)
 EX19 = EXERCISES / "ex19_your_queue_grows"
 QUEUE = (EX19 / "solution.py").read_text(encoding="utf-8")
 
-STARTER = CELLS["worker"].removeprefix("%%worker rounds=8\n") + "\n"
+STARTER = CELLS["worker"].removeprefix("%%worker\n") + "\n"
 HEAD = STARTER[: STARTER.index("while True")]
 (_FOLDED,) = [cell.source for cell in read(NAME).cells if cell.id == "solution"]
 SOLUTION = HEAD + re.search(r"(?s)```python\n(.*?)```", _FOLDED)[1]

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from exercises.course import FIRST_HOUR, PATHS
-from tests.notebooks.conftest import NAMES, WITH_STEPS, cells_without_steps, prose, read, run, run_to
+from tests.notebooks.conftest import NAMES, WITH_STEPS, code_cells, prose, read, run, run_to
 from tests.notebooks.edits import run_all, visible_cells
 
 BEFORE_A_TASK = [idea.lesson for idea in PATHS[FIRST_HOUR].ideas if idea.tasks]
@@ -99,8 +99,8 @@ def test_no_lesson_advises_to_run_all_cells_which_would_finish_it(name):
 
 
 def test_a_story_that_ends_early_does_not_advise_to_run_all_cells():
-    cells = cells_without_steps("03_zombies_and_fencing")
-    cells["a-polls"] = cells["a-polls"].replace("max_attempts=3", "max_attempts=1")
-    advice = run_all(cells)["b-polls"]
+    cells = code_cells("11_running_it")
+    cells["story"] = cells["story"].replace("clock.advance(30_000)", "clock.advance_to(0)")
+    advice = run_all(cells)["story"]
     assert "Run All Above Selected Cell" in advice
     assert "Run All Cells" not in advice

@@ -45,7 +45,7 @@ def test_the_learner_runs_the_experiment_that_answers_a_guess(name):
         (["%%worker\nwork()"], "puzzle"),
         (["lesson.fresh_folder()"], "code"),
         (["lesson.drag(lesson.real_run, 'system', ['celery'])"], "code"),
-        (["lesson.after_step(3)\nlesson.reveal('02/held', b)"], "code"),  # it would replay the learner's steps
+        (["lesson.step(3)\nlesson.reveal('02/held', b)"], "code"),  # it would replay the learner's steps
         (["!echo hello"], "code"),
         (["lesson.predict('02/held')", "experiment()"], "code"),
         (["lesson.predict('02/held')", "lesson.reveal('02/held', 1)", "draw()"], "draw"),

@@ -72,10 +72,9 @@ def test_the_picture_lies_within_its_frame():
         assert y + height == pytest.approx(100)
 
 
-def test_a_chart_has_its_threshold_and_no_row_of_zeros():
-    root = drawn({"age": [1, 2], "rings": [0, 0]}, "ab", limit=("threshold", 5))
-    assert [line.get("y1") for line in having(root, "ch-threshold")] == ["50%"]
-    assert {"- - threshold", "none"} <= set(root.itertext())
+def test_a_chart_has_no_row_of_zeros():
+    root = drawn({"age": [1, 2], "rings": [0, 0]}, "ab")
+    assert "none" in root.itertext()
     assert words(root, "ch-number") == ["1", "2"]
 
 

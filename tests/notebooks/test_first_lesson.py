@@ -16,7 +16,7 @@ import pytest
 from lesson.props import l00_recording
 from PIL import Image
 
-from tests.notebooks.conftest import NOTEBOOKS, read, run
+from tests.notebooks.conftest import read, run
 from tests.notebooks.first_lesson import CELLS, NAME, learner  # noqa: F401 - fixtures
 from webui import create_app
 from webui.jupyter.copies import copy_lessons
@@ -108,17 +108,6 @@ def test_without_a_kernel_the_run_is_recorded_and_says_so_once():
     assert "\n".join(map(session.text, CELLS)).count("recorded run") == 1
     assert session.text("submit-report").startswith("J1 is pending (ready). No worker.")
     assert session.text("run-worker").strip().endswith("Report for Ada")
-
-
-def test_an_older_copy_in_a_browser_still_replays_its_own_cells():
-    released = json.loads((NOTEBOOKS / "recorded/00_released.json").read_text(encoding="utf-8"))
-    assert all(l00_recording.has_recorded_output(cell_id, cell["source"]) for cell_id, cell in released.items())
-
-    shown = {cell_id: list(l00_recording.load_recorded_outputs(cell_id)) for cell_id in released}
-    assert "FileNotFoundError. Next try in 2 s.\nattempt 3 succeeded." in shown["outage"][-1].text
-    assert " open>" in shown["first-worker"][0].html
-    assert " open>" not in shown["outage"][0].html  # a log with tracebacks starts folded
-    assert shown["kill-answer"][0].text.startswith("The answer is “1 report, 2 emails”.")
 
 
 def test_a_copy_and_the_page_begin_with_the_same_picture(tmp_path):

@@ -148,7 +148,7 @@ def test_the_walk_shows_what_its_text_and_its_recording_say(rewrite):
         run = until(lambda cell=cell: run_without_a_stall(cell))  # the simple worker crashes at any stall
         if rewrite:
             record(cell, [["run", as_recorded(run.trace)]])
-        (recorded,) = l14_recording.load_recorded_outputs(cell, CELLS[cell])
+        (recorded,) = l14_recording.load_recorded_outputs(cell)
         assert [phrase for phrase in phrases if phrase not in run.text or phrase not in recorded.text] == []
     if rewrite:
         record("restart-reveal", [["reveal", ["14/restart", len(run.paid)]]])
@@ -204,17 +204,9 @@ def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
     assert [f"{HEAD}{code}\n" for _label, code, html in workers if "Solved!" in html] == [SOLUTION]
     assert all(("jobkit-solved" in html) == ("Solved!" in html) for _label, _code, html in workers)
     assert f"{HEAD}{workers[0][1]}\n" == STARTER
+    assert not l14_recording.has_recorded_output("worker", "%%worker\npass")
     assert "recorded runs" in outputs["new-project"][0][1]
     assert list(answers.iterdir()) == []
-
-
-def test_the_page_of_an_older_copy_shows_seven_rounds():
-    session = NotebookSession()
-    session.run("worker", CELLS["worker"].replace(" rounds=8", ""))
-    verdicts = {label: html for label, _code, html in session.shown["worker"][0]}
-    assert "Round 7 of 7" in verdicts["Use the name as the key"]
-    assert "Solved!" in verdicts["Use the name as the key"]
-    assert not l14_recording.has_recorded_output("worker", "%%worker\npass")
 
 
 # -- verdicts ----------------------------------------------------------------------------------------------
@@ -373,23 +365,15 @@ def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatc
     failing = set()
     text = l14_worker.worker("", SOLUTION).text
     assert [line[:9] for line in text.splitlines() if "Round" in line][:2] == ["✓ Round 1", "✓ Round 2"]
-    assert text.count("Round") == 7
+    assert text.count("Round") == 8
     assert "Solved!" in text
-    assert "has passed rounds 1 to 7" in project.summary().text
+    assert "has passed rounds 1 to 8" in project.summary().text
     project.save_worker(STARTER)
     assert "hasn't passed every round" in project.summary().text
 
 
 def win(_project, number):
     return Played(number, l14_run.Trace(), [])
-
-
-@pytest.mark.usefixtures("answer")
-def test_a_bare_magic_plays_seven_rounds_and_takes_no_win_away(monkeypatch):
-    monkeypatch.setattr(l14_worker, "play_round", win)
-    for line, played, won in [("", 7, 7), ("rounds=8", 8, 8), ("", 7, 8)]:
-        assert f"Round {played} of {played}" in l14_worker.worker(line, SOLUTION).text
-        assert f"has passed rounds 1 to {won}" in lesson.Project().summary().text
 
 
 @pytest.mark.usefixtures("answer")
@@ -404,7 +388,7 @@ def test_a_worker_that_changes_during_a_round_does_not_pass(monkeypatch, change)
         return win(project, number)
 
     monkeypatch.setattr(l14_worker, "play_round", change_and_win)
-    assert "Undecided: worker.py was saved or deleted" in l14_worker.worker("rounds=8", SOLUTION).text
+    assert "Undecided: worker.py was saved or deleted" in l14_worker.worker("", SOLUTION).text
     assert count_puzzle_rounds_won(lesson.Project().folder) == 0
 
 

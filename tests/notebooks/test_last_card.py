@@ -31,4 +31,4 @@ def test_the_last_card_of_lesson_14_follows_the_projects_worker(learner):
     finish = 'lesson.finish("14")'
     assert OPEN in learner.run("import lesson", finish)
     assert OPEN in learner.run('project = lesson.Project(); project.save_worker("pass")', finish)
-    assert OPEN not in learner.run("project.record_solved_worker()", finish)
+    assert OPEN not in learner.run("project.record_solved_worker('pass')", finish)

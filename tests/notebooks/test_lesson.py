@@ -7,8 +7,9 @@ from xml.etree import ElementTree as ET
 import lesson  # type: ignore[import-not-found]
 import pytest
 from lesson.props import l00_setup  # type: ignore[import-not-found]
+from lesson.views import story
 
-from jobqueue import EventLog, IllegalStateError, JobQueue, ManualClock, RetryPolicy, lifecycle
+from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy, lifecycle
 from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
 
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
@@ -58,61 +59,28 @@ def test_a_zombie_is_drawn_until_now() -> None:
 
 
 def test_an_empty_log_can_be_shown() -> None:
-    """Before anything happened there is a picture, a diagram and an empty story."""
+    """Before anything happened there is a picture and a diagram."""
     log = EventLog()
     assert lesson.timeline(log).text == "Timeline until 0.0 s: no job has been delivered yet"
-    assert lesson.story(log, POLICY).text == ""
     assert lesson.life(log, "J1").text.startswith(
         "State machine of a job: submit leads to pending; poll leads from"
     )
 
 
-def test_a_story_tells_the_newest_sentences() -> None:
-    """`last` cuts the story to its newest sentences; 0 leaves none."""
-    _, log, _, _ = made()
-    assert lesson.story(log, POLICY).text == (
-        "   0.0 s  producer  submits J1 (mail)\n"
-        "   0.0 s  A         polls and gets J1: attempt 1 of 3, token J1:1, lease until 5.0 s"
-    )
-    whole = lesson.story(log, POLICY).text
-    assert lesson.story(log, POLICY, last=1).text == whole.splitlines()[1]
-    assert lesson.story(log, POLICY, last=0).text == ""
-    assert lesson.story(log, POLICY, last=99).text == whole
-
-
-def test_a_story_of_a_log_needs_the_policy() -> None:
-    """A log does not know how many attempts there are; the message says what to hand over."""
-    with pytest.raises(TypeError, match=r"story\(log, policy\)"):
-        lesson.story(EventLog())
+def test_a_story_tells_the_newest_sentences():
+    world = lesson.scenario("zombie")
+    whole = story(world, last=99).text.splitlines()
+    assert "submits J1" in whole[0]
+    assert story(world, last=2).text.splitlines() == whole[-2:]
 
 
 def test_names_are_shown_and_never_run() -> None:
-    """A worker's name is text in every picture, sentence and diagram."""
+    """A worker's name is text in every picture and diagram."""
     _, log, _, _ = made(HOSTILE)
-    for shown in (lesson.story(log, POLICY), lesson.timeline(log), lesson.life(log, "J1")):
+    for shown in (lesson.timeline(log), lesson.life(log, "J1")):
         assert "<script" not in shown.html
         ET.fromstring(shown.html)  # noqa: S314 - our own
-    assert HOSTILE in lesson.story(log, POLICY).text
-
-
-def test_the_same_story_is_found_the_same() -> None:
-    """Two runs are the same if their events are; else the first difference is named, or how many there are."""
-    world = lesson.scenario("zombie")
-    assert str(lesson.same(world.log, world)) == "Both logs have the same 10 events."
-    _, log, _, _ = made()
-    assert str(lesson.same(log, world)).startswith("Not the same: 2 events here, 10 there.")
-    assert str(lesson.same(made("B")[1], world)).startswith("Not the same: they differ from event 2 on.")
-
-
-def test_an_attempt_is_accepted_or_says_why_not() -> None:
-    """`attempt` makes the call, and gives back a refusal as a sentence; wrong arguments stay errors."""
-    _, log, queue, lease = made()
-    assert lesson.done_by(log, "J1") == "nobody"
-    assert lesson.attempt(queue.complete, "J1", "J1:9").startswith("refused: cannot complete J1: token J1:9")
-    assert lesson.attempt(queue.complete, "J1", lease.token) == "accepted"
-    assert lesson.done_by(log, "J1") == "A at 0.0 s"
-    with pytest.raises(TypeError):
-        lesson.attempt(queue.complete, "J1", 9)
+    assert HOSTILE in lesson.timeline(log).text
 
 
 def test_code_is_shown_as_it_is_written() -> None:
@@ -149,7 +117,7 @@ def test_everything_shown_has_words() -> None:
 
 def test_everything_is_found_here() -> None:
     """With all extras installed nothing is missing, and each line says what it is for."""
-    assert lesson.installed().text.endswith("Everything is installed.")
+    assert lesson.problems() is None
     assert [f.what for f in l00_setup.look() if not f.needed_for] == []
 
 
@@ -167,7 +135,7 @@ def test_a_missing_package_comes_with_advice(package, monkeypatch: pytest.Monkey
     assert package in line
     assert "needed for" in line
     assert "make lab" in line
-    assert lesson.installed().text.endswith("1 of 6 missing: see above.")
+    assert lesson.problems().text.endswith("1 of 6 missing: see above.")
 
 
 def test_a_broken_board_is_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -177,7 +145,7 @@ def test_a_broken_board_is_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
         raise ImportError(f"no <{name}> today")
 
     monkeypatch.setattr(l00_setup, "import_module", broken)
-    shown = lesson.installed()
+    shown = lesson.problems()
     assert "(ImportError: no <webui> today)" in shown.text
     assert shown.text.endswith("2 of 6 missing: see above.")
     assert "&lt;webui&gt;" in shown.html
@@ -186,14 +154,4 @@ def test_a_broken_board_is_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_an_old_python_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     """Before 3.11 the kit says which Python to install."""
     monkeypatch.setattr(l00_setup, "_MIN_PYTHON", (99, 0))
-    assert "MISSING  Python      needed for everything. Install Python 3.11" in lesson.installed().text
-
-
-def test_a_queues_story_gives_a_rejections_times_in_seconds():
-    clock = ManualClock()
-    queue = JobQueue(clock, log=EventLog())
-    queue.submit("mail", deadline_millis=2500)
-    clock.advance(3000)
-    with pytest.raises(IllegalStateError):
-        queue.retry_dead("J1")
-    assert "its deadline 2.5 s is not after 3.0 s" in lesson.story(queue).text
+    assert "MISSING  Python      needed for everything. Install Python 3.11" in lesson.problems().text

@@ -1,6 +1,6 @@
 """A cell that runs twice, too early or in a new kernel says so; a learner's own mistake keeps its traceback.
 
-Numbered steps keep their own order, so for those lessons this is about learners' older copies.
+Numbered steps keep their own order, so this is about the lessons without them.
 """
 
 import subprocess
@@ -9,10 +9,10 @@ import sys
 import pytest
 from lesson.cell_errors import describe_cell_order_problem, describe_wrong_order
 
-from tests.notebooks.conftest import IDEAS, NAMES, NOTEBOOKS, Session, cells_without_steps, code_cells
+from tests.notebooks.conftest import IDEAS, NAMES, NOTEBOOKS, WITH_STEPS, Session, code_cells
 
-ZOMBIES = cells_without_steps("03_zombies_and_fencing")
-IN_MEMORY = [name for name in IDEAS if name[:2] not in {"06", "08", "09", "10"}]
+REDRIVE = code_cells("05b_redrive")
+IN_MEMORY = [name for name in IDEAS if name not in WITH_STEPS and name[:2] not in {"06", "08", "09", "10"}]
 
 
 def reasons(*sources):
@@ -25,8 +25,8 @@ def reasons(*sources):
     return found
 
 
-def zombies(*ids):
-    return [ZOMBIES[one] for one in ids]
+def redrive(*ids):
+    return [REDRIVE[cell_id] for cell_id in ids]
 
 
 @pytest.mark.sampled(2)
@@ -37,31 +37,29 @@ def test_top_to_bottom_is_never_the_wrong_order(name):
 
 
 def test_a_skipped_task_or_a_repeated_look_is_no_wrong_order_and_a_skipped_step_is():
-    cells = cells_without_steps("04_backoff_and_jitter")
-    story = ["imports", "fails", "work", *["second-fails"] * 2, "until-through"]
-    assert describe_wrong_order([cells[cell] for cell in story]) is None
-    assert describe_wrong_order([cells[cell] for cell in [*story, "crash", "behind-run", "outages"]]) is None
-    story.remove("work")
-    assert "out of order" in describe_wrong_order([cells[cell] for cell in story])
+    story = ["imports", "redrive", "token", "token", "token-run", "history", "life", "starts-over"]
+    assert describe_wrong_order(redrive(*story)) is None
+    story.remove("token-run")
+    assert "out of order" in describe_wrong_order(redrive(*story))
 
 
 @pytest.mark.parametrize(
-    ("name", "section", "old", "new", "is_wrong"),
+    ("section", "old", "new", "is_wrong"),
     [
-        ("07_priorities_and_fairness", ["cycle", "third-low", "third-low-run"], "24", "23", False),
-        # Its function has a queue of its own.
-        ("07_priorities_and_fairness", ["flood", "serve", "starved-run"], "(30)", "(20)", False),
-        ("04_backoff_and_jitter", ["work", "until-through"], "500", "600", True),  # its job has moved on
+        (["starts-over", "believed-run"], "job.generation = 0", "job.generation = 1", False),
+        (["token-run", "history"], "10_000", "20_000", True),  # its job has moved on
     ],
 )
-def test_an_edited_section_can_run_again_unless_it_needs_the_queue_as_it_was(name, section, old, new, is_wrong):
-    cells = cells_without_steps(name)
-    edited, *below = (cells[cell] for cell in section)
-    assert bool(describe_wrong_order([*cells.values(), edited.replace(old, new), *below])) is is_wrong
+def test_an_edited_section_can_run_again_unless_it_needs_the_queue_as_it_was(section, old, new, is_wrong):
+    above = list(REDRIVE.values())[: list(REDRIVE).index("second-life")]
+    edited, *below = redrive(*section)
+    assert bool(describe_wrong_order([*above, edited.replace(old, new), *below])) is is_wrong
 
 
 def test_the_clock_is_explained_in_seconds():
-    assert reasons(*zombies("imports", "a-polls", "at-lease-end", "b-polls", "at-lease-end")) == [
+    start = "import lesson\nfrom jobqueue import ManualClock\nclock = ManualClock()"
+    wait = "clock.advance_to(30_000)"
+    assert reasons(start, wait, "clock.advance(1000)", wait) == [
         (
             "This cell expects to run at 30.0 s, but the clock is already at 31.0 s, "
             "because a cell ran twice or too early."
@@ -70,24 +68,24 @@ def test_the_clock_is_explained_in_seconds():
 
 
 def test_a_missing_name_is_explained_even_in_an_edited_cell():
-    edited = ZOMBIES["reports"].replace("5000", "6000")
-    assert reasons(ZOMBIES["imports"], edited) == [
+    edited = REDRIVE["deadline"].replace("6000", "7000")
+    assert reasons(REDRIVE["imports"], edited) == [
         "This cell needs `policy` from a cell above, which hasn't run since Python started."
     ]
-    assert "`lesson`" in reasons(ZOMBIES["invoices"])[0]
+    assert "`lesson`" in reasons(REDRIVE["life"])[0]
 
 
 @pytest.mark.parametrize("mistake", ["print(my_queue)", "queue.complete('J9', 'J9:1')", "1 / 0"])
 def test_a_learners_own_mistake_is_left_alone(mistake):
-    before = zombies("imports", "a-polls")
+    before = redrive("imports", "redrive")
     assert reasons(*before, mistake) == [None]
-    assert reasons(*before, f"{ZOMBIES['a-polls']}\n{mistake}") == [None]
+    assert reasons(*before, f"{REDRIVE['redrive']}\n{mistake}") == [None]
 
 
 @pytest.mark.parametrize("name", IN_MEMORY)
 @pytest.mark.slow
 def test_every_cell_explains_itself_when_it_runs_twice_or_alone(name):
-    imports, *cells = cells_without_steps(name).values()
+    imports, *cells = code_cells(name).values()
     found = reasons(imports, *(source for source in cells for _ in range(2)))
     found += [why for source in cells for why in reasons(imports, source)]
     assert found

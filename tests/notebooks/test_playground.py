@@ -4,9 +4,8 @@ import re
 
 import lesson
 import pytest
-from lesson.cell_errors import _list_defined_names, describe_wrong_order
 
-from tests.notebooks.conftest import cells_without_steps, code_cells, read, run, run_to
+from tests.notebooks.conftest import code_cells, read, run, run_to
 from webui import create_app
 from webui.jupyter.proxy import LESSONS_VARIABLE
 from webui.own.watch import Watch
@@ -133,19 +132,3 @@ def test_the_invoice_waits_out_its_backoff_after_the_bank_is_back(press):
     assert attempts(session, "J2") == [("A", "expired"), *[("A", "failed")] * 3]
     press(["step"] * 10)
     assert attempts(session, "J2")[4:] == [("A", "succeeded")]
-
-
-@pytest.mark.parametrize("name", LESSONS)
-def test_in_an_older_copy_playing_disturbs_no_other_cell(name):
-    cells = cells_without_steps(name)
-    play = cells.pop("play")
-    others = list(cells.values())
-    assert not any(_list_defined_names(play) & _list_defined_names(source) for source in others)
-    assert describe_wrong_order(others) is None
-    assert describe_wrong_order([*others[:4], play, play, *others[4:]]) is None
-
-
-def test_a_lessons_page_shows_the_story_that_its_notebook_links_to():
-    shown = lesson.story_link("zombie")
-    assert shown.html.startswith('<a href="http://127.0.0.1:8000/scenarios/zombie"')
-    assert shown.essay == lesson.board("zombie").html

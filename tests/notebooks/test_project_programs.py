@@ -126,7 +126,9 @@ def test_the_store_does_what_the_store_of_the_checks_does(tmp_path):
 
     store = runpy.run_path(str(GIVEN / "store.py"))["Store"](str(tmp_path / "queue.db"))
     with closing(store.db):
-        assert set(dir(Disk([]))) - set(dir(store)) == {"image", "_bytes"}  # the grader's own
+        # A class gets `__annotations__` as soon as anything reads it, such as an earlier test.
+        missing = set(dir(Disk([]))) - set(dir(store)) - {"__annotations__"}
+        assert missing == {"image", "_bytes"}  # the grader's own
         assert use(store) == use(Disk([]))
 
 

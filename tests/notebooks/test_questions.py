@@ -8,60 +8,62 @@ import lesson  # type: ignore[import-not-found]
 import pytest
 from lesson.questions import FEEDBACK, Quiz  # type: ignore[import-not-found]
 
-NAME = "03/lease_end"
+NAME = "02/held"
 
 
-@pytest.mark.parametrize("guess", ["PENDING", "pending", " Pending "])
+@pytest.mark.parametrize("guess", ["nothing", "NOTHING", " Nothing "])
 def test_a_guess_is_only_recorded(guess) -> None:
     """A guess, right or wrong, is repeated and not judged, whatever its case and spaces."""
-    assert lesson.predict(NAME).guess(guess).text == "You guessed “PENDING”. Now run the next cell."
-    assert lesson.predict(NAME).guess("DEAD").text == "You guessed “DEAD”. Now run the next cell."
+    assert lesson.predict(NAME).guess(guess).text == "You guessed “nothing”. Now run the next cell."
+    assert lesson.predict(NAME).guess("the invoice").text == "You guessed “the invoice”. Now run the next cell."
 
 
 def test_the_experiment_says_whether_the_guess_held() -> None:
     """The reveal begins with the answer, then says what the guess assumed, then why it is different."""
-    assert lesson.reveal(NAME, "PENDING").text.startswith(
-        "The answer is “PENDING”. You didn't guess this time.\nThe queue can't"
+    assert lesson.reveal(NAME, "nothing").text.startswith(
+        "The answer is “nothing”. You didn't guess this time.\nTo the queue,"
     )
-    lesson.predict(NAME).guess("PENDING")
-    assert lesson.reveal(NAME, "PENDING").text.startswith(
-        "The answer is “PENDING”. That's what you guessed.\nThe queue can't"
+    lesson.predict(NAME).guess("nothing")
+    assert lesson.reveal(NAME, "nothing").text.startswith(
+        "The answer is “nothing”. That's what you guessed.\nTo the queue,"
     )
-    lesson.predict(NAME).guess("DEAD")
-    assert lesson.reveal(NAME, "PENDING").text.startswith(
-        "The answer is “PENDING”. You guessed “DEAD”. One attempt has failed"
+    lesson.predict(NAME).guess("the invoice")
+    assert lesson.reveal(NAME, "nothing").text.startswith(
+        "The answer is “nothing”. You guessed “the invoice”. You know that A has crashed"
     )
 
 
 def test_another_result_judges_no_guess() -> None:
     """Where the experiment shows something else than the lesson's answer, that is said, and nothing more."""
-    lesson.predict(NAME).guess("RUNNING")
-    shown = lesson.reveal(NAME, "RUNNING").text
-    assert shown.startswith("Your run's answer is “RUNNING”. The answer in the lesson as written is “PENDING”.")
+    lesson.predict(NAME).guess("the invoice")
+    shown = lesson.reveal(NAME, "the invoice").text
+    assert shown.startswith(
+        "Your run's answer is “the invoice”. The answer in the lesson as written is “nothing”."
+    )
     assert "guess" not in shown
 
 
 def test_what_is_no_option_is_no_guess() -> None:
     """It is answered with the options, and the guess before it stays."""
     asked = lesson.predict(NAME)
-    assert asked.guess("LOST").text == "“LOST” isn't one of the options: “RUNNING”, “PENDING”, “DEAD”."
+    assert asked.guess("LOST").text == "“LOST” isn't one of the options: “the invoice”, “nothing”."
     assert asked.said is None
 
 
 def test_a_question_that_is_asked_again_knows_what_was_said() -> None:
     """Running its cell once more keeps the guess."""
-    lesson.predict(NAME).guess("DEAD")
-    assert "You guessed “DEAD”" in repr(lesson.predict(NAME))
-    assert lesson.predict("03/report").said is None
+    lesson.predict(NAME).guess("the invoice")
+    assert "You guessed “the invoice”" in repr(lesson.predict(NAME))
+    assert lesson.predict("03/invoices").said is None
 
 
 def test_a_guess_outlives_a_restart_and_is_not_missed_again(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.setattr("lesson.progress._RECORDED_QUESTIONS", set())
-    lesson.predict(NAME).guess("DEAD")
+    lesson.predict(NAME).guess("the invoice")
     monkeypatch.setattr("lesson.questions._ANSWERS", {})
-    assert "You guessed “DEAD”" in lesson.reveal(NAME, "PENDING").text
+    assert "You guessed “the invoice”" in lesson.reveal(NAME, "nothing").text
     assert not (tmp_path / "answers/progress.json").exists()
     (tmp_path / "answers/.guesses.json").write_text("[1]")
     assert lesson.predict(NAME).said is None
@@ -70,8 +72,9 @@ def test_a_guess_outlives_a_restart_and_is_not_missed_again(tmp_path, monkeypatc
 def test_a_question_says_how_to_answer_without_buttons() -> None:
     """In a terminal a box shows question, options and the call that answers it."""
     assert repr(lesson.predict(NAME)) == (
-        "A's lease ends, and nobody has heard from A. Which state is J1 in? (“RUNNING”, “PENDING”, “DEAD”)\n"
-        'No guess yet. To answer: lesson.predict("03/lease_end").guess("RUNNING")'
+        "Worker A gets the only job, an invoice, and crashes while working on it. "
+        "Right after the crash, worker B polls. What does B get? (“the invoice”, “nothing”)\n"
+        'No guess yet. To answer: lesson.predict("02/held").guess("the invoice")'
     )
 
 
@@ -92,7 +95,7 @@ def test_questions_are_shown_and_never_run(monkeypatch: pytest.MonkeyPatch) -> N
 
 
 def every_question():
-    for path in sorted([*FEEDBACK.glob("*.toml"), *FEEDBACK.glob("released/*.toml")]):
+    for path in sorted(FEEDBACK.glob("*.toml")):
         for section, words in tomllib.loads(path.read_text(encoding="utf-8")).items():
             yield path, f"{path.stem.partition('_')[0]}/{section}", words
 
@@ -105,13 +108,7 @@ def test_every_wrong_answer_has_its_words() -> None:
         assert set(words["why"]) == set(options) - {answer}, name
         assert len(words.get("because", "").split()) <= 60, f"{name} explains too much at once"
         notebook = (FEEDBACK.parent / f"{path.stem}.ipynb").read_text(encoding="utf-8")
-        assert (f"{name}\\" in notebook) == (path.parent == FEEDBACK), f"{name} is in the wrong folder"
-
-
-def test_no_question_has_the_name_of_a_retired_one() -> None:
-    """An older copy would get the new question, and its experiment another answer."""
-    names = [name for _, name, _ in every_question()]
-    assert len(names) == len(set(names))
+        assert f"{name}\\" in notebook, f"no lesson asks {name}"
 
 
 def test_a_quiz_does_not_give_itself_away() -> None:
@@ -136,10 +133,10 @@ def test_the_right_answer_is_not_always_at_the_same_place() -> None:
 def test_a_click_is_a_guess() -> None:
     """A button for each option takes the guess, and what was recorded appears below, without a verdict."""
     question, row, reply = lesson.questions.buttons(lesson.predict(NAME)).children
-    assert "Which state is J1 in" in question.value
-    assert [button.description for button in row.children] == ["RUNNING", "PENDING", "DEAD"]
+    assert "What does B get" in question.value
+    assert [button.description for button in row.children] == ["the invoice", "nothing"]
     row.children[1].click()
-    assert lesson.predict(NAME).said == "PENDING"
+    assert lesson.predict(NAME).said == "nothing"
     assert "You guessed" in reply.value
     assert "✓" not in reply.value
 
@@ -155,7 +152,7 @@ def test_a_page_is_there_too_where_widgets_cannot_be_loaded(monkeypatch: pytest.
     question, _, picture, _ = displayed
     assert "If you don't see buttons" in question["text/html"]
     for kind in ("text/html", "text/plain"):
-        assert "Which state is J1 in?" in question[kind]
+        assert "What does B get?" in question[kind]
         assert "8 jobs" in picture[kind]
     assert "Run All Above Selected Cell" in picture["text/html"]
 

@@ -144,13 +144,17 @@ def test_a_forgotten_key_charges_again(in_order):
     [(True, "k", True, True), (True, "k", False, True), (False, "k", True, False), (True, None, False, False)],
 )
 def test_an_old_payment_needs_the_lookup_and_a_zombie_needs_the_key(has_lookup, key, is_forgotten, is_safe):
+    class Bank(lesson.Bank):
+        def has_charged(self):
+            return bool(self.charges)
+
     def pay(bank):
-        if not (has_lookup and bank.has_charged(17)):
+        if not (has_lookup and bank.has_charged()):
             bank.charge(17, key)
 
     @crash_test
     def pays_once(trial):
-        bank = trial.watch(lesson.Bank())
+        bank = trial.watch(Bank())
         report = trial.watch((reports := []).append, "report")
         trial.run(lambda: report(pay(bank)), retry=not is_forgotten)
         if not reports:  # a dead letter

@@ -12,7 +12,7 @@ from jobqueue.simulation import SCENARIOS, Habits, World, run
 from jobqueue.simulation.drawing.lanes import places_of
 from jobqueue.simulation.drawing.time_axis import Lane, Line, Row, TimeAxis, width_of
 from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
-from jobqueue.simulation.timeline import Bar, Gap, Mark, Rest, Timeline, Wait
+from jobqueue.simulation.timeline import Bar, Gap, Mark, Rest, Timeline
 from jobqueue.simulation.timeline_text import timeline_text
 from tests.simulation.worlds import mails, played, world
 
@@ -287,14 +287,6 @@ def test_attempts_that_touch_share_a_lane_and_those_that_overlap_do_not() -> Non
     bars = [Bar("A", "J1", 1, "", start, 9000, end) for start, end in ((0, 1000), (1000, 2000), (1999, 3000))]
     timeline = Timeline(("A",), tuple(bars), (), (), now=3000, begin=0, end=3000)
     assert [place for _, place in places_of(timeline)] == [("A", 0), ("A", 0), ("A", 1)]
-
-
-def test_the_longest_wait_gets_the_bracket() -> None:
-    waits = [Wait("J1", 0, 1000), Wait("J2", 0, 20_000), Wait("J3", 0, 3000)]
-    root = parsed(TimelinePicture(played("zombie").timeline(), waits=waits).svg())
-    assert [element.text for element in root.iter() if "tl-on tl-mark" in element.get("class", "")] == [
-        "J2 waits 20.0 s"
-    ]
 
 
 def test_two_labels_do_not_share_the_gap_between_their_lines() -> None:

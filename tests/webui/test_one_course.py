@@ -11,7 +11,7 @@ import pytest
 
 from exercises.course import IDEAS, OWN_QUEUE_ID
 from exercises.grader.judging.catalogue import find
-from exercises.grader.progress.built import DIGESTS, SOLVED, SOLVED_EIGHT, digest
+from exercises.grader.progress.built import DIGESTS, SOLVED_EIGHT, SOLVED_SEVEN, digest
 from exercises.grader.progress.outlook import outlook
 from exercises.grader.progress.progress_file import Progress
 from tests.stored.samples import KEPT
@@ -220,22 +220,6 @@ def test_the_map_has_a_row_for_tasks_6_and_7_and_one_for_the_finale(own):
     assert 'Shortcut: <a href="/lessons/14_your_queue_for_real">' in finale
 
 
-@pytest.mark.parametrize(
-    ("before", "after", "stays"),
-    [
-        ("", "", False),
-        ("", "\n\n### From your teacher\n\n- [ex51 rate limit](ex51_rate_limit.ipynb)", False),
-        ("", "\nMy own note.", True),
-        ("My own note.\n", "", True),
-    ],
-)
-def test_the_contents_of_0_9_0_are_replaced_unless_they_were_edited(before, after, stays):
-    old = json.loads((KEPT / "b2507f08/contents.json").read_text(encoding="utf-8"))
-    old["cells"][0]["source"] = before + old["cells"][0]["source"] + after
-    Path("00_contents.ipynb").write_text(json.dumps(old), encoding="utf-8")
-    assert (contents() == old["cells"][0]["source"]) is stays
-
-
 # -- the last screen --------------------------------------------------------------------------------------
 
 
@@ -265,7 +249,7 @@ def test_the_last_screen_says_whether_the_worker_as_it_is_has_passed(worker, has
     save("..14")
     project = Path("answers/my-queue")
     project.mkdir()
-    (project / DIGESTS).write_text(json.dumps({SOLVED: digest("solved")}), encoding="utf-8")
+    (project / DIGESTS).write_text(json.dumps({SOLVED_SEVEN: digest("solved")}), encoding="utf-8")
     if worker:
         (project / "worker.py").write_text(worker, encoding="utf-8")
     said = jobkit("progress")
@@ -282,7 +266,7 @@ def test_the_last_screen_sums_up_only_what_has_passed(own, monkeypatch):
     assert continues_with(own) == "/lessons/14_your_queue_for_real"
 
 
-@pytest.mark.parametrize(("record", "rounds"), [(SOLVED, 7), (SOLVED_EIGHT, 8)])
+@pytest.mark.parametrize(("record", "rounds"), [(SOLVED_SEVEN, 7), (SOLVED_EIGHT, 8)])
 def test_the_last_screen_leads_to_the_learners_own_readme(own, monkeypatch, record, rounds):
     save("..14")
     project = Path("answers/my-queue")

@@ -9,17 +9,17 @@ from typing import NamedTuple
 from exercises.course import PATHS, PAY_ONCE, QUEUE_IDS, WHOLE_COURSE, task_words
 from exercises.grader.judging.answers import PROJECT
 from exercises.grader.judging.catalogue import Exercise, load_valid_exercises
-from exercises.grader.progress.outlook import group_exercise_folders, steps_of
+from exercises.grader.progress.outlook import group_exercise_folders
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.installation import jobkit
 
 WORKER = "worker.py"
 DIGESTS = ".written.json"
 """The file in lesson 14's project that has the digest of each file as the lesson last wrote it."""
-SOLVED = "solved"
-"""The key in that file for the digest of the worker that last passed the first seven rounds."""
 SOLVED_EIGHT = "solved_eight"
-"""The key for the worker that last passed all eight rounds. Older copies of the lesson play only seven."""
+"""The key in that file for the digest of the worker that last passed all eight rounds of the puzzle."""
+SOLVED_SEVEN = "solved"
+"""The key for a worker that passed only the first seven rounds. It's only read, from stored projects."""
 
 
 class BuiltWork(NamedTuple):
@@ -57,14 +57,14 @@ def digest(text: str) -> str:
 
 
 def has_solved_worker(project: Path) -> bool:
-    """Return whether the project's current worker.py has solved either version of lesson 14's puzzle."""
+    """Return whether the project's current worker.py has solved lesson 14's puzzle."""
     return count_puzzle_rounds_won(project) > 0
 
 
 def count_puzzle_rounds_won(project: Path) -> int:
     """Return how many rounds of lesson 14's puzzle the project's current worker.py has won.
 
-    The puzzle has a version with 7 rounds and one with 8. The result is 0 if this worker.py has solved neither.
+    The result is 8, or 7 for a stored pass of seven rounds, or else 0.
     """
     digests = _read_saved_file_hashes(project)
     try:
@@ -73,18 +73,18 @@ def count_puzzle_rounds_won(project: Path) -> int:
         return 0
     if digests.get(SOLVED_EIGHT) == worker:
         return 8
-    return 7 if digests.get(SOLVED) == worker else 0
+    return 7 if digests.get(SOLVED_SEVEN) == worker else 0
 
 
 def count_most_puzzle_rounds_won(project: Path) -> int:
     """Return the most rounds of lesson 14's puzzle that any version of the project's worker.py has won.
 
-    The puzzle has a version with 7 rounds and one with 8. The result is 0 if neither was solved.
+    The result is 8, or 7 for a stored pass of seven rounds, or else 0.
     """
     digests = _read_saved_file_hashes(project)
     if SOLVED_EIGHT in digests:
         return 8
-    return 7 if SOLVED in digests else 0
+    return 7 if SOLVED_SEVEN in digests else 0
 
 
 def _read_saved_file_hashes(project: Path) -> dict[str, str]:
@@ -110,7 +110,7 @@ def _describe_passed_work(exercise: Exercise, progress: Progress) -> str:
     """
     if exercise.id not in QUEUE_IDS.values():
         return exercise.title if progress.has_passed(exercise.id) else ""
-    steps = [step for step in steps_of(PATHS[WHOLE_COURSE]) if step.exercise == exercise.short]
+    steps = [step for step in PATHS[WHOLE_COURSE].steps if step.exercise == exercise.short]
     done = [step.task for step in steps if progress.has_done(step)]
     numbers = [task for task in done if isinstance(task, int)]
     if not numbers:

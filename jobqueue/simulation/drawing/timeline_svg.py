@@ -18,7 +18,7 @@ from jobqueue.simulation.drawing.rows import Flag, Row
 from jobqueue.simulation.drawing.svg import tag
 from jobqueue.simulation.drawing.time_axis import TimeAxis
 from jobqueue.simulation.drawing.time_axis_style import STYLE
-from jobqueue.simulation.timeline import Cap, Timeline, Wait
+from jobqueue.simulation.timeline import Cap, Timeline
 from jobqueue.simulation.units import seconds
 
 _REPORT_VERBS = {"refused": "is rejected", "believed": "is accepted"}
@@ -36,7 +36,6 @@ class TimelinePicture:
         standalone: include a style sheet and a background, as a separate file needs.
         width: the width of `svg`; `html` fills any width.
         caps: each job's band or tenant label and its color, by job id.
-        waits: periods in which jobs waited; the longest gets a bracket.
         flags: further marks.
     """
 
@@ -47,14 +46,12 @@ class TimelinePicture:
         standalone: bool = False,
         width: int = 920,
         caps: Mapping[str, Cap] | None = None,
-        waits: Sequence[Wait] = (),
         flags: Sequence[Flag] = (),
     ) -> None:
         self._timeline = timeline
         self._standalone = standalone
         self._width = width
         self._caps = caps or {}
-        self._waits = waits
         self._flags = flags
 
     def svg(self) -> str:
@@ -71,30 +68,17 @@ class TimelinePicture:
     _repr_html_ = html  # what Jupyter calls to show an object
 
     def summary(self) -> str:
-        """Describe the timeline's attempts, zombies' reports and waiting periods for screen readers."""
+        """Describe the timeline's attempts and zombies' reports for screen readers."""
         timeline = self._timeline
         parts = [bar_words(bar) for bar in timeline.bars] or ["no job has been delivered yet"]
         reports = [mark for mark in timeline.marks if mark.kind in _REPORT_VERBS]
         parts += [f"{mark.worker} {_REPORT_VERBS[mark.kind]} at {seconds(mark.at)}" for mark in reports]
-        parts += [self.wait_words(wait) for wait in self._waits]
 
         if timeline.begin == 0 and timeline.end >= timeline.now:
             period = f"until {seconds(timeline.now)}"
         else:
             period = f"from {seconds(timeline.begin)} to {seconds(timeline.end)}"
         return f"Timeline {period}: {'; '.join(parts)}"
-
-    def wait_words(self, wait: Wait) -> str:
-        """Return a phrase that says how long a job waited, or that it's still waiting."""
-        who = wait.job_id
-        if cap := self._caps.get(wait.job_id):
-            who += f" ({cap.word})"
-        verb = "is still waiting after" if wait.end is None else "waits"
-        return f"{who} {verb} {seconds(self._measure_wait_millis(wait))}"
-
-    def _measure_wait_millis(self, wait: Wait) -> int:
-        end = self._timeline.now if wait.end is None else wait.end
-        return end - wait.start
 
     def _build_axis_and_row(self) -> tuple[TimeAxis, Row]:
         timeline = self._timeline
@@ -106,13 +90,4 @@ class TimelinePicture:
         else:
             lanes = list(worker_lanes(timeline, self._caps).values())
         row = Row([*lanes, *outside], flags=list(self._flags))
-
-        if self._waits:
-            longest = max(
-                reversed(self._waits), key=self._measure_wait_millis
-            )  # the last, if several are as long
-            length = self._measure_wait_millis(longest)
-            # The long wording comes first, and the short one is used if that doesn't fit.
-            words = (self.wait_words(longest), f"waits {seconds(length)}")
-            row.flags.append(Flag(longest.start, longest.start + length, words))
         return TimeAxis([row], timeline.end, timeline.begin), row

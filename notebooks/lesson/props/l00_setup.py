@@ -34,19 +34,15 @@ class Finding(NamedTuple):
 
 def problems() -> Shown | None:
     """Return the installation report if a requirement of the lessons is missing, or else None."""
-    return installed() if any(finding.found is None for finding in look()) else None
-
-
-def installed() -> Shown:
-    """Return a report on whether each requirement of the lessons is installed, with advice if it isn't."""
     findings = look()
     missing = [finding for finding in findings if finding.found is None]
-    ending = (
-        "Everything is installed." if not missing else f"{len(missing)} of {len(findings)} missing: see above."
-    )
+    if not missing:
+        return None
+
+    ending = f"{len(missing)} of {len(findings)} missing: see above."
     text = "\n".join([*map(_format_finding_line, findings), ending])
     rows = tag("table", raw="".join(map(_render_finding_row, findings)), style="margin:0")
-    return Shown(card([rows, tag("b", ending)], right=not missing), text, essay="")
+    return Shown(card([rows, tag("b", ending)], right=False), text, essay="")
 
 
 def look() -> list[Finding]:

@@ -19,9 +19,7 @@ from lesson.kernel import not_in_browser
 
 
 class ThreadCalls:
-    """Threads that each call one method of the same new object, with their own name as its argument.
-
-    `ThreadCalls(Queue, "poll", "AB")` has two threads, which call `poll("A")` and `poll("B")` on one `Queue()`.
+    """Two threads, which call `poll("A")` and `poll("B")` on the same new object of a class.
 
     Attributes:
         runner: runs the threads by a schedule.
@@ -29,13 +27,13 @@ class ThreadCalls:
         source_lines: the lines of the cell that defines the method, even if the method is inherited.
     """
 
-    def __init__(self, kind: type, method: str, threads: str) -> None:
+    def __init__(self, kind: Any) -> None:
         not_in_browser("threads")  # raises in a browser's Python, which has none
         method_codes = []  # the code in which the search interrupts a thread
         for base in kind.__mro__:
             method_codes += [part.__code__ for part in vars(base).values() if isinstance(part, FunctionType)]
 
-        planned = {name: [{"method": method, "args": [name]}] for name in threads}
+        planned = {name: [{"method": "poll", "args": [name]}] for name in "AB"}
         self.runner = RaceRunner(
             make=kind,
             calls=planned,
@@ -44,9 +42,9 @@ class ThreadCalls:
             is_immutable=lambda _: False,
             error_reply=_encode_raised_error,
         )
-        calls = {name: (Call(words=f"{method}({name!r})", method=method, args=(name,)),) for name in threads}
+        calls = {name: (Call(words=f"poll({name!r})", method="poll", args=(name,)),) for name in "AB"}
         self.test = RaceTest(kind.__name__, calls)
-        self.source_lines = linecache.getlines(getattr(kind, method).__code__.co_filename)
+        self.source_lines = linecache.getlines(kind.poll.__code__.co_filename)
 
 
 def _encode_return_value(value: object) -> dict[str, Any]:

@@ -35,8 +35,8 @@ class Race:
     `found` describes the threads' wrong results, and is "" if the search found none.
     """
 
-    def __init__(self, kind: type, call: str, threads: str) -> None:
-        self._calls = ThreadCalls(kind, call, threads)
+    def __init__(self, kind: type) -> None:
+        self._calls = ThreadCalls(kind)
         self._failing: Outcome | None = None
         self.found = ""
         self.is_undecided = False  # if the search can't judge the class, `found` says why
@@ -89,17 +89,15 @@ def _describe_interruption(outcome: Outcome) -> str:
     return "never"
 
 
-def race(kind: type, call: str = "poll", threads: str = "AB") -> Race:
-    """Search for a race condition between threads that call the same method of a new object.
+def race(kind: type) -> Race:
+    """Search for a race condition between threads A and B, which both call `poll` on a new object.
 
     The search tries the interleavings of those calls.
 
     Args:
         kind: the class; an object is made without arguments, and each thread passes its own name.
-        call: the method that all threads call at the same time.
-        threads: their names, one letter each.
     """
-    return Race(kind, call, threads)
+    return Race(kind)
 
 
 def _try_all_schedules(calls: ThreadCalls) -> tuple[list[Outcome], int]:
@@ -128,13 +126,13 @@ def _find_first_wrong_outcome(outcomes: Sequence[Outcome]) -> Outcome | None:
     return None
 
 
-def meeting(kind: type, step: int, call: str = "poll") -> Shown:
+def meeting(kind: type, step: int) -> Shown:
     """Show the interleaving in which thread A runs `step` steps, B makes its whole call, and A finishes."""
-    calls = ThreadCalls(kind, call, "AB")
+    calls = ThreadCalls(kind)
     moments: Moments = {}
     with patched():
         calls.runner.run(Schedule("AB"))  # a warm-up: some Pythons set up their tracing in the first run
-        calls.runner.make = lambda: make_watched(kind, call, moments)
+        calls.runner.make = lambda: make_watched(kind, moments)
         outcome = calls.runner.run(Schedule("AB", (ThreadStep("A", step),)), watch=True)
     is_safe = not has_hang_error_or_duplicate(outcome)
     if is_safe and has_only_none_results(outcome):
@@ -147,7 +145,7 @@ def meeting(kind: type, step: int, call: str = "poll") -> Shown:
     return show_trace(message, calls, outcome, show_values(moments), right=is_safe)
 
 
-def two_threads(kind: type, call: str = "poll") -> Shown:
+def two_threads(kind: type) -> Shown:
     """Draw the attributes of a new object of this class, beside the two threads that will call it."""
     rows = []  # as `setup` takes them: an icon, a title, and boxes
     for name, value in vars(kind()).items():
@@ -155,5 +153,5 @@ def two_threads(kind: type, call: str = "poll") -> Shown:
             rows.append(["invoice", f"self.{name}", *([f"ready: {item}" for item in value] or ["empty"])])
         else:
             rows.append(["store", f"self.{name}", "free" if hasattr(value, "acquire") else str(value)])
-    threads = [["polls", f"Thread {name} calls {call}", "and can be interrupted anywhere"] for name in "AB"]
+    threads = [["polls", f"Thread {name} calls poll", "and can be interrupted anywhere"] for name in "AB"]
     return setup({"titles": ["Shared by both threads", "At the same time"], "left": rows, "right": threads})

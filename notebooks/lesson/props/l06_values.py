@@ -2,6 +2,7 @@
 
 import sys
 from types import FrameType, SimpleNamespace
+from typing import Any
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown
@@ -13,12 +14,12 @@ Moments = dict[str, dict[str, str]]
 """For each moment, such as "B starts", the values by name, such as {"self.owner": "{}"}."""
 
 
-def make_watched(kind: type, call: str, moments: Moments) -> SimpleNamespace:
-    """Return a stand-in for a new `kind()`, whose method `call` adds to `moments` when it starts and finishes.
+def make_watched(kind: Any, moments: Moments) -> SimpleNamespace:
+    """Return a stand-in for a new `kind()`, whose `poll` adds to `moments` when it starts and finishes.
 
     Each moment has thread A's local variables and the object's attributes. A must be the first to start.
     """
-    method = getattr(kind(), call)
+    poll = kind().poll
     frames: dict[str, FrameType] = {}
 
     def call_and_record(thread: str) -> object:
@@ -28,11 +29,11 @@ def make_watched(kind: type, call: str, moments: Moments) -> SimpleNamespace:
 
         sys.setprofile(record)  # only for this thread; the race finder already uses the trace function
         try:
-            return method(thread)
+            return poll(thread)
         finally:
             sys.setprofile(None)
 
-    return SimpleNamespace(**{call: call_and_record})
+    return SimpleNamespace(poll=call_and_record)
 
 
 def _read_values(frame: FrameType) -> dict[str, str]:

@@ -11,11 +11,11 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from jobqueue.simulation.drawing.svg import PALETTE, tag
+from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
 from lesson.cell_errors import LessonError
 from lesson.display import Shown, card, coloured
 from lesson.kernel import not_in_browser, status_line
 from lesson.slider import Drag
-from lesson.views import drawn
 
 if TYPE_CHECKING:
     from webui.compare.outcome import Run
@@ -50,13 +50,10 @@ class RealRun(Shown):
     `outcome` is its short result, such as "lost".
     """
 
-    def __init__(self, run: "Run", guess: str | None = None) -> None:
+    def __init__(self, run: "Run") -> None:
         run = _name_first_worker_a(run)
         self.outcome = run.outcome
-        is_right = None if guess is None else guess == run.outcome
         summary = run.summary()
-        if guess is not None:
-            summary += " That's what you guessed." if is_right else f" You guessed “{guess}”."
 
         journal = "\n".join(run.sentence(line) for line in run.lines)
         setup = f"{run.title}.\n{run.source}"
@@ -67,13 +64,13 @@ class RealRun(Shown):
         )
         parts = [
             tag("b", _format_short_title(run)),
-            drawn(run.timeline(), events=(), by="", follow=()).html(),
+            TimelinePicture(run.timeline(), standalone=True).html(),
             tag("div", summary),
             tag("details", raw=tag("summary", "What happened") + tag("pre", journal, style=_LISTING)),
             tag("details", raw=tag("summary", "The task that ran") + real_task(run.system).html),
             tag("details", raw=tag("summary", origin) + tag("small", setup, style="white-space:pre-line")),
         ]
-        super().__init__(card(parts, right=is_right), f"{run.title}\n{summary}\n{run.source}")
+        super().__init__(card(parts), f"{run.title}\n{summary}\n{run.source}")
 
 
 class NoRun(Shown):
@@ -85,9 +82,7 @@ class NoRun(Shown):
         super().__init__(card([tag("div", why, style="white-space:pre-line")], right=False), why)
 
 
-def real_run(
-    system: str, story: str, *, safer: bool = False, guess: str | None = None, **settings: bool | int
-) -> RealRun | NoRun:
+def real_run(system: str, story: str, *, safer: bool = False, **settings: bool | int) -> RealRun | NoRun:
     """Run a failure experiment on a real queue, which takes up to about 20 s.
 
     If that queue system isn't installed, show a recording.
@@ -96,17 +91,14 @@ def real_run(
         system: "celery", "rq", "dramatiq", "huey", "sqs" or "jobkit".
         story: "crash", "zombie", "slow", "delayed" or "poison".
         safer: use the settings that people usually choose so as not to lose jobs.
-        guess: the outcome that you expect.
         settings: changes to the system's settings.
     """
     not_in_browser("processes")
-    from webui.compare import outcome, recorded, systems  # noqa: PLC0415
+    from webui.compare import recorded, systems  # noqa: PLC0415
 
     with _reraise_as_wrong_choice():  # before the long run
         systems.find("system", system.lower(), systems.SYSTEMS).settings(settings, safer=safer)
         systems.find("experiment", story, systems.STORIES)
-        if guess is not None:
-            systems.find("outcome", guess, outcome.OUTCOMES)
     try:
         with status_line() as say:
             run = recorded.live_or_recorded(system.lower(), story, settings, safer=safer, progress=say)
@@ -114,7 +106,7 @@ def real_run(
         return NoRun(
             "\n".join([str(error), "These runs are recorded:", *_format_recorded_calls(system.lower(), story)])
         )
-    return RealRun(run, guess)
+    return RealRun(run)
 
 
 def real_task(system: str) -> Shown:

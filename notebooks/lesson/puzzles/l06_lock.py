@@ -14,7 +14,7 @@ def play(kind: Any) -> Iterator[Round]:
     Without threads, a typo is reported with its line.
     """
     times_locked = _check_single_threaded_polls(kind)
-    race = Race(kind, "poll", "AB")
+    race = Race(kind)
     if race.is_undecided:
         raise Stop(f"{race.found.rstrip('.')}. Use self.lock, the lock that __init__() creates.")
     if race.got_nothing:

@@ -1,84 +1,11 @@
-"""A learner's own queue is compared with the kit's; the small one that they change keeps the same rules."""
+"""The small queue that a learner changes keeps the same rules as the kit's."""
 
 import re
-from xml.etree import ElementTree as ET
 
 import lesson  # type: ignore[import-not-found]
 import pytest
 
-from tests.notebooks.conftest import Session
-
-CASES = {"nothing left": (5, 5), "some left": (9, 5), "a list": ([4], 1)}
-
-
-def left(until, now):
-    """What is right here: how much is left; of a list, how many."""
-    return len(until) if isinstance(until, list) else until - now
-
-
-def shown(answer):
-    return lesson.own(answer, left, CASES).text
-
-
-def test_an_empty_function_is_not_written_yet() -> None:
-    """A starter that returns None everywhere is neither right nor wrong."""
-    assert shown(lambda *_: ...).startswith("✗ Not yet.")
-    assert shown(lambda *_: None) == (
-        "Not written yet. Fill in your function above, run its cell, and then run this one again."
-    )
-
-
-def test_a_right_function_is_praised() -> None:
-    """All cases as the queue says: the number of cases is shown."""
-    assert shown(left) == "✓ All 3 cases match the queue. Well done."
-
-
-def test_the_first_difference_is_shown() -> None:
-    """The case, the call, both results, and how many were right before."""
-
-    def mine(*_):
-        return 0
-
-    assert shown(mine) == (
-        "✗ Not yet. Case “some left”:\nYours: mine(9, 5) returns 0.\n"
-        "The real queue gives: 4.\nThat's case 2 of 3."
-    )
-
-
-def test_an_exception_is_a_sentence() -> None:
-    """For a function that raises, the report says where and with what, and there is no traceback."""
-    said = shown(lambda until, now: 1 // (until - now)).splitlines()
-    assert said[0] == "✗ Not yet. Case “nothing left”:"
-    assert "stops with ZeroDivisionError" in said[1]
-
-
-def test_none_in_one_case_is_a_wrong_answer() -> None:
-    """Only a function that returns None for all cases is not written; one hole is a difference."""
-    assert "returns None" in shown(lambda until, now: 0 if until == now else None)
-
-
-@pytest.mark.parametrize("wrong", [0.0, False, "0"])
-def test_an_equal_value_of_another_type_is_no_match(wrong) -> None:
-    """0.0, False and "0" are not the integer 0: an instant is an int."""
-    assert f"returns {wrong!r}" in shown(lambda *_: wrong)
-
-
-def test_arguments_can_be_changed_without_harm() -> None:
-    """Each side gets its own copy, so that a function that sorts or pops its list spoils nothing."""
-
-    def popping(until, now):
-        return 1 if isinstance(until, list) and until.pop() else left(until, now)
-
-    assert shown(popping) == shown(popping) == "✓ All 3 cases match the queue. Well done."
-    assert CASES["a list"] == ([4], 1)
-
-
-def test_what_is_shown_is_text() -> None:
-    """Whatever a function returns is shown on the page and never run."""
-    html = lesson.own(lambda *_: "<script>", left, CASES).html
-    assert "<script" not in html
-    ET.fromstring(html)  # noqa: S314 - our own
-
+from tests.notebooks.conftest import Session, facts
 
 NIGHT = [(0, "submit"), (0, "submit"), (0, "poll", "A", 5000), (0, "poll", "B", 9000)]
 
@@ -90,10 +17,6 @@ def reported(*acts):
     for now, call, *arguments in acts:
         getattr(queue, call)(now, *arguments)
     return [(at, kind, job, worker, generation) for _, at, kind, job, worker, _, generation in facts(queue.log)]
-
-
-def facts(source):
-    return [tuple(fact) for fact in lesson.facts(source)]
 
 
 def expected(name: str):
@@ -163,14 +86,9 @@ def test_a_rule_that_makes_no_sense_is_a_sentence(rule: str, nonsense, said: str
 @pytest.mark.parametrize(
     ("body", "words"), [("while True: pass", "an endless loop"), ("time.sleep(3600)", "you can't sleep here")]
 )
-@pytest.mark.parametrize(
-    "call",
-    [
-        "lesson.own(mine, max, {'any': (1, 2)})",
-        "lesson.play(type('Mine', (lesson.TinyQueue,), {'rank': mine}), [(0, 'submit'), (0, 'poll', 'A', 9)])",
-    ],
-)
-def test_an_endless_loop_or_a_sleep_is_stopped_with_its_line(call, body, words):
+def test_an_endless_loop_or_a_sleep_is_stopped_with_its_line(body, words):
+    kind = "type('Mine', (lesson.TinyQueue,), {'rank': mine})"
+    call = f"lesson.play({kind}, [(0, 'submit'), (0, 'poll', 'A', 9)])"
     session = Session()
     session.run("cell", f"import time, lesson\ndef mine(*_):\n    {body}\n{call}")
     assert f"Line 3, “{body}”" in session.text("cell")
