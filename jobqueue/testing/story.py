@@ -48,7 +48,7 @@ TAKES = "takes"  # the start of the line on which a worker gets a job
 FAILS = "fails"  # the start of the line on which a worker reports an error
 FREEZES = "freezes; its lease expires"
 CRASHES_BEFORE_REPORT = "crashes before it reports"
-REJECTED = "reports, and is refused"
+REJECTED = "reports, and is rejected"
 
 RAISES = "raises"
 """The start of the outcome of a step that raised an error."""
@@ -123,14 +123,6 @@ class Line:
     has_doubtful_error: bool = False
     content_hash: int | None = None
     taken_job: str = ""
-
-    @property
-    def shown_words(self) -> str:
-        """The text that a report shows for this line.
-
-        It differs from `words` only for `REJECTED`, whose value must not change.
-        """
-        return "reports, and is rejected" if self.words == REJECTED else self.words
 
     def is_same_attempt(self, other: "Line") -> bool:
         """Return whether both lines belong to one attempt at one job."""

@@ -119,7 +119,7 @@ def _choose_visible_indexes(lines: list[Line], repeated: Container[Line]) -> set
 
 
 def _format_line(line: Line, repeated: Container[Line]) -> str:
-    parts = [truncate(text, _MAX_CALL_LENGTH, "...") for text in (line.shown_words, line.outcome) if text]
+    parts = [truncate(text, _MAX_CALL_LENGTH, "...") for text in (line.words, line.outcome) if text]
     if line.error_class:
         parts.append(f"({line.error_class})")
     if line in repeated:

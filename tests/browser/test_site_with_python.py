@@ -174,8 +174,7 @@ def test_after_a_new_version_is_published_no_old_script_meets_its_python(visitor
         lab.get_by_role("button", name="Play in your browser").click()
         expect(lab.locator("#python")).to_be_hidden(**STARTED)
         post = "address => fetch(address, {method: 'POST'}).then(reply => reply.status)"
-        for old_page in (page, editor):  # the second names no version, like a page of release 0.8.0
-            assert old_page.evaluate(post, f"{top}/play/moves.html") == 409
+        assert page.evaluate(post, f"{top}/play/moves.html") == 409
 
         editor.context.new_cdp_session(editor).send("Network.clearBrowserCache")
         editor.evaluate("python.onerror({message: 'a crash'})")

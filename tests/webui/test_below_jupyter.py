@@ -111,17 +111,16 @@ def test_a_log_of_the_headers_does_not_get_the_key(learner, key, home):
 
 
 @pytest.mark.parametrize(
-    ("version", "settings", "serves", "warns"),
+    ("version", "serves", "warns"),
     [
-        ("4.6.0", {}, True, False),
-        ("4.10.0", {}, True, False),
-        ("4.5.0", {}, False, True),
-        ("4.6.0", {"webui.jupyter.server_extension": False}, False, False),
+        ("4.6.0", True, False),
+        ("4.10.0", True, False),
+        ("4.5.0", False, True),
     ],
 )
-def test_an_old_proxy_or_the_released_setting_leaves_the_shared_board(version, settings, serves, warns):
+def test_an_old_proxy_leaves_the_shared_board(version, serves, warns):
     manager = ExtensionManager()
-    manager.from_jpserver_extensions({"jupyter_server_proxy": True, **settings})
+    manager.from_jpserver_extensions({"jupyter_server_proxy": True})
     manager.extensions["jupyter_server_proxy"].version = version
     server = MagicMock(extension_manager=manager, root_dir="/home/ada", base_url="/")
     with patch.dict(os.environ):

@@ -31,7 +31,7 @@ OF_PAGE = {
     "texts.lesson": "03_zombies_and_fencing",
     "texts.exercise": "ex03",
     "texts.starter": "ex03",
-    "manual.page": "docs/limits",
+    "manual.page": "docs/reference/limits",
     "drawers.drawer": "log",
     "drawers.worker_card": "A",
 }
@@ -43,7 +43,7 @@ def urls(app: Flask, board: BoardClient, method: str) -> list[str]:
     adapter = app.url_map.bind("localhost")
     found = []
     for rule in app.url_map.iter_rules():
-        if method in (rule.methods or set()) and not rule.endpoint.startswith("released."):  # only redirects
+        if method in (rule.methods or set()) and rule.endpoint != "pages.first_link":  # it only redirects
             fill = FILL | {"code": board.board.code, "name": OF_PAGE.get(rule.endpoint, "zombie")}
             found.append(adapter.build(rule.endpoint, {name: fill[name] for name in rule.arguments}))
     return found

@@ -115,7 +115,7 @@ def _format_report_row(line: Line, width: int) -> str:
     worker = f"{indent}{line.worker}  "
     outcome = truncate(line.outcome, MAX_OUTCOME_CHARS, "...")
 
-    words = line.shown_words
+    words = line.words
     room = width - len(worker) - len(outcome) - 1
     if len(words) > room:
         tail = room // 3

@@ -51,10 +51,9 @@ export function serve(kit) {
   });
 }
 
-/** Return whether another version's script has sent a request. Those up to release 0.8.0 name no version. */
-function isFromAnotherVersion({ headers, method, mode }) {
-  if (headers.has(VERSION_HEADER)) return headers.get(VERSION_HEADER) !== STATIC;
-  return method === "POST" && mode !== "navigate";
+/** Return whether another version's script has sent a request. */
+function isFromAnotherVersion({ headers }) {
+  return headers.has(VERSION_HEADER) && headers.get(VERSION_HEADER) !== STATIC;
 }
 
 /** Return the page for an address without a file. It can stand in any folder, so it needs a base. */
