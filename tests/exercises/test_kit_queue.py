@@ -162,6 +162,12 @@ def test_check_says_that_the_zero_is_for_copying(name, has_offer):
     assert "verify" not in jobkit("check --in-cell", exit_code=1)
 
 
+def test_check_does_not_name_the_way_if_a_teacher_has_replaced_part_two():
+    shutil.copytree(find("ex01").folder, "mine/ex19_other")
+    PART_ONE.path.write_text(EX18.text("solution.py"))
+    assert OFFER not in jobkit("check ex18 --exercises mine", exit_code=1)
+
+
 @pytest.mark.parametrize("moved", ["answer", "progress"])
 def test_the_skip_moves_to_another_computer(moved):
     kit_queue = start_from_kit()

@@ -118,6 +118,15 @@ def test_a_folder_without_exercises_or_with_one_of_the_kits_numbers_is_named(tmp
     assert "have the same number" in jobkit("list", "--exercises", tmp_path).output
 
 
+@pytest.mark.weekly
+def test_a_teachers_ex18_takes_the_place_of_the_kits(own, tmp_path):
+    shutil.copytree(own / "ex51_rate_limit", tmp_path / "ex18_rate_limit")
+    listed = jobkit("list", "--exercises", tmp_path)
+    assert listed.exit_code == 0
+    assert "ex18" in listed.output
+    assert "Build your own queue" not in listed.output
+
+
 # Stands for Gradescope's Python 3.10: too old, but its pip can install uv, which brings a newer one.
 OLD_PYTHON = """#!/bin/sh
 [ "$1 $2" = "-m pip" ] || exit 1

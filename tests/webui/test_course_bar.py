@@ -131,9 +131,9 @@ def test_the_learners_queue_has_its_bar_on_a_path_without_tasks(own):
     assert steps_in(own.get("/build").text) == PART_ONE.replace("Task 1", "[Task 1]")
 
 
-def test_a_teachers_exercise_has_only_its_tasks(own, monkeypatch):
-    add_teachers_exercise(monkeypatch, "ex51_mine")
-    assert re.fullmatch(r"\[Task 1](\|Task \d)+", steps_in(own.get("/build?exercise=ex51").text))
+def test_a_teachers_exercise_has_only_its_tasks_even_with_the_number_of_the_kits(own, monkeypatch):
+    add_teachers_exercise(monkeypatch, "ex18_mine")
+    assert re.fullmatch(r"\[Task 1](\|Task \d)+", steps_in(own.get("/build?exercise=ex18").text))
 
 
 def test_a_damaged_progress_file_leaves_a_bar_without_ticks():

@@ -17,6 +17,7 @@ from tests.exercises.grown_queue_stages import after_task
 from tests.stored.samples import KEPT
 from tests.webui.course_steps import (
     FIRST_PATH,
+    add_teachers_exercise,
     build_up_to,
     continues_with,
     ending,
@@ -230,6 +231,25 @@ def test_a_part_of_the_queue_leads_on_the_same_on_any_path(own, done, number):
     own.post("/progress/path", data={"path": "safe"})
     build_up_to(None, done)
     assert after_pass(Progress.read(Path()), find(done)).lesson == IDEAS[number]
+
+
+@pytest.mark.slow
+def test_with_a_teachers_ex19_part_two_has_only_its_lessons(own, monkeypatch):
+    add_teachers_exercise(monkeypatch, "ex19_mine")
+    build_up_to(8)
+    assert finish(own, *FIRST_PATH, "02b") == "/lessons/07_priorities_and_fairness"
+    assert "ex19" not in own.get("/course").text
+    assert "From your teacher:\nex19" in jobkit("list")
+    assert after_pass(Progress.read(Path()), find("ex19")).exercise.startswith("ex0")  # not ex14, as the kit's
+
+
+@pytest.mark.slow
+def test_practice_doesnt_lead_back_to_a_teachers_ex18(own, monkeypatch):
+    build_up_to(1)
+    add_teachers_exercise(monkeypatch, "ex18_mine")
+    assert finish(own, "00", "01", "02") == "/build?task=2"
+    offer = after_pass(Progress.read(Path()), find("ex02"))
+    assert (offer.exercise, offer.closing_words) == ("", "Continue with task 2 of your own queue: jobkit build")
 
 
 def test_a_shared_board_leads_through_the_lessons_and_links_to_texts():

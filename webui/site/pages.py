@@ -18,6 +18,7 @@ from flask import Blueprint, Flask, render_template, request, url_for
 
 from exercises.course import (
     OWN_QUEUE,
+    OWN_QUEUE_ID,
     PART_TWO,
     PATHS,
     WHOLE_COURSE,
@@ -27,9 +28,9 @@ from exercises.course import (
     get_part_title,
 )
 from exercises.grader import shorten_exercise_id
-from exercises.grader.judging.catalogue import Exercise, catalogue, find
+from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue, find, folders
 from exercises.grader.judging.in_browser import missing_feature
-from exercises.grader.progress.outlook import group_exercise_folders, titled
+from exercises.grader.progress.outlook import group_exercise_folders, steps_of, titled
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.missions import MISSIONS
@@ -103,8 +104,11 @@ class Site:
 
     @property
     def can_build(self) -> bool:
-        """Whether the site has the page "Build your own queue", which needs `--lite`."""
-        return self.has_lite
+        """Whether the site has the page "Build your own queue".
+
+        The page is missing without `--lite`, or if a teacher's own ex18 replaces the kit's.
+        """
+        return self.has_lite and EXERCISES / OWN_QUEUE_ID in folders()
 
     @cached_property
     def exercises_with_editor(self) -> tuple[str, ...]:
@@ -134,7 +138,7 @@ class Site:
         """Return each learning path as JSON values, from which next_step.js picks the next lesson or task."""
         paths = {}
         for name, path in PATHS.items():
-            steps = [step for step in Standing(name).way.steps if can_take(step)]
+            steps = [step for step in steps_of(Standing(name).way) if can_take(step)]
             paths[name] = {
                 "title": path.title,
                 "href": url_for("site.path", name=name),

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from exercises.course import PATHS, PAY_ONCE, QUEUE_IDS, WHOLE_COURSE, task_words
 from exercises.grader.judging.answers import PROJECT
 from exercises.grader.judging.catalogue import Exercise, load_valid_exercises
-from exercises.grader.progress.outlook import group_exercise_folders
+from exercises.grader.progress.outlook import group_exercise_folders, steps_of
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.installation import jobkit
 
@@ -110,7 +110,7 @@ def _describe_passed_work(exercise: Exercise, progress: Progress) -> str:
     """
     if exercise.id not in QUEUE_IDS.values():
         return exercise.title if progress.has_passed(exercise.id) else ""
-    steps = [step for step in PATHS[WHOLE_COURSE].steps if step.exercise == exercise.short]
+    steps = [step for step in steps_of(PATHS[WHOLE_COURSE]) if step.exercise == exercise.short]
     done = [step.task for step in steps if progress.has_done(step)]
     numbers = [task for task in done if isinstance(task, int)]
     if not numbers:
