@@ -198,6 +198,9 @@ def test_the_page_says_why_progress_is_missing_or_was_not_saved(other, tmp_path,
 def test_unreadable_lessons_and_their_notes_are_not_taken_for_broken(other, tmp_path, monkeypatch):
     create_if_missing(Path("00_start.ipynb"), json.dumps({"cells": []}))
     monkeypatch.setattr(copies, "NOTEBOOKS", tmp_path)
+    monkeypatch.setattr(
+        copies, "_hash_file", lambda _: "hash"
+    )  # `hold` would block the original of that name too
     lessons = Path("answers/lessons")
     copies.copy_lessons(lessons)
     notes = (lessons / LESSON_COPIES_MARKER).read_text()

@@ -181,7 +181,7 @@ def test_jupyters_terminal_on_windows_opens_where_those_paths_begin(tmp_path, mo
 SPELLED_OUT = {
     # They choose the form, or `with_programs` is applied when the text is printed.
     "jobqueue/installation.py": 3,
-    "exercises/grader/verify/verify_mistakes.py": 2,
+    "exercises/grader/verify/verify_mistakes.py": 1,
     "notebooks/lesson/props/l00_setup.py": 1,
     "webui/cli/jobkit.py": 12,
     "webui/cli/verify_missions.py": 1,
@@ -212,7 +212,6 @@ SPELLED_OUT = {
     "webui/cli/common.py": 1,
     "webui/cli/postgres.py": 1,
     "webui/cli/serve.py": 1,
-    "webui/cli/watch.py": 1,
     "webui/cli/worker.py": 1,
     "webui/pytest_plugin.py": 1,
     "webui/token_files.py": 1,

@@ -51,12 +51,9 @@ def test_the_wheel_holds_what_runs_and_nothing_else(wheel) -> None:
     assert {extra for key, extra in reported.items() if key == "Provides-Extra"} == {
         "postgres",
         "jupyter",
-        "watch",
         "demo",
         "compare",
         "django",
-        "dev",
-        "browser",
     }
     assert reported.get_payload().startswith("# jobkit")  # type: ignore[union-attr]
     assert re.findall(r"\]\((?!https?:)", reported.get_payload()) == []  # type: ignore[arg-type]
