@@ -21,7 +21,7 @@ def announce_outdated_folder(shell: Any, notebooks: Path) -> None:
         from IPython.display import display  # noqa: PLC0415 - only a notebook calls this
 
         if not result.success or "import lesson" in result.info.raw_cell:
-            display(_build_notice(notebooks))
+            display(_build_notice())
 
     shell.events.register("post_run_cell", show_notice)
 
@@ -33,12 +33,13 @@ def _is_from_another_release(notebooks: Path) -> bool:
     return release_file.read_bytes().strip() != _RELEASE_FILE.read_bytes().strip()
 
 
-def _build_notice(notebooks: Path) -> Shown:
+def _build_notice() -> Shown:
     return build_message_card(
         [
-            "This lesson was written for a different release of jobkit, so some of its cells may fail.",
-            f"To keep what you wrote in its lessons, rename the folder “{notebooks.name}”.",
-            "Then get the new folder from your teacher, and put it beside the old one.",
+            "This lesson's folder is from a different release of jobkit, so some of its cells may fail.",
+            "If you don't have it yet, get the new folder from your teacher, and put it beside this one.",
+            "If both have the same name, first rename this one, so that you keep what you wrote in it.",
+            "Then open the lesson in the new folder, and restart its kernel.",
             "Your answers and progress are in the folder “answers”, which stays as it is.",
         ],
         right=False,

@@ -17,6 +17,7 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.system.files import RETRIES, create_if_missing, read_bytes_with_retry, write_whole
 from tests.exercises.classes import jobkit
 from tests.other_program import FOREVER, MOVING, OPENING, OtherProgram
+from tests.webui.lesson_copies import update_copies
 from tests.webui.own_queue_tab import Tab
 from webui.jupyter import copies
 from webui.jupyter.workspace import write_workspace
@@ -205,7 +206,7 @@ def test_unreadable_lessons_and_their_notes_are_not_taken_for_broken(other, tmp_
     copies.copy_lessons(lessons)
     notes = (lessons / LESSON_COPIES_MARKER).read_text()
     other.hold(Path("00_start.ipynb"), OPENING, FOREVER)
-    assert copies.copy_lessons(lessons) == []
+    assert update_copies(lessons) == []
     other.hold(Path(LESSON_COPIES_MARKER), OPENING, FOREVER)
     with pytest.raises(PermissionError):
         copies.copy_lessons(lessons)

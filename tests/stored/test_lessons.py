@@ -11,7 +11,8 @@ import pytest
 
 from tests.notebooks.conftest import NOTEBOOKS, ROOT
 from tests.stored.samples import KEPT
-from webui.jupyter.copies import copy_lessons, list_original_lessons
+from tests.webui.lesson_copies import update_copies
+from webui.jupyter.copies import list_original_lessons
 
 NOTICE = "get the new folder from your teacher"
 RUN_CELLS = """
@@ -39,7 +40,7 @@ def test_every_stored_notebook_is_kept_and_the_learner_gets_todays_lessons(archi
     for name, content in stored.items():
         (folder / name).write_bytes(content)
 
-    moved = copy_lessons(folder)
+    moved = update_copies(folder)
 
     assert folder / "earlier" / "14_your_queue_for_real.ipynb" in moved
     places = {name: folder / name for name in stored if name.endswith(".ipynb")}
@@ -48,7 +49,7 @@ def test_every_stored_notebook_is_kept_and_the_learner_gets_todays_lessons(archi
         assert place.read_bytes() == stored[name]
     assert all((folder / lesson.name).exists() for lesson in list_original_lessons(NOTEBOOKS))
     assert not any(b"rounds=8" in lesson.read_bytes() for lesson in folder.glob("*.ipynb"))
-    assert copy_lessons(folder) == []
+    assert update_copies(folder) == []
 
 
 @pytest.fixture
@@ -95,7 +96,7 @@ def test_a_teachers_edits_and_windows_line_endings_make_no_folder_outdated(hande
 
 def test_the_lab_changes_no_lesson_in_a_handed_out_folder(handed_out):
     before = read_files(handed_out)
-    assert copy_lessons(handed_out) == []
+    assert update_copies(handed_out) == []
     assert read_files(handed_out) == before
 
 

@@ -15,7 +15,6 @@ from importlib import import_module
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
-from unittest.mock import Mock
 
 import pytest
 
@@ -24,6 +23,7 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.process.browser_answer import PAGE
 from exercises.grader.progress.progress_file import Progress
 from tests.notebooks.conftest import Session
+from tests.webui.lesson_copies import update_copies
 from webui.cli import serve
 from webui.cli.lite import create_site_app
 from webui.jupyter import copies, lite, lite_python
@@ -172,7 +172,7 @@ def kit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def test_all_lessons_are_copied_where_there_are_none(kit: Path, tmp_path: Path) -> None:
     """Into a folder that need not exist, byte by byte, and none is outdated."""
     folder = tmp_path / "answers" / "lessons"
-    assert copy_lessons(folder) == []
+    assert update_copies(folder) == []
     assert {path.name: path.read_bytes() for path in folder.glob("*.ipynb")} == {
         path.name: path.read_bytes() for path in kit.iterdir()
     }
@@ -185,7 +185,7 @@ def test_an_edited_copy_of_todays_lesson_stays(tmp_path: Path) -> None:
     mine = notebook("one", "my own words")
     (tmp_path / "00_start.ipynb").write_text(mine, encoding="utf-8")
     (tmp_path / "01_life.ipynb").unlink()
-    assert copy_lessons(tmp_path) == [], "what the learner has changed makes no copy outdated"
+    assert update_copies(tmp_path) == [], "what the learner has changed makes no copy outdated"
     assert (tmp_path / "00_start.ipynb").read_text(encoding="utf-8") == mine
     assert (tmp_path / "01_life.ipynb").exists()
 
@@ -196,7 +196,7 @@ def test_outputs_make_no_copy_outdated(tmp_path: Path) -> None:
     copy_lessons(tmp_path)
     run = notebook(["one\n"], ["t", "wo"], outputs=("42",))
     (tmp_path / "00_start.ipynb").write_text(run, encoding="utf-8")
-    assert copy_lessons(tmp_path) == []
+    assert update_copies(tmp_path) == []
 
 
 def test_an_outdated_copy_is_moved_aside_and_overwrites_nothing_there(kit, tmp_path):
@@ -205,9 +205,9 @@ def test_an_outdated_copy_is_moved_aside_and_overwrites_nothing_there(kit, tmp_p
     for upgrade, name in enumerate(["01_life.ipynb", "01_life-2.ipynb", "01_life-3.ipynb"]):
         copy.write_text(notebook(f"my solution {upgrade}"), encoding="utf-8")
         (kit / copy.name).write_text(notebook(f"release {upgrade}"), encoding="utf-8")
-        assert copy_lessons(tmp_path) == [tmp_path / "earlier" / name]
+        assert update_copies(tmp_path) == [tmp_path / "earlier" / name]
         assert copy.read_bytes() == (kit / copy.name).read_bytes()
-        assert copy_lessons(tmp_path) == []
+        assert update_copies(tmp_path) == []
     kept = sorted(path.read_text(encoding="utf-8") for path in (tmp_path / "earlier").iterdir())
     assert kept == [notebook(f"my solution {upgrade}") for upgrade in range(3)]
 
@@ -215,29 +215,56 @@ def test_an_outdated_copy_is_moved_aside_and_overwrites_nothing_there(kit, tmp_p
 def test_a_copy_with_todays_cells_stays_also_when_it_is_edited_later(kit, tmp_path):
     copy_lessons(tmp_path)
     (kit / "01_life.ipynb").write_text(notebook(["one\n"], ["two"]), encoding="utf-8")
-    assert copy_lessons(tmp_path) == []
+    assert update_copies(tmp_path) == []
     (tmp_path / "01_life.ipynb").write_text(notebook("my own words"), encoding="utf-8")
-    assert copy_lessons(tmp_path) == []
+    assert update_copies(tmp_path) == []
 
 
 def test_the_copy_of_a_removed_lesson_is_moved_aside_and_a_notebook_of_ones_own_stays(kit, tmp_path):
     copy_lessons(tmp_path)
     (tmp_path / "mine.ipynb").write_text(notebook("one"), encoding="utf-8")
     (kit / "01_life.ipynb").unlink()
-    assert copy_lessons(tmp_path) == [tmp_path / "earlier" / "01_life.ipynb"]
+    assert update_copies(tmp_path) == [tmp_path / "earlier" / "01_life.ipynb"]
     assert sorted(path.name for path in tmp_path.glob("*.ipynb")) == ["00_start.ipynb", "mine.ipynb"]
 
 
-def test_a_copy_that_cannot_be_moved_aside_stays_and_is_moved_the_next_time(kit, tmp_path, monkeypatch):
+def test_a_moved_copy_is_named_even_if_a_later_one_cannot_be_moved(kit, tmp_path):
     copy_lessons(tmp_path)
-    mine = (tmp_path / "01_life.ipynb").read_bytes()
+    for lesson in kit.iterdir():
+        lesson.write_text(notebook("new"), encoding="utf-8")
+    (tmp_path / "01_life.ipynb").unlink()
+    (tmp_path / "01_life.ipynb").mkdir()
+    moved = []
+    with pytest.raises((IsADirectoryError, PermissionError)):
+        copy_lessons(tmp_path, on_move=moved.append)
+    assert moved == [tmp_path / "earlier" / "00_start.ipynb"]
+
+    (tmp_path / "01_life.ipynb").rmdir()
+    assert update_copies(tmp_path) == []
+    assert (tmp_path / "00_start.ipynb").read_text(encoding="utf-8") == notebook("new")
+
+
+def test_a_file_called_earlier_is_kept_and_so_is_the_outdated_copy(kit, tmp_path):
+    copy_lessons(tmp_path)
     (kit / "01_life.ipynb").write_text(notebook("new"), encoding="utf-8")
-    with monkeypatch.context() as patch:
-        patch.setattr(copies, "retry_while_in_use", Mock(side_effect=PermissionError))
-        with pytest.raises(PermissionError):
-            copy_lessons(tmp_path)
-    assert (tmp_path / "01_life.ipynb").read_bytes() == mine
-    assert copy_lessons(tmp_path) == [tmp_path / "earlier" / "01_life.ipynb"]
+    (tmp_path / "earlier").write_text("my notes", encoding="utf-8")
+    with pytest.raises(FileExistsError, match="rename it"):
+        copy_lessons(tmp_path)
+    (tmp_path / "earlier").rename(tmp_path / "notes")
+    assert update_copies(tmp_path) == [tmp_path / "earlier" / "01_life.ipynb"]
+
+
+@pytest.mark.skipif(os.name != "posix", reason="needs symbolic links and file modes")
+def test_an_outdated_copy_behind_a_relative_link_keeps_its_content_and_stays_private(kit, tmp_path):
+    folder = tmp_path / "lessons"
+    copy_lessons(folder)
+    synced = (folder / "01_life.ipynb").rename(tmp_path / "synced.ipynb")
+    synced.chmod(0o600)
+    (folder / "01_life.ipynb").symlink_to("../synced.ipynb")
+    (kit / "01_life.ipynb").write_text(notebook("new"), encoding="utf-8")
+    (moved,) = update_copies(folder)
+    assert moved.read_text(encoding="utf-8") == synced.read_text(encoding="utf-8") == notebook("one\n", "two")
+    assert moved.stat().st_mode & 0o777 == 0o600
 
 
 def test_the_lab_says_where_an_outdated_copy_is(kit, tmp_path, capsys):
@@ -274,7 +301,7 @@ def test_a_copy_that_is_damaged_is_moved_aside(tmp_path: Path, text: str) -> Non
     """A half-written notebook is the learner's all the same."""
     copy_lessons(tmp_path)
     (tmp_path / "00_start.ipynb").write_text(text, encoding="utf-8")
-    assert copy_lessons(tmp_path) == [tmp_path / "earlier" / "00_start.ipynb"]
+    assert update_copies(tmp_path) == [tmp_path / "earlier" / "00_start.ipynb"]
     assert (tmp_path / "earlier" / "00_start.ipynb").read_text(encoding="utf-8") == text
 
 

@@ -6,6 +6,7 @@ import pytest
 
 from exercises.course import IDEAS
 from jobqueue.simulation.glossary import TERMS
+from tests.webui.lesson_copies import update_copies
 from tests.webui.pages import Parsed
 from webui.jupyter.copies import HASHES_FILE, NOTEBOOKS, copy_lessons
 from webui.jupyter.terms import mark_glossary_terms
@@ -80,4 +81,4 @@ def test_a_copy_differs_from_its_lesson_only_by_tooltips(tmp_path):
     assert sum("".join(cell["source"]).count(tooltip) for cell in copy) == 1
     assert [{**cell, "source": ""} for cell in copy] == [{**cell, "source": ""} for cell in original]
     (tmp_path / HASHES_FILE).unlink()  # so each copy's text is compared with its lesson's
-    assert copy_lessons(tmp_path) == []
+    assert update_copies(tmp_path) == []

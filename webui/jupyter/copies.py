@@ -7,16 +7,19 @@ the kit's package of that name.
 """
 
 import json
+from collections.abc import Callable
 from hashlib import sha256
 from pathlib import Path
 
 from exercises.course import OWN_QUEUE_ID
 from exercises.grader.judging.answers import LESSON_COPIES_MARKER, LESSON_PACKAGE
 from exercises.system.files import (
+    PRIVATE_MODE,
+    USUAL_MODE,
     create_if_missing,
+    find_file_mode,
     read_bytes_with_retry,
     remove,
-    retry_while_in_use,
     write_whole,
 )
 from webui.jupyter.terms import mark_glossary_terms, render_tooltip, strip_tooltips
@@ -65,38 +68,33 @@ def list_original_lessons(folder: Path) -> list[Path]:
     return sorted(path for path in folder.glob("*.ipynb") if path.stem != OWN_QUEUE_ID)
 
 
-def copy_lessons(folder: Path) -> list[Path]:
+def copy_lessons(folder: Path, on_move: Callable[[Path], object] = lambda _: None) -> None:
     """Give a folder a copy of each of today's lessons, and move its outdated or damaged copies aside.
 
+    `on_move` gets each moved copy's new path immediately, so that a later error can't hide where the copy is.
     A `notebooks` folder, such as one that a teacher has handed out, holds originals and is left as it is.
-
-    Returns:
-        The new paths of the copies that were moved.
 
     Raises:
         FileExistsError: the folder has a `lesson.py` of the learner's own, which the lessons would import.
+            Or it has a file called `earlier`.
         OSError: a file can't be written or moved, or the file of hashes exists but can't be read.
     """
     if (folder / LESSON_PACKAGE).exists():
-        return []
+        return
     folder.mkdir(parents=True, exist_ok=True)
     _write_lesson_import_shim(folder)
     hashes_when_copied = _read_hashes(folder / HASHES_FILE)
     originals = {original.name: original for original in list_original_lessons(NOTEBOOKS)}
 
-    outdated = [
-        copy
-        for copy in sorted(folder.glob("*.ipynb"))
-        if _is_outdated(copy, originals.get(copy.name), hashes_when_copied.get(copy.name))
-    ]
-    moved = [_move_aside(copy) for copy in outdated]
+    for copy in sorted(folder.glob("*.ipynb")):
+        if _is_outdated(copy, originals.get(copy.name), hashes_when_copied.get(copy.name)):
+            on_move(_move_aside(copy))
 
     for name, original in originals.items():
         if not (folder / name).exists():
             create_if_missing(folder / name, _add_glossary_tooltips(original))
     hashes = {name: _hash_file(original) for name, original in originals.items()}
     write_whole(folder / HASHES_FILE, json.dumps(hashes))
-    return moved
 
 
 def _write_lesson_import_shim(folder: Path) -> None:
@@ -126,18 +124,19 @@ def _is_outdated(copy: Path, original: Path | None, hash_when_copied: str | None
 def _move_aside(copy: Path) -> Path:
     """Move a copy into the subfolder `earlier`, under a name that is still free, and return its new path."""
     earlier = copy.parent / "earlier"
+    if earlier.is_file():
+        raise FileExistsError(f"{earlier} is a file of your own; rename it")
     earlier.mkdir(exist_ok=True)
+
+    # Not a rename, which would overwrite a file of that name, and would break a relative link.
+    content = read_bytes_with_retry(copy)
+    mode = find_file_mode(copy) or USUAL_MODE
     target = earlier / copy.name
     number = 1
-    # A rename would overwrite an existing file, so an empty file claims the name first.
-    while not create_if_missing(target, b""):
+    while not create_if_missing(target, content, mode | PRIVATE_MODE):
         number += 1
         target = earlier / f"{copy.stem}-{number}{copy.suffix}"
-    try:
-        retry_while_in_use(copy, lambda source: source.replace(target))
-    except OSError:
-        remove(target)
-        raise
+    remove(copy)
     return target
 
 
