@@ -37,10 +37,10 @@ def _build_notice() -> Shown:
     return build_message_card(
         [
             "This lesson's folder is from a different release of jobkit, so some of its cells may fail.",
-            "If you don't have it yet, get the new folder from your teacher, and put it beside this one.",
-            "If both have the same name, first rename this one, so that you keep what you wrote in it.",
-            "Then open the lesson in the new folder, and restart its kernel.",
-            "Your answers and progress are in the folder “answers”, which stays as it is.",
+            "1. To keep what you wrote in its lessons, rename the folder, unless you already have.",
+            "2. Then get the new folder from your teacher, and put it beside the old one.",
+            "3. Open the lesson in the new folder, and restart its kernel.",
+            "Your answers to exercises and your progress are outside these folders, and stay as they are.",
         ],
         right=False,
     )
