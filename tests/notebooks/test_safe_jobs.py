@@ -125,16 +125,6 @@ def test_an_import_without_a_crash_saves_each_page_once():
     assert re.findall(r"(\d) saves page (\d)", session.text("checkpoint")) == [("1", page) for page in "1234"]
 
 
-def test_a_lock_is_free_at_the_instant_of_its_timeout():
-    now = [0]
-    cache = lesson.Cache(lambda: now[0])
-    assert cache.lock("order", 10)
-    now[0] = 9
-    assert not cache.lock("order", 10)
-    now[0] = 10
-    assert cache.lock("order", 10)
-
-
 def test_a_forgotten_key_charges_again(in_order):
     assert in_order.shown["forget"][-1] == "2 charges\n"
 

@@ -191,7 +191,8 @@ def test_the_board_answers_and_stops_at_once(name, tmp_path: Path) -> None:
     with Child(command, cwd=ROOT, env=environment, stdout=subprocess.PIPE, text=True) as process:
         lines = said_at_start(process)
         url = lines[0].split()[-1]
-        assert [line.split()[0] for line in lines[4:]] == ["producer", "worker", "operator"]
+        assert lines[3].startswith("Store:")
+        assert [line.split()[0] for line in lines[5:]] == ["producer", "worker", "operator"]
         with urllib.request.urlopen(url, timeout=PATIENCE) as answer:
             assert b"This is a job queue" in answer.read()
         process.send_signal(sort)

@@ -99,7 +99,7 @@ def test_the_installed_command_runs_from_an_empty_folder(installed, tmp_path: Pa
         "docs/reference/http.md",
     ):
         assert Path(found.strip(), name).is_file()
-    newest = re.search(r"(?m)^## (\d\S+)", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"))[1]
+    newest = re.search(r"(?m)^## (\d\S+)$", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"))[1]
     assert jobkit("--version") == (0, f"jobkit, version {newest}\n")
     assert "zombie" in jobkit("trace", "zombie")[1]
     assert jobkit("start", "ex01")[0] == 0
@@ -111,7 +111,7 @@ def test_the_installed_command_runs_from_an_empty_folder(installed, tmp_path: Pa
             lines = said_at_start(process)
             url = lines[0].split()[-1]
             pages = ("", "live/", "scenarios/zombie", "exercises/ex01", "static/vendor/htmx.min.js")
-            for page in (*pages, "manual", "manual/docs/limits", "manual/docs/front-page.gif"):
+            for page in (*pages, "manual", "manual/docs/reference/limits", "manual/docs/front-page.gif"):
                 with urllib.request.urlopen(url + page, timeout=PATIENCE) as answer:
                     assert answer.status == 200
             with urllib.request.urlopen(f"{url}static/vendor/inter-6.0.3.woff2", timeout=PATIENCE) as answer:

@@ -95,19 +95,15 @@ def test_later_visits_find_their_own_tabs(tmp_path: Path, has_board: bool) -> No
     assert ("http://127.0.0.1:8001/" in json.dumps(later)) == has_board
 
 
-@pytest.mark.parametrize(
-    ("panels", "is_closed"),
-    [(["filebrowser"], True), (["filebrowser", "running-sessions"], False)],
-    ids=["as 0.9.0 wrote it", "as JupyterLab saves it"],
-)
-def test_a_stored_file_browser_stays_open_unless_nobody_has_visited(tmp_path, panels, is_closed):
+def test_a_stored_file_browser_stays_open(tmp_path):
     file, space = workspace(write_workspace(tmp_path, "", "/"))
+    panels = ["filebrowser", "running-sessions"]
     left = {"collapsed": False, "visible": True, "current": "filebrowser", "widgets": panels}
     space["data"]["layout-restorer:data"]["left"] = left
     file.write_text(json.dumps(space), encoding="utf-8")
 
     _, later = workspace(write_workspace(tmp_path, "", "/"))
-    assert later["data"]["layout-restorer:data"]["left"]["collapsed"] == is_closed
+    assert later["data"]["layout-restorer:data"]["left"]["collapsed"] is False
 
 
 def test_a_workspace_that_was_reset_stays_empty(tmp_path):

@@ -63,7 +63,7 @@ def test_a_flag_is_kept_on_one_line():
 
 
 def test_an_exponent_is_raised(client):
-    assert "2<sup>53</sup>" in client.get("/manual/docs/limits.md").text
+    assert "2<sup>53</sup>" in client.get("/manual/docs/reference/limits.md").text
 
 
 @pytest.mark.parametrize(
