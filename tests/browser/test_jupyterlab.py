@@ -86,8 +86,8 @@ def test_the_tile_opens_a_board_that_plays(page: Page, jupyter: str, complaints:
 
 CELLS = [
     "import lesson",
-    'lesson.predict("02/due")',
-    'lesson.reveal("02/due", "6.0 s")',
+    'lesson.predict("02/held")',
+    'lesson.reveal("02/held", "nothing")',
     'lesson.drag(lambda jobs: lesson.Shown(f"Drawn: {jobs}", ""), "jobs", range(9))',
     '"The last cell ran."',
 ]
@@ -112,17 +112,17 @@ def test_shift_enter_goes_on_and_arrows_drag(page: Page, browser: Browser, jupyt
     page.locator(".jp-Cell").first.click()
     page.keyboard.press("Shift+Enter")
     page.keyboard.press("Shift+Enter")
-    page.get_by_role("button", name="60.0 s").click()
-    page.get_by_text("You guessed “60.0 s”. Now run the next cell.").wait_for()
+    page.get_by_role("button", name="the invoice").click()
+    page.get_by_text("You guessed “the invoice”. Now run the next cell.").wait_for()
     expect(page.locator(".jp-Cell.jp-mod-active")).to_contain_text("lesson.reveal")
     page.keyboard.press("Shift+Enter")
-    page.get_by_text("The answer is “6.0 s”. You guessed “60.0 s”.").wait_for()
+    page.get_by_text("The answer is “nothing”. You guessed “the invoice”.").wait_for()
 
-    for key in ("ArrowUp", "Shift+Tab", "Shift+Tab", "Shift+Tab", "Space"):
+    for key in ("ArrowUp", "Shift+Tab", "Space"):
         page.keyboard.press(key)
-    page.get_by_text("You guessed “6.0 s”. Now run the next cell.").wait_for()
+    page.get_by_text("You guessed “nothing”. Now run the next cell.").wait_for()
     page.keyboard.press("Shift+Enter")
-    page.get_by_text("The answer is “6.0 s”. That's what you guessed.").wait_for()
+    page.get_by_text("The answer is “nothing”. That's what you guessed.").wait_for()
 
     page.keyboard.press("Shift+Enter")
     page.locator(".jobkit").get_by_text("Drawn: 4").wait_for()
@@ -143,7 +143,7 @@ def test_shift_enter_goes_on_and_arrows_drag(page: Page, browser: Browser, jupyt
         dead = later.get_by_text("Error displaying widget").first
         dead.wait_for(state="attached", timeout=60_000)
         expect(dead).to_be_hidden()
-        expect(later.locator(".jobkit-still:visible")).to_contain_text(["the retry could start?", "Drawn: 4"])
+        expect(later.locator(".jobkit-still:visible")).to_contain_text(["What does B get?", "Drawn: 4"])
 
 
 def check_the_column(page):
