@@ -13,6 +13,8 @@ from jobqueue.scheduling.active_limits import ActiveLimits
 from jobqueue.scheduling.schedule import LaneSchedule, Scheduler, schedule_for
 from jobqueue.scheduling.strict import PlainSchedule
 
+DEFAULT_KEY_LIFE_MILLIS = 86_400_000
+
 
 @dataclass(frozen=True, slots=True)
 class QueueOptions:

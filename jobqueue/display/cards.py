@@ -37,7 +37,7 @@ def facts_of(job: Job, snapshot: Snapshot) -> str:
     """
     facts = [f"priority {job.priority}"]
     if job.attempts:
-        max_attempts = snapshot.max_attempts_of(job)
+        max_attempts = snapshot.max_attempts
         attempts = str(job.attempts) if max_attempts is None else f"{job.attempts} of {max_attempts}"
         facts.append(f"tried {attempts}" if job.status is PENDING else f"attempt {attempts}")
     if job.tenant != "default":

@@ -1,6 +1,6 @@
 """The data for a queue's display, which is the job counts and the first few jobs of each column."""
 
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from copy import copy
 from dataclasses import dataclass
 from heapq import nsmallest
@@ -22,7 +22,7 @@ class Snapshot:
         expired: how many of the RUNNING jobs have a lease that has run out.
         columns: the jobs to show, from `columns_of`.
         paused: which of their types are paused.
-        max_attempts_of: returns how many attempts a job can have; None if the store doesn't say.
+        max_attempts: how many attempts a job can have; None if the store doesn't say.
         longest_running: of the jobs with a valid lease, the one whose attempt began first. Only for a database.
     """
 
@@ -31,7 +31,7 @@ class Snapshot:
     expired: int
     columns: Mapping[JobStatus, list[Job]]
     paused: Collection[str]
-    max_attempts_of: Callable[[Job], int | None]
+    max_attempts: int | None
     longest_running: Job | None = None
 
 

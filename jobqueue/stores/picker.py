@@ -12,7 +12,6 @@ from jobqueue.model import Job, Outcome
 from jobqueue.scheduling.lanes import GroupKey, NameFilter, Ticket
 from jobqueue.stores.database import Row
 from jobqueue.stores.rows import Position
-from jobqueue.stores.transaction import Session
 
 
 class Picker(Protocol):
@@ -55,13 +54,6 @@ class Picker(Protocol):
     def left(self, tenant: str, place: Position) -> None:
         """Record that one of a tenant's jobs has stopped being ready in the priority band `place.band`."""
         ...
-
-
-def rank_of(session: Session, job: Job) -> tuple[int, ...]:
-    """Return the sort key, `Ticket.rank`, of a ready job that this transaction has locked."""
-    stored = session.stored(job.number)
-    assert stored is not None, "it was read when it was locked"  # noqa: S101 - for the type checker
-    return tuple(stored.position.rank(job.number).values())
 
 
 def filter_values(types: NameFilter, tenants: NameFilter) -> dict[str, object]:

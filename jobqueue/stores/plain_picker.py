@@ -13,7 +13,7 @@ from jobqueue.model import Job, Outcome
 from jobqueue.scheduling.lanes import NameFilter
 from jobqueue.scheduling.strict import MAX_COUNTED_JOBS, PlainSchedule, place_in_line
 from jobqueue.stores import lane_queries, statements
-from jobqueue.stores.picker import filter_values, rank_of, ticket_from
+from jobqueue.stores.picker import filter_values, ticket_from
 from jobqueue.stores.rows import Position
 from jobqueue.stores.statements import ORDER
 from jobqueue.stores.transaction import Session
@@ -137,7 +137,7 @@ class PlainPicker:
                 break
             lane = lane_queries.lane_of(head)._asdict()
             if job := self._session.job(lock_query, **lane, swept_until=self._session.swept_until):
-                free_by_rank[rank_of(self._session, job)] = job
+                free_by_rank[self._session.rank_of(job)] = job
         return free_by_rank[min(free_by_rank)] if free_by_rank else None
 
     def next_up(self, most: int, most_attempts: int) -> list[int]:

@@ -135,11 +135,6 @@ def max_attempts_of(queue: object) -> int | None:
     return max_attempts if isinstance(max_attempts, int) else None
 
 
-def has_yet_to_learn_max_attempts(queue: object) -> bool:
-    """Return whether a queue knows `max_attempts` only after a call of `history`, like an HTTP client."""
-    return getattr(queue, "max_attempts", 0) is None
-
-
 def active_limits_of(queue: object) -> ActiveLimits | None:
     """Return a queue's `ActiveLimits`, or None if they aren't in this process, as with an HTTP client."""
     active = getattr(queue, "_active_limits", None)

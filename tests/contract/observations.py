@@ -19,7 +19,6 @@ from jobqueue import (
     UnknownJobError,
     WeightedBands,
 )
-from jobqueue.stores import fast_path
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -76,7 +75,6 @@ def submit_as(queue: JobQueue, status: str) -> str:
 def use_policy(queue: JobQueue, policy: RetryPolicy) -> None:
     """Switch a queue and its replays to another retry policy, as if it had been reopened with it."""
     queue._lifecycle.retry = replace(queue._lifecycle.retry, policy=policy)
-    fast_path.leased.cache_clear()  # its decisions include the policy
     queue._options = replace(queue._options, policy=policy)
 
 

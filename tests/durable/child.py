@@ -15,7 +15,7 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from jobqueue import ManualClock, RetryPolicy, SystemClock, UnknownJobError, open_queue
+from jobqueue import ManualClock, RetryPolicy, StrictPriority, SystemClock, UnknownJobError, open_queue
 
 if TYPE_CHECKING:
     from jobqueue import JobQueue
@@ -115,7 +115,9 @@ def main() -> None:
     """Do what the argument says."""
     reported = json.loads(sys.argv[1])
     clock = SystemClock() if reported.get("real_time") else ManualClock(reported.get("now", 0))
-    queue = open_queue(reported["url"], clock, RetryPolicy(3, 1000, 60_000), **reported["options"])
+    queue = open_queue(
+        reported["url"], clock, RetryPolicy(3, 1000, 60_000), scheduler=StrictPriority(), **reported["options"]
+    )
     tell("opened")
     {"story": story, "cycles": cycles, "drain": drain, "hold": hold, "sweep": sweep}[reported["do"]](
         queue, reported

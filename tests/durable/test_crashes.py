@@ -84,7 +84,7 @@ def test_a_process_that_is_killed_at_a_commit_loses_nothing(
     Here at every third of these moments; heavy runs take each statement of the story.
     """
     points = commit_points(place)
-    assert len(points) == 28
+    assert len(points) == 24
     points = points[::3]
     faults, recovered, unexpected = sweep(request.node.callspec.params["place"], tmp_path, points)
     assert faults == []

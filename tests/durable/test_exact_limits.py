@@ -7,7 +7,7 @@ from itertools import product
 
 import pytest
 
-from jobqueue import DispatchLimit, Limits, WeightedBands, open_queue
+from jobqueue import Limits, WeightedBands, open_queue
 from tests.children import Child
 from tests.durable import racer
 from tests.durable.connections import database, pgbouncer, url_of  # noqa: F401 - a fixture
@@ -80,8 +80,10 @@ def test_an_aged_job_is_recounted_in_its_new_band(postgres, clock):
 
 def test_a_job_of_a_lost_race_teaches_the_dispatch_limit_nothing(postgres, clock):
     """Another queue hands J1 out between the rollback and the second try, and J1 fails."""
-    slow = postgres.open(clock, POLICY, **FAIR, dispatch_limit=DispatchLimit(2))
-    other = postgres.open(clock, POLICY, **FAIR)
+    # Only this object has the limit, as if the other's were higher at the moment.
+    limit = {"ceiling": 2, "floor": 1, "tolerant": False}
+    slow = postgres.open(clock, POLICY, **FAIR, _fallback={"dispatch_limit": limit})
+    other = postgres.open(clock)
     other.submit_many(["mail"] * 3)
     overtake(slow, lambda: other.poll_many("other", 1000, 2))
     overtake(slow, lambda: slow._session.at_rollback.append(lambda: other.poll("other", 1000)))

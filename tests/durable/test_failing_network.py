@@ -12,7 +12,17 @@ import pytest
 from psycopg.conninfo import conninfo_to_dict
 
 from exercises.system.postgres_server import start_temporary_server
-from jobqueue import Lease, Limits, ManualClock, StoreError, SystemClock, WeightedBands, Worker, open_queue
+from jobqueue import (
+    Lease,
+    Limits,
+    ManualClock,
+    StoreError,
+    StrictPriority,
+    SystemClock,
+    WeightedBands,
+    Worker,
+    open_queue,
+)
 from jobqueue.stores.postgres import connection as postgres_connection
 from tests.contract.observations import outcome
 from tests.contract.together import run_together
@@ -298,7 +308,7 @@ def test_outdated_statements_are_prepared_again(database, clock, monkeypatch, is
         run(url_of(database), f"ALTER TABLE jobkit.{table} ALTER {column} TYPE varchar({length})")
 
     monkeypatch.setattr(postgres_connection, "FRESH_MILLIS", 0 if is_idle else 10**6)
-    with open_queue(url_of(database), clock, POLICY) as queue:
+    with open_queue(url_of(database), clock, POLICY, scheduler=StrictPriority()) as queue:
         queue.submit_many([{"type": "mail", "payload": payload} for payload in "abc"])
         assert queue.poll("w", 1000).payload == "a"
         change_type("jobs", "payload", 100)

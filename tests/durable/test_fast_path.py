@@ -17,6 +17,7 @@ from jobqueue import (
     RetryPolicy,
     StaleTokenError,
     StoreError,
+    StrictPriority,
     WeightedBands,
 )
 from jobqueue.arguments import MAX_INTEGER
@@ -65,7 +66,9 @@ def drawn_call(random: Random, now: int, held: list[Any]) -> Callable[[Any], Any
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", PLACES)
-@pytest.mark.parametrize("scheduler", [None, WeightedBands(aging_millis=2000)], ids=["strict", "fair"])
+@pytest.mark.parametrize(
+    "scheduler", [StrictPriority(), WeightedBands(aging_millis=2000)], ids=["strict", "fair"]
+)
 @pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 40))])
 def test_both_paths_give_the_same_answers_and_rows(kind: str, scheduler, seed: int, tmp_path: Path) -> None:
     """The same 300 calls go to two stores; one queue has a log, so it always takes the general path."""
@@ -78,7 +81,7 @@ def test_both_paths_give_the_same_answers_and_rows(kind: str, scheduler, seed: i
 
     def counting(*args):
         written = apply(*args)
-        tried[getattr(args[2], "func", args[2]), written is not None] += 1
+        tried[getattr(args[3], "func", args[3]), written is not None] += 1
         return written
 
     fast._fast._write_decision = counting

@@ -128,12 +128,19 @@ def test_a_lock_timeout_leaves_the_transaction_usable(postgres, clock):
 
 @pytest.mark.parametrize("level", ["REPEATABLE READ", "SERIALIZABLE"])
 def test_a_snapshot_is_refused_under_a_limit_and_told_of_a_newer_key(postgres, clock, level):
-    queue, limited = postgres.open(clock, POLICY), postgres.open(clock, POLICY, limits=Limits(max_queued=9))
+    """A producer that makes no other call also learns that the limit has come, and that it has gone."""
+    queue = postgres.open(clock, POLICY)
     with connect(postgres) as own:
+        postgres.open(clock, limits=Limits(max_queued=9))
         own.execute(f"SET TRANSACTION ISOLATION LEVEL {level}")
         with pytest.raises(ValueError, match=f"^connection: a {level} .* Use READ COMMITTED"):
-            limited.submit("mail", connection=own)
-        queue.submit_once("k", "mail")
+            queue.submit("mail", connection=own)
+        own.rollback()
+
+        other = postgres.open(clock, limits=Limits())
+        own.execute(f"SET TRANSACTION ISOLATION LEVEL {level}")
+        queue.submit("mail", connection=own)
+        other.submit_once("k", "mail")
         with pytest.raises(StoreError, match=r"committed this request key .* repeat your whole transaction"):
             queue.submit_once("k", "mail", connection=own)
         queue.submit("mail", connection=own)

@@ -270,13 +270,13 @@ def test_jobs_of_a_producer_with_default_options_age_for_the_workers(place: Plac
     """Whichever path submits them, and also if the producer is the one that sweeps."""
     worker = place.open(clock, POLICY, scheduler=WeightedBands("H", aging_millis=1000))
     worker.submit("mail", priority=-1)
-    producer = place.open(clock, POLICY)
+    producer = place.open(clock)
     producer.submit("mail", priority=-1)
     producer.submit_once("k", "mail", priority=-1)
     clock.advance(2000)
     producer.submit("mail", priority=1)
     assert worker.next_up(4) == ["J1", "J2", "J3", "J4"]
-    assert producer.poll("w", 1000).job_id == "J4", "its own polls are strict"
+    assert producer.poll("w", 1000).job_id == "J1"
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ import psycopg
 import pytest
 
 from jobqueue import Limits, ManualClock, StoreError, WeightedBands, open_queue
-from jobqueue.stores import aging, schema, secondary_indexes
+from jobqueue.stores import schema, secondary_indexes, statements
 from jobqueue.stores.postgres import connection, envelope
 from tests.durable.conftest import POLICY
 from tests.durable.connections import database, pgbouncer, run, url_of  # noqa: F401 - a fixture
@@ -81,7 +81,7 @@ def test_a_migration_runs_without_them(url, monkeypatch):
 
 
 def test_a_change_of_aging_ranks_the_backlog_without_them(url, monkeypatch):
-    monkeypatch.setattr(aging, "_RANK_AGAIN", NOTE)
+    monkeypatch.setattr(statements, "RANK_AGAIN", NOTE)
     with open_queue(url, scheduler=WeightedBands(aging_millis=1000)) as queue:
         assert seen(url) == {"0"}
         assert_ordinary_calls_keep_the_timeouts(url, queue)

@@ -107,7 +107,7 @@ def after_the_first_pick(queue, act):
         return job
 
     queue._store.pick = pick_and_act
-    queue._fast._can_poll = False  # the fast path claims a whole batch in one statement
+    queue._fast.poll = lambda *_: None  # the fast path claims a whole batch in one statement
 
 
 def test_a_batch_poll_and_a_sweep_pass_each_other(postgres):

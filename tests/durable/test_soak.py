@@ -1,6 +1,6 @@
 """Many clients use one store at full speed, while workers freeze, die, fork or read the store's files.
 
-Nobody else stalls, and no job is lost.
+Meanwhile, the rules keep changing. Nobody else stalls, and no job is lost.
 """
 
 import os
@@ -16,7 +16,20 @@ from random import Random
 import pytest
 from psycopg.pq import TransactionStatus
 
-from jobqueue import IllegalStateError, RetryPolicy, StrictPriority, SystemClock, WeightedBands, open_queue
+from jobqueue import (
+    DeficitRoundRobin,
+    DispatchLimit,
+    IllegalStateError,
+    Jitter,
+    Limits,
+    RetryBudget,
+    RetryPolicy,
+    StrictPriority,
+    SystemClock,
+    WeightedBands,
+    open_queue,
+)
+from jobqueue.stores.secondary_indexes import NEEDS
 from tests.children import Child
 from tests.contract.together import run_together
 from tests.durable.connections import database, url_of  # noqa: F401 - a fixture
@@ -31,11 +44,33 @@ LEASE_MILLIS = 1000
 STALL_MILLIS = 10_000
 """A longer wait for a lock is a `StoreError`, which fails the test."""
 
+# Each has values under which the soaks' jobs still get done.
+CHANGING_RULES = {
+    "scheduler": [
+        StrictPriority(),
+        WeightedBands(),
+        WeightedBands("HNL", aging_millis=100),
+        WeightedBands(tenants=DeficitRoundRobin(3)),
+    ],
+    "limits": [Limits(), Limits(max_running_per_tenant=16), Limits(max_queued=10**6)],
+    "jitter": [None, Jitter.full()],
+    "retry_budget": [None, RetryBudget(floor=16)],
+    "dispatch_limit": [None, DispatchLimit(32, floor=16)],
+    "max_run_millis": [None, 600_000],
+    "keep_finished": [None, 10**6],
+}
+
+
+def draw_rule(dice):
+    name = dice.choice(list(CHANGING_RULES))
+    return {name: dice.choice(CHANGING_RULES[name])}
+
 
 class Soak:
     """The roles, and what they have done."""
 
-    def __init__(self):
+    def __init__(self, change_a_rule):
+        self._change_a_rule = change_a_rule
         self.ids = []
         self.completed = []
         self.freezes = 0
@@ -48,6 +83,7 @@ class Soak:
         for round_ in count():
             if self.is_over.is_set() or (round_ >= ROUNDS and self.freezes >= FREEZES):
                 return
+            self._change_a_rule(dice)
             for tenant in dice.choices("abc", k=AT_ONCE):
                 self.ids.append(queue.submit("mail", priority=dice.randint(-3, 1), tenant=tenant))
             with suppress(IllegalStateError):
@@ -103,13 +139,20 @@ class Soak:
 
 
 @pytest.mark.parametrize(
-    "scheduler", [WeightedBands(aging_millis=100), StrictPriority()], ids=["fair with aging", "strict"]
+    ("scheduler", "do_rules_change"),
+    [(WeightedBands(aging_millis=100), False), (StrictPriority(), False), (WeightedBands(), True)],
+    ids=["fair with aging", "strict", "changing rules"],
 )
-def test_nobody_stalls_beside_frozen_workers_and_histories_are_in_order(postgres, scheduler):
+def test_nobody_stalls_beside_frozen_workers_and_histories_are_in_order(postgres, scheduler, do_rules_change):
+    def change_a_rule(dice):
+        if do_rules_change:
+            postgres.open(busy_timeout_millis=STALL_MILLIS, **draw_rule(dice)).close()
+
     options = {"scheduler": scheduler, "busy_timeout_millis": STALL_MILLIS, "connections": 1}
     queues = [postgres.open(SystemClock(), RetryPolicy(3, 0, 0), **options) for _ in range(WORKERS + 2)]
-    queues[0].stats(), queues[0].dead_letters()  # they make the indexes, which stops writers
-    soak = Soak()
+    for need in NEEDS:  # to make an index stops the writers
+        queues[0]._session.indexes.provide(need)
+    soak = Soak(change_a_rule)
     roles = [soak.produce, soak.sweep, *[soak.work] * WORKERS]
 
     def play(number):
@@ -179,8 +222,9 @@ def test_no_job_is_lost_while_workers_zip_the_stores_folder_fork_and_are_killed(
 
     workers = [start_worker(), start_worker()]
     payloads = {}
+    dice = Random(0)  # noqa: S311 - no secret
     for round_ in range(150):
-        with open_queue(url) as queue:
+        with open_queue(url, **draw_rule(dice)) as queue:
             for job_type in ["backup", "render", *["order"] * 18]:
                 payloads[queue.submit(job_type, f"round-{round_}")] = f"round-{round_}"
         until(lambda: count_unfinished() < 60)
@@ -204,3 +248,48 @@ def test_no_job_is_lost_while_workers_zip_the_stores_folder_fork_and_are_killed(
         assert list(path.parent.iterdir()) == [path]
         with closing(sqlite3.connect(path)) as connection:
             assert connection.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
+
+
+CHARGES = """
+import os
+
+starts = os.open("starts", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+
+def charge(context):
+    os.write(starts, f"{context.lease.job_id}\\n".encode())
+    raise TimeoutError
+
+handlers = {"charge": charge}
+"""
+
+
+@pytest.mark.parametrize("store", ["sqlite", "postgres"])
+def test_each_job_starts_as_often_as_the_rules_of_its_time_allow(store, tmp_path, request):
+    """Workers without flags stay up, while one program keeps changing the attempts, and another the rest."""
+    (tmp_path / "tasks.py").write_text(CHARGES)
+    url = f"sqlite:///{tmp_path}/jobs.db" if store == "sqlite" else url_of(request.getfixturevalue("database"))
+    environment = os.environ | {"PYTHONPATH": str(ROOT), "JOBKIT_DB": url}
+    command = [*COMMAND, "worker", "--handlers", "tasks", "--threads", "4"]
+    quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
+    allowed = {}
+    dice = Random(0)  # noqa: S311 - no secret
+
+    def change_a_rule_and_see_all_dead():
+        with open_queue(url, **draw_rule(dice)) as other:
+            return other.stats().by_status["DEAD"] == len(allowed)
+
+    open_queue(url).close()
+    with (
+        Child(command, cwd=tmp_path, env=environment, **quiet),
+        Child(command, cwd=tmp_path, env=environment, **quiet),
+    ):
+        for _ in range(100):
+            max_attempts = dice.randint(1, 4)
+            with open_queue(url, policy=RetryPolicy(max_attempts, 0, 0)) as queue:
+                jobs = [
+                    {"type": "charge", "priority": dice.randint(-1, 1), "tenant": tenant}
+                    for tenant in "abc" * 7
+                ]
+                allowed |= dict.fromkeys(queue.submit_many(jobs), max_attempts)
+            until(change_a_rule_and_see_all_dead)
+    assert Counter((tmp_path / "starts").read_text().split()) == allowed

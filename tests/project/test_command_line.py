@@ -121,7 +121,7 @@ def test_scenarios_are_listed_with_their_questions() -> None:
         (["worker", "--db", "memory:", "--url", "http://127.0.0.1:1/"], "pass either --db or --url, not both"),
         (
             ["worker", "--db", "memory:", "--types", "fax"],
-            "--types: expected one or more of mail, invoice, resize",
+            "--types: expected one or more of demo-mail, demo-invoice, demo-resize",
         ),
         (["worker", "--db", "memory:", "--lease", "0"], "'--lease': 0.0 is not in the range"),
         (["demo-load", "--db", "memory:", "--jobs", "0"], "0 is not in the range"),

@@ -38,7 +38,7 @@ def test_examples_print_what_they_show(path, tmp_path, monkeypatch):
 def test_the_options_shown_are_those_of_the_commands(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     _, names = run_examples(reference.DOCS / "running.md")
-    worker = opening.open_live_queue("memory:", opening.QueueRules(most_queued=None))
+    worker = opening.open_live_queue("memory:", submits=False)
     assert (names["queue"]._options, type(names["queue"]._time)) == (worker._options, type(worker._time))
 
 

@@ -110,7 +110,6 @@ class NaiveQueue(NaiveViews):
             self.changed(best, now)
         best.status, best.held_in = "RUNNING", best.band
         best.attempts += 1
-        best.max_attempts_of_lease = self.rules.max_attempts
         best.lease_until = self.rules.latest_end(now, now + lease_millis)
         row: dict[str, Any] = {"attempt": best.attempts, "generation": len(best.history) + 1}
         row |= {"worker_id": worker, "started_at": now, "ended_at": None, "outcome": None, "error": None}
@@ -287,8 +286,7 @@ class NaiveQueue(NaiveViews):
         rest = self.rules.rest(job.id, job.attempts, len(job.history), job.last_rest)
         reasons = {
             "permanent": permanent,
-            "attempts_exhausted": job.attempts
-            >= (job.max_attempts_of_lease if outcome == "expired" else self.rules.max_attempts),
+            "attempts_exhausted": job.attempts >= self.rules.max_attempts,
             "deadline": job.deadline is not None and at + rest >= job.deadline,
         }
         fitting = [reason for reason, fits in reasons.items() if fits]

@@ -37,7 +37,6 @@ class NaiveJob:
     placed_at: int = 0
     held_in: str | None = None
     handed_out_as: int = 0
-    max_attempts_of_lease: int = 0
     lease_until: int | None = None
     last_error: str | None = None
     finished_at: int | None = None

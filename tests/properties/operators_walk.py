@@ -70,9 +70,6 @@ class OperatorsWalk(RandomWalk):
         if rules.max_attempts > 1:
             rules.max_attempts -= 1
             use_policy(self.queue, RetryPolicy(rules.max_attempts, rules.base, rules.cap))
-            if not hasattr(self, "place"):  # a queue in memory has one policy, so its leases carry none
-                for job in self.model.jobs:
-                    job.max_attempts_of_lease = rules.max_attempts
 
     @rule(wait=WAITS, keep=st.integers(0, 4), dead=st.booleans())
     def prune(self, wait, keep, dead) -> None:

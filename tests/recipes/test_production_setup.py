@@ -25,7 +25,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.store]
 
 RUNNING = page("docs/running.md")
 API, PAGES = "--workers 2", "--workers 1"
-WORKER = printed(RUNNING, "board --queue").splitlines()[0]
+WORKER = printed(RUNNING, "ExecStart").partition(".venv/bin/")[2].splitlines()[0]
 NGINX = """
 daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
 http {
@@ -50,6 +50,7 @@ class Site:
         processes.environment |= {"URL": database, "SSL_CERT_FILE": str(folder / "jobs.crt")}
         (folder / "shop.py").write_text(printed(RUNNING, "# shop.py"))
         (folder / "tasks.py").write_text(printed(RUNNING, "# tasks.py"))
+        processes.run("sh", "-ec", 'JOBKIT_DB="$URL" python -c "import shop"')  # the application starts
         self.tokens, _ = make_tokens(Shell(processes))
         table = processes.run("jobkit", "token", "--name", "calm", "--role", "producer", "--tenants", "calm")
         self.tokens["calm"] = re.search(r"^#.* (\S+)$", table, re.MULTILINE)[1]
@@ -81,7 +82,7 @@ class Site:
         if not self.preloads:
             line = line.replace(" --preload", "")
         self.servers[server] = self.start(f"{line} {self.flags}")
-        for words in ("Listening at", "rules of shop:queue"):
+        for words in ("Listening at", "max_queued_per_tenant=1000"):
             self.processes.wait_for(self.servers[server], words)
 
     def start_nginx(self):

@@ -9,14 +9,15 @@ from importlib import import_module
 
 import pytest
 
-from jobqueue import ManualClock, RetryPolicy, Worker, open_queue
+from jobqueue import ManualClock, Worker, open_queue
+from jobqueue.stores.rule_record import DEFAULTS
 from tests.patience import PATIENCE, until
 from tests.recipes.blocks import page, printed
 from tests.recipes.processes import free_ports
 from tests.systems import need_library, need_program
 
 PAGE = page("docs/before-you-ship.md")
-POLICY = RetryPolicy(*map(int, re.search(r"RetryPolicy\((.*?)\)", PAGE)[1].split(",")))
+POLICY = DEFAULTS.policy
 PORT = re.search(r"flask run --port (\d+)", PAGE)[1]
 MINUTE = 60_000
 
@@ -39,7 +40,7 @@ def app(copied, clock, tmp_path, monkeypatch):  # noqa: ARG001 - the files have 
     monkeypatch.syspath_prepend(tmp_path)
     module = import_module("app")
     module.reports.queue.close()
-    with open_queue("sqlite:///app.db", clock, POLICY) as queue:
+    with open_queue("sqlite:///app.db", clock) as queue:
         module.reports.queue = module.queue = queue
         module.client = module.app.test_client()
         handlers = {"report": module.reports.make_report}
@@ -156,7 +157,7 @@ def test_crashes_in_every_attempt_end_as_failed(app, clock):
     while app.queue.poll("crashes", 30_000):
         clock.advance(11 * MINUTE)
         states.append(app.client.get(status).json["state"])
-    assert states == ["waiting"] * 9 + ["failed"]
+    assert states == ["waiting"] * 19 + ["failed"]
 
 
 def test_a_failed_attempt_leaves_no_half_of_a_report(app, clock, monkeypatch):
@@ -209,5 +210,5 @@ def test_the_starting_values_survive_the_outage_that_they_name():
     cap = POLICY.max_backoff_millis // 1000
     assert f"{POLICY.max_attempts} attempts, with a backoff of {base} s that doubles up to {cap} s" in PAGE
     waited = sum(map(POLICY.backoff_millis, range(1, POLICY.max_attempts)))
-    assert waited > 30 * MINUTE
+    assert waited > 90 * MINUTE
     assert f"starts {waited // MINUTE} minutes after the first" in PAGE

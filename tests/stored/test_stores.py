@@ -4,20 +4,16 @@ Each file in stores/ is the dump of a store, named for its schema version and th
 with two of them is a store that the second commit has upgraded. stores/story.py says how to make one.
 """
 
-import sqlite3
-from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
 import pytest
 
-from jobqueue import JobQueue, ManualClock, open_queue
+from jobqueue import JobQueue, ManualClock
 from jobqueue.stores import schema, secondary_indexes
 from jobqueue.stores.snapshot_query import read_snapshot
-from jobqueue.stores.urls import database_at
 from jobqueue.submission import JobRequest, job_request
-from tests.databases import need_postgres
 from tests.stored.stores import story
 
 FOLDER = Path(story.__file__).parent
@@ -31,39 +27,6 @@ PARTS = {
         UNION ALL SELECT tgname FROM pg_trigger WHERE tgrelid = to_regclass('jobs') AND NOT tgisinternal
         UNION ALL SELECT attname FROM pg_attribute WHERE attrelid = to_regclass('jobs')""",
 }
-
-
-@pytest.fixture
-def open_dump(tmp_path):
-    """Return a function that restores a dump, or makes a new store if there is none, and opens it."""
-    queues, schemas = [], []
-
-    def opened(engine, dump, clock, before_opening=lambda _database: None):
-        name = f"kept_{tmp_path.parent.name}_{len(queues)}_{id(queues)}".replace("-", "_")
-        if engine == "sqlite":
-            url, place = f"sqlite:///{tmp_path}/{name}.db", {}
-            with closing(sqlite3.connect(tmp_path / f"{name}.db")) as connection:
-                connection.executescript(dump)
-        else:
-            url, place = need_postgres(), {"schema": name}
-            in_postgres(dump.replace(story.SCHEMA, name))
-            schemas.append(name)
-        before_opening(database_at(url, dict(place)))
-        queues.append(open_queue(url, clock, story.POLICY, **place, **story.OPTIONS))
-        return queues[-1]
-
-    yield opened
-    for queue in queues:
-        queue.close()
-    for name in schemas:
-        in_postgres(f"DROP SCHEMA IF EXISTS {name} CASCADE")
-
-
-def in_postgres(script):
-    import psycopg  # noqa: PLC0415 - an extra
-
-    with psycopg.connect(need_postgres(), autocommit=True, client_encoding="UTF8") as connection:
-        connection.execute(f"SET check_function_bodies = off; {script}")
 
 
 def everything(queue):

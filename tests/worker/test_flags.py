@@ -4,21 +4,26 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from jobqueue import ManualClock, RetryPolicy
+from jobqueue import ManualClock
 from webui.cli import main
-from webui.live.opening import QueueRules, open_live_queue, strip_url_secrets
+from webui.live.opening import open_live_queue, strip_url_secrets
 from webui.live.rule_flags import add_rule_flags
 
 
 @pytest.mark.parametrize(
     ("flags", "rules"),
     [
-        ("", QueueRules(RetryPolicy(5, 1000, 60_000), None, is_fair=True)),
-        ("--max-attempts 2 --backoff 0.25 --max-backoff 3", QueueRules(RetryPolicy(2, 250, 3000))),
-        ("--aging 60", QueueRules(aging_millis=60_000)),
-        ("--backoff 300", QueueRules(RetryPolicy(5, 300_000, 300_000))),
-        ("--max-backoff 0.1", QueueRules(RetryPolicy(5, 100, 100))),
-        ("--timeout 1.5 --order strict", QueueRules(timeout_millis=1500, is_fair=False)),
+        ("", {}),
+        ("--max-attempts 2", {"max_attempts": 2}),
+        ("--backoff 0.25 --max-backoff 3", {"base_backoff_millis": 250, "max_backoff_millis": 3000}),
+        ("--backoff 0", {"base_backoff_millis": 0}),
+        ("--aging 60", {"aging_millis": 60_000}),
+        (
+            "--aging 0 --timeout 0 --order strict",
+            {"aging_millis": None, "max_run_millis": None, "order": "strict"},
+        ),
+        ("--timeout 0.0001", {"max_run_millis": 1}),
+        ("--timeout 1.5 --order fair", {"max_run_millis": 1500, "order": "fair"}),
     ],
 )
 def test_flags_become_rules(flags, rules):
@@ -32,9 +37,9 @@ def test_flags_become_rules(flags, rules):
     [
         "--max-attempts 0",
         "--backoff nan",
-        "--timeout 0",
+        "--timeout -1",
         "--timeout inf",
-        "--aging 0",
+        "--aging -1",
         "--aging 60 --order strict",
         "--backoff 5 --max-backoff 1",
     ],
@@ -68,9 +73,9 @@ def test_a_worker_over_http_leaves_the_rules_to_the_board():
     assert "pass the option to `jobkit board`" in result.output
 
 
-@pytest.mark.parametrize(("is_fair", "order"), [(True, "HHHLH"), (False, "HHHHL")])
-def test_the_order_is_fair_or_strict(is_fair, order):
-    queue = open_live_queue("memory:", QueueRules(is_fair=is_fair))
+@pytest.mark.parametrize(("rules", "order"), [({}, "HHHLH"), ({"order": "strict"}, "HHHHL")])
+def test_the_order_is_fair_or_strict(rules, order):
+    queue = open_live_queue("memory:", rules)
     queue.submit_many([{"type": band, "priority": 1 if band == "H" else -1} for band in "LHHHH"])
     assert "".join(lease.type for lease in queue.poll_many("w", 1000, 5)) == order
 
@@ -78,8 +83,8 @@ def test_the_order_is_fair_or_strict(is_fair, order):
 @pytest.mark.parametrize(("aging_millis", "first"), [(None, "urgent"), (60_000, "old")])
 def test_jobs_age_only_with_the_flag(monkeypatch, aging_millis, first):
     clock = ManualClock()
-    monkeypatch.setattr("webui.live.opening.SystemClock", lambda: clock)
-    queue = open_live_queue("memory:", QueueRules(aging_millis=aging_millis))
+    monkeypatch.setattr("jobqueue.stores.urls.SystemClock", lambda: clock)
+    queue = open_live_queue("memory:", {"aging_millis": aging_millis})
     queue.submit("old")
     clock.advance(60_000)
     queue.submit("urgent", priority=100)

@@ -402,10 +402,10 @@ def test_the_manuals_test_of_a_handler_passes_in_django(tmp_path):
         ({}, "J1 J3 J2"),
         ({"policy": POLICY}, "J1 J3 J2"),
         ({"scheduler": StrictPriority()}, "J1 J2 J3"),
-        ({"time": ManualClock(), "policy": POLICY}, "J1 J2 J3"),
+        ({"time": ManualClock(), "policy": POLICY}, "J1 J3 J2"),
     ],
 )
-def test_a_url_alone_opens_a_fair_queue_and_a_clock_with_a_policy_a_strict_one(given, order):
+def test_a_queue_is_fair_unless_a_scheduler_is_named(given, order):
     queue = open_queue("memory:", **given)
     queue.submit_many([{"type": "mail", "tenant": tenant} for tenant in "aab"])
     assert queue.next_up(3) == order.split()

@@ -35,22 +35,22 @@ def board(tmp_path: Path) -> Iterator[Any]:
 @pytest.mark.slow
 def test_the_board_shows_what_a_worker_did_that_it_never_heard_of(board) -> None:
     """The worker opens the file itself; figures, pages and histories of the board tell of it."""
-    board.producer.submit("mail", MAIL)
-    board.producer.submit("mail", '{"to": "nobody"}')
-    worker = board.worker("--types", "mail", over_http=False)
+    board.producer.submit("demo-mail", MAIL)
+    board.producer.submit("demo-mail", '{"to": "nobody"}')
+    worker = board.worker("--types", "demo-mail", over_http=False)
     until(lambda: {board.status(f"J{n}") for n in (1, 2)} == {"SUCCEEDED", "DEAD"})
     assert ends_with(worker, signal.SIGTERM)[0] == 0
     assert until(lambda: "1 dead 1 done" in board.page()[1])
     assert "attempts that succeeded 1 of 2 attempts" in board.page()[1]
-    assert "J2 mail default" in board.page("dead")[1]
+    assert "J2 demo-mail default" in board.page("dead")[1]
     assert [(a.worker_id, a.outcome) for a in board.operator.history("J1")] == [("w", "succeeded")]
 
 
 @pytest.mark.long
 def test_a_worker_that_holds_no_lease_any_more_was_seen(board) -> None:
     """It was seen with one, although it never asked the board."""
-    board.producer.submit("mail", MAIL)
-    board.worker("--types", "mail", "--pace", "2.5", name="anna", lease="2", over_http=False)
+    board.producer.submit("demo-mail", MAIL)
+    board.worker("--types", "demo-mail", "--pace", "2.5", name="anna", lease="2", over_http=False)
     until(lambda: "anna working" in board.page()[1])
     until(lambda: board.status() == "SUCCEEDED")
     assert until(lambda: re.search(r"anna idle Last job [\d.]+ s ago\.", board.page()[1]))
@@ -59,13 +59,13 @@ def test_a_worker_that_holds_no_lease_any_more_was_seen(board) -> None:
 @pytest.mark.slow
 def test_the_job_of_a_killed_worker_is_done_by_the_other(board) -> None:
     """Kill -9; the page shows the lease that runs out, then two attempts, and the whole way."""
-    board.producer.submit("mail", MAIL)
-    anna = board.worker("--types", "mail", "--behave", "slow", name="anna", lease="2", over_http=False)
+    board.producer.submit("demo-mail", MAIL)
+    anna = board.worker("--types", "demo-mail", "--behave", "slow", name="anna", lease="2", over_http=False)
     until(lambda: board.status() == "RUNNING")
     anna.kill()
     anna.wait()
     assert "running held by anna" in board.page("jobs/J1")[1]
-    board.worker("--types", "mail", name="bob")
+    board.worker("--types", "demo-mail", name="bob")
     until(lambda: board.status() == "SUCCEEDED")
     history = board.operator.history("J1")
     assert [(a.worker_id, a.outcome) for a in history] == [("anna", "expired"), ("bob", "succeeded")]
@@ -84,8 +84,8 @@ def test_the_job_of_a_killed_worker_is_done_by_the_other(board) -> None:
 @pytest.mark.slow
 def test_a_dead_letter_is_brought_back_with_a_corrected_payload(board) -> None:
     """The worker that opened the file does it then; the audit is on the page."""
-    board.producer.submit("mail", '{"to": "nobody"}')
-    board.worker("--types", "mail", over_http=False)
+    board.producer.submit("demo-mail", '{"to": "nobody"}')
+    board.worker("--types", "demo-mail", over_http=False)
     until(lambda: board.status() == "DEAD")
     board.operator.redrive("J1", note="the address is mended", payload=MAIL)
     until(lambda: board.status() == "SUCCEEDED")
@@ -98,8 +98,8 @@ def test_a_dead_letter_is_brought_back_with_a_corrected_payload(board) -> None:
 @pytest.mark.slow
 def test_a_worker_outlives_a_restart_of_the_board(board) -> None:
     """The tokens that were shown at the first start work at the second: what is done meanwhile is reported."""
-    board.producer.submit("mail", MAIL)
-    board.worker("--types", "mail", "--pace", "2", lease="60")
+    board.producer.submit("demo-mail", MAIL)
+    board.worker("--types", "demo-mail", "--pace", "2", lease="60")
     until(lambda: board.status() == "RUNNING")
     board.process.terminate()
     board.process.communicate(timeout=PATIENCE)
@@ -113,7 +113,7 @@ def test_a_worker_outlives_a_restart_of_the_board(board) -> None:
 @pytest.mark.long
 def test_a_file_that_another_keeps_is_a_503(board) -> None:
     """A request that writes gets a time to come again; a page only reads, and is there; then all is well."""
-    board.producer.submit("mail", MAIL)
+    board.producer.submit("demo-mail", MAIL)
     other = sqlite3.connect(board.folder / "jobs.db", isolation_level=None)
     other.execute("BEGIN IMMEDIATE")
     try:
@@ -142,7 +142,7 @@ def test_who_names_no_queue_has_one_of_their_own(tmp_path: Path) -> None:
     try:
         load = board.start("demo-load", "--jobs", "20")
         assert load.wait(PATIENCE) == 0
-        board.worker("--types", "mail,invoice", over_http=False)
+        board.worker("--types", "demo-mail,demo-invoice", over_http=False)
         until(lambda: board.operator.list_jobs(status="SUCCEEDED"))
         assert (tmp_path / "jobkit" / "jobkit.db").exists() or os.name == "nt"
     finally:

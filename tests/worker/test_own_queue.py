@@ -54,14 +54,14 @@ def run(tmp_path, monkeypatch):
         "shop:queue",
         "shop:make",
         "shop.py:make()",
-        "shop:queue --max-attempts 5 --order fair --timeout 9",
+        "shop:queue --max-attempts 20 --aging 0 --order fair --timeout 9",
         "shop:queue --timeout 8.999",
     ],
 )
 def test_a_worker_takes_the_modules_handlers_and_says_its_rules(run, flags, caplog):
     result = run(f"worker --queue {flags}")
     assert result.exit_code == 0, result.output
-    for words in ("works on greet from shop", "jobs.db", "- jitter: ", "- limits: Limits(max_queued=7)"):
+    for words in ("works on greet from shop", "jobs.db", "jitter={", "max_queued=7"):
         assert words in result.output
     assert "retry_budget" not in result.output
     assert "'unnamed', but won't run" in caplog.text
@@ -81,8 +81,8 @@ def test_a_lost_handler_is_named_whichever_flag_imports_it(run, flags, caplog):
 
 
 def test_demo_load_and_status_take_the_flag_but_not_the_variable(run):
-    assert "Submitted 7 jobs" in run("demo-load --jobs 9 --queue shop:queue").output
-    assert "7 pending" in run("status --queue shop:queue").output
+    assert "Submitted 9 jobs" in run("demo-load --jobs 9 --queue shop:queue").output, "it saves no limit"
+    assert "9 pending" in run("status --queue shop:queue").output
     for command in ("status", "demo-load --jobs 1"):
         assert run(f"{command} --db sqlite:///jobs.db", JOBKIT_QUEUE="nowhere:queue").exit_code == 0
         assert "combined with --db" in run(f"{command} --db memory: --queue shop:queue").output
@@ -136,7 +136,7 @@ def test_a_worker_over_http_leaves_the_variable_to_the_board_but_never_runs_the_
         ("shop:later", "is async"),
         ("shop:manual", "has a ManualClock"),
         ("shop:queue --db memory:", "combined with --db"),
-        ("shop:queue --max-attempts 4", "--max-attempts is 4, but shop:queue has 5"),
+        ("shop:queue --max-attempts 4", "--max-attempts is 4, but shop:queue has 20"),
         ("shop:queue --backoff 2", "--backoff is 2"),
         ("shop:queue --max-backoff 2", "--max-backoff is 2"),
         ("shop:queue --order strict", "--order is strict"),

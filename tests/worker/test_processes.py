@@ -31,15 +31,15 @@ def board(tmp_path: Path) -> Iterator[Any]:
 
 def test_a_worker_does_the_work(board) -> None:
     """Mails and invoices lie in its folder, each once; it says what it did, and SIGTERM ends it with code 0."""
-    board.producer.submit("mail", '{"to": "bo@example.org", "subject": "Hello"}')
-    board.producer.submit("invoice", '{"customer": "<b>Bo</b>", "lines": [["Hosting", 990]]}')
-    board.producer.submit("mail", '{"to": "nobody"}')
-    worker = board.worker("--types", "mail,invoice")
+    board.producer.submit("demo-mail", '{"to": "bo@example.org", "subject": "Hello"}')
+    board.producer.submit("demo-invoice", '{"customer": "<b>Bo</b>", "lines": [["Hosting", 990]]}')
+    board.producer.submit("demo-mail", '{"to": "nobody"}')
+    worker = board.worker("--types", "demo-mail,demo-invoice")
     until(lambda: {board.status(f"J{n}") for n in (1, 2, 3)} == {"SUCCEEDED", "DEAD"})
     code, output = ends_with(worker, signal.SIGTERM)
     assert code == 0
     assert output.endswith("w: stopped\n")
-    assert "w: J1 leased: mail, attempt 1, token J1:1\nw: J1 done\n" in output
+    assert "w: J1 leased: demo-mail, attempt 1, token J1:1\nw: J1 done\n" in output
     assert "w: J3 failed: PermanentError: 'nobody' is not an email address (now a dead letter)" in output
     folder = board.folder / "jobkit-out"
     assert sorted(path.name for path in folder.iterdir()) == ["invoice-J2.html", "mail-J1.eml"]
@@ -52,8 +52,8 @@ def test_a_worker_does_the_work(board) -> None:
 def test_sigterm_lets_the_running_job_finish_and_gives_the_rest_back(board) -> None:
     """Three are taken at once; the first is done, the others are PENDING with no attempt counted."""
     for _ in range(3):
-        board.producer.submit("mail")
-    worker = board.worker("--types", "mail", "--behave", "slow", "--batch", "3", lease="1")
+        board.producer.submit("demo-mail")
+    worker = board.worker("--types", "demo-mail", "--behave", "slow", "--batch", "3", lease="1")
     assert says(worker, "J1 renewed")  # so it is begun
     code, output = ends_with(worker, signal.SIGTERM)
     assert code == 0
@@ -72,8 +72,10 @@ def test_sigterm_lets_the_running_job_finish_and_gives_the_rest_back(board) -> N
 def test_sigterm_gives_back_at_once_what_is_not_begun(board) -> None:
     """Long before the grace of the running job is over: another worker can take the four others meanwhile."""
     for _ in range(5):
-        board.producer.submit("mail")
-    worker = board.worker("--types", "mail", "--behave", "slow", "--batch", "5", "--grace", "60", lease="6")
+        board.producer.submit("demo-mail")
+    worker = board.worker(
+        "--types", "demo-mail", "--behave", "slow", "--batch", "5", "--grace", "60", lease="6"
+    )
     assert says(worker, "J1 renewed")  # so it is begun
     worker.send_signal(signal.SIGTERM)
     until(lambda: [board.status(f"J{n}") for n in (2, 3, 4, 5)] == ["PENDING"] * 4, seconds=10)
@@ -84,10 +86,10 @@ def test_sigterm_gives_back_at_once_what_is_not_begun(board) -> None:
 @pytest.mark.slow
 def test_a_worker_whose_output_nobody_reads_goes_on(board) -> None:
     """The reader of the pipe is gone, as after `| head`: jobs are done, and it ends with code 0."""
-    worker = board.worker("--types", "mail")
+    worker = board.worker("--types", "demo-mail")
     worker.stdout.close()
     for _ in range(2):
-        board.producer.submit("mail")
+        board.producer.submit("demo-mail")
     until(lambda: board.status("J2") == "SUCCEEDED")
     worker.send_signal(signal.SIGTERM)
     assert worker.wait(PATIENCE) == 0
@@ -97,8 +99,8 @@ def test_a_worker_whose_output_nobody_reads_goes_on(board) -> None:
 @POSIX
 def test_killed_right_after_sigterm_a_job_is_not_lost(board) -> None:
     """SIGTERM, then SIGKILL after 100 ms: the lease runs out, the job is retried, and never counted as done."""
-    board.producer.submit("mail")
-    worker = board.worker("--types", "mail", "--behave", "slow", lease="3")
+    board.producer.submit("demo-mail")
+    worker = board.worker("--types", "demo-mail", "--behave", "slow", lease="3")
     assert says(worker, "J1 renewed")
     worker.send_signal(signal.SIGTERM)
     time.sleep(0.1)  # the case itself: so long the worker has
@@ -114,10 +116,10 @@ def test_killed_right_after_sigterm_a_job_is_not_lost(board) -> None:
 @pytest.mark.long
 def test_a_crash_is_noticed_by_the_end_of_the_lease(board) -> None:
     """A worker of the same name cannot keep the dead one's job alive; it gets it by a new lease."""
-    board.producer.submit("mail")
-    crashed = board.worker("--types", "mail", "--behave", "crash", lease="1")
+    board.producer.submit("demo-mail")
+    crashed = board.worker("--types", "demo-mail", "--behave", "crash", lease="1")
     assert crashed.wait(PATIENCE) == 1
-    worker = board.worker("--types", "mail", lease="60")
+    worker = board.worker("--types", "demo-mail", lease="60")
     until(lambda: board.status() == "SUCCEEDED")
     history = board.operator.history("J1")
     assert [(a.worker_id, a.outcome) for a in history] == [("w", "expired"), ("w", "succeeded")]
@@ -129,11 +131,11 @@ def test_a_crash_is_noticed_by_the_end_of_the_lease(board) -> None:
 @POSIX
 def test_a_zombie_is_refused(board) -> None:
     """Frozen past its lease, it reports all the same; the queue has given the job to another."""
-    board.producer.submit("mail")
-    zombie = board.worker("--types", "mail", "--behave", "freeze", name="zombie", lease="2")
+    board.producer.submit("demo-mail")
+    zombie = board.worker("--types", "demo-mail", "--behave", "freeze", name="zombie", lease="2")
     assert says(zombie, "J1 freeze")
     zombie.send_signal(signal.SIGSTOP)  # it must not wake before the other one has started
-    board.worker("--types", "mail", name="other", lease="60")
+    board.worker("--types", "demo-mail", name="other", lease="60")
     until(lambda: board.status() == "SUCCEEDED")
     zombie.send_signal(signal.SIGCONT)
     assert "stale" in says(zombie, "refused")

@@ -11,9 +11,8 @@ from types import SimpleNamespace
 import pytest
 from werkzeug.test import Client
 
-from jobqueue import JobQueue, ManualClock, RetryPolicy, StoreError, SystemClock, open_queue
+from jobqueue import JobQueue, ManualClock, RetryPolicy, StoreError, open_queue
 from jobqueue.client import QueueClient
-from jobqueue.stores.urls import POLICY
 from tests.children import Child
 from tests.databases import need_postgres, restart_server
 from tests.patience import PATIENCE, until
@@ -128,7 +127,7 @@ def test_nothing_is_lost_or_completed_twice_when_a_server_dies_and_the_database_
         key = f"k{len(ids)}"
         ids.append(until(lambda: _answer(lambda: next(turns).submit_once(key, "mail"))).job_id)
 
-    with open_queue(db, SystemClock(), POLICY) as queue:
+    with open_queue(db) as queue:
 
         def submit_until_done_by(*names):
             """Keep jobs coming until each of these workers has completed one of them."""
@@ -176,7 +175,7 @@ def test_a_handlers_child_processes_end_on_sigterm(start, environment, tmp_path)
         "    return child.exitcode\n"
         "handlers = {'mail': work}\n"
     )
-    with open_queue(environment["JOBKIT_DB"], SystemClock(), POLICY) as queue:
+    with open_queue(environment["JOBKIT_DB"]) as queue:
         queue.submit("mail")
         worker = start(*COMMAND, "worker", "--handlers", "tasks", "--db", environment["JOBKIT_DB"])
         assert until(lambda: queue.view("J1").result) == str(-signal.SIGTERM)
@@ -223,7 +222,7 @@ def test_a_stopped_worker_exits_and_leaves_no_process(start, environment, tmp_pa
     psutil = pytest.importorskip("psutil")
     (tmp_path / "tasks.py").write_text(BUSY_TASKS)
     worker = start(*COMMAND, "worker", "--handlers", "tasks", "--grace", "0.1", "--threads", "6", **environment)
-    with open_queue(environment["JOBKIT_DB"], SystemClock(), POLICY) as queue:
+    with open_queue(environment["JOBKIT_DB"]) as queue:
         for type_ in types.split():  # one at a time: a fork copies the locks that other threads hold
             queue.submit(type_)
             until((tmp_path / type_).exists)
@@ -242,7 +241,7 @@ def test_a_stopped_worker_exits_and_leaves_no_process(start, environment, tmp_pa
 
 
 def test_the_log_names_a_type_that_no_worker_takes_once(clock, capsys):
-    queue = JobQueue(clock, POLICY)
+    queue = JobQueue(clock)
     untaken = UntakenTypeMonitor(queue, ["mail"], WorkerLog("w", queue))
     queue.submit_many(["taken", "mail", "maiil", "maiil", {"type": "later", "run_at_millis": 5}])
     untaken.check()
@@ -252,6 +251,18 @@ def test_the_log_names_a_type_that_no_worker_takes_once(clock, capsys):
     (line,) = untimed(capsys.readouterr().out).splitlines()
     assert line.startswith("w: J3 is ready, but no worker has taken it")
     assert line.endswith("'maiil'. Did you mean 'mail'?")
+
+
+@pytest.mark.parametrize(
+    ("own", "waiting", "advice"),
+    [("demo-mail", "mail", "pass --handlers MODULE."), ("mail", "demo-mail", "runs the demo's jobs.")],
+)
+def test_the_log_never_suggests_to_swap_a_real_type_and_a_demo_type(clock, capsys, own, waiting, advice):
+    queue = JobQueue(clock)
+    untaken = UntakenTypeMonitor(queue, [own], WorkerLog("w", queue))
+    queue.submit(waiting)
+    untaken.check(), untaken.check()
+    assert capsys.readouterr().out.endswith(f"{advice}\n")
 
 
 @pytest.mark.parametrize("is_over_http", [False, True])

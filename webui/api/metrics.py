@@ -46,7 +46,7 @@ def _build_labeled_gauges(stats: Stats) -> Iterator[Metric]:
         keep_largest_values(tenant_ages),
     )
     yield _build_labeled_gauge(
-        "band", "share_promised", "A band's target share under this process's scheduler", stats.promised_share
+        "band", "share_promised", "A band's target share of the deliveries", stats.promised_share
     )
     yield _build_labeled_gauge(
         "band", "share_actual", "A band's share of this process's deliveries", stats.actual_share

@@ -352,8 +352,8 @@ ROUTES = (
         method="GET",
         path="/metrics",
         name="metrics",
-        summary="Get the statistics in Prometheus's format. `jobkit_refused_tokens_total`, "
-        "`jobkit_share_actual` and `jobkit_share_promised` describe only the server process that responds. "
+        summary="Get the statistics in Prometheus's format. `jobkit_refused_tokens_total` "
+        "and `jobkit_share_actual` describe only the server process that responds. "
         "All other values come from the store.",
         handler=operators.metrics,
         roles=OPERATORS,

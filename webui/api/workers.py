@@ -17,7 +17,7 @@ def renew(call: ApiCall) -> Response:
     job_id, token = _read_job_id_and_token(call)
     lease = call.queue.renew(job_id, token, call.fields["leaseMillis"], call.fields["checkpoint"])
     call.service.workers.record_worker(lease.worker_id)
-    return json_response(build_lease_record(lease))
+    return json_response(build_lease_record(lease, call.queue.max_attempts))
 
 
 def complete(call: ApiCall) -> Response:

@@ -18,7 +18,7 @@ from importlib import import_module
 from socket import create_connection, create_server
 from typing import Any, NamedTuple, TextIO
 
-from jobqueue import RetryPolicy, SystemClock, open_queue
+from jobqueue import open_queue
 from webui.bench.race import Contestant, QueueAdapter
 
 _GATE = ""
@@ -136,7 +136,7 @@ def _start_consumer(
 def _start_jobkit_worker(url: str, flags: Sequence[str]) -> Iterator[QueueAdapter]:
     command = ["webui.cli", "worker", "--handlers", __name__, "--db", url, *flags]
     with (
-        open_queue(url, SystemClock(), RetryPolicy(5, 1000, 60_000)) as queue,
+        open_queue(url) as queue,
         _start_consumer(command, url.removeprefix("sqlite:///"), partial(queue.submit, "mail")) as subject,
     ):
         yield subject

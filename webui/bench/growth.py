@@ -10,7 +10,7 @@ from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from statistics import median
 
-from jobqueue import JobQueue, SystemClock, WeightedBands, open_queue
+from jobqueue import JobQueue, StrictPriority, SystemClock, WeightedBands, open_queue
 from webui.bench.kit import POLICY, JobkitAdapter, build_jobkit_contestant
 from webui.bench.race import Benchmark, Contestant, NewQueueUrl, run_benchmark
 
@@ -90,7 +90,7 @@ def _measure_rates_by_size(
 @contextmanager
 def _open_with_delayed_jobs(rows: int, url: str) -> Iterator[JobkitAdapter]:
     """Open a queue that already holds `rows` jobs, which are due in the far future."""
-    with open_queue(url, SystemClock(), POLICY) as queue:
+    with open_queue(url, SystemClock(), POLICY, scheduler=StrictPriority()) as queue:
         for _ in range(rows // 1000):
             queue.submit_many([{"type": "later", "run_at_millis": 10**15}] * 1000)
         yield JobkitAdapter(queue)

@@ -5,7 +5,7 @@ from contextlib import contextmanager
 from functools import partial
 from typing import Any
 
-from jobqueue import JobQueue, RetryPolicy, SystemClock, open_queue
+from jobqueue import JobQueue, RetryPolicy, StrictPriority, SystemClock, open_queue
 from webui.bench.race import Contestant, QueueAdapter
 
 LEASE_MILLIS = 60_000
@@ -44,6 +44,7 @@ class JobkitAdapter:
 
 @contextmanager
 def _open_jobkit(url: str, *, has_board: bool = False, **options: Any) -> Iterator[QueueAdapter]:
+    options.setdefault("scheduler", StrictPriority())  # the order of the other queues
     with open_queue(url, SystemClock(), POLICY, **options) as queue:
         if has_board:  # run the live pages' queries, so that the store creates their indexes
             queue.stats()

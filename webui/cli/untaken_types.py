@@ -14,6 +14,7 @@ from jobqueue import JobQueueError, SystemClock
 from jobqueue.client import QueueClient
 from jobqueue.wording import NO_HANDLER_FOR
 from webui.cli.worker_log import WorkerLog
+from webui.handlers import DEMO_HANDLERS
 from webui.live.served_queue import ServedQueue
 from webui.live.sightings import SERVED_MILLIS
 from webui.live.untaken import find_attempted_types
@@ -89,9 +90,17 @@ class UntakenTypeMonitor:
 
     def _warn_of_unhandled_type(self, job_id: str, job_type: str) -> None:
         self._reported_types.add(job_type)
-        similar = get_close_matches(job_type, self._own_types, n=1)
-        guess = f" Did you mean {similar[0]!a}?" if similar else ""
         self._log.say(
             f"{job_id} is ready, but no worker has taken it, and this worker has {NO_HANDLER_FOR}"
-            f"{job_type!a}.{guess}"
+            f"{job_type!a}.{self._suggest_fix(job_type)}"
         )
+
+    def _suggest_fix(self, job_type: str) -> str:
+        # A demo type resembles a real one, but to rename either would give a job to the wrong handler.
+        runs_demo = all(own_type in DEMO_HANDLERS for own_type in self._own_types)
+        if runs_demo and job_type not in DEMO_HANDLERS:
+            return " It runs only the demo. To run your own jobs, pass --handlers MODULE."
+        if job_type in DEMO_HANDLERS:
+            return " A worker without --handlers or --types runs the demo's jobs."
+        similar = get_close_matches(job_type, self._own_types, n=1)
+        return f" Did you mean {similar[0]!a}?" if similar else ""

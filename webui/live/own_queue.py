@@ -1,10 +1,9 @@
-"""`--queue shop:queue`: imports a project's queue, checks that a command can run it, and lists its rules."""
+"""`--queue shop:queue`: imports a project's queue, and checks that a command can run it."""
 
 # ruff: noqa: SLF001 - a queue's clock, options and database aren't public
 
 import inspect
 import re
-from dataclasses import fields, is_dataclass
 from typing import Any
 
 import click
@@ -13,11 +12,11 @@ from click.core import ParameterSource
 from jobqueue import JobQueue, StoreError, StrictPriority, SystemClock
 from jobqueue.arguments import error_text
 from jobqueue.installation import jobkit
+from jobqueue.stores.rules import ONLY_LOOKS
 from jobqueue.wording import masked
 from jobqueue.worker.handler_calls import traceback_of
 from webui.cli.terminal import say_lines
 from webui.handlers.importing import HandlersError, explain_name_clashes, import_user_module
-from webui.live.opening import format_store_address
 from webui.live.rule_flags import get_parameter_source
 
 _NAME = re.compile(r"(?P<module>\w[\w.-]*?)(\.py)?:(?P<attribute>\w+)(\(\))?")
@@ -29,8 +28,8 @@ queue_flag = click.option(
     metavar="MODULE:NAME",
     envvar="JOBKIT_QUEUE",
     show_envvar=True,
-    help="Your own queue object, or a function that returns one, such as shop:queue. The database and all "
-    "rules then come from that queue.",
+    help="Your own queue object, or a function that returns one, such as shop:queue. Use it if the queue has "
+    "connection settings, or classes of your own.",
 )
 
 # Not from JOBKIT_QUEUE: a command that only reads, or submits demo jobs, imports a project only when asked to.
@@ -76,13 +75,14 @@ def _suggest_queue_name_fix(name: str) -> str:  # noqa: PLR0911 - one for each k
     return f"Did you mean {name}:queue? {for_types}"
 
 
-def load_queue(name: str, *, is_shared: bool, is_worker: bool = False) -> JobQueue:
+def load_queue(name: str, *, is_shared: bool, is_worker: bool = False, only_looks: bool = False) -> JobQueue:
     """Import the queue that --queue names, and check that the current command can use it.
 
     Args:
         name: such as "shop:queue".
         is_shared: other processes must see the same jobs.
         is_worker: the command applies --timeout itself.
+        only_looks: don't save the rules that the module names, which can be those of an old checkout.
     """
     for flag in ("db", "url", "token"):
         if get_parameter_source(flag) is ParameterSource.COMMANDLINE:
@@ -93,7 +93,11 @@ def load_queue(name: str, *, is_shared: bool, is_worker: bool = False) -> JobQue
                 f"your queue opens its own database, so it can't be combined with --{flag}; {remedy}"
             )
 
-    queue = _import_queue(name)
+    earlier = ONLY_LOOKS.set(only_looks)
+    try:
+        queue = _import_queue(name)
+    finally:
+        ONLY_LOOKS.reset(earlier)
     if not isinstance(queue._time, SystemClock):
         raise _build_usage_error(
             f"{name} has a {type(queue._time).__name__}, but leases and retries need real time here. "
@@ -161,9 +165,9 @@ def _reject_conflicting_flags(name: str, queue: JobQueue, *, is_worker: bool) ->
     for parameter, value in queue_values.items():
         given: Any = click.get_current_context().params.get(parameter)
         source = get_parameter_source(parameter)
-        if source in {None, ParameterSource.DEFAULT} or given == value:
+        if source in {None, ParameterSource.DEFAULT} or given == (value or 0):
             continue
-        if parameter == "timeout" and is_worker and (value is None or given < value):
+        if parameter == "timeout" and is_worker and (value is None or 0 < given < value):
             continue
         flag = f"--{parameter.replace('_', '-')}"
         if source is ParameterSource.ENVIRONMENT:
@@ -180,22 +184,3 @@ def _millis_to_seconds(millis: int | None) -> float | None:
 def _build_usage_error(message: str) -> click.UsageError:
     flag = "JOBKIT_QUEUE" if get_parameter_source("queue_name") is ParameterSource.ENVIRONMENT else "--queue"
     return click.UsageError(f"{flag}: {message}")
-
-
-def describe_queue_options(name: str, queue: JobQueue) -> list[str]:
-    """Return lines that say where a queue's jobs are, and which options it has."""
-    defaults = JobQueue()._options.as_keywords()
-    lines = [f"rules of {name}, in {format_store_address(queue)}:"]
-    for option, value in queue._options.as_keywords().items():
-        if option in {"policy", "scheduler"} or value != defaults[option]:
-            lines.append(f"- {option}: {_format_option(value)}")
-    return lines
-
-
-def _format_option(value: object) -> str:
-    """Return an option's `repr`, without the fields that aren't set."""
-    if not is_dataclass(value) or isinstance(value, type):
-        return repr(value)
-    settings = {field.name: getattr(value, field.name) for field in fields(value) if field.repr}
-    shown = ", ".join(f"{name}={setting}" for name, setting in settings.items() if setting is not None)
-    return f"{type(value).__name__}({shown})"

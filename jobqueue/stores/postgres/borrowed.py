@@ -12,7 +12,6 @@ from psycopg.rows import tuple_row
 from jobqueue.clock import MonotonicClock
 from jobqueue.errors import NEEDS_OPEN, NEEDS_WRITABLE, PERHAPS_DONE, REPEAT_TRANSACTION, StoreError
 from jobqueue.stores.database import Read, Row, other_database
-from jobqueue.stores.lock_order import ADMISSION_LOCK
 from jobqueue.stores.postgres.envelope import Envelope
 from jobqueue.stores.postgres.failures import outcome_of
 from jobqueue.stores.postgres.messages import with_named
@@ -22,12 +21,8 @@ IDENTITY = "SELECT current_database(), CAST(extract(epoch FROM pg_postmaster_sta
 
 # A submit sets these for itself, and then puts the caller's values back.
 _OVERRIDDEN = ("search_path", "lock_timeout", "client_encoding")
-_SETTINGS = "SELECT " + ", ".join(
-    f"current_setting('{name}')" for name in (*_OVERRIDDEN, "transaction_isolation")
-)
+_SETTINGS = "SELECT " + ", ".join(f"current_setting('{name}')" for name in _OVERRIDDEN)
 _SET = "SELECT " + ", ".join(f"set_config('{name}', :{name}, true)" for name in _OVERRIDDEN)
-
-_SNAPSHOT_LEVELS = ("repeatable read", "serializable")
 
 
 @contextmanager
@@ -61,13 +56,7 @@ def borrowed(
             )
         # A savepoint, so an error leaves the transaction usable; in autocommit mode, a transaction by itself.
         with connection.transaction():
-            ((*settings, isolation),) = read(_SETTINGS)
-            if ADMISSION_LOCK in locks and isolation in _SNAPSHOT_LEVELS:
-                raise ValueError(
-                    f"connection: a {isolation.upper()} transaction can't count the jobs that other "
-                    "transactions submit, so it can't enforce the max_queued limits. Use READ COMMITTED, or "
-                    "a queue without these limits."
-                )
+            (settings,) = read(_SETTINGS)
             read(_SET, {**envelope.access_settings, "client_encoding": "UTF8"})
             clock = MonotonicClock()
             deadline = clock.now() + envelope.busy_timeout_millis

@@ -16,10 +16,13 @@ import tempfile
 from contextlib import closing
 from pathlib import Path
 
-from jobqueue import Limits, ManualClock, RetryPolicy, open_queue
+from jobqueue import Limits, ManualClock, RetryPolicy, StrictPriority, open_queue
 
 POLICY = RetryPolicy(2, 10, 100)
-OPTIONS = {"limits": Limits(max_queued=100)}  # with a limit, a store keeps counts
+OPTIONS = {
+    "scheduler": StrictPriority(),
+    "limits": Limits(max_queued=100),
+}  # with a limit, a store keeps counts
 SCHEMA = "kept_store"
 LATER = 10_000
 
