@@ -350,3 +350,25 @@ def test_a_poll_under_limits_waits_for_the_one_before(postgres: Place, clock: Ma
         leases = [lease for lease in run_together(2, lambda n: queues[n].poll("w", 1000)) if lease]
         assert len(leases) == 1
         queues[0].complete(leases[0].job_id, leases[0].token)
+
+
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="there is no fork")
+@pytest.mark.filterwarnings("ignore:This process:DeprecationWarning")
+def test_a_child_does_not_keep_the_locks_of_a_parent_that_has_died(postgres: Place) -> None:
+    queue = postgres.open(limits=Limits(max_queued=9), busy_timeout_millis=5000)
+    waiting, telling = os.pipe()
+
+    def wait_and_submit():
+        os.read(waiting, 1)
+        queue.submit("mail")
+
+    with in_a_child(wait_and_submit):
+        parent = queue._database
+        parent.begin()
+        parent.lock("submits")
+        parent.read("SELECT 1", {})
+        with open(os.devnull, "rb") as nothing:  # noqa: PTH123 - as at a kill, the socket just closes
+            os.dup2(nothing.fileno(), parent._connection.fileno())
+        os.write(telling, b"x")
+    parent.close()
+    assert queue.view("J1").type == "mail"

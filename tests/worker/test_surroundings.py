@@ -11,7 +11,7 @@ from contextlib import suppress
 import pytest
 
 from jobqueue import JobQueue, RetryPolicy, SystemClock, Worker, open_queue
-from tests.children import Child
+from tests.children import Child, in_a_child
 from tests.patience import PATIENCE, until
 from tests.worker.boards import COMMAND, ROOT, says, worker_process
 from webui.cli import backlog as backlogs
@@ -140,6 +140,16 @@ def test_with_a_full_pipe_a_worker_does_its_jobs_and_ends_on_sigterm(tmp_path, s
     process.terminate()
     assert process.wait(PATIENCE) == 0
     assert [queue.view(f"J{number}").status for number in (1, 2, 3)] == ["SUCCEEDED", "SUCCEEDED", status]
+
+
+@pytest.mark.filterwarnings("ignore:This process:DeprecationWarning")
+def test_a_forked_child_can_log_although_another_thread_was_logging():
+    backlog = backlogs.LogBacklog(print)
+    holder = threading.Thread(target=backlog._change.acquire)
+    holder.start()
+    holder.join()
+    with in_a_child(lambda: backlog.print_or_enqueue(sys.stdout, 1, print)):
+        pass
 
 
 def test_lines_wait_for_their_reader_and_too_many_are_counted(pipe, monkeypatch):

@@ -16,6 +16,7 @@ from enum import Enum, auto
 from functools import partial
 from typing import TextIO
 
+from jobqueue.locks import FORKED
 from jobqueue.wording import plural
 from webui.cli.terminal import print_if_open
 
@@ -62,6 +63,11 @@ class LogBacklog:
 
     def __init__(self, say_dropped: Callable[[int], None]) -> None:
         self._say_dropped = say_dropped
+        self.begin_in_child()
+        FORKED.add(self)
+
+    def begin_in_child(self) -> None:
+        """Start with no lines and a free lock, at creation and in a forked child, which has no other thread."""
         self._waiting: deque[Callable[[], None]] = deque()  # the first one is being printed
         self._dropped = 0
         self._change = threading.Condition()  # guards changes to both; notified when `_waiting` is empty
