@@ -8,7 +8,8 @@ A store can't keep code. For an option of the user's own class, the record has t
 """
 
 from collections.abc import Mapping
-from dataclasses import fields, is_dataclass, replace
+from copy import copy
+from dataclasses import fields, is_dataclass
 from typing import Any
 
 from jobqueue.arguments import check_instance, check_integer
@@ -120,6 +121,7 @@ def check_single_rules(rules: Record) -> Record:
 
 def apply_changes(record: Record, changes: Record) -> Record:
     """Return a record with these changes, or raise if the result isn't valid."""
+    _check_own_scheduler_stays(record, changes)
     record = without_none(record | changes)
     rules = DEFAULT_RECORD | record
 
@@ -135,9 +137,23 @@ def apply_changes(record: Record, changes: Record) -> Record:
         raise ValueError(f"order: {rules['order']!a:.40} is unknown, expected 'fair' or 'strict'")
     for name in ("aging_millis", "cycle", "quantum"):
         if rules["order"] == "strict" and changes.get(name) is not None:
-            raise ValueError(f"{name}: it needs fair order, but the queue's order is strict; change both")
+            raise ValueError(
+                f"{name}: it needs fair order, but the queue's order is strict; also set the order to fair"
+            )
     options_of(record, DEFAULTS)  # which checks the other values
     return record
+
+
+def _check_own_scheduler_stays(record: Record, changes: Record) -> None:
+    """Reject a single rule that would replace the user's own scheduler, or its order of tenants."""
+    own_class = record.get("own_scheduler") or record.get("own_tenants")
+    if own_class is None or "own_scheduler" in changes:
+        return
+    for name in ("order", "quantum"):
+        if name in changes and changes[name] != record.get(name):
+            raise ValueError(
+                f"{name}: the queue's scheduler uses the class {own_class}; pass scheduler= instead"
+            )
 
 
 def options_of(record: Record, own: QueueOptions) -> QueueOptions:
@@ -176,10 +192,13 @@ def options_of(record: Record, own: QueueOptions) -> QueueOptions:
 def _with_fields_of(standard: Any, part: Any) -> Any:
     """Return an object of the user's class with the stored values, which another program can have changed."""
     has_fields = is_dataclass(standard) and isinstance(part, type(standard))
-    if not has_fields:
+    if not has_fields or _get_fields(part, type(standard)) == _get_fields(standard, type(standard)):
         return part
-    stored = _get_fields(standard, type(standard))
-    return part if stored == _get_fields(part, type(standard)) else replace(part, **stored)
+    # Not `dataclasses.replace`, since the class can have its own `__init__`. `copy` copies only the fields.
+    changed = copy(part)
+    for name, value in (getattr(part, "__dict__", {}) | _get_fields(standard, type(standard))).items():
+        object.__setattr__(changed, name, value)
+    return changed
 
 
 def list_missing_classes(record: Record, own: QueueOptions) -> list[str]:

@@ -47,8 +47,12 @@ class Careful(Lifecycle):
 
 
 class Steady(RetryPolicy):
+    def __init__(self, millis=77):
+        super().__init__(9, 0, 0)
+        object.__setattr__(self, "millis", millis)
+
     def backoff_millis(self, attempt):  # noqa: ARG002
-        return 77
+        return self.millis
 
 
 class ByName(RoundRobin):
@@ -137,6 +141,11 @@ def test_an_invalid_rule_is_named_and_creates_no_store(tmp_path, rules, message)
         with pytest.raises((TypeError, ValueError), match=message):
             open_queue(url, rules=rules)
     assert list(tmp_path.iterdir()) == []
+
+
+def test_a_single_rule_as_an_option_gets_the_right_spelling():
+    with pytest.raises(TypeError, match=r"pass rules=\{'max_attempts': "):
+        open_queue("memory:", max_attempts=1)
 
 
 def test_aging_alone_does_not_end_a_stores_strict_order(change):
@@ -246,6 +255,16 @@ def test_each_kind_of_submit_follows_a_limit(queue, change, place):
     assert queue.stats().by_status["PENDING"] == 3
 
 
+def test_a_submit_from_an_older_snapshot_does_not_bring_the_old_rules_back(postgres, clock, caplog):
+    with connect(postgres) as own:
+        postgres.open(clock)
+        own.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+        own.execute("SELECT 1")
+        queue = postgres.open(clock, RetryPolicy(1))
+        queue.submit("mail", connection=own)
+    assert (queue.max_attempts, caplog.messages) == (1, [])
+
+
 def test_a_submit_that_starts_again_skips_no_id(queue, change):
     change(policy=RetryPolicy(1))
     assert queue.submit_once("key", "mail").job_id == "J1"
@@ -342,9 +361,18 @@ def test_a_program_without_a_stored_class_can_do_all_but_poll(queue, change, clo
 
 
 def test_an_own_policy_keeps_its_methods_and_follows_a_changed_field(change):
-    worker = change(policy=Steady(9, 0, 0))
+    worker = change(policy=Steady())
     worker.submit("mail")
     change(rules={"max_attempts": 2})
     worker.fail("J1", polled(worker).token)
     assert (worker.view("J1").next_run_at, worker.max_attempts) == (77, 2)
     assert open_queue("memory:", ManualClock(), Steady())._options.policy.backoff_millis(1) == 77
+
+
+def test_a_single_rule_does_not_replace_an_own_scheduler(change):
+    change(scheduler=WeightedBands(tenants=ByName()))
+    for rules in ({"order": "strict"}, {"quantum": 5}):
+        with pytest.raises(ValueError, match="uses the class ByName; pass scheduler="):
+            change(rules=rules)
+    assert change(rules={"order": "fair", "aging_millis": 5})._rules.aging_millis == 5
+    assert change(scheduler=StrictPriority()).poll("w") is None

@@ -61,8 +61,8 @@ CHANGING_RULES = {
 }
 
 
-def draw_rule(dice):
-    name = dice.choice(list(CHANGING_RULES))
+def draw_rule(dice, names=tuple(CHANGING_RULES)):
+    name = dice.choice(names)
     return {name: dice.choice(CHANGING_RULES[name])}
 
 
@@ -145,8 +145,10 @@ class Soak:
 )
 def test_nobody_stalls_beside_frozen_workers_and_histories_are_in_order(postgres, scheduler, do_rules_change):
     def change_a_rule(dice):
+        # Under a limit on running jobs, a frozen poll can hold up the others.
+        names = ["scheduler", "scheduler", "jitter", "max_run_millis", "keep_finished"]
         if do_rules_change:
-            postgres.open(busy_timeout_millis=STALL_MILLIS, **draw_rule(dice)).close()
+            postgres.open(busy_timeout_millis=STALL_MILLIS, **draw_rule(dice, names)).close()
 
     options = {"scheduler": scheduler, "busy_timeout_millis": STALL_MILLIS, "connections": 1}
     queues = [postgres.open(SystemClock(), RetryPolicy(3, 0, 0), **options) for _ in range(WORKERS + 2)]

@@ -192,7 +192,8 @@ def test_the_board_answers_and_stops_at_once(name, tmp_path: Path) -> None:
         lines = said_at_start(process)
         url = lines[0].split()[-1]
         assert lines[3].startswith("Store:")
-        assert [line.split()[0] for line in lines[5:]] == ["producer", "worker", "operator"]
+        assert lines[4].startswith("Rules:        max_attempts=20, ")
+        assert [line.split()[0] for line in lines[6:]] == ["producer", "worker", "operator"]
         with urllib.request.urlopen(url, timeout=PATIENCE) as answer:
             assert b"This is a job queue" in answer.read()
         process.send_signal(sort)

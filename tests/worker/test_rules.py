@@ -1,6 +1,7 @@
 """The commands follow the store's rules, print them, and change only what their flags name."""
 
 import signal
+import socket
 import sys
 
 import pytest
@@ -47,6 +48,14 @@ def test_a_command_changes_only_what_its_flags_name(url, command, changes):
     assert result.exit_code == 0, result.output
     with open_queue(url) as queue:
         assert queue._rules.record == APPLICATION | changes
+
+
+def test_a_board_that_cannot_listen_changes_nothing(url):
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        result = CliRunner().invoke(main, f"board --max-attempts 2 --port {taken.getsockname()[1]}".split())
+    assert "Choose another with --port" in result.output
+    with open_queue(url) as queue:
+        assert queue.max_attempts == 7
 
 
 @pytest.mark.usefixtures("url")

@@ -131,7 +131,7 @@ SYSTEMS = {
         safer={"check_cancelled": True},
         safer_words="checks that it still holds the lease, right before the effect",
         caveat=f"Unless you set them, the lease is {TIMEOUT_SECONDS} s here, not 30 s, and a job gets "
-        f"{ATTEMPTS} attempts, not 5. The zombie freezes after its check, so the check can't stop it.",
+        f"{ATTEMPTS} attempts, not 20. The zombie freezes after its check, so the check can't stop it.",
     ),
 }
 
