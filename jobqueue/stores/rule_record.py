@@ -8,7 +8,6 @@ A store can't keep code. For an option of the user's own class, the record has t
 """
 
 from collections.abc import Mapping
-from copy import copy
 from dataclasses import fields, is_dataclass
 from typing import Any
 
@@ -194,9 +193,11 @@ def _with_fields_of(standard: Any, part: Any) -> Any:
     has_fields = is_dataclass(standard) and isinstance(part, type(standard))
     if not has_fields or _get_fields(part, type(standard)) == _get_fields(standard, type(standard)):
         return part
-    # Not `dataclasses.replace`, since the class can have its own `__init__`. `copy` copies only the fields.
-    changed = copy(part)
-    for name, value in (getattr(part, "__dict__", {}) | _get_fields(standard, type(standard))).items():
+    # Not `replace`, since the class can have its own `__init__`. And `copy` would keep only the fields.
+    state: Any = object.__getstate__(part)
+    attributes, slots = state
+    changed = object.__new__(type(part))
+    for name, value in ((attributes or {}) | slots | _get_fields(standard, type(standard))).items():
         object.__setattr__(changed, name, value)
     return changed
 

@@ -55,6 +55,10 @@ class Steady(RetryPolicy):
         return self.millis
 
 
+class SteadyInSlots(Steady):
+    __slots__ = ("millis",)
+
+
 class ByName(RoundRobin):
     pass
 
@@ -265,6 +269,15 @@ def test_a_submit_from_an_older_snapshot_does_not_bring_the_old_rules_back(postg
     assert (queue.max_attempts, caplog.messages) == (1, [])
 
 
+def test_a_submit_from_an_older_snapshot_is_not_rejected_for_a_limit_that_is_gone(postgres, clock):
+    queue = postgres.open(clock, limits=Limits(max_queued=1))
+    with connect(postgres) as own:
+        own.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+        own.execute("SELECT 1")
+        postgres.open(clock, limits=Limits())
+        assert queue.submit("mail", connection=own) == "J1"
+
+
 def test_a_submit_that_starts_again_skips_no_id(queue, change):
     change(policy=RetryPolicy(1))
     assert queue.submit_once("key", "mail").job_id == "J1"
@@ -360,8 +373,9 @@ def test_a_program_without_a_stored_class_can_do_all_but_poll(queue, change, clo
     assert polled(queue).generation == 2
 
 
-def test_an_own_policy_keeps_its_methods_and_follows_a_changed_field(change):
-    worker = change(policy=Steady())
+@pytest.mark.parametrize("policy", [Steady, SteadyInSlots])
+def test_an_own_policy_keeps_its_methods_and_follows_a_changed_field(change, policy):
+    worker = change(policy=policy())
     worker.submit("mail")
     change(rules={"max_attempts": 2})
     worker.fail("J1", polled(worker).token)

@@ -79,9 +79,10 @@ def test_a_worker_a_board_and_a_producer_share_the_projects_queue(shell, store, 
     (shell.folder / "shop.py").write_text(printed(RUNNING, "# shop.py"))
     shell.processes.environment["JOBKIT_DB"] = url
     (shell.folder / "tasks.py").write_text(printed(RUNNING, "# tasks.py"))
-    lines = printed(RUNNING, "board --queue").splitlines()
-    worker, _ = (shell.start(line, "max_running_per_tenant=5") for line in lines)
+    worker = shell.start("jobkit worker --handlers tasks", "max_attempts=20")
     shell.run("""python -c 'from shop import queue; queue.submit("mail", {"to": "bo"})'""")
+    shell.processes.wait_for(worker, "max_running_per_tenant from none to 5")
+    shell.start("jobkit board", "max_running_per_tenant=5")
     shell.processes.wait_for(worker, "mail to bo")
     shell.processes.wait_for(worker, "J1 done")
 

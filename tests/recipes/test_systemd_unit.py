@@ -8,7 +8,7 @@ from configparser import ConfigParser
 
 import pytest
 
-from jobqueue import open_queue
+from jobqueue import Limits, open_queue
 from tests.patience import PATIENCE
 from tests.recipes.blocks import page, printed
 
@@ -42,7 +42,6 @@ def service():
 def start(processes, service, tasks):
     """Run ExecStart, with the test's folder as the working directory."""
     (processes.folder / "tasks.py").write_text(tasks)
-    (processes.folder / "shop.py").write_text(printed(PAGE, "# shop.py"))
     (processes.folder / ".venv").symlink_to(sys.prefix)
     command = service["ExecStart"].replace(service["WorkingDirectory"], ".")
     variables = [service["Environment"], re.search("`(JOBKIT_DB=.*?)`", PAGE)[1]]
@@ -50,7 +49,7 @@ def start(processes, service, tasks):
 
 
 def test_a_stop_finishes_one_job_and_releases_the_other_before_the_timeout(processes, service):
-    with open_queue(f"sqlite:///{processes.folder}/jobs.db") as queue:
+    with open_queue(f"sqlite:///{processes.folder}/jobs.db", limits=Limits(max_running_per_tenant=5)) as queue:
         short, endless = queue.submit_many(["convert", "hang"])
         worker = start(processes, service, TASKS)
         processes.wait_for(worker, "max_running_per_tenant=5")

@@ -94,5 +94,5 @@ def test_a_second_ctrl_c_releases_the_jobs_as_the_grace_periods_end_would(tmp_pa
 @pytest.mark.slow
 def test_an_idle_worker_only_says_that_it_has_stopped(tmp_path):
     with worker_process(tmp_path, TASKS) as (_, process):
-        says(process, "works on")
+        says(process, "w: rules: ")
         assert ends_with(process, CTRL_C) == (0, "w: stopped\n")
