@@ -102,6 +102,14 @@ def test_slips_end_well_and_no_worker_outlives_its_kernel(learner):
             assert select.select([second], [], [], 60)[0] == [second]
 
 
+@pytest.mark.slow
+@pytest.mark.weekly
+def test_a_handler_that_always_raises_ends_as_a_dead_letter_with_advice(learner):
+    handler = CELLS["tasks"].replace("return", "1 / 0; return")
+    said = learner.run("imports", "folder", handler, "submit-report", "run-worker")
+    assert "attempt 5 failed: ZeroDivisionError. The job is dead." in said
+
+
 def test_without_a_kernel_the_run_is_recorded_and_says_so_once():
     session = run(NAME)
     assert session.failed == {}
