@@ -11,6 +11,7 @@ from jobqueue import JobQueue, ManualClock, RetryPolicy
 from tests.live.conftest import BEGIN, Live
 from tests.live.filled_queue import HOSTILE, filled
 from tests.webui.pages import Parsed, spaced, words
+from webui.handlers import DEMO_HANDLERS
 from webui.live.instants import format_duration, format_iso, format_utc
 from webui.live.job_details import ATTEMPTS_PER_PAGE, build_attempts_page
 from webui.live.labels import format_count
@@ -408,3 +409,11 @@ def test_a_hung_job_is_found_behind_many_newer_ones(each_live) -> None:
     live.store.poll_many("bo", 30_000, MAX_RUNNING_JOBS)
     for path in ("/", "/jobs?status=RUNNING"):
         assert "Longest running in the queue: J1, for 8 min" in words(live.page(path))
+
+
+def test_the_types_that_the_pages_suggest_are_the_demos(live):
+    """A real handler must not get a job from someone who only tries the form."""
+    for_worker = re.search(r"worker --types ([\w,-]+)", live.page("/"))[1].split(",")
+    in_form = re.search(r'name="type" value="(.*?)"', live.page("/submit"))[1]
+    assert in_form in for_worker
+    assert set(for_worker) <= set(DEMO_HANDLERS)
