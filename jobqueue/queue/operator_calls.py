@@ -59,7 +59,10 @@ class OperatorCalls(CoreQueue):
 
     @property
     def max_attempts(self) -> int:
-        """How many attempts this queue's retry policy gives a job."""
+        """How many attempts this queue's retry policy gives a job.
+
+        For a queue in a database, each call updates this from the store's rules.
+        """
         return self._lifecycle.retry.policy.max_attempts
 
     def history(self, job_id: str) -> list[Attempt]:

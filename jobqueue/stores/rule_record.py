@@ -1,14 +1,14 @@
 """Converts between a queue's options and the record of rules that a store keeps.
 
 A record has a name for each rule that can change by itself, such as {"max_attempts": 1, "order": "strict"}. It
-lacks the rules that no program has named, so those follow today's defaults.
+lacks the rules that no program has named, so those have their defaults.
 
 A store can't keep code. For an option of the user's own class, the record has the class's name, as in
-{"own_lifecycle": "Careful"}, and each program must bring the class.
+{"own_lifecycle": "Careful"}, and each program must pass the object itself.
 """
 
 from collections.abc import Mapping
-from dataclasses import fields, is_dataclass
+from dataclasses import fields
 from typing import Any
 
 from jobqueue.arguments import check_instance, check_integer
@@ -47,6 +47,15 @@ _KIT_CLASSES = {
     *(RetryPolicy, Limits, Lifecycle, *_WHOLE.values()),
     *(StrictPriority, WeightedBands, RoundRobin, DeficitRoundRobin),
 }
+_RULES_OF_PART = {
+    "own_policy": [field.name for field in fields(RetryPolicy)],
+    "own_scheduler": ["order", "cycle", "quantum", "aging_millis"],
+    "own_tenants": ["order", "quantum"],
+    "own_limits": [field.name for field in fields(Limits)],
+    "own_lifecycle": [],
+    **{f"own_{name}": [name] for name in _WHOLE},
+}
+"""For each object that can be of the user's own class, the rules that hold its values."""
 
 
 def record_of(named: Mapping[str, Any]) -> Record:
@@ -60,7 +69,8 @@ def record_of(named: Mapping[str, Any]) -> Record:
         elif name == "limits":
             # A producer's limits must not erase a worker's, but `Limits()` removes them all.
             limits = _get_fields(option, Limits)
-            record |= without_none(limits) or limits
+            is_own = _name_own_class(option) is not None  # such an object is used whole
+            record |= limits if is_own else without_none(limits) or limits
         elif name in _WHOLE:
             record[name] = None if option is None else _get_fields(option, _WHOLE[name])
         elif name in _NUMBERS:
@@ -120,11 +130,11 @@ def check_single_rules(rules: Record) -> Record:
 
 def apply_changes(record: Record, changes: Record) -> Record:
     """Return a record with these changes, or raise if the result isn't valid."""
-    _check_own_scheduler_stays(record, changes)
+    _check_own_parts_stay(record, changes)
     record = without_none(record | changes)
     rules = DEFAULT_RECORD | record
 
-    # If only one of the two backoffs is named, the other one gives way.
+    # If only one of the two backoffs is passed, and they conflict, the other one gets the same value.
     base = check_integer("base_backoff_millis", rules["base_backoff_millis"], low=0)
     cap = check_integer("max_backoff_millis", rules["max_backoff_millis"], low=0)
     if base > cap and changes.get("max_backoff_millis") is None:
@@ -143,69 +153,62 @@ def apply_changes(record: Record, changes: Record) -> Record:
     return record
 
 
-def _check_own_scheduler_stays(record: Record, changes: Record) -> None:
-    """Reject a single rule that would replace the user's own scheduler, or its order of tenants."""
-    own_class = record.get("own_scheduler") or record.get("own_tenants")
-    if own_class is None or "own_scheduler" in changes:
-        return
-    for name in ("order", "quantum"):
-        if name in changes and changes[name] != record.get(name):
-            raise ValueError(
-                f"{name}: the queue's scheduler uses the class {own_class}; pass scheduler= instead"
-            )
+def _check_own_parts_stay(record: Record, changes: Record) -> None:
+    """Reject a change to a single value of the user's own object, which only the user's code can build."""
+    for key, names in _RULES_OF_PART.items():
+        if key not in record or key in changes:
+            continue
+        for name in names:
+            if name in changes and changes[name] != record.get(name):
+                raise ValueError(
+                    f"{name}: the queue's rules have {_describe_part(record, key)}, which is your own class; "
+                    "change the value in the code that passes it to open_queue"
+                )
 
 
 def options_of(record: Record, own: QueueOptions) -> QueueOptions:
     """Return the options that a record describes.
 
-    The user's classes come from `own`, the options that this program has passed. The kit's class stands in for
-    one that is missing.
+    Objects of the user's classes come from `own`, the options that this program has passed. The kit's class
+    stands in for one that is missing.
     """
     rules = DEFAULT_RECORD | record
-    own_parts = _list_parts(own.as_keywords())
-
-    def choose(name: str, standard: Any) -> Any:
-        part = own_parts[f"own_{name}"]
-        stored_name = rules[f"own_{name}"]
-        if stored_name is None or stored_name != _name_own_class(part):
-            return standard
-        return _with_fields_of(standard, part)
+    own_parts = _find_own_parts(record, own)
 
     def build(name: str, kit_class: Any, values: Record | None) -> Any:
         if values is None:
             return None
-        return choose(name, kit_class(**{field.name: values[field.name] for field in fields(kit_class)}))
+        standard = kit_class(**{field.name: values[field.name] for field in fields(kit_class)})
+        return own_parts.get(f"own_{name}", standard)
 
     tenants = RoundRobin() if rules["quantum"] is None else DeficitRoundRobin(rules["quantum"])
-    bands = WeightedBands(rules["cycle"], choose("tenants", tenants), rules["aging_millis"])
+    bands = WeightedBands(rules["cycle"], own_parts.get("own_tenants", tenants), rules["aging_millis"])
     return QueueOptions(
         policy=build("policy", RetryPolicy, rules),
-        scheduler=choose("scheduler", StrictPriority() if rules["order"] == "strict" else bands),
+        scheduler=own_parts.get("own_scheduler", StrictPriority() if rules["order"] == "strict" else bands),
         limits=build("limits", Limits, rules),
-        lifecycle=choose("lifecycle", Lifecycle),
+        lifecycle=own_parts.get("own_lifecycle", Lifecycle),
         **{name: build(name, kit_class, rules[name]) for name, kit_class in _WHOLE.items()},
         **{name: rules[name] for name in _NUMBERS},
     )
 
 
-def _with_fields_of(standard: Any, part: Any) -> Any:
-    """Return an object of the user's class with the stored values, which another program can have changed."""
-    has_fields = is_dataclass(standard) and isinstance(part, type(standard))
-    if not has_fields or _get_fields(part, type(standard)) == _get_fields(standard, type(standard)):
-        return part
-    # Not `replace`, since the class can have its own `__init__`. And `copy` would keep only the fields.
-    state: Any = object.__getstate__(part)
-    attributes, slots = state
-    changed = object.__new__(type(part))
-    for name, value in ((attributes or {}) | slots | _get_fields(standard, type(standard))).items():
-        object.__setattr__(changed, name, value)
-    return changed
+def _find_own_parts(record: Record, own: QueueOptions) -> Record:
+    """Return this program's objects that have both the class and the values that the record has."""
+    stored = DEFAULT_RECORD | record
+    passed = DEFAULT_RECORD | without_none(record_of(own.as_keywords()))
+    return {
+        key: part
+        for key, part in _list_parts(own.as_keywords()).items()
+        if key in record and all(stored[name] == passed[name] for name in (key, *_RULES_OF_PART[key]))
+    }
 
 
 def list_missing_classes(record: Record, own: QueueOptions) -> list[str]:
-    """Return the user's classes that a record names and `own` lacks, such as "lifecycle=Careful"."""
-    return [
-        f"{key.removeprefix('own_')}={record[key]}"
-        for key, part in _list_parts(own.as_keywords()).items()
-        if key in record and record[key] != _name_own_class(part)
-    ]
+    """Return the user's classes in a record that `own` lacks, or has with different values."""
+    found = _find_own_parts(record, own)
+    return [_describe_part(record, key) for key in _RULES_OF_PART if key in record and key not in found]
+
+
+def _describe_part(record: Record, key: str) -> str:
+    return f"{key.removeprefix('own_')}={record[key]}"

@@ -22,6 +22,7 @@ class LimitLog:
         self._logged: dict[str, int] = {}  # by type, the limit that was logged last
         self._fell_to: dict[str, int] = {}  # by type, the limit in the latest message about a drop
         self._quiet_until: dict[str, int] = {}
+        self._active: object = None  # the limits that those three are about
         self._lock = threading.Lock()  # handler threads poll too
 
     def update(self) -> None:
@@ -30,6 +31,10 @@ class LimitLog:
         if active is None or active.dispatch is None:
             return
         with self._lock:
+            if active is not self._active:  # the rules have changed, which resets the limits
+                self._active = active
+                self._logged.clear()
+                self._fell_to.clear()
             for type_ in self._types:
                 self._log_change(type_, active.dispatch_limit(type_), active.dispatch.ceiling)
 

@@ -12,7 +12,6 @@ from jobqueue import (
     Jitter,
     JobQueue,
     Limits,
-    ManualClock,
     RetryBudget,
     RetryPolicy,
     RoundRobin,
@@ -23,6 +22,7 @@ from jobqueue import (
 )
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.stores.rules import load_rules
+from jobqueue.worker.limit_log import LimitLog
 from tests.contract.observations import polled, polled_ids
 from tests.contract.together import run_together
 from tests.durable.connections import connect, freeze
@@ -47,16 +47,12 @@ class Careful(Lifecycle):
 
 
 class Steady(RetryPolicy):
-    def __init__(self, millis=77):
-        super().__init__(9, 0, 0)
-        object.__setattr__(self, "millis", millis)
+    def __init__(self, attempts=9):
+        super().__init__(attempts, 0, 0)
+        object.__setattr__(self, "delays", [77] * attempts)
 
-    def backoff_millis(self, attempt):  # noqa: ARG002
-        return self.millis
-
-
-class SteadyInSlots(Steady):
-    __slots__ = ("millis",)
+    def backoff_millis(self, attempt):
+        return self.delays[attempt - 1]
 
 
 class ByName(RoundRobin):
@@ -299,6 +295,22 @@ def test_a_poll_leases_no_new_job_under_the_rules_from_before_it(postgres, clock
     assert (lease.token, lease.lease_until) == ("J1:1", 500)
 
 
+def test_a_completion_with_a_poll_is_repeated_whole_if_the_rules_change_in_between(postgres, clock):
+    queue = postgres.open(clock)
+    queue.submit("charge")
+    done = polled(queue)
+    pick = queue._store.pick
+
+    def change_and_pick(*arguments):
+        queue._store.pick = pick
+        postgres.open(clock, max_run_millis=500).submit("charge")
+        return pick(*arguments)
+
+    queue._store.pick = change_and_pick
+    (lease,) = queue.complete_and_poll(done, None, 9000, ["charge"])
+    assert (queue.view("J1").status, lease.job_id, lease.lease_until) == ("SUCCEEDED", "J2", 500)
+
+
 def test_a_program_that_freezes_while_it_changes_the_rules_holds_up_no_call(postgres, clock):
     queue = postgres.open(clock, busy_timeout_millis=1, keep_finished=0)
     done = []
@@ -339,6 +351,21 @@ def test_a_change_is_logged_by_whoever_overrides_a_rule_and_by_each_queue_that_f
     ]
 
 
+def test_a_workers_log_does_not_blame_failures_for_a_lower_ceiling(sqlite, clock, caplog):
+    queue = sqlite.open(clock, dispatch_limit=DispatchLimit(8))
+    log = LimitLog(queue, ["mail"], clock)
+    queue.submit("mail")
+    queue.fail("J1", polled(queue).token)
+    log.update()
+    assert "failures have lowered the dispatch limit of type mail to 4 of 8" in caplog.text
+
+    sqlite.open(clock, dispatch_limit=DispatchLimit(2))
+    queue.sweep()
+    caplog.clear()
+    log.update()
+    assert caplog.messages == []
+
+
 def test_threads_that_notice_a_change_together_log_it_once(postgres, caplog):
     queue = postgres.open()
     queue.submit("mail")
@@ -373,20 +400,51 @@ def test_a_program_without_a_stored_class_can_do_all_but_poll(queue, change, clo
     assert polled(queue).generation == 2
 
 
-@pytest.mark.parametrize("policy", [Steady, SteadyInSlots])
-def test_an_own_policy_keeps_its_methods_and_follows_a_changed_field(change, policy):
-    worker = change(policy=policy())
+def subclass_of(kit_class):
+    return type(f"My{kit_class.__name__}", (kit_class,), {})
+
+
+@pytest.mark.parametrize(
+    ("own", "rules"),
+    [
+        ({"policy": Steady()}, {"max_attempts": 20}),
+        ({"policy": Steady()}, {"base_backoff_millis": 5}),
+        ({"scheduler": WeightedBands(tenants=ByName())}, {"order": "strict"}),
+        ({"scheduler": WeightedBands(tenants=subclass_of(DeficitRoundRobin)(3))}, {"quantum": 5}),
+        ({"scheduler": subclass_of(WeightedBands)()}, {"aging_millis": 5}),
+        ({"scheduler": subclass_of(StrictPriority)()}, {"order": "fair"}),
+        ({"limits": subclass_of(Limits)(max_queued_per_band={"L": 9})}, {"max_queued": 5}),
+        ({"jitter": subclass_of(Jitter).full()}, {"jitter": None}),
+        ({"retry_budget": subclass_of(RetryBudget)()}, {"retry_budget": None}),
+        ({"dispatch_limit": subclass_of(DispatchLimit)(4)}, {"dispatch_limit": None}),
+    ],
+    ids=lambda options: next(iter(options)),
+)
+def test_an_own_object_is_used_as_it_is_and_a_single_rule_cannot_change_it(sqlite, own, rules):
+    sqlite.open(limits=Limits(max_running_per_tenant=5))
+    worker = sqlite.open(**own)
+    with pytest.raises(ValueError, match="which is your own class; change the value in the code"):
+        sqlite.open(rules=rules)
+    sqlite.open(keep_finished=5)
     worker.submit("mail")
-    change(rules={"max_attempts": 2})
-    worker.fail("J1", polled(worker).token)
-    assert (worker.view("J1").next_run_at, worker.max_attempts) == (77, 2)
-    assert open_queue("memory:", ManualClock(), Steady())._options.policy.backoff_millis(1) == 77
+    assert polled(worker).job_id == "J1"
+    for queue in (worker, open_queue("memory:", **own)):
+        assert {name: getattr(queue._options, name) for name in own} == own
 
 
-def test_a_single_rule_does_not_replace_an_own_scheduler(change):
-    change(scheduler=WeightedBands(tenants=ByName()))
-    for rules in ({"order": "strict"}, {"quantum": 5}):
-        with pytest.raises(ValueError, match="uses the class ByName; pass scheduler="):
-            change(rules=rules)
-    assert change(rules={"order": "fair", "aging_millis": 5})._rules.aging_millis == 5
-    assert change(scheduler=StrictPriority()).poll("w") is None
+def test_a_single_rule_can_change_what_lies_outside_an_own_object(change):
+    worker = change(policy=Steady(), scheduler=WeightedBands(tenants=ByName()))
+    change(rules={"order": "fair", "aging_millis": 5, "max_attempts": 9})
+    assert (worker.poll("w"), worker._rules.aging_millis) == (None, 5)
+
+
+def test_an_own_policy_with_outdated_values_obeys_the_new_ones_and_stops_polling(change, clock):
+    old = change(policy=Steady(9))
+    old.submit_many(["charge"] * 2)
+    lease = polled(old)
+    new = change(policy=Steady(1))
+    old.fail("J1", lease.token)
+    assert old.view("J1").status == "DEAD"
+    with pytest.raises(StoreError, match=r"policy=Steady, .* with the same values"):
+        old.poll("w")
+    assert new.poll("w", 1000).lease_until == clock.now() + 1000

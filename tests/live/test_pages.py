@@ -411,9 +411,6 @@ def test_a_hung_job_is_found_behind_many_newer_ones(each_live) -> None:
         assert "Longest running in the queue: J1, for 8 min" in words(live.page(path))
 
 
-def test_the_types_that_the_pages_suggest_are_the_demos(live):
+def test_the_forms_default_type_is_the_demos(live):
     """A real handler must not get a job from someone who only tries the form."""
-    for_worker = re.search(r"worker --types ([\w,-]+)", live.page("/"))[1].split(",")
-    in_form = re.search(r'name="type" value="(.*?)"', live.page("/submit"))[1]
-    assert in_form in for_worker
-    assert set(for_worker) <= set(DEMO_HANDLERS)
+    assert re.search(r'name="type" value="(.*?)"', live.page("/submit"))[1] in DEMO_HANDLERS

@@ -11,7 +11,7 @@ from tempfile import TemporaryDirectory
 from exercises.course import IDEAS, PATHS, PAY_ONCE_FOLLOWS, find_topic_for_exercise, get_part_title, task_words
 from exercises.course.pace import format_path_duration
 from exercises.grader.judging.catalogue import catalogue
-from jobqueue import ManualClock, RetryPolicy, open_queue
+from jobqueue import ManualClock, RetryPolicy, StrictPriority, open_queue
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import FINISHED
 from jobqueue.retry import RetryRule
@@ -86,7 +86,12 @@ def _states() -> str:
 def _schema() -> str:
     """Return the tables and indexes of a new SQLite store."""
     with TemporaryDirectory() as folder:
-        open_queue(f"sqlite:///{folder}/new.db", ManualClock(), RetryPolicy(3, 1000, 60_000)).close()
+        open_queue(
+            f"sqlite:///{folder}/new.db",
+            ManualClock(),
+            RetryPolicy(3, 1000, 60_000),
+            scheduler=StrictPriority(),
+        ).close()
         with closing(sqlite3.connect(f"{folder}/new.db")) as file:
             found = file.execute(
                 "SELECT type, name, sql FROM sqlite_master WHERE name NOT LIKE 'sqlite%'"

@@ -96,7 +96,7 @@ class UntakenTypeMonitor:
         )
 
     def _suggest_fix(self, job_type: str) -> str:
-        # A demo type resembles a real one, but to rename either would give a job to the wrong handler.
+        # A demo type resembles a real one, but renaming either would give a job to the wrong handler.
         runs_demo = all(own_type in DEMO_HANDLERS for own_type in self._own_types)
         if runs_demo and job_type not in DEMO_HANDLERS:
             return " It runs only the demo. To run your own jobs, pass --handlers MODULE."
