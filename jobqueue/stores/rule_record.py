@@ -116,8 +116,8 @@ def without_none(record: Record) -> Record:
 DEFAULT_RECORD = record_of(DEFAULTS.as_keywords())
 
 
-def check_single_rules(rules: Record) -> Record:
-    """Return the argument `rules` of `open_queue`, unless it has something other than a single rule."""
+def add_single_rules(changes: Record, rules: Record) -> Record:
+    """Check the argument `rules` of `open_queue`, and add it to the changes that the other options make."""
     check_instance("rules", rules, Mapping)
     names = [name for name in DEFAULT_RECORD if not name.startswith("own_")]
     for name, value in rules.items():
@@ -125,7 +125,8 @@ def check_single_rules(rules: Record) -> Record:
             raise ValueError(f"rules: {name!a:.40} isn't a rule, expected one of {', '.join(names)}")
         if name in _WHOLE and value is not None:
             raise ValueError(f"rules: {name} has several fields, so pass it as the option {name}=")
-    return dict(rules)
+    _check_own_parts_stay(without_none(changes), rules)
+    return changes | dict(rules)
 
 
 def apply_changes(record: Record, changes: Record) -> Record:
@@ -173,7 +174,11 @@ def options_of(record: Record, own: QueueOptions) -> QueueOptions:
     stands in for one that is missing.
     """
     rules = DEFAULT_RECORD | record
-    own_parts = _find_own_parts(record, own)
+    own_parts = {
+        key: part
+        for key, part in _list_parts(own.as_keywords()).items()
+        if key in record and record[key] == _name_own_class(part)
+    }
 
     def build(name: str, kit_class: Any, values: Record | None) -> Any:
         if values is None:
@@ -193,21 +198,15 @@ def options_of(record: Record, own: QueueOptions) -> QueueOptions:
     )
 
 
-def _find_own_parts(record: Record, own: QueueOptions) -> Record:
-    """Return this program's objects that have both the class and the values that the record has."""
-    stored = DEFAULT_RECORD | record
-    passed = DEFAULT_RECORD | without_none(record_of(own.as_keywords()))
-    return {
-        key: part
-        for key, part in _list_parts(own.as_keywords()).items()
-        if key in record and all(stored[name] == passed[name] for name in (key, *_RULES_OF_PART[key]))
-    }
-
-
 def list_missing_classes(record: Record, own: QueueOptions) -> list[str]:
     """Return the user's classes in a record that `own` lacks, or has with different values."""
-    found = _find_own_parts(record, own)
-    return [_describe_part(record, key) for key in _RULES_OF_PART if key in record and key not in found]
+    stored = DEFAULT_RECORD | record
+    passed = DEFAULT_RECORD | without_none(record_of(own.as_keywords()))
+    return [
+        _describe_part(record, key)
+        for key, names in _RULES_OF_PART.items()
+        if key in record and any(stored[name] != passed[name] for name in (key, *names))
+    ]
 
 
 def _describe_part(record: Record, key: str) -> str:

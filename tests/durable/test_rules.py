@@ -425,6 +425,8 @@ def test_an_own_object_is_used_as_it_is_and_a_single_rule_cannot_change_it(sqlit
     worker = sqlite.open(**own)
     with pytest.raises(ValueError, match="which is your own class; change the value in the code"):
         sqlite.open(rules=rules)
+    with pytest.raises(ValueError, match="which is your own class"):
+        open_queue("memory:", **own, rules=rules)
     sqlite.open(keep_finished=5)
     worker.submit("mail")
     assert polled(worker).job_id == "J1"
@@ -438,13 +440,15 @@ def test_a_single_rule_can_change_what_lies_outside_an_own_object(change):
     assert (worker.poll("w"), worker._rules.aging_millis) == (None, 5)
 
 
-def test_an_own_policy_with_outdated_values_obeys_the_new_ones_and_stops_polling(change, clock):
+def test_an_own_policy_with_outdated_values_keeps_its_methods_but_repeats_no_job(change, clock):
     old = change(policy=Steady(9))
-    old.submit_many(["charge"] * 2)
+    old.submit("charge")
     lease = polled(old)
     new = change(policy=Steady(1))
     old.fail("J1", lease.token)
-    assert old.view("J1").status == "DEAD"
-    with pytest.raises(StoreError, match=r"policy=Steady, .* with the same values"):
+    assert old.view("J1").next_run_at == 77
+
+    clock.advance(77)
+    with pytest.raises(StoreError, match=r"policy=Steady, .* with different values"):
         old.poll("w")
-    assert new.poll("w", 1000).lease_until == clock.now() + 1000
+    assert (new.poll("w"), new.view("J1").status) == (None, "DEAD")
