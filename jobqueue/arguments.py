@@ -11,7 +11,9 @@ of a wrong id or status.
 import json
 import re
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import fields, is_dataclass
+from math import isfinite
 from typing import Any
 
 from jobqueue.ids import number_of
@@ -97,6 +99,43 @@ def json_text(name: str, value: object) -> str:
     if "\\u0000" in text and "\\u0000" in text.replace("\\\\", ""):
         raise ValueError(f"{name}: contains a NUL character, which cannot be stored")
     return check_text(name, text)
+
+
+def result_text(value: object) -> str:
+    """Return the text to store for whatever a handler has returned.
+
+    A string is stored as it is, and anything else as JSON. A value that JSON can't hold becomes its `str`.
+
+    >>> result_text({"ids": {7}, "rate": float("inf")})
+    '{"ids":"{7}","rate":"inf"}'
+    """
+    with suppress(TypeError, ValueError):  # the usual result needs no walk through its parts
+        return check_text("result", value) if isinstance(value, str) else json_text("result", value)
+    if isinstance(value, str):
+        return _make_storable(value)
+    try:
+        return json_text("result", _to_json_value(value))
+    except (ValueError, RecursionError):  # it contains itself, or two keys become the same string
+        return json_text("result", _make_storable(str(value)))
+
+
+def _to_json_value(value: object) -> object:
+    if isinstance(value, dict):
+        members = {_to_json_scalar(key): _to_json_value(member) for key, member in value.items()}
+        return members if len(members) == len(value) else _to_json_scalar(value)
+    if isinstance(value, list | tuple):
+        return [_to_json_value(item) for item in value]
+    return _to_json_scalar(value)
+
+
+def _to_json_scalar(value: object) -> object:
+    if value is None or isinstance(value, int) or (isinstance(value, float) and isfinite(value)):
+        return value
+    return _make_storable(value if isinstance(value, str) else str(value))
+
+
+def _make_storable(text: str) -> str:
+    return _UNSTORABLE.sub("\N{REPLACEMENT CHARACTER}", str.__str__(text))
 
 
 def _reject_duplicate_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
@@ -229,7 +268,7 @@ def error_text(error: object) -> str:
     """
     if error is None:
         return "failed"
-    text = _UNSTORABLE.sub("\N{REPLACEMENT CHARACTER}", _describe_error(error))
+    text = _make_storable(_describe_error(error))
     return truncate(text, MAX_ERROR_CHARS, f" [cut: {len(text)} characters in total]")
 
 

@@ -16,7 +16,7 @@ from jobqueue.locks import release_all
 _logger = logging.getLogger("jobqueue.queue")
 
 _YEAR_1973 = 10**11
-"""An instant in 1973, in milliseconds. A smaller run_at is probably in seconds, or a delay."""
+"""An instant in 1973, in milliseconds. A smaller run_at is in seconds, or a delay."""
 
 _NANOS_PER_MILLI = 1_000_000
 
@@ -139,21 +139,13 @@ def after_going_back(clock: TimeSource, latest: int, reading: int) -> int:
     return reading
 
 
-class RunAtCheck:
-    """Logs one warning if a queue on a wall clock gets a `run_at_millis` in the wrong unit."""
-
-    def __init__(self, clock: TimeSource) -> None:
-        self._can_warn = isinstance(clock, SystemClock)
-
-    def warn_if_seconds(self, run_at_millis: int) -> None:
-        """Warn if `run_at_millis` looks like seconds or a delay, since the job would run immediately."""
-        if self._can_warn and 0 < run_at_millis < _YEAR_1973:
-            self._can_warn = False
-            _logger.warning(
-                "run_at_millis=%d looks like seconds or a delay, so the job runs immediately. The value must "
-                "be in milliseconds since 1970. For a delay, pass SystemClock().now() + delay_millis.",
-                run_at_millis,
-            )
+def check_run_at(clock: TimeSource, run_at: int | None, name: str = "run_at_millis") -> None:
+    """Raise `ValueError` if `run_at` is in seconds, or is a delay, since the job would start immediately."""
+    if run_at is not None and 0 < run_at < _YEAR_1973 and isinstance(clock, SystemClock):
+        raise ValueError(
+            f"{name}: {run_at} is before 1973, so it must be in seconds, or a delay. Pass milliseconds since "
+            "1970. For a delay, add it to the current time, which SystemClock().now() returns."
+        )
 
 
 def utc_text(millis: int) -> str:

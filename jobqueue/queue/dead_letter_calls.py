@@ -18,6 +18,7 @@ from jobqueue.arguments import (
     check_string,
     check_text,
 )
+from jobqueue.clock import check_run_at
 from jobqueue.core import CoreQueue
 from jobqueue.errors import StoreError
 from jobqueue.events import EventKind
@@ -124,6 +125,7 @@ class DeadLetterCalls(CoreQueue):
         spread_millis = check_integer("spread_millis", spread_millis, low=0)
         if first_run_at_millis is not None:
             first_run_at_millis = check_integer("first_run_at_millis", first_run_at_millis)
+            check_run_at(self._time, first_run_at_millis, "first_run_at_millis")
         expected = check_versions(expected_redrive_generations)
         redrive = partial(
             self._redrive_in_one_transaction,

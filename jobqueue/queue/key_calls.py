@@ -39,8 +39,6 @@ class KeyCalls(CoreQueue):
         request = job_request(
             type, payload, priority, run_at_millis, tenant, deadline_millis, cost, request_key
         )
-        if run_at_millis is not None:
-            self._run_at_check.warn_if_seconds(run_at_millis)
         if connection is not None:
             return self._submit_in_transaction(connection, request)
         with self._delivery, self._lock, self._transaction(access_of_submits(request)):

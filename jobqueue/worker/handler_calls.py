@@ -17,7 +17,7 @@ from contextlib import suppress
 from types import AsyncGeneratorType, CoroutineType, FrameType, GeneratorType
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
-from jobqueue.arguments import check_integer, check_text, error_text, json_text
+from jobqueue.arguments import check_integer, error_text, result_text
 from jobqueue.handlers import NEVER_RUNS, Context, Handler, PermanentError, RetryAfter
 from jobqueue.worker.django_connections import with_own_connections
 
@@ -69,11 +69,15 @@ def run_handler(function: Handler, context: Context, on_task: OnTask | None = No
             return Ending()
         if returned is False:
             return Ending(result="false", returned_false=True)
-        if issubclass(type(returned), str):
-            return Ending(result=check_text("result", cast("str", returned)))
-        return Ending(result=json_text("result", returned))
+        return Ending(result=result_text(returned))
     except BaseException as error:  # the work is done, so an unstorable result doesn't fail the job
-        return Ending(warning=error_text(error))
+        return without_result(error)
+
+
+def without_result(error: BaseException) -> Ending:
+    """Return the `Ending` of a success whose result can't be stored. A note takes the result's place."""
+    reason = error_text(error)
+    return Ending(result=f"[result not kept: {reason}]", warning=reason)
 
 
 def _exit_if_forked(worker_pid: int, error: BaseException) -> None:

@@ -1,4 +1,4 @@
-"""Finds the handler of each job type, and warns about a handler that would never run.
+"""Finds the handler of each job type, and notices a handler that would never run.
 
 `jobkit worker --handlers shop` imports that module, and passes its names to `handlers_in`. A module can name
 handlers in two ways, and both end in `by_type`, which `Worker` also uses for its argument:
@@ -13,7 +13,6 @@ wrapper. One that doesn't hides the handler from the module, which `missed_marks
 """
 
 import inspect
-import logging
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import partial
@@ -22,18 +21,17 @@ from typing import Any
 from jobqueue.arguments import check_name
 from jobqueue.handlers import NEVER_RUNS, Handler, Marks, marked_types
 
-_logger = logging.getLogger("jobqueue.handlers")
-
 Handlers = Mapping[str, Handler] | Iterable[Handler | tuple[str, Handler]]
 
 
 def handlers_in(names: Mapping[str, Any]) -> dict[str, Handler]:
     """Return a module's handlers by job type, from its `handlers` mapping and its `@handler` callables.
 
-    If a type has two handlers, the later one is used, with a warning. The mapping counts as earlier.
-
     Args:
         names: what the module defines, as `vars(module)` has it.
+
+    Raises:
+        ValueError: a type has two different handlers.
 
     >>> from jobqueue import handler
     >>> list(handlers_in({"greet": handler("hello")(lambda context: None)}))
@@ -49,8 +47,10 @@ def listed_in(names: Mapping[str, Any]) -> list[tuple[str, Handler]] | None:
     """
     listed = names.get("handlers", {})
     with suppress(TypeError, ValueError):
-        if isinstance(listed, Mapping | list | tuple):
-            return list(dict(listed).items())
+        if isinstance(listed, Mapping):
+            return list(listed.items())
+        if isinstance(listed, list | tuple):
+            return [(type_, function) for type_, function in listed]
     if listed is None or inspect.ismodule(listed):  # `from logging import handlers` isn't a mistake
         return []
     return None
@@ -78,7 +78,7 @@ def _list_module_handlers(names: Mapping[str, Any]) -> list[tuple[str, Handler]]
 def by_type(handlers: Handlers) -> dict[str, Handler]:
     """Return a dict from type to handler, given a mapping, pairs, or `@handler` callables.
 
-    If a type has two handlers, the last one wins, with a warning.
+    Raise `ValueError` if a type has two different handlers.
     """
     found: dict[str, Handler] = {}
     for type_, function in _iter_type_handler_pairs(handlers):
@@ -89,7 +89,7 @@ def by_type(handlers: Handlers) -> dict[str, Handler]:
         if inspect.isgeneratorfunction(body) or inspect.isasyncgenfunction(body):
             raise TypeError(f"{_format_function_name(function)} is a generator function, {NEVER_RUNS}")
         if type_ in found and found[type_] != function:
-            _logger.warning("%s", _describe_handler_conflict(type_, found[type_], function))
+            raise ValueError(_describe_handler_conflict(type_, found[type_], function))
         found[type_] = function
     return found
 
@@ -107,22 +107,16 @@ def _iter_type_handler_pairs(handlers: Handlers) -> Iterator[tuple[str, Handler]
             yield type_, item
 
 
-def _describe_handler_conflict(type_: str, loser: Handler, winner: Handler) -> str:
-    """Return the warning for a type with two handlers, of which `winner` runs."""
-    if loser in _list_wrapper_chain(winner):
+def _describe_handler_conflict(type_: str, first: Handler, second: Handler) -> str:
+    """Return the error message for a type with two handlers."""
+    if first in _list_wrapper_chain(second) or second in _list_wrapper_chain(first):
         return (
-            f"type {type_!a} has two handlers, {_format_function_name(loser)} and a wrapper of it; "
-            "the wrapper runs"
-        )
-    if winner in _list_wrapper_chain(loser):
-        return (
-            f"type {type_!a} has two handlers, {_format_function_name(winner)} and a wrapper of it; "
-            "the wrapper won't run. "
-            "Put @handler only on the one that should run"
+            f"type {type_!a} has two handlers, {_format_function_name(first)} and a wrapper of it. If the "
+            "wrapper should run, apply it as a decorator below @handler"
         )
     return (
-        f"type {type_!a} has two handlers; {_format_function_name(winner)} runs, "
-        f"and {_format_function_name(loser)} doesn't"
+        f"type {type_!a} has two handlers, {_format_function_name(first)} and {_format_function_name(second)}; "
+        "remove one of them, or change its type"
     )
 
 
@@ -142,7 +136,11 @@ def _format_function_name(function: object) -> str:
 
 
 def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
-    """Return a warning for each `@handler` callable that won't run because no module name refers to it."""
+    """Return a warning for each `@handler` callable that won't run because no module name refers to it.
+
+    Raise `ValueError` for one of the module's own functions. A method or another module's function can be
+    meant for a different worker.
+    """
     named = _list_module_handlers(names)
     warnings = []
     for type_, function in marks:
@@ -152,14 +150,16 @@ def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
                 reached += _list_wrapper_chain(named_function)
         # If no other callable is marked for this type, assume that the module's handler wraps this one.
         has_rivals = any(other_type == type_ and other is not function for other_type, other in marks)
-        if not reached or (has_rivals and function not in reached):
-            warnings.append(
-                f"{_format_function_name(function)} is marked for type {type_!a}, but won't run, "
-                "because no name in the "
-                "module refers to it. Put @handler above other decorators, and give each function its own "
-                "name. If the handler is in another module, import it by name. If it's a method, add it to "
-                "the mapping `handlers`."
-            )
+        if reached and (function in reached or not has_rivals):
+            continue
+        name = _format_function_name(function)
+        problem = f"{name} is marked for type {type_!a}, but won't run: no name in the module refers to it"
+        if name.rpartition(".")[0] == names.get("__name__"):
+            raise ValueError(f"{problem}. Give it a name of its own, and put @handler above other decorators")
+        warnings.append(
+            f"{problem}. If it's in another module, import it by name. If it's a method, add it to the mapping "
+            "`handlers`."
+        )
     return warnings
 
 

@@ -329,8 +329,11 @@ def test_outdated_statements_are_prepared_again(database, clock, monkeypatch, is
         assert later.read_last("SELECT type FROM paused", {}) == []
 
 
-@pytest.mark.parametrize(("schema", "warnings"), [("x" * 63, 0), ("x" * 64, 1), ("é" * 32, 1)])
-def test_a_schema_name_that_the_server_cuts_gets_a_warning(database, caplog, schema, warnings):
-    with open_queue(url_of(database), schema=schema) as queue:
-        assert queue.submit("mail") == "J1"
-    assert caplog.text.count("after 63 bytes") == warnings
+@pytest.mark.parametrize(("schema", "kept"), [("x" * 64, "x" * 63), ("é" * 32, "é" * 31)])
+def test_a_schema_name_that_the_server_cuts_is_rejected_with_the_name_that_it_has(database, schema, kept):
+    with pytest.raises(ValueError, match=f"after 63 bytes.*pass schema='{kept}'$"):
+        open_queue(url_of(database), schema=schema)
+    with open_queue(url_of(database), schema=kept) as queue:
+        queue.submit("mail")
+    with psycopg.connect(url_of(database)) as connection:
+        assert connection.execute(f'SELECT type FROM "{schema}".jobs').fetchall() == [("mail",)]

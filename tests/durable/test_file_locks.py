@@ -1,6 +1,5 @@
 """On Linux, an SQLite store stays locked when code in its process reads the files, as a backup job does."""
 
-import errno
 import gc
 import os
 import shutil
@@ -281,14 +280,6 @@ def test_without_a_write_ahead_log_nothing_stays_locked(path, monkeypatch, caplo
         assert queue.submit("mail") == "J1"
         assert run_elsewhere(path, "DELETE FROM jobs") == ""
     assert caplog.text == ""
-
-
-def test_a_file_system_without_these_locks_gets_a_warning(path, monkeypatch, caplog):
-    monkeypatch.setattr(file_locks, "_lock", Mock(side_effect=OSError(errno.EINVAL, "Invalid argument")))
-    with open_store(path) as queue:
-        assert queue.submit("mail") == "J1"
-    assert caplog.text.count("no job may read its files") == 1
-    assert list_files(path) == ["jobs.db"]
 
 
 def test_a_connection_waits_while_another_program_cleans_up(queue, path):

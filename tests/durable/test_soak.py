@@ -30,6 +30,7 @@ from jobqueue import (
     open_queue,
 )
 from jobqueue.stores.secondary_indexes import NEEDS
+from jobqueue.stores.sqlite import file_locks
 from tests.children import Child
 from tests.contract.together import run_together
 from tests.durable.connections import database, url_of  # noqa: F401 - a fixture
@@ -191,7 +192,11 @@ def order(context):
     os.write(acknowledged, f"{queue.submit('receipt', payload)} {payload}\\n".encode())
 
 def backup(context):
-    shutil.make_archive(f"backup-{os.getpid()}", "zip", "data")
+    try:
+        shutil.make_archive(f"backup-{os.getpid()}", "zip", "data")
+    except PermissionError:
+        return "rejected"
+    return "zipped"
 
 def render(context):
     child = os.fork()
@@ -204,10 +209,14 @@ handlers = {"order": order, "backup": backup, "render": render, "receipt": lambd
 """
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="elsewhere a job must not read an SQLite store's files")
-@pytest.mark.parametrize("store", ["sqlite", "postgres"])
-def test_no_job_is_lost_while_workers_zip_the_stores_folder_fork_and_are_killed(store, tmp_path, request):
-    (tmp_path / "tasks.py").write_text(TASKS)
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux has the second set of locks")
+@pytest.mark.parametrize(("store", "has_locks"), [("sqlite", True), ("sqlite", False), ("postgres", True)])
+def test_no_job_is_lost_while_workers_zip_the_stores_folder_fork_and_are_killed(
+    store, has_locks, tmp_path, request, monkeypatch
+):
+    monkeypatch.setattr(file_locks, "IS_SUPPORTED", has_locks)
+    set_locks = f"from jobqueue.stores.sqlite import file_locks; file_locks.IS_SUPPORTED = {has_locks}"
+    (tmp_path / "tasks.py").write_text(set_locks + TASKS)
     (tmp_path / "data").mkdir()
     path = tmp_path / "data" / "jobs.db"
     url = f"sqlite:///{path}" if store == "sqlite" else url_of(request.getfixturevalue("database"))
@@ -245,7 +254,9 @@ def test_no_job_is_lost_while_workers_zip_the_stores_folder_fork_and_are_killed(
     with open_queue(url) as queue:
         assert {job_id: queue.payload(job_id) for job_id in payloads} == payloads
         outcomes = Counter(attempt.outcome for job_id in payloads for attempt in queue.history(job_id))
+        backups = {job.result for job in queue.list_jobs(type="backup", limit=150)}
     assert (outcomes["succeeded"], outcomes["failed"]) == (len(payloads), 0)
+    assert backups == {"zipped" if has_locks else "rejected"}
     if store == "sqlite":
         assert list(path.parent.iterdir()) == [path]
         with closing(sqlite3.connect(path)) as connection:

@@ -1,5 +1,6 @@
 """The commands and the live pages say which store they use, and when they've created it."""
 
+import os
 import sys
 from contextlib import nullcontext
 from pathlib import Path
@@ -81,7 +82,6 @@ def test_a_schema_counts_as_created_only_at_its_first_opening(postgres):
         ("postgresql://db/shop?password=hunter&sslpassword=hunter", "postgresql://db/shop (schema jobkit)"),
         ("postgresql://ada:hun/ter@db/shop", "postgresql://... (schema jobkit)"),
         ("postgresql://host=db password=hunter", "postgresql://... (schema jobkit)"),
-        ("sqlite:///jobs.db?password=hunter", "jobs.db?password=***"),
         ("sqlite:///host=db password=hunter", "host=db password=***"),
         ("sqlite:///postgresql://ada:/hun ter@db", "ada:***@db"),
         ("sqlite:///C:\\Users\\ada@corp\\jobs.db", "C:\\Users\\ada@corp\\jobs.db"),
@@ -95,20 +95,27 @@ def test_an_address_has_no_password(url, ending):
     assert "hun" not in address.removeprefix(str(Path.cwd()))
 
 
-@pytest.mark.parametrize(
-    ("path", "warnings"),
-    [
-        ("jobs.db?timeout=5", 1),
-        ("jobs.db?password=hunter", 1),
-        ("jobs.db", 0),
-        ("\\\\?\\C:\\jobs.db", 0),
-        ("//?/C:/jobs.db", 0),
-    ],
-)
-def test_options_in_a_files_name_get_a_warning(caplog, path, warnings):
-    database_at(f"sqlite:///{path}", {})
-    assert caplog.text.count("part of the file's name") == warnings
-    assert "hunter" not in caplog.text
+@pytest.mark.parametrize("ending", ["?timeout=5", "?password=hunter", "?", " ", "\r", "\n"])
+def test_anything_after_the_files_name_is_rejected_and_opens_no_second_store(tmp_path, ending):
+    with pytest.raises(ValueError, match=r"^url: .*jobs\.db.*; remove") as rejection:
+        open_queue(f"sqlite:///{tmp_path}/jobs.db{ending}")
+    assert "hunter" not in str(rejection.value)
+    assert "rename" not in str(rejection.value)
+    assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.skipif(os.name == "nt", reason="Windows allows no ? in a name")
+def test_the_rejection_says_how_to_reach_a_store_with_such_a_name(tmp_path):
+    (tmp_path / "jobs.db?timeout=5").touch()
+    with pytest.raises(ValueError, match=r"A file with exactly this name exists.*rename it"):
+        open_queue(f"sqlite:///{tmp_path}/jobs.db?timeout=5")
+
+
+@pytest.mark.skipif(os.name == "nt", reason="Windows allows no ? in a name")
+def test_a_folders_name_can_have_a_question_mark(tmp_path):
+    (tmp_path / "why? ").mkdir()
+    with open_queue(f"sqlite:///{tmp_path}/why? /my jobs.db") as queue:
+        assert queue.submit("mail") == "J1"
 
 
 @pytest.mark.parametrize(("tenants", "is_shown"), [(None, True), (frozenset({"acme"}), False)])

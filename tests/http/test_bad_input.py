@@ -164,6 +164,8 @@ def test_a_body_that_is_too_large_is_a_413(api: Api) -> None:
     assert (fits.status_code, not_fits.status_code) == (201, 413)
     huge = api.post("/jobs", "producer:default", b'{"type": "' + b"x" * 3_000_000 + b'"}')
     assert (huge.status_code, huge.mimetype) == (413, "application/problem+json")
+    assert not_fits.json["detail"] == "the body has 262145 bytes, but the limit is 262144"
+    assert huge.json["detail"] == "the body has 3000012 bytes, but the limit is 262144"
 
 
 BAD_QUERIES = [

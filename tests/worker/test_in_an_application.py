@@ -14,13 +14,11 @@ from itertools import takewhile
 import pytest
 
 from jobqueue import (
-    JobQueue,
     ManualClock,
     PermanentError,
     RetryPolicy,
     StoreError,
     StrictPriority,
-    SystemClock,
     open_queue,
 )
 from tests.databases import need_postgres, sqlite_place
@@ -409,25 +407,3 @@ def test_a_queue_is_fair_unless_a_scheduler_is_named(given, order):
     queue = open_queue("memory:", **given)
     queue.submit_many([{"type": "mail", "tenant": tenant} for tenant in "aab"])
     assert queue.next_up(3) == order.split()
-
-
-SUBMITS = (
-    lambda queue, at: queue.submit("mail", run_at_millis=at),
-    lambda queue, at: queue.submit_once(f"key {at}", "mail", run_at_millis=at),
-    lambda queue, at: queue.submit_many([{"type": "mail", "run_at_millis": at}]),
-)
-
-
-@pytest.mark.parametrize("submit", SUBMITS)
-@pytest.mark.parametrize("url", ["memory:", "sqlite:///jobs.db"])
-def test_a_run_at_in_seconds_or_as_a_delay_gets_one_warning(tmp_path, monkeypatch, caplog, submit, url):
-    monkeypatch.chdir(tmp_path)
-    queue, now = open_queue(url), SystemClock().now()
-    for sound in (None, 0, now - 86_400_000, now + 60_000):
-        submit(queue, sound)
-    submit(JobQueue(ManualClock(), POLICY), 60_000)
-    assert caplog.messages == []
-    for mistaken in (now // 1000 + 60, 60_000):
-        submit(queue, mistaken)
-    getattr(queue, "close", int)()
-    assert ["looks like seconds or a delay" in message for message in caplog.messages] == [True]

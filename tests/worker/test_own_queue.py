@@ -26,7 +26,9 @@ def unsupported(): return open_queue("oracle://bo:hunter@db/shop")
 async def later(): return queue
 @handler("greet")
 def greet(context): pass
-handler("unnamed")(lambda context: None)
+class Unused:
+    @handler("unnamed")
+    def method(self, context): pass
 """
 
 
@@ -161,6 +163,8 @@ def test_a_mistake_is_named(run, command, flags, words):
         ("worker --queue shop:unreachable", 1, "missing"),
         ("board --queue shop:queue --timeout 8", 2, "--timeout is 8"),
         ("board --queue shop:queue --prefix /q", 1, "needs --token-file"),
+        ("board --max-attempts 3 --prefix /q", 2, "--max-attempts: with --prefix"),
+        ("board --timeout 3 --prefix /q", 2, "--timeout: with --prefix"),
     ],
 )
 def test_what_only_one_command_refuses(run, line, exit_code, words):

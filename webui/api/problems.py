@@ -33,6 +33,7 @@ _logger = logging.getLogger(__name__)
 
 API_FIELD_NAMES = {
     "run_at_millis": "runAt",
+    "first_run_at_millis": "firstRunAt",
     "deadline_millis": "deadline",
     "request_key": "requestKey",
     "worker_id": "workerId",

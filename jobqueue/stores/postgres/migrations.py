@@ -5,12 +5,15 @@
 
 from functools import partial
 
+from jobqueue.arguments import check_name
 from jobqueue.errors import StoreError
 from jobqueue.stores.database import Database, Migration, OnlyIf
 from jobqueue.stores.postgres.counts import COUNT_TABLES
 from jobqueue.stores.postgres.floors import FLOOR_TABLES
 from jobqueue.stores.postgres.sequences import catch_up, is_behind
 from jobqueue.stores.schema import is_newest, migrate
+
+_MAX_NAME_BYTES = 63
 
 MIGRATIONS: dict[int, Migration] = {
     1: ("CREATE SEQUENCE endings",),
@@ -38,6 +41,20 @@ MIGRATIONS: dict[int, Migration] = {
 }
 
 
+def check_schema_name(schema: str) -> str:
+    """Return `schema` if PostgreSQL would take it as it is, or raise `ValueError`."""
+    schema = check_name("schema", schema)
+    if ":" in schema or schema == "$user":  # they would be read as a parameter, or as the user's name
+        raise ValueError(f"schema: {schema!r} can't be used; a schema's name can't contain ':' or be '$user'")
+    kept = schema.encode()[:_MAX_NAME_BYTES].decode(errors="ignore")
+    if kept != schema:
+        raise ValueError(
+            f"schema: PostgreSQL cuts a name after {_MAX_NAME_BYTES} bytes, so two such names could share one "
+            f"queue; use a shorter name. If you already have jobs under this name, pass schema={kept!r}"
+        )
+    return schema
+
+
 def open_schema(database: Database, schema: str, quoted: str) -> bool:
     """Create or migrate the tables in one transaction, and return whether they were newly created.
 
@@ -46,8 +63,6 @@ def open_schema(database: Database, schema: str, quoted: str) -> bool:
         schema: the name of the schema, which is created if it doesn't exist.
         quoted: that name, quoted for SQL.
     """
-    if ":" in schema or schema == "$user":  # they would be read as a parameter, or as the user's name
-        raise ValueError(f"schema: {schema!r} can't be used; a schema's name can't contain ':' or be '$user'")
     database.begin()
     try:
         _check_encoding(database)

@@ -11,4 +11,5 @@ migrations.py   what each version of the schema adds for SQLite alone
 counts.py       the triggers that count jobs
 files.py        notices files that were deleted or replaced while open
 file_locks.py   keeps the files locked when a job reads them
+open_guard.py   where that isn't possible, keeps a job from reading them
 """

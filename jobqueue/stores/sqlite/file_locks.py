@@ -6,11 +6,11 @@ SQLite uses POSIX locks, and a process loses all of those on a file when it clos
 file. Another process then believes that it's alone, and deletes the write-ahead log or writes over a commit.
 Linux also has *open file description* (OFD) locks, which only their own descriptor can drop, and which conflict
 with POSIX locks. So `FileLocks` holds an OFD lock beside each lock that SQLite relies on.
+Where it can't, `open_guard.py` keeps Python code from opening the files.
 
 The *index* is the `-shm` file. The locks' meanings are in https://sqlite.org/walformat.html.
 """
 
-import logging
 import os
 import sqlite3
 import struct
@@ -24,6 +24,7 @@ from typing import NamedTuple
 
 from jobqueue.locks import FORK_LOCK
 from jobqueue.stores.sqlite.files import Identity, read_file_identity
+from jobqueue.stores.sqlite.open_guard import end_guard, guard
 
 # Elsewhere there are no OFD locks, or we have found no promise that they conflict with POSIX locks.
 IS_SUPPORTED = sys.platform == "linux" and Path("/proc/self").exists()
@@ -35,8 +36,6 @@ MAX_SPARES = 8
 
 LOCKED = "database is locked"
 """SQLite's own message for a lock that another connection holds."""
-
-_logger = logging.getLogger("jobqueue.stores.sqlite.connection")
 
 
 class _Bytes(NamedTuple):
@@ -108,8 +107,12 @@ class FileLocks:
 
         Call this before connecting, and again afterward, because a new database has no log until then.
         """
-        if not IS_SUPPORTED:
-            return
+        if IS_SUPPORTED:
+            self._try_to_hold(is_connected=is_connected)
+        if not self.is_held and (is_connected or not IS_SUPPORTED):
+            guard(self, str(self._path))
+
+    def _try_to_hold(self, *, is_connected: bool) -> None:
         try:
             self._files = files = self._files or self._open_database()  # a fork closes only the connection
             _mark_as_in_use(files.database, _DATABASE_IN_USE)
@@ -119,12 +122,8 @@ class FileLocks:
                 self._hold_index(files)
             else:
                 self._give_up_files()  # a lasting lock would block all writers
-        except OSError as error:
+        except OSError:  # the file doesn't exist yet, or its file system has no such locks
             self._give_up_files()
-            if is_connected:  # else the connection creates the file, or reports the problem
-                _logger.warning(
-                    "can't protect the locks on %s, so no job may read its files: %s", self._path, error
-                )
 
     def _has_journal(self) -> bool:
         """Return whether there is a rollback journal. SQLite ignores an empty one."""
@@ -219,6 +218,7 @@ class FileLocks:
         After Ctrl-C, another call finishes the work.
         """
         with FORK_LOCK:
+            end_guard(self)
             files = self._files
             try:
                 if files is not None and files.index is not None and _is_at(files.database, self._path):
@@ -256,11 +256,13 @@ class FileLocks:
         files = self._files
         if files is not None:
             _unlock(files)
-            self.forget()
+            self._index = None
+            self._files = None
             _SPARES.add(files)
 
     def forget(self) -> None:
         """Stop using the descriptors without unlocking them, as a forked child must."""
+        end_guard(self)
         self._index = None
         self._files = None
 

@@ -80,6 +80,17 @@ class SqliteFiles:
         self._size = size
         return None
 
+    def read_log_size(self) -> int:
+        """Return the size of the write-ahead log in bytes, or 0 if it can't be opened."""
+        try:
+            descriptor = os.open(f"{self._path}-wal", os.O_RDONLY)  # SQLite has no locks on this file
+        except OSError:
+            return 0
+        try:
+            return os.lseek(descriptor, 0, os.SEEK_END)  # `stat` would slow down the commit: see `fault`
+        finally:
+            os.close(descriptor)
+
     def _find_changed_path(self, stamp: FolderStamp) -> str | None:
         """Return the path of the first database file that was deleted or replaced, or None.
 
@@ -102,6 +113,12 @@ class SqliteFiles:
         has_fractions = stamp.changed_at_nanos % 10**9 != 0
         self._can_trust_stamp = has_fractions and now - self._stamp_seen_at >= TICK_MILLIS
         return None
+
+
+def is_read_only(path: str) -> bool:
+    """Return whether there is a file at this path that the process may not write."""
+    effective_ids = os.access in os.supports_effective_ids
+    return os.path.lexists(path) and not os.access(path, os.W_OK, effective_ids=effective_ids)
 
 
 def read_file_identity(path: str | Path) -> Identity | None:

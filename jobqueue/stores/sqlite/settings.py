@@ -1,10 +1,12 @@
 """Checks and configures a new SQLite connection, before `SqliteDatabase` uses it."""
 
 import logging
+import os
 import sqlite3
 import threading
 from contextlib import closing
 from functools import cache
+from pathlib import Path
 
 from jobqueue.errors import StoreError
 
@@ -18,9 +20,11 @@ APPLICATION_ID = 0x6A6F626B
 
 NEEDS_LOCAL_DISK = "WAL mode doesn't work in a network folder: move the file to a local disk, or use PostgreSQL"
 
+MAX_LOG_BYTES = 2**24
+"""The write-ahead log starts over beyond this size. That is rarer than usual, and saves a tenth of the time."""
+
 _TRIES_TO_OPEN = 100
 _SECONDS_BETWEEN_TRIES = 0.05
-_MAX_LOG_BYTES = 2**24
 
 
 def library_problem() -> str | None:
@@ -36,6 +40,25 @@ def library_problem() -> str | None:
         except sqlite3.OperationalError:  # before 3.38 they are an option of the build
             return "built without the JSON functions that the queue needs"
     return None
+
+
+def remove_leftover_index(path: str) -> None:
+    """If the database is new, remove the log's index that a deleted database has left under its name.
+
+    A queue that still has the deleted database open keeps using that index, so the new one needs its own.
+    SQLite removes the leftover log itself.
+    """
+    database = Path(path)
+    index = Path(f"{path}-shm")
+    if not os.path.lexists(index) or (database.exists() and database.stat().st_size):
+        return
+    try:
+        with closing(sqlite3.connect(path)) as connection:
+            connection.execute("BEGIN EXCLUSIVE")  # another program can be creating the store just now
+            if not database.stat().st_size:
+                index.unlink(missing_ok=True)
+    except OSError as error:
+        raise StoreError(f"cannot create the store: {error}; delete its -wal and -shm files first") from error
 
 
 def check_it_is_ours(connection: sqlite3.Connection, path: str) -> None:
@@ -65,9 +88,8 @@ def configure(connection: sqlite3.Connection, path: str, *, synchronous: str) ->
     # On macOS a plain fsync leaves the data in the drive's cache. Other systems ignore these two.
     connection.execute(f"PRAGMA fullfsync = {synchronous == 'full'}")
     connection.execute(f"PRAGMA checkpoint_fullfsync = {synchronous != 'off'}")
-    # Copying the log into the file more rarely saves a tenth of the time.
-    (page_size,) = connection.execute("PRAGMA page_size").fetchone()
-    connection.execute(f"PRAGMA wal_autocheckpoint = {_MAX_LOG_BYTES // page_size}")
+    connection.execute("PRAGMA wal_autocheckpoint = 0")  # see `SqliteDatabase._checkpoint`
+    connection.execute(f"PRAGMA journal_size_limit = {MAX_LOG_BYTES}")
     connection.execute("PRAGMA foreign_keys = ON")
     # A walk along the lanes needs small tables of its own: to make them in files takes far longer.
     connection.execute("PRAGMA temp_store = MEMORY")
