@@ -13,8 +13,7 @@ breaks your assertion. Read it in this order:
     search.py       `crash_test` itself; users_test.py wraps the function that it decorates
     report.py       the result as text and as a picture; story_table.py shows one run
 
-With `auto=True`, library calls are watched automatically. If a call can't be watched, the crash test warns or
-rejects the test:
+A job's I/O that isn't watched ends the test. With `auto=True`, library calls are watched automatically:
 
     outside/        records and restores what a job changes, and notices what can't be watched
     databases/      statements, locks and rows

@@ -6,8 +6,8 @@ exploration.py then injects faults at its steps.
     search    all runs of one crash test
     step      a job's call that the crash test watches, such as a request or a fake's method
     story     the record of one run: its steps, and its `failure` if it failed
-    auto      `crash_test(auto=True)`: libraries' calls are steps too, and a `Judge` compares the runs' effects
-    probing   inspecting every function call of the job, to find I/O that isn't watched
+    auto      `crash_test(auto=True)`: libraries can do real I/O, and a `Judge` compares the runs' effects
+    probing   inspecting every function call of the job, to find fakes and libraries that aren't watched
     findings  the settings of the search, and what its runs have noticed so far
 """
 
@@ -29,7 +29,6 @@ def play_baseline(player: Player) -> Run:
     """
     runner = player.runner
     auto = player.findings.auto
-    runner.usual_calls = None  # an earlier search of the same test had other steps
 
     first = _play_without_fault(player)
     # The first run has filled the program's caches, so with `auto` it can have more steps than later ones.
@@ -80,11 +79,6 @@ def _build_no_steps_error(player: Player) -> CrashTestError:
     )
     if findings.auto:
         advice = f"The job didn't use any of the libraries that auto=True watches. {advice}"
-    elif unwatched := findings.unwatched_calls():
-        advice = (
-            f"These calls weren't watched: {'; '.join(unwatched)}. Use @crash_test(auto=True), or watch them "
-            "with trial.patch."
-        )
 
     problem = f"made no step (no watched call), so the test can't inject a fault. {advice}"
     if pool_line := findings.pool_at:

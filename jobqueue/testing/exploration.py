@@ -208,9 +208,7 @@ class Search:
             story=story,
             unsafe_with=tuple(faults_of(run.plan) for run in failed),
             stopped_at=stopped_at,
-            unwatched=player.findings.unwatched_calls(),
             notes=tuple(player.findings.notes) if player.findings.auto else (),
-            counts_unwatched=player.tries_unwatched_calls,
             doubts=tuple(player.findings.warnings.values()),
         )
 

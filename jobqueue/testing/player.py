@@ -9,7 +9,7 @@ of a run without faults. A run that passed can still add warnings to the finding
     story     the record of one run; a hook that finds the run unsafe puts the reason into `story.harm`
     testbed   the story, the queue and the workers of one run, to which the hooks in the libraries report
     findings  the settings and the warnings that all runs of one crash test (a *search*) share
-    auto      `crash_test(auto=True)`: libraries' calls are steps too, and their effects are compared
+    auto      `crash_test(auto=True)`: libraries can do real I/O, and their effects are compared
 """
 
 from contextlib import nullcontext
@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from jobqueue.arguments import error_text
 from jobqueue.testing.outside import chance, process_id
 from jobqueue.testing.outside.effects import Outcome
-from jobqueue.testing.outside.probe import probe
+from jobqueue.testing.outside.probe import probe, probe_io
 from jobqueue.testing.outside.testbed import RunOptions, Testbed
 from jobqueue.testing.runner import Runner
 from jobqueue.testing.story import CrashTestError, Plan, Story
@@ -63,31 +63,30 @@ class Player:
 
     Args:
         runner: calls the test.
-        tries_unwatched_calls: without `auto`, whether faults are also injected at library calls.
 
     Attributes:
         judge: with `auto`, compares each run's effects. baseline.py sets it after the first runs.
     """
 
-    def __init__(self, runner: Runner, *, tries_unwatched_calls: bool = False) -> None:
+    def __init__(self, runner: Runner) -> None:
         self.runner = runner
         self.name = runner.name
         self.findings = runner.findings
-        self.tries_unwatched_calls = tries_unwatched_calls
         self.judge: Judge | None = None
 
     def play(self, plan: Plan, *, records_details: bool = False, probes: bool = False) -> Run:
         """Run the test function once with the faults in `plan`, and check the result.
 
         With `records_details`, also record what a report needs, such as each step's source line. With
-        `probes`, inspect every function call of the job to find I/O that the hooks miss, which is slow.
+        `probes`, inspect every function call of the job to find what the hooks miss, which is slow.
         """
         findings = self.findings
-        options = RunOptions(tries_unwatched_calls=self.tries_unwatched_calls)
-        testbed = self.runner.new_testbed(plan, options, records_details=records_details or findings.auto)
+        testbed = self.runner.new_testbed(plan, RunOptions(), records_details=records_details or findings.auto)
         # Only the probe can tell whether the job uses a library that lacks a hook.
         if probes or (findings.missing_hooks and findings.auto):
             testbed.delivery.profile = probe  # each worker's thread passes it to `sys.setprofile`
+        elif not (findings.auto and plan):  # too slow for all runs of an ORM, which makes many calls
+            testbed.delivery.profile = probe_io
         with chance.noticed(findings) if probes else nullcontext():
             outcome = self.runner.run(testbed)
 
@@ -103,9 +102,7 @@ class Player:
         jobs_finished = testbed.has_outcome and not isinstance(story.failure, NeverCompletesError)
         if self.judge is not None and jobs_finished:
             self.judge.judge(story, outcome, testbed.producers)  # it sets `story.failure` if effects differ
-        # In a search of unwatched calls, only the test's own assertion counts.
-        counts_harm = testbed.has_faults and not self.tries_unwatched_calls
-        if counts_harm and story.harm and story.failure is None:
+        if testbed.has_faults and story.harm and story.failure is None:
             story.failure = AssertionError(story.harm)
         self._check_process_id_use(testbed)
         if story.failure is None:

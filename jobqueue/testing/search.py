@@ -8,7 +8,7 @@ import functools
 import sys
 import warnings
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Any
 
 from jobqueue.arguments import check_flag, check_integer
@@ -19,7 +19,7 @@ from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.player import Player
 from jobqueue.testing.report import Bounds, Report, UnsafeJobError, in_notebook
 from jobqueue.testing.runner import Runner
-from jobqueue.testing.story import ALL_FAULTS, CRASH, FAULTS, UNWATCHED, ZOMBIE, CrashTestError, Plan, read_plan
+from jobqueue.testing.story import ALL_FAULTS, FAULTS, CrashTestError, Plan, read_plan
 from jobqueue.testing.users_test import UsersTest
 from jobqueue.testing.verdict.tracebacks import keep_users_frames
 
@@ -56,7 +56,7 @@ def crash_test(
         max_faults: the maximum number of faults in one run.
         max_switches: how many times a zombie and the worker that holds the lease can interrupt each other
             in one run. Defaults to 2, or to 0 with `auto`.
-        max_stories: the maximum number of runs to try.
+        max_stories: the maximum number of runs to try. A test that stops there passes with a warning.
         hang_millis: if a job makes no step for this many milliseconds of real time, the test reports that
             the job hangs.
         story: a single run to replay, such as "crash@3". Copy the value from a report's Replay line.
@@ -81,7 +81,6 @@ def crash_test(
         bounds=bounds,
         hang_millis=check_integer("hang_millis", hang_millis, low=1),
         plan_to_replay=None if story is None else read_plan(story),
-        replays_unwatched_calls=story is not None and story.startswith(UNWATCHED),
     )
     if test is None:  # written with parentheses, as in `@crash_test(auto=True)`
         return functools.partial(_decorate_test, options=options)
@@ -95,7 +94,6 @@ class _Options:
     bounds: Bounds
     hang_millis: int
     plan_to_replay: Plan | None
-    replays_unwatched_calls: bool  # whether that plan was found by `_crash_test_unwatched_calls`
 
 
 def _decorate_test(test: Callable[..., object], options: _Options) -> Any:
@@ -127,14 +125,10 @@ def _run_crash_test(test: UsersTest, options: _Options, /, *args: object, **kwar
     hooks = Hooks(Findings(auto=bounds.auto, ignore=bounds.ignore))
     with hooks.installed(LIBRARIES):
         runner = Runner(test.name, body, options.hang_millis, hooks, asserts=test.has_assertion())
+        search = Search(Player(runner), bounds)
         if options.plan_to_replay is not None:
-            player = Player(runner, tries_unwatched_calls=options.replays_unwatched_calls)
-            return Search(player, bounds).replay(options.plan_to_replay)
-
-        report = Search(Player(runner), bounds).run()
-        if report.is_unsafe:
-            return report
-        return _crash_test_unwatched_calls(runner, bounds) or report
+            return search.replay(options.plan_to_replay)
+        return search.run()
 
 
 def _parse_faults_option(faults: Iterable[str] | None, *, auto: bool) -> tuple[str, ...]:
@@ -145,24 +139,6 @@ def _parse_faults_option(faults: Iterable[str] | None, *, auto: bool) -> tuple[s
     if not chosen or not chosen <= set(ALL_FAULTS):
         raise ValueError(f"faults: expected some of {', '.join(ALL_FAULTS)}; got {sorted(chosen, key=str)}")
     return tuple(fault for fault in ALL_FAULTS if fault in chosen)
-
-
-def _crash_test_unwatched_calls(runner: Runner, bounds: Bounds) -> Report | None:
-    """Search again, with crashes and zombies at the library calls that the test doesn't watch.
-
-    Returns:
-        The report if a run fails the test's own assertion, which shows that the first search was wrong to pass.
-        Otherwise None.
-    """
-    faults = tuple(fault for fault in bounds.faults if fault in {CRASH, ZOMBIE})
-    if not runner.findings.has_library_calls or not faults:
-        return None
-    player = Player(runner, tries_unwatched_calls=True)
-    try:
-        report = Search(player, replace(bounds, faults=faults, max_switches=0)).run()
-    except Exception:  # nothing resets what those calls write, so this search can be impossible
-        return None
-    return report if report.is_unsafe else None
 
 
 def _raise_or_print_report(report: Report) -> None:
@@ -185,9 +161,3 @@ def _raise_or_print_report(report: Report) -> None:
 
     for warning in report.warnings:  # pytest hides what a passing test prints
         warnings.warn(f"{report.name}: {warning}", stacklevel=3)
-    if report.bounds.auto and report.stopped_at:
-        limit = report.bounds.max_stories
-        warnings.warn(
-            f"{report.name}: the test stopped at max_stories={limit}, before it had tried every run.",
-            stacklevel=3,
-        )

@@ -25,9 +25,6 @@ UNAVAILABLE = "error_503"
 SWITCH = "switch"
 """The only move in a plan that isn't a fault: control passes between the zombie and the lease holder."""
 
-UNWATCHED = "unwatched"
-"""The prefix of a plan's text if its positions also count the library calls that the test doesn't watch."""
-
 NO_RETRY = "doesn't retry"
 """Part of the error message of a task that Celery or RQ gives up on. The advice searches for this text."""
 
@@ -77,7 +74,7 @@ class CrashTestError(ValueError):
 
 
 class UnwatchedError(CrashTestError):
-    """Raised with `crash_test(auto=True)` if the job does I/O that the crash test can't watch or undo.
+    """Raised if the job is about to do I/O that the crash test doesn't watch or can't undo.
 
     The message names the source line.
     """
@@ -233,7 +230,7 @@ def read_plan(text: str) -> Plan:
     This is the inverse of `plan_text`.
     """
     any_move = "|".join([*ALL_FAULTS, UNAVAILABLE, SWITCH, rf"(?:{ERROR}|{LOST_REPLY}):[\w.]+"])
-    words = text.removeprefix(UNWATCHED).split()
+    words = text.split()
     moves = {}
     for word in words:
         if match := re.fullmatch(rf"(?P<move>{any_move})@(?P<point>[1-9]\d*)", word):

@@ -162,11 +162,14 @@ class Trial:
 
     @cached_property
     def folder(self) -> Path:
-        """An empty folder for this run's files, such as a SQLite database. It's deleted when the run ends."""
+        """An empty folder for this run's files, such as a SQLite database. It's deleted when the run ends.
+
+        Without `auto`, it's the only place where a job can write outside a watched call.
+        """
         with hooks_off():
-            return Path(
-                self._folder_cleanup.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
-            )
+            name = self._folder_cleanup.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
+        self._testbed.folder = Path(name).resolve()
+        return Path(name)
 
     def _build_watcher(self, thing: object, raises: Raises) -> Watcher:
         """Build the `Watcher` that turns the calls to `thing` into steps.

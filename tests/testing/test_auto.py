@@ -24,7 +24,6 @@ import pytest
 from jobqueue.testing import CrashTestError, UnsafeJobError, UnwatchedError, crash_test, libraries
 from jobqueue.testing.outside.hooks_off import hooks_off
 from tests.testing import jobs
-from tests.testing.fakes import Bank
 
 pytestmark = pytest.mark.slow
 
@@ -213,20 +212,6 @@ def test_with_auto_it_is_refused_even_if_the_job_catches_everything(way, outside
 
     with pytest.raises(UnwatchedError, match=rf"the job {way} at test_auto\.py:\d+"):
         report_of(job)
-
-
-@pytest.mark.parametrize("way", WAYS_OUT)
-def test_without_auto_a_pass_warns_and_no_report_says_safe(way, outside):
-    def body(trial, key):
-        bank = trial.watch(Bank())
-        trial.run(lambda: (bank.has(17) or bank.charge(17, key=key), outside[way]()))
-        assert bank.total == 100
-
-    with pytest.warns(UserWarning, match=rf"weren't watched.*{way} \(test_auto\.py:\d+\)"):
-        crash_test(body, faults=["error"])("17")
-    text = str(crash_test(body, faults=["error", "zombie"]).report(None))
-    assert "No failure with: error." in text
-    assert "Safe with" not in text
 
 
 def test_io_that_only_an_error_leads_to_is_refused_too(folder, outside):

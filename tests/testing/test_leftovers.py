@@ -90,9 +90,14 @@ def test_a_failed_attempts_connection_holds_no_lock_in_the_next_one(tmp_path):
     def body(trial):
         send = trial.watch(lambda: None, raises=OSError("one instance for all runs"))
 
-        def job():
-            db = in_a_cycle(sqlite3.connect(tmp_path / "a.db", timeout=0))[0]
+        @trial.watch
+        def lock():
+            db = sqlite3.connect(tmp_path / "a.db", timeout=0)
             db.execute("BEGIN EXCLUSIVE")
+            return in_a_cycle(db)
+
+        def job():
+            db = lock()[0]
             send()
             db.close()
 

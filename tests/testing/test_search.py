@@ -72,6 +72,8 @@ def test_the_search_stops_at_its_limit_and_says_so():
     report = crash_test(jobs.key_and_flag, max_stories=20).report()
     assert report.stories == 20
     assert "every run with up to 1 fault or switch, but not every run with 2" in str(report)
+    with pytest.warns(UserWarning, match="the test stopped at max_stories=2,"):
+        crash_test(lambda trial: trial.run(trial.watch(lambda: None)), max_stories=2)()
 
 
 def test_some_jobs_need_two_faults():

@@ -54,7 +54,8 @@ def open_connection(
         tests_cleanup.callback(engine.close)
     else:
         attempt.cleanup.callback(engine.close)
-        engine.turn_lock_waits_off()
+        with hooks_off():
+            engine.turn_lock_waits_off()
     tries_variants = testbed.auto and watcher.errors == FaultErrors()  # the test names no error with `raises`
     return Connection(engine.connection, Session(engine, name, watcher, tries_variants=tries_variants))
 

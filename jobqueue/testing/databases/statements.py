@@ -30,6 +30,7 @@ from jobqueue.testing.databases.orm_connection import OrmConnection
 from jobqueue.testing.databases.orm_locks import run_when_unlocked
 from jobqueue.testing.databases.sql import parsed, update_tags, words
 from jobqueue.testing.outside.hooks_off import hooks_off
+from jobqueue.testing.outside.unwatched_io import notice_orm
 from jobqueue.testing.story import CRASH, ERROR, FAULTS, ZOMBIE, Line
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.attempt import Killed
@@ -79,6 +80,7 @@ def run_statement(
             tables.is_stale = True  # the next read lists the tables again
     if verb in CONTROL:
         return _run_control_statement(connection, verb, sql, run)
+    notice_orm(testbed)
     _report_unsupported_sql(connection, verb, sql)
 
     locks = locks or " FOR UPDATE" in sql
@@ -107,6 +109,7 @@ def commit(connection: OrmConnection, run: Callable[[], Any]) -> None:
     """
     testbed = connection.testbed
     try:
+        notice_orm(testbed)
         with testbed.step(name="COMMIT", words="COMMIT", errors=connection.errors, tags={connection.library}):
             if connection.database.vendor == SQLITE:
                 run_when_unlocked(connection, run)

@@ -273,7 +273,10 @@ def _intercept_apply_async(
             running.retry_message = sent
             return task.AsyncResult(sent.task_id)
     if not testbed.auto and calls_are_steps() and task.app.conf.task_always_eager:
-        testbed.report_unwatched(f"runs {task.name} eagerly")
+        testbed.findings.warn(
+            f"The job runs {task.name} eagerly, as a part of itself. To test it "
+            "as a separate job, use @crash_test(auto=True)."
+        )
     return real(task, args, kwargs, *rest, **options)
 
 

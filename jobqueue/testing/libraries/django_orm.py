@@ -35,6 +35,7 @@ from jobqueue.testing.databases.sql import parsed
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.testbed import Testbed
+from jobqueue.testing.outside.unwatched_io import notice_orm
 from jobqueue.testing.story import CrashTestError
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.attempt import Killed, in_job, running_attempt
@@ -176,6 +177,7 @@ def _get_aliases_in_transaction(testbed: Testbed) -> set[str]:
 
 def _intercept_connect(testbed: Testbed, real: Callable[..., Any], wrapper: Any) -> None:
     """Replace Django's `connect`, to reuse an idle connection and release it when the attempt ends."""
+    notice_orm(testbed)
     attempt = running_attempt.get()
     if testbed.auto and _job_uses_test_transaction(testbed, wrapper):
         testbed.abort_search(CrashTestError(_TRANSACTION_PROBLEM))

@@ -19,7 +19,7 @@ the wrappers.
 
 import inspect
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from functools import partial
 from typing import Any
 
@@ -122,16 +122,14 @@ def _intercept_script(
     _testbed: Testbed, real: Callable[..., Any], script: Any, *args: Any, **options: Any
 ) -> Any:
     """Load a Lua script before every call, so that the first call has no more steps than later ones."""
-    with hooks_off():
-        _choose_script_client(script, *args, **options).script_load(script.script)
+    _choose_script_client(script, *args, **options).script_load(script.script)
     return real(script, *args, **options)
 
 
 async def _intercept_script_async(
     _testbed: Testbed, real: Callable[..., Any], script: Any, *args: Any, **options: Any
 ) -> Any:
-    with hooks_off():
-        await _choose_script_client(script, *args, **options).script_load(script.script)
+    await _choose_script_client(script, *args, **options).script_load(script.script)
     return await real(script, *args, **options)
 
 
@@ -165,7 +163,7 @@ def _open_command_step(testbed: Testbed, client: Any, commands: list[Sequence[An
     verbs = [as_text(command[0]).upper() for command in commands]
     connection = _get_own_connection(testbed, client) if testbed.auto else None
     if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):  # these touch no key, so they aren't steps
-        with hooks_off():
+        with hooks_off() if testbed.auto else nullcontext():  # without `auto`, the guards must see the socket
             yield Line(words="")  # a placeholder that isn't recorded
         return
     if in_job() and (unrestorable := _UNRESTORABLE_COMMANDS.intersection(verbs)):

@@ -19,10 +19,9 @@ from jobqueue.testing.workers.attempt import running_attempt
 
 
 def install(hooks: Hooks) -> None:
-    """With `crash_test(auto=True)`, make s3transfer run its transfers in the calling thread."""
-    if hooks.auto:
-        hooks.wrap(TransferManager, "__init__", _intercept_manager_init)
-        hooks.wrap(TransferManager, "__exit__", _intercept_manager_exit)
+    """Make s3transfer run its transfers in the calling thread."""
+    hooks.wrap(TransferManager, "__init__", _intercept_manager_init)
+    hooks.wrap(TransferManager, "__exit__", _intercept_manager_exit)
 
 
 def _intercept_manager_exit(_testbed: Testbed, real: Callable[..., Any], *args: Any) -> Any:

@@ -32,6 +32,7 @@ from jobqueue.testing.databases.own_connection import OwnConnection
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on, hooks_off
 from jobqueue.testing.outside.testbed import Testbed
+from jobqueue.testing.outside.unwatched_io import notice_orm
 from jobqueue.testing.story import CrashTestError
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt
@@ -139,6 +140,7 @@ def _close_connection(connection: Connection) -> None:
 
 def _intercept_raw_connection(testbed: Testbed, real: Callable[..., Any], engine: Engine) -> Any:
     """Replace `Engine.raw_connection`, so that the pool's own calls while connecting aren't steps."""
+    notice_orm(testbed)
     with hooks_off():
         # An async connection belongs to one event loop, and each attempt has its own.
         if engine.dialect.is_async and testbed.auto and not _is_limited_to_one_connection(engine):

@@ -1,4 +1,4 @@
-"""Runs the work of a job's `multiprocessing.pool.ThreadPool` in the job's own thread, if `auto` is on.
+"""Runs the work of a job's `multiprocessing.pool.ThreadPool` in the job's own thread.
 
 The crash test can inject faults only into the calls of that thread. Each of the pool's methods comes down to
 `apply_async`, which does the work immediately through outside/pools.py. That file returns a finished future
@@ -8,22 +8,24 @@ The crash test can inject faults only into the calls of that thread. Each of the
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import wait
 from functools import partial
-from multiprocessing.pool import ThreadPool
+from multiprocessing.pool import Pool, ThreadPool
 from operator import methodcaller
 from typing import Any, cast
 
 from jobqueue.testing.outside import pools
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.testbed import Testbed
+from jobqueue.testing.outside.thread_guards import guard
 from jobqueue.testing.workers.attempt import calls_are_steps
 
 Function = Callable[..., Any]
 
 
 def install(hooks: Hooks) -> None:
-    """With `crash_test(auto=True)`, hook `ThreadPool.__init__`."""
-    if hooks.auto:
-        hooks.wrap(ThreadPool, "__init__", _intercept_pool_init, any_thread=True)
+    """Hook `ThreadPool.__init__`, and guard every other pool of `multiprocessing`."""
+    hooks.wrap(ThreadPool, "__init__", _intercept_pool_init, any_thread=True)
+    # Each method that takes work calls this one first.
+    hooks.wrap(Pool, "_check_running", partial(guard, "uses a pool of multiprocessing"), any_thread=True)
 
 
 def _intercept_pool_init(testbed: Testbed, real: Function, pool: Any, *args: Any, **kwargs: Any) -> None:

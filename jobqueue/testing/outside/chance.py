@@ -10,15 +10,14 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from jobqueue.testing.outside import files
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import in_job
-from jobqueue.testing.workers.call_sites import called_through, users_line
+from jobqueue.testing.workers.call_sites import OWN_IO, called_through, users_line
 
 # These modules generate file names, ids or jitter, which aren't the test's data.
-_NOT_TEST_DATA = (*files.PLUMBING, "tempfile.", "uuid.", "email.", "celery.", "jobqueue.retry.")
+_NOT_TEST_DATA = (*OWN_IO, "tempfile.", "uuid.", "email.", "celery.", "jobqueue.retry.")
 
 
 def install(hooks: Hooks) -> None:

@@ -21,12 +21,12 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from jobqueue.testing.outside.files import PLUMBING, file_step, os_error
+from jobqueue.testing.outside.files import file_step, os_error
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import Attempt, in_job, running_attempt
-from jobqueue.testing.workers.call_sites import called_through, users_line
+from jobqueue.testing.workers.call_sites import OWN_IO, called_through, users_line
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
 _MAX_WRITE_STEPS = 3  # per file, because a fault at a later write would show nothing new
@@ -36,8 +36,8 @@ _OPEN_DEFAULTS = {"mode": "r", "buffering": -1, "closefd": True}  # the others a
 
 def install(hooks: Hooks) -> None:
     """With `crash_test(auto=True)`, hook `open` and `flock`."""
+    tempfile.gettempdir()  # its first call writes a file, which mustn't count as a job's write
     if hooks.auto:
-        tempfile.gettempdir()  # its first call writes a file, which mustn't become a job's step
         hooks.wrap(builtins, "open", _intercept_open, any_thread=True)
         hooks.wrap(io, "open", _intercept_open, any_thread=True)
         for shortcut in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE"):
@@ -54,7 +54,7 @@ def _intercept_open(_testbed: Testbed, real: Callable[..., Any], /, *args: Any, 
     arguments: dict[str, Any] = _OPEN_DEFAULTS | dict(zip(_OPEN_PARAMETERS, args, strict=False)) | kwargs
     mode = arguments["mode"]
     attempt = running_attempt.get()
-    if attempt is None or _is_read_only_mode(mode) or called_through(inspect.currentframe(), PLUMBING):
+    if attempt is None or _is_read_only_mode(mode) or called_through(inspect.currentframe(), OWN_IO):
         return real(*args, **kwargs)
 
     # The same layers as `open` builds: the raw file, a buffer, and for text an encoder.

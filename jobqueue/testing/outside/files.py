@@ -2,7 +2,8 @@
 
 guards.py passes Python's audit events to `audit`, just before each operation happens. A fault that is raised
 there prevents the operation. With `auto`, saved_files.py first saves the paths that will change, also for the
-test's own operations. The writes to an open file are in file_writes.py.
+test's own operations. Without `auto`, nothing is restored, so a job can only change what is in `trial.folder`.
+The writes to an open file are in file_writes.py.
 """
 
 import errno
@@ -10,6 +11,7 @@ import inspect
 import io
 import os
 import sys
+import traceback
 from contextlib import AbstractContextManager
 from itertools import product
 from pathlib import Path
@@ -18,10 +20,11 @@ from typing import Any
 
 from jobqueue.testing.outside import saved_files
 from jobqueue.testing.outside.hooks_off import hooks_off
-from jobqueue.testing.outside.testbed import Testbed
+from jobqueue.testing.outside.testbed import WATCH_IT, Testbed
+from jobqueue.testing.outside.unwatched_io import notice
 from jobqueue.testing.story import CRASH, ERROR, ZOMBIE, Line
 from jobqueue.testing.workers.attempt import in_job
-from jobqueue.testing.workers.call_sites import called_through, is_users, users_line
+from jobqueue.testing.workers.call_sites import OWN_IO, called_through, is_users, users_line
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
 EVENTS = {
@@ -34,11 +37,14 @@ EVENTS = {
     "os.link": (1,),
     "os.symlink": (1,),
     "shutil.rmtree": (0,),
+    "os.chmod": (0,),
+    "os.chown": (0,),
+    "os.utime": (0,),
 }
 """Python's audit events, each with the indexes of its arguments that are paths which change."""
 
-PLUMBING = ("logging.", "importlib._bootstrap", "_frozen_importlib", "_pytest.assertion", "warnings.", "pdb.")
-"""Modules whose file writes, such as logs and compiled modules, don't count as effects."""
+_METADATA_EVENTS = {"os.chmod", "os.chown", "os.utime"}  # these aren't steps, and aren't undone
+_EVENTS_THAT_FOLLOW_LINKS = {"open", "os.truncate", *_METADATA_EVENTS}
 
 
 def audit(testbed: Testbed, event: str, args: tuple[Any, ...]) -> None:
@@ -51,12 +57,19 @@ def audit(testbed: Testbed, event: str, args: tuple[Any, ...]) -> None:
         return
 
     given_paths = [Path(os.fsdecode(args[index])) for index in EVENTS[event]]
-    if event == "open":
+    if event in _EVENTS_THAT_FOLLOW_LINKS:
         paths = [given_paths[0].resolve()]
-        if paths[0].exists() and not paths[0].is_file():
-            return  # a device, or the folder of a file that has no name
-    else:  # these don't follow a link: they change the link itself
+    else:  # these change the link itself
         paths = [path.parent.resolve() / path.name for path in given_paths]
+    if event == "open" and paths[0].exists() and not paths[0].is_file():
+        return  # a device, or the folder of a file that has no name
+    if event == "os.mkdir" and paths[0].exists():
+        return
+
+    if not testbed.auto and not all(keep_in_folder(testbed, path) for path in paths):
+        return
+    if event in _METADATA_EVENTS:
+        return
 
     # Making a folder twice does no harm, and `tempfile` also cleans up whenever the garbage collector runs.
     if event == "os.mkdir" or (event != "open" and called_through(frame, ("tempfile.",))):
@@ -71,6 +84,20 @@ def audit(testbed: Testbed, event: str, args: tuple[Any, ...]) -> None:
         _save_paths_for_undo(testbed, event, paths)
 
 
+def keep_in_folder(testbed: Testbed, path: Path) -> bool:
+    """Return whether a path that is about to change is in `trial.folder`.
+
+    If it isn't, abort the crash test, unless the test, a watched call or a log handler makes the change.
+    """
+    if testbed.folder is not None and Path(os.path.normpath(path)).is_relative_to(testbed.folder):
+        return True
+    # The whole stack, because a handler can be the user's own class.
+    modules = (frame.f_globals.get("__name__") for frame, _ in traceback.walk_stack(inspect.currentframe()))
+    if in_job() and "logging" not in modules:
+        notice(testbed, f"changes {path}", f"Write inside trial.folder instead. {WATCH_IT}")
+    return False
+
+
 def _is_watched_file_event(
     testbed: Testbed, event: str, args: tuple[Any, ...], frame: FrameType | None
 ) -> bool:
@@ -82,7 +109,7 @@ def _is_watched_file_event(
         return False
     if event == "open" and not open_flags(args) & (os.O_WRONLY | os.O_RDWR | os.O_CREAT):
         return False
-    if not (in_job() or testbed.is_tests_thread()) or called_through(frame, PLUMBING):
+    if not (in_job() or testbed.is_tests_thread()) or called_through(frame, OWN_IO):
         return False
     # Deleting a tree is one step, and not one for each of its files.
     return event == "shutil.rmtree" or not called_through(frame, ("shutil.rmtree",))
@@ -129,12 +156,18 @@ def open_flags(args: tuple[Any, ...]) -> int:
     return int(flags)
 
 
-def is_unwatched(file: io.IOBase, frame: FrameType) -> bool:
-    """Return whether `file` is a regular file that the job didn't open, so that its writes aren't steps."""
+def notice_write(testbed: Testbed, file: io.IOBase, frame: FrameType) -> None:
+    """Check a write that isn't a step, to a regular file that is already open."""
     raw = getattr(getattr(file, "buffer", file), "raw", file)  # beneath the encoder and the buffer
     if type(raw) is not io.FileIO or isinstance(raw.name, int) or file in {sys.stdout, sys.stderr}:
-        return False
-    return Path(os.fsdecode(raw.name)).is_file() and not called_through(frame, ("tempfile.",))
+        return
+    path = Path(os.fsdecode(raw.name))
+    if not path.is_file():
+        return
+    if not testbed.auto:
+        keep_in_folder(testbed, path.resolve())
+    elif not called_through(frame, ("tempfile.",)):
+        notice(testbed, "writes to an open file", "Open the file inside the job.")
 
 
 def _save_paths_for_undo(testbed: Testbed, event: str, paths: list[Path]) -> None:

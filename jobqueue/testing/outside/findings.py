@@ -31,10 +31,6 @@ class Findings:
     """What the verdict assumes."""
     warnings: dict[str, str] = field(default_factory=dict)
     """The reasons why a passing result may be wrong, keyed by the topic of each warning."""
-    unwatched: dict[str, str] = field(default_factory=dict)
-    """Without `auto`: a description of each I/O call that no fault could reach, by its line."""
-    has_library_calls: bool = False
-    """Whether some of that I/O went through a hooked library, so that a second search can try it."""
 
     # -- why there may be no verdict
     missing_hooks: dict[str, str] = field(default_factory=dict)
@@ -65,10 +61,6 @@ class Findings:
     """The values of `Testbed.per_search`, such as connections."""
     cleanup: ExitStack = field(default_factory=ExitStack)
     """Closes the cached values, and removes the hooks, when the search ends."""
-
-    def unwatched_calls(self) -> tuple[str, ...]:
-        """Return a description and the line of each I/O call at which no fault could be injected."""
-        return tuple(f"{description} ({where})" for where, description in self.unwatched.items())
 
     def note(self, assumption: str) -> None:
         """Add an assumption to the report's notes, unless it's there already."""

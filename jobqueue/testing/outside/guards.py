@@ -5,8 +5,8 @@ passes each on: a file operation to files.py, a socket to sockets.py, and any I/
 unwatched_io.py. The events miss C code and what is already open; probe.py looks for that.
 
 A *step* is a job's call at which the crash test can inject a fault. `notice` reports I/O that a job does
-outside any step. With `crash_test(auto=True)` it raises and ends the crash test, and otherwise the report lists
-that I/O. The hooks are off during a library's step, and while the crash test does its own work.
+outside any step, which ends the crash test. The hooks are off while the crash test does its own work, and with
+`crash_test(auto=True)` during a library's step.
 
 runner.py installs these guards once for each crash test. `Testbed.active` is the run in progress, if any.
 """
@@ -36,6 +36,7 @@ _EVENTS = {
     "os.system": "starts a process",
     "os.exec": "starts a process",
     "os.fork": "starts a process",
+    "os.forkpty": "starts a process",
     "os.spawn": "starts a process",
     "os.posix_spawn": "starts a process",
     "_winapi.CreateProcess": "starts a process",
@@ -68,6 +69,8 @@ def _handle_audit_event(event: str, args: tuple[Any, ...]) -> None:
     if event in _EVENTS and hooks_are_on():
         advice = USE_CONNECT if event == "sqlite3.connect" else WATCH_IT
         notice(testbed, _EVENTS[event], advice)
+    elif event == "socket.getaddrinfo" and not testbed.auto and hooks_are_on():
+        notice(testbed, "opens a socket")  # a client starts with this look-up, and gets no further if it fails
     if event in sockets.EVENTS:
         sockets.keep_local(testbed, event, args)
     elif event in files.EVENTS and hooks_are_on():

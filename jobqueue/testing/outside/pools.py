@@ -1,4 +1,4 @@
-"""Runs a job's thread pool work immediately in the job's own thread, if `auto` is on.
+"""Runs a job's thread pool work immediately in the job's own thread.
 
 The work's calls are then steps. That's realistic only if the job waits for the work, so a job that doesn't wait
 is rejected.

@@ -7,13 +7,15 @@ call and return in a worker's thread. It looks for:
 - I/O in C code, such as a database driver's;
 - a fake that the test doesn't watch (unwatched_fakes.py);
 - a library without working hooks (unhooked_libraries.py).
+
+`probe_io` looks only for the I/O, which is fast enough for the other runs.
 """
 
 import io
 import os
 from functools import cache
 from types import FrameType
-from typing import Any, cast
+from typing import Any
 
 from jobqueue.testing import guesses
 from jobqueue.testing.outside import files, unhooked_libraries, unwatched_fakes
@@ -36,10 +38,29 @@ def probe(frame: FrameType, event: str, function: Any) -> None:
         _on_python_call(testbed, frame)
     elif event == "c_call":
         _on_c_call(testbed, frame, function)
+        probe_io(frame, event, function)
     elif event == "return":
         if is_users(frame.f_code.co_filename):
             unwatched_fakes.left(testbed, frame)
         unhooked_libraries.left(testbed, frame)
+
+
+def probe_io(frame: FrameType, event: str, function: Any) -> None:
+    """Notice I/O in C code, by a database driver, another client or an open file. It's called like `probe`."""
+    if event != "c_call" or not hasattr(function, "__self__"):
+        return
+    target = function.__self__
+    cls: type = type(target)
+    if not _can_do_io(cls) or not hooks_are_on() or (testbed := Testbed.active) is None:
+        return
+    name = function.__name__
+    packages = _get_class_packages(cls)
+    if packages & guesses.DATABASE_DRIVERS and name.startswith(("execute", "query", "callproc", "copy")):
+        notice(testbed, "uses a database driver", USE_CONNECT)
+    elif packages & guesses.C_CLIENTS:
+        notice(testbed, f"calls {cls.__name__}.{name}")
+    elif name.startswith("write") and isinstance(target, io.IOBase):
+        files.notice_write(testbed, target, frame)
 
 
 def _on_python_call(testbed: Testbed, frame: FrameType) -> None:
@@ -60,7 +81,10 @@ def _on_c_call(testbed: Testbed, caller: FrameType, function: Any) -> None:
             testbed, caller, function.__name__
         ):
             unwatched_fakes.calls_builtin(testbed, caller, function)
-    _record_unwatchable_c_call(testbed, caller, function)
+    if function is os.getpid:
+        module = str(caller.f_globals.get("__name__"))
+        if guesses.LOCK_MODULE.search(module) or is_users(caller.f_code.co_filename):
+            testbed.findings.asks_for_pid = True
 
 
 def _is_job_code_in_auto_mode(testbed: Testbed) -> bool:
@@ -86,24 +110,11 @@ def _record_clock_or_random_call(testbed: Testbed, caller: FrameType, function_n
     return False
 
 
-def _record_unwatchable_c_call(testbed: Testbed, frame: FrameType, function: Any) -> None:
-    """Record a job's call to a C function that the crash test can't watch or simulate.
-
-    That's a call of a database driver or another client, a write to a file that was already open, or `getpid`.
-    """
-    target = getattr(function, "__self__", None)
-    name = function.__name__
-    packages = _get_class_packages(cast("type", type(target)))
-    if packages & guesses.DATABASE_DRIVERS and name.startswith(("execute", "query", "callproc", "copy")):
-        notice(testbed, "uses a database driver", USE_CONNECT)
-    elif packages & guesses.C_CLIENTS:
-        notice(testbed, f"calls {type(target).__name__}.{name}")
-    elif name.startswith("write") and isinstance(target, io.IOBase) and files.is_unwatched(target, frame):
-        notice(testbed, "writes to an open file", "Open the file inside the job.")
-    elif function is os.getpid:
-        module = str(frame.f_globals.get("__name__"))
-        if guesses.LOCK_MODULE.search(module) or is_users(frame.f_code.co_filename):
-            testbed.findings.asks_for_pid = True
+@cache
+def _can_do_io(cls: type) -> bool:
+    """Return whether a class is a file, or belongs to a driver or a client that is written in C."""
+    is_client = not _get_class_packages(cls).isdisjoint(guesses.DATABASE_DRIVERS | guesses.C_CLIENTS)
+    return is_client or issubclass(cls, io.IOBase)
 
 
 @cache

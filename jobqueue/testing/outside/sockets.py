@@ -16,14 +16,18 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from jobqueue.testing.outside import files
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_are_on, host_of_call
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import calls_are_steps, in_job
-from jobqueue.testing.workers.call_sites import called_through
+from jobqueue.testing.workers.call_sites import OWN_IO, called_through
 
 EVENTS = {"socket.connect", "socket.sendto", "socket.sendmsg", "socket.getaddrinfo"}
+# Python has no event for a send, and raises the other events only once it has resolved the host's name.
+_METHODS = {
+    **dict.fromkeys(("send", "sendall", "sendfile", "sendto"), "socket.sendto"),
+    **dict.fromkeys(("connect", "connect_ex"), "socket.connect"),
+}
 # Sockets that Python and Jupyter use for themselves, by the functions that use them.
 PLUMBING = (
     "ipykernel.",  # `print` in a notebook
@@ -33,11 +37,11 @@ PLUMBING = (
     "asyncio.proactor_events._write_to_self",
 )
 # A test database can be on any machine, because its name marks it as a test database.
-_ALLOWED = (*files.PLUMBING, *PLUMBING, "sqlalchemy.", "django.db.backends.", "psycopg", "asyncpg.", "pg8000.")
+_ALLOWED = (*OWN_IO, *PLUMBING, "sqlalchemy.", "django.db.backends.", "psycopg", "asyncpg.", "pg8000.")
 
 
 def install(hooks: Hooks, audit: Callable[[str, tuple[Any, ...]], None]) -> None:
-    """Wrap socket sends and host name lookups, so that they call `audit`.
+    """Wrap sockets' methods and host name lookups, so that they call `audit`.
 
     Python's own audit events miss some of these calls.
     """
@@ -54,8 +58,8 @@ def install(hooks: Hooks, audit: Callable[[str, tuple[Any, ...]], None]) -> None
     if ssl := sys.modules.get("ssl"):
         socket_classes.append(ssl.SSLSocket)
     for socket_class in socket_classes:
-        for method in ("send", "sendall"):
-            hooks.replace(socket_class, method, wrap_with_audit(getattr(socket_class, method), "socket.sendto"))
+        for method, event in _METHODS.items():
+            hooks.replace(socket_class, method, wrap_with_audit(getattr(socket_class, method), event))
     if hooks.auto:
         hooks.replace(socket, "getaddrinfo", wrap_with_audit(socket.getaddrinfo, "socket.getaddrinfo"))
 

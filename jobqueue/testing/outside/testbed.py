@@ -8,22 +8,24 @@ be:
         real(message)
         testbed.record_effect(line, Effect("mail", "", fields)) # compared with a run without faults
 
-That is with `auto`. Without it, a library's call goes through, and is only listed in the report as not watched.
+Without `auto`, nothing is compared or restored. So the call must stay in this process, as it does if a mock
+answers it, and the guards reject any I/O inside the block.
 """
 
 import inspect
 import threading
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
+from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
-from typing import Any, ClassVar, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, NoReturn, TypeVar
 
 from jobqueue.arguments import error_text
 from jobqueue.testing.outside.effect_log import EffectLog
 from jobqueue.testing.outside.effects import Effect, Entry, Outcome
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks_off import hooks_off
-from jobqueue.testing.story import CRASH, FAULTS, ZOMBIE, CrashTestError, Line, Story, UnwatchedError
+from jobqueue.testing.story import FAULTS, CrashTestError, Line, Story, UnwatchedError
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.attempt import Attempt, calls_are_steps, in_job, running_attempt
 from jobqueue.testing.workers.call_sites import called_through, place, users_line
@@ -32,11 +34,18 @@ from jobqueue.testing.workers.fault_errors import FaultErrors
 from jobqueue.testing.workers.run_queue import Job
 from jobqueue.testing.workers.watching import Watcher
 
+if TYPE_CHECKING:
+    from pathlib import Path
+
 T = TypeVar("T")
 
 WATCH_IT = (
-    'Watch the function that makes this call, or replace it with a fake: trial.patch("module.function", fake).'
+    "Pass the client or the function that makes this call to trial.watch, or replace it with a fake: "
+    'trial.patch("module.function", fake).'
 )
+
+unwatched_call: ContextVar[str] = ContextVar("unwatched_call", default="")
+"""Without `auto`: the name of the job's library call in progress, unless that is part of a watched call."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,12 +53,10 @@ class RunOptions:
     """The settings for a special run of the test, such as one that leaves out some jobs.
 
     Attributes:
-        tries_unwatched_calls: without `auto`, inject crashes and zombies at library calls too.
         left_out_producers: which producers do nothing, by their indexes in `Testbed.producers`.
         uses_unusual_ids: whether SQLite gives the jobs' new rows other ids, to show where those ids go.
     """
 
-    tries_unwatched_calls: bool = False
     left_out_producers: frozenset[int] = frozenset()
     uses_unusual_ids: bool = False
 
@@ -80,6 +87,7 @@ class Testbed:
 
         # What the trial and the hooks register.
         self.fakes = WatchedFakes()
+        self.folder: Path | None = None  # `trial.folder` with its links resolved, once it exists
         self.producers: list[int] = []  # the numbers of the jobs that run only once, with `retry=False`
         self.before_first_jobs: list[Callable[[], object]] = []  # called at the first `trial.run`
         self.effect_collectors: list[Callable[[Outcome], object]] = []  # called when a `trial.run` ends
@@ -97,7 +105,6 @@ class Testbed:
         self._effects = EffectLog()
         self._undo = ExitStack()
         self._cache: dict[Hashable, Any] = {}
-        self._latest_orm_step: Line | None = None  # the watched ORM call that made the latest statement
 
     @property
     def story(self) -> Story:
@@ -178,7 +185,12 @@ class Testbed:
             return True
         # A server that the test has started works only while a job waits for its reply.
         if self._jobs_are_running and not self.delivery.open_steps:
-            self.report_unwatched(f"calls {function} in another thread", "Call it in the job's own thread.")
+            if self.auto:
+                self.report_unwatched(f"calls {function} in another thread", "Call it in the job's own thread.")
+            # Only a warning, because the thread may have nothing to do with the job.
+            self.findings.warn(
+                f"Another thread calls {function} while the job runs. If it works for the job, watch it."
+            )
         return False
 
     # -- steps -------------------------------------------------------------------------------------------
@@ -210,41 +222,27 @@ class Testbed:
         """
         line = Line(words=words, name=name, subject=subject, tags=frozenset(tags))
         attempt = running_attempt.get()
-        if attempt is None or _is_called_from_logging() or not self._should_record_as_step(attempt, name):
-            with hooks_off(host):
-                yield line
-            return
-        line.where = users_line(inspect.currentframe())
-        possible = faults if self.auto else (CRASH, ZOMBIE)
-        with Watcher(self.delivery, errors).record_step(attempt, line, possible), hooks_off(host):
+        with ExitStack() as block:
+            is_unwatched = bool(unwatched_call.get())
+            if attempt is not None and not _is_called_from_logging() and self._should_record_as_step(attempt):
+                is_unwatched = not self.auto and calls_are_steps()
+                line.where = users_line(inspect.currentframe())
+                block.enter_context(Watcher(self.delivery, errors).record_step(attempt, line, faults))
+            if is_unwatched:  # the hooks stay on, so that the guards see the call's I/O
+                block.callback(unwatched_call.reset, unwatched_call.set(name))
+            else:
+                block.enter_context(hooks_off(host))
             yield line
 
-    def _should_record_as_step(self, attempt: Attempt, name: str) -> bool:
-        """Return whether a job's library call counts as a step.
-
-        Without `crash_test(auto=True)`, also record the call as unwatched.
-        """
+    def _should_record_as_step(self, attempt: Attempt) -> bool:
+        """Return whether a job's library call counts as a step."""
         outer_step = attempt.open_step
         is_in_orm_call = outer_step is not None and Tag.ORM in outer_step.tags
-        if not calls_are_steps() and not is_in_orm_call:  # a fake's call is one step, whatever it does
-            if outer_step and self.auto:
-                outer_step.tags |= {Tag.COMPARED}
-            return False
-        if self.auto:
+        if calls_are_steps() or is_in_orm_call:
             return True
-        self._record_unwatched_call(name, outer_step)
-        return self.options.tries_unwatched_calls
-
-    def _record_unwatched_call(self, name: str, orm_step: Line | None) -> None:
-        """Record a library call as unwatched, unless it's the first statement of a watched ORM call.
-
-        The ORM call's step covers its first statement. No fault can be injected before a second statement.
-        """
-        is_first_statement = not calls_are_steps() and orm_step is not self._latest_orm_step
-        if not is_first_statement:
-            self.findings.has_library_calls = True
-            self.report_unwatched(name)
-        self._latest_orm_step = orm_step
+        if outer_step and self.auto:  # a fake's call is one step, whatever it does
+            outer_step.tags |= {Tag.COMPARED}
+        return False
 
     # -- effects -----------------------------------------------------------------------------------------
 
@@ -307,32 +305,28 @@ class Testbed:
         """
         self.story.harm = self.story.harm or harm
 
-    def report_unwatched(self, what: str, cure: str = WATCH_IT) -> None:
-        """Report I/O at which no fault can be injected.
+    def report_unwatched(self, what: str, cure: str = WATCH_IT) -> NoReturn:
+        """Abort the crash test, because the job is about to do I/O that the test doesn't watch.
 
-        With `crash_test(auto=True)`, this aborts the crash test. Otherwise the report lists the I/O. `what`
-        describes the I/O, and `cure` tells the user how to fix the test.
+        `what` describes the I/O, and `cure` tells the user how to fix the test.
         """
         frame = inspect.currentframe()
         where = users_line(frame) or place(frame) or "an unknown line"
-        if self.auto:
-            self.abort_search(
-                UnwatchedError(f"the job {what} at {where}. The test can't inject a fault there. {cure}")
-            )
-        self.findings.unwatched.setdefault(where, what)
+        if (attempt := running_attempt.get()) is not None:
+            self.delivery.record_event(attempt, "is stopped before an unwatched call", where=where)
+        self.abort_search(
+            UnwatchedError(f"the job {what} at {where}. The test doesn't watch that call. {cure}")
+        )
 
     def report_unsupported(self, what: str, cure: str = WATCH_IT) -> None:
-        """Report a library call whose effect can't be compared or undone.
+        """With `auto`, abort the crash test at a library call whose effect can't be compared or undone.
 
-        With `crash_test(auto=True)`, this aborts the crash test. `what` describes the call, and `cure` tells
-        the user how to fix the test.
+        `what` describes the call, and `cure` tells the user how to fix the test.
         """
         if self.auto:
             where = users_line(inspect.currentframe())
             problem = f"{what} at {where}" if where else what
             self.abort_search(UnwatchedError(f"{problem}. {cure}"))
-        elif calls_are_steps():
-            self.report_unwatched(what)
 
     def abort_search(self, error: CrashTestError) -> NoReturn:
         """End the whole crash test with an error that neither the job nor a library can catch."""

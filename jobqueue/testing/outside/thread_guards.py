@@ -1,6 +1,6 @@
-"""Notices a job that hands work to another thread, where its calls would make no steps.
+"""Notices a job that hands work to another thread or process, where its calls would make no steps.
 
-With `auto`, the work for a `ThreadPoolExecutor` runs in the job's own thread instead (pools.py). Any other
+The work for a `ThreadPoolExecutor` runs in the job's own thread instead (pools.py). Any other
 thread is unwatched I/O, unless a watched function starts it: then it's part of that function's step.
 
 A wrapper gets the run's `Testbed`, Python's real method, and then the call's own arguments.
@@ -9,9 +9,9 @@ A wrapper gets the run's `Testbed`, Python's real method, and then the call's ow
 import inspect
 import threading
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
-from contextvars import Context
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from functools import partial
+from multiprocessing.process import BaseProcess
 from typing import Any
 
 from jobqueue.testing.outside import pools, sockets
@@ -24,11 +24,19 @@ from jobqueue.testing.workers.call_sites import called_through
 
 
 def install(hooks: Hooks) -> None:
-    """Hook `Thread.start` and `ThreadPoolExecutor`, to detect work that leaves the job's thread."""
+    """Hook threads, processes and their executors, to detect work that leaves the job's thread."""
     hooks.wrap(threading.Thread, "start", _intercept_thread_start, any_thread=True)
     hooks.wrap(ThreadPoolExecutor, "submit", _intercept_pool_submit, any_thread=True)
-    if hooks.auto:
-        hooks.wrap(ThreadPoolExecutor, "shutdown", _intercept_pool_shutdown, any_thread=True)
+    hooks.wrap(ThreadPoolExecutor, "shutdown", _intercept_pool_shutdown, any_thread=True)
+    # No audit event reports a process that `multiprocessing` spawns, or work for one that is running.
+    hooks.wrap(BaseProcess, "start", partial(guard, "starts a process"), any_thread=True)
+    hooks.wrap(ProcessPoolExecutor, "submit", partial(guard, "uses a process pool"), any_thread=True)
+
+
+def guard(what: str, testbed: Testbed, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+    """Replace a function that a job can only use inside a watched call. `what` describes it for the error."""
+    notice(testbed, what)
+    return real(*args, **kwargs)
 
 
 def _intercept_thread_start(testbed: Testbed, real: Callable[..., Any], thread: threading.Thread) -> Any:
@@ -43,19 +51,13 @@ def _intercept_thread_start(testbed: Testbed, real: Callable[..., Any], thread: 
 def _intercept_pool_submit(
     testbed: Testbed, real: Callable[..., Any], pool: Any, work: Any, /, *args: Any, **kwargs: Any
 ) -> Any:
-    """Replace `ThreadPoolExecutor.submit`, to handle work that a job gives to a pool.
-
-    With `crash_test(auto=True)`, the work runs immediately in the job's thread. Otherwise it's reported as
-    unwatched.
-    """
-    # `asyncio.to_thread` takes the attempt along, so calls that the test watches by hand are steps there too.
-    keeps_attempt = isinstance(work, partial) and isinstance(getattr(work.func, "__self__", None), Context)
+    """Replace `ThreadPoolExecutor.submit`, to run a job's work immediately in the job's own thread."""
     if called_through(inspect.currentframe(), ("asgiref.",)):
         advice = "Those calls run in another thread, so test the synchronous code instead."
         notice(testbed, "uses sync_to_async or Django's async ORM", advice)
-    elif testbed.auto and calls_are_steps():
+    elif calls_are_steps():
         return pools.submit(testbed, pool, partial(work, *args, **kwargs), partial(_call_initializer, pool))
-    elif testbed.auto or not keeps_attempt:
+    else:
         advice = "Do that work in the job's own thread, or watch the function that uses the pool."
         notice(testbed, "uses a thread pool", advice)
 

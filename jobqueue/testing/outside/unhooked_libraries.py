@@ -12,11 +12,10 @@ from types import CodeType, FrameType
 from typing import NamedTuple
 
 from jobqueue.testing import guesses
-from jobqueue.testing.outside import files
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import CrashTestError
 from jobqueue.testing.workers.attempt import calls_are_steps
-from jobqueue.testing.workers.call_sites import called_through, is_users, users_line
+from jobqueue.testing.workers.call_sites import OWN_IO, called_through, is_users, users_line
 
 
 class _SendCall(NamedTuple):
@@ -44,7 +43,7 @@ def entered(testbed: Testbed, frame: FrameType) -> None:
         if f"{module}.".startswith(f"{name}.")
     ]
     sender = _get_sending_library_name(frame.f_code, module)
-    if not (version_problems or sender) or called_through(frame, files.PLUMBING):
+    if not (version_problems or sender) or called_through(frame, OWN_IO):
         return
 
     if version_problems:
@@ -65,12 +64,11 @@ def left(testbed: Testbed, frame: FrameType) -> None:
 
 
 def _report_unsupported_version(testbed: Testbed, frame: FrameType, module: str, problem: str) -> None:
-    if not testbed.auto:
-        testbed.report_unwatched(problem)
-        return
     where = _get_calling_line(frame, module.partition(".")[0])
     message = f"{problem}. The job uses that library at {where}. The test can't see the library's calls"
-    testbed.abort_search(CrashTestError(f"{message}, so it can't tell whether the job is safe."))
+    if testbed.auto:
+        testbed.abort_search(CrashTestError(f"{message}, so it can't tell whether the job is safe."))
+    testbed.findings.warn(f"{message}, so watch them with trial.patch.", about=problem)
 
 
 def _get_sends_in_progress(testbed: Testbed) -> dict[FrameType, _SendCall]:
@@ -78,9 +76,6 @@ def _get_sends_in_progress(testbed: Testbed) -> dict[FrameType, _SendCall]:
 
 
 def _warn_of_unwatched_sender(testbed: Testbed, frame: FrameType, sender: str) -> None:
-    if not testbed.auto:
-        testbed.report_unwatched(f"sends through {sender}")
-        return
     where = _get_calling_line(frame, sender)
     testbed.findings.warn(
         f"The job sends through {sender} at {where}, and the crash test can't watch that library. A lost or "

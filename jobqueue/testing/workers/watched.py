@@ -53,10 +53,11 @@ def _attribute_needs_proxy(name: str, value: object) -> bool:
 def _result_needs_proxy(called: object, result: object) -> bool:
     """Return whether the result of a watched call must be wrapped in a proxy too.
 
-    Only a new instance or a context manager can need a proxy.
+    Only a new instance, a context manager or a database's cursor can need a proxy.
     """
     is_context_manager = hasattr(result, "__enter__") or hasattr(result, "__aenter__")
-    return (isinstance(called, type) or is_context_manager) and _value_needs_proxy(result)
+    is_cursor = getattr(called, "__name__", "") == "cursor"
+    return (isinstance(called, type) or is_context_manager or is_cursor) and _value_needs_proxy(result)
 
 
 def _value_needs_proxy(value: object) -> bool:
@@ -134,7 +135,7 @@ class Watched(NamedProxy):
     def __call__(self, /, *args: object, **kwargs: object) -> Any:
         """Call the target as a step.
 
-        If the result is a new instance or a context manager, it's watched too.
+        If the result is a new instance, a context manager or a cursor, it's watched too.
         """
         name = self._proxy_name
         target = self._proxy_target

@@ -152,6 +152,7 @@ class DatabaseJob:
         from sqlite3 import OperationalError  # noqa: PLC0415 - see above
 
         from jobqueue.testing import CrashTestError, crash_test  # noqa: PLC0415 - see above
+        from jobqueue.testing.outside.hooks_off import hooks_off  # noqa: PLC0415 - see above
 
         runs: list[Run] = []
 
@@ -164,7 +165,8 @@ class DatabaseJob:
             connect = trial.connect(partial(_connect_with_notes, file, run.notes), raises=locked)
 
             def attempt(order: object) -> None:
-                run.saved.append(self._read_saved_state(file))
+                with hooks_off():  # this read is for the picture, and isn't the job's
+                    run.saved.append(self._read_saved_state(file))
                 self._reset_variables()  # each attempt is a new process
                 self._job(connect(), order)
 

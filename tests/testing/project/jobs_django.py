@@ -597,7 +597,7 @@ def test_a_database_that_is_no_tests(monkeypatch):
 @pytest.mark.django_db
 @pytest.mark.parametrize("auto", [False, True])
 def test_a_transactional_test_is_refused_before_any_commit(auto):
-    refused(r"transaction=True", auto=auto)(lambda trial: trial.run(open_account.s("Ada")))()
+    refused(r"transaction=True", auto=auto)(lambda trial: trial.run(trial.watch(lambda: account())))()  # noqa: PLW0108
     assert not Account.objects.exists()
 
 
@@ -605,31 +605,38 @@ def test_a_transactional_test_is_refused_before_any_commit(auto):
 @safe(r"Warning: The job reads the database at jobs_django.py:\d+, but the test runs inside", auto=False)
 def test_a_transactional_test_can_read_without_auto(trial):
     counts = trial.watch(set())
-    trial.run(lambda: counts.add(Account.objects.count()))
+    count = trial.watch(lambda: Account.objects.count())  # noqa: PLW0108 - not the ORM's own function
+    trial.run(lambda: counts.add(count()))
     assert counts == {0}
 
 
 # -- without auto --------------------------------------------------------------------------------------------
 
 
-@task
-def mark_and_mail(pk):
-    requests.get("http://bank.test/charges?order=1", timeout=5)
-    if Account.objects.filter(pk=pk, status="new").update(status="sent"):
-        mail.send_mail("Ready", "", "shop@x.test", ["a@x.test"])
-
-
-def forgets_the_mail(trial, api):
+@unsafe(r"crashes before mail", auto=False)
+def test_an_email_in_memory_is_a_step(trial):
     mail.outbox.clear()
-    trial.patch("requests.get", requests.get)
-    trial.run(mark_and_mail.s(account()))
+    sent = trial.watch(set())
+
+    def job():
+        if 17 not in sent:
+            sent.add(17)
+            mail.send_mail("Ready", "", "shop@x.test", ["a@x.test"])
+
+    trial.run(job)
     assert mail.outbox
 
 
-test_a_forgotten_call = unsafe(r'crashes before mail.*weren.t watched.*story="unwatched crash@3"', auto=False)(
-    forgets_the_mail
-)
-test_its_story_replays = unsafe(r"crashes before mail", auto=False, story="unwatched crash@3")(forgets_the_mail)
+def test_an_unwatched_statement_is_refused_before_it_runs():
+    expect = refused(r"uses a database at jobs_django.py:\d+.*auto=True", UnwatchedError, auto=False)
+    expect(lambda trial: trial.run(open_account.s("Ada")))()
+    assert not Account.objects.exists()
+
+
+@refused(r"uses a database at jobs_django.py:\d+", UnwatchedError, auto=False)
+def test_a_connection_that_a_watched_call_opened_is_not_watched(trial):
+    model = trial.watch(Account)
+    trial.run(lambda: (model.objects.count(), Account.objects.count()))
 
 
 @unsafe(r"freezes", auto=False)
@@ -638,17 +645,6 @@ def test_a_watched_model_is_not_atomic(trial):
     model = trial.watch(Account)
     trial.run(lambda: model.objects.get_or_create(name="Ada"))
     assert Account.objects.count() == 1
-
-
-@safe(
-    r"weren't watched, so the test can't show that the job is safe: SELECT shop_account \(jobs_django.py",
-    auto=False,
-)
-def test_a_row_lock_does_not_hang(trial, api):
-    api.clear()
-    trial.patch("requests.post", requests.post)
-    trial.run(charge.s(account(), "stable"))
-    assert len(api) == 1
 
 
 # -- values that belong together -----------------------------------------------------------------------------

@@ -51,11 +51,6 @@ def test_a_later_task_is_tested_too(trial, work):
     trial.run(work)
 
 
-@refused(r"only with @crash_test\(auto=True\)", auto=False)
-def test_a_link_without_auto(trial):
-    trial.run(put.s(1).set(link=count.s()))
-
-
 @refused(r"a Celery chord starts at jobs_queues.py")
 def test_a_chord(trial):
     trial.run(lambda: chord([put.s(1), put.s(2)])(count.s()))
@@ -141,7 +136,6 @@ def test_an_error_in_a_hook_is_not_retried(trial):
 
 @shared_task
 def typo():
-    store.get("a")
     raise KeyError("typo")
 
 

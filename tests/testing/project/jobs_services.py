@@ -591,3 +591,12 @@ def test_a_key_and_its_timeout_are_two_steps(trial):
 def test_a_key_and_its_timeout_are_one_step(trial):
     store = fakeredis.FakeRedis(server=fakeredis.FakeServer())
     trial.run(lambda: store.set("trial:1", "on", nx=True, ex=86_400))
+
+
+@pytest.mark.parametrize("command", [("INCR", "unwatched"), ("SCRIPT", "FLUSH")])
+def test_without_auto_a_real_redis_gets_nothing(command, redis_socket):
+    with redis.Redis(unix_socket_path=redis_socket) as client:
+        script = client.script_load("return 1")
+        expect = refused(r"a socket.* at jobs_services.py:\d+", UnwatchedError, auto=False)
+        expect(lambda trial: trial.run(lambda: client.execute_command(*command)))()
+        assert (client.get("unwatched"), client.script_exists(script)) == (None, [True])
