@@ -81,6 +81,12 @@ def test_a_failure_shows_the_shortest_story_with_its_line_and_only_its_own_outpu
     assert check.note == ""
 
 
+def test_a_job_that_writes_a_file_is_told_where(tmp_path):
+    text = f"def sync_contact(change, crm):\n    open({str(tmp_path / 'seen')!r}, 'w')\n"
+    assert re.fullmatch(r"the job changes \S+seen at \S+:2", grade("ex16", text).reported_check.got)
+    assert not (tmp_path / "seen").exists()
+
+
 def test_a_missing_step_is_not_blamed_on_the_last_call():
     text = find("ex15").text("solution.py").replace("position += len(page)", "position += len(page) + 1")
     assert "only when the job ends" in grade("ex15", text).reported_check.note
