@@ -226,9 +226,17 @@ def test_a_watched_call_in_a_thread_pool_is_a_step():
     assert ("lost_reply",) in crash_test(body).report().unsafe_with
 
 
-def test_an_unwatched_queue_in_memory_works_with_a_warning():
+@pytest.mark.parametrize(
+    "submit",
+    [
+        lambda queue: queue.submit("receipt", "17"),
+        lambda queue: queue.submit_once("17", "receipt"),
+        lambda queue: queue.submit_many(["receipt"]),
+    ],
+)
+def test_an_unwatched_queue_in_memory_works_with_a_warning(submit):
     queue = JobQueue(ManualClock(), RetryPolicy(5, 1000, 60_000))
-    report = report_of(lambda _: queue.submit("receipt", "17"))
+    report = report_of(lambda _: submit(queue))
     assert queue.list_jobs()
     assert "The job sends through jobqueue" in report.warnings[0]
 
