@@ -144,7 +144,7 @@ def check_run_at(clock: TimeSource, run_at: int | None, name: str = "run_at_mill
     if run_at is not None and 0 < run_at < _YEAR_1973 and isinstance(clock, SystemClock):
         raise ValueError(
             f"{name}: {run_at} is before 1973, so it must be in seconds, or a delay. Pass milliseconds since "
-            "1970. For a delay, add it to the current time, which SystemClock().now() returns."
+            "1970. For a delay, add it to the current time, which is SystemClock().now() in Python."
         )
 
 

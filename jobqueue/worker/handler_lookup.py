@@ -88,9 +88,10 @@ def by_type(handlers: Handlers) -> dict[str, Handler]:
         body = _get_underlying_function(function)
         if inspect.isgeneratorfunction(body) or inspect.isasyncgenfunction(body):
             raise TypeError(f"{_format_function_name(function)} is a generator function, {NEVER_RUNS}")
-        if type_ in found and found[type_] != function:
-            raise ValueError(_describe_handler_conflict(type_, found[type_], function))
-        found[type_] = function
+        earlier = found.setdefault(type_, function)
+        # A bound method is a new object each time, and a proxy can claim to equal the function that it wraps.
+        if earlier != function or type(earlier) is not type(function):
+            raise ValueError(_describe_handler_conflict(type_, earlier, function))
     return found
 
 
@@ -138,7 +139,7 @@ def _format_function_name(function: object) -> str:
 def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
     """Return a warning for each `@handler` callable that won't run because no module name refers to it.
 
-    Raise `ValueError` for one of the module's own functions. A method or another module's function can be
+    Raise `ValueError` for one of the module's top-level functions. Any other, such as a method, can be
     meant for a different worker.
     """
     named = _list_module_handlers(names)
@@ -155,9 +156,12 @@ def missed_marks(marks: Marks, names: Mapping[str, Any]) -> list[str]:
         name = _format_function_name(function)
         problem = f"{name} is marked for type {type_!a}, but won't run: no name in the module refers to it"
         if name.rpartition(".")[0] == names.get("__name__"):
-            raise ValueError(f"{problem}. Give it a name of its own, and put @handler above other decorators")
+            raise ValueError(
+                f"{problem}. If it's a leftover, remove it. Otherwise, give it a name of its own or add it to "
+                "the mapping `handlers`, and put @handler above other decorators"
+            )
         warnings.append(
-            f"{problem}. If it's in another module, import it by name. If it's a method, add it to the mapping "
+            f"{problem}. If it's in another module, import it by name. Otherwise, add it to the mapping "
             "`handlers`."
         )
     return warnings

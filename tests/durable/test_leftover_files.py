@@ -78,6 +78,20 @@ def test_deleting_the_file_starts_over_beside_another_program(path):
     assert list_types(path) == ["new", "new"]
 
 
+@pytest.mark.parametrize("isolation_level", ["DEFERRED", None])
+def test_a_connection_to_the_deleted_file_submits_nothing(path, isolation_level):
+    with open_store(path) as old, closing(sqlite3.connect(path, isolation_level=isolation_level)) as connection:
+        with connection:
+            assert old.submit("old", connection=connection) == "J1"
+        path.unlink()
+        with open_store(path) as queue:
+            with pytest.raises(StoreError, match="start over, open the queue again"):
+                old.submit("lost", connection=connection)
+            with pytest.raises(ValueError, match=r"deleted or replaced.*connect again"):
+                queue.submit("lost", connection=connection)
+            assert queue.submit("new") == "J1"
+
+
 def test_the_index_of_a_store_that_was_created_meanwhile_stays(path, monkeypatch):
     index = Path(f"{path}-shm")
     index.touch()
@@ -95,15 +109,16 @@ def test_the_index_of_a_store_that_was_created_meanwhile_stays(path, monkeypatch
 
 @contextmanager
 def as_a_reader(path):
-    """Act as a user who may write to the store's folder, but not to its file."""
+    """Act as a user who may only read this file or folder."""
     user = os.geteuid()
-    path.chmod(0o444)
+    mode = path.stat().st_mode
+    path.chmod(mode & 0o555)
     os.seteuid(user or 54002)  # root could still write
     try:
         yield
     finally:
         os.seteuid(user)
-        path.chmod(0o644)
+        path.chmod(mode)
 
 
 def read_status(path):
@@ -126,6 +141,14 @@ def test_such_a_user_can_read_the_status_and_leaves_nothing(path):
     with as_a_reader(path):
         assert read_status(path) == expected
     assert list(path.parent.iterdir()) == [path]
+
+
+def test_a_user_who_may_not_write_to_the_folder_can_read_the_status(path):
+    open_store(path).close()
+    expected = read_status(path)
+    path.chmod(0o666)
+    with as_a_reader(path.parent):
+        assert read_status(path) == expected
 
 
 def test_such_a_user_gets_no_status_from_a_file_that_changes_meanwhile(path):

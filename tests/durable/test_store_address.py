@@ -95,10 +95,12 @@ def test_an_address_has_no_password(url, ending):
     assert "hun" not in address.removeprefix(str(Path.cwd()))
 
 
-@pytest.mark.parametrize("ending", ["?timeout=5", "?password=hunter", "?", " ", "\r", "\n"])
-def test_anything_after_the_files_name_is_rejected_and_opens_no_second_store(tmp_path, ending):
+@pytest.mark.parametrize(
+    "name", ["jobs.db?timeout=5", "jobs.db?password=hunter", "jobs.db?", " jobs.db", "jobs.db ", "jobs.db\r"]
+)
+def test_more_than_the_files_name_is_rejected_and_opens_no_second_store(tmp_path, name):
     with pytest.raises(ValueError, match=r"^url: .*jobs\.db.*; remove") as rejection:
-        open_queue(f"sqlite:///{tmp_path}/jobs.db{ending}")
+        open_queue(f"sqlite:///{tmp_path}/{name}")
     assert "hunter" not in str(rejection.value)
     assert "rename" not in str(rejection.value)
     assert list(tmp_path.iterdir()) == []

@@ -336,7 +336,7 @@ def raising(error):
     [
         slow_sum,
         lambda context: [context.checkpoint("page 7"), context.lease.checkpoint, context.cancelled],
-        lambda _: object(),
+        lambda _: b"no JSON",
         *map(raising, [ValueError("no"), PermanentError("never"), RetryAfter(9000), SystemExit(1)]),
     ],
 )

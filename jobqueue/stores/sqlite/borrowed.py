@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from jobqueue.errors import NEEDS_OPEN, NEEDS_WRITABLE, REPEAT_TRANSACTION, StoreError
+from jobqueue.locks import FORK_LOCK
 from jobqueue.stores.database import Read, Row, other_database
 from jobqueue.stores.sqlite.failures import explain, name_of
 
@@ -17,8 +18,11 @@ _TAKE_LOCK = "UPDATE main.totals SET last_batch = last_batch WHERE 0"
 
 
 @contextmanager
-def borrowed(connection: object, path: str) -> Iterator[Read]:
-    """Yield a function that runs statements over the caller's connection to the file at `path`."""
+def borrowed(connection: object, path: str, checked: set[int]) -> Iterator[Read]:
+    """Yield a function that runs statements over the caller's connection to the file at `path`.
+
+    `checked` collects the `id` of each connection that is known to have that very file open.
+    """
     if not isinstance(connection, sqlite3.Connection):
         raise other_database(connection, f"a sqlite3 connection to {path}")
 
@@ -37,10 +41,12 @@ def borrowed(connection: object, path: str) -> Iterator[Read]:
             )
         read(_TAKE_LOCK)
         if connection.in_transaction:
+            _check_store_is_locked(connection, path, checked)
             yield read  # a submit writes with one statement, its last, so a rejection has nothing to undo
             return
         read("BEGIN IMMEDIATE")  # in autocommit mode the submit is a transaction by itself
         try:
+            _check_store_is_locked(connection, path, checked)
             yield read
             is_committing = True
             read("COMMIT")
@@ -55,6 +61,23 @@ def borrowed(connection: object, path: str) -> Iterator[Read]:
         ) from error
     finally:
         connection.text_factory = text_factory
+
+
+def _check_store_is_locked(connection: sqlite3.Connection, path: str, checked: set[int]) -> None:
+    """Raise `ValueError` if the caller's write lock isn't on the file that is at `path` now.
+
+    A connection to a deleted file still reports that file's path, so only the lock tells the two files apart.
+    """
+    if id(connection) in checked:  # if the id was reused, the connection is newer than the file
+        return
+    uri = f"{Path(path).as_uri()}?mode=rw"
+    with FORK_LOCK, suppress(sqlite3.Error), closing(sqlite3.connect(uri, uri=True, timeout=0)) as other:
+        other.execute("BEGIN IMMEDIATE")  # normally "database is locked"
+        raise ValueError(
+            f"connection: {path} was deleted or replaced after it connected, so the job would be lost; "
+            "connect again"
+        )
+    checked.add(id(connection))
 
 
 def _describe_error_remedy(error: Exception, connection: sqlite3.Connection, *, is_committing: bool) -> str:

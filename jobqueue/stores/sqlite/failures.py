@@ -12,7 +12,10 @@ _REMEDIES = {
     "SQLITE_CANTOPEN": "check that the file's folder exists, and that you can write to it",
     "SQLITE_NOTADB": "use a queue's file or a new file name, or restore a backup if this was a queue's file",
     "SQLITE_CORRUPT": "stop every program that uses the database, and restore a backup",
-    "SQLITE_READONLY": "check that you can write to the file, its -wal and -shm files, and its folder",
+    "SQLITE_READONLY": (
+        "check that you can write to the file, its -wal and -shm files, and its folder. If another user has "
+        "left an empty -wal file, stop every program that uses the database, and delete those two files"
+    ),
     "SQLITE_FULL": "free some disk space",
     "SQLITE_IOERR_SHM": _BAD_INDEX,
     "SQLITE_PROTOCOL": _BAD_INDEX,
