@@ -166,8 +166,11 @@ class Trial:
 
         Without `auto`, it's the only place where a job can write outside a watched call.
         """
+        # Asked only once, because a test can point `tempfile` at an earlier run's folder.
+        parent = self._testbed.per_search(tempfile.gettempdir, tempfile.gettempdir)
         with hooks_off():
-            name = self._folder_cleanup.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
+            folder = tempfile.TemporaryDirectory(dir=parent, ignore_cleanup_errors=True)
+            name = self._folder_cleanup.enter_context(folder)
         self._testbed.folder = Path(name).resolve()
         return Path(name)
 

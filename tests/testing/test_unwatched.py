@@ -16,6 +16,7 @@ import threading
 import urllib.request
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import closing, suppress
+from functools import partial
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from multiprocessing.pool import ThreadPool
@@ -331,6 +332,36 @@ def test_a_pool_that_cannot_run_in_the_jobs_thread_is_rejected():
 def test_a_database_that_was_open_before_the_job_gets_nothing(database):
     assert_rejected(lambda _: database.execute("INSERT INTO paid VALUES (17)"), "uses a database driver")
     assert database.execute("SELECT id FROM paid").fetchall() == []
+
+
+@pytest.mark.parametrize(
+    "hand_over",
+    [
+        lambda *call: asyncio.run(asyncio.to_thread(*call)),
+        lambda *call: ThreadPoolExecutor().submit(*call).result(),
+        lambda *call: ThreadPoolExecutor().submit(partial(*call)).result(),
+        lambda execute, sql: ThreadPool(1).map(execute, [sql]),
+    ],
+)
+def test_a_statement_that_is_passed_to_a_pool_is_rejected(database, hand_over):
+    assert_rejected(
+        lambda _: hand_over(database.execute, "INSERT INTO paid VALUES (17)"), "uses a database driver"
+    )
+    assert database.execute("SELECT id FROM paid").fetchall() == []
+    assert_passes(lambda trial: hand_over(trial.watch(database.execute), "SELECT 1"))
+
+
+def test_the_advice_for_a_temporary_file_works(monkeypatch):
+    def use_temporary_file(_):
+        tempfile.NamedTemporaryFile().close()
+
+    def follow_advice(trial):
+        monkeypatch.setattr("tempfile.tempdir", str(trial.folder))
+        use_temporary_file(trial)
+
+    with pytest.raises(UnwatchedError, match=r'monkeypatch.setattr\("tempfile.tempdir", str\(trial.folder\)\)'):
+        report_of(use_temporary_file)
+    assert_passes(follow_advice)
 
 
 def test_a_statement_that_only_a_fault_leads_to_is_rejected(database):

@@ -94,7 +94,10 @@ def keep_in_folder(testbed: Testbed, path: Path) -> bool:
     # The whole stack, because a handler can be the user's own class.
     modules = (frame.f_globals.get("__name__") for frame, _ in traceback.walk_stack(inspect.currentframe()))
     if in_job() and "logging" not in modules:
-        notice(testbed, f"changes {path}", f"Write inside trial.folder instead. {WATCH_IT}")
+        advice = "Write inside trial.folder instead."
+        if called_through(inspect.currentframe(), ("tempfile.",)):
+            advice += ' In pytest, call monkeypatch.setattr("tempfile.tempdir", str(trial.folder)).'
+        notice(testbed, f"changes {path}", f"{advice} {WATCH_IT}")
     return False
 
 
@@ -156,7 +159,7 @@ def open_flags(args: tuple[Any, ...]) -> int:
     return int(flags)
 
 
-def notice_write(testbed: Testbed, file: io.IOBase, frame: FrameType) -> None:
+def notice_write(testbed: Testbed, file: io.IOBase, frame: FrameType | None) -> None:
     """Check a write that isn't a step, to a regular file that is already open."""
     raw = getattr(getattr(file, "buffer", file), "raw", file)  # beneath the encoder and the buffer
     if type(raw) is not io.FileIO or isinstance(raw.name, int) or file in {sys.stdout, sys.stderr}:

@@ -13,8 +13,9 @@ call and return in a worker's thread. It looks for:
 
 import io
 import os
-from functools import cache
-from types import FrameType
+from contextvars import Context
+from functools import cache, partial
+from types import BuiltinFunctionType, FrameType
 from typing import Any
 
 from jobqueue.testing import guesses
@@ -45,7 +46,7 @@ def probe(frame: FrameType, event: str, function: Any) -> None:
         unhooked_libraries.left(testbed, frame)
 
 
-def probe_io(frame: FrameType, event: str, function: Any) -> None:
+def probe_io(frame: FrameType | None, event: str, function: Any) -> None:
     """Notice I/O in C code, by a database driver, another client or an open file. It's called like `probe`."""
     if event != "c_call" or not hasattr(function, "__self__"):
         return
@@ -61,6 +62,15 @@ def probe_io(frame: FrameType, event: str, function: Any) -> None:
         notice(testbed, f"calls {cls.__name__}.{name}")
     elif name.startswith("write") and isinstance(target, io.IOBase):
         files.notice_write(testbed, target, frame)
+
+
+def probe_work(frame: FrameType | None, work: object) -> None:
+    """Notice I/O by a function that a job passes to a pool. C code calls it, which no profile function sees."""
+    if type(work) is BuiltinFunctionType:
+        probe_io(frame, "c_call", work)
+    elif type(work) is partial:
+        is_to_thread = type(getattr(work.func, "__self__", None)) is Context  # partial(context.run, function)
+        probe_work(frame, work.args[0] if is_to_thread else work.func)
 
 
 def _on_python_call(testbed: Testbed, frame: FrameType) -> None:

@@ -17,6 +17,7 @@ from typing import Any
 from jobqueue.testing.outside import pools, sockets
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_off
+from jobqueue.testing.outside.probe import probe_work
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.outside.unwatched_io import notice
 from jobqueue.testing.workers.attempt import calls_are_steps, in_job
@@ -41,7 +42,7 @@ def guard(what: str, testbed: Testbed, real: Callable[..., Any], /, *args: Any, 
 
 def _intercept_thread_start(testbed: Testbed, real: Callable[..., Any], thread: threading.Thread) -> Any:
     """Replace `Thread.start`, to report a thread that a job starts outside any step."""
-    advice = "Do that work in the job's own thread, or watch the function that starts the thread."
+    advice = "Do that work in the job's own thread, or watch the function or library that starts the thread."
     notice(testbed, "starts a thread", advice)
     if in_job():
         sockets.helper_threads(testbed).add(thread)
@@ -56,6 +57,7 @@ def _intercept_pool_submit(
         advice = "Those calls run in another thread, so test the synchronous code instead."
         notice(testbed, "uses sync_to_async or Django's async ORM", advice)
     elif calls_are_steps():
+        probe_work(inspect.currentframe(), work)
         return pools.submit(testbed, pool, partial(work, *args, **kwargs), partial(_call_initializer, pool))
     else:
         advice = "Do that work in the job's own thread, or watch the function that uses the pool."

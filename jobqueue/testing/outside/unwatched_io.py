@@ -16,7 +16,8 @@ from jobqueue.testing.workers.attempt import calls_are_steps, running_attempt
 from jobqueue.testing.workers.call_sites import OWN_IO, called_through
 
 USE_CONNECT = (
-    "Connect through trial.connect(factory), or through Django or SQLAlchemy with @crash_test(auto=True)."
+    "Connect inside the job through trial.connect(factory), or through Django or SQLAlchemy with "
+    "@crash_test(auto=True). If an object such as a queue has the connection, pass that object to trial.watch."
 )
 
 # I/O isn't the job's own if the stack has a function whose dotted name starts with one of these.
