@@ -10,7 +10,7 @@ from subprocess import PIPE
 
 import pytest
 
-from jobqueue import StoreError, open_queue
+from jobqueue import ManualClock, StoreError, open_queue
 from jobqueue.stores.snapshot_query import read_snapshot
 from jobqueue.stores.sqlite import file_locks, settings
 from jobqueue.stores.urls import database_at
@@ -90,6 +90,19 @@ def test_a_connection_to_the_deleted_file_submits_nothing(path, isolation_level)
             with pytest.raises(ValueError, match=r"deleted or replaced.*connect again"):
                 queue.submit("lost", connection=connection)
             assert queue.submit("new") == "J1"
+
+
+def test_another_writers_lock_is_not_taken_for_that_of_the_old_connection(path):
+    with open_queue(f"sqlite:///{path}", ManualClock(0)) as old, closing(sqlite3.connect(path)) as connection:
+        with connection:
+            old.submit("old", connection=connection)
+        path.unlink()
+        with open_store(path) as queue, closing(sqlite3.connect(path)) as writer:
+            queue.submit("new")
+            writer.execute("BEGIN IMMEDIATE")
+            with pytest.raises(ValueError, match="deleted or replaced"):
+                queue.submit("lost", connection=connection)
+            assert queue.submit("new", connection=writer) == "J2"
 
 
 def test_the_index_of_a_store_that_was_created_meanwhile_stays(path, monkeypatch):

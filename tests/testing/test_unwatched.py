@@ -16,6 +16,7 @@ import threading
 import urllib.request
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import closing, suppress
+from contextvars import copy_context
 from functools import partial
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -340,6 +341,7 @@ def test_a_database_that_was_open_before_the_job_gets_nothing(database):
         lambda *call: asyncio.run(asyncio.to_thread(*call)),
         lambda *call: ThreadPoolExecutor().submit(*call).result(),
         lambda *call: ThreadPoolExecutor().submit(partial(*call)).result(),
+        lambda *call: ThreadPoolExecutor().submit(copy_context().run, *call).result(),
         lambda execute, sql: ThreadPool(1).map(execute, [sql]),
     ],
 )
@@ -349,6 +351,12 @@ def test_a_statement_that_is_passed_to_a_pool_is_rejected(database, hand_over):
     )
     assert database.execute("SELECT id FROM paid").fetchall() == []
     assert_passes(lambda trial: hand_over(trial.watch(database.execute), "SELECT 1"))
+
+
+def test_an_unbound_method_that_is_passed_to_a_pool_is_rejected(database):
+    call = (sqlite3.Connection.execute, database, "INSERT INTO paid VALUES (17)")
+    assert_rejected(lambda _: ThreadPoolExecutor().submit(*call).result(), "uses a database driver")
+    assert_passes(lambda _: ThreadPoolExecutor().submit(str.upper, "harmless").result())
 
 
 def test_the_advice_for_a_temporary_file_works(monkeypatch):

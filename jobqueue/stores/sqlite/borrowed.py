@@ -15,6 +15,7 @@ from jobqueue.stores.sqlite.failures import explain, name_of
 # It changes nothing, but takes the file's write lock. And `sqlite3` begins a transaction for it, as it would
 # for the caller's own first write, unless the connection is in autocommit mode.
 _TAKE_LOCK = "UPDATE main.totals SET last_batch = last_batch WHERE 0"
+_JOBS = "SELECT number, submitted_at FROM main.jobs"
 
 
 @contextmanager
@@ -41,12 +42,12 @@ def borrowed(connection: object, path: str, checked: set[int]) -> Iterator[Read]
             )
         read(_TAKE_LOCK)
         if connection.in_transaction:
-            _check_store_is_locked(connection, path, checked)
+            _check_is_same_file(connection, read, path, checked)
             yield read  # a submit writes with one statement, its last, so a rejection has nothing to undo
             return
         read("BEGIN IMMEDIATE")  # in autocommit mode the submit is a transaction by itself
         try:
-            _check_store_is_locked(connection, path, checked)
+            _check_is_same_file(connection, read, path, checked)
             yield read
             is_committing = True
             read("COMMIT")
@@ -63,21 +64,30 @@ def borrowed(connection: object, path: str, checked: set[int]) -> Iterator[Read]
         connection.text_factory = text_factory
 
 
-def _check_store_is_locked(connection: sqlite3.Connection, path: str, checked: set[int]) -> None:
-    """Raise `ValueError` if the caller's write lock isn't on the file that is at `path` now.
+def _check_is_same_file(connection: sqlite3.Connection, read: Read, path: str, checked: set[int]) -> None:
+    """Raise `ValueError` if the connection, which holds a write lock, has a deleted file open.
 
-    A connection to a deleted file still reports that file's path, so only the lock tells the two files apart.
+    It still reports that file's path. So compare it with a new connection, which must find the store locked,
+    and must see no job that the caller's lacks. The lock alone could be another writer's.
     """
     if id(connection) in checked:  # if the id was reused, the connection is newer than the file
         return
     uri = f"{Path(path).as_uri()}?mode=rw"
+    newest_job = []
+    is_locked = True
     with FORK_LOCK, suppress(sqlite3.Error), closing(sqlite3.connect(uri, uri=True, timeout=0)) as other:
-        other.execute("BEGIN IMMEDIATE")  # normally "database is locked"
+        newest_job = other.execute(f"{_JOBS} ORDER BY number DESC LIMIT 1").fetchall()
+        other.execute("BEGIN IMMEDIATE")
+        is_locked = False
+
+    lacks_job = newest_job and read(f"{_JOBS} WHERE number = :n", {"n": newest_job[0][0]}) != newest_job
+    if lacks_job or not is_locked:
         raise ValueError(
             f"connection: {path} was deleted or replaced after it connected, so the job would be lost; "
-            "connect again"
+            "connect again, and close any pooled connections"
         )
-    checked.add(id(connection))
+    if newest_job:
+        checked.add(id(connection))
 
 
 def _describe_error_remedy(error: Exception, connection: sqlite3.Connection, *, is_committing: bool) -> str:

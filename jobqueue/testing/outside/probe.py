@@ -15,7 +15,7 @@ import io
 import os
 from contextvars import Context
 from functools import cache, partial
-from types import BuiltinFunctionType, FrameType
+from types import BuiltinFunctionType, FrameType, MethodDescriptorType
 from typing import Any
 
 from jobqueue.testing import guesses
@@ -64,13 +64,17 @@ def probe_io(frame: FrameType | None, event: str, function: Any) -> None:
         files.notice_write(testbed, target, frame)
 
 
-def probe_work(frame: FrameType | None, work: object) -> None:
+def probe_work(frame: FrameType | None, work: Any, *args: Any) -> None:
     """Notice I/O by a function that a job passes to a pool. C code calls it, which no profile function sees."""
-    if type(work) is BuiltinFunctionType:
-        probe_io(frame, "c_call", work)
-    elif type(work) is partial:
-        is_to_thread = type(getattr(work.func, "__self__", None)) is Context  # partial(context.run, function)
-        probe_work(frame, work.args[0] if is_to_thread else work.func)
+    if type(work) is partial:
+        probe_work(frame, work.func, *work.args, *args)
+    elif type(work) is MethodDescriptorType and args and work.__objclass__ in type(args[0]).__mro__:
+        probe_work(frame, work.__get__(args[0]), *args[1:])
+    elif issubclass(type(work), BuiltinFunctionType):  # a watched proxy can pass `isinstance`
+        if type(work.__self__) is Context and args:  # `Context.run`, as in `asyncio.to_thread`
+            probe_work(frame, *args)
+        else:
+            probe_io(frame, "c_call", work)
 
 
 def _on_python_call(testbed: Testbed, frame: FrameType) -> None:

@@ -57,7 +57,7 @@ def _intercept_pool_submit(
         advice = "Those calls run in another thread, so test the synchronous code instead."
         notice(testbed, "uses sync_to_async or Django's async ORM", advice)
     elif calls_are_steps():
-        probe_work(inspect.currentframe(), work)
+        probe_work(inspect.currentframe(), work, *args)
         return pools.submit(testbed, pool, partial(work, *args, **kwargs), partial(_call_initializer, pool))
     else:
         advice = "Do that work in the job's own thread, or watch the function that uses the pool."
