@@ -86,7 +86,8 @@ def _check_is_same_file(connection: sqlite3.Connection, read: Read, path: str, c
             f"connection: {path} was deleted or replaced after it connected, so the job would be lost; "
             "connect again, and close any pooled connections"
         )
-    if newest_job:
+    # If only the caller sees jobs, they can be its uncommitted ones or a deleted file's, so check again later.
+    if newest_job or not read(f"{_JOBS} LIMIT 1", {}):
         checked.add(id(connection))
 
 
