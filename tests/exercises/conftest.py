@@ -1,11 +1,13 @@
 """What must be true after every check of an answer: nothing is left of it."""
 
+import threading
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from exercises.grader.process import answer_process, interpreter
+from tests.patience import PATIENCE
 
 
 @pytest.fixture(autouse=True)
@@ -27,5 +29,9 @@ def nothing_left(tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.M
     monkeypatch.setattr(answer_process, "spawn", remembering)
     monkeypatch.setattr("tempfile.tempdir", str(folder))
     yield folder
+    # A page doesn't wait for the checks of code that has changed since, but a board that stops does.
+    for thread in threading.enumerate():
+        if thread.name == "revision":
+            thread.join(PATIENCE)
     assert [one.pid for one in started if one.returncode is None] == []
     assert list(folder.iterdir()) == []
