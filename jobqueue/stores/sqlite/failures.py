@@ -14,7 +14,7 @@ _REMEDIES = {
     "SQLITE_CORRUPT": "stop every program that uses the database, and restore a backup",
     "SQLITE_READONLY": (
         "check that you can write to the file, its -wal and -shm files, and its folder. If another user has "
-        "left an empty -wal file, stop every program that uses the database, and delete those two files"
+        "left an empty -wal file, stop every program that uses the database, and delete the -wal and -shm files"
     ),
     "SQLITE_FULL": "free some disk space",
     "SQLITE_IOERR_SHM": _BAD_INDEX,

@@ -12,7 +12,7 @@ from typing import Any
 
 from jobqueue.stores.sqlite.files import Identity
 
-# On Windows, closing a file drops only that handle's locks. In a browser, there is no other process.
+# SQLite's documentation describes this problem only for Unix. In a browser, there is no other process.
 _IS_NEEDED = sys.platform not in {"win32", "emscripten"}
 
 _GUARDED: dict[object, str] = {}

@@ -21,7 +21,7 @@ APPLICATION_ID = 0x6A6F626B
 NEEDS_LOCAL_DISK = "WAL mode doesn't work in a network folder: move the file to a local disk, or use PostgreSQL"
 
 MAX_LOG_BYTES = 2**24
-"""The write-ahead log starts over beyond this size. That is rarer than usual, and saves a tenth of the time."""
+"""The write-ahead log starts over beyond this size. Fewer checkpoints save a tenth of the time."""
 
 _TRIES_TO_OPEN = 100
 _SECONDS_BETWEEN_TRIES = 0.05
