@@ -105,6 +105,25 @@ def test_another_writers_lock_is_not_taken_for_that_of_the_old_connection(path):
             assert queue.submit("new", connection=writer) == "J2"
 
 
+def test_an_old_connection_that_was_missed_once_is_checked_again(path):
+    with open_store(path), closing(sqlite3.connect(path)) as connection:
+        connection.execute("SELECT * FROM jobs").fetchall()
+        path.unlink()
+        with open_store(path) as queue, closing(sqlite3.connect(path)) as writer:
+            with writer, connection:
+                queue.submit("new", connection=writer)
+                queue.submit("missed, as the manual says", connection=connection)
+            with pytest.raises(ValueError, match="deleted or replaced"):
+                queue.submit("lost", connection=connection)
+
+
+def test_a_connection_with_its_own_converters_is_not_taken_for_an_old_one(path, monkeypatch):
+    monkeypatch.setitem(sqlite3.converters, "INTEGER", bytes.decode)
+    with open_store(path) as queue, closing(sqlite3.connect(path, detect_types=sqlite3.PARSE_DECLTYPES)) as own:
+        queue.submit("first")
+        assert queue.submit("second", connection=own) == "J2"
+
+
 def test_the_index_of_a_store_that_was_created_meanwhile_stays(path, monkeypatch):
     index = Path(f"{path}-shm")
     index.touch()

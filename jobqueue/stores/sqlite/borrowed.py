@@ -15,7 +15,7 @@ from jobqueue.stores.sqlite.failures import explain, name_of
 # It changes nothing, but takes the file's write lock. And `sqlite3` begins a transaction for it, as it would
 # for the caller's own first write, unless the connection is in autocommit mode.
 _TAKE_LOCK = "UPDATE main.totals SET last_batch = last_batch WHERE 0"
-_JOBS = "SELECT number, submitted_at FROM main.jobs"
+_JOBS = "SELECT number + 0, submitted_at + 0 FROM main.jobs"  # the caller's converters don't apply to a sum
 
 
 @contextmanager
@@ -86,8 +86,7 @@ def _check_is_same_file(connection: sqlite3.Connection, read: Read, path: str, c
             f"connection: {path} was deleted or replaced after it connected, so the job would be lost; "
             "connect again, and close any pooled connections"
         )
-    # If only the caller sees jobs, they can be its uncommitted ones or a deleted file's, so check again later.
-    if newest_job or not read(f"{_JOBS} LIMIT 1", {}):
+    if newest_job:  # an empty store proves nothing, so check again at the next submit
         checked.add(id(connection))
 
 
