@@ -31,14 +31,12 @@ def can_open_browser() -> bool:
     return sys.stdout.isatty() and has_screen(sys.platform, os.environ)
 
 
-def open_address(address: str) -> Thread:
-    """Open a URL in the browser from a new thread, and return the thread.
+def open_address(address: str) -> None:
+    """Open a URL in the browser from a new thread, because with some browsers that call never returns.
 
     Any user of the machine can read the browser's command line, so the URL must not hold a secret.
     """
-    thread = Thread(target=webbrowser.open, args=(address,), daemon=True)  # with some browsers it never returns
-    thread.start()
-    return thread
+    Thread(target=webbrowser.open, args=(address,), daemon=True).start()
 
 
 @contextmanager

@@ -3,18 +3,17 @@
 A board writes its URL to a file in the user's folder, and locks the file while it runs. Only the lock shows
 that the URL is current: after a board was killed, another user's board can take its port.
 
-A board's *key* lets a page edit the learner's answer. It's new at each start, and a file that only this user
-can read passes it on to their other programs. A link has it in its fragment, which no request includes.
+The URL has the board's secret folder (see `key_gate.py`), so only this user can read the file.
 """
 
 import os
-import secrets
 import socket
 import sys
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
+from functools import partial
 from pathlib import Path
-from urllib.parse import quote, urlsplit
+from urllib.parse import quote, urljoin, urlsplit
 
 from exercises.system.files import remove
 from webui.user_folder import get_user_data_folder
@@ -23,7 +22,7 @@ if sys.platform != "win32":
     import fcntl
 
 LOOPBACK = frozenset({"127.0.0.1", "localhost", "::1"})
-_OWN_KEYS: dict[Path, str] = {}  # of this process's boards, by their files, which it may be unable to write
+_OWN_LINKS: list[str] = []  # of this process's boards, whose files it may be unable to write
 
 
 def _get_boards_folder() -> Path:
@@ -35,58 +34,33 @@ def _get_boards_folder() -> Path:
 
 
 @contextmanager
-def noted(address: str) -> Iterator[None]:
-    """Record a running board's URL in a locked file until the block ends. File errors are ignored."""
-    board_file = _get_boards_folder() / str(urlsplit(address).port)
-    with suppress(OSError):
-        board_file.parent.mkdir(parents=True, exist_ok=True)
+def noted(link: str) -> Iterator[None]:
+    """Record a running board's secret URL in a locked file until the block ends. File errors are ignored."""
+    board_file = _get_boards_folder() / str(urlsplit(link).port)
+    _try_remove_file(board_file)  # a killed board has left it
     with ExitStack() as stack:
-        stack.callback(
-            _try_remove_file, board_file
-        )  # registered first, so it runs last: Windows can't remove an open file
+        _OWN_LINKS.append(link)
+        stack.callback(_OWN_LINKS.remove, link)
+        stack.callback(_try_remove_file, board_file)  # after the file is closed, as Windows requires
         with suppress(OSError):
-            file = stack.enter_context(board_file.open("wb", buffering=0))
+            board_file.parent.mkdir(parents=True, exist_ok=True)
+            file = stack.enter_context(open(board_file, "xb", buffering=0, opener=partial(os.open, mode=0o600)))
             if sys.platform != "win32":
                 fcntl.flock(file, fcntl.LOCK_SH)
-            file.write(address.encode())
+            file.write(link.encode())
         yield
 
 
-@contextmanager
-def editor_key(address: str) -> Iterator[str]:
-    """Yield a new secret key that lets the pages of the board at this address edit answers.
-
-    `with_key` can find the key until the block ends.
-    """
-    key = secrets.token_urlsafe(32)
-    file = _get_key_path(address)
-    _try_remove_file(file)  # a killed board has left it
-    with suppress(OSError):
-        file.parent.mkdir(parents=True, exist_ok=True)
-        with open(file, "xb", opener=lambda path, flags: os.open(path, flags, 0o600)) as opened:
-            opened.write(key.encode())
-    _OWN_KEYS[file] = key
-    try:
-        yield key
-    finally:
-        del _OWN_KEYS[file]
-        _try_remove_file(file)
-
-
 def with_key(address: str) -> str:
-    """Return a page's URL with its board's editor key appended, if this user runs that board.
-
-    A URL with a key must be kept secret.
-    """
-    file = _get_key_path(address)
-    try:
-        return f"{address}#key={_OWN_KEYS.get(file) or file.read_text(encoding='ascii')}"
-    except (OSError, ValueError):
+    """Return a page's secret URL if this user runs the page's board, or else `address` as it is."""
+    page = urlsplit(address)
+    if page.hostname not in LOOPBACK:
         return address
-
-
-def _get_key_path(address: str) -> Path:
-    return _get_boards_folder() / "keys" / quote(urlsplit(address).netloc, safe="")
+    for link in [*_OWN_LINKS, *_read_noted_links()]:
+        # The noted host stays, since another user can listen on the same port of another loopback address.
+        if urlsplit(link).port == page.port:
+            return link + address.partition(page.netloc)[2].removeprefix("/")
+    return address
 
 
 def _try_remove_file(note: Path) -> None:
@@ -95,7 +69,11 @@ def _try_remove_file(note: Path) -> None:
 
 
 def noted_addresses() -> list[str]:
-    """Return the addresses of the boards that this user is running on this machine."""
+    """Return the addresses of the boards that this user is running on this machine, without their keys."""
+    return [urljoin(link, "/") for link in _read_noted_links()]
+
+
+def _read_noted_links() -> list[str]:
     addresses = []
     for board_file in sorted(_get_boards_folder().glob("*")):
         with suppress(OSError, ValueError):

@@ -32,6 +32,12 @@ def _reject_unknown_host() -> Response | None:
     return Response(text, 400, mimetype="text/plain")
 
 
+def is_local_host() -> bool:
+    """Return whether the request's host name means the browser's own machine."""
+    host = _parse_host_name(request.host) or ""
+    return host in {"localhost", "::1"} or host.startswith("127.") or host.endswith(".localhost")
+
+
 def _parse_host_name(host: str) -> str | None:
     """Return the name in a Host header without the port, or None if the header is malformed."""
     try:
@@ -43,8 +49,7 @@ def _parse_host_name(host: str) -> str | None:
 def _reject_cross_site_write() -> None:
     """Reject a request that can change something if a page of another site sent it.
 
-    There is no login whose cookie a foreign page could misuse, but any page that the learner visits could
-    post to this address all the same.
+    Any page that the learner visits can post to this address.
     """
     if request.method in _SAFE_METHODS:
         return

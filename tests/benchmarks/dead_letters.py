@@ -58,7 +58,7 @@ class Board:
 
     def __init__(self, queue) -> None:
         self.queue = queue
-        self.app = create_app({}, self.new_service())
+        self.app = create_app({"HAS_KEY": True}, self.new_service())
 
     def new_service(self) -> Service:
         """Return a service that has cached nothing."""

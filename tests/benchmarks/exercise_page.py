@@ -22,7 +22,7 @@ from webui.front.workers import TICK
 
 
 def new_board(folder):
-    return create_app({"WORK_FOLDER": folder, "EDITOR_KEY": "key"}).test_client()
+    return create_app({"WORK_FOLDER": folder}).test_client()
 
 
 def wait_for(client, query, pattern):
@@ -55,7 +55,7 @@ def seconds_to_verdict(exercise, task, source):
         progress.write()
         wait_for(client, query, 'id="watcher"')  # the learner reads the task first
         began = time.monotonic()
-        client.post(f"/build/save?{query}", json={"text": source, "base": ""}, headers={"Editor-Key": "key"})
+        client.post(f"/build/save?{query}", json={"text": source, "base": ""})
         html = wait_for(client, query, 'data-judged="yes"|data-failed="yes"')
         to_verdict = time.monotonic() - began
         if "awaited-replay" in html:

@@ -39,7 +39,7 @@ def compare(kind: str, folder: Path) -> None:
     begin = time.perf_counter()
     service.snapshots.current()
     print(f"{kind}: one snapshot takes {(time.perf_counter() - begin) * 1000:.0f} ms")
-    client = create_app({}, service).test_client()
+    client = create_app({"HAS_KEY": True}, service).test_client()
     for name, url in PAGES.items():
         spent = []
         for _ in range(TIMES):

@@ -4,19 +4,21 @@ from contextlib import closing, contextmanager
 from itertools import chain
 from pathlib import Path
 
-from webui import create_app
-from webui.running_boards import editor_key
+from webui.key_gate import create_gated_app
+from webui.prefix import new_secret_folder
+from webui.running_boards import noted
 from webui.server import listen, serve_in_background
 
 
 @contextmanager
 def own_board(work, port=0):
-    """Serve a learner's board, as `jobkit build` does; yield its address."""
+    """Serve a learner's board, as `jobkit build` does; yield its address, without the key."""
     with closing(listen("127.0.0.1", port)) as sock:
         address = f"http://127.0.0.1:{sock.getsockname()[1]}/"
+        folder = new_secret_folder()
         with (
-            editor_key(address) as key,
-            serve_in_background(create_app({"WORK_FOLDER": work, "EDITOR_KEY": key}), sock),
+            noted(f"{address}{folder}/"),
+            serve_in_background(create_gated_app({"WORK_FOLDER": work}, folder), sock),
         ):
             yield address
 

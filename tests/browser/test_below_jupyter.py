@@ -95,7 +95,7 @@ def test_refused_polls_slow_down_to_one_a_minute_until_one_is_accepted(tab):
 
 
 def test_a_page_names_a_proxy_that_changes_the_host(tab, tmp_path):
-    with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "key"}) as address:
+    with served({"WORK_FOLDER": str(tmp_path)}) as address:
 
         def as_nginx_does(route):
             route.fulfill(
@@ -103,7 +103,7 @@ def test_a_page_names_a_proxy_that_changes_the_host(tab, tmp_path):
             )
 
         tab.route("**/build/*", as_nginx_does)
-        tab.goto(f"{address}/build#key=key")
+        tab.goto(f"{address}/build")
         expect(tab.locator("#code-problem")).to_contain_text("A proxy must pass on")
         expect(tab.locator("#lost")).to_contain_text("A proxy must pass on")
         tab.unroute_all(behavior="ignoreErrors")

@@ -345,7 +345,7 @@ def test_an_edit_during_a_save_stays_and_is_no_conflict(tab, board, answer, relo
 def test_an_old_link_and_an_oversized_paste_leave_the_editor_working(tab, board, answer):
     answer.write_text("if mine:\n\tpass")
     tab.goto(with_key(f"{board}course"))
-    tab.goto(f"{board}build#key=of-an-earlier-board")
+    tab.goto(f"{board}secret-of-an-earlier-board/build")
     type_at_the_end(tab, ";x\ny")
     tab.keyboard.insert_text("#" * 256_000)
     expect(tab.locator("#code-problem")).to_contain_text("larger than 256 KB")
@@ -365,15 +365,17 @@ def test_after_a_restart_the_tab_keeps_its_draft_for_its_own_folder(tab, answer,
     second = tab.context.new_page()
     with own_board(tmp_path / "other", port):
         second.goto(with_key(f"{board}build"))
-        expect(second.locator("#code-state")).to_have_text("Saved")
-        expect(tab.locator("#code-problem")).to_contain_text("a different folder")
+        tab.wait_for_url(with_key(f"{board}build*"))
+        expect(tab.locator("#code-state")).to_have_text("Saved")
 
     with own_board(tmp_path, port):
+        type_at_the_end(tab, "# for the other folder")
+        tab.get_by_role("button", name="Run", exact=True).click()
+        expect(tab.locator("#code-problem")).to_contain_text("Open the link that it printed")
         tab.reload()
-        expect(tab.locator("#code-problem")).to_contain_text("open the new link")
-        type_at_the_end(tab, " too")
+        expect(tab.get_by_role("heading", name="This link is out of date")).to_be_visible()
         second.goto(with_key(board))
-        expect(tab.locator("#code-problem")).to_be_hidden()
+        type_at_the_end(tab, " too")
         run(tab)
     assert answer.read_text() == f"{STARTER}# mine too"
 
@@ -387,15 +389,6 @@ def test_without_storage_the_editor_saves_and_warns_of_a_draft(tab, board, answe
     run(tab)
     expect(tab.locator("#code-problem")).to_be_hidden()
     assert answer.read_text() == f"{STARTER}# mine"
-
-
-@pytest.mark.weekly
-@pytest.mark.parametrize("fragment", ["", "#key=of-an-earlier-board"])
-def test_without_the_key_the_page_says_how_to_get_the_editor(tab, board, fragment):
-    tab.goto(f"{board}build{fragment}")
-    expect(tab.get_by_text("To edit your code on this page, open the link")).to_be_in_viewport()
-    expect(tab.get_by_role("button", name="Create my file")).to_be_visible()
-    expect(tab.locator("#editor")).to_be_hidden()
 
 
 @pytest.mark.weekly

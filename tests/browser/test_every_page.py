@@ -106,7 +106,7 @@ def create_learners_board(work, service):
     (answers / "ex18_your_own_queue.py").write_text(after_task(1), encoding="utf-8")
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("webui.app.read_cached_outputs", cache(run_lesson))
-        app = create_app({"WORK_FOLDER": work}, service)
+        app = create_app({"WORK_FOLDER": work, "HAS_KEY": True}, service)
     # The real page leaves after a second.
     app.add_url_rule(
         "/waiting", "waiting", lambda: render_template("waiting.html", what="This run is being computed")

@@ -47,7 +47,7 @@ def live(tmp_path: Path) -> Iterator[LiveSite]:
     """Serve a queue with something in every state."""
     store = JobQueue(SystemClock(), RetryPolicy(2, 0, 0), scheduler=WeightedBands())
     service = Service(store, load_or_create_tokens(tmp_path / "none.toml")[0], tick_millis=200)
-    app = create_app({}, service)
+    app = create_app({"HAS_KEY": True}, service)
     now = SystemClock().now()
     with closing(listen("127.0.0.1", 0)) as sock, serve_in_background(app, sock):
         site = LiveSite(f"http://127.0.0.1:{sock.getsockname()[1]}/live", store, service)

@@ -71,8 +71,8 @@ def test_the_main_button_leads_to_the_end_and_submit_is_written_once(new_context
     monkeypatch.setenv("JOBKIT_LESSONS", "/lab/tree/")  # as under `make lab`
     page = new_context(viewport={"width": 1366, "height": 768}).new_page()
     page.set_default_timeout(PATIENCE * 1000)
-    with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "k"}) as board:
-        page.goto(f"{board}/#key=k")
+    with served({"WORK_FOLDER": str(tmp_path)}) as board:
+        page.goto(f"{board}/")
         for place in WAY.split():
             press_on(
                 page, ".second-choice" if place == "00" else MAIN_BUTTON
@@ -102,8 +102,8 @@ def test_run_is_the_filled_button_until_there_is_a_way_on(new_context, tmp_path)
         buttons = page.locator(":is(#run, #buttons .action):visible").all()
         return [button.get_attribute("id") for button in buttons if button.evaluate(is_dark)]
 
-    with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "k"}) as board:
-        page.goto(f"{board}/build?exercise=ex01#key=k")
+    with served({"WORK_FOLDER": str(tmp_path)}) as board:
+        page.goto(f"{board}/build?exercise=ex01")
         page.wait_for_selector("#banner[data-kind=to-do]")
         assert filled() == ["run"]
         paste(page, answer_for("ex01", "1"))
@@ -118,8 +118,8 @@ def test_an_open_page_of_part_two_offers_a_new_copy_once_part_one_has_changed(ne
     part_one = Page(tmp_path, "ex18")
     page = new_context().new_page()
     page.set_default_timeout(PATIENCE * 1000)
-    with served({"WORK_FOLDER": str(tmp_path), "EDITOR_KEY": "k"}) as board:
-        page.goto(f"{board}/build?exercise=ex19#key=k")
+    with served({"WORK_FOLDER": str(tmp_path)}) as board:
+        page.goto(f"{board}/build?exercise=ex19")
         page.wait_for_selector("body.editing #part-one-first")
         assert page.is_visible("#no-file-yet")
         for comment in "# finished", "# changed":

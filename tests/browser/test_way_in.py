@@ -45,8 +45,6 @@ def test_the_link_signs_in_and_keeps_the_token_to_itself(new_context, tmp_path):
             page.goto(link, wait_until="commit")
             page.wait_for_url(f"{board}?world=*")
             # Read these here: a lesson's page reloads itself until its cells have run.
-            key = page.evaluate("localStorage.getItem('editor key')")
-            front_page = page.content()
             address = page.get_by_role("link", name="Start the course").get_attribute("href")
             page.get_by_role("link", name="Read it as a page").click()
             assert page.get_by_role("link", name="Run this in Jupyter").get_attribute("href") == address
@@ -57,9 +55,8 @@ def test_the_link_signs_in_and_keeps_the_token_to_itself(new_context, tmp_path):
             )
             assert page.request.get(address, max_redirects=0).status == 200
             processes = subprocess.check_output(["ps", "axeww"], text=True, errors="replace")
-            assert len(key) == 43
-            assert f"127.0.0.1:PORT/build#key={key}" in " ".join(lines).split()
-            assert key not in str(asked) + page.url + front_page + page.request.get(page.url).text() + processes
+            assert f"127.0.0.1:PORT{urlsplit(board).path}build" in " ".join(lines).split()
+            assert urlsplit(board).path not in processes
             page.close()
         stranger = new_context().new_page()
         stranger.goto(first.partition("?")[0])
@@ -89,5 +86,5 @@ def test_a_browser_opens_only_if_somebody_can_see_it(tmp_path, monkeypatch, flag
     arguments = ["lab", str(tmp_path), "--port", str(port), *flags]
     result = CliRunner().invoke(main, arguments, env={"DISPLAY": screen, "WAYLAND_DISPLAY": None})
     assert result.exit_code == 0
-    link = re.search(rf"Start here: +(http://127.0.0.1:{port}/#key=[\w-]{{43}})\n", result.output)[1]
+    link = re.search(rf"Start here: +(http://127.0.0.1:{port}/secret-\w{{32}}/)\n", result.output)[1]
     assert [link in page for page in opened] == [True] * opens

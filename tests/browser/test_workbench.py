@@ -119,7 +119,7 @@ def test_all_of_part_one_fits_in_the_bar_which_looks_the_same_in_jupyter(page, t
     progress.of(OWN_QUEUE_ID).has_paid_once = True
     progress.write()
     sheets = "".join(f'<link rel="stylesheet" href="/static/{name}.css">' for name in ("tokens", "course_bar"))
-    bar = render_course_bar("03_zombies_and_fencing", tmp_path, str, str)
+    bar = render_course_bar("03_zombies_and_fencing", tmp_path, "/", str, str)
     jupyter = f'<!DOCTYPE html><meta charset="utf-8">{sheets}<body style="margin: 0">{bar}'
     page.route("**/jupyter", lambda route: route.fulfill(body=jupyter, content_type="text/html"))
     page.set_viewport_size({"width": width, "height": 650})

@@ -16,6 +16,7 @@ from tests.systems import need_library
 from webui.app import create_app
 from webui.auth import Role
 from webui.cli import main
+from webui.cli.serve import BoardLinks
 from webui.live.access import COOKIE
 from webui.live.opening import format_store_address, strip_url_secrets
 from webui.live.service import Service
@@ -28,7 +29,10 @@ def run(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("webui.cli.worker._run_worker", lambda *_: 0)
     monkeypatch.setattr("webui.cli.worker.call_on_stop_signals", lambda _: None)
-    monkeypatch.setattr("webui.cli.serve.serve_board", lambda *_, **__: nullcontext("http://board/"))
+    monkeypatch.setattr(
+        "webui.cli.serve.serve_board",
+        lambda *_, **__: nullcontext(BoardLinks("http://board/", "http://board/")),
+    )
     monkeypatch.setattr("webui.cli.serve.wait_for_stop", lambda: None)
     for module in ("webui.cli.serve", "webui.live.service"):
         monkeypatch.setattr(f"{module}.get_default_token_path", lambda: tmp_path / "tokens.toml")

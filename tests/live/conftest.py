@@ -17,10 +17,13 @@ BEGIN = 1_627_824_019_000
 
 
 @cache
-def shared_app():
+def shared_app(*, has_key=True):
     """Return an application for all tests: to make one, and compile its templates, takes longer than a test."""
     clock = ManualClock()
-    return create_app({"TESTING": True}, Service(JobQueue(clock, RetryPolicy(1, 0, 0)), Given(), wall=clock))
+    return create_app(
+        {"TESTING": True, "HAS_KEY": has_key},
+        Service(JobQueue(clock, RetryPolicy(1, 0, 0)), Given(), wall=clock),
+    )
 
 
 class Live:
@@ -31,8 +34,9 @@ class Live:
         access = Given() if with_tokens else Access([], is_configured=False)
         defaults = {"tick_millis": 0, "monotonic": ManualClock()}
         self.service = Service(store, access, wall=clock, **(defaults | options))
-        self.app = shared_app()
+        self.app = shared_app(has_key=not with_tokens)
         self._client = self.app.test_client()
+        self.root = "/live"
 
     @property
     def client(self):
@@ -40,14 +44,20 @@ class Live:
         self.app.extensions["service"] = self.service
         return self._client
 
+    def sign_in(self, token):
+        """Send the sign-in form, and stay below the address that it leads to."""
+        answer = self.client.post("/live/sign-in", data={"token": token})
+        self.root = answer.location.removesuffix("/")
+        return answer
+
     def page(self, path: str = "/", status: int = 200, **more) -> str:
-        answer = self.client.get(f"/live{path}", **more)
+        answer = self.client.get(self.root + path, **more)
         assert answer.status_code == status, answer.text[:500]
         return answer.text  # type: ignore[no-any-return]
 
     def act(self, path: str, **form) -> str:
         """Send a form, follow to the page that it leads to, and return that."""
-        answer = self.client.post(f"/live{path}", data=form)
+        answer = self.client.post(self.root + path, data=form)
         assert answer.status_code == 303, answer.text[:500]
         return self.client.get(answer.headers["Location"]).text  # type: ignore[no-any-return]
 

@@ -8,9 +8,11 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
-from tests.http.api_calls import NASTY_NAMES
+from tests.http.api_calls import NASTY_NAMES, Given
 from tests.live.conftest import BEGIN, Live
 from tests.webui.pages import Parsed, fields, is_refusal, notice_of, words
+from webui import create_app
+from webui.live.service import Service
 
 
 def test_a_job_is_submitted_by_hand(live) -> None:
@@ -175,19 +177,39 @@ def test_where_tokens_are_configured_one_signs_in(guarded) -> None:
     assert guarded.client.get("/live/stream").status_code == 401
     for token in ("", "nobody", "worker", "producer:a", "operator:acme"):
         assert guarded.client.post("/live/sign-in", data={"token": token}).status_code == 401
-    answer = guarded.client.post("/live/sign-in", data={"token": "operator"})
+    answer = guarded.sign_in("operator")
     cookie = answer.headers["Set-Cookie"]
-    assert all(part in cookie for part in ("HttpOnly", "SameSite=Strict", "Path=/live/"))
+    assert all(part in cookie for part in ("HttpOnly", "SameSite=Strict", f"Path={guarded.root}/"))
     assert "J1" in guarded.page("/jobs")
     guarded.act("/jobs/J1/cancel")
     assert guarded.store.view("J1").status == "CANCELLED"
-    guarded.client.post("/live/sign-out")
-    assert guarded.client.get("/live/jobs").status_code == 303
+    guarded.client.post(f"{guarded.root}/sign-out")
+    guarded.page("/jobs", status=303)
+
+
+@pytest.mark.parametrize(
+    ("site", "is_guessable"),
+    [
+        ("http://127.0.0.1:8000", False),
+        ("http://login.example.org:8000", False),
+        ("https://localhost", False),
+        ("https://jobs.example.org", True),
+    ],
+)
+def test_only_a_host_with_its_own_certificate_has_a_cookie_path_that_others_can_guess(
+    store, site, is_guessable
+):
+    client = create_app({"ALLOWED_HOSTS": None}, Service(store, Given())).test_client()
+    first, second = (client.post("/live/sign-in", data={"token": "operator"}, base_url=site) for _ in "12")
+    assert f"Path={first.location};" in first.headers["Set-Cookie"]
+    assert (first.location == second.location == "/live/") is is_guessable
+    assert re.fullmatch("/live/|/session-[0-9a-f]{32}/live/", first.location)
+    assert client.get(first.location, base_url=site).status_code == 200
 
 
 def test_the_audit_names_who_signed_in(guarded) -> None:
     """The token's name is the actor."""
-    guarded.client.post("/live/sign-in", data={"token": "operator"})
+    guarded.sign_in("operator")
     guarded.dead(1)
     guarded.act("/jobs/J1/redrive", note="x")
     assert guarded.store.redrives("J1")[0].actor == "operator"

@@ -36,7 +36,7 @@ sys.modules["jupyterlab.labapp"] = types.SimpleNamespace(main=main)
 app = types.SimpleNamespace(instance=lambda: server)
 sys.modules["jupyter_server.serverapp"] = types.SimpleNamespace(ServerApp=app)
 os.kill = lambda _pid, number: os._exit(number)
-os.environ["JUPYTER_TOKEN"] = "token"
+os.environ.update(JUPYTER_TOKEN="token", JOBKIT_BASE_URL="/base/")
 """
 
 

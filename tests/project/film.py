@@ -206,11 +206,11 @@ def photograph_build(page, file):
     # The solution's helper `_find` comes after `poll`, where this answer has the starter's stubs.
     before_poll = before_poll.replace("self._find(job_id)", "self.jobs[job_id]")
     after_poll = STARTER.read_text(encoding="utf-8").partition(POLL_STUB)[2]
-    with TemporaryDirectory() as name, served({"WORK_FOLDER": name, "EDITOR_KEY": "film"}) as site:
+    with TemporaryDirectory() as name, served({"WORK_FOLDER": name}) as site:
         answer = Path(name, "answers/ex18_your_own_queue.py")
         answer.parent.mkdir()
         answer.write_text(before_poll + WRONG_POLL + after_poll, encoding="utf-8")
-        page.goto(f"{site}/build?task=1#key=film")
+        page.goto(f"{site}/build?task=1")
         page.locator("#replay").wait_for()
         page.locator("#watcher").wait_for(state="attached")
         page.locator(".cm-line", has_text="def poll").evaluate("line => line.scrollIntoView()")

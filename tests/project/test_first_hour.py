@@ -33,9 +33,8 @@ JOBKIT = Path(sysconfig.get_path("scripts"), "jobkit")
 class Page:
     """The exercise page of a running board. It sends the requests that its scripts would."""
 
-    def __init__(self, board, key, task):
+    def __init__(self, board, task):
         self.board = board
-        self.key = key
         self.task = task
         self.html = self.fetch(f"build?task={task}")
         self.file = self.edit("open", creates="yes")
@@ -45,7 +44,7 @@ class Page:
             return response.read().decode()
 
     def edit(self, action, **sent):
-        headers = {"Editor-Key": self.key, "Content-Type": "application/json"}
+        headers = {"Content-Type": "application/json"}
         return json.loads(self.fetch(f"build/{action}", json.dumps(sent).encode(), headers))
 
     def run(self, code):
@@ -75,8 +74,7 @@ def lab(tmp_path_factory):
         printed = "".join(said_at_start(process))
         assert "The lessons:" in printed
         board = re.search(r"The board: +(\S+)", printed)[1]
-        key = re.search(r"#key=(\S+)", printed)[1]
-        yield work, lambda task: Page(board, key, task)
+        yield work, lambda task: Page(board, task)
 
 
 def test_lesson_00_runs_a_real_worker(learner):

@@ -10,12 +10,12 @@ from webui import create_app
 
 
 class Page:
-    """A tab of a new board, with the editor's key."""
+    """A tab of a new board."""
 
     def __init__(self, work, name, task=None):
         self.exercise = find(name)
         self.file = AnswerFile.of(self.exercise, work).path
-        self.client = create_app({"WORK_FOLDER": str(work), "EDITOR_KEY": "key"}).test_client()
+        self.client = create_app({"WORK_FOLDER": str(work)}).test_client()
         self.visit(task)
         self.edit("open", creates="yes")
 
@@ -25,7 +25,7 @@ class Page:
         self.addresses = dict(addresses)
 
     def edit(self, action, **fields):
-        response = self.client.post(self.addresses[action], json=fields, headers={"Editor-Key": "key"})
+        response = self.client.post(self.addresses[action], json=fields)
         assert response.status_code == 200
         return response.json
 

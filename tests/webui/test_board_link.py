@@ -2,6 +2,7 @@
 
 import http.client
 import socket
+import stat
 import subprocess
 import sys
 from contextlib import ExitStack, contextmanager
@@ -13,11 +14,12 @@ import pytest
 from exercises.grader.judging.acts import Act, attach_step_fields
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import CheckResult, Result, Verdict
+from tests.browser.page_steps import own_board
 from tests.children import Child
 from tests.worker.boards import own_data, said_at_start
-from webui import create_app
+from webui import create_app, running_boards
 from webui.cli import board_link
-from webui.running_boards import editor_key, noted, noted_addresses, with_key
+from webui.running_boards import noted, noted_addresses, with_key
 from webui.server import listen, serve_in_background
 
 pytestmark = pytest.mark.slow
@@ -60,14 +62,42 @@ def test_of_the_users_boards_the_one_for_this_folder_is_linked(tmp_path):
     assert noted_addresses() == []
 
 
+def test_a_story_is_linked_only_on_the_board_for_this_folder(tmp_path):
+    step = attach_step_fields("A polls", Act("polls"))
+    failed = Result(EX03.id, "x.py", (CheckResult("made_up_token", 1, 1, "", Verdict.FAIL, trace=(step,)),))
+    with own_board(tmp_path / "other"):
+        assert board_link.format_failure_link(EX03, failed, tmp_path) is None
+        with own_board(tmp_path) as mine:
+            assert f": {mine}scenarios/" in board_link.format_failure_link(EX03, failed, tmp_path)
+
+
+def test_the_key_is_in_a_private_file_and_goes_only_to_its_own_board(tmp_path, monkeypatch):
+    link = "http://127.0.0.1:8123/secret-key/"
+    with noted(link), monkeypatch.context() as another_program:
+        another_program.setattr(running_boards, "_OWN_LINKS", [])
+        (file,) = (tmp_path / "home").rglob("8123")
+        assert sys.platform == "win32" or stat.S_IMODE(file.stat().st_mode) == 0o600
+        assert with_key("http://localhost:8123/build?task=2") == f"{link}build?task=2"
+        for other in "http://elsewhere:8123/", "http://127.0.0.1:812/":
+            assert with_key(other) == other
+    assert with_key("http://127.0.0.1:8123/") == "http://127.0.0.1:8123/"
+
+
+def test_a_board_that_cannot_write_its_file_still_knows_its_key(tmp_path, monkeypatch):
+    (tmp_path / "file").touch()
+    monkeypatch.setattr(running_boards, "_get_boards_folder", lambda: tmp_path / "file")
+    with noted("http://127.0.0.1:8123/secret-key/"):
+        assert with_key("http://127.0.0.1:8123/") == "http://127.0.0.1:8123/secret-key/"
+
+
 @pytest.mark.skipif(sys.platform == "win32", reason="a Mac's locks need fcntl")
 def test_a_mac_finds_its_board_and_key_after_a_change_of_host_name(tmp_path, monkeypatch):
     address = "http://127.0.0.1:9/"
     monkeypatch.setattr(Path, "home", lambda: tmp_path)
     monkeypatch.setattr(sys, "platform", "darwin")
-    with editor_key(address) as key, noted(address):
+    with noted(f"{address}secret-key/"):
         monkeypatch.setattr(socket, "gethostname", lambda: "wifi-17.campus.example")
-        assert (noted_addresses(), with_key(address)) == ([address], f"{address}#key={key}")
+        assert (noted_addresses(), with_key(address)) == ([address], f"{address}secret-key/")
 
 
 @pytest.mark.skipif(sys.platform == "darwin", reason="a Mac's host name doesn't identify it")

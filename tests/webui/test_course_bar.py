@@ -41,7 +41,7 @@ def in_the_lab(monkeypatch):
 
 def lesson_bar(number):
     name = IDEAS[number].lesson if number in IDEAS else number
-    return render_course_bar(name, Path(), "/lessons/{}".format, "/{}".format)
+    return render_course_bar(name, Path(), "/", "/lessons/{}".format, "/{}".format)
 
 
 def words_of(html):
@@ -142,7 +142,8 @@ def test_a_damaged_progress_file_leaves_a_bar_without_ticks():
 
 
 def test_a_lessons_bar_escapes_its_addresses_and_needs_no_flask():
-    assert "<script>" not in render_course_bar("<script>", Path(), lambda _: '"><script>', lambda _: "<script>")
+    bar = render_course_bar("<script>", Path(), "/", lambda _: '"><script>', lambda _: "<script>")
+    assert "<script>" not in bar
     code = "import sys, webui.jupyter.course_bar; sys.exit('flask' in sys.modules)"
     subprocess.run([sys.executable, "-c", code], check=True, timeout=PATIENCE)
 

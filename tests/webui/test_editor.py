@@ -15,10 +15,8 @@ from exercises.grader.judging.answers import MAX_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.system.files import find_file_mode
 from tests.exercises.own_queue_stages import STARTER, after_task
-from webui import create_app, running_boards
+from webui import create_app
 from webui.cli import main
-from webui.cli.serve import add_editor_key
-from webui.running_boards import editor_key, with_key
 from webui.workbench import editing
 from webui.workbench.bench import Workbench
 
@@ -27,7 +25,7 @@ KEY = "the-learners-key"
 
 
 class Editor:
-    """Sends what the page's editor sends."""
+    """Sends what the page's editor sends in a hub, where it needs a key from Jupyter."""
 
     def __init__(self, work):
         self.client = create_app({"WORK_FOLDER": str(work), "EDITOR_KEY": KEY}).test_client()
@@ -90,43 +88,11 @@ def test_another_user_or_another_origin_can_neither_read_nor_write(editor, actio
     assert editor.file.read_bytes() == b"mine = 1\n"
 
 
-def test_a_board_without_a_key_accepts_no_empty_one(tmp_path):
-    for config in {}, {"WORK_FOLDER": str(tmp_path)}:
-        client = create_app(config).test_client()
-        assert client.post("/build/open", json={}, headers={"Editor-Key": ""}).status_code == 403
-
-
 def test_no_page_has_the_key_and_a_pinned_one_has_no_editor(editor):
     for address in "/", "/build", "/build?bare=1", "/course", "/exercises/ex18":
         page = editor.client.get(address, follow_redirects=True).text
         assert KEY not in page
         assert ('id="editor"' in page) == (address == "/build")
-
-
-def test_a_key_is_new_at_each_start_private_and_only_for_its_own_board(tmp_path, monkeypatch):
-    monkeypatch.setattr(running_boards, "_get_boards_folder", lambda: tmp_path)
-    monkeypatch.delenv("JPY_PARENT_PID", raising=False)
-    board = "http://127.0.0.1:8123/"
-    with editor_key(board) as earlier:
-        pass
-    with editor_key(board) as key:
-        (file,) = (tmp_path / "keys").iterdir()
-        assert sys.platform == "win32" or stat.S_IMODE(file.stat().st_mode) == 0o600
-        assert key != earlier
-        assert with_key("http://elsewhere:8123/") == "http://elsewhere:8123/"
-        with monkeypatch.context() as another_program:
-            another_program.setattr(running_boards, "_OWN_KEYS", {})
-            assert add_editor_key(f"{board}build") == f"{board}build#key={key}"
-            another_program.setenv("JPY_PARENT_PID", "1")  # as for `!jobkit build` in a notebook
-            assert add_editor_key(board) == board
-    assert with_key(board) == board
-
-
-def test_a_board_that_cannot_write_its_key_still_prints_it(tmp_path, monkeypatch):
-    (tmp_path / "keys").touch()
-    monkeypatch.setattr(running_boards, "_get_boards_folder", lambda: tmp_path)
-    with editor_key("http://127.0.0.1:8123/") as key:
-        assert with_key("http://127.0.0.1:8123/").endswith(key)
 
 
 def test_a_first_visit_creates_the_file_and_a_later_request_does_not(editor):

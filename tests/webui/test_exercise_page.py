@@ -302,7 +302,7 @@ def test_a_teachers_exercise_opens_and_follows_an_edit(work, tmp_path, monkeypat
     settings.write_text("[[[")
     assert page.client.post(page.addresses["post"]).headers["HX-Refresh"] == "true"
     assert "TOML" in page.client.get("/build?exercise=ex51").text
-    assert "TOML" in page.client.post(page.addresses["open"], headers={"Editor-Key": "key"}).json["problem"]
+    assert "TOML" in page.client.post(page.addresses["open"]).json["problem"]
 
 
 @pytest.mark.slow
@@ -317,7 +317,7 @@ def test_a_shared_board_has_only_the_text():
     client = create_app().test_client()
     assert client.get("/build?exercise=ex08").location == "/exercises/ex08"
     assert client.post("/build/moves?exercise=ex08").status_code == 404
-    assert client.post("/build/save?exercise=ex08", json={"text": "", "replace": "yes"}).status_code == 403
+    assert client.post("/build/save?exercise=ex08", json={"text": "", "replace": "yes"}).status_code == 404
 
 
 @pytest.mark.slow

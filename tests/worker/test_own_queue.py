@@ -11,6 +11,7 @@ from tests.systems import need_library
 from webui import wsgi
 from webui.auth import Role
 from webui.cli import main
+from webui.cli.serve import BoardLinks
 from webui.token_files import format_token_table
 
 SHOP = """
@@ -91,7 +92,7 @@ def test_demo_load_and_status_take_the_flag_but_not_the_variable(run):
 
 
 def test_a_board_without_a_live_queue_ignores_the_variable(run, monkeypatch):
-    monkeypatch.setattr("webui.cli.serve.serve_board", lambda *_, prefix: nullcontext(prefix))
+    monkeypatch.setattr("webui.cli.serve.serve_board", lambda *_, **__: nullcontext(BoardLinks("", "")))
     monkeypatch.setattr("webui.cli.serve.wait_for_ctrl_c", lambda: None)
     assert run("board --prefix /jobkit", JOBKIT_QUEUE="nowhere:queue").exit_code == 0
 

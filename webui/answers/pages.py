@@ -31,6 +31,7 @@ from webui.answers.recording import build_recording_animation
 from webui.answers.runs import AnswerRun, Recordings
 from webui.board.drawers import TITLES, render_story_drawer
 from webui.board.story_page import render_story
+from webui.course import learner
 from webui.failures import render_error_page
 
 answers = Blueprint("answers", __name__)
@@ -156,6 +157,7 @@ def _get_work_folder_or_404() -> Path:
 
     Abort with 404 on a board for many users, which doesn't run learners' code.
     """
+    learner.require_key()
     folder = current_app.config["WORK_FOLDER"]
     if folder is None:
         abort(404, "This board doesn't run your code. Run jobkit board on the computer that has your files.")

@@ -7,7 +7,6 @@ the longer lists.
 
 from collections.abc import Mapping
 from typing import Any
-from urllib.parse import urlsplit
 
 from flask import Blueprint, abort, render_template, request, url_for
 
@@ -39,6 +38,7 @@ from webui.board.forms import build_fields, format_as_form
 from webui.board.payload import build_rule_source_url
 from webui.board.settings import list_setting_rows
 from webui.reading.pages import find_further_reading
+from webui.security import is_local_host
 
 drawers = Blueprint("drawers", __name__)
 
@@ -150,7 +150,7 @@ def _build_drawer_context(board: Board, name: str) -> Mapping[str, object]:
             rules = RuleSettings.of(board.recipes[0].scenario())
             variables = _build_settings_context(board, format_as_form(rules, OPTION_FIELDS), errors={})
         case "share":
-            variables = {"is_long": len(board.code) > MAX_SHARED_CODE_CHARS, "is_local": _is_local_request()}
+            variables = {"is_long": len(board.code) > MAX_SHARED_CODE_CHARS, "is_local": is_local_host()}
         case "charts":
             variables = {"charts": build_charts(board)}
         case "about":
@@ -212,8 +212,3 @@ def build_job_context(board: Board, job_id: str) -> dict[str, Any]:
         "max_attempts": board.story.scenario.policy.max_attempts,
         "seconds": seconds,
     }
-
-
-def _is_local_request() -> bool:
-    host = urlsplit(request.host_url).hostname or ""
-    return host in {"localhost", "::1"} or host.startswith("127.") or host.endswith(".localhost")

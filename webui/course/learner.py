@@ -27,7 +27,9 @@ from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.missions import MISSIONS
+from webui.failures import render_error_page
 from webui.jupyter.proxy import LESSONS_VARIABLE, SIGNED_IN_VARIABLE, build_jupyter_lesson_url
+from webui.prefix import get_public_root
 
 WINS_COOKIE = "won"
 COURSE_COOKIE = "course"
@@ -35,6 +37,9 @@ CHOICE_COOKIE = "chose_path"
 """Set once a path is chosen. The first path is the default, so the progress alone can't show that choice."""
 READ_COOKIE = "read_here"
 """Set while the learner prefers pages to notebooks. Its value is their last finished lesson at that time."""
+_NEEDS_KEY = (
+    "To see your code and your progress, open the link that jobkit printed in your terminal when it started."
+)
 _YEAR_SECONDS = 365 * 86_400
 _MOVE_COUNT = re.compile(r"[1-9][0-9]{0,2}")
 _MAX_DECOMPRESSED_BYTES = 20_000
@@ -45,6 +50,22 @@ _writing = Lock()
 def is_shared_board() -> bool:
     """Return whether this board serves many people, and so has no work folder with answers or progress."""
     return current_app.config["WORK_FOLDER"] is None
+
+
+def lacks_key() -> bool:
+    """Return whether this request has come to a server with a secret folder, but without the key."""
+    return bool(current_app.config["BOARD_ID"]) and not current_app.config["HAS_KEY"]
+
+
+def require_key() -> None:
+    """Respond with 403 if the request lacks the board's key."""
+    if lacks_key():
+        abort(render_error_page(403, "This page needs your link", _NEEDS_KEY))
+
+
+def jupyter_address(name: str) -> str:
+    """Return the URL of a notebook in Jupyter, or "" if there is none. Under `jobkit lab`, it's a secret."""
+    return "" if lacks_key() else build_jupyter_lesson_url(name)
 
 
 def notebook_address(name: str) -> str:
@@ -208,8 +229,7 @@ def _set_progress_cookies(current: Progress) -> None:
 def _set_cookie(name: str, text: str, seconds: int = _YEAR_SECONDS) -> None:
     @after_this_request
     def add_cookie_to_response(response: Response) -> Response:
-        path = f"{request.script_root}/"
-        response.set_cookie(name, text, max_age=seconds, path=path, httponly=True, samesite="Lax")
+        response.set_cookie(name, text, max_age=seconds, path=get_public_root(), httponly=True, samesite="Lax")
         return response
 
 

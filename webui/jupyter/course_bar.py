@@ -32,7 +32,7 @@ _PLACES = {  # as in the menu of base.html
 
 
 def render_course_bar(
-    lesson: str, work: Path, lesson_url: Callable[[str], str], page_url: Callable[[str], str]
+    lesson: str, work: Path, base_url: str, lesson_url: Callable[[str], str], page_url: Callable[[str], str]
 ) -> str:
     """Return the bar's HTML.
 
@@ -40,6 +40,7 @@ def render_course_bar(
         lesson: A notebook's name, such as "03_zombies_and_fencing". For "playground", the bar shows the part
             of the course that has the learner's next step.
         work: The learner's work folder.
+        base_url: Jupyter's base URL.
         lesson_url: Returns the address of a notebook, given its name.
         page_url: Returns the address of a page of the board, given a path such as "build?task=3".
     """
@@ -59,7 +60,7 @@ def render_course_bar(
         bar=bar,
         title=idea.title if idea else lesson.capitalize(),
         detail=bar.part if idea else "",
-        icon_url="/static/img/icon.svg",
+        icon_url=f"{base_url}static/img/icon.svg",
         crumb=("Course", page_url("course")),
         places={words: page_url(path) for words, path in _PLACES.items()},
         step_attributes=render_attributes,

@@ -89,6 +89,13 @@ def _build_board_handler(key: str) -> tuple[type, dict[str, Any]]:
     return type("OwnBoardHandler", (_RoleHeaderHandler, handler), {}), arguments
 
 
+def add_first_handlers(server: ServerApp, handlers: list[Any]) -> None:
+    """Add handlers to Jupyter that come before all others, such as the shared board's."""
+    server.web_app.add_handlers(".*$", handlers)  # type: ignore[no-untyped-call]
+    rules = server.web_app.default_router.rules
+    rules.insert(0, rules.pop(-2))  # Tornado has put them last but one
+
+
 def _link_jupyter_server_extension(server: ServerApp) -> None:
     """Decide whether this Jupyter server will serve the learner's own board.
 
@@ -121,10 +128,7 @@ def _load_jupyter_server_extension(server: ServerApp) -> None:
         (f"{server.base_url}{proxy.KEY_PATH}", _EditorKeyHandler, {"key": key}),
         (f"{server.base_url}{proxy.NAME}/(.*)", *_build_board_handler(key)),
     ]
-    server.web_app.add_handlers(".*$", handlers)  # type: ignore[no-untyped-call]
-    # Tornado has put them last but one, behind the shared board's handler.
-    rules = server.web_app.default_router.rules
-    rules.insert(0, rules.pop(-2))
+    add_first_handlers(server, handlers)
 
     # For the board and the kernels. A hub has set both values by now.
     os.environ[proxy.ROOT_VARIABLE] = server.root_dir

@@ -2,18 +2,22 @@
 
 Jupyter sets its cookie when it sees the token. The redirect drops the token, so the board never gets it.
 JupyterLab's own tab for the board opens the same link, and so does a lesson's link to its task, with a `page`.
-A browser that is signed in to Jupyter can run code already, so the redirect adds the key to the board's editor.
+A browser that is signed in to Jupyter can run code already, so the redirect adds the board's key.
 A cookie tells the board that this browser is signed in, so that its links can open notebooks.
+
+Jupyter's base URL is a secret too, which its own error pages would reveal. So it answers nothing outside it.
 """
 
 import os
+import re
 from urllib.parse import quote, urlsplit
 
 from jupyter_server.base.handlers import JupyterHandler
 from jupyter_server.serverapp import ServerApp
-from tornado.web import authenticated
+from tornado.web import RequestHandler, authenticated
 
-from webui.jupyter.proxy import ADDRESS_VARIABLE, SIGN_IN_PATH, SIGNED_IN_VARIABLE
+from webui.jupyter.proxy import ADDRESS_VARIABLE, NAME, SIGN_IN_PATH, SIGNED_IN_VARIABLE
+from webui.jupyter.server_extension import add_first_handlers
 from webui.running_boards import with_key
 
 
@@ -29,12 +33,30 @@ class _SignInRedirectHandler(JupyterHandler):
         self.redirect(with_key(f"{board}/{page}"))
 
 
+class _OutsideHandler(RequestHandler):
+    def prepare(self) -> None:
+        """Respond with 404 and what to do, because a tab from before a restart has another base URL."""
+        advice = "Not found. If you've restarted jobkit, open the new link that it printed in your terminal."
+        self.set_status(404)
+        is_page = "text/html" in self.request.headers.get("Accept", "")
+        self.finish(advice if is_page else {"message": advice})  # JupyterLab shows the message in its dialogs
+
+    def check_xsrf_cookie(self) -> None:
+        """Check nothing, because nothing is done."""
+
+
 def _load_jupyter_server_extension(server: ServerApp) -> None:
-    """Register the handler for the sign-in link.
+    """Register the handlers.
 
     Jupyter calls a function of this name.
     """
-    server.web_app.add_handlers(".*$", [(f"{server.base_url}{SIGN_IN_PATH}", _SignInRedirectHandler)])  # type: ignore[no-untyped-call]
+    base = re.escape(server.base_url)
+    handlers = [
+        (f"(?!{base}).*", _OutsideHandler),
+        # The second is the launcher's tile, which would start a shared board with the base URL as an argument.
+        (f"{base}(?:{SIGN_IN_PATH}|{NAME}(?:/.*)?)", _SignInRedirectHandler),
+    ]
+    add_first_handlers(server, handlers)
 
 
 def _jupyter_server_extension_points() -> list[dict[str, str]]:

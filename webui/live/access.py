@@ -1,9 +1,10 @@
-"""Access to the live pages: from this machine, or with an operator's token if tokens are configured.
+"""Access to the live pages: with the board's key (`key_gate.py`), or with an operator's token.
 
-The token comes in a cookie that no script can read and no other site's page can send along.
+The token comes in a cookie that no script can read, no other site's page can send along, and no other server on
+this host receives.
 """
 
-from flask import Blueprint, Response, abort, redirect, render_template, request, url_for
+from flask import Blueprint, Response, abort, current_app, redirect, render_template, request, url_for
 from werkzeug.wrappers import Response as BaseResponse
 
 from jobqueue import StoreError
@@ -11,6 +12,8 @@ from jobqueue.errors import PERHAPS_DONE, UNCHANGED
 from webui.api.calls import get_service
 from webui.auth import Grant, Role
 from webui.failures import MAY_HAVE_GONE_THROUGH, render_error_page
+from webui.prefix import get_public_root, new_session_root
+from webui.security import is_local_host
 
 live = Blueprint("live", __name__, url_prefix="/live")
 
@@ -40,10 +43,9 @@ def _require_operator() -> BaseResponse | None:
 
 def find_operator_grant() -> Grant | None:
     """Return the permissions of the operator who makes this request, or None if no operator is signed in."""
-    access = get_service().access
-    if not access.is_configured:
+    if current_app.config["HAS_KEY"]:
         return Grant("operator on this machine", Role.OPERATOR)
-    found = access.find_grant(request.cookies.get(COOKIE, ""))
+    found = get_service().access.find_grant(request.cookies.get(COOKIE, ""))
     return found if found is not None and _is_operator_of_all_tenants(found) else None
 
 
@@ -60,8 +62,10 @@ def _is_operator_of_all_tenants(found: Grant) -> bool:
 
 
 @live.get("/sign-in")
-def sign_in() -> str:
+def sign_in() -> BaseResponse | str:
     """Show the sign-in form, which asks for an operator's token."""
+    if current_app.config["HAS_KEY"]:  # key.js has brought the browser here
+        return redirect(url_for("live.overview"), 303)
     return render_template("live/sign_in.html", is_wrong=False)
 
 
@@ -72,15 +76,11 @@ def enter() -> BaseResponse | tuple[str, int]:
     found = get_service().access.find_grant(token)
     if found is None or not _is_operator_of_all_tenants(found):
         return render_template("live/sign_in.html", is_wrong=True), 401
-    response = redirect(url_for("live.overview"), 303)
-    response.set_cookie(
-        COOKIE,
-        token,
-        path=url_for("live.overview"),
-        httponly=True,
-        samesite="Strict",
-        secure=_uses_tls(),
-    )
+    # A secure cookie goes only to servers with this host's certificate, unless the host is the browser's own.
+    has_own_host = _uses_tls() and not is_local_host()
+    path = f"{get_public_root() if has_own_host else new_session_root()}live/"
+    response = redirect(path, 303)
+    response.set_cookie(COOKIE, token, path=path, httponly=True, samesite="Strict", secure=_uses_tls())
     return response
 
 
@@ -96,7 +96,8 @@ def _uses_tls() -> bool:
 @live.context_processor
 def _build_layout_context() -> dict[str, object]:
     return {
-        "can_sign_out": get_service().access.is_configured,
+        "can_sign_out": not current_app.config["HAS_KEY"],
+        "has_token_file": get_service().access.is_configured,
         "store": get_service().store,
         "max_form_bytes": MAX_FORM_BYTES,
     }

@@ -18,7 +18,6 @@ from jobqueue.installation import jobkit, with_programs
 from jobqueue.simulation import Scenario
 from webui.course import learner
 from webui.jupyter.copies import NOTEBOOKS
-from webui.jupyter.proxy import build_jupyter_lesson_url
 from webui.jupyter.terms import format_glossary_link, mark_glossary_terms
 from webui.reading.essay import build_lesson_blocks
 from webui.reading.notebook_cleanup import strip_jupyter_only_text
@@ -91,7 +90,7 @@ def lesson(name: str) -> Response:
         blocks=list(build_lesson_blocks(body, run.outputs, _resolve_link_to_page)),
         is_running=run.is_running,
         failure=run.failure,
-        jupyter=build_jupyter_lesson_url(name),
+        jupyter=learner.jupyter_address(name),
         is_finished=idea.number in standing.finished,
         path=standing.path,
         ahead=learner.build_next_steps(after=idea),
@@ -132,7 +131,7 @@ def playground() -> str:
         title=title,
         opening=opening.strip(),
         blocks=list(build_lesson_blocks(body, every_line, resolve_link)),
-        jupyter=build_jupyter_lesson_url(_PLAYGROUND),
+        jupyter=learner.jupyter_address(_PLAYGROUND),
     )
 
 

@@ -1,29 +1,29 @@
-// Takes the editor's key out of the learner's own link, on whichever page of the board that opens, and keeps it.
+// Moves a page to the learner's own board, once this browser has opened the link with its key: see key_gate.py.
+// Unlike a cookie, the stored key stays with this port. This script blocks the page, so that no other content flashes.
+(function () {
+  const NAME = "board key";
+  const { board, folder } = document.currentScript.dataset; // only a page that has the key has a folder
+  const page = () => location.pathname.replace(/^\/secret-[^/]*/, "") + location.search + location.hash;
 
-const NAME = "editor key";
-const MOST_KEYS = 5; // an old link from the terminal must not push out the key that works
-let unstored = []; // where storage is forbidden, a key lasts as long as this page
-
-/** Return the keys of the latest links, the last one first. */
-export function editorKeys() {
-  try {
-    return [...unstored, ...(localStorage.getItem(NAME)?.split(" ") ?? [])];
-  } catch {
-    return unstored;
+  /** Return the id and the secret folder of the board whose link was opened last. */
+  function recall() {
+    try {
+      return localStorage.getItem(NAME)?.split(" ") ?? [];
+    } catch {
+      return [];
+    }
   }
-}
 
-function takeKey() {
-  const key = /^#key=([\w-]+)$/.exec(location.hash)?.[1];
-  if (!key) return;
-  history.replaceState(null, "", location.pathname + location.search);
-  try {
-    localStorage.setItem(NAME, [...new Set([key, ...editorKeys()])].slice(0, MOST_KEYS).join(" "));
-  } catch {
-    unstored = [key, ...unstored];
-  }
-  dispatchEvent(new StorageEvent("storage", { key: NAME })); // the browser tells only the other tabs
-}
+  // Another tab has opened a link, as after a restart.
+  addEventListener("storage", ({ key, newValue }) => key === NAME && newValue && location.replace(recall()[1] + page()));
 
-takeKey();
-addEventListener("hashchange", takeKey);
+  const [knownBoard, knownFolder] = recall();
+  if (folder) {
+    try {
+      localStorage.setItem(NAME, `${board} ${folder}`);
+    } catch {
+      /* storage may be forbidden: then only the printed link leads here */
+    }
+  } else if (knownBoard === board) location.replace(knownFolder + page());
+  else if (window !== top) parent.postMessage({ needsKey: page().slice(1) }, "*"); // to jupyter/extensions/jobkit-tabs/
+})();

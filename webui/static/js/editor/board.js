@@ -1,6 +1,5 @@
-// How the editor reaches a board: by requests that have its key. A site has site/own_queue.js in this module's place.
+// How the editor reaches a board. A site has site/own_queue.js in this module's place.
 
-import { editorKeys } from "../key.js";
 import { causeOf, isFromAHub } from "../refusal.js";
 import { request } from "../request.js";
 import { jupyterKeys, KeyRefusal } from "./jupyter_key.js";
@@ -18,8 +17,6 @@ export const canBeFramed = false;
 
 export const UNSTORED_DRAFT = "This browser can't keep unsaved edits. Press Run to save them before you leave this page.";
 
-export const canEdit = () => Boolean(keyAddress) || editorKeys().length > 0;
-
 /** Return why a saved text could still be lost. A board's disk needs no warning. */
 export const warning = () => "";
 
@@ -27,7 +24,7 @@ export const warning = () => "";
 export async function send(address, fields) {
   const body = JSON.stringify({ ...fields, path });
   try {
-    for await (const key of keyAddress ? jupyterKeys(keyAddress) : editorKeys()) {
+    for await (const key of keyAddress ? jupyterKeys(keyAddress) : [""]) {
       const headers = { "Editor-Key": key, "Content-Type": "application/json" };
       const response = await request(address, null, { method: "POST", headers, body });
       const isEditorsReply = response.headers.get("Content-Type") === "application/json" && !isFromAHub(response);
@@ -38,6 +35,6 @@ export async function send(address, fields) {
     const problem = error instanceof KeyRefusal ? `${KEPT} ${error.message}` : `The jobkit server isn't responding. ${KEPT} ${RESTART}`;
     return { reply: { problem } };
   }
-  const problem = `The jobkit server was restarted. ${KEPT} To save them, open the new link that the server printed in its terminal.`;
+  const problem = `Jupyter rejected the editor's request. ${KEPT} ${RESTART}`;
   return { status: FORBIDDEN, reply: { problem } };
 }

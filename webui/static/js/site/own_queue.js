@@ -54,8 +54,6 @@ export const canBeFramed = true; // as in a course's own pages; the code runs on
 
 export const UNSTORED_DRAFT = "This browser can't keep your code, because its storage is full or turned off. Download your code before you leave.";
 
-export const canEdit = () => true;
-
 export function warning() {
   if (files.isOutdated()) return "Your code was saved by a newer version of this site. Reload the page to get that version.";
   return files.hasUnstored() ? UNSTORED_DRAFT : "";

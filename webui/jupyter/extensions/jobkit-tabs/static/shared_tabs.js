@@ -36,21 +36,24 @@
     if (panel.content.activeCellIndex === place) panel.content.scrollToItem(place, "start");
   }
 
-  /** Open the notebook that the board asks for. */
+  const signInTo = (page) => `${baseUrl}${jobkitSignIn}?${new URLSearchParams({ page })}`;
+
+  /** Sign in a frame of the board that lacks the key, or open the notebook that the board asks for. */
   function onMessage(app, { origin, source, data }) {
-    if (origin !== board.origin || typeof data?.openNotebook !== "string") return;
+    if (origin !== board.origin) return;
+    if (jobkitSignIn && typeof data?.needsKey === "string") source.location.replace(signInTo(data.needsKey));
+    if (typeof data?.openNotebook !== "string") return;
     source.postMessage({ hasOpenedNotebook: true }, origin);
     openNotebook(app, data.openNotebook);
   }
 
-  /** Open a task in the board's tab. Under `jobkit lab`, the sign-in adds the editor's key, and knows today's port. */
+  /** Open a task in the board's tab. Under `jobkit lab`, the sign-in adds the board's key, and knows today's port. */
   function onClick(event) {
     const link = event.target.closest?.(`a[target=${BOARD_TAB}]`);
     if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
     event.stopPropagation();
-    const page = new URLSearchParams({ page: link.pathname.slice(1) + link.search });
-    window.open(jobkitSignIn ? `${baseUrl}${jobkitSignIn}?${page}` : link.href, BOARD_TAB)?.focus();
+    window.open(jobkitSignIn ? signInTo(link.pathname.slice(1) + link.search) : link.href, BOARD_TAB)?.focus();
   }
 
   const plugin = {
