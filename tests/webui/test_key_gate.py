@@ -13,12 +13,20 @@ from webui.auth import Access
 from webui.jupyter.proxy import LESSONS_VARIABLE
 from webui.key_gate import create_gated_app
 from webui.live.service import Service
+from webui.own.server import OwnBoards
 from webui.workbench.revisions import Revision
 
 FOLDER, EARLIER, JUPYTER = (f"secret-{digit * 32}" for digit in "abc")
 OWN_PAGES = ["/build", "/build?exercise=ex03", "/build?bare=1", "/answers/ex03"]
 OPEN_PAGES = ["/", "/course", "/lessons", "/exercises", "/exercises/ex18", "/lessons/03_zombies_and_fencing"]
-OPEN_PAGES += ["/lessons/playground", "/stories", "/scenarios/life_of_a_job", "/missions", "/manual/", "/live/sign-in"]
+OPEN_PAGES += [
+    "/lessons/playground",
+    "/stories",
+    "/scenarios/life_of_a_job",
+    "/missions",
+    "/manual/",
+    "/live/sign-in",
+]
 
 
 @pytest.fixture
@@ -111,3 +119,13 @@ def test_an_earlier_starts_link_says_what_to_do(app):
     response = app.test_client().post(f"/{EARLIER}/build/moves", headers={"HX-Request": "true"})
     assert response.status_code == 403
     assert "Open the link that it printed in your terminal" in response.text
+
+
+def test_a_kernels_port_names_jupyters_address_only_to_a_caller_that_knows_it():
+    boards = OwnBoards(submit=None, real_time=None)
+    secret, _ = boards.watch(JobQueue())
+    client = boards.create_app(f"/{JUPYTER}/proxy/absolute/1").test_client()
+    assert JUPYTER in client.get(f"/{JUPYTER}/proxy/absolute/1/{secret}").text
+    for path in f"/{secret}", "/static//site.css", "/other":
+        response = client.get(path)
+        assert JUPYTER not in response.text + str(response.headers)

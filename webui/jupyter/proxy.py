@@ -25,6 +25,10 @@ ROOT_VARIABLE = "JOBKIT_JUPYTER_ROOT"
 BASE_VARIABLE = "JOBKIT_JUPYTER_BASE"
 """These have Jupyter's root folder and base URL, if `server_extension.py` serves the learner's own board."""
 
+SOCKETS_VARIABLE = "JOBKIT_KERNEL_SOCKETS"
+KERNELS_PATH = "jobkit-kernel"
+"""That extension forwards KERNELS_PATH/NUMBER to the socket NUMBER in the folder that the variable names."""
+
 # Shared by that extension and its board. The header has no hyphen, since WSGI treats "-" and "_" alike.
 KEY_VARIABLE = "JOBKIT_EDITOR_KEY"
 KEY_PATH = "api/jobkit/editor-key"

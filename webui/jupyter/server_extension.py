@@ -8,9 +8,13 @@ That board runs the learner's files, but jupyter-server-proxy checks no XSRF tok
 - Its editor needs a key as well, which only a POST can get, through all of Jupyter's own checks.
 """
 
+import atexit
 import os
+import re
 import secrets
+import shutil
 import sys
+import tempfile
 from pathlib import Path
 from typing import Any
 
@@ -89,6 +93,23 @@ def _build_board_handler(key: str) -> tuple[type, dict[str, Any]]:
     return type("OwnBoardHandler", (_RoleHeaderHandler, handler), {}), arguments
 
 
+def _forward_to_kernels(server: ServerApp, folder: str) -> None:
+    """Serve the boards of the kernels' own queues from Unix sockets in a private folder.
+
+    Another user could take a kernel's port when it ends, and the proxy would then send them Jupyter's cookie.
+    """
+    from jupyter_server_proxy.handlers import LocalProxyHandler  # type: ignore[import-untyped]  # noqa: PLC0415 - an extra
+
+    class KernelHandler(LocalProxyHandler):  # type: ignore[misc]
+        def proxy(self, number: str, path: str) -> Any:
+            self.unix_socket = str(Path(folder, number))
+            self.proxy_base = f"{proxy.KERNELS_PATH}/{number}"
+            return super().proxy(0, path)
+
+    pattern = rf"{re.escape(server.base_url)}{proxy.KERNELS_PATH}/(\d+)(/.*)"
+    add_first_handlers(server, [(pattern, KernelHandler, {"absolute_url": True})])
+
+
 def add_first_handlers(server: ServerApp, handlers: list[Any]) -> None:
     """Add handlers to Jupyter that come before all others, such as the shared board's."""
     server.web_app.add_handlers(".*$", handlers)  # type: ignore[no-untyped-call]
@@ -97,19 +118,23 @@ def add_first_handlers(server: ServerApp, handlers: list[Any]) -> None:
 
 
 def _link_jupyter_server_extension(server: ServerApp) -> None:
-    """Decide whether this Jupyter server will serve the learner's own board.
+    """Decide whether this Jupyter server will serve the learner's own board, and those of the kernels.
 
     Jupyter calls a function of this name before it loads extensions.
     """
-    os.environ.pop(proxy.ROOT_VARIABLE, None)  # a terminal of another Jupyter can have started this one
+    for variable in proxy.ROOT_VARIABLE, proxy.SOCKETS_VARIABLE:
+        os.environ.pop(variable, None)  # a terminal of another Jupyter can have started this one
     proxy_extension = server.extension_manager.extensions.get("jupyter_server_proxy")
-    has_a_board = proxy.ADDRESS_VARIABLE in os.environ  # as under `jobkit lab`
     # On Windows, asyncio has no Unix sockets.
-    if os.name != "posix" or has_a_board or not proxy_extension or not proxy_extension.enabled:
+    if os.name != "posix" or not proxy_extension or not proxy_extension.enabled:
         return
     if Version(proxy_extension.version) < _MIN_PROXY_VERSION:
         message = "jobkit's editor is off: it needs jupyter-server-proxy %s or newer, and found %s."
         server.log.warning(message, _MIN_PROXY_VERSION, proxy_extension.version)
+        return
+    os.environ[proxy.SOCKETS_VARIABLE] = tempfile.mkdtemp(prefix="jobkit-")
+    atexit.register(shutil.rmtree, os.environ[proxy.SOCKETS_VARIABLE], ignore_errors=True)
+    if proxy.ADDRESS_VARIABLE in os.environ:  # there is a board already, as under `jobkit lab`
         return
     os.environ[proxy.ROOT_VARIABLE] = server.root_dir
     for lab in server.extension_manager.extension_apps.get("jupyterlab", ()):
@@ -117,10 +142,12 @@ def _link_jupyter_server_extension(server: ServerApp) -> None:
 
 
 def _load_jupyter_server_extension(server: ServerApp) -> None:
-    """Register the handlers for the board and for its editor's key.
+    """Register the handlers for the board, for its editor's key, and for the kernels' boards.
 
     Jupyter calls a function of this name.
     """
+    if folder := os.environ.get(proxy.SOCKETS_VARIABLE):
+        _forward_to_kernels(server, folder)
     if not os.environ.pop(proxy.ROOT_VARIABLE, ""):
         return
     key = secrets.token_urlsafe(32)
