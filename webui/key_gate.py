@@ -44,5 +44,5 @@ def create_gated_app(config: Mapping[str, Any], folder: str, service: Service | 
 def _reject_outdated_key() -> Response | None:
     if not request.path.startswith("/secret-"):
         return None
-    text = "jobkit makes a new link each time it starts. Open the link that it printed in your terminal."
+    text = "Open the new link that jobkit printed in your terminal. The link changes at each start."
     return render_error_page(403, "This link is out of date", text)

@@ -371,7 +371,7 @@ def test_after_a_restart_the_tab_keeps_its_draft_for_its_own_folder(tab, answer,
     with own_board(tmp_path, port):
         type_at_the_end(tab, "# for the other folder")
         tab.get_by_role("button", name="Run", exact=True).click()
-        expect(tab.locator("#code-problem")).to_contain_text("Open the link that it printed")
+        expect(tab.locator("#code-problem")).to_contain_text("Open the new link")
         tab.reload()
         expect(tab.get_by_role("heading", name="This link is out of date")).to_be_visible()
         second.goto(with_key(board))

@@ -118,7 +118,7 @@ def test_a_link_to_share_has_no_key(app):
 def test_an_earlier_starts_link_says_what_to_do(app):
     response = app.test_client().post(f"/{EARLIER}/build/moves", headers={"HX-Request": "true"})
     assert response.status_code == 403
-    assert "Open the link that it printed in your terminal" in response.text
+    assert "Open the new link" in response.text
 
 
 def test_a_kernels_port_names_jupyters_address_only_to_a_caller_that_knows_it():

@@ -18,6 +18,9 @@ LESSONS_VARIABLE = "JOBKIT_LESSONS"
 SIGN_IN_PATH = "start-jobkit"
 """Where the Jupyter of `jobkit lab` signs a browser in, and sends it to the board."""
 
+BOARD_LINK_FILE = "board-link"
+"""The file in that Jupyter's private runtime folder that has the board's URL with its key."""
+
 SIGNED_IN_VARIABLE = "JOBKIT_SIGNED_IN"
 """The environment variable with the sign-in cookie's value, which is new at each start and grants no access."""
 

@@ -10,27 +10,28 @@ Jupyter's base URL is a secret too, which its own error pages would reveal. So i
 
 import os
 import re
+from pathlib import Path
 from urllib.parse import quote, urlsplit
 
+from jupyter_core.paths import jupyter_runtime_dir
 from jupyter_server.base.handlers import JupyterHandler
 from jupyter_server.serverapp import ServerApp
 from tornado.web import RequestHandler, authenticated
 
-from webui.jupyter.proxy import ADDRESS_VARIABLE, NAME, SIGN_IN_PATH, SIGNED_IN_VARIABLE
+from webui.jupyter.proxy import BOARD_LINK_FILE, NAME, SIGN_IN_PATH, SIGNED_IN_VARIABLE
 from webui.jupyter.server_extension import add_first_handlers
-from webui.running_boards import with_key
 
 
 class _SignInRedirectHandler(JupyterHandler):
     @authenticated
     def get(self) -> None:
-        board = os.environ[ADDRESS_VARIABLE].removesuffix("/")
+        board = Path(jupyter_runtime_dir(), BOARD_LINK_FILE).read_text(encoding="utf-8").removesuffix("/")
         page = quote(self.get_query_argument("page", ""), safe="/?=&")
         # Cookies ignore ports. So the board gets this one, and each lab needs its own name for it.
         cookie = f"jobkit_signed_in_{urlsplit(board).port}"
         self.set_cookie(cookie, os.environ[SIGNED_IN_VARIABLE], expires_days=30, httponly=True, samesite="Lax")
         self.set_header("Cache-Control", "no-store")
-        self.redirect(with_key(f"{board}/{page}"))
+        self.redirect(f"{board}/{page}")
 
 
 class _OutsideHandler(RequestHandler):

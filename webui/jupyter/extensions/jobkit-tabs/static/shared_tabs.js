@@ -56,6 +56,16 @@
     window.open(jobkitSignIn ? signInTo(link.pathname.slice(1) + link.search) : link.href, BOARD_TAB)?.focus();
   }
 
+  /** Under `jobkit lab`, Jupyter's address changes at each start, so this tab can't reconnect after a restart. */
+  function explainRestart(app) {
+    const message = "If you've restarted jobkit, open the new link that it printed in your terminal, and close this tab.";
+    const notify = () => {
+      app.serviceManager.connectionFailure.disconnect(notify);
+      app.commands.execute("apputils:notify", { message, type: "warning", options: { autoClose: false } });
+    };
+    app.serviceManager.connectionFailure.connect(notify);
+  }
+
   const plugin = {
     id: "jobkit-tabs:plugin",
     autoStart: true,
@@ -63,6 +73,7 @@
       window.name = LESSON_TAB;
       addEventListener("message", (message) => onMessage(app, message));
       addEventListener("click", onClick, true);
+      if (jobkitSignIn) explainRestart(app);
       if (namesACell(firstAddress)) openNotebook(app, firstAddress);
     },
   };
