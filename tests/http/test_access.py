@@ -31,10 +31,9 @@ def test_a_token_that_the_command_makes_is_let_in(tmp_path: Path) -> None:
             main, ["token", "--name", f'the "{role}"', "--role", role, "--tenants", tenants]
         )
         assert reported.exit_code == 0, reported.output
-        first, rest = reported.output.split("\n", 1)
-        tokens[role] = first.rsplit(" ", 1)[1]
-        assert tokens[role] not in rest
-        path.write_text((path.read_text() if path.exists() else "") + rest)
+        tokens[role] = reported.stderr.split()[-1]
+        assert tokens[role] not in reported.stdout
+        path.write_text((path.read_text() if path.exists() else "") + reported.stdout)
     access = read_tokens(path)
     assert access.is_configured
     assert [access.find_grant(tokens[role]) for role in tokens] == [

@@ -42,9 +42,8 @@ class Shell:
 def make_tokens(shell):
     """Write tokens.toml. Return the tokens by their roles' initials, and the line that starts the board."""
     *lines, board = printed(page("docs/running.md"), "jobkit token").splitlines()
-    shell.run("\n".join(lines))
+    said = shell.run("\n".join(lines))
     text = (shell.folder / "tokens.toml").read_text()
-    roles, secrets = re.findall(r'role = "(\w)', text), re.findall(r"^#.* (\S+)$", text, re.MULTILINE)
+    roles, secrets = re.findall(r'role = "(\w)', text), re.findall(r"shown this once: (\S+)", said)
     tokens = dict(zip(map(str.upper, roles), secrets, strict=True))
-    (shell.folder / "tokens.toml").write_text(re.sub("#.*", "", text))  # as the manual says
     return tokens, board

@@ -52,10 +52,8 @@ class Site:
         (folder / "tasks.py").write_text(printed(RUNNING, "# tasks.py"))
         processes.run("sh", "-ec", 'JOBKIT_DB="$URL" python -c "import shop"')  # the application starts
         self.tokens, _ = make_tokens(Shell(processes))
-        table = processes.run("jobkit", "token", "--name", "calm", "--role", "producer", "--tenants", "calm")
-        self.tokens["calm"] = re.search(r"^#.* (\S+)$", table, re.MULTILINE)[1]
-        with (folder / "tokens.toml").open("a") as file:
-            file.write(table)
+        said = Shell(processes).run("jobkit token --name calm --role producer --tenants calm >> tokens.toml")
+        self.tokens["calm"] = said.split()[-1]
 
         self.ports = {}
         self.servers = {}

@@ -7,7 +7,7 @@ import click
 
 from jobqueue.arguments import check_name
 from webui.auth import Role, new_token
-from webui.cli.terminal import format_examples, say, say_lines
+from webui.cli.terminal import format_examples, print_to_stderr, say_lines
 from webui.token_files import ALL_TENANTS, format_token_table, read_tenants
 
 
@@ -31,7 +31,8 @@ from webui.token_files import ALL_TENANTS, format_token_table, read_tenants
 def token(name: str, role: str, tenants: str) -> None:
     """Create an API token, and print its entry for the token file.
 
-    The entry stores only the token's hash. Pass the file to `jobkit board --token-file`.
+    The entry stores only the token's hash. The token itself is shown once, on standard error. Pass the file to
+    `jobkit board --token-file`.
     """
     names = ALL_TENANTS if tenants.strip() == ALL_TENANTS else [tenant.strip() for tenant in tenants.split(",")]
     try:
@@ -40,5 +41,5 @@ def token(name: str, role: str, tenants: str) -> None:
     except (TypeError, ValueError) as error:
         raise click.UsageError(f"--{error}") from error  # the message begins with the option's name
     secret = new_token()
-    say(f"# The token, shown this once: {secret}")
+    print_to_stderr(f"The token, shown this once: {secret}")
     say_lines(format_token_table(name, Role(role), covered, secret))
