@@ -62,7 +62,7 @@ def can_server_access_folder(folder: Path) -> bool:
 
     A server that root starts runs as the user `postgres`.
     """
-    if not _is_root():
+    if not is_root():
         return True
     import pwd  # noqa: PLC0415  Windows has none, nor this user
 
@@ -74,8 +74,15 @@ def can_server_access_folder(folder: Path) -> bool:
     return all(parent.stat().st_mode & stat.S_IXOTH for parent in folder.parents)
 
 
+def can_hold_socket(folder: Path) -> bool:
+    """Return whether a folder's path is short and plain enough for the server's socket."""
+    return len(os.fsencode(folder)) <= MAX_SOCKET_FOLDER_BYTES and not UNQUOTABLE.intersection(str(folder))
+
+
 class InstalledServer:
     """A PostgreSQL server that is run by this machine's `pg_ctl`, and reached by a Unix socket.
+
+    The server trusts every caller, so its socket is always in a folder that other users can't enter.
 
     Args:
         programs: the folder that has `initdb` and `pg_ctl`.
@@ -100,9 +107,10 @@ class InstalledServer:
         if is_new:
             self._run("initdb", "--auth=trust", "--encoding=UTF8", "--username=postgres")
 
-        is_long = len(os.fsencode(self._folder)) > MAX_SOCKET_FOLDER_BYTES
-        if is_long or UNQUOTABLE.intersection(str(self._folder)):
-            self._sockets = Path(tempfile.mkdtemp(prefix="jk-pg-", dir=SHORT_FOLDER))
+        if not can_hold_socket(self._folder):
+            example = Path(tempfile.gettempdir(), "jk-pg-12345678")
+            is_usable = can_hold_socket(example) and can_server_access_folder(example)
+            self._sockets = Path(tempfile.mkdtemp(prefix="jk-pg-", dir=None if is_usable else SHORT_FOLDER))
             _chown_to_server_user(self._sockets)
         options = shlex.join(["-c", "listen_addresses=", "-c", f'unix_socket_directories="{self._sockets}"'])
         self._run("pg_ctl", "start", "--wait", "--log", "log", "--options", options)
@@ -124,7 +132,7 @@ class InstalledServer:
         """Run one of PostgreSQL's programs on the data folder. Raise `OSError` with its output if it fails."""
         # PostgreSQL refuses to run as root.
         as_user: dict[str, Any] = (
-            {"user": SERVER_USER, "group": SERVER_USER, "extra_groups": []} if _is_root() else {}
+            {"user": SERVER_USER, "group": SERVER_USER, "extra_groups": []} if is_root() else {}
         )
         # A file, not a pipe: the server inherits it, and a pipe would stay open for as long as that runs.
         with tempfile.TemporaryFile() as output:
@@ -179,9 +187,10 @@ def find_running_server_url(folder: Path) -> str:
 
 
 def _chown_to_server_user(folder: Path) -> None:
-    if _is_root():
+    if is_root():
         shutil.chown(folder, SERVER_USER, SERVER_USER)
 
 
-def _is_root() -> bool:
+def is_root() -> bool:
+    """Return whether this process runs as root, which PostgreSQL refuses to do."""
     return hasattr(os, "geteuid") and os.geteuid() == 0

@@ -23,7 +23,9 @@ from exercises.system.installed_postgres import (
     CONNECT_SECONDS,
     SHORT_FOLDER,
     InstalledServer,
+    can_hold_socket,
     can_server_access_folder,
+    is_root,
     list_installations,
 )
 from exercises.system.process_groups import build_detached_popen_options
@@ -146,6 +148,13 @@ def _build_bundled_server(folder: Path, data_version: str | None) -> Server:
         wanted = WINDOWS_VERSION
     bundled = {str(number): number for number in utils.POSTGRES_VERSIONS}
     chosen = bundled.get(wanted or "", utils.TARGET_POSTGRES_VERSION)
+
+    # If the folder's path is too long for a socket, pgserver puts the socket where every user can reach it.
+    # So pgserver only starts the server on Windows, and for root, for whom it creates a user to run as.
+    if sys.platform != "win32" and not is_root():
+        return InstalledServer(utils.POSTGRES_VERSIONS[chosen], folder)
+    if is_root() and not can_hold_socket(folder):
+        raise OSError("its path can't hold a private socket; choose a shorter, plainer path")
     server: Server = postgres_server.get_server(folder, cleanup_mode=None, start=False, postgres_version=chosen)
     return server
 
