@@ -196,7 +196,9 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     handed_in = tmp_path / "class" / "ada" / "ex18_your_own_queue.py"
     handed_in.parent.mkdir(parents=True)
     handed_in.write_text(file, encoding="utf-8")
-    graded = CliRunner().invoke(main, ["grade", str(tmp_path / "class"), "--out", str(tmp_path / "out")])
+    graded = CliRunner().invoke(
+        main, ["grade", str(tmp_path / "class"), "--out", str(tmp_path / "out"), "--no-isolation"]
+    )
     assert graded.exit_code == 0, graded.output
     assert re.search(rf"ada,.*\b{EX18.points}\b", (tmp_path / "out" / "grades.csv").read_text("utf-8-sig"))
     tab.goto(f"{top}/exercises/ex18.html")

@@ -3,10 +3,12 @@
 import csv
 import io
 import zipfile
+from functools import cache
 
 from click.testing import CliRunner
 
 from exercises.grader.classroom.downloads.download import read_download
+from exercises.grader.classroom.grading.worker_pool import WorkerPool
 from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging import catalogue
 from webui.cli import main
@@ -73,7 +75,15 @@ def sorted_out(folder, files, **options):
     return sort_download_by_learner(read_download(downloaded(folder, files)), EXERCISES, **options)
 
 
+@cache
+def list_isolation_options():
+    """Return the options that `jobkit grade` needs on this machine."""
+    return ["--no-isolation"] if WorkerPool({}).obstacle else []
+
+
 def jobkit(*words):
+    if words[0] == "grade":
+        words = (*words, *list_isolation_options())
     return CliRunner().invoke(main, [str(word) for word in words], catch_exceptions=False)
 
 

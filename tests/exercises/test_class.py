@@ -20,7 +20,7 @@ from exercises.grader.classroom.grading.similarity import SimilarityGroup, Submi
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
 from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging import catalogue
-from tests.exercises.classes import EX01, RIGHT, table_in
+from tests.exercises.classes import EX01, RIGHT, list_isolation_options, table_in
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from tests.patience import PATIENCE
 from tests.systems import needs_symlinks
@@ -48,7 +48,7 @@ if who == "noise":
     sys.exit()
 if who == "ctrlc":
     until = time.monotonic() + 20
-    while not list(pathlib.Path(os.environ["GRADES"]).glob("learners/ada.json")):
+    while not list(pathlib.Path(sys.argv[1]).glob("learners/ada.json")):
         assert time.monotonic() < until
         time.sleep(0.01)
     os.kill(os.getppid(), signal.SIGINT)
@@ -69,8 +69,12 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return folder
 
 
-def jobkit_grade(*words: object) -> Result:
+def grade_as_typed(*words: object) -> Result:
     return CliRunner().invoke(grade, [str(word) for word in words], catch_exceptions=False)
+
+
+def jobkit_grade(*words: object) -> Result:
+    return grade_as_typed(*words, *list_isolation_options())
 
 
 def a_run(folder: Path, *learners: str) -> ClassRun:
@@ -157,7 +161,7 @@ def test_what_stays_undecided_is_no_silent_zero(folder: Path, monkeypatch: pytes
     monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
     for learner in ("open", "openfirst", "ada"):
         (folder / f"{learner}_ex03.py").touch()
-    said = jobkit_grade(folder, "--jobs", 2)
+    said = grade_as_typed(folder, "--jobs", 2, "--no-isolation")
     words = "open_ex03.py: 6 of 39 points undecided (order): No time."
     assert said.exit_code == 1
     assert f"Undecided: {words}\n" in said.output
@@ -194,11 +198,11 @@ def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
         # Who runs the tests in the background has Ctrl-C ignored, and so would what they start.
         "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
         "from exercises.grader.classroom.grading import worker_pool\n"
-        f"worker_pool.COMMAND = {FAKE_COMMAND!r}\n"
+        f"worker_pool.COMMAND = {(*FAKE_COMMAND, f'{folder}-grades')!r}\n"
         "from webui.cli.classroom import grade\n"
-        f"grade([{str(folder)!r}, '--jobs', '2'])\n"
+        f"grade([{str(folder)!r}, '--jobs', '2', '--no-isolation'])\n"
     )
-    environment = {**os.environ, "PYTHONPATH": str(ROOT), "PYTHONUTF8": "1", "GRADES": f"{folder}-grades"}
+    environment = {**os.environ, "PYTHONPATH": str(ROOT), "PYTHONUTF8": "1"}
     ended = subprocess.run(
         [sys.executable, "-c", code],
         env=environment,
@@ -241,9 +245,9 @@ def test_what_an_earlier_run_wrote_is_named(folder: Path, monkeypatch: pytest.Mo
     monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
     for learner in ("ada", "bob"):
         (folder / f"{learner}_ex03.py").touch()
-    assert jobkit_grade(folder, "--format", "csv").exit_code == 0
+    assert grade_as_typed(folder, "--format", "csv", "--no-isolation").exit_code == 0
     (folder / "bob_ex03.py").unlink()
-    said = jobkit_grade(folder, "--format", "csv")
+    said = grade_as_typed(folder, "--format", "csv", "--no-isolation")
     old = folder.with_name("handed in-grades") / "learners" / "bob.json"
     assert f"1 file in {old.parent.parent} is from an earlier run and was kept, like {old}." in said.stderr
 
@@ -293,7 +297,7 @@ def test_an_isolated_answer_reaches_no_classmate_network_or_environment(folder, 
         inside, outside = jobkit_grade(folder), jobkit_grade(folder, "--no-isolation", "--out", "outside")
     assert "Students' code runs isolated by bubblewrap" in inside.output
     assert "\nspy    27 of 27" in inside.output
-    assert "isn't isolated: it was turned off." in outside.output
+    assert "with your permissions, and isn't isolated." in outside.output
     assert "[False, False]" in Path("outside/learners/spy.json").read_text(encoding="utf-8")
 
 
@@ -308,11 +312,47 @@ def test_a_python_behind_links_is_isolated_too(tmp_path, monkeypatch):
     assert WorkerPool({}).obstacle == ""
 
 
-def test_without_bubblewrap_the_class_is_graded_and_the_summary_says_so(folder, monkeypatch):
-    monkeypatch.setenv("PATH", "")
+@pytest.mark.parametrize("bwrap", ["missing", "broken"])
+def test_without_a_sandbox_nothing_runs_unless_the_teacher_says_so(folder, tmp_path, monkeypatch, bwrap):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    if bwrap == "broken":
+        (tmp_path / "bwrap").write_text(f"#!/bin/sh\necho {'no namespaces ' * 50} >&2\nexit 1\n")
+        (tmp_path / "bwrap").chmod(0o755)
+    mark = tmp_path / "has run"
+    (folder / "ada_ex01.py").write_text(f"open({str(mark)!r}, 'w').close()\n{RIGHT}", encoding="utf-8")
+
+    refused = grade_as_typed(folder, "--out", "out")
+    assert (refused.exit_code, "add --no-isolation" in refused.output) == (2, True)
+    assert not mark.exists()
+    assert not Path("out").exists()
+    assert grade_as_typed(folder, "--dry-run").exit_code == 0
+
+    assert grade_as_typed(folder, "--no-isolation").exit_code == 0
+    assert mark.exists()
+
+
+def test_the_teachers_server_stops_only_an_exercise_that_needs_it(folder, monkeypatch):
+    if list_isolation_options():
+        pytest.skip("there is no sandbox")
+    monkeypatch.setenv("JOBKIT_PG_DSN", f"postgresql:///none?host={folder}")
     (folder / "ada_ex01.py").write_text(RIGHT, encoding="utf-8")
-    said = jobkit_grade(folder)
-    assert (said.exit_code, "your permissions, and isn't isolated: " in said.output) == (0, True)
+    assert grade_as_typed(folder).exit_code == 0
+
+    (folder / "ada_ex11.py").write_text("def claim(): ...", encoding="utf-8")
+    refused = grade_as_typed(folder)
+    assert refused.exit_code == 2
+    assert re.search("ex11 needs the server in JOBKIT_PG_DSN.*--no-isolation", refused.output)
+
+
+def test_an_answer_without_isolation_gets_none_of_the_teachers_variables(folder, tmp_path, monkeypatch):
+    for name in "GRADEBOOK_PASSWORD", "JOBKIT_PG_DSN", "HOME", "PATH":
+        monkeypatch.setenv(name, str(tmp_path / "teacher-only"))
+    seen = tmp_path / "seen"
+    spy = f"import os, pathlib\npathlib.Path({str(seen)!r}).write_text(ascii(dict(os.environ)))\n"
+    (folder / "ada_ex01.py").write_text(spy + RIGHT, encoding="utf-8")
+    monkeypatch.setattr("site.USER_BASE", str(tmp_path / "packages"))
+    assert grade_as_typed(folder, "--no-isolation").exit_code == 0
+    assert "teacher-only" not in seen.read_text()
 
 
 def disguised(source):

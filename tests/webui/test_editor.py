@@ -412,7 +412,7 @@ def test_pytest_keeps_a_pass_and_neither_it_nor_grade_takes_that_for_an_answer(e
     ada.mkdir(parents=True)
     editor.file.write_text(after_task(2), encoding="utf-8")
     editor.file.parent.rename(ada / "answers")
-    said = CliRunner().invoke(main, ["grade", "class", "--only", "ex18"]).output
+    said = CliRunner().invoke(main, ["grade", "class", "--only", "ex18", "--no-isolation"]).output
     assert "task-1" not in said
     assert "ada" in said
     assert [path.name for path in tmp_path.rglob("task-*.py")] == ["task-1.py"]

@@ -18,7 +18,6 @@ from exercises.grader.classroom.grading.assigned_tasks import format_assignment_
 from exercises.grader.classroom.grading.class_run import ClassRun
 from exercises.grader.classroom.grading.record import Grade, Record
 from exercises.grader.classroom.grading.similarity import KIT
-from exercises.grader.classroom.grading.worker_pool import WorkerPool
 from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE
 from exercises.grader.classroom.owners.learners import Learner, SortedDownload, build_name_sort_key
 from exercises.grader.classroom.rosters.matching import RosterMatches
@@ -163,20 +162,6 @@ def _describe_learner(label: str, learner: Learner, matches: RosterMatches | Non
     elif matches:
         entry = matches.entries.get(label)
         yield Line(f"  roster: {entry.name}, by {matches.rules[label]}" if entry else "  roster: no match")
-
-
-def describe_isolation(pool: WorkerPool, exercises: Sequence[Exercise]) -> str:
-    """Return a message that says whether students' code runs isolated by bubblewrap."""
-    if pool.obstacle:
-        return f"Students' code runs with your permissions, and isn't isolated: {pool.obstacle}."
-    outside = ", ".join(exercise.short for exercise in exercises if not pool.can_isolate(exercise))
-    exception = (
-        f" Code for {outside} isn't isolated, because it needs the server in JOBKIT_PG_DSN." if outside else ""
-    )
-    return (
-        "Students' code runs isolated by bubblewrap, with no access to the network or to other students' "
-        f"files.{exception}"
-    )
 
 
 # -- after grading ---------------------------------------------------------------------------------------

@@ -73,8 +73,8 @@ def _reject_nan(_context: click.Context, _option: click.Parameter, number: float
         "jobkit grade submissions.zip --only ex18 --tasks 2-3 --gradebook export.csv",
         'jobkit grade handed_in --roster class.xlsx --due "2026-03-02 18:00"',
         "jobkit grade handed_in --learner ada       grade one student's folder",
-        note="Where bubblewrap works (Linux), students' code is isolated. Elsewhere, it runs with your "
-        "permissions.",
+        note="Students' code runs in a sandbox, which needs Linux with bubblewrap. Without a sandbox, the "
+        "command stops unless you add --no-isolation.",
     )
 )
 @click.argument("folder", type=click.Path(path_type=Path))
@@ -199,16 +199,30 @@ def _grade_submissions(
     download: SortedDownload, options: GradeOptions, exercises: Mapping[str, Exercise]
 ) -> ClassRun:
     """Grade every submission and write the result files, with a progress bar on standard error."""
+    pool = WorkerPool(exercises, options.seed, isolate=not options.no_isolation)
+    if options.no_isolation:
+        say("Students' code runs with your permissions, and isn't isolated.")
+    else:
+        _require_isolation(pool, [exercises[name] for name in download.assigned])
+        say("Students' code runs isolated by bubblewrap, with no access to the network or to your files.")
+
     assignment = format_assignment_name(exercises[download.assigned[0]]) if options.tasks else ""
     results = _prepare_results_folder(download, options, assignment)
     run = ClassRun(download, exercises, results, maximum=options.max_points, tasks=options.tasks)
-    pool = WorkerPool(exercises, options.seed, isolate=not options.no_isolation)
-    say(class_report.describe_isolation(pool, [exercises[name] for name in download.assigned]))
 
     count = len(download.submissions)
     with click.progressbar(length=count, label=f"Grading {count}", file=sys.stderr, show_pos=True) as bar:
         run.go(pool, options.jobs or count_usable_processors(), lambda _outcome: bar.update(1))
     return run
+
+
+def _require_isolation(pool: WorkerPool, assigned: list[Exercise]) -> None:
+    for exercise in assigned:
+        if obstacle := pool.describe_obstacle(exercise):
+            raise ExerciseError(
+                f"Nothing was graded, because students' code can't run in a sandbox: {obstacle}. "
+                "To run it with your permissions instead, add --no-isolation."
+            )
 
 
 def _prepare_results_folder(download: SortedDownload, options: GradeOptions, assignment: str) -> ResultsFolder:

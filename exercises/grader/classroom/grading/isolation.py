@@ -35,6 +35,7 @@ PYTHON_PREFIX_PARTS = ("bin", "lib", "lib64", "pyvenv.cfg")  # the parts of a Py
 NOBODY = "65534"  # the id of the user and group without privileges
 SCRATCH_INSIDE = "/tmp"  # noqa: S108  where the scratch folder appears to the isolated process
 TRIAL_SECONDS = 60
+MAX_REASON_CHARS = 200  # leaves room for the advice in a one-line error
 
 
 def describe_isolation_problem(command: Sequence[str], scratch: Path, expected: str) -> str:
@@ -60,7 +61,7 @@ def describe_isolation_problem(command: Sequence[str], scratch: Path, expected: 
     if tried.stdout == expected.encode():
         return ""
     last_line = tried.stderr.decode("utf-8", "replace").strip().rpartition("\n")[2]
-    return f"bubblewrap doesn't work here: {last_line}"
+    return f"bubblewrap doesn't work here: {last_line[:MAX_REASON_CHARS]}"
 
 
 def build_isolated_command(command: Sequence[str], scratch: Path, *readable: Path) -> list[str]:
@@ -89,17 +90,21 @@ def build_isolated_command(command: Sequence[str], scratch: Path, *readable: Pat
         if not any(link.is_relative_to(mount) for mount in mounts):
             options += ["--symlink", str(link.resolve()), str(link)]
 
-    environment = {
-        "PATH": "/usr/bin:/bin",
-        "HOME": SCRATCH_INSIDE,
-        "PYTHONPATH": str(PACKAGE_ROOT),
-        "PYTHONUTF8": "1",
-        "PYTHONUSERBASE": site.getuserbase(),  # where `pip install --user` puts packages
-    }
-    for name, value in environment.items():
+    for name, value in build_environment(SCRATCH_INSIDE).items():
         options += ["--setenv", name, value]
     options += ["--remount-ro", "/", "--chdir", SCRATCH_INSIDE]
     return [shutil.which("bwrap") or "bwrap", *options, "--", *command]
+
+
+def build_environment(scratch: str) -> dict[str, str]:
+    """Return the variables that a grader process gets in place of the teacher's, isolated or not."""
+    return {
+        "PATH": "/usr/bin:/bin:/usr/sbin",  # for root, the bundled PostgreSQL runs /usr/sbin/useradd
+        "PYTHONPATH": str(PACKAGE_ROOT),
+        "PYTHONUTF8": "1",
+        "PYTHONUSERBASE": site.getuserbase(),  # where `pip install --user` puts packages
+        **dict.fromkeys(("HOME", "USERPROFILE", "TMPDIR", "TEMP", "TMP"), scratch),
+    }
 
 
 def _list_interpreter_symlinks() -> Iterator[Path]:

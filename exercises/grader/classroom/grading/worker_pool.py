@@ -28,18 +28,20 @@ from exercises.grader.classroom.grading.single import READY, GradingRequest
 from exercises.grader.classroom.owners.learners import Submission
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.process.interpreter import PACKAGE_ROOT, was_suspended
+from exercises.grader.process.interpreter import was_suspended
 from exercises.grader.process.remove_tree import remove_tree
 from exercises.grader.process.stopwatch import WALL_LIMIT_FACTOR
 from exercises.grader.process.workspace import working_folder
+from exercises.system.postgres_server import DSN_VARIABLE
 from exercises.system.process_groups import build_new_process_group_options
-from jobqueue.installation import NO_COLORS, module_command
+from jobqueue.installation import module_command
 
 GRACE_SECONDS = 60.0  # added to the exercise's own limit, so that Python's startup doesn't count
 TIME_LIMIT_FACTOR = 2  # an answer gets this many times as long as in `jobkit check`
 RETRY_TIME_LIMIT_FACTOR = 4  # the same, for an answer that is graded again by itself
 KILL_DELAY_SECONDS = 5.0  # between terminating a grader process and killing it
 POLL_SECONDS = 0.5  # how often a wait is interrupted, to notice Ctrl-C or a suspended grader process
+STARTUP_VARIABLES = ("SYSTEMROOT", "COMSPEC", "LD_LIBRARY_PATH")  # Python or PostgreSQL can need these to start
 COMMAND = tuple(module_command("exercises.grader.classroom.grading.single"))
 
 
@@ -113,12 +115,11 @@ class WorkerPool:
                 pool.submit(self._grade_and_enqueue, outcomes, submission, scratch, RETRY_TIME_LIMIT_FACTOR)
                 yield _wait_for_next_grade(outcomes)
 
-    def can_isolate(self, exercise: Exercise) -> bool:
-        """Return whether an exercise's answers run in isolation.
-
-        They can't be isolated if they need the teacher's database.
-        """
-        return not self.obstacle and not (exercise.server and os.environ.get("JOBKIT_PG_DSN"))
+    def describe_obstacle(self, exercise: Exercise) -> str:
+        """Return why an exercise's answers can't be isolated, or "" if they can."""
+        if not self.obstacle and exercise.server and os.environ.get(DSN_VARIABLE):
+            return f"{exercise.short} needs the server in {DSN_VARIABLE}"
+        return self.obstacle
 
     @contextmanager
     def _open_thread_pool(self, at_once: int) -> Iterator[ThreadPoolExecutor]:
@@ -213,16 +214,12 @@ class WorkerPool:
 
     def _start_process(self, request: bytes, exercise: Exercise, scratch: Path) -> subprocess.Popen[bytes]:
         """Start a grader process with the request on its standard input, unless the pool was stopped."""
-        temporary = dict.fromkeys(("TMPDIR", "TEMP", "TMP"), str(scratch))
-        environment = {
-            **os.environ,
-            **NO_COLORS,
-            "PYTHONPATH": str(PACKAGE_ROOT),
-            "PYTHONUTF8": "1",
-            **temporary,
-        }
         command: Sequence[str] = COMMAND
-        if self.can_isolate(exercise):
+        if self.describe_obstacle(exercise):
+            needed = (*STARTUP_VARIABLES, DSN_VARIABLE) if exercise.server else STARTUP_VARIABLES
+            environment = isolation.build_environment(str(scratch))
+            environment |= {name: os.environ[name] for name in needed if name in os.environ}
+        else:
             command = isolation.build_isolated_command(COMMAND, scratch, exercise.folder)
             environment = {}  # the isolated command sets its own variables
 
