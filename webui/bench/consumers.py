@@ -10,7 +10,6 @@ here a `Consumer`, and in each round calls its `submit` and then its `drain_queu
 
 import os
 import subprocess
-import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from functools import cache, partial
@@ -19,6 +18,7 @@ from socket import create_connection, create_server
 from typing import Any, NamedTuple, TextIO
 
 from jobqueue import open_queue
+from jobqueue.installation import module_command
 from webui.bench.race import Contestant, QueueAdapter
 
 _GATE = ""
@@ -122,7 +122,7 @@ def _start_consumer(
     with create_server(("127.0.0.1", 0)) as server, open(f"{file}.log", "wb") as log:  # noqa: PTH123
         server.settimeout(_START_SECONDS)
         env = os.environ | {_PORT: str(server.getsockname()[1]), _FILE: file}
-        with subprocess.Popen([sys.executable, "-m", *arguments], env=env, stdout=log, stderr=log) as process:  # noqa: S603
+        with subprocess.Popen(module_command(*arguments), env=env, stdout=log, stderr=log) as process:  # noqa: S603
             try:
                 connection, _ = server.accept()
                 with connection, connection.makefile("rw", encoding="utf-8") as channel:

@@ -22,6 +22,7 @@ from packaging.version import Version
 from tornado.web import authenticated
 
 from webui.jupyter import proxy
+from webui.jupyter.kernels import LessonKernelSpec
 from webui.jupyter.lab_settings import EXTENSIONS, prepend_to_search_path
 
 _MIN_PROXY_VERSION = Version("4.6")
@@ -114,6 +115,7 @@ def _load_jupyter_server_extension(server: ServerApp) -> None:
 
     Jupyter calls a function of this name.
     """
+    server.kernel_spec_manager.kernel_spec_class = LessonKernelSpec  # type: ignore[union-attr]
     if not os.environ.pop(proxy.ROOT_VARIABLE, ""):
         return
     key = secrets.token_urlsafe(32)
