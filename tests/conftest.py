@@ -164,5 +164,5 @@ def quick_lessons(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
         if "webui.app" in sys.modules:  # the tests of the core don't import Flask
             folder = tmp_path_factory.mktemp("data")
             patch.setattr("webui.app.read_cached_outputs", lambda _: {})
-            patch.setattr("webui.reading.outputs.get_user_data_folder", lambda *_: folder)
+            patch.setattr("webui.reading.outputs.prepare_user_data_folder", lambda: folder)
         yield

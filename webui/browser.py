@@ -10,7 +10,7 @@ from html import escape
 from pathlib import Path
 from threading import Thread
 
-from exercises.system.files import remove
+from exercises.system.files import make_private_folder, remove
 
 
 def has_screen(platform: str, environment: Mapping[str, str]) -> bool:
@@ -48,7 +48,7 @@ def open_secret_address(address: str, folder: Path) -> Iterator[None]:
     The file is in `folder` until the end of the block. A browser in a sandbox may not see the temporary folder.
     """
     try:
-        folder.mkdir(parents=True, exist_ok=True)
+        make_private_folder(folder)
         handle, name = tempfile.mkstemp(prefix=".open-", suffix=".html", dir=folder)
     except OSError:
         handle, name = tempfile.mkstemp(prefix=".open-", suffix=".html")

@@ -17,7 +17,7 @@ from pathlib import Path
 from urllib.parse import quote, urlsplit
 
 from exercises.system.files import remove
-from webui.user_folder import get_user_data_folder
+from webui.user_folder import prepare_user_data_folder
 
 if sys.platform != "win32":
     import fcntl
@@ -31,7 +31,7 @@ def _get_boards_folder() -> Path:
     # A lab's machines can share home folders, and each has its own 127.0.0.1.
     # A Mac's host name doesn't identify it, because it can change with the Wi-Fi network.
     machine = "this-mac" if sys.platform == "darwin" else quote(socket.gethostname(), safe="")
-    return get_user_data_folder(sys.platform, os.environ, Path.home()) / "boards" / f"on-{machine}"
+    return prepare_user_data_folder() / "boards" / f"on-{machine}"
 
 
 @contextmanager

@@ -15,6 +15,7 @@ from typing import TypeVar
 
 USUAL_MODE = 0o666  # of a new file, before the umask
 PRIVATE_MODE = 0o600
+PRIVATE_FOLDER_MODE = 0o700
 RETRIES = 100
 RETRY_SECONDS = 0.02
 
@@ -61,10 +62,17 @@ def remove(path: Path) -> None:
     retry_while_in_use(path, lambda file: file.unlink(missing_ok=True))
 
 
+def make_private_folder(folder: Path) -> None:
+    """Create a folder and its missing parents, for this user only. An existing folder keeps its mode."""
+    if folder.parent != folder and not folder.parent.exists():  # `parents=True` would ignore the mode
+        make_private_folder(folder.parent)
+    folder.mkdir(PRIVATE_FOLDER_MODE, exist_ok=True)
+
+
 def write_whole(
     path: Path, content: str | bytes, *, before_replacing: Callable[[], object] = lambda: None
 ) -> None:
-    """Write a file atomically, and create its folder if needed.
+    """Write a file atomically, and create a private folder for it if needed.
 
     Text is encoded as UTF-8. Several processes can write at the same time.
 
@@ -72,7 +80,7 @@ def write_whole(
     is safely written, and can back up the old file. It's called again if another program changes the file
     while this one waits for it. The new file has the old one's permissions.
     """
-    path.parent.mkdir(parents=True, exist_ok=True)
+    make_private_folder(path.parent)
     temporary = path.with_name(f"{path.name}.{secrets.token_hex(4)}.new")
     encoded = content.encode() if isinstance(content, str) else content
     mode = find_file_mode(path)

@@ -45,7 +45,6 @@ def copy(*, name: str, folder: Path | None, replace: bool) -> None:
             f"Nothing copied: {names} would be overwritten. Choose another folder, or use --replace."
         )
 
-    target.mkdir(parents=True, exist_ok=True)
     for path, text in contents.items():
         note = ""
         if path in conflicts:

@@ -18,6 +18,7 @@ from exercises.system.files import (
     USUAL_MODE,
     create_if_missing,
     find_file_mode,
+    make_private_folder,
     read_bytes_with_retry,
     remove,
     write_whole,
@@ -81,7 +82,7 @@ def copy_lessons(folder: Path, on_move: Callable[[Path], object] = lambda _: Non
     """
     if (folder / LESSON_PACKAGE).exists():
         return
-    folder.mkdir(parents=True, exist_ok=True)
+    make_private_folder(folder)
     _write_lesson_import_shim(folder)
     hashes_when_copied = _read_hashes(folder / HASHES_FILE)
     originals = {original.name: original for original in list_original_lessons(NOTEBOOKS)}
@@ -92,7 +93,7 @@ def copy_lessons(folder: Path, on_move: Callable[[Path], object] = lambda _: Non
 
     for name, original in originals.items():
         if not (folder / name).exists():
-            create_if_missing(folder / name, _add_glossary_tooltips(original))
+            create_if_missing(folder / name, _add_glossary_tooltips(original), PRIVATE_MODE)
     hashes = {name: _hash_file(original) for name, original in originals.items()}
     write_whole(folder / HASHES_FILE, json.dumps(hashes))
 
@@ -126,7 +127,7 @@ def _move_aside(copy: Path) -> Path:
     earlier = copy.parent / "earlier"
     if earlier.is_file():
         raise FileExistsError(f"{earlier} is a file of your own; rename it")
-    earlier.mkdir(exist_ok=True)
+    make_private_folder(earlier)
 
     # Not a rename, which would overwrite a file of that name, and would break a relative link.
     content = read_bytes_with_retry(copy)

@@ -7,7 +7,6 @@ so a changed kit runs the lesson again.
 import json
 import os
 import subprocess
-import sys
 import tempfile
 from contextlib import suppress
 from functools import cache
@@ -20,7 +19,7 @@ from exercises.system.files import write_whole
 from jobqueue.installation import NO_COLORS, PLAIN_COMMANDS, install_command, module_command
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.proxy import ADDRESS_VARIABLE
-from webui.user_folder import get_user_data_folder
+from webui.user_folder import prepare_user_data_folder
 
 Outputs = dict[str, list[Any]]
 """Maps each code cell's id to its outputs, as `notebooks/lesson/runner.py` writes them."""
@@ -105,11 +104,7 @@ def read_cached_outputs(name: str) -> Outputs | None:
 
 
 def _get_cache_path(name: str) -> Path:
-    return (
-        get_user_data_folder(sys.platform, os.environ, Path.home())
-        / "lesson-outputs"
-        / f"{name}-{_hash_kit_sources()}.json"
-    )
+    return prepare_user_data_folder() / "lesson-outputs" / f"{name}-{_hash_kit_sources()}.json"
 
 
 @cache

@@ -13,7 +13,7 @@ from exercises.grader.progress.exercise_progress import MAX_HINT_COUNTS, Exercis
 from exercises.grader.progress.mission_wins import record_win
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
-from exercises.system.files import create_if_missing
+from exercises.system.files import PRIVATE_MODE, create_if_missing
 from jobqueue.installation import jobkit
 
 MAX_EXERCISES = 1_000
@@ -38,7 +38,7 @@ def export_progress(progress: Progress, to: Path) -> None:
     progress.require_readable()
     if not progress.exercises and not progress.missions and progress.course == Standing():
         raise ExerciseError(f"There is no progress to export yet. Begin with: {jobkit()} start ex01")
-    if not create_if_missing(to, json.dumps(progress.to_json_values(), indent=2) + "\n"):
+    if not create_if_missing(to, json.dumps(progress.to_json_values(), indent=2) + "\n", PRIVATE_MODE):
         raise ExerciseError(f"{to} already exists. Choose another name.")
 
 

@@ -22,7 +22,7 @@ from exercises.grader.classroom.formats.junit import format_junit_xml
 from exercises.grader.classroom.formats.page import page, render_class_page
 from exercises.grader.classroom.formats.table import build_workbook, table
 from exercises.grader.classroom.grading.record import VERSION, Course, Record
-from exercises.system.files import read_bytes_with_retry, write_whole
+from exercises.system.files import make_private_folder, read_bytes_with_retry, write_whole
 
 GRADES_JSON = "grades.json"  # it also marks a folder as one that an earlier run wrote
 RESERVED = re.compile(r"(?i)(con|prn|aux|nul|com\d|lpt\d)(\..*)?")  # device names on Windows
@@ -55,7 +55,7 @@ class ResultsFolder:
             ExerciseError: The folder holds files that no earlier run wrote, or the grades for other tasks.
             OSError: The folder can't be created or written to.
         """
-        self.folder.mkdir(parents=True, exist_ok=True)
+        make_private_folder(self.folder)
         if any(self.folder.iterdir()) and not (self.folder / GRADES_JSON).is_file():
             raise ExerciseError(
                 f"{self.folder} already contains other files. Choose an empty or new folder with --out."
