@@ -41,6 +41,7 @@ class Workbench:
         part_one: For part two, the queue to copy. None for any other exercise.
         task_in_view: The task whose checks run first: the task of the latest request, or 0 for none.
         editing: A lock that is held while an editor's request is handled.
+        lost_save: The backup of a save that another editor has overwritten, until the learner's next action.
     """
 
     def __init__(self, exercise: Exercise, folder: Path, start: WorkLauncher = start_in_thread) -> None:
@@ -57,6 +58,7 @@ class Workbench:
         self.task_in_view = 0
         self.plays = FreePlaySessions()
         self.editing = threading.Lock()
+        self.lost_save: Path | None = None
         self._start = start
         self._latest: dict[bool, Revision] = {}  # by `in_cell`, which changes the line numbers
         self._lock = threading.Lock()
@@ -66,8 +68,10 @@ class Workbench:
     # -- the answer ---------------------------------------------------------------------------------------
 
     def open_answer(self) -> OpenAnswer:
-        """Read the answer file, and return it for showing or editing."""
-        return OpenAnswer(self.exercise, self.file)
+        """Read the answer file, and return it for showing or editing. Back up any save that it has lost."""
+        answer = OpenAnswer(self.exercise, self.file)
+        self.lost_save = answer.back_up_lost_save() or self.lost_save
+        return answer
 
     def is_unstarted(self) -> bool:
         """Return whether the learner has no answer, and no earlier passing version to restore."""

@@ -35,6 +35,8 @@ def handle_editor_request(bench: Workbench, action: str, body: object) -> Reply:
     try:
         with bench.editing:
             _require_same_file(bench, fields)
+            if action != "open":
+                bench.lost_save = None
             was_unbegun = bench.is_unstarted()
             answer = ACTIONS[action](bench, fields)
             if was_unbegun and not bench.is_unstarted():
@@ -69,11 +71,19 @@ def _serialize_answer(bench: Workbench, answer: OpenAnswer) -> dict[str, Any]:
         {"name": text.name, "title": text.title, "seconds": text.path.lstat().st_mtime}
         for text in answer.list_earlier_texts()
     ]
+    notice = ""
+    for text in answer.list_earlier_texts():
+        if text.path == bench.lost_save:
+            notice = (
+                "Another editor saved an older text over your code. "
+                f"To restore your code, press Go back and choose {text.title}."
+            )
     return {
         "path": bench.file.absolute_path,
         "text": answer.text,
         "version": answer.version,
         "earlier": earlier,
+        "notice": notice,
     }
 
 
