@@ -16,6 +16,8 @@ from typing import TypeVar
 USUAL_MODE = 0o666  # of a new file, before the umask
 PRIVATE_MODE = 0o600
 PRIVATE_FOLDER_MODE = 0o700
+SHORT_FOLDER = None if sys.platform == "win32" else "/tmp"  # noqa: S108
+"""Where to make a temporary folder for Unix sockets, whose paths have about 100 characters at most."""
 RETRIES = 100
 RETRY_SECONDS = 0.02
 

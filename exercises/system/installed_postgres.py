@@ -17,7 +17,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
-SHORT_FOLDER = "/tmp"  # noqa: S108  the path of a socket has about 100 characters at most
+from exercises.system.files import SHORT_FOLDER
+
 MAX_SOCKET_FOLDER_BYTES = 90
 MIN_VERSION = 15  # of PostgreSQL, that the kit is tested with
 SERVER_USER = "postgres"  # the user that Debian's package makes; root starts the server as this one

@@ -19,9 +19,9 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Protocol
 
+from exercises.system.files import SHORT_FOLDER
 from exercises.system.installed_postgres import (
     CONNECT_SECONDS,
-    SHORT_FOLDER,
     InstalledServer,
     can_hold_socket,
     can_server_access_folder,
@@ -167,7 +167,7 @@ def start_temporary_server() -> Server:
     Raises:
         NoServerError: None is installed, or it did not start.
     """
-    folder = tempfile.mkdtemp(prefix="jk-pg-", dir=None if sys.platform == "win32" else SHORT_FOLDER)
+    folder = tempfile.mkdtemp(prefix="jk-pg-", dir=SHORT_FOLDER)
     try:
         server = build_server(Path(folder))
     except NoServerError:

@@ -14,6 +14,7 @@ import nbformat
 import pytest
 from playwright.sync_api import expect
 
+from exercises.system.files import SHORT_FOLDER
 from tests.children import Child
 from tests.jupyter_servers import TOKEN, running_jupyter
 from tests.patience import PATIENCE, until
@@ -41,10 +42,11 @@ def ipc_settings() -> Iterator[Path]:
 def running_lab(board_url, lessons, work):
     """Run the JupyterLab of `jobkit lab` on a port of its own, and yield its links."""
     (port,) = free_ports(1)
-    with ipc_settings() as scratch, pytest.MonkeyPatch.context() as patch:
-        patch.setenv("JUPYTER_CONFIG_PATH", str(scratch))
-        with jobkit_lab.jupyter(board_url, lessons, work, scratch, int(port)) as links:
-            yield links
+    with (
+        TemporaryDirectory(dir=SHORT_FOLDER, ignore_cleanup_errors=True) as scratch,
+        jobkit_lab.jupyter(board_url, lessons, work, Path(scratch), int(port)) as links,
+    ):
+        yield links
 
 
 @pytest.fixture(scope="module")
@@ -78,10 +80,7 @@ def lab_in_a_terminal(folder):
     ours, theirs = os.openpty()
     command = [sys.executable, "-m", "webui.cli", "lab", "--jupyter-port", *free_ports(1)]
     with (
-        ipc_settings() as settings,
-        Child(
-            command, cwd=folder, env=environment | {"JUPYTER_CONFIG_PATH": str(settings)}, stdout=theirs
-        ) as process,
+        Child(command, cwd=folder, env=environment, stdout=theirs) as process,
         os.fdopen(ours) as terminal,
     ):
         os.close(theirs)

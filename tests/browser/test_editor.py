@@ -5,12 +5,16 @@ from playwright.sync_api import expect
 
 from exercises.grader.progress.progress_file import Progress
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
-from tests.browser.lab import choose_plain_jupyterlab, exposed_jupyterlab, wait_for_kernel  # noqa: F401 - a fixture
+from tests.browser.lab import (
+    choose_plain_jupyterlab,
+    exposed_jupyterlab,  # noqa: F401 - a fixture
+    running_lab,
+    wait_for_kernel,
+)
 from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import STARTER, after_task
 from tests.patience import PATIENCE, until
 from tests.worker.boards import own_data
-from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.proxy import build_jupyter_lesson_url
 from webui.running_boards import with_key
@@ -429,7 +433,7 @@ def test_with_plain_jupyterlab_the_path_uses_two_tabs_and_keeps_unsaved_text(tab
     choose_plain_jupyterlab(tab.context)
     lessons = tmp_path / "answers/lessons"
     copy_lessons(lessons)
-    with lab.jupyter(board, lessons, tmp_path, tmp_path) as links:
+    with running_lab(board, lessons, tmp_path) as links:
         start = tab.get_by_role("link", name="Start the course")
         tab.goto(board)
         assert start.get_attribute("href") == "/lessons/00_start_here"  # this browser isn't signed in yet

@@ -60,6 +60,7 @@ def test_the_lab_keeps_jupyters_address_and_the_key_to_the_learner(new_context, 
         cells = [
             "import lesson; lesson.board('life_of_a_job')",
             "from jobqueue import *; lesson.board(JobQueue())",
+            "import ipykernel; print('over', ipykernel.get_connection_info(unpack=True)['transport'])",
         ]
         notebook = {
             "nbformat": 4,
@@ -79,6 +80,7 @@ def test_the_lab_keeps_jupyters_address_and_the_key_to_the_learner(new_context, 
         expect(story).to_have_attribute("data-folder", urlsplit(board).path.removesuffix("/"))
         expect(page.locator(".jobkit-own[data-state=live]")).to_have_count(1)
         page.evaluate("jupyterapp.commands.execute('docmanager:save')")
+        assert "over ipc" in file.read_text(), "no other user can subscribe to the kernel's output"
         assert "<iframe" in file.read_text()
         assert "secret-" not in file.read_text()
 

@@ -77,7 +77,9 @@ def write_settings(folder: Path, work: Path, board_url: str = "", lessons_path: 
         "ServerApp": {
             "terminado_settings": {"shell_command": shell},
             "extra_static_paths": [str(_STATIC_FILES), str(LAB_EXTENSIONS)],
-        }
+        },
+        # Any user can subscribe to a kernel's port, and read each cell that runs. Its socket files are private.
+        "KernelManager": {"transport": "tcp" if sys.platform == "win32" else "ipc"},
     }
     (folder / "jupyter_server_config.json").write_text(json.dumps(server), encoding="utf-8")
     return {

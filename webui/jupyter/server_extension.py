@@ -25,6 +25,7 @@ from jupyter_server.serverapp import ServerApp
 from packaging.version import Version
 from tornado.web import authenticated
 
+from exercises.system.files import SHORT_FOLDER
 from webui.jupyter import proxy
 from webui.jupyter.kernels import LessonKernelSpec
 from webui.jupyter.lab_settings import EXTENSIONS, prepend_to_search_path
@@ -133,7 +134,7 @@ def _link_jupyter_server_extension(server: ServerApp) -> None:
         message = "jobkit's editor is off: it needs jupyter-server-proxy %s or newer, and found %s."
         server.log.warning(message, _MIN_PROXY_VERSION, proxy_extension.version)
         return
-    os.environ[proxy.SOCKETS_VARIABLE] = tempfile.mkdtemp(prefix="jobkit-")
+    os.environ[proxy.SOCKETS_VARIABLE] = tempfile.mkdtemp(prefix="jobkit-", dir=SHORT_FOLDER)
     atexit.register(shutil.rmtree, os.environ[proxy.SOCKETS_VARIABLE], ignore_errors=True)
     if proxy.ADDRESS_VARIABLE in os.environ:  # there is a board already, as under `jobkit lab`
         return
