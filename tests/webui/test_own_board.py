@@ -163,6 +163,27 @@ def test_the_picture_agrees_with_the_queue_under_random_calls_and_clicks(noteboo
         assert set(page.jobs_at("lease")) == {job.id for job in queue.list_jobs(status="RUNNING")}
 
 
+@pytest.mark.parametrize("keep_finished", [None, 0])
+@pytest.mark.parametrize("seed", range(2))
+def test_the_counts_include_cancelled_and_deleted_jobs(notebook, clock, keep_finished, seed):
+    chance = random.Random(seed)  # noqa: S311
+    log = EventLog()
+    leases = []
+    queue = JobQueue(clock, RetryPolicy(1), log=log, keep_finished=keep_finished)
+    page = Page(notebook, queue, workers=1)
+    for step in range(100):
+        random_call(chance, queue, clock, leases)
+        if step % 25 == 0:
+            queue.cancel(queue.submit("mail"))
+            queue.prune(keep=0, dead=True)
+        page.press(chance.choice(["step", "freeze A", "wake A"]))
+
+        counts = {word: int(count) for word, count in re.findall(r'data-count="(\w+)">(\d+)', page.html)}
+        kinds = [event.kind for event in log.events]
+        assert sum(counts.values()) == kinds.count("submitted")
+        assert (counts["done"], counts["cancelled"]) == (kinds.count("completed"), kinds.count("cancelled"))
+
+
 def test_a_job_that_fell_due_unnoticed_stands_in_line_by_its_priority(notebook, queue, clock):
     page = Page(notebook, queue)
     queue.submit("mail")
