@@ -83,6 +83,18 @@ def test_in_a_low_window_the_caption_covers_nothing(page, site, size):
     assert page.evaluate(FAULTS) == []
 
 
+@pytest.mark.parametrize("moves", ["crash A, 1", "next outage, bank off, 3"])
+def test_on_a_phone_a_trials_drawer_covers_nothing(page, site, moves):
+    page.set_viewport_size({"width": 390, "height": 664})
+    open_after(page, site, moves)
+    scene = page.locator("#scene").bounding_box()
+    assert page.locator("#drawer").bounding_box()["y"] >= scene["y"] + scene["height"] - 1
+    expect(page.locator("[data-count=pending]")).to_be_visible()
+
+    page.locator('.at-line[data-i="0"] button').click()
+    expect(page.locator("#drawer")).to_be_in_viewport(ratio=0.99)
+
+
 def test_a_click_on_the_job_in_a_workers_hand_follows_it(page, site):
     open_after(page, site, "pause")
     page.locator("#worker-A .hand .chip").click()
