@@ -576,7 +576,7 @@ def contradictions(visitor):
         drawn = calls[2].count("✕") + sum(map(int, re.findall(r"\+(\d+)", calls[2])))
         if drawn != int(calls[1]):
             found.append(f"{drawn} crosses for {calls[1]} calls")
-    for job_id, state in re.findall(r'"Follow \w+ (J\d+), (\w+)', html):
+    for job_id, state in re.findall(r'"Follow \w+ [^",]*?(J\d+)[^",]*, (\w+)', html):
         if visitor.world.queue.view(job_id).status.lower() != state.replace("done", "succeeded"):
             found.append(f"{job_id} isn't {state}")
     if len(re.findall(r"chip at-lease", html)) != visitor.counts["running"]:

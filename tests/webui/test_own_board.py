@@ -330,7 +330,8 @@ def test_a_tile_and_its_drawer_show_tenant_and_priority(notebook, queue):
     queue.submit("mail")
     page = Page(notebook, queue)
     assert "J1 photo for <bakery> at priority -2" in page.press("show J1")
-    assert "<small>&lt;bakery&gt;</small><small>-2</small>" in page.html
+    assert re.search(r"<small>&lt;bakery&gt;</small>\s*<small>-2</small>", page.html)
+    assert "Follow photo &lt;bakery&gt; -2 J1, pending" in page.html
     assert page.html.count('class="tags"') == 1
 
 
