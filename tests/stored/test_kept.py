@@ -62,13 +62,13 @@ def test_a_link_and_a_file_open_the_board_that_was_saved(release, story):
     file = {"file": (BytesIO(saved["file"].encode()), "story.json")}
     by_file = client.post("/boards", data=file, follow_redirects=True)
     assert (by_link.status_code, by_file.status_code) == (200, 200)
-    tests = [
-        client.get(f"{one.request.path}/test.py", query_string=one.request.args) for one in (by_link, by_file)
-    ]
+    moment = by_file.request.args  # a file opens after its last change
+    tests = [client.get(f"{one.request.path}/test.py", query_string=moment) for one in (by_link, by_file)]
     assert tests[0].text == tests[1].text
     run_saved(tests[0].text)
-    download = client.get(f"{by_link.request.path}/story.json")
-    assert download.json == json.loads(saved["file"])
+    content = json.loads(saved["file"])
+    saved_at = content["recipes"][0].get("at", 0)
+    assert client.get(f"{by_link.request.path}/story.json?at={saved_at}").json == content
 
 
 @pytest.fixture(params=RELEASES)

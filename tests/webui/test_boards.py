@@ -262,14 +262,26 @@ def test_a_damaged_address_is_a_friendly_page(app: Flask, code: str) -> None:
         assert "does not open a simulation" in words(answer.text)
 
 
-def test_a_file_opens_the_board_that_was_saved(app: Flask) -> None:
-    """With all that was done in it."""
+def save_and_reopen(client: BoardClient) -> Board:
+    links = Parsed(client.page("/drawers/share")).all("a")
+    (address,) = [link["href"] for link in links if "story.json" in link["href"]]
+    file = (BytesIO(client.client.get(address).data), "zombie.json")
+    opened = client.client.post("/boards", data={"file": file}, follow_redirects=True).request
+    assert opened.path == client.base
+    return Board.from_code(client.board.code, opened.args)
+
+
+def test_a_file_opens_at_the_moment_at_which_it_was_saved(app: Flask) -> None:
+    client = BoardClient(app, "zombie", 8)
+    assert save_and_reopen(client).at == client.at > 0
+
+
+def test_a_file_that_was_saved_before_its_last_change_opens_after_that_change(app: Flask) -> None:
     client = BoardClient(app, "zombie", 4)
-    client.do("crash", target="B")
-    saved = client.client.get(f"{client.base}/story.json").data
-    answer = client.client.post("/boards", data={"file": (BytesIO(saved), "zombie.json")})
-    assert answer.status_code == 303
-    assert answer.headers["Location"].startswith(client.base)
+    changed = client.do("crash", target="B")
+    client.position = 0
+    client.at = 0
+    assert save_and_reopen(client).recipe_so_far == changed.recipe_so_far
 
 
 @pytest.mark.parametrize(

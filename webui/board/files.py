@@ -13,7 +13,6 @@ from jobqueue.simulation.saved_runs.link import (
     MAX_CODE_CHARS,
     MAX_FILE_BYTES,
     BadLinkError,
-    decode,
     encode,
     from_file,
     to_file,
@@ -37,8 +36,9 @@ def save_as_test(code: str) -> Response:
 
 @board_files.get("/b/<code>/story.json")
 def save_as_file(code: str) -> Response:
-    """Download a simulation, with all its forks, as a JSON file."""
-    recipes = decode(code)
+    """Download a simulation, with all its forks and the displayed step, as a JSON file."""
+    board = Board.from_code(code, request.args)
+    recipes = (board.recipe_so_far, *board.recipes[1:])
     return _build_download_response(to_file(recipes), f"{recipes[0].name}.json", "application/json")
 
 
@@ -100,7 +100,7 @@ def open_form() -> str:
 
 @board_files.post("/boards")
 def open_file() -> Response | BaseResponse:
-    """Read an uploaded simulation file, and redirect to its URL."""
+    """Read an uploaded file, and redirect to its saved step, or to its last change if that is later."""
     request.max_content_length = MAX_FILE_BYTES + 10_000  # the file, and room for the form's own headers
     upload = request.files.get("file")
     if upload is None or not upload.filename:
@@ -109,7 +109,10 @@ def open_file() -> Response | BaseResponse:
         recipes = from_file(upload.stream.read(MAX_FILE_BYTES + 1))  # the extra byte reveals an oversized file
     if len(encode(recipes)) > MAX_CODE_CHARS:
         raise BadLinkError("The file has more changes than a simulation can hold.")
-    return redirect(build_board_url(Board.from_query(recipes, {})), 303)
+
+    played, *forks = recipes
+    opens_at = max([played.at, *(intervention.at for intervention in played.interventions)])
+    return redirect(build_board_url(Board.from_query((played.at_instant(opens_at), *forks), {})), 303)
 
 
 def handle_bad_link(error: BadLinkError) -> Response:
