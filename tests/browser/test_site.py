@@ -132,6 +132,9 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     for question in ("Attempts per job type", "Cancel a running job", "Limit concurrency"):
         page.get_by_role("combobox").fill(question.lower())
         expect(page.get_by_role("option").first).to_contain_text(question)
+    page.get_by_role("combobox").fill("RedriveRow")  # only the method's signature has this word
+    method = page.get_by_role("option").filter(has_text="JobQueue.redrive_many")
+    expect(method.locator("small")).to_contain_text("Redrive the given jobs")
     page.get_by_role("combobox").fill("--max-backoff")
     flag = page.get_by_role("listbox").get_by_text("--max-backoff", exact=True).first
     expect(flag).to_have_css("white-space", "nowrap")

@@ -32,18 +32,22 @@ def test_a_page_needs_only_a_row_in_the_contents(client, monkeypatch, tmp_path):
     (tmp_path / "README.md").write_text("# Kit\n")
     (tmp_path / "docs/README.md").write_text(f"# The manual\n\n{rows}\n")
     (tmp_path / "docs/one.md").write_text("# Page one\n")
-    (tmp_path / "docs/terms.md").write_text("# All terms\n\n## A `lease`\n\nIt *expires*.\n")
+    (tmp_path / "docs/terms.md").write_text(
+        "# All terms\n\n## A `lease`\n\nIt *expires*.\n\n```\nrenew()\n```\n"
+    )
     monkeypatch.setattr("webui.reading.manual.manual_folder", lambda: tmp_path)
     assert "Learn One Terms README Page one Next: Terms → each word" in words(client.get("/manual").text)
     assert "On this page A lease" in words(client.get("/manual/docs/terms").text)
     found = {"page": "Terms", "heading": "A lease", "text": "It expires.", "href": "/manual/docs/terms#a-lease"}
-    assert found in client.get("/manual/search.json").json
+    assert found | {"code": "renew()\n"} in client.get("/manual/search.json").json
 
 
 def test_the_search_covers_the_manual_lessons_stories_and_exercises(client):
     passages = client.get("/manual/search.json").json
     assert {one["href"].split("/")[1] for one in passages} == {"manual", "lessons", "scenarios", "exercises"}
-    texts = [one["text"] for one in passages if "CONTRIBUTING" not in one["href"]]  # which explains these tags
+    texts = [
+        one["text"] + one["code"] for one in passages if "CONTRIBUTING" not in one["href"]
+    ]  # which explains these tags
     assert [text for text in texts if re.search("<details>|stateDiagram|<span", text)] == []
 
 

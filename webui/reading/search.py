@@ -28,12 +28,13 @@ _TAG = re.compile(r"</?(?:details|summary|small|sup)>")
 class Passage(TypedDict):
     """A piece of text that the search can find.
 
-    `heading` is empty for the start of a page.
+    `heading` is empty for the start of a page. The search finds words in `code` too, but quotes only `text`.
     """
 
     page: str
     heading: str
     text: str
+    code: str
     href: str
 
 
@@ -49,7 +50,7 @@ def list_search_passages(manual: Iterable[tuple[Entry, str]]) -> Iterator[Passag
     for name, story in SCENARIOS.items():
         href = url_for("pages.scenario", name=name)
         yield Passage(
-            page=f"Story: {story.title}", heading="", text=f"{story.story} {story.question}", href=href
+            page=f"Story: {story.title}", heading="", text=f"{story.story} {story.question}", code="", href=href
         )
     for folder in folders():
         yield from _list_exercise_passages(folder)
@@ -58,7 +59,8 @@ def list_search_passages(manual: Iterable[tuple[Entry, str]]) -> Iterator[Passag
 def _list_manual_passages(entry: Entry, markdown: str) -> Iterator[Passage]:
     for section in sections(markdown):
         href = url_for("manual.page", name=entry.name, _anchor=section.anchor or None)
-        yield Passage(page=entry.title, heading=section.heading, text=section.text or entry.about, href=href)
+        text = section.text or entry.about
+        yield Passage(page=entry.title, heading=section.heading, text=text, code=section.code, href=href)
 
 
 def _list_exercise_passages(folder: Path) -> Iterator[Passage]:
@@ -66,7 +68,9 @@ def _list_exercise_passages(folder: Path) -> Iterator[Passage]:
     title, task = split_title((folder / "task.md").read_text(encoding="utf-8-sig"))
     for section in sections(task):
         href = url_for("texts.exercise", name=short_name, _anchor=section.anchor or None)
-        yield Passage(page=f"Exercise {title}", heading=section.heading, text=section.text, href=href)
+        yield Passage(
+            page=f"Exercise {title}", heading=section.heading, text=section.text, code=section.code, href=href
+        )
 
 
 def _list_lesson_passages(idea: Idea) -> Iterator[Passage]:
@@ -91,5 +95,5 @@ def _list_lesson_passages(idea: Idea) -> Iterator[Passage]:
             href = url_for("texts.lesson", name=idea.lesson, _anchor=f"at-{cell['id']}")
         for section in sections(text):
             heading = section.heading or heading  # a cell without a heading goes on with the one above it
-            if section.text:
-                yield Passage(page=page, heading=heading, text=section.text, href=href)
+            if section.text or section.code:
+                yield Passage(page=page, heading=heading, text=section.text, code=section.code, href=href)

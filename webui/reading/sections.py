@@ -25,13 +25,14 @@ _NEGATION = re.compile(r"\bnot\b|n't", re.IGNORECASE)
 class Section(NamedTuple):
     """A heading, and the plain text up to the next heading.
 
-    The text before the first heading has level 0.
+    The text before the first heading has level 0. Listings are in `code`, and not in `text`.
     """
 
     level: int
     anchor: str
     heading: str
     text: str
+    code: str
 
 
 @lru_cache(maxsize=128)
@@ -39,7 +40,7 @@ def sections(text: str) -> tuple[Section, ...]:
     r"""Split Markdown into sections at its headings, each with the anchor that `render_markdown` gives it.
 
     >>> sections("Read on.\n\n## The `poll`\n\nIt **leases** a job.")[1]
-    Section(level=2, anchor='the-poll', heading='The poll', text='It leases a job.')
+    Section(level=2, anchor='the-poll', heading='The poll', text='It leases a job.', code='')
 
     A table cell repeats its column's title if that is negative, since a search result shows the row alone.
 
@@ -51,14 +52,19 @@ def sections(text: str) -> tuple[Section, ...]:
     add_heading_ids(tokens)
     boundaries = [index for index, token in enumerate(tokens) if token.type == "heading_open"] + [len(tokens)]
 
-    result = [Section(level=0, anchor="", heading="", text=_join_plain_text(tokens[: boundaries[0]]))]
+    start_of_page = tokens[: boundaries[0]]
+    result = [Section(0, "", "", _join_plain_text(start_of_page), _join_listings(start_of_page))]
     for start, end in pairwise(boundaries):
         opening, heading, *body = tokens[start:end]
         level = int(opening.tag.removeprefix("h"))
-        result.append(
-            Section(level, str(opening.attrs["id"]), _extract_inline_text(heading), _join_plain_text(body))
-        )
+        anchor = str(opening.attrs["id"])
+        title = _extract_inline_text(heading)
+        result.append(Section(level, anchor, title, _join_plain_text(body), _join_listings(body)))
     return tuple(result)
+
+
+def _join_listings(tokens: Sequence[Token]) -> str:
+    return "".join(token.content for token in tokens if token.tag == "code" and token.info != "mermaid")
 
 
 def _join_plain_text(tokens: Sequence[Token]) -> str:
@@ -67,7 +73,7 @@ def _join_plain_text(tokens: Sequence[Token]) -> str:
 
 
 def _extract_token_texts(tokens: Sequence[Token]) -> Iterator[str]:
-    """Yield the plain text of each token, except for Mermaid diagrams."""
+    """Yield the plain text of each token. A listing has none."""
     column_titles: list[str] = []  # of the current table
     column = 0
     previous_type = ""
@@ -84,8 +90,7 @@ def _extract_token_texts(tokens: Sequence[Token]) -> Iterator[str]:
                 text = f"{column_titles[column]}: {text}"
             column += 1
 
-        if token.info != "mermaid":
-            yield (text or token.content) + _TEXT_AFTER.get(token.type, "")  # a listing has only `content`
+        yield text + _TEXT_AFTER.get(token.type, "")
         previous_type = token.type
 
 

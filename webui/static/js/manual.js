@@ -49,8 +49,8 @@ const OUR_TERMS = new Map(Object.entries(OTHER_WORDS).flatMap(([ours, others]) =
 async function load() {
   const [{ default: MiniSearch }, answer] = await Promise.all([import("../vendor/minisearch.js"), fetch(indexAddress)]);
   const index = new MiniSearch({
-    fields: ["page", "heading", "text"],
-    storeFields: ["page", "heading", "text", "href"],
+    fields: ["page", "heading", "text", "code"],
+    storeFields: ["page", "heading", "text", "code", "href"],
     tokenize: wordsOf,
     processTerm: termOf,
     searchOptions: { boost: { heading: 2, page: 1.3 }, processTerm: (word) => [termOf(word), OUR_TERMS.get(termOf(word))].filter(Boolean) },
@@ -60,8 +60,8 @@ async function load() {
 }
 
 /** Return how much a passage counts: more with the query's exact words, and more in the written manual than in lists of names. */
-function weight(query, { href, heading, text }) {
-  const isExact = /[\W_]/.test(query) && `${heading} ${text}`.toLowerCase().includes(query);
+function weight(query, { href, heading, text, code }) {
+  const isExact = /[\W_]/.test(query) && `${heading} ${text} ${code}`.toLowerCase().includes(query);
   return (isExact ? 3 : 1) * (/reference\/|CHANGELOG|CONTRIBUTING|exercises\//.test(href) ? 0.6 : 1);
 }
 
