@@ -312,6 +312,17 @@ def test_the_playground_has_an_end(learner):
 
 
 @pytest.mark.weekly
+def test_the_playgrounds_pinned_board_shows_the_runs_in_a_low_window(learner):
+    learner.open("playground")
+    learner.walk("playground", until_cell="shop")
+    learner.main.click()
+    learner.cell("shop").get_by_role("button", name="Pin beside the cells").click()
+    runs = learner.page.frame_locator(".jobkit-lesson > .jobkit-pinned iframe").locator("#ledger")
+    expect(runs).to_contain_text("Runs of charge()")
+    expect(runs).to_be_in_viewport(ratio=1)
+
+
+@pytest.mark.weekly
 def test_an_answer_waits_for_the_guess_and_the_experiment(learner):
     learner.open("01")
     learner.walk("01", until_cell="taken")
