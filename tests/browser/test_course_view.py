@@ -416,6 +416,7 @@ def test_stop_ends_an_endless_cell_even_after_a_reload(learner):
     expect(learner.main).to_contain_text("■ Stop")
     learner.main.click()
     assert learner.read()["main"] == "▶ Run again"
+    expect(output).to_have_text("looping You stopped this cell. Python's error", use_inner_text=True)
 
     learner.main.click()
     expect(learner.main).to_contain_text("■ Stop")
