@@ -411,8 +411,9 @@ def test_questions_come_back_if_their_output_is_gone(learner, has_left):
 def test_stop_ends_an_endless_cell_even_after_a_reload(learner):
     learner.open("01")
     learner.rewrite("queue", "print('looping', flush=True)\nwhile True: pass")
-    learner.main.dblclick()
-    expect(learner.cell("queue").locator(".jp-OutputArea")).to_contain_text("looping")
+    learner.main.click()
+    output = learner.cell("queue").locator(".jp-OutputArea")
+    expect(output).to_contain_text("looping")
     expect(learner.main).to_contain_text("■ Stop")
     learner.main.click()
     assert learner.read()["main"] == "▶ Run again"
@@ -428,28 +429,46 @@ def test_stop_ends_an_endless_cell_even_after_a_reload(learner):
 
 
 @pytest.mark.weekly
-def test_a_cell_that_runs_by_itself_can_be_stopped_only_after_a_while(learner):
-    """Otherwise a click that was meant for Continue would interrupt it."""
+def test_the_button_turns_into_stop_only_when_a_cell_takes_long(learner):
+    """Otherwise it would flicker, and a second click on Run would stop the cell."""
     learner.open("02")
-    learner.walk("02", until_cell="a-polls")  # a guess follows
-    learner.page.evaluate(
-        """() => {
-          const main = document.querySelector(".jobkit-lesson .jobkit-main");
-          window.states = [];
-          new MutationObserver(() => {
-            const state = `${main.firstChild.textContent}, disabled: ${main.ariaDisabled}`;
-            if (state !== states.at(-1)) states.push(state);
-          }).observe(main, { subtree: true, childList: true, attributes: true });
-        }"""
-    )
+    learner.walk("02", until_cell="a-polls")  # a guess follows, which runs by itself
     hang_next_cell = "get_ipython().events.register('pre_run_cell', lambda _: exec('while True: pass'))"
     learner.rewrite("a-polls", hang_next_cell)
-    learner.page.keyboard.press("Shift+Enter")
-
-    last_states = ["■ Stop, disabled: true", "■ Stop, disabled: false"]
-    until(lambda: learner.page.evaluate("states.slice(-2)") == last_states)
+    millis_until_stop = learner.main.evaluate(
+        """async (main) => {
+          const start = performance.now();
+          main.click();
+          while (!main.textContent.includes("Stop")) await new Promise(requestAnimationFrame);
+          return performance.now() - start;
+        }"""
+    )
+    assert millis_until_stop > 2000
     learner.main.click()
     assert learner.read()["main"] != "■ Stop"
+
+
+@pytest.mark.weekly
+def test_an_added_cell_stays_selected_until_it_runs_without_an_error(learner):
+    def add_cells(cells, by_id):
+        cells.insert(cells.index(by_id["queue"]), nbformat.v4.new_code_cell(id="added"))
+        cells.append(nbformat.v4.new_code_cell(id="last"))
+
+    learner.change_file("01", add_cells)
+    learner.open("01")
+    learner.rewrite("added", "1 / 0")
+    learner.page.keyboard.press("Shift+Enter")
+    expect(learner.status).to_contain_text("This cell ended with an error.")
+    expect(learner.cell("added")).to_have_class(re.compile("jp-mod-active"))
+
+    learner.rewrite("added", "1 / 1")
+    learner.page.keyboard.press("Shift+Enter")
+    expect(learner.cell("queue")).to_have_class(re.compile("jp-mod-active"))
+
+    learner.rewrite("last", "6 * 7")
+    learner.page.keyboard.press("Shift+Enter")
+    new_cell = learner.cell("last").locator("+ .jp-Cell")
+    expect(new_cell.locator(".cm-content")).to_be_focused()
 
 
 @pytest.mark.weekly

@@ -25,9 +25,9 @@ function describeKernel(lesson) {
   const running = cells.all.find(runs.isRunning);
   const isSettingUp = running && cells.role(running) === "setup" && cells.isHelper(running);
   if (!runs.isBusy || isSettingUp) return undefined;
-  // The second click of a double click on Run must not stop the cell.
-  const stop = (click) => click.detail < 2 && lesson.stop();
-  return { status: "A cell is running…", label: "■ Stop", onClick: lesson.canStop ? stop : undefined, onKey() {} };
+  // Most cells end quickly. If the button turned into Stop for each of them, it would flicker, and catch clicks meant for Run.
+  if (!runs.isSlow) return { ...describeTarget(lesson), status: "One moment…" };
+  return { status: "A cell is running…", label: "■ Stop", onClick: () => lesson.stop(), onKey() {} };
 }
 
 function describeTarget(lesson) {
