@@ -1,5 +1,6 @@
 """Free play on the learner's own queue: the presses, the captions, the goals, and what a save replays."""
 
+import random
 import re
 import sys
 from types import SimpleNamespace
@@ -14,6 +15,7 @@ from tests.exercises.own_queue_stages import after_task
 from tests.webui.own_queue_tab import EXERCISE, FILE, HAS_HELD, KEYED, Tab, ending_of, frames_of, with_pay
 from tests.webui.pages import words
 from webui.workbench.scenes import plays
+from webui.workbench.scenes.picture import build_scene_context
 from webui.workbench.scenes.plays import MAX_RUNNING_PLAYS, FreePlaySessions
 
 ZOMBIE = (1, "freeze A", 9, "wake A", 2)
@@ -307,3 +309,15 @@ def test_the_last_step_and_free_play_need_no_process(player, monkeypatch):
     assert ending_of(frames_of(with_pay(KEYED))).startswith(HAS_HELD)
     player.save(with_pay(KEYED))
     assert player.do(*ZOMBIE, 60).startswith("ok: Your queue survived 1 zombie.")
+
+
+def test_the_counts_add_up_to_the_jobs_whatever_is_pressed(player):
+    dice = random.Random(0)  # noqa: S311 - a walk, no secret
+    player.save(after_task(5))
+    moves = ["submit fine", "submit broken", "freeze A", "wake A", "bank off", "bank on", "redrive", 3, 3]
+    for move in dice.choices(moves, k=25):
+        player.do(move)
+        frame = player.state.frame
+        counts = build_scene_context([frame], 0)["counts"]
+        submitted = [call for call in frame.calls if call.words.startswith("submit")]
+        assert sum(counts[word] for word in ("pending", "running", "done", "dead")) == len(submitted)
