@@ -83,15 +83,18 @@ def test_in_a_low_window_the_caption_covers_nothing(page, site, size):
     assert page.evaluate(FAULTS) == []
 
 
-@pytest.mark.parametrize("moves", ["crash A, 1", "next outage, bank off, 3"])
-def test_on_a_phone_a_trials_drawer_covers_nothing(page, site, moves):
+@pytest.mark.parametrize("card", ["crash", "poison"])
+def test_on_a_phone_a_trials_drawer_covers_nothing(new_context, site, card):
+    page = new_context().new_page()
+    page.add_init_script("window.setInterval = () => 0")
     page.set_viewport_size({"width": 390, "height": 664})
-    open_after(page, site, moves)
-    scene = page.locator("#scene").bounding_box()
-    assert page.locator("#drawer").bounding_box()["y"] >= scene["y"] + scene["height"] - 1
-    expect(page.locator("[data-count=pending]")).to_be_visible()
+    open_after(page, site, f"next {card}")
+    page.locator(".nudge:not(#pause)").click()
+    expect(page.locator("#drawer")).to_be_attached()
+    assert is_caption_clear_of_scene(page)
+    assert [count for count in ("pending", "done") if not is_uncovered(page, f"[data-count={count}]")] == []
 
-    page.locator('.at-line[data-i="0"] button').click()
+    page.locator("#worker-B .hand .chip").click()
     expect(page.locator("#drawer")).to_be_in_viewport(ratio=0.99)
 
 
