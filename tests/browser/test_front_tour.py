@@ -83,6 +83,21 @@ def test_in_a_low_window_the_caption_covers_nothing(page, site, size):
     assert page.evaluate(FAULTS) == []
 
 
+@pytest.mark.parametrize("card", ["crash", "poison"])
+def test_on_a_phone_a_trials_drawer_covers_nothing(new_context, site, card):
+    page = new_context().new_page()
+    page.add_init_script("window.setInterval = () => 0")
+    page.set_viewport_size({"width": 390, "height": 664})
+    open_after(page, site, f"next {card}")
+    page.locator(".nudge:not(#pause)").click()
+    expect(page.locator("#drawer")).to_be_attached()
+    assert is_caption_clear_of_scene(page)
+    assert [count for count in ("pending", "done") if not is_uncovered(page, f"[data-count={count}]")] == []
+
+    page.locator("#worker-B .hand .chip").click()
+    expect(page.locator("#drawer")).to_be_in_viewport(ratio=0.99)
+
+
 def test_a_click_on_the_job_in_a_workers_hand_follows_it(page, site):
     open_after(page, site, "pause")
     page.locator("#worker-A .hand .chip").click()
