@@ -6,6 +6,8 @@ from http import HTTPStatus
 
 from flask import Response, request
 
+from webui.prefix import get_public_root
+
 _MIN_COMPRESSED_BYTES = 1400  # a smaller response fits into one packet anyway
 _TEXT_TYPES = frozenset(
     {"text/html", "text/css", "text/javascript", "application/json", "application/javascript", "image/svg+xml"}
@@ -36,7 +38,8 @@ def compress(response: Response) -> Response:
     """Gzip a response if the browser accepts gzip. Streams and partial responses stay unchanged."""
     is_static = request.endpoint == "static"
     is_whole = response.status_code == HTTPStatus.OK
-    has_no_secrets = is_static or request.blueprint in _BLUEPRINTS_WITHOUT_SECRETS
+    has_secret_links = get_public_root() != f"{request.script_root}/"
+    has_no_secrets = is_static or (request.blueprint in _BLUEPRINTS_WITHOUT_SECRETS and not has_secret_links)
     is_compressible = is_whole and has_no_secrets and response.mimetype in _TEXT_TYPES
     if not is_compressible or not request.accept_encodings.quality("gzip"):
         return response

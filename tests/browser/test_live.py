@@ -31,8 +31,12 @@ pytestmark = pytest.mark.slow
 class LiveSite:
     """A live queue served at an address of its own."""
 
-    def __init__(self, url: str, store: JobQueue, service: Service) -> None:
-        self.url, self.store, self.service = url, store, service
+    def __init__(self, url: str, store: JobQueue, service: Service, app) -> None:
+        self.url, self.store, self.service, self.app = url, store, service, app
+
+    def require_token(self, token):
+        self.app.config["HAS_KEY"] = False
+        self.service.access = Access([(hash_token(token), Grant("ada", Role.OPERATOR))], is_configured=True)
 
     def dead(self, count: int, **order) -> list[str]:
         """Let so many jobs die."""
@@ -50,7 +54,7 @@ def live(tmp_path: Path) -> Iterator[LiveSite]:
     app = create_app({"HAS_KEY": True}, service)
     now = SystemClock().now()
     with closing(listen("127.0.0.1", 0)) as sock, serve_in_background(app, sock):
-        site = LiveSite(f"http://127.0.0.1:{sock.getsockname()[1]}/live", store, service)
+        site = LiveSite(f"http://127.0.0.1:{sock.getsockname()[1]}/live", store, service, app)
         site.dead(2, tenant="acme")
         store.submit("mail", '{"to": "bo"}', 5, tenant="bo")
         store.complete("J3", str(getattr(store.poll("worker one", 60_000), "token", "")), "sent")
@@ -90,7 +94,7 @@ def test_axe_finds_nothing(page: Page, live: LiveSite, path: str) -> None:
 )
 def test_an_operator_signs_in_and_looks_after_the_queue(page: Page, live: LiveSite) -> None:
     """Pause, submit, find, cancel and redrive, each on its page; axe finds nothing on the way."""
-    live.service.access = Access([(hash_token("secret"), Grant("ada", Role.OPERATOR))], is_configured=True)
+    live.require_token("secret")
     notice = page.locator("#notice")
     page.goto(f"{live.url}/")
     check_live(page)
@@ -455,7 +459,7 @@ def test_an_outage_greys_the_numbers_but_not_the_alert(page, live, complaints, m
 
 @pytest.mark.weekly
 def test_on_a_phone_the_navigation_takes_two_rows(page, live):
-    live.service.access = Access([(hash_token("secret"), Grant("ada", Role.OPERATOR))], is_configured=True)
+    live.require_token("secret")
     page.set_viewport_size({"width": 390, "height": 800})
     page.goto(f"{live.url}/")
     page.get_by_label("Token").fill("secret")

@@ -13,6 +13,7 @@ from tests.patience import PATIENCE, until
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.course_bar import render_course_bar
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
+from webui.running_boards import with_key
 
 pytestmark = pytest.mark.slow
 
@@ -29,6 +30,8 @@ def test_a_learner_breaks_their_queue_writes_the_rule_and_sees_it_hold(page, own
     answer = tmp_path / "answers/ex18_your_own_queue.py"
     caption = page.locator("#caption")
     page.set_viewport_size({"width": 683, "height": 768})
+    # As in a frame of JupyterLab, where the page has no editor.
+    page.route("**/editor/editor.js", lambda route: route.fulfill(content_type="text/javascript"))
     page.goto(f"{own_site}/build")
     page.get_by_role("button", name="Create my file").click()
     expect(caption).to_contain_text("You haven't implemented submit yet")
@@ -127,7 +130,7 @@ def test_all_of_part_one_fits_in_the_bar_which_looks_the_same_in_jupyter(page, t
     boxes = []
     with own_board(tmp_path) as board:
         for address in "build?task=3", "jupyter":
-            page.goto(board + address)
+            page.goto(with_key(board + address))
             page.evaluate("document.fonts.ready")
             expect(page.locator("#steps a", has_text="✓")).to_have_count(16)
             assert page.locator("#heading").bounding_box()["height"] == 44

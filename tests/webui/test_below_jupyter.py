@@ -158,7 +158,7 @@ def test_a_read_only_user_gets_a_shared_board_that_says_why(stranger, key, home)
     stranger.cookies["guest"] = "yes"
     stranger.headers[proxy.ROLE_HEADER] = proxy.LEARNER
     assert "not authorized to execute" in stranger.ask_for_key().json()["message"]
-    assert stranger.save(key) == 403
+    assert stranger.save(key) == 404
     assert stranger.post("jobkit/build/moves", data={"move": "check"}).status_code == 404
     assert "permission to run code" in stranger.get("jobkit/build").text
     assert stranger.post("jobkit/progress/path", data={"path": "safe"}).ok

@@ -129,3 +129,9 @@ def test_a_kernels_port_names_jupyters_address_only_to_a_caller_that_knows_it():
     for path in f"/{secret}", "/static//site.css", "/other":
         response = client.get(path)
         assert JUPYTER not in response.text + str(response.headers)
+
+
+def test_a_page_whose_links_have_the_key_is_not_compressed(app):
+    paths = ["/course", f"/{FOLDER}/course", f"/{FOLDER}/static/site.css"]
+    responses = [app.test_client().get(path, headers={"Accept-Encoding": "gzip"}) for path in paths]
+    assert [response.content_encoding for response in responses] == ["gzip", None, "gzip"]

@@ -258,6 +258,6 @@ def test_pages_with_secrets_are_not_compressed() -> None:
     """The size of a page would help to guess a secret that stands beside a visitor's words."""
     service = Service(JobQueue(ManualClock(), RetryPolicy(1, 0, 0)), Access([], is_configured=False))
     answer = (
-        create_app({"TESTING": True}, service).test_client().get("/live/", headers={"Accept-Encoding": "gzip"})
+        create_app({"HAS_KEY": True}, service).test_client().get("/live/", headers={"Accept-Encoding": "gzip"})
     )
     assert (answer.status_code, answer.headers.get("Content-Encoding")) == (200, None)

@@ -14,6 +14,7 @@ from collections.abc import Callable
 from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 
+from exercises.system.files import SHORT_FOLDER
 from jobqueue.installation import install_command
 from webui.compare import journal
 from webui.compare.job import READY_TO_FREEZE_FILE
@@ -49,7 +50,9 @@ def describe_why_cannot_run(system: str) -> str:
 
 def run_experiment(system: str, story: str, settings: Settings, progress: Progress = lambda _: None) -> Run:
     """Run one failure experiment on a system, and return the run. `progress` gets a line for each event."""
-    with tempfile.TemporaryDirectory(prefix="jobkit-compare-", ignore_cleanup_errors=True) as folder:
+    with tempfile.TemporaryDirectory(
+        prefix="jobkit-compare-", dir=SHORT_FOLDER, ignore_cleanup_errors=True
+    ) as folder:
         driver = ExperimentDriver(Path(folder), system, story, settings)
         try:
             progress(f"Starting {SYSTEMS[system].title} with two workers ...")

@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 from importlib import import_module
+from pathlib import Path
 from typing import Any, NamedTuple, Protocol
 
 from webui.compare import job
@@ -59,20 +60,26 @@ def main(role: str, name: str) -> None:
 
 
 def _serve_redis() -> None:
-    """Run a Redis server on loopback, using redis-server if it's installed and fakeredis otherwise."""
+    """Run a Redis server, using redis-server if it's installed and fakeredis otherwise.
+
+    Its socket is in the experiment's private folder, because a client can make a worker run any code.
+    """
+    path = str(Path("redis.sock").absolute())
     program = shutil.which("redis-server")
     if program is None:
-        fake = import_module("fakeredis").TcpFakeServer(("127.0.0.1", 0))
-        job.note("ready", _Broker(f"redis://127.0.0.1:{fake.server_address[1]}", server="fakeredis"))
+        server_class = import_module("fakeredis").TcpFakeServer
+        server_class.address_family = socket.AF_UNIX
+        fake = server_class(path)
+        # It tells its clients apart by their addresses, which a Unix socket's clients lack.
+        fake.get_request = lambda: (fake.socket.accept()[0], ("client", next(fake.client_ids)))
+        job.note("ready", _Broker(f"unix://{path}", server="fakeredis"))
         fake.serve_forever()
         return
-    with socket.create_server(("127.0.0.1", 0)) as free:  # only to find a free port
-        port = free.getsockname()[1]
-    command = [program, "--bind", "127.0.0.1", "--port", str(port), "--save", ""]
+    command = [program, "--port", "0", "--unixsocket", path, "--save", ""]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:  # noqa: S603 - fixed arguments
         for line in server.stdout or ():
-            if "Ready to accept" in line:  # only now is the port sure to be ours
-                job.note("ready", _Broker(f"redis://127.0.0.1:{port}", server="redis-server"))
+            if "ready to accept" in line.lower():
+                job.note("ready", _Broker(f"unix://{path}", server="redis-server"))
 
 
 def _serve_moto() -> None:

@@ -16,7 +16,8 @@ from redis import Redis
 
 from webui.compare.job import BROKER, SETTINGS, Status, note, work
 
-app = Celery("shop", broker=BROKER, backend=BROKER)
+url = BROKER.replace("unix://", "redis+socket://")
+app = Celery("shop", broker=url, backend=url)
 app.conf.update(
     task_acks_late=SETTINGS["task_acks_late"],
     task_reject_on_worker_lost=SETTINGS["task_reject_on_worker_lost"],
