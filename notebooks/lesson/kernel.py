@@ -8,8 +8,9 @@ import builtins
 import os
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from importlib.util import find_spec
+from pathlib import Path
 from typing import Any
 
 IN_BROWSER = sys.platform == "emscripten"
@@ -26,6 +27,13 @@ In a kernel that a program runs, nobody can click, and buttons would only hide t
 def find_ipython_shell() -> Any:
     """Return the IPython shell that runs the cells, or None outside a notebook."""
     return getattr(builtins, "get_ipython", lambda: None)()
+
+
+def make_history_private(shell: Any) -> None:
+    """Close IPython's history file to other users, because it records every cell, answers included."""
+    if shell.history_manager is not None:
+        with suppress(OSError):  # the history can be in memory
+            Path(shell.history_manager.hist_file).chmod(0o600)
 
 
 def has_reader() -> bool:

@@ -51,6 +51,7 @@ _LAST_WRITTEN_TEXT: dict[Path, str] = {}
 def register(shell: Any) -> None:
     """Register the `%%exercise` magic with an IPython shell, unless `shell` is None."""
     if shell is not None:
+        kernel.make_history_private(shell)
         shell.register_magic_function(exercise, magic_kind="cell", magic_name="exercise")
         if IN_BROWSER:
             browser.register_jobkit_commands(shell)

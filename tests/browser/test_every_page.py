@@ -74,7 +74,7 @@ CASES = [
     Case("live/dead.html", "{board}/live/dead"),
     Case("live/confirm.html", "{board}/live/dead", button="Redrive all"),
     Case("live/submit.html", "{board}/live/submit"),
-    Case("live/sign_in.html", "{board}/live/sign-in"),
+    Case("live/sign_in.html", "{keyless}/live/sign-in"),
     Case("own/page.html", "{notebook}"),
     Case("site/front.html", "{site}/"),
     Case("site/story.html", "{site}/scenarios/zombie"),
@@ -126,6 +126,7 @@ def servers(tmp_path_factory):
     pinned.press("step", "step")
     apps_and_paths = {
         "board": (create_learners_board(work, service), ""),
+        "keyless": (create_app({"BOARD_ID": "this board"}, service), ""),
         "shared": (create_app(), ""),
         "notebook": (notebook.boards.create_app(), f"/{pinned.secret}"),
         "site": (create_static_board(Site(), {}), ROOT),

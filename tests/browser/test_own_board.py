@@ -27,6 +27,12 @@ queue.submit("parcel")
 """
 
 
+def cut_off_the_kernels_board(lab):
+    lab.page.route(
+        lambda url: "/proxy/absolute/" in url or not url.startswith(lab.base), lambda route: route.abort()
+    )
+
+
 @pytest.mark.weekly
 def test_a_zombie_charges_twice_and_after_the_fix_once(lab):
     show = f"{NEW_QUEUE}lesson.board(queue, workers=3, handler=charge)"
@@ -157,7 +163,7 @@ def test_without_the_proxy_the_frame_tries_the_kernels_port_and_then_says_why_it
     lab.inline.get_by_role("button", name="+1 s").click()
     expect(lab.inline.locator("time")).to_have_text("1.0 s")
 
-    lab.page.route("**/proxy/absolute/**", lambda route: route.abort())
+    cut_off_the_kernels_board(lab)
     output = lab.run(1)
     expect(output.get_by_text("Your browser can't reach the board")).to_be_visible()
     expect(output.get_by_text("J1 parcel").last).to_be_visible()
@@ -225,7 +231,7 @@ def test_a_lessons_board_pins_itself_follows_the_steps_and_gives_way(lab):
     expect(cover).to_be_hidden()
     lab.pinned.get_by_text("A is frozen").wait_for()
 
-    lab.page.route("**/proxy/absolute/**", lambda route: route.abort())
+    cut_off_the_kernels_board(lab)
     expect(lab.run(0).get_by_text("each step will show a still picture")).to_be_visible(timeout=30_000)
     expect(lab.page.locator(".jobkit-pinned")).to_have_count(0)
     expect(still).to_be_visible()

@@ -1,6 +1,5 @@
 """The one command: help everywhere, one clear line for bad use, a clean stop, no control characters."""
 
-import json
 import logging
 import os
 import re
@@ -15,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 import click
+import psutil
 import pytest
 from click.testing import CliRunner
 
@@ -117,6 +117,8 @@ def test_scenarios_are_listed_with_their_questions() -> None:
         (["board", "--port", "99999"], "99999 is not in the range"),
         (["board", "--db", "nowhere:"], "url: 'nowhere:' isn't a supported store"),
         (["worker", "--url", "http://127.0.0.1:1/"], "--url needs a --token"),
+        (["worker", "--url", f"http://127.0.0.1:1/secret-{'a' * 32}/live/"], "--url contains the board's key"),
+        (["worker", "--url", "http://127.0.0.1:1/secret-project/"], "--url needs a --token"),
         (["worker", "--url", "nonsense", "--token", "x"], "url: expected an address"),
         (["worker", "--db", "memory:", "--url", "http://127.0.0.1:1/"], "pass either --db or --url, not both"),
         (
@@ -191,9 +193,10 @@ def test_the_board_answers_and_stops_at_once(name, tmp_path: Path) -> None:
     with Child(command, cwd=ROOT, env=environment, stdout=subprocess.PIPE, text=True) as process:
         lines = said_at_start(process)
         url = lines[0].split()[-1]
-        assert lines[3].startswith("Store:")
-        assert lines[4].startswith("Rules:        max_attempts=20, ")
-        assert [line.split()[0] for line in lines[6:]] == ["producer", "worker", "operator"]
+        assert lines[3].split()[-1] == lines[2].split()[-1].removesuffix("api/v1/")
+        assert lines[4].startswith("Store:")
+        assert lines[5].startswith("Rules:        max_attempts=20, ")
+        assert [line.split()[0] for line in lines[7:]] == ["producer", "worker", "operator"]
         with urllib.request.urlopen(url, timeout=PATIENCE) as answer:
             assert b"This is a job queue" in answer.read()
         process.send_signal(sort)
@@ -245,8 +248,10 @@ class _Lab:
         self.process = Child(command, cwd=self.work, env=environment, stdout=subprocess.PIPE, text=True)
         # It gives up by itself after a minute, and then there is no further line.
         self.lines = said_at_start(self.process)
-        noted = next(self.scratch.glob("jobkit-*/jpserver-*.json"))
-        self.jupyter = os.pidfd_open(json.loads(noted.read_text())["pid"])
+        children = psutil.Process(self.process.pid).children()
+        (jupyter,) = (child for child in children if "jupyterlab.labapp" in " ".join(child.cmdline()))
+        self.runtime_folder = Path(jupyter.environ()["JUPYTER_RUNTIME_DIR"])
+        self.jupyter = os.pidfd_open(jupyter.pid)
 
     def address(self):
         return next(line.split()[-1] for line in self.lines if line.startswith("The lessons:"))
@@ -285,6 +290,7 @@ def test_the_lab_leaves_nothing_behind(lab, name: str) -> None:
     assert lab.process.wait(PATIENCE) == 0
     assert lab.ended(0)
     assert list(lab.scratch.glob("jobkit-*")) == []
+    assert not lab.runtime_folder.exists()
     assert (lab.work / "answers" / "lessons" / "00_start_here.ipynb").exists()
 
 

@@ -113,12 +113,18 @@ def test_an_operator_signs_in_and_out_and_other_sites_are_refused(processes, dat
     site = Site(processes, database)
     form = f"token={site.tokens['O']}"
     assert site.send("/live/sign-in", form, Origin="https://other.example").status == 403
-    answer = site.send("/live/sign-in", form, Origin=site.url)
+    named = {"Host": "jobs.example.com", "Origin": "https://jobs.example.com"}
+    answer = site.send("/live/sign-in", form, **named)
     assert (answer.status, answer.headers["Location"]) == (303, "/live/")
     cookie, *attributes = answer.headers["Set-Cookie"].split("; ")
     assert "Secure" in attributes
-    assert b"Sign out" in site.send("/live/", Cookie=cookie).read()
-    assert "Max-Age=0" in site.send("/live/sign-out", "", Cookie=cookie, Origin=site.url).headers["Set-Cookie"]
+    assert b"Sign out" in site.send("/live/", Cookie=cookie, **named).read()
+    assert "Max-Age=0" in site.send("/live/sign-out", "", Cookie=cookie, **named).headers["Set-Cookie"]
+
+    # Other users can serve the same loopback host on another port.
+    on_loopback = site.send("/live/sign-in", form, Origin=site.url).headers["Location"]
+    assert on_loopback.startswith("/session-")
+    assert b"Sign out" in site.send(on_loopback, Cookie=cookie).read()
 
 
 @pytest.mark.sampled(1)

@@ -1,6 +1,7 @@
-"""A file beside the lessons runs only if a cell imports it."""
+"""A file beside the lessons runs only if a cell imports it, and the cells that ran stay private."""
 
 import json
+import sys
 from contextlib import closing
 from urllib.request import ProxyHandler, Request, build_opener
 
@@ -43,6 +44,19 @@ def run_cell(kernel, code):
         while (reply := json.loads(channels.recv()))["msg_type"] != "execute_reply":
             pass
     return reply["content"].get("ename")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no permission bits")
+def test_other_users_cannot_read_a_lessons_cells_in_the_history(tmp_path, monkeypatch):
+    monkeypatch.setenv("IPYTHONDIR", str(tmp_path / "ipython"))
+    history = tmp_path / "ipython" / "profile_default" / "history.sqlite"
+    history.parent.mkdir(parents=True)
+    history.touch()
+    history.chmod(0o644)
+    with running_jupyter(tmp_path) as jupyter:
+        assert run_cell(start_kernel(jupyter, "notes.ipynb"), "import lesson") is None
+    assert history.stat().st_mode & 0o777 == 0o600
 
 
 @pytest.mark.slow

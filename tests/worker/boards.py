@@ -71,8 +71,6 @@ class Board:
         self.environment = os.environ | {"PYTHONPATH": str(ROOT)} | own_data(folder)
         self.processes = []  # type: ignore[var-annotated]
         lines = self.serve(*arguments)
-        reported = {line.split(":")[0].strip(): line.split()[-1] for line in lines}
-        self.url = reported["The board"]
         self.tokens = {line.split()[0]: line.split()[1] for line in lines if line.startswith("  ")}
         self.producer = QueueClient(self.url, self.tokens["producer"], timeout=PATIENCE)
         self.operator = QueueClient(self.url, self.tokens["operator"], timeout=PATIENCE)
@@ -80,7 +78,11 @@ class Board:
     def serve(self, *arguments):
         """Start the board, and return what it says."""
         self.process = self.start("board", *self.db, *arguments)
-        return said_at_start(self.process)
+        lines = said_at_start(self.process)
+        reported = {line.split(":")[0].strip(): line.split()[-1] for line in lines}
+        self.url = reported["For --url"]
+        self.live_link = reported["Live queue"]
+        return lines
 
     def start(self, *arguments):
         process = Child(
@@ -107,7 +109,7 @@ class Board:
     def page(self, path=""):
         """Return the status of a live page, and its words."""
         try:
-            with urlopen(f"{self.url}live/{path}", timeout=PATIENCE) as answer:
+            with urlopen(self.live_link + path, timeout=PATIENCE) as answer:
                 return answer.status, words(answer.read().decode().replace("><", "> <"))
         except HTTPError as error:
             return error.code, words(error.read().decode())

@@ -42,6 +42,7 @@ def test_a_worker_does_the_work(board) -> None:
     assert "w: J1 leased: demo-mail, attempt 1, token J1:1\nw: J1 done\n" in output
     assert "w: J3 failed: PermanentError: 'nobody' is not an email address (now a dead letter)" in output
     folder = board.folder / "jobkit-out"
+    assert os.name == "nt" or folder.stat().st_mode & 0o777 == 0o700
     assert sorted(path.name for path in folder.iterdir()) == ["invoice-J2.html", "mail-J1.eml"]
     assert "Subject: Hello" in (folder / "mail-J1.eml").read_text()
     assert "&lt;b&gt;Bo&lt;/b&gt;" in (folder / "invoice-J2.html").read_text()
