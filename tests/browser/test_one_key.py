@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import expect
 
+from tests.browser.conftest import is_uncovered
 from tests.browser.lab import Lab, exposed_jupyterlab, ipc_settings, lab_in_a_terminal, wait_for_kernel  # noqa: F401
 from tests.browser.page_steps import own_board
 from tests.jupyter_servers import running_jupyter
@@ -32,6 +33,19 @@ def test_a_link_without_the_key_leads_to_the_learners_page_only_in_their_browser
         expect(learner.locator(".cm-content")).to_be_visible()
         expect(stranger.get_by_role("heading", name="This page needs your link")).to_be_visible()
         assert "secret-" not in str(learner.context.cookies())
+
+
+def test_the_front_page_says_what_to_do_after_a_restart(new_context, tmp_path):
+    page = new_context().new_page()
+    with own_board(tmp_path) as board:
+        page.goto(with_key(board))
+        # This is what a board with another key answers.
+        page.route("**/secret-*/**", lambda route: route.continue_(url=f"{board}secret-old/"))
+        expect(page.locator("#lost")).to_contain_text("Open the new link")
+        expect(page.locator("#lost")).to_be_visible()
+        for width in 1280, 390:
+            page.set_viewport_size({"width": width, "height": 800})
+            assert is_uncovered(page, "#lost")
 
 
 def ask(link, method, path, accept="*/*"):
@@ -95,6 +109,9 @@ def test_the_lab_keeps_jupyters_address_and_the_key_to_the_learner(new_context, 
             for cookie in page.context.cookies("http://127.0.0.1:9/lab")
             if "jobkit" not in cookie["name"]
         ]
+
+    page.evaluate("jupyterapp.serviceManager.sessions.refreshRunning().catch(() => {})")
+    expect(page.get_by_role("alert").filter(has_text="open the new link")).to_be_visible()
 
 
 def test_a_kernels_own_board_gets_its_key_only_through_a_widget(browser):

@@ -20,7 +20,8 @@ function describeKernel(lesson) {
     return { status: "Python isn't running.", label: "Start Python", onClick: () => panel.sessionContext.startKernel() };
   }
   if (runs.isKnown && runs.kernel.connectionStatus !== "connected") {
-    return { status: "Python isn't responding. Check that jobkit is still running in your terminal.", isWarning: true };
+    const status = "Python isn't responding. If you've restarted jobkit, close this tab, and open the new link in your terminal.";
+    return { status, isWarning: true };
   }
   const running = cells.all.find(runs.isRunning);
   const isSettingUp = running && cells.role(running) === "setup" && cells.isHelper(running);

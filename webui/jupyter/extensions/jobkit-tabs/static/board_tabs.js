@@ -58,12 +58,12 @@
 
   /** Under `jobkit lab`, Jupyter's address changes at each start, so this tab can't reconnect after a restart. */
   function explainRestart(app) {
-    const message = "If you've restarted jobkit, open the new link that it printed in your terminal, and close this tab.";
-    const notify = () => {
-      app.serviceManager.connectionFailure.disconnect(notify);
-      app.commands.execute("apputils:notify", { message, type: "warning", options: { autoClose: false } });
-    };
-    app.serviceManager.connectionFailure.connect(notify);
+    // JupyterLab's own notifications need a script from the server, which is gone by then.
+    const advice = Object.assign(document.createElement("p"), { popover: "auto", role: "alert" });
+    advice.textContent = "If you've restarted jobkit, close this tab, and open the new link in your terminal.";
+    advice.style = "inset: 5em 0 auto; margin: auto; padding: 1em; font: 16px sans-serif";
+    document.body.append(advice);
+    app.serviceManager.connectionFailure.connect(() => advice.togglePopover(true));
   }
 
   const plugin = {
