@@ -67,6 +67,8 @@ def test_the_lab_keeps_jupyters_address_and_the_key_to_the_learner(new_context, 
             for method, accept in ("GET", "text/html"), ("POST", "*/*"):
                 status, text = ask(start, method, path, accept)
                 assert (status, "secret-" in text, "open the new link" in text) == (404, False, True)
+        status, text = ask(start, "GET", "/secret-old/api/contents/lessons")
+        assert (status, "secret-" in text) == (410, False)
 
         # This link isn't the one that leads to the board, so the browser doesn't know the key yet.
         page = new_context().new_page()
@@ -111,7 +113,11 @@ def test_the_lab_keeps_jupyters_address_and_the_key_to_the_learner(new_context, 
         ]
 
     page.evaluate("jupyterapp.serviceManager.sessions.refreshRunning().catch(() => {})")
-    expect(page.get_by_role("alert").filter(has_text="open the new link")).to_be_visible()
+    page.locator(".jp-Dialog").get_by_role("button", name="Close").click()
+    advice = page.get_by_role("alert").filter(has_text="open the new link")
+    expect(advice).to_be_visible()
+    advice.get_by_role("button", name="Hide").click()
+    expect(advice).to_be_hidden()
 
 
 def test_a_kernels_own_board_gets_its_key_only_through_a_widget(browser):

@@ -38,7 +38,9 @@ class _OutsideHandler(RequestHandler):
     def prepare(self) -> None:
         """Respond with 404 and what to do, because a tab from before a restart has another base URL."""
         advice = "Not found. If you've restarted jobkit, open the new link that it printed in your terminal."
-        self.set_status(404)
+        # After a 404 for its files, such a tab would report in an endless loop that the lessons are missing.
+        asks_for_files = re.match(r"/secret-\w+/api/contents", self.request.path)
+        self.set_status(410 if asks_for_files else 404)
         is_page = "text/html" in self.request.headers.get("Accept", "")
         self.finish(advice if is_page else {"message": advice})  # JupyterLab shows the message in its dialogs
 

@@ -59,8 +59,9 @@
   /** Under `jobkit lab`, Jupyter's address changes at each start, so this tab can't reconnect after a restart. */
   function explainRestart(app) {
     // JupyterLab's own notifications need a script from the server, which is gone by then.
-    const advice = Object.assign(document.createElement("p"), { popover: "auto", role: "alert" });
-    advice.textContent = "If you've restarted jobkit, close this tab, and open the new link in your terminal.";
+    const advice = Object.assign(document.createElement("p"), { popover: "manual", role: "alert" });
+    advice.textContent = "If you've restarted jobkit, copy any unsaved edits, close this tab, and open the new link in your terminal. ";
+    advice.append(Object.assign(document.createElement("button"), { textContent: "Hide", onclick: () => advice.hidePopover() }));
     advice.style = "inset: 5em 0 auto; margin: auto; padding: 1em; font: 16px sans-serif";
     document.body.append(advice);
     app.serviceManager.connectionFailure.connect(() => advice.togglePopover(true));

@@ -54,7 +54,7 @@ export class FileWatch {
     const hashBefore = context.contentsModel.hash; // a save can end while the file is being read
     const onDisk = await this.app.serviceManager.contents.get(context.path, { content: false, hash: true }).catch(() => null);
     if (context.isDisposed) return;
-    if (!onDisk) this.#saveProblem = "Your edits aren't saved, because Jupyter can't reach the lesson's file.";
+    if (!onDisk) this.#saveProblem = "Your edits aren't saved, because Jupyter can't reach the lesson's file. Copy them before you close this tab.";
     else if ([hashBefore, context.contentsModel.hash].includes(onDisk.hash)) this.#saveProblem = "";
     else this.#saveProblem = "Your edits aren't saved, because the lesson's file has been changed elsewhere.";
     clearTimeout(this.timer);
