@@ -43,11 +43,6 @@ def new_secret_folder() -> str:
     return f"secret-{secrets.token_hex(16)}"
 
 
-def has_secret_folder(url: str) -> bool:
-    """Return whether a URL contains a folder from `new_secret_folder`."""
-    return re.search(r"/secret-[0-9a-f]{32}", url) is not None
-
-
 def get_public_root() -> str:
     """Return the path of the application's root without any secret folder, and with a slash at its end."""
     return _SECRET_FOLDERS.sub("", request.script_root) + "/"
