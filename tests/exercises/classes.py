@@ -8,7 +8,7 @@ from functools import cache
 from click.testing import CliRunner
 
 from exercises.grader.classroom.downloads.download import read_download
-from exercises.grader.classroom.grading.worker_pool import WorkerPool
+from exercises.grader.classroom.grading import worker_pool
 from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging import catalogue
 from webui.cli import main
@@ -75,10 +75,15 @@ def sorted_out(folder, files, **options):
     return sort_download_by_learner(read_download(downloaded(folder, files)), EXERCISES, **options)
 
 
-@cache
 def list_isolation_options():
     """Return the options that `jobkit grade` needs on this machine."""
-    return ["--no-isolation"] if WorkerPool({}).obstacle else []
+    return [] if _can_isolate(worker_pool.COMMAND) else ["--no-isolation"]
+
+
+@cache
+def _can_isolate(_command):
+    """The answer depends on the grader's command, which some tests replace."""
+    return not worker_pool.WorkerPool({}).obstacle
 
 
 def jobkit(*words):

@@ -274,7 +274,8 @@ def test_one_command_opens_the_answer_on_a_new_board_or_on_the_running_one(folde
             assert CliRunner().invoke(cli.main, ["play", "ex03"]).output == line
 
             write(folder, SOLUTION.replace("is not the token of a current lease on", "does not open"))
-            offer = f"Watch your own queue on the board: {address}\n"
+            plain_address = re.sub(r"/secret-\w+", "", address)
+            offer = f"Watch your own queue on the board: {plain_address}\n"
             assert offer in CliRunner().invoke(cli.main, ["check"]).output
         finally:
             board.terminate()

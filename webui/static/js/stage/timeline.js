@@ -185,9 +185,10 @@ export class Timeline {
     pins.reduceRight((limit, pin) => (pin.x = Math.min(pin.x, limit)) - PIN, this.width);
     return pins.map(({ x, at, claim, number, position }) => {
       const title = `${claim.replace(/\.$/, "")}, ${seconds(at)}`;
+      const label = number ? `${number}. ${title}` : title; // a voice command names what it sees
       return h(
         "button",
-        { type: "button", "--from": x / this.width, "data-step": position - 1, "data-at": at, title, "aria-label": title },
+        { type: "button", "--from": x / this.width, "data-step": position - 1, "data-at": at, title, "aria-label": label },
         number ?? "•",
       );
     });
