@@ -109,7 +109,8 @@ class Tab:
 
 
 @pytest.mark.slow
-def test_a_saved_answer_is_checked_and_a_new_python_gets_its_versions_from_the_page(tmp_path):
+def test_a_saved_answer_is_checked_and_a_new_python_gets_its_versions_from_the_page(tmp_path, monkeypatch):
+    monkeypatch.setattr("webui.workbench.editing.IN_BROWSER", True)
     tab = Tab(tmp_path / "first")
     assert tab.edit("open")[1]["text"] == STARTER
     tab.edit("save", text=after_task(1) + "# Zoë\n", replace="yes")
