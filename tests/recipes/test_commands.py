@@ -146,7 +146,7 @@ def test_the_readmes_build_serves_a_board_or_finds_it_and_pytest_checks_the_answ
     assert answer.read_text() == after_task(0)
 
     answer.write_text(after_task(3).replace(" or token != job.token", ""))
-    assert f"http://127.0.0.1:{shell.port}/build" in shell.run(build)
+    assert re.search(rf"http://127.0.0.1:{shell.port}/secret-\w+/build", shell.run(build))
     said = shell.run(f"! {check}")
     assert "1 failed" in said
     assert "-> accepted   <-- here" in said
