@@ -53,7 +53,10 @@ async function load() {
     storeFields: ["page", "heading", "text", "code", "href"],
     tokenize: wordsOf,
     processTerm: termOf,
-    searchOptions: { boost: { heading: 2, page: 1.3, code: 0.1 }, processTerm: (word) => [termOf(word), OUR_TERMS.get(termOf(word))].filter(Boolean) },
+    searchOptions: {
+      boost: { heading: 2, page: 1.3, code: 0.1 },
+      processTerm: (word) => [termOf(word), OUR_TERMS.get(termOf(word))].filter(Boolean),
+    },
   });
   index.addAll((await answer.json()).map((passage, id) => ({ ...passage, id })));
   return index;

@@ -1,6 +1,7 @@
 // Notices when a lesson's edits can't be saved, which jobkit-autosave passes over in silence.
 
 const CHECK_MILLIS = 4000; // after an edit; by then it has usually been saved
+const UNREACHABLE = "Your edits aren't saved, because Jupyter can't reach the lesson's file. Copy them before you close this tab.";
 
 export class FileWatch {
   isOnlyTab = false; // whether no other browser tab has this lesson in its course view
@@ -54,7 +55,7 @@ export class FileWatch {
     const hashBefore = context.contentsModel.hash; // a save can end while the file is being read
     const onDisk = await this.app.serviceManager.contents.get(context.path, { content: false, hash: true }).catch(() => null);
     if (context.isDisposed) return;
-    if (!onDisk) this.#saveProblem = "Your edits aren't saved, because Jupyter can't reach the lesson's file. Copy them before you close this tab.";
+    if (!onDisk) this.#saveProblem = UNREACHABLE;
     else if ([hashBefore, context.contentsModel.hash].includes(onDisk.hash)) this.#saveProblem = "";
     else this.#saveProblem = "Your edits aren't saved, because the lesson's file has been changed elsewhere.";
     clearTimeout(this.timer);
