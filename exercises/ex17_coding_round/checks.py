@@ -1,19 +1,31 @@
-"""The checks of ex17: those of ex07 without renewals, the examples that exercise.toml adds, and one race."""
+"""The checks of ex17: ex07's examples and races without renewals, a few of its own, and random calls."""
 
+from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
 from exercises.grader.judging.case import Case
-from exercises.grader.judging.check import check
+from exercises.grader.judging.check import Check, check
+from exercises.harness.queues import staged_rules, whole_queue_families
 from exercises.harness.queues.coding_round import CodingRound
-from exercises.harness.queues.every_method import in_every_method, reports_after_waiting, with_due_leases
+from exercises.harness.queues.every_method import reports_after_waiting, with_due_leases
 from exercises.harness.queues.long_runs import WORKLOADS, result_of, with_many_leases
-from exercises.harness.queues.whole_queue_families import FAMILIES
+from exercises.harness.queues.staged_checks import random_check
+from exercises.harness.queues.whole_queue_crowds import check_order_in_crowds
 from exercises.harness.queues.whole_queue_races import RACES
 from exercises.harness.scripts import checks
 
 ATTEMPTS = 1_100  # 2.0 ** 1_024 overflows
 BASE, CAP = 1_000, 60_000
+# Each adds some rules to those of the check before it.
+RANDOM_CHECKS = {
+    "any_leases": (staged_rules.EXPIRY_TASK, "leases"),
+    "any_tokens": (staged_rules.TOKENS_TASK, "leases and tokens"),
+    "any_backoff": (staged_rules.BACKOFF_TASK, "leases, tokens and backoff"),
+    "any_dead_letters": (staged_rules.DEAD_TASK, "leases, tokens, backoff and dead letters"),
+    "any_order": (staged_rules.PRIORITY_TASK, "priorities, scheduling and cancelling too"),
+    "any_arguments": (staged_rules.ARGUMENTS_TASK, "bad arguments too"),
+}
 
 
 def many_attempts(case: Case) -> None:
@@ -24,13 +36,33 @@ def many_attempts(case: Case) -> None:
     case.same("backoff", CAP, result_of(case, run, words, expected=f"backoff {CAP}"))
 
 
+def list_stays(case: Case) -> None:
+    """Keep a list of dead letters, and redrive one of its jobs."""
+    whole_queue_families.list_stays(case, CodingRound)
+
+
+def many_jobs(case: Case) -> None:
+    """Run the scripts that aim at heaps and sorted lists."""
+    check_order_in_crowds(case, CodingRound)
+
+
+def examples_and_random_calls() -> Iterator[Check]:
+    """Yield the checks of tasks 1 and 2. Each of task 2 waits for the checks before it."""
+    *examples, crowded = checks(
+        Path(__file__).parent, CodingRound, many_attempts, list_stays, many_jobs, all_can_go=True
+    )
+    yield from with_many_leases(examples, "fresh_token", CodingRound.without_limits)
+
+    needs = tuple(example.name for example in examples)
+    for name, (rules, topic) in RANDOM_CHECKS.items():
+        promise = f"In any sequence of calls, your queue must follow the rules for {topic}."
+        yield replace(random_check(name, promise, task=2, rules=rules), needs=needs)
+        needs = (name,)
+    yield replace(crowded, needs=needs)
+
+
 CHECKS = (
-    *with_many_leases(
-        checks(Path(__file__).parent, CodingRound, many_attempts, all_can_go=True),
-        "fresh_token",
-        CodingRound.without_limits,
-    ),
-    *in_every_method(FAMILIES.bound_to(CodingRound, without={"renewals"}), CodingRound),
+    *examples_and_random_calls(),
     *(
         replace(race, points=1) if race.name == "time_while_waiting" else race  # shared with the check below
         for race in with_due_leases(

@@ -3,8 +3,8 @@
 from typing import Any
 
 from exercises.grader.wire import STATUSES, Record
-from exercises.harness.queues.grown_model import DEFAULT_TENANT, find_band
-from exercises.harness.queues.grown_queue import TURN
+from exercises.harness.oracle import DEFAULT_TENANT
+from exercises.harness.queues.turns import TURN, find_band
 from exercises.replay.comparing import Replay
 from exercises.replay.observing import RESTART, Call, get_fields
 from jobqueue.wording import truncate

@@ -7,7 +7,7 @@ As in part one, a caption says only what the calls have returned in this run.
 
 from collections import Counter
 
-from exercises.harness.queues.grown_model import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, WINDOW_MILLIS
+from exercises.harness.queues.herd import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, WINDOW_MILLIS
 from jobqueue import JobStatus
 from jobqueue.simulation.units import seconds
 from jobqueue.wording import plural
