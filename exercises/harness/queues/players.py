@@ -1,7 +1,6 @@
 """Runs a random script on a new queue, while `Rules` judges each result.
 
-`search` is fast, because it makes the calls in batches. `tell` makes them one by one, which gives the trace
-and the replay's tape.
+`run_in_batches` is fast. `tell` makes the calls one by one, which gives the trace and the replay's tape.
 """
 
 import json
@@ -10,8 +9,9 @@ from dataclasses import dataclass
 from itertools import takewhile
 from typing import Any, Protocol
 
-from exercises.grader.judging.case import Broken, Case
+from exercises.grader.judging.case import Broken, Case, Stop
 from exercises.grader.judging.records import How
+from exercises.grader.process.answer_process import Stopped
 from exercises.grader.wire import MAX_TEXT_CHARS
 from exercises.harness.queues.batches import fill_in
 from exercises.harness.queues.coding_round import CodingRound
@@ -27,21 +27,22 @@ BATCH_STEPS = 120
 POWER_CUT = "power_cut"
 
 
-def search(case: Case, setup: Setup, steps: Sequence[Step]) -> Failure[Step] | None:
-    """Run a script in the fastest way, and return its failure, if any."""
-    if needs_single_calls(setup):
-        return tell(case, setup, steps)
-    return _run(case, _BatchPlayer, setup, steps)
+def run_in_batches(
+    case: Case, setup: Setup, steps: Sequence[Step], results: dict[int, Any]
+) -> Failure[Step] | None:
+    """Run a script in batches, and return its failure, if any. `results` gets each step's, by its name."""
+    try:
+        return _run(case, _BatchPlayer, setup, steps, results)
+    except (Stop, Stopped):
+        # The limits are for one call, and not for a batch. Single calls also show which call hangs. The check
+        # then ends without shrinking, since each try would take the whole time limit.
+        case.begin_again()
+        return _run(case, _choose_teller(setup), setup, steps, results)
 
 
 def tell(case: Case, setup: Setup, steps: Sequence[Step]) -> Failure[Step] | None:
     """Run a script call by call, and return its failure, if any."""
-    return _run(case, _PartTwoPlayer if setup.task >= RENEW_TASK else _PartOnePlayer, setup, steps)
-
-
-def needs_single_calls(setup: Setup) -> bool:
-    """Return whether a script's calls depend on the answer's results, as they do with jitter."""
-    return "jitter" in setup.options
+    return _run(case, _choose_teller(setup), setup, steps, {})
 
 
 class _Player(Protocol):
@@ -54,10 +55,16 @@ class _Player(Protocol):
         """Make a step's call, and return its result if the rules allow that."""
 
 
-def _run(case: Case, kind: type[_Player], setup: Setup, steps: Sequence[Step]) -> Failure[Step] | None:
+def _choose_teller(setup: Setup) -> type[_Player]:
+    return _PartTwoPlayer if setup.task >= RENEW_TASK else _PartOnePlayer
+
+
+def _run(
+    case: Case, kind: type[_Player], setup: Setup, steps: Sequence[Step], results: dict[int, Any]
+) -> Failure[Step] | None:
     """Make the steps in order. If one fails, return the steps that were made up to there."""
     case.retell(())
-    results: dict[int, Any] = {}
+    results.clear()
     made = []
     now = 0
     try:
@@ -95,8 +102,8 @@ class _PartOnePlayer:
 
 class _PartTwoPlayer:
     def __init__(self, case: Case, setup: Setup, _steps: Sequence[Step]) -> None:
-        if needs_single_calls(setup):
-            case.begin_again()  # so that the answer draws the same delays in each run
+        if "jitter" in setup.options:
+            case.begin_again(seed="jitter")  # so that the answer draws the same delays in each run
         self._queue = GrownQueue(case, setup.policy, **setup.options)
 
     def at(self, now: int) -> None:

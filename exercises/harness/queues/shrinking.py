@@ -9,7 +9,7 @@ from itertools import pairwise
 from typing import Any
 
 from exercises.grader.judging.case import MAX_TAPE_COMMANDS, Case
-from exercises.harness.queues.players import search
+from exercises.harness.queues.players import run_in_batches, tell
 from exercises.harness.queues.staged_rules import Setup
 from exercises.harness.queues.staged_walks import Step
 from exercises.harness.random_scripts import Failure, Shrinker
@@ -35,7 +35,7 @@ Change = Callable[[list[Step]], list[Step]]
 
 def shrink(case: Case, setup: Setup, failure: Failure[Step]) -> tuple[Setup, Failure[Step]]:
     """Return a plainer setup and a shorter script that still fail."""
-    shrinker = Shrinker(case, partial(search, case, setup), failure, MAX_STEPS)
+    shrinker = Shrinker(case, partial(_try, case, setup), failure, MAX_STEPS)
     for _ in range(ROUNDS):
         before = setup, shrinker.kept
         shrinker.tries = 0
@@ -44,10 +44,10 @@ def shrink(case: Case, setup: Setup, failure: Failure[Step]) -> tuple[Setup, Fai
             break
 
         for plainer in _list_plainer_setups(setup):
-            shrinker.play = partial(search, case, plainer(setup))
+            shrinker.play = partial(_try, case, plainer(setup))
             if shrinker.keep_if_still_failing(shrinker.kept):
                 setup = plainer(setup)
-        shrinker.play = partial(search, case, setup)
+        shrinker.play = partial(_try, case, setup)
         for change in _list_changes(shrinker.kept):
             if (changed := change(shrinker.kept)) != shrinker.kept:
                 shrinker.keep_if_still_failing(changed)
@@ -56,6 +56,12 @@ def shrink(case: Case, setup: Setup, failure: Failure[Step]) -> tuple[Setup, Fai
         if (setup, shrinker.kept) == before:
             break
     return setup, shrinker.failure
+
+
+def _try(case: Case, setup: Setup, steps: list[Step]) -> Failure[Step] | None:
+    if "jitter" in setup.options:  # single calls add the views that the model needs, so those can be dropped
+        return tell(case, setup, steps)
+    return run_in_batches(case, setup, steps, {})
 
 
 def _list_plainer_setups(setup: Setup) -> Iterator[Callable[[Setup], Setup]]:
