@@ -9,14 +9,12 @@ from exercises.grader.judging.check import Check, check
 from exercises.harness.queues import staged_rules, whole_queue_families
 from exercises.harness.queues.coding_round import CodingRound
 from exercises.harness.queues.every_method import reports_after_waiting, with_due_leases
-from exercises.harness.queues.long_runs import WORKLOADS, result_of, with_many_leases
+from exercises.harness.queues.long_runs import with_many_leases
 from exercises.harness.queues.staged_checks import random_check
 from exercises.harness.queues.whole_queue_crowds import check_order_in_crowds
 from exercises.harness.queues.whole_queue_races import RACES
 from exercises.harness.scripts import checks
 
-ATTEMPTS = 1_100  # 2.0 ** 1_024 overflows
-BASE, CAP = 1_000, 60_000
 # Each adds some rules to those of the check before it.
 RANDOM_CHECKS = {
     "any_leases": (staged_rules.EXPIRY_TASK, "leases"),
@@ -26,14 +24,6 @@ RANDOM_CHECKS = {
     "any_order": (staged_rules.PRIORITY_TASK, "priorities, scheduling and cancelling too"),
     "any_arguments": (staged_rules.ARGUMENTS_TASK, "bad arguments too"),
 }
-
-
-def many_attempts(case: Case) -> None:
-    """Fail one job again and again, and compare its last backoff with the cap."""
-    workload = case.make(f"{WORKLOADS}.Workload", library=True)
-    run = case.make(f"{WORKLOADS}.ManyFailures", workload, ATTEMPTS, BASE, CAP, library=True)
-    words = f"with base {BASE:_} and cap {CAP:_}, J1 fails {ATTEMPTS:,} times; its last backoff"
-    case.same("backoff", CAP, result_of(case, run, words, expected=f"backoff {CAP}"))
 
 
 def list_stays(case: Case) -> None:
@@ -48,9 +38,7 @@ def many_jobs(case: Case) -> None:
 
 def examples_and_random_calls() -> Iterator[Check]:
     """Yield the checks of tasks 1 and 2. Each of task 2 waits for the checks before it."""
-    *examples, crowded = checks(
-        Path(__file__).parent, CodingRound, many_attempts, list_stays, many_jobs, all_can_go=True
-    )
+    *examples, crowded = checks(Path(__file__).parent, CodingRound, list_stays, many_jobs, all_can_go=True)
     yield from with_many_leases(examples, "fresh_token", CodingRound.without_limits)
 
     needs = tuple(example.name for example in examples)
@@ -63,12 +51,7 @@ def examples_and_random_calls() -> Iterator[Check]:
 
 CHECKS = (
     *examples_and_random_calls(),
-    *(
-        replace(race, points=1) if race.name == "time_while_waiting" else race  # shared with the check below
-        for race in with_due_leases(
-            RACES.bound_to(CodingRound.declared, without={"own_lease"}), CodingRound.declared
-        )
-    ),
+    *with_due_leases(RACES.bound_to(CodingRound.declared, without={"own_lease"}), CodingRound.declared),
 )
 
 

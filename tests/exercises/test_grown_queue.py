@@ -12,6 +12,7 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import report, tasks
+from exercises.harness.queues.staged_checks import is_random
 from tests.exercises.browser_grading import graded_in_browser
 from tests.exercises.graded_answers import SEED, patient, report_text
 from tests.exercises.grown_queue_stages import LOAD, SAVED, after_task
@@ -140,7 +141,7 @@ WRONG = {
     ),
     "renew changes the token": ("renewed", {"Lease(job.id, token,": 'Lease(job.id, token + "+",'}),
     "the cap is lost": ("part_one_holds", {"min(backoff, self.policy.max_backoff_millis)": "backoff"}),
-    "a fixed cycle": ("any_cycle", {"self.cycle = cycle": 'self.cycle = cycle and "HHHNNL"'}),
+    "a fixed cycle": ("any_shares", {"self.cycle = cycle": 'self.cycle = cycle and "HHHNNL"'}),
     "a skip goes to the first such letter": (
         "borrowing",
         {
@@ -157,7 +158,7 @@ WRONG = {
     "retries drop a band": ("any_shares", {"job.priority > 0": "job.priority > 0 and not job.attempts"}),
     "anybody but the last": ("turns", {LAST_TURN: f"{LAST_TURN} == max(self.last_turn.values(), default=0)"}),
     "a failure refunds the turn": (
-        "a_turn_is_a_turn",
+        "any_tenants",
         {"job.last_error = error": "job.last_error = error; self.last_turn.pop((band_of(job), job.tenant), 0)"},
     ),
     "the pick is unlocked": (
@@ -165,7 +166,7 @@ WRONG = {
         {"job = self._pick(ready)": "self.lock.release(); job = self._pick(ready); self.lock.acquire()"},
     ),
     "a redrive loses the tenant": (
-        "operators_keep_turns",
+        "any_tenants",
         {"job.attempts = 0": "job.attempts = 0; job.tenant = ''"},
     ),
     "three waits": ("spread", {DRAW: "random.choice([0, wait // 2, wait])"}),
@@ -245,7 +246,7 @@ def test_a_wrong_idea_fails_with_a_trace(idea):
     assert check.verdict is Verdict.FAIL
     assert check.expected
     assert check.trace
-    assert not check.hidden or len(check.trace) < 20
+    assert not is_random(only(name).checks[0]) or len(check.trace) < 20
 
 
 @pytest.mark.parametrize(

@@ -126,14 +126,14 @@ def with_first_line_in_poll(line):
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize("name", ["same_instant", "many_attempts"])
+@pytest.mark.parametrize("name", ["same_instant", "any_calls_4"])
 def test_a_print_in_each_of_a_thousand_polls_costs_no_points(name):
     source = with_first_line_in_poll("print(self.jobs, 'x' * 300)")
     assert one_check(patient(find("ex18")), name, source).verdict is Verdict.PASS
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize("name", ["same_instant", "many_attempts"])
+@pytest.mark.parametrize("name", ["same_instant", "any_calls_4"])
 @pytest.mark.parametrize(
     ("line", "verdict"),
     [("compute(0.0015)", Verdict.PASS), ("while self.hand_outs == 900: pass", Verdict.STOPPED)],

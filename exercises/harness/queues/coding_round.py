@@ -67,10 +67,6 @@ class CodingRound(WholeQueue):
         self._expire_before_view(number)
         super().view_run_at(number)
 
-    def view_type(self, number: int, type: str) -> None:
-        """View a job, and require it to have this type."""
-        self.queue.view(f"J{number}", type=type)
-
     def dead(self) -> None:
         """Require the dead letters to match the reference queue's.
 

@@ -1,4 +1,4 @@
-"""Tests the general rules of ex07 and ex17, such as lease expiry, in each of the queue's methods.
+"""Tests the general rules of ex07, such as lease expiry, in each of the queue's methods.
 
 An answer without shared helpers has a copy of such a rule in each method, and any copy can be wrong.
 """
@@ -65,8 +65,7 @@ def in_every_method(families: tuple[Check, ...], kind: type[WholeQueue]) -> tupl
         _check_lease_expiry(case, kind)
         _check_calls_in_each_state(case, kind)
         _check_unknown_ids(case, kind)
-        if "renew" not in kind.declared.lacks:
-            _check_renewed_lease_fields(case, kind)
+        _check_renewed_lease_fields(case, kind)
 
     return extend_check(families, "anything", run_scripts)
 

@@ -1,4 +1,4 @@
-"""The scripts with many jobs that the hidden check "anything" of ex07 and ex17 runs.
+"""The scripts with many jobs, for the check "anything" of ex07, and "many_jobs" of ex17 and ex18.
 
 crowds.py explains a `Crowd`. A policy is the maximum number of attempts, the base of the backoff, and its cap.
 """

@@ -1,4 +1,4 @@
-"""The hidden checks of ex07 and ex17, and one visible check that needs code.
+"""The hidden checks of ex07, and one visible check that needs code.
 
 A family is a script with random values. A report names only the family, so that a learner can't fit the answer
 to the script. The scripts state no results: `WholeQueue` compares every call with the oracle. Each check's
