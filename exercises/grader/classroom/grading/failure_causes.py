@@ -43,6 +43,7 @@ def describe_why_code_never_ran(result: Result) -> str:
             version = f"{sys.version_info.major}.{sys.version_info.minor}"
             why += f" The grader used Python {version}, and a newer version may accept the file."
         return f"The code never ran, so 0 points isn't a real grade. {why}"
-    if not any(check.verdict in {Verdict.FAIL, Verdict.STOPPED} for check in result.checks):
+    # A check that is worth 0 points can have passed.
+    if not any(check.verdict in {Verdict.PASS, Verdict.FAIL, Verdict.STOPPED} for check in result.checks):
         return f"No check could run the code, so 0 points isn't a real grade. {result.checks[0].reason}"
     return ""

@@ -90,7 +90,10 @@ class Grade:
             return ""
         points = sum(check.points for check in open_checks)
         names = ", ".join(check.name for check in open_checks)
-        return f"{points} of {self.possible} points undecided ({names}): {open_checks[0].finding[0]}"
+        reason = open_checks[0].finding[0]
+        if not points:  # a check with points always waits for a check that has none
+            return f"The points of skipped checks are undecided (they wait for {names}): {reason}"
+        return f"{points} of {self.possible} points undecided ({names}): {reason}"
 
     @property
     def skipped_checks_advice(self) -> str:

@@ -261,7 +261,9 @@ def _implements_only_earlier_tasks(exercise: Exercise, source: str, result: Resu
     """
     if not exercise.only_tasks or not list_required_functions(exercise, source):
         return False
-    is_unwritten = all(check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.SKIPPED} for check in result.checks)
+    # A check that is worth 0 points can pass without its task's code.
+    verdicts = {check.verdict for check in result.checks}
+    is_unwritten = not result.points and verdicts <= {Verdict.PASS, Verdict.NOT_ATTEMPTED, Verdict.SKIPPED}
     return is_unwritten and find_last_started_task(exercise, source) < exercise.only_tasks[0]
 
 
