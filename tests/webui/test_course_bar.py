@@ -78,6 +78,12 @@ def test_a_lesson_and_a_task_show_the_same_steps_and_places(own):
     assert list_addresses(lesson_bar("07")) == list_addresses(own.get("/build?exercise=ex19").text)
 
 
+def test_tasks_6_and_7_have_a_heading_of_their_own(own):
+    for bar in own.get("/build").text, lesson_bar("05"):
+        columns = [words_of(column) for column in bar.split('<div class="bar-topic">')]
+        assert columns[6:8] == ["Dead letters Task 5", "Order and input Task 6 Task 7"]
+
+
 def test_the_bar_ticks_what_is_done(own):
     save_course(finished=["00", "01", "03"])
     build_up_to(3)

@@ -50,10 +50,15 @@ class BarLink(NamedTuple):
 
 
 class BarTopic(NamedTuple):
-    """A column of the bar. The tasks of an exercise outside the course have no lesson."""
+    """A column of the bar.
+
+    The tasks of an exercise outside the course have no lesson. Neither do a topic's side tasks, which have a
+    plain `heading` in its place.
+    """
 
     lesson: BarLink | None
     work: Sequence[BarLink]
+    heading: str = ""
 
 
 class CourseBar(NamedTuple):
@@ -99,18 +104,22 @@ def _build_bar(
 
     topics = []
     for topic in path.parts[part]:
-        work = []
+        work: list[BarLink] = []
+        side_work: list[BarLink] = []
         for step in steps:
             if step.idea != topic or not step.exercise:
                 continue
+            column = side_work if step.exercise == OWN_QUEUE and step.task in topic.side_tasks else work
             if here is None or step.exercise != here.exercise:
-                work.append(_build_link(progress, step))
+                column.append(_build_link(progress, step))
             elif step.task:
-                work.append(tabs_by_name[str(step.task)])
+                column.append(tabs_by_name[str(step.task)])
             else:
-                work += [_build_link(progress, step)._replace(is_current=True), *tabs]
+                column += [_build_link(progress, step)._replace(is_current=True), *tabs]
         lesson = CourseStep(topic)
         topics.append(BarTopic(_build_link(progress, lesson)._replace(is_current=lesson == here), work))
+        if side_work:
+            topics.append(BarTopic(None, side_work, topic.side_title))
     return CourseBar(part, topics)
 
 
