@@ -17,7 +17,7 @@ from exercises.course import OWN_QUEUE_ID, QUEUE_IDS
 from exercises.grader import ExerciseError
 from exercises.grader.checking import about_the_copy
 from exercises.grader.judging.answer_session import needs_the_kit
-from exercises.grader.judging.answers import AnswerFile, EncodingError, declare_utf8, source_of
+from exercises.grader.judging.answers import AnswerFile, EncodingError, declare_utf8, is_starter, source_of
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.judging.syntax import UNREADABLE, parse
@@ -211,8 +211,7 @@ def _run_jobkit_in_subprocess(arguments: tuple[str, ...]) -> tuple[str, int]:
 
 def _is_starter_code(text: str, exercise: Exercise) -> bool:
     """Return whether a text is an exercise's unchanged starter code, in its file or its notebook version."""
-    starter = exercise.text("starter.py")
-    return text.strip() in {starter.strip(), for_a_cell(starter).strip()}
+    return bool(text.strip()) and is_starter(text, exercise.text("starter.py"))
 
 
 def _has_external_edits(answer: AnswerFile, exercise: Exercise) -> bool:

@@ -10,6 +10,8 @@ import re
 from exercises.grader.classroom.answer_code.magics import convert_cell_to_python
 from exercises.grader.classroom.answer_code.trimming import extends_same_named_class, list_definitions
 from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.copies import dump_normalized_tree
+from exercises.grader.judging.stubs import list_starter_texts
 from exercises.grader.judging.syntax import FUNCTIONS, UNREADABLE
 
 TEST_DEFINITION = re.compile(r"(?m)^def (test_\w*)\( *make_queue\b")  # a learner's own tests can have any name
@@ -55,6 +57,12 @@ def find_defined_required_names(exercise: Exercise, cell: str) -> set[str]:
     return mentioned & {
         definition.name for definition in definitions if not extends_same_named_class(definition)
     }
+
+
+def has_starter_shape(exercise: Exercise, source: str) -> bool:
+    """Return whether a whole file differs from the starter only in names, comments and layout."""
+    starters = list_starter_texts(exercise.text("starter.py"))
+    return dump_normalized_tree(source) in map(dump_normalized_tree, starters)
 
 
 def is_unchanged_starter(exercise: Exercise, source: str) -> bool:

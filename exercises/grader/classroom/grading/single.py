@@ -32,7 +32,11 @@ from exercises.grader.classroom.answer_code.other_cells import (
     is_patched_by_later_cell,
     join_other_cells,
 )
-from exercises.grader.classroom.answer_code.required_code import list_required_functions, list_required_names
+from exercises.grader.classroom.answer_code.required_code import (
+    has_starter_shape,
+    list_required_functions,
+    list_required_names,
+)
 from exercises.grader.classroom.answer_code.trimming import blank_unneeded_statements
 from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum
@@ -206,9 +210,8 @@ class _Grader:
     def _build_grade(self, result: Result, source: str, note: str) -> Grade:
         """Convert a check result into a grade, with a flag for the teacher if the points may be unfair."""
         exercise = self.exercise
-        starter_shape = dump_normalized_tree(exercise.text("starter.py"))
         flag = describe_missing_dependency(result)
-        if not result.points and dump_normalized_tree(source) == starter_shape:
+        if not result.points and has_starter_shape(exercise, source):
             note = UNCHANGED_STARTER_NOTE
         elif not result.points and is_copy_without_new_methods(exercise, source):
             note = ONLY_A_COPY_NOTE
@@ -307,7 +310,7 @@ def _defines_global_name(code: str, name: str) -> bool:
 def hash_code_structure(exercise: Exercise, source: str) -> str:
     """Return a hash that is equal for texts that differ only in names, comments and layout."""
     shape = dump_normalized_tree(source)
-    if shape is None or shape == dump_normalized_tree(exercise.text("starter.py")):
+    if shape is None or has_starter_shape(exercise, source):
         return ""
     return hashlib.sha256(str(shape).encode()).hexdigest()[:16]
 

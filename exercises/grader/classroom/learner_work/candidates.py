@@ -21,7 +21,7 @@ from exercises.grader.classroom.learner_work.answer_files import AnswerRecognize
 from exercises.grader.classroom.owners.uploads import Upload
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.copies import dump_normalized_tree
-from exercises.grader.judging.stubs import find_first_method_to_write
+from exercises.grader.judging.stubs import find_first_method_to_write, list_starter_texts
 
 SAME_TIME_SECONDS = 5  # files that were copied together differ by less
 
@@ -76,11 +76,8 @@ class CandidateFile:
     @property
     def is_starter(self) -> bool:
         """Whether the file is empty, is the starter code, or only copies the previous exercise's answer."""
-        starter = self.exercise.text("starter.py")
-        return (
-            self.code_fingerprint in {dump_normalized_tree(starter), dump_normalized_tree("")}
-            or self._is_copy_of_previous_exercise
-        )
+        texts = ["", *list_starter_texts(self.exercise.text("starter.py"))]
+        return self.code_fingerprint in map(dump_normalized_tree, texts) or self._is_copy_of_previous_exercise
 
     @property
     def starter_description(self) -> str:
