@@ -124,13 +124,13 @@ def test_the_bar_ticks_a_finished_lesson_before_and_after_python_has_loaded(tab,
 
     tab.context.unroute_all()
     tab.reload()
-    shows(tab, "#verdict", "0 of 5 checks pass")
+    shows(tab, "#verdict", "0 of 7 checks pass")
     expect(tab.locator("#steps .ok")).to_have_text(["✓ Jobs"])
 
 
 def test_a_student_fails_a_task_passes_it_and_keeps_the_answer(tab, build):
     tab.goto(build)
-    shows(tab, "#verdict", "0 of 5 checks pass")
+    shows(tab, "#verdict", "0 of 7 checks pass")
 
     wrong = apply_replacements(after_task(1), [("job.attempts += 1", "job.attempts += 2")], "the answer")
     run(tab, wrong)
@@ -165,7 +165,7 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     tab.check("#whole")
     tab.get_by_role("link", name="open task 1").click()
     shows(tab, "#task-title", "Task 1")
-    shows(tab, "#verdict", "0 of 5 checks pass")
+    shows(tab, "#verdict", "0 of 7 checks pass")
     check_access(tab, ALL_LOOKS)
     tab.set_viewport_size({"width": 1366, "height": 768})
 

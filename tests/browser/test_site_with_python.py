@@ -164,7 +164,7 @@ def test_after_a_new_version_is_published_no_old_script_meets_its_python(visitor
     editor = page.context.new_page()
     editor.add_init_script("window.Worker = class extends Worker { worker = (window.python = this) }")
     editor.goto(f"{top}/build.html")
-    expect(editor.locator("#verdict")).to_contain_text("0 of 5 checks pass", **STARTED)
+    expect(editor.locator("#verdict")).to_contain_text("0 of 7 checks pass", **STARTED)
     new_script = "script[src*='static-new/js/site/python.js']"
 
     with newer_version(folder / "a" / "b"):
@@ -180,7 +180,7 @@ def test_after_a_new_version_is_published_no_old_script_meets_its_python(visitor
         editor.evaluate("python.onerror({message: 'a crash'})")
         editor.get_by_role("button", name="Reload").click()
         expect(editor.locator(new_script)).to_be_attached()
-        expect(editor.locator("#verdict")).to_contain_text("0 of 5 checks pass", **STARTED)
+        expect(editor.locator("#verdict")).to_contain_text("0 of 7 checks pass", **STARTED)
 
 
 WAITING_ROOM = """\

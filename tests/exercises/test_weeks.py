@@ -152,29 +152,29 @@ def test_a_learners_own_part_one_is_not_called_the_starter():
 
 def test_each_week_gets_its_own_marks_and_its_own_folder():
     assert grade_week("1", *export()).exit_code == 0
-    assert 'ex18 tasks 2-3 into "Queue", scaled from 18 to 10' in grade_week("2,3", *export()).output
+    assert 'ex18 tasks 2-3 into "Queue", scaled from 27 to 10' in grade_week("2,3", *export()).output
 
     first, second = Path("class.zip-grades-ex18-task-1"), Path("class.zip-grades-ex18-tasks-2-3")
     assert [row["Queue (77)"] for row in table_in(first / "gradebook.csv")[1:]] == ["10", "10", ""]
-    assert [row["Queue (77)"] for row in table_in(second / "gradebook.csv")[1:]] == ["10", "0.56", ""]
+    assert [row["Queue (77)"] for row in table_in(second / "gradebook.csv")[1:]] == ["10", "0", ""]
     assert "Below full marks" not in (first / "class.html").read_text(encoding="utf-8")
 
     headings = ["learner", "points", "possible", EX18.id, "task 2", "task 3"]
     assert [[row[heading] for heading in headings] for row in table_in(second / "grades.csv")] == [
-        ["marshben", "1", "18", "1", "1", "0"],
-        ["Novak, Cleo", "0", "18", "", "", ""],
-        ["quillada", "18", "18", "18", "5", "13"],
+        ["marshben", "0", "27", "0", "0", "0"],
+        ["Novak, Cleo", "0", "27", "", "", ""],
+        ["quillada", "27", "27", "27", "13", "14"],
     ]
     sheet = load_workbook(second / "grades.xlsx").active
-    assert [cell.value for cell in sheet["F"]] == ["task 3", 0, None, 13]
+    assert [cell.value for cell in sheet["F"]] == ["task 3", 0, None, 14]
     html = (second / "class.html").read_text(encoding="utf-8")
     assert "jobkit grade FOLDER --only ex18 --tasks 2,3 --seed" in html
     assert "Below full marks" in html
     assert grid_in(html) == [
-        ["Student", "Task 2 of 5", "Task 3 of 13", "Total of 18"],
-        ["Marsh, Ben (marshben)", "1", "0", "1"],
+        ["Student", "Task 2 of 13", "Task 3 of 14", "Total of 27"],
+        ["Marsh, Ben (marshben)", "0", "0", "0"],
         ["Novak, Cleo no answer", "", ""],
-        ["Quill, Ada (quillada)", "5", "13", "18"],
+        ["Quill, Ada (quillada)", "13", "14", "27"],
     ]
 
 
@@ -235,10 +235,11 @@ def test_tasks_need_an_exercise():
     assert "--only ex18 --tasks 1-3" in jobkit("grade", "class.zip", "--tasks", "1").output
 
 
-def test_a_failure_in_an_earlier_task_skips_no_assigned_check():
+def test_a_failure_in_an_earlier_task_costs_only_the_random_calls_of_the_assigned_tasks():
     source = after_task(3).replace("job.id, job.type, job.priority", 'job.id, "?", job.priority')
     assert not graded(source, 1).passed
-    assert graded(source, 2, 3).passed
+    not_passed = [check.name for check in graded(source, 2, 3).checks if check.verdict != "pass"]
+    assert not_passed == ["any_calls_2", "any_calls_3"]
 
 
 def test_a_failure_in_an_assigned_task_still_skips_what_builds_on_it():
@@ -247,9 +248,9 @@ def test_a_failure_in_an_assigned_task_still_skips_what_builds_on_it():
 
 def test_a_report_speaks_only_of_the_assigned_tasks():
     passed, failed = (dict(graded(after_task(stage), 2, 3).report) for stage in (3, 2))
-    assert "All 18 checks pass. Build your own queue, tasks 2-3: done." in passed
+    assert "All 20 checks pass. Build your own queue, tasks 2-3: done." in passed
     assert EX18.why[:40] not in " ".join(passed)
-    assert re.fullmatch(r"ex18 Build your own queue, tasks 2-3 +\d+ of 18 points", next(iter(failed)))
+    assert re.fullmatch(r"ex18 Build your own queue, tasks 2-3 +\d+ of 27 points", next(iter(failed)))
 
 
 @pytest.mark.parametrize(
@@ -278,13 +279,13 @@ def test_work_on_the_assigned_tasks_that_never_ran_gets_no_silent_zero(source):
 
 
 def test_the_autograder_grades_only_its_tasks(tmp_path):
-    assert "assignment worth 18 points" in jobkit("autograder", "ex18", "--tasks", "2-3").output
+    assert "assignment worth 27 points" in jobkit("autograder", "ex18", "--tasks", "2-3").output
     with zipfile.ZipFile("ex18-tasks-2-3-autograder.zip") as archive:
         archive.extractall("source")
     Path("submission").mkdir()
     Path("submission/my_queue.py").write_text(after_task(3), encoding="utf-8")
     results = json.loads(grade_submission(tmp_path))
-    assert results["score"] == sum(test["max_score"] for test in results["tests"]) == 18
+    assert results["score"] == sum(test["max_score"] for test in results["tests"]) == 27
 
 
 def test_the_grid_marks_what_is_not_final_and_keeps_names_as_text():
@@ -292,12 +293,12 @@ def test_the_grid_marks_what_is_not_final_and_keeps_names_as_text():
     undecided = replace(mark.checks[-1], verdict="inconclusive", earned=0, finding=("No time.",))
     records = (
         Record("<b>ada", (build_error_grade(EX18, "ada.py", "It's a copy."),)),
-        Record("bo", (replace(mark, points=9, checks=(*mark.checks[:-1], undecided)),)),
+        Record("bo", (replace(mark, points=19, checks=(*mark.checks[:-1], undecided)),)),
     )
     html = render_class_page(Course(records))
     assert grid_in(html)[1:] == [
         ["&lt;b&gt;ada flagged for review", "", ""],
-        ["bo flagged for review", "5", "4?", "9"],
+        ["bo flagged for review", "8", "11?", "19"],
     ]
     assert re.findall(r'<td class="(full|partial|zero)"', html) == ["full", "partial"]
     assert "Points by task" in html

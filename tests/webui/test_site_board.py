@@ -311,7 +311,7 @@ def test_code_that_has_ended_python_runs_again_only_after_run_or_a_change(tmp_pa
     assert words in tab.settled(1)
     assert tab.signs == []
     tab.edit(action, text=STARTER, replace="yes", content=STARTER + "\n")
-    assert "0 of 5 checks pass" in tab.settled(1)
+    assert "0 of 7 checks pass" in tab.settled(1)
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])

@@ -417,7 +417,7 @@ def test_a_notebooks_page_checks_a_file_with_a_byte_order_mark(tmp_path):
     tab = Tab(tmp_path, "/build?task=1&bare=1")
     tab.file.parent.mkdir()
     tab.file.write_bytes(after_task(0).encode("utf-8-sig"))
-    tab.wait_for("0 of 5 checks pass")
+    tab.wait_for("0 of 7 checks pass")
     assert "Line 97: " in tab.html
 
 
@@ -435,7 +435,7 @@ def test_a_tick_survives_a_slip_and_not_a_reset(tmp_path, slip):
 
     tab.file.unlink()
     tab.post("start")
-    tab.wait_for("0 of 5 checks pass")
+    tab.wait_for("0 of 7 checks pass")
     assert "✓" not in tab.html
 
 
@@ -461,7 +461,7 @@ def test_a_tick_survives_a_slip_and_not_a_reset(tmp_path, slip):
             changed(1, "job.status = JobStatus.SU", "job.status == JobStatus.SU"),
             "code: An assignment uses == instead of =",
         ),
-        (3, changed(3, 'f"T{self.hand_outs}"', "worker_id"), r"(\d+) of 13 checks pass .* \1 passing"),
+        (3, changed(3, 'f"T{self.hand_outs}"', "worker_id"), r"(\d+) of 14 checks pass .* \1 passing"),
         (8, "def x(:", "Your queue can't start. Python cannot read the file"),
         (8, with_one_error_in_a_race(), r"ValueError: Job\(id='J1', ...\) is not in deque"),
     ],
