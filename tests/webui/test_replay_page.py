@@ -222,3 +222,16 @@ def test_a_renewal_that_returns_no_time_is_drawn_with_the_jobs_own_expiry(tmp_pa
 def test_a_submit_without_default_arguments_is_listed_with_all_of_them(tmp_path):
     page = run_mistake(tmp_path, "ex17", "no_wait_after_failure", task=1)
     assert re.search(r'submit\("\w+", "\w*", 0, None\)', part(page, "script"))
+
+
+def test_a_task_that_passed_with_looser_checks_keeps_its_history_and_gets_the_replay(tmp_path):
+    any_token = "all(other.token != token or other.status != 'RUNNING' for other in self.jobs.values())"
+    wrong = after_task(3).replace("token != job.token", any_token)
+    page = open_task(tmp_path, 4)
+    passing_version = tmp_path / "answers/.versions/ex18_your_own_queue/task-3.py"
+    passing_version.write_text(wrong)
+
+    result = page.run(wrong)
+    assert "Task 3 must pass first It passed earlier." in result
+    assert 'complete("J2", "T1") → None ✕ expected IllegalStateError' in result
+    assert passing_version.read_text() == wrong
