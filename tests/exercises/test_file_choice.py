@@ -235,8 +235,8 @@ def test_another_answer_needs_a_look_only_if_it_earns_more(tmp_path, layout, fil
     other, counts = files.values()
     [flag], _ = compared(tmp_path, download, {other: 18, counts: 1})
     assert flag == (
-        f"The student has several different answers to ex18: {path} (0 of 27 points) is graded, "
-        f"and {other_path} (27 of 27 points) isn't."
+        f"The student has several different answers to ex18: {path} (1 of 18 points) is graded, "
+        f"and {other_path} (18 of 18 points) isn't."
     )
     assert compared(tmp_path, download, {other: 5, counts: 5})[0] == []
     assert compared(tmp_path, download, {counts: 18}) == ([], [PurePosixPath(path).name])
@@ -282,8 +282,8 @@ def test_a_look_at_rivals_shows_their_points_even_at_full_marks(tmp_path):
     files = {"ada/a.py": PART_ONE, "ada/bb.py": EARLY, "ada/cc.py": PASTED_PART_TWO}
     [flag], _ = compared(tmp_path, files, {PART_ONE: 18, EARLY: 1, PASTED_PART_TWO: 5})
     assert flag.endswith(
-        "ada/a.py (27 of 27 points) is graded, "
-        "and ada/bb.py (0 of 27 points), ada/cc.py (5 of 18 points) aren't."
+        "ada/a.py (18 of 18 points) is graded, "
+        "and ada/bb.py (1 of 18 points), ada/cc.py (5 of 18 points) aren't."
     )
 
 
@@ -560,8 +560,8 @@ def test_a_later_file_without_py_needs_a_look_if_it_earns_more(tmp_path, layout,
     files = in_order(layout, {"ex18.py": EARLY, name: PART_ONE})
     [flag, *others], _ = compared(tmp_path, files, {EARLY: 1, PART_ONE: 18})
     assert all(other.endswith("but its name doesn't end in .py.") for other in others)
-    assert "ex18.py (0 of 27 points) is graded" in flag
-    assert f"{name} (27 of 27 points) isn't" in flag
+    assert "ex18.py (1 of 18 points) is graded" in flag
+    assert f"{name} (18 of 18 points) isn't" in flag
 
 
 @pytest.mark.parametrize(
