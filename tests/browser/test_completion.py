@@ -147,7 +147,7 @@ def test_a_list_that_opens_by_itself_takes_enter_only_after_down(tab, run):
 
 @pytest.mark.weekly
 def test_tab_indents_after_a_complete_name(tab, run):
-    type_until_offered(tab, "Jo", "JobQueue JobStatus JobView Job")
+    type_until_offered(tab, "Jo", "JobStatus JobView Job JobQueue")
     press(tab, "b", "Tab")
     assert run() == f"{STARTER}    Job"
     press(tab, "Control+Space")

@@ -77,7 +77,8 @@ class CandidateFile:
     def is_starter(self) -> bool:
         """Whether the file is empty, is the starter code, or only copies the previous exercise's answer."""
         texts = ["", *list_starter_texts(self.exercise.text("starter.py"))]
-        return self.code_fingerprint in map(dump_normalized_tree, texts) or self._is_copy_of_previous_exercise
+        shapes = {dump_normalized_tree(text) for text in texts}
+        return self.code_fingerprint in shapes or self._is_copy_of_previous_exercise
 
     @property
     def starter_description(self) -> str:
