@@ -118,6 +118,11 @@ PART_TWO_MISTAKES = {
         "if not type.strip():",
         "if not type.strip() and not self._requested(tenant, request_key):",
     ),
+    "a duplicate uses a turn": (
+        5,
+        "return first.id",
+        "self.last_turn[band_of(first), tenant] = self.slot + 0.5; return first.id",
+    ),
     "a redrive drops the key": (5, REDRIVE, "job.attempts = 0; job.request_key = None\n"),
     "a restart moves a run_at of 0": (
         6,

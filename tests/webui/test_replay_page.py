@@ -137,17 +137,17 @@ def test_a_rehearsal_without_hints_gets_the_brief_report(tmp_path, monkeypatch):
     assert "Hint" not in result
 
 
-def test_hidden_inputs_get_no_replay(tmp_path):
+def test_random_calls_get_a_replay(tmp_path):
     page = open_task(tmp_path, 6)
     result = page.run(after_task(6).replace("-job.priority", "-job.priority if job.priority != -2 else -9"))
-    assert "A check with hidden inputs fails: A random test" in result
-    assert 'id="replay"' not in page.html
+    assert re.search(r"must go first: its priority is -?\d+, and J\d's is -2", result)
+    assert 'id="replay"' in page.html
 
 
 def test_a_script_too_long_to_list_gets_the_brief_report(tmp_path):
     page = open_task(tmp_path, 7)
-    result = page.run(page.exercise.find_mistake("doublings_limited").applied_to(after_task(7)))
-    assert re.search(r"Expected: next_run_at .* Calls made by the failing check .* fails, 21 times", result)
+    result = page.run(after_task(7).replace("2 ** (job.attempts - 1)", "2 ** ((job.attempts - 1) % 500)"))
+    assert re.search(r"Expected: .* Calls made by the failing check", result)
     assert 'id="replay"' not in page.html
 
 
@@ -225,8 +225,8 @@ def test_a_submit_without_default_arguments_is_listed_with_all_of_them(tmp_path)
 
 
 def test_a_task_that_passed_with_looser_checks_keeps_its_history_and_gets_the_replay(tmp_path):
-    any_token = "all(other.token != token or other.status != 'RUNNING' for other in self.jobs.values())"
-    wrong = after_task(3).replace("token != job.token", any_token)
+    is_stale = "all(other.token != token or other.status != 'RUNNING' for other in self.jobs.values())"
+    wrong = after_task(3).replace("token != job.token", is_stale)
     page = open_task(tmp_path, 4)
     passing_version = tmp_path / "answers/.versions/ex18_your_own_queue/task-3.py"
     passing_version.write_text(wrong)
