@@ -47,12 +47,13 @@ class Turns:
         self._slots = {slot + 1 for slot in slots if self._cycle[slot] == band}
         for other in in_band:
             self._overtakers.setdefault((band, other.tenant), {})[job.tenant] = job.id
-        self.end_wait(job)
+        del self._overtakers[band, job.tenant]
         return job
 
-    def end_wait(self, job: Job) -> None:
-        """Forget which other tenants were served while this job's tenant waited in its band."""
-        self._overtakers.pop((find_band(job.priority), job.tenant), None)
+    def keep_waiting(self, ready: list[Job]) -> None:
+        """End the wait of each tenant that has none of these jobs in its band, as after a cancel."""
+        waiting = {(find_band(job.priority), job.tenant) for job in ready}
+        self._overtakers = {key: others for key, others in self._overtakers.items() if key in waiting}
 
     def restart(self) -> None:
         """Forget the position in the cycle and the tenants' turns, as a restarted queue may."""
