@@ -267,7 +267,7 @@ OWN_MISTAKES = {
         "ex19",
         "full_cycle",
         ("uuid.uuid4().hex", "7"),
-        '`poll` returned `Lease("J5", 7, …)`, but the check expected a token that is a string.',
+        '`poll` returned `Lease("J5", 7, …)`, but the check expected a token that is a non-empty string.',
     ),
     "a lost field that no call reads is no cause": (
         "ex19",
