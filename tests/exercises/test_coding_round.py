@@ -34,7 +34,7 @@ def changed(text, *edits):
     return apply_replacements(text, edits, "the answer")
 
 
-def not_passed(text, last="anything"):
+def not_passed(text, last="many_jobs"):
     result = runner.run(up_to(EX17, last), text.encode(), PATH, copies=False, seed=1)
     return [check.name for check in result.checks if check.verdict is not Verdict.PASS]
 
@@ -73,9 +73,8 @@ def test_the_policy_is_of_the_answers_own_class_if_it_has_one(edits):
 
 def test_a_lease_needs_no_worker_and_the_queue_no_renew():
     assert "renew" not in SOLUTION
-    assert {"renewals", "own_lease"} == {one.name for one in find("ex07").checks} - {
-        one.name for one in EX17.checks
-    }
+    visible = {check.name for check in find("ex07").checks if not check.hidden}
+    assert visible - {check.name for check in EX17.checks} == {"own_lease"}
 
 
 def test_a_complete_that_reads_the_clock_before_the_lock_fails_where_nothing_else_expires_the_lease():

@@ -211,14 +211,14 @@ def named_in_ex17(last_check, *edits, file=HEAPS["ex17"]):
     ],
 )
 def test_a_slip_among_heaps_is_named_for_what_it_is(old, new, mistake):
-    assert named_in_ex17("anything", (old, new)) == mistake
+    assert named_in_ex17("many_jobs", (old, new)) == mistake
 
 
 def test_dead_letters_are_called_alphabetical_only_if_they_are():
     in_order = "for job in self._jobs.values() if job.status is JobStatus.DEAD]"
     by_key = "for job in sorted(self._jobs.values(), key=lambda job: {}) if job.status is JobStatus.DEAD]"
-    assert named_in_ex17("dead_letters", (in_order, by_key.format("str(job.number)"))) == "dead_by_text"
-    assert named_in_ex17("dead_letters", (in_order, by_key.format("job.number % 11"))) != "dead_by_text"
+    assert named_in_ex17("any_dead_letters", (in_order, by_key.format("str(job.number)"))) == "dead_by_text"
+    assert named_in_ex17("any_dead_letters", (in_order, by_key.format("job.number % 11"))) != "dead_by_text"
 
 
 def test_a_renewal_is_said_to_shorten_a_lease_only_if_it_does():
@@ -254,11 +254,11 @@ def test_one_method_without_the_decorator_that_locks_is_named():
 
 def test_a_backoff_must_double_more_than_thirty_times():
     edit = ("2 ** (job.attempts - 1)", "2 ** min(job.attempts - 1, 32)")
-    assert named_in_ex17("anything", edit, file="solution.py") == "doublings_limited"
+    assert named_in_ex17("many_jobs", edit, file="solution.py") == "doublings_limited"
 
 
 def test_a_report_shows_a_script_that_fails_rather_than_a_hidden_one():
-    exercise = up_to(patient(find("ex17")), "order")
+    exercise = up_to(patient(find("ex07")), "order")
     wrong = exercise.find_mistake("order_by_id_text")
     shown_by_hidden = replace(wrong, forms=(replace(wrong.forms[0], killed_by="order"),))
     result = graded(replace(exercise, misconceptions=(shown_by_hidden,)), built(exercise, wrong.id))

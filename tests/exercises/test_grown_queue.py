@@ -12,7 +12,6 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import report, tasks
-from exercises.harness.queues.staged_checks import is_random
 from tests.exercises.browser_grading import graded_in_browser
 from tests.exercises.graded_answers import SEED, patient, report_text
 from tests.exercises.grown_queue_stages import LOAD, SAVED, after_task
@@ -246,7 +245,7 @@ def test_a_wrong_idea_fails_with_a_trace(idea):
     assert check.verdict is Verdict.FAIL
     assert check.expected
     assert check.trace
-    assert not is_random(only(name).checks[0]) or len(check.trace) < 20
+    assert not only(name).checks[0].is_random or len(check.trace) < 20
 
 
 @pytest.mark.parametrize(

@@ -114,7 +114,7 @@ def test_a_call_that_is_stopped_early_does_not_shorten_the_earlier_tasks_calls_i
     [
         ("", "", None),
         ("(job.attempts - 1)", "job.attempts", "waits"),
-        ("= JobStatus.SUCCEEDED", "= JobStatus.PENDING", "any_calls_4"),
+        ("= JobStatus.SUCCEEDED", "= JobStatus.PENDING", None),
         ("class JobQueue", "class (", "waits"),
     ],
     ids=["right", "wrong in the task", "wrong in an earlier task", "unloadable"],

@@ -26,7 +26,11 @@ def grade(source, exercise):
 
 def random_calls(exercise, *tasks):
     """Return the exercise with only the random checks of these tasks."""
-    checks = [check for check in exercise.checks if staged_checks.is_random(check) and check.task in tasks]
+    checks = [
+        check
+        for check in exercise.checks
+        if check.name.startswith("any_") and check.is_random and check.task in tasks
+    ]
     return replace(exercise, checks=tuple(replace(check, needs=()) for check in checks), misconceptions=())
 
 

@@ -29,6 +29,7 @@ class Check:
     `about` describes the check's scenario; it is the first line of the function's docstring.
     `hidden` is empty, unless the check's inputs are random for each run and never shown. Then it's a name for
     that family of inputs, which a report shows in their place.
+    `is_random` means that the check tests the rules of earlier tasks too, with many seeded calls.
     """
 
     name: str
@@ -39,6 +40,7 @@ class Check:
     about: str
     run: Story
     hidden: str = ""
+    is_random: bool = False
 
     def describe(self, case: Case) -> str:
         """Return a sentence that says what the check tested in this run.

@@ -42,7 +42,8 @@ class Lookahead:
         self._on_result = on_result
         # The checks of a learner's tests share their findings, so their order matters.
         checks = session.exercise.checks if session.exercise.kind != "tests" else ()
-        self._waiting = deque(check for check in checks if check.task == task)
+        # Random calls also fail for a mistake of an earlier task, whose own checks show it better.
+        self._waiting = deque(check for check in checks if check.task == task and not check.is_random)
         self._early: dict[str, _EarlyResult] = {}  # by the check's name
 
     def in_turn(self, check: Check) -> CheckResult | None:
