@@ -23,7 +23,7 @@ HEAPS = {
     "ex07": "alternatives/with_three_heaps.py",
     "ex17": "alternatives/three_heaps.py",
 }
-WALKS = {"any_story", "anything"}
+WALKS = {"any_story", "anything", "many_jobs"}
 
 
 def graded(exercise, text):

@@ -12,7 +12,7 @@ UNREADABLE = (SyntaxError, ValueError, RecursionError, MemoryError)  # what `par
 
 # The grader checks several answers at once, each in a thread. CPython 3.11 shares one recursion counter among
 # all threads that build a syntax tree, and a thread switch midway raises SystemError (CPython issue 106905).
-_PARSER_LOCK = threading.Lock()
+PARSER_LOCK = threading.RLock()
 _LINE_END = re.compile(r"\r\n|\r|\n")
 
 
@@ -26,14 +26,14 @@ def parse(source: str) -> ast.Module:
         ValueError: It has a null character.
         RecursionError, MemoryError: It is nested too deeply.
     """
-    with _PARSER_LOCK, warnings.catch_warnings():
+    with PARSER_LOCK, warnings.catch_warnings():
         warnings.simplefilter("ignore")
         return ast.parse(source)
 
 
 def parse_expression(text: str) -> ast.expr:
     """Return the syntax tree of one expression."""
-    with _PARSER_LOCK:
+    with PARSER_LOCK:
         return ast.parse(text, mode="eval").body
 
 
