@@ -96,6 +96,11 @@ PART_TWO_MISTAKES = {
     "a renewal clears the error": (1, RENEWAL, f"{RENEWAL}; job.last_error = None"),
     "a rejected renewal extends the lease": (1, HOLDER, f"job = self._find(job_id); {RENEWAL}; {HOLDER}"),
     "a redrive resets the cycle": (2, REDRIVE, "job.attempts = 0; self.slot = 0\n"),
+    "a delayed job moves the cycle": (
+        2,
+        "if not ready:",
+        "if not ready:\n                self.slot += any(job.run_at > now for job in self.jobs.values())",
+    ),
     "a long cycle is replaced": (
         2,
         "self.cycle = cycle",
@@ -116,6 +121,12 @@ PART_TWO_MISTAKES = {
         CANCEL,
         f"{CANCEL}; self.last_turn[band_of(job), job.tenant] = self.slot + 0.5",
     ),
+    "a redrive uses a turn": (
+        3,
+        REDRIVE,
+        "job.attempts = 0; self.last_turn[band_of(job), job.tenant] = self.slot + 0.5\n",
+    ),
+    "a cancel forgets a turn": (3, CANCEL, f"{CANCEL}; self.last_turn.pop((band_of(job), job.tenant), 0)"),
     "a redrive resets the turns": (3, REDRIVE, "job.attempts = 0; self.last_turn.clear()\n"),
     "a redrive gets jitter": (
         4,

@@ -1,12 +1,12 @@
 """Draws the random scripts of part two, whose walks add to those of staged_walks.py.
 
-The walk's oracle knows neither turns nor jitter, so it only guesses which job a poll gets.
+A walk can't know the answer's turns and delays, so it only guesses which job a poll gets.
 """
 
 import random
 from typing import Any
 
-from exercises.harness.oracle import DEFAULT_TENANT, PENDING, RUNNING, Job
+from exercises.harness.oracle import DEFAULT_TENANT, PENDING, RUNNING, Job, Oracle
 from exercises.harness.queues.staged_rules import (
     CYCLE_TASK,
     JITTER_TASK,
@@ -14,11 +14,31 @@ from exercises.harness.queues.staged_rules import (
     RENEW_TASK,
     STORE_TASK,
     TENANTS_TASK,
+    Policy,
 )
-from exercises.harness.queues.staged_walks import PRIORITIES, Script, Step, Walk, wander_all
+from exercises.harness.queues.staged_walks import PRIORITIES, TURN_KINDS, Script, Step, Walk, wander_all
 
-WALKS = {RENEW_TASK: 24, CYCLE_TASK: 40, TENANTS_TASK: 28, JITTER_TASK: 14, KEYS_TASK: 28, STORE_TASK: 16}
+WALKS = {RENEW_TASK: 24, CYCLE_TASK: 22, TENANTS_TASK: 16, JITTER_TASK: 14, KEYS_TASK: 20, STORE_TASK: 16}
 JITTER_WALKS = {JITTER_TASK: 14, STORE_TASK: 5}  # how many of them have jitter
+DENSE_WALKS = {CYCLE_TASK: 30, TENANTS_TASK: 64, KEYS_TASK: 16}
+GROWN_TURN_KINDS = TURN_KINDS | {
+    "renew": (RENEW_TASK, 3),
+    "see_lease_end": (RENEW_TASK, 1),
+    "try_again": (RENEW_TASK, 3),
+    "take": (CYCLE_TASK, 4),
+    "submit_several": (TENANTS_TASK, 1),
+    "compete": (TENANTS_TASK, 1),
+    "repeat_request": (KEYS_TASK, 3),
+    "power_cut": (STORE_TASK, 2),
+}
+DENSE_TURN_KINDS = {
+    "submit": (1, 5),
+    "poll": (1, 7),
+    "fail": (1, 3),
+    "retry_dead": (1, 2),
+    "cancel": (1, 3),
+    "repeat_request": (KEYS_TASK, 1),
+}
 RENEWALS = (1, 500, 1_000, 5_000, 70_000)
 CYCLES = ("HHHNNL", "HHHNNL", "LNH", "NHLHN", "HNHLHN", "HHHHNNLN", "LLLLHNH", "")
 BANDS = ((-1, 0, 1), (-7, -2, 0, 0, 1, 9), (0, 1), (-1, 0, 0, 0), (1, 2, 3))  # the priorities of part two
@@ -31,23 +51,15 @@ KEYS = (("k1", "k2", None), ("", "0", "None", "J1", None), ("b:k", "k", "K", " k
 def draw_scripts(chance: random.Random, task: int) -> list[Script]:
     """Return the scripts that test the rules of both parts up to this task."""
     with_jitter = JITTER_WALKS.get(task, 0)
-    return wander_all(_GrownWalk(chance, task, has_jitter=index < with_jitter) for index in range(WALKS[task]))
+    walks = [_GrownWalk(chance, task, has_jitter=index < with_jitter) for index in range(WALKS[task])]
+    dense_walks = [_DenseWalk(chance, task) for _ in range(DENSE_WALKS.get(task, 0))]
+    return wander_all(dense_walks) + wander_all(walks)
 
 
 class _GrownWalk(Walk):
-    turn_kinds = Walk.turn_kinds | {
-        "renew": (RENEW_TASK, 3),
-        "see_lease_end": (RENEW_TASK, 1),
-        "try_again": (RENEW_TASK, 3),
-        "take": (CYCLE_TASK, 4),
-        "submit_several": (TENANTS_TASK, 1),
-        "compete": (TENANTS_TASK, 1),
-        "repeat_request": (KEYS_TASK, 3),
-        "power_cut": (STORE_TASK, 2),
-    }
-
     def __init__(self, chance: random.Random, task: int, *, has_jitter: bool) -> None:
         super().__init__(chance, task)
+        self._turn_kinds = GROWN_TURN_KINDS
         self._tenants: tuple[str | None, ...] = (None,)
         self._keys: tuple[str | None, ...] = ()
         if task >= CYCLE_TASK:
@@ -222,3 +234,30 @@ class _GrownWalk(Walk):
     def _power_cut(self) -> None:
         self._add("power_cut")
         self._view_all()
+
+
+class _DenseWalk(_GrownWalk):
+    """Has few jobs, two tenants and few kinds of call, so that each call can change whose turn it is."""
+
+    def __init__(self, chance: random.Random, task: int) -> None:
+        super().__init__(chance, task, has_jitter=False)
+        self._turn_kinds = DENSE_TURN_KINDS
+        self._view_rates = (0, 0)
+        self._policy = Policy(chance.choice((1, 1, 2)), 0, 0)
+        self._oracle = Oracle(*self._policy)
+        self._options["cycle"] = chance.choice(("HNL", "NHHLNHLL"))
+        self._priorities = (0,) if task >= TENANTS_TASK else (-1, 0, 1)
+        if task >= TENANTS_TASK:
+            self._tenants = ("Ann", "Bo")
+
+    def wander(self, jobs: int) -> Script:
+        """Take random turns after a few of these jobs."""
+        return super().wander(min(jobs, 3))
+
+    def _draw_submit(self) -> tuple[Any, ...]:
+        run_at = self._chance.choice((None, None, None, None, self._now + 1_000))
+        return "mail", "", self._chance.choice(self._priorities), run_at
+
+    def _guess_next_job(self) -> Job | None:
+        served = self._polls[-1][1].tenant if self._polls else None
+        return min(self._oracle.ready(self._now), key=lambda job: job.tenant == served, default=None)

@@ -64,6 +64,8 @@ def _run(
 ) -> Failure[Step] | None:
     """Make the steps in order. If one fails, return the steps that were made up to there."""
     case.retell(())
+    if "jitter" in setup.options:
+        case.begin_again(seed="jitter")  # so that the answer draws the same delays in each run
     results.clear()
     made = []
     now = 0
@@ -102,8 +104,6 @@ class _PartOnePlayer:
 
 class _PartTwoPlayer:
     def __init__(self, case: Case, setup: Setup, _steps: Sequence[Step]) -> None:
-        if "jitter" in setup.options:
-            case.begin_again(seed="jitter")  # so that the answer draws the same delays in each run
         self._queue = GrownQueue(case, setup.policy, **setup.options)
 
     def at(self, now: int) -> None:

@@ -36,7 +36,12 @@ Change = Callable[[list[Step]], list[Step]]
 def shrink(case: Case, setup: Setup, failure: Failure[Step]) -> tuple[Setup, Failure[Step]]:
     """Return a plainer setup and a shorter script that still fail."""
     shrinker = Shrinker(case, partial(_try, case, setup), failure, MAX_STEPS)
+    if "jitter" in setup.options:  # without a step, the answer draws other delays, so little can be dropped
+        shrinker.play = partial(_try, case, _without_setting(setup, "jitter"))
+        if shrinker.keep_if_still_failing(shrinker.kept):
+            setup = _without_setting(setup, "jitter")
     for _ in range(ROUNDS):
+        shrinker.play = partial(_try, case, setup)
         before = setup, shrinker.kept
         shrinker.tries = 0
         shrinker.drop_chunks_of_steps(None)

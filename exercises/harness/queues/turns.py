@@ -20,6 +20,15 @@ def find_band(priority: int) -> str:
     return "N" if priority == 0 else "L"
 
 
+def tenant_words(tenant: str) -> str:
+    """Format a tenant's name for a report, with quotes unless it's a plain word.
+
+    >>> tenant_words("Ann"), tenant_words("a ")
+    ('Ann', "'a '")
+    """
+    return tenant if tenant.isalnum() else repr(tenant)
+
+
 class Turns:
     """Judges the polls of a queue that has a cycle."""
 
@@ -80,6 +89,7 @@ class Turns:
     def _require_fair_turn(self, job: Job, band: str) -> None:
         for (waits_in, waiting), overtakers in self._overtakers.items():
             if waits_in == band and job.tenant in overtakers:
-                wanted = f"a turn for {waiting} in band {band} before {job.tenant} has another"
-                got = f"a second turn for {job.tenant}: {overtakers[job.tenant]}, and now {job.id}"
+                served = tenant_words(job.tenant)
+                wanted = f"a turn for {tenant_words(waiting)} in band {band} before {served} has another"
+                got = f"a second turn for {served}: {overtakers[job.tenant]}, and now {job.id}"
                 self._case.broken(wanted, got, SERVED_TWICE, Mismatch(TURN, wanted, job.id))
