@@ -52,7 +52,7 @@ def with_slip(source, method, old, new):
             "with self._lock:\n        job, now =",
             "now = self._clock.now()\n    with self._lock:\n        job, _ =",
         ),
-        ("ex17", "anything", "complete fail", "!= RUNNING", "not in (RUNNING, CANCELLED)"),
+        ("ex17", "any_order", "complete fail", "!= RUNNING", "not in (RUNNING, CANCELLED)"),
         ("ex10", "broken_and_closed", SIX, "except BaseException", "except (StaleLeaseError, UnicodeError)"),
         ("ex10", "broken_and_closed", SIX, "except BaseException", "except (StaleLeaseError, sqlite3.Error)"),
     ],
