@@ -88,7 +88,7 @@ def test_in_part_one_a_mistake_fails_in_its_own_task(mistake):
 
 RENEWAL = "job.lease_until = max(job.lease_until, now + lease_millis)"
 HOLDER = "job = self._held(job_id, token)\n            job.lease_until"
-CANCEL = "job.status = JobStatus.CANCELLED"
+CANCEL = ".status = JobStatus.CANCELLED"
 REDRIVE = "job.attempts = 0\n"
 CONTENT = "(first.type, first.payload) != (type, payload)"
 READ = "self.jobs[job_id] = self.store[job_id]"
@@ -119,14 +119,18 @@ PART_TWO_MISTAKES = {
     "a cancel uses a turn": (
         3,
         CANCEL,
-        f"{CANCEL}; self.last_turn[band_of(job), job.tenant] = self.slot + 0.5",
+        f"{CANCEL}; job = self.jobs[job_id]; self.last_turn[band_of(job), job.tenant] = self.slot + 0.5",
     ),
     "a redrive uses a turn": (
         3,
         REDRIVE,
         "job.attempts = 0; self.last_turn[band_of(job), job.tenant] = self.slot + 0.5\n",
     ),
-    "a cancel forgets a turn": (3, CANCEL, f"{CANCEL}; self.last_turn.pop((band_of(job), job.tenant), 0)"),
+    "a cancel forgets a turn": (
+        3,
+        CANCEL,
+        f"{CANCEL}; job = self.jobs[job_id]; self.last_turn.pop((band_of(job), job.tenant), 0)",
+    ),
     "a redrive resets the turns": (3, REDRIVE, "job.attempts = 0; self.last_turn.clear()\n"),
     "a redrive gets jitter": (
         4,
