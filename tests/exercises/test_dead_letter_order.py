@@ -8,10 +8,12 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from tests.exercises.graded_answers import SEED, patient
 
+pytestmark = pytest.mark.slow
+
 DEAD_IDS = "[job.id for job in self._jobs.values() if job.status is Status.DEAD]"
 
 
-@pytest.mark.weekly
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("reverse", [False, True])
 @pytest.mark.parametrize("field", ["failed_at", "id", "run_at", "attempts", "dead_reason"])
 def test_dead_letters_that_are_sorted_by_a_field_fail_in_task_2(field, reverse):
