@@ -59,13 +59,12 @@ def replay_mistake(exercise, mistake_id):
 NOT_REPLAYED = {
     "ex05": {"its_own_list", "attempts_compared_with_is"},
     "ex07": {"dead_by_text", "doublings_limited", "renewal_may_shorten"},
-    "ex17": {"dead_by_text", "doublings_limited", "backoff_overflows"},
+    "ex17": {"backoff_overflows"},
     "ex19": {
         "same_jitter_for_all",
         "jitter_too_narrow",
         "capped_after_the_draw",
         "expiry_without_jitter",
-        "wait_is_a_float",
     },
 }
 MISTAKES = [
