@@ -8,7 +8,7 @@ import pytest
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import Verdict
-from exercises.harness.queues import staged_checks
+from exercises.harness.queues import players, staged_checks
 from exercises.replay.comparing import can_replay
 from tests.exercises import grown_queue_stages
 from tests.exercises.graded_answers import SEED, patient
@@ -189,6 +189,13 @@ def test_other_scripts_pass_right_queues_too(seed, monkeypatch):
         for path in (exercise.folder / "solution.py", *exercise.list_alternative_solutions()):
             result = grade(path.read_text(encoding="utf-8"), random_calls(exercise, *range(1, 8)))
             assert result.passed, (path, result.finding)
+
+
+@pytest.mark.parametrize("exercise", [PART_ONE, PART_TWO], ids=["part one", "part two"])
+def test_the_model_judges_every_script_to_its_end(exercise, monkeypatch):
+    """A call without a rule ends its script without a failure, which only shrinking may rely on."""
+    monkeypatch.setattr(players, "NoRuleYet", ())  # so that nothing catches it
+    assert grade(exercise.text("solution.py"), random_calls(exercise, *range(1, 8))).passed
 
 
 def test_a_batch_that_is_too_large_for_a_reply_costs_no_points():
