@@ -213,3 +213,11 @@ def test_the_divider_resizes_the_columns_and_the_next_page_keeps_them(tab):
     expect(tab.locator("#tab-task")).to_have_text("Task 3")
     tab.locator(".cm-content").wait_for()
     assert tab.locator("#task").bounding_box()["width"] == pytest.approx(width + 100, abs=2)
+
+
+def test_after_a_reload_the_replay_shows_its_selected_call(tab):
+    run(tab, after_task(2).replace("ready[0]", "min(ready, key=lambda job: job.id)"))
+    tab.locator("#script [aria-current]").wait_for()
+    tab.reload()
+    expect(tab.locator("#script [aria-current]")).to_be_in_viewport(ratio=0.9, timeout=PATIENCE * 1000)
+    expect(tab.locator("#call-0")).not_to_be_in_viewport()

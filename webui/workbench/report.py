@@ -313,7 +313,10 @@ class FailureReport:
 
         texts = tuple(map(with_programs, self.explanation.hints))
         if not texts and self.explanation.broken_rule:
-            return [Hint("Hint: the broken rule", self.explanation.broken_rule)]
+            checks = self.status.findings.exercise.checks
+            is_random = any(check.is_random for check in checks if check.name == self.check.name)
+            title = "What this check tests" if is_random else "Hint: the broken rule"  # it has no single rule
+            return [Hint(title, self.explanation.broken_rule)]
         if not texts or self.status.is_task_unstarted:
             return [
                 Hint(
