@@ -199,7 +199,7 @@ FINDINGS = {
     "ex19 no_turns": (
         "poll",
         "J4, which is Ann's job, but the check expected a turn for Bo",
-        "each tenant's turns",
+        "the tenants' turns",
     ),
     "ex19 jitter_without_a_cap": ("view", "`view` returned `next_run_at=", "the same wrong `run_at`"),
     "ex19 keys_of_all_tenants": ("submit", "No earlier request has this tenant and this key", "with J1's"),
