@@ -69,8 +69,7 @@ def require_event_log(source: Source) -> EventLog:
         return source
     log = source._dispatcher._log
     if log is None:
-        maker = "JobQueue" if isinstance(source._store, MemoryStore) else "open_queue"
-        raise TypeError(f"this needs a queue with a log. Create the queue with {maker}(..., log=EventLog())")
+        raise TypeError("this needs a queue with a log. Create the queue with open_queue(..., log=EventLog())")
     return log
 
 

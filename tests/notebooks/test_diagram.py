@@ -179,13 +179,11 @@ def test_a_job_that_was_given_back_or_too_late_has_its_own_arrows() -> None:
     assert path_of(log, "J2") == (Step("submit", 0), Step("miss", 5000))
 
 
-@pytest.mark.parametrize("standalone", [True, False])
-def test_looks_are_classes(standalone) -> None:
-    """No inline style; a style sheet and a background only where the picture stands alone."""
-    root = drawn(standalone=standalone)
+def test_looks_are_classes() -> None:
+    """The page that shows the diagram has its style sheet."""
+    root = drawn()
     assert not [element for element in root.iter() if element.get("style")]
-    assert len(list(root.iter(f"{SVG}style"))) == standalone
-    assert any(e.tag.endswith("style") for e in root.iter()) == standalone
+    assert not list(root.iter(f"{SVG}style"))
 
 
 def test_every_number_lies_within_the_picture() -> None:

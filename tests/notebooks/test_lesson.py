@@ -59,12 +59,9 @@ def test_a_zombie_is_drawn_until_now() -> None:
 
 
 def test_an_empty_log_can_be_shown() -> None:
-    """Before anything happened there is a picture and a diagram."""
+    """Before anything happened there is a picture."""
     log = EventLog()
     assert lesson.timeline(log).text == "Timeline until 0.0 s: no job has been delivered yet"
-    assert lesson.life(log, "J1").text.startswith(
-        "State machine of a job: submit leads to pending; poll leads from"
-    )
 
 
 def test_a_story_tells_the_newest_sentences():
@@ -75,11 +72,11 @@ def test_a_story_tells_the_newest_sentences():
 
 
 def test_names_are_shown_and_never_run() -> None:
-    """A worker's name is text in every picture and diagram."""
+    """A worker's name is text in a picture."""
     _, log, _, _ = made(HOSTILE)
-    for shown in (lesson.timeline(log), lesson.life(log, "J1")):
-        assert "<script" not in shown.html
-        ET.fromstring(shown.html)  # noqa: S314 - our own
+    shown = lesson.timeline(log)
+    assert "<script" not in shown.html
+    ET.fromstring(shown.html)  # noqa: S314 - our own
     assert HOSTILE in lesson.timeline(log).text
 
 
@@ -110,7 +107,7 @@ def test_a_mission_is_framed_like_the_board() -> None:
 
 def test_everything_shown_has_words() -> None:
     """In a terminal, what is shown is its text."""
-    shown = lesson.life(lesson.scenario("zombie"), "J1")
+    shown = lesson.timeline(lesson.scenario("zombie"))
     assert repr(shown) == shown.text
     assert shown._repr_html_() == shown.html
 

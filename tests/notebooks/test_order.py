@@ -11,7 +11,18 @@ from lesson.cell_errors import describe_cell_order_problem, describe_wrong_order
 
 from tests.notebooks.conftest import IDEAS, NAMES, NOTEBOOKS, WITH_STEPS, Session, code_cells
 
-REDRIVE = code_cells("05b_redrive")
+CELLS = {
+    "imports": "import lesson\nfrom jobqueue import JobQueue, ManualClock, RetryPolicy",
+    "submit": 'policy = RetryPolicy(3, 0, 0)\nqueue = JobQueue(ManualClock(), policy)\njob = queue.submit("a")',
+    "guess": '# Guess: what happens?\nlesson.predict("01/taken")',
+    "poll": 'lease = queue.poll("A", lease_millis=10_000)',
+    "complete": "queue.complete(job, lease.token)",
+    "picture": "lesson.timeline(queue)",
+    "define": "def backoff(attempt):\n    return 1000 * 2 ** (attempt - 1)",
+    "use": "print(backoff(3))",
+    "task": 'desk = JobQueue(ManualClock(), policy)\ndesk.submit("login code", deadline_millis=6000)',
+}
+"""A lesson without numbered steps."""
 IN_MEMORY = [name for name in IDEAS if name not in WITH_STEPS and name[:2] not in {"06", "08", "09", "10"}]
 
 
@@ -25,8 +36,11 @@ def reasons(*sources):
     return found
 
 
-def redrive(*ids):
-    return [REDRIVE[cell_id] for cell_id in ids]
+@pytest.fixture
+def pick(monkeypatch):
+    """Make `CELLS` the only lesson, and return a function that picks its cells by their ids."""
+    monkeypatch.setattr("lesson.cell_errors._load_all_lesson_cells", lambda: [list(CELLS.values())])
+    return lambda *ids: [CELLS[cell_id] for cell_id in ids]
 
 
 @pytest.mark.sampled(2)
@@ -36,23 +50,28 @@ def test_top_to_bottom_is_never_the_wrong_order(name):
     assert [cell for place, cell in enumerate(cells) if describe_wrong_order(cells[: place + 1])] == []
 
 
-def test_a_skipped_task_or_a_repeated_look_is_no_wrong_order_and_a_skipped_step_is():
-    story = ["imports", "redrive", "token", "token", "token-run", "history", "life", "starts-over"]
-    assert describe_wrong_order(redrive(*story)) is None
-    story.remove("token-run")
-    assert "out of order" in describe_wrong_order(redrive(*story))
+def test_a_skipped_task_or_a_repeated_look_is_no_wrong_order_and_a_skipped_step_is(pick):
+    story = ["imports", "submit", "guess", "guess", "poll", "complete", "define"]
+    assert describe_wrong_order(pick(*story)) is None
+    story.remove("poll")
+    assert "out of order" in describe_wrong_order(pick(*story))
+
+
+@pytest.mark.parametrize("nothing", ["# queue.complete(job, lease.token)", "pass"])
+def test_a_step_that_was_commented_out_is_no_wrong_order(pick, nothing):
+    assert describe_wrong_order([*pick("imports", "submit", "poll"), nothing, *pick("define")]) is None
 
 
 @pytest.mark.parametrize(
     ("section", "old", "new", "is_wrong"),
     [
-        (["starts-over", "believed-run"], "job.generation = 0", "job.generation = 1", False),
-        (["token-run", "history"], "10_000", "20_000", True),  # its job has moved on
+        (["define", "use"], "1000", "2000", False),
+        (["poll", "complete"], "10_000", "20_000", True),  # its job has moved on
     ],
 )
-def test_an_edited_section_can_run_again_unless_it_needs_the_queue_as_it_was(section, old, new, is_wrong):
-    above = list(REDRIVE.values())[: list(REDRIVE).index("second-life")]
-    edited, *below = redrive(*section)
+def test_an_edited_section_can_run_again_unless_it_needs_the_queue_as_it_was(pick, section, old, new, is_wrong):
+    above = list(CELLS.values())[:-1]
+    edited, *below = pick(*section)
     assert bool(describe_wrong_order([*above, edited.replace(old, new), *below])) is is_wrong
 
 
@@ -67,19 +86,19 @@ def test_the_clock_is_explained_in_seconds():
     ]
 
 
-def test_a_missing_name_is_explained_even_in_an_edited_cell():
-    edited = REDRIVE["deadline"].replace("6000", "7000")
-    assert reasons(REDRIVE["imports"], edited) == [
+def test_a_missing_name_is_explained_even_in_an_edited_cell(pick):
+    edited = CELLS["task"].replace("6000", "7000")
+    assert reasons(*pick("imports"), edited) == [
         "This cell needs `policy` from a cell above, which hasn't run since Python started."
     ]
-    assert "`lesson`" in reasons(REDRIVE["life"])[0]
+    assert "`lesson`" in reasons(*pick("picture"))[0]
 
 
 @pytest.mark.parametrize("mistake", ["print(my_queue)", "queue.complete('J9', 'J9:1')", "1 / 0"])
-def test_a_learners_own_mistake_is_left_alone(mistake):
-    before = redrive("imports", "redrive")
+def test_a_learners_own_mistake_is_left_alone(pick, mistake):
+    before = pick("imports", "submit")
     assert reasons(*before, mistake) == [None]
-    assert reasons(*before, f"{REDRIVE['redrive']}\n{mistake}") == [None]
+    assert reasons(*before, f"{CELLS['submit']}\n{mistake}") == [None]
 
 
 @pytest.mark.parametrize("name", IN_MEMORY)

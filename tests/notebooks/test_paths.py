@@ -83,6 +83,8 @@ def header(idea, minutes, optional):
     links = "; ".join(f"[{IDEAS[need].title}]({IDEAS[need].lesson}.ipynb)" for need in idea.needs)
     after = f" Builds on: {links}." if idea.needs else ""
     more = format_optional_minutes(optional)
+    if idea.number == "13":
+        more = more.replace("tasks", "tasks and the rehearsal")
     part = f"This is lesson {idea.number}. Section: “{get_part_title(idea)}”."
     return f'*{minutes} minutes.{more}{after} <span class="jupyter by-hand">{part}</span>*'
 

@@ -69,13 +69,6 @@ def test_a_wall_clock_counts_from_the_first_event():
     assert "from 0.0 s, attempt 1, token J1:1, lease until 5.0 s" in lesson.timeline(queue).text
 
 
-def test_a_helper_that_needs_a_log_takes_the_queues_or_asks_for_one():
-    log = EventLog()
-    assert str(lesson.life(after_random_calls(0, log), "J1")) == str(lesson.life(log, "J1"))
-    with pytest.raises(TypeError, match=r"JobQueue\(..., log=EventLog\(\)\)"):
-        lesson.life(after_random_calls(0, None), "J1")
-
-
 def test_a_queue_in_a_database_needs_a_log(tmp_path):
     url = f"sqlite:///{tmp_path}/jobs.db"
     with open_queue(url) as queue, pytest.raises(TypeError, match=r"open_queue\(..., log="):

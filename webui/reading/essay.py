@@ -11,7 +11,7 @@ from itertools import groupby
 
 from markupsafe import Markup
 
-from exercises.course.pace import Cell, pair_cells_with_tasks
+from exercises.course.pace import REHEARSAL, Cell, pair_cells_with_tasks
 from webui.course.questions import find_question
 from webui.reading import blocks
 from webui.reading.blocks import Block
@@ -29,7 +29,7 @@ def build_lesson_blocks(cells: list[Cell], outputs: Outputs, resolve: LinkResolv
     # any.
     for task_title, pairs in groupby(pair_cells_with_tasks(cells), key=lambda pair: pair[0]):
         section = [cell for _title, cell in pairs]
-        if not task_title:
+        if task_title in {"", REHEARSAL}:
             yield from _build_cell_blocks(section, outputs, resolve)
         elif _works_without_jupyter(section):
             first, *rest = section

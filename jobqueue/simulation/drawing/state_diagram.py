@@ -20,7 +20,7 @@ from jobqueue.simulation.drawing.state_layout import (
     ArrowShape,
     arrow_shapes,
 )
-from jobqueue.simulation.drawing.svg import frame, style_sheet, tag
+from jobqueue.simulation.drawing.svg import frame, tag
 from jobqueue.simulation.units import seconds
 from jobqueue.transitions import TRANSITIONS
 
@@ -50,22 +50,6 @@ VERBS = {
 
 MISS = "miss"
 """The transition of a job that became a dead letter while no worker held it."""
-
-# `sm-gone` is an arrow that the job took, `sm-been` a state that it has visited, and `sm-now` its present one.
-_STYLE = style_sheet("""
-.sm-text{font:13px "Mono Kit",ui-monospace,"DejaVu Sans Mono",monospace;fill:var(--ink-2)}
-.sm-small{font-size:12px}
-.sm-arrow{stroke:var(--edge);stroke-width:1.5;fill:none}.sm-head{fill:var(--edge)}
-.sm-gone .sm-arrow{stroke:var(--ready);stroke-width:3}.sm-gone .sm-head{fill:var(--ready)}
-.sm-gone .sm-text{fill:var(--ready);font-weight:700}.sm-dot{fill:var(--ink)}
-.sm-box{fill:var(--bg);stroke:var(--edge);stroke-width:1.5}.sm-name{font-weight:700}
-.sm-been .sm-box{stroke:var(--ready)}.sm-been .sm-name,.sm-now .sm-text{fill:var(--ink)}
-.sm-now .sm-box{stroke-width:3.5}.sm-now.sm-pending .sm-box{fill:var(--ready-bg);stroke:var(--ready)}
-.sm-now.sm-running .sm-box{fill:var(--run-bg);stroke:var(--run)}
-.sm-now.sm-succeeded .sm-box{fill:var(--ok-bg);stroke:var(--ok)}
-.sm-now.sm-dead .sm-box{fill:var(--dead-bg);stroke:var(--dead)}
-.sm-now.sm-cancelled .sm-box{fill:var(--wait-bg);stroke:var(--wait)}
-""")
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +81,6 @@ class LifeDiagram:
     Args:
         path: the transitions of one job, which are highlighted; empty for the bare machine.
         job_id: that job's id.
-        standalone: include a style sheet and a background, for a notebook or a file.
         words: what to write for a verb or a status, in place of its name in the code.
     """
 
@@ -106,13 +89,11 @@ class LifeDiagram:
         path: Iterable[Step] = (),
         job_id: str = "",
         *,
-        standalone: bool = False,
         words: Mapping[str, str] | None = None,
     ) -> None:
         self._display_names = words or {}
         self._path = tuple(path)
         self._job_id = job_id
-        self._standalone = standalone
         self._visited = {TRANSITIONS[step.verb].target for step in self._path}
         self._current = TRANSITIONS[self._path[-1].verb].target if self._path else None
 
@@ -127,11 +108,7 @@ class LifeDiagram:
         x, y = PLACES[None]
         parts.append(tag("circle", cls="sm-dot", cx=x, cy=y, r=DOT_RADIUS))
         parts += [self._render_state_box(status) for status in JobStatus]
-        return frame(parts, WIDTH, HEIGHT, self.summary(), _STYLE if self._standalone else "")
-
-    def _repr_html_(self) -> str:
-        """Return the diagram's SVG for Jupyter to display."""
-        return self.svg()
+        return frame(parts, WIDTH, HEIGHT, self.summary())
 
     def summary(self) -> str:
         """Describe the job's path through the states, or all transitions if there is no path."""

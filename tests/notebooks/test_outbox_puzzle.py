@@ -1,0 +1,59 @@
+"""The puzzle about an outbox's relay accepts any right answer, and shows why a wrong one fails."""
+
+import pytest
+
+from tests.notebooks.puzzling import SOLVED, edited, verdict
+
+SELECT = "SELECT id, order_id FROM outbox"
+KEY = 'f"row {row_id}"'
+SUBMIT = f'queue.submit_once({KEY}, "receipt", str(order))'
+DELETE = 'db.execute("DELETE FROM outbox WHERE id = ?", [row_id])'
+SUBMIT_ALL = f"for row_id, order in rows:\n    {SUBMIT}"
+READ_AND_SUBMIT_ALL = f'rows = db.execute("{SELECT}").fetchall()\n{SUBMIT_ALL}'
+EMPTY = 'db.execute("DELETE FROM outbox")\ndb.commit()'
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        (SELECT, f"{SELECT} ORDER BY id LIMIT 1"),
+        (SELECT, "DELETE FROM outbox WHERE id = (SELECT min(id) FROM outbox) RETURNING id, order_id"),
+        (f"{SUBMIT}\n        {DELETE}", f"{DELETE}\n        {SUBMIT}"),
+        ("        db.commit()", "    db.commit()"),
+        (KEY, 'f"{order}/{row_id}"'),
+        ("", f'db.execute("BEGIN IMMEDIATE")\n{READ_AND_SUBMIT_ALL}\n{EMPTY}'),  # no request can add a row
+    ],
+)
+def test_a_right_answer_wins(old, new):
+    assert SOLVED in verdict("outbox", edited("outbox", old, new))
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "words"),
+    [
+        ("", "pass", "even without a fault. Order 17 had 1 outbox row, but got no job"),
+        ("db.commit()", "pass", "still has a row in the outbox"),
+        ('"receipt"', '"refund"', "a job of the type 'refund'"),
+        ("str(order)", "str(row_id)", "a job with the payload “1”, but no outbox row asked for it"),
+        ("str(order))", "str(order), connection=db)", "a separate system, so connection=db can't work here"),
+        (SELECT, "SELECT id, id FROM orders", "the payload “16”, but no outbox row asked for it"),
+        (KEY, '"receipt"', "RequestKeyConflictError"),
+        (KEY, "row_id", "TypeError"),
+        (KEY, "__import__('uuid').uuid4().hex", "but got 2 jobs"),
+        (KEY, 'f"job {len(queue.list_jobs())}"', "crashes\n✗ Order 17 had 1 outbox row, but got 2 jobs"),
+        ("id = ?", "id <= ?", "adds a row\n✗ Order 17 had 1 outbox row, but got no job"),
+        ('id = ?", [row_id]', 'order_id = ?", [order]', "again\n✗ Order 17 had 2 outbox rows, but got 1 job"),
+        (SUBMIT, f"try: {SUBMIT}\n        except Exception: pass", "errors and a zombie\n✗"),
+        ("", f"while True:\n    rows = db.execute('{SELECT}').fetchall()", "endless loop"),
+    ],
+)
+def test_a_wrong_answer_loses_and_hears_why(old, new, words):
+    text = verdict("outbox", edited("outbox", old, new))
+    assert words in text
+    assert SOLVED not in text
+
+
+def test_a_restart_erases_a_set_of_submitted_rows():
+    submit = 'row_id in sent or queue.submit("receipt", str(order)); sent.add(row_id)'
+    assert "but got 2 jobs" in verdict("outbox", "sent = set()\n" + edited("outbox", SUBMIT, submit))
