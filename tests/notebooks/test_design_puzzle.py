@@ -133,8 +133,8 @@ def test_limits_that_protect_the_neighbor_win(code):
         (write_limits(0, 100), "24 of Cy's emails hadn't started"),
         (write_limits(None, 10), "rejected 20 of Ann's exports"),
         (write_limits(5, 0), "rejected 24 of Cy's emails"),
-        (write_limits(5, 300), "room for 300 waiting jobs"),
-        (write_limits(5, 1000, "max_queued=5000"), "room for 300 waiting jobs"),
+        (write_limits(5, 300), "300 of 300 allowed jobs"),
+        (write_limits(5, 1000, "max_queued=5000"), "300 of 300 allowed jobs"),
         (write_limits(5, None, "max_queued=100"), "of Cy's emails, and it must accept them all"),
         (write_limits(5, None, "max_queued_per_band={'H': 100}"), "band H"),
     ],
@@ -163,7 +163,7 @@ def test_a_value_that_is_no_count_gets_one_sentence(value):
         ("shop", "def design():\n    return Design(workers=15, databases=1)", "'replicas'"),
         ("shop", "def design():\n    return 15, 1, 1", "must return Design"),
         ("shop", write_shop(more="route=0"), "route must be a function"),
-        ("shop", write_shop(more="route=lambda key: 0"), "takes 1 positional argument"),
+        ("shop", write_shop(more="route=lambda key: 0"), "route must take two arguments"),
         ("platform", write_platform(api="'no'"), "api must be True or False"),
         ("platform", write_platform("databases"), "returned 14"),
         ("platform", write_platform("key % 0"), "ZeroDivisionError"),
@@ -181,6 +181,11 @@ def test_the_same_code_gets_the_same_verdict(route):
     session = session_after("platform", write_platform(route))
     session.run("again", 'lesson.puzzle("platform", design)')
     assert session.text("again") == session.text("puzzle")
+
+
+@pytest.mark.parametrize("number", ["hash(str(key))", "hash((str(shop), key))", "hash(str(key).encode())"])
+def test_pythons_hash_of_a_string_does_not_survive_a_restart(number):
+    assert_loses("platform", write_platform(f"{number} % databases", databases=16), "would run twice")
 
 
 def test_a_repeated_submit_that_strays_is_drawn():

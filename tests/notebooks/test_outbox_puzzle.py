@@ -1,7 +1,10 @@
 """The puzzle about an outbox's relay accepts any right answer, and shows why a wrong one fails."""
 
+from types import SimpleNamespace
+
 import pytest
 
+from tests.notebooks.conftest import run
 from tests.notebooks.puzzling import SOLVED, edited, verdict
 
 SELECT = "SELECT id, order_id FROM outbox"
@@ -22,6 +25,7 @@ EMPTY = 'db.execute("DELETE FROM outbox")\ndb.commit()'
         (f"{SUBMIT}\n        {DELETE}", f"{DELETE}\n        {SUBMIT}"),
         ("        db.commit()", "    db.commit()"),
         (KEY, 'f"{order}/{row_id}"'),
+        (SUBMIT, 'queue.submit_once(request_key=str(row_id), type="receipt", payload=str(order))'),
         ("", f'db.execute("BEGIN IMMEDIATE")\n{READ_AND_SUBMIT_ALL}\n{EMPTY}'),  # no request can add a row
     ],
 )
@@ -35,15 +39,17 @@ def test_a_right_answer_wins(old, new):
         ("", "pass", "even without a fault. Order 17 had 1 outbox row, but got no job"),
         ("db.commit()", "pass", "still has a row in the outbox"),
         ('"receipt"', '"refund"', "a job of the type 'refund'"),
-        ("str(order)", "str(row_id)", "a job with the payload “1”, but no outbox row asked for it"),
+        ("str(order)", "str(row_id)", "A job has the payload “1”, but no outbox row has that order_id"),
+        ("str(order)", 'f"order {order}"', "A job has the payload “order 17”"),
         ("str(order))", "str(order), connection=db)", "a separate system, so connection=db can't work here"),
-        (SELECT, "SELECT id, id FROM orders", "the payload “16”, but no outbox row asked for it"),
-        (KEY, '"receipt"', "RequestKeyConflictError"),
+        (SELECT, "SELECT id, id FROM orders", "the payload “16”, but no outbox row has that order_id"),
+        (KEY, '"receipt"', "the same request key for two different orders"),
         (KEY, "row_id", "TypeError"),
         (KEY, "__import__('uuid').uuid4().hex", "but got 2 jobs"),
         (KEY, 'f"job {len(queue.list_jobs())}"', "crashes\n✗ Order 17 had 1 outbox row, but got 2 jobs"),
+        (KEY, 'f"{order} {rows.index((row_id, order))}"', "again\n✗ Order 17 had 3 outbox rows"),
         ("id = ?", "id <= ?", "adds a row\n✗ Order 17 had 1 outbox row, but got no job"),
-        ('id = ?", [row_id]', 'order_id = ?", [order]', "again\n✗ Order 17 had 2 outbox rows, but got 1 job"),
+        ('id = ?", [row_id]', 'order_id = ?", [order]', "again\n✗ Order 17 had 3 outbox rows, but got 2 jobs"),
         (SUBMIT, f"try: {SUBMIT}\n        except Exception: pass", "errors and a zombie\n✗"),
         ("", f"while True:\n    rows = db.execute('{SELECT}').fetchall()", "endless loop"),
     ],
@@ -57,3 +63,20 @@ def test_a_wrong_answer_loses_and_hears_why(old, new, words):
 def test_a_restart_erases_a_set_of_submitted_rows():
     submit = 'row_id in sent or queue.submit("receipt", str(order)); sent.add(row_id)'
     assert "but got 2 jobs" in verdict("outbox", "sent = set()\n" + edited("outbox", SUBMIT, submit))
+
+
+@pytest.mark.parametrize(
+    ("new", "words"),
+    [
+        (SUBMIT.replace("{row_id}", "{row_id} {int(time.time())}"), "your relay sends different keys"),
+        (f"started = time.time(); {SUBMIT}", SOLVED),
+    ],
+)
+@pytest.mark.sampled(1)
+def test_a_relay_can_read_the_clock_but_not_for_its_keys(new, words, monkeypatch):
+    waited = []
+    monkeypatch.setattr("lesson.puzzles.l08c_outbox.time", SimpleNamespace(sleep=waited.append))
+    session = run("08c_submitting_safely", ["imports"])
+    session.names["time"] = SimpleNamespace(time=lambda: sum(waited))
+    session.run("puzzle", f'{edited("outbox", SUBMIT, new)}\nlesson.puzzle("outbox", relay)')
+    assert words in session.text("puzzle")

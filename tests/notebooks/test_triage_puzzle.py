@@ -46,7 +46,7 @@ def test_a_right_answer_wins(old, new):
         (HAS_SHIPPED, 'dead_job.type == "parcel"', "(order 75) was never shipped"),
         (CORRECT, REDRIVE, "The queue rejected your call: cannot redrive J1: its failure was permanent"),
         ("payload=address", "unchanged=True", "(ada at example.org) was never sent"),
-        (IS_WANTED, "True", "The queue rejected your call: cannot redrive J4"),
+        (IS_WANTED, "True", "for J4, whose deadline has passed. Leave it dead."),
         (IS_WANTED, 'dead_job.type != "login code"', "(for Bo) was never sent"),
         (REDRIVE, submit_anew("login code"), "(for Cy) was sent at 17.5 s, but its deadline was 12 s"),
         ('note="the service is back"', 'note="later", deadline_millis=900_000', "(for Cy) was sent at 17.5 s"),

@@ -8,6 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from jobqueue.testing import crash_test
 from tests.patience import PATIENCE, until
 from tests.recipes.blocks import page, printed
 from tests.recipes.outage import RECIPE, during_an_outage
@@ -25,6 +26,7 @@ SHOWN_BY = {
     "only a child process dies": ["late_acks_alone"],
     "runs out of retries": ["outage", "stop"],
     "RabbitMQ rejects a task": ["confirmed_submit"],
+    "between your commit and your submit": ["crash_after_the_commit"],
     "starts in your own database": ["whole_worker"],
 }
 """For each fact whose source is a test, in order: words from the fact, and parts of the names of its tests."""
@@ -44,6 +46,16 @@ def test_each_symptom_says_how_it_is_known():
     assert [fact for fact in FACTS if not fact.endswith("]</sup>")] == []
     listed = re.findall(r"^(\d+)\. ", PAGE.partition("## Sources")[2], re.MULTILINE)
     assert set(re.findall(r"\[(\d+)\]", PAGE)) == set(listed)
+
+
+def test_a_crash_after_the_commit_loses_the_job():
+    @crash_test(faults=["crash"])
+    def commit_and_then_submit(trial):
+        orders, jobs = trial.watch([], "orders"), trial.watch([], "jobs")
+        trial.run(lambda: (orders.append(17), jobs.append(17)), retry=False)
+        assert len(orders) == len(jobs), f"orders: {len(orders)}, jobs: {len(jobs)}"
+
+    assert "orders: 1, jobs: 0" in str(commit_and_then_submit.report().story.failure)
 
 
 @pytest.mark.slow

@@ -15,7 +15,7 @@ MAX_BUSIEST_PERCENT = 90
 """A hash is only even on average. At a mean of 80%, this allows four standard deviations in a second's jobs."""
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True)
 class Design:
     """A queue's parts. `replicas` is per database, and `route(shop, key)` returns a job's database."""
 

@@ -31,6 +31,8 @@ def read_statement(name: str, sql: object, placeholders: Sequence[str]) -> str:
     tokens = _split_into_tokens(statement)
     if not tokens:
         raise Stop(f"{name} is empty. It must be an UPDATE statement.")
+    if set("‘’“”").intersection(tokens):  # noqa: RUF001 - those are the mistake
+        raise Stop(f"{name} has curly quotes. SQL needs straight ones, as in 'RUNNING'.")
     if "'" in tokens:
         raise Stop(f"{name} has a quote (') that is never closed.")
     if ";" in tokens:

@@ -52,6 +52,7 @@ class Workers:
         self._complete_sql = complete
         self._latest_claims: dict[str, tuple[str, str]] = {}  # by session, its job's number and generation
         self._holders: dict[str, str] = {}  # by a job's number, the session whose lease is valid
+        self._finished: set[str] = set()
 
     def note(self, session: str, text: str) -> None:
         """Add a line to the picture."""
@@ -66,6 +67,8 @@ class Workers:
             self._lose(
                 f"{holder} and {session} both got job {number}, so it runs twice.", number, "double claim"
             )
+        if number in self._finished:
+            self._lose(f"{session} got job {number}, which had already SUCCEEDED.", number, "runs again")
         if number != expected:
             self._lose(
                 f"{session} got job {number}, but the first free job was job {expected}.",
@@ -87,6 +90,11 @@ class Workers:
         """Move the expiry time of job 1's lease to a moment ago, so that the round needn't wait for it."""
         self.server.query("UPDATE jobs SET lease_until = clock_timestamp() - interval '1 ms' WHERE number = 1")
         self.note(self._holders.pop("1"), "is too slow: its lease expires")
+
+    def let_a_minute_pass(self) -> None:
+        """Move every expiry time a minute back, so that a finished job's old lease is in the past."""
+        self.server.query("UPDATE jobs SET lease_until = lease_until - interval '1 minute'")
+        self.note("B", "rests for a minute")
 
     def reap_first_job(self) -> None:
         """Make job 1 available again."""
@@ -115,6 +123,7 @@ class Workers:
                 self._lose(self._describe_late_report(session), number, "late report")
         elif [number, "SUCCEEDED"] in [row[:2] for row in self.read_rows()]:
             del self._holders[number]
+            self._finished.add(number)
         else:
             fault = f"{session}'s lease was valid, but its report didn't make job {number} SUCCEEDED."
             if blocker:

@@ -141,7 +141,7 @@ def _describe_late_emails(run: _Run) -> str:
     if run.rejected["Cy"]:
         return (
             f"The queue rejected {run.rejected['Cy']} of Cy's emails, and it must accept them all. "
-            f"All shops share room for {_ROOM} waiting jobs. The queue said: “{run.rejection}”"
+            f"The queue said: “{run.rejection}”"
         )
     waits = [run.waits[email] for email in run.emails if email in run.waits]
     if len(waits) < len(run.emails):
