@@ -59,7 +59,7 @@ def test_a_shop_with_enough_workers_and_a_replica_wins(workers):
         (write_shop(replicas=0), "had the only copy"),
         (write_shop(replicas=0, databases=2, more="route=lambda shop, key: key % 2"), "had the only copy"),
         (write_shop(replicas=2), "costs $1,050"),
-        (write_shop(more="api=True"), "1 API at $300"),
+        (write_shop(more="api=True"), "API ($300)"),
         (write_shop(10**6, 10**6, 10**6), "but the budget is $800"),
     ],
 )
@@ -114,7 +114,7 @@ def test_a_route_that_spreads_only_the_big_shop_gets_the_bill_below_45000(route)
     "code",
     [
         write_limits(4, 30),
-        write_limits(5, 299),
+        write_limits(5, 149),
         write_limits(None, 100, "max_running_per_band={'L': 11}"),
         write_limits(5, 50, "max_queued=10**9"),
     ],
@@ -133,6 +133,7 @@ def test_limits_that_protect_the_neighbor_win(code):
         (write_limits(0, 100), "24 of Cy's emails hadn't started"),
         (write_limits(None, 10), "rejected 20 of Ann's exports"),
         (write_limits(5, 0), "rejected 24 of Cy's emails"),
+        (write_limits(5, 299), "300 of 300 allowed jobs"),
         (write_limits(5, 300), "300 of 300 allowed jobs"),
         (write_limits(5, 1000, "max_queued=5000"), "300 of 300 allowed jobs"),
         (write_limits(5, None, "max_queued=100"), "of Cy's emails, and it must accept them all"),
@@ -198,7 +199,7 @@ def test_a_repeated_submit_that_strays_is_drawn():
 def test_only_the_part_that_fails_is_red_and_the_prices_are_beside_it():
     (shown, _printed) = session_after("shop", PLACES["shop"][1].rpartition("\n")[0]).shown["puzzle"]
     assert re.findall(r'class="ar-overloaded"[^>]*>(?:</rect>)?<text[^>]*>([^<]+)', shown.html) == ["1 worker"]
-    assert "1 worker at $10, 1 database at $300, no replica at $300: $310 of $800" in shown.text
+    assert "replica ($300): $310 of $800" in shown.text
 
 
 def test_jupyter_does_not_offer_to_skip_the_rehearsal_and_a_puzzle_does_not_restart_it():

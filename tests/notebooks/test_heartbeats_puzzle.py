@@ -56,3 +56,20 @@ def test_the_picture_does_not_say_that_a_hung_worker_works():
     text = judge("return True")
     assert "A's lease from 0\N{NO-BREAK SPACE}s to 120" in text
     assert "A works" not in text
+
+
+@pytest.mark.parametrize(("patience", "is_blamed"), [(10_000, True), (99_000, False)])
+def test_a_pause_in_the_heartbeats_is_named_only_if_there_was_one(patience, is_blamed):
+    every = 3000 if is_blamed else 5000
+    text = judge(f"return now - last_sent >= {every} and now - last_progress < {patience}")
+    assert "The export was healthy" in text
+    assert ("During the slow query, your function chose to send nothing" in text) is is_blamed
+
+
+@pytest.mark.parametrize(
+    ("every", "patience", "has_star"), [(4000, 15, True), (3000, 15, False), (4000, 16, False)]
+)
+def test_the_star_needs_few_heartbeats_and_a_quick_takeover(every, patience, has_star):
+    text = judge(f"return now - last_sent >= {every} and now - last_progress <= {patience * 1000}")
+    assert SOLVED in text
+    assert ("earned the star" in text) is has_star

@@ -48,7 +48,7 @@ def test_a_right_answer_wins(old, new):
         (KEY, "__import__('uuid').uuid4().hex", "but got 2 jobs"),
         (KEY, 'f"job {len(queue.list_jobs())}"', "crashes\n✗ Order 17 had 1 outbox row, but got 2 jobs"),
         (KEY, 'f"{order} {rows.index((row_id, order))}"', "again\n✗ Order 17 had 3 outbox rows"),
-        ("id = ?", "id <= ?", "adds a row\n✗ Order 17 had 1 outbox row, but got no job"),
+        ("id = ?", "id <= ?", "id late\n✗ Order 17 had 1 outbox row, but got no job"),
         ('id = ?", [row_id]', 'order_id = ?", [order]', "again\n✗ Order 17 had 3 outbox rows, but got 2 jobs"),
         (SUBMIT, f"try: {SUBMIT}\n        except Exception: pass", "errors and a zombie\n✗"),
         ("", f"while True:\n    rows = db.execute('{SELECT}').fetchall()", "endless loop"),
@@ -80,3 +80,9 @@ def test_a_relay_can_read_the_clock_but_not_for_its_keys(new, words, monkeypatch
     session.names["time"] = SimpleNamespace(time=lambda: sum(waited))
     session.run("puzzle", f'{edited("outbox", SUBMIT, new)}\nlesson.puzzle("outbox", relay)')
     assert words in session.text("puzzle")
+
+
+def test_the_statement_that_deletes_an_unread_row_is_marked():
+    text = " ".join(verdict("outbox", edited("outbox", "", f"{READ_AND_SUBMIT_ALL}\n{EMPTY}")).split())
+    assert "SELECT finds 1 row" in text
+    assert "DELETE row 1; row 2 <-- row 1 has only just arrived" in text

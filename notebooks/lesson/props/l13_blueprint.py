@@ -19,8 +19,13 @@ _BARS_LEFT, _BARS_WIDTH, _BARS_BOTTOM, _BARS_HEIGHT = 236, 180, 162, 62
 _MAX_BARS = 100
 
 
-def draw_design(trial: Trial, faults: Collection[str], database_state: str = "") -> Shown:
-    """Draw a design and its bill. `faults` can have "workers", "connections", "databases" and "bill"."""
+def draw_design(
+    trial: Trial, faults: Collection[str], database_state: str = "", dead: int | None = None
+) -> Shown:
+    """Draw a design and its bill.
+
+    `faults` can have "workers", "connections", "databases" and "bill". `dead` is a database that lost a disk.
+    """
     design = trial.design
     shops = DiagramBox(
         format_count(len(trial.load.rates), "shop"),
@@ -42,7 +47,8 @@ def draw_design(trial: Trial, faults: Collection[str], database_state: str = "")
     if design.databases > 1:
         load += f", busiest {max(trial.database_percents.values()):,}%"
     lines = (
-        f"replicas for each: {design.replicas:,}",
+        format_count(design.replicas, "replica")
+        + (" each" if design.databases > 1 and design.replicas else ""),
         "shared connections" if design.api else f"{design.workers:,} of {CONNECTIONS} connections",
         database_state or load,
     )
@@ -61,7 +67,7 @@ def draw_design(trial: Trial, faults: Collection[str], database_state: str = "")
     if design.api:
         boxes.append(_API)
         arrows.append(_build_arrow_from_api(_EDGE + _HEIGHT // 2))
-    diagram = draw_diagram(boxes, arrows, _render_database_bars(trial))
+    diagram = draw_diagram(boxes, arrows, _render_database_bars(trial, dead))
     return stack_outputs([diagram, _draw_bill(trial, is_over_budget="bill" in faults)])
 
 
@@ -86,7 +92,7 @@ def _build_arrow_from_api(y: int) -> Arrow:
     return Arrow((_API.x + _API.width, y), (_RIGHT, y))
 
 
-def _render_database_bars(trial: Trial) -> str:
+def _render_database_bars(trial: Trial, dead: int | None) -> str:
     """Return a bar for each database's load as SVG, with a dashed line at the limit."""
     if not 1 < trial.design.databases <= _MAX_BARS:
         return ""
@@ -96,7 +102,7 @@ def _render_database_bars(trial: Trial) -> str:
     for database, percent in trial.database_percents.items():
         svg += tag(
             "rect",
-            cls="ar-hot" if percent > MAX_BUSIEST_PERCENT else "ar-bar",
+            cls="ar-hot" if percent > MAX_BUSIEST_PERCENT or database == dead else "ar-bar",
             x=round(_BARS_LEFT + step * (database + 0.1), 1),
             y=round(_BARS_BOTTOM - scale * percent, 1),
             width=round(step * 0.8, 1),
@@ -110,7 +116,9 @@ def _draw_bill(trial: Trial, *, is_over_budget: bool) -> Shown:
     design = trial.design
     # The small shop has no use for an API, so its bill doesn't mention one unless it has bought one.
     parts = [part for part in DOLLARS if part != "API" or design.api or len(trial.load.rates) > 1]
-    items = ", ".join(f"{format_count(design.counts[part], part)} at ${DOLLARS[part]}" for part in parts)
+    items = ", ".join(
+        f"{design.counts[part]:,} \N{MULTIPLICATION SIGN} {part} (${DOLLARS[part]})" for part in parts
+    )
     total = f"${design.bill:,} of ${trial.budget:,}"
     label = render_label(total, "dead" if is_over_budget else "ok")
     row = render_heading(tag("span", items), label)

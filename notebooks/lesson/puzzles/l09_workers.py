@@ -64,9 +64,10 @@ class Workers:
         number, generation = self._read_claim(session, result, expected)
         self._show_result(f"job {number}, generation {generation}")
         if holder := self._holders.get(number):
-            self._lose(
-                f"{holder} and {session} both got job {number}, so it runs twice.", number, "double claim"
-            )
+            fault = f"{holder} and {session} both got job {number}, so it runs twice."
+            if result.has_waited:
+                fault += f" {session} had chosen its row before it began to wait, and didn't choose again."
+            self._lose(fault, number, "double claim")
         if number in self._finished:
             self._lose(f"{session} got job {number}, which had already SUCCEEDED.", number, "runs again")
         if number != expected:

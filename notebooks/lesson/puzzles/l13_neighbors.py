@@ -14,6 +14,7 @@ from lesson.puzzles.rounds import Round
 _WORKERS = 12
 _ROOM = 300  # for waiting jobs
 _EXPORTS = 30
+_FLOODERS = ("Ann", "Bo")
 _FLOOD = 20  # emails each second
 _MAX_WAIT_SECONDS = 2
 _ROUND_SECONDS = 240
@@ -45,7 +46,9 @@ def play(learner_function: Callable[..., object]) -> Iterator[Round]:
     exports = f"{_EXPORTS} exports of {_SECONDS['export']} s each"
     yield _judge(f"Round 1 of 3: Ann submits {exports}", limits, exporters=["Ann"])
     yield _judge(f"Round 2 of 3: Ann and Bo each submit {_EXPORTS} exports", limits, exporters=["Ann", "Bo"])
-    yield _judge(f"Round 3 of 3: a bug in Ann's shop submits {_FLOOD} emails a second", limits, exporters=[])
+    yield _judge(
+        f"Round 3 of 3: a bug makes Ann and Bo each submit {_FLOOD} emails a second", limits, exporters=[]
+    )
 
 
 def _simulate(limits: Limits, exporters: Sequence[str]) -> _Run:
@@ -64,8 +67,8 @@ def _simulate(limits: Limits, exporters: Sequence[str]) -> _Run:
             running[lease.tenant] -= 1
             run.done[lease.tenant] += 1
 
-        for _ in range(0 if exporters else _FLOOD):
-            _submit(queue, run, "email", "Ann")
+        for tenant in () if exporters else _FLOODERS * _FLOOD:
+            _submit(queue, run, "email", tenant)
         is_cys_second = second % _BOX_SECONDS == 1
         if is_cys_second:
             run.emails.append(_submit(queue, run, "email", "Cy"))
@@ -90,11 +93,11 @@ def _submit(queue: JobQueue, run: _Run, job_type: str, tenant: str) -> str | Non
 
 
 def _judge(title: str, limits: Limits, exporters: Sequence[str]) -> Round:
-    """Run and judge one round. Without `exporters`, Ann floods the queue with emails."""
+    """Run and judge one round. Without `exporters`, Ann and Bo flood the queue with emails."""
     run = _simulate(limits, exporters)
     faults = []
     rows = []
-    for tenant in exporters or ["Ann"]:
+    for tenant in exporters or _FLOODERS:
         result = f"{run.done[tenant]} of {_EXPORTS} exports done" if exporters else ""
         is_right = not exporters or run.done[tenant] == _EXPORTS
         if not is_right:
@@ -104,25 +107,21 @@ def _judge(title: str, limits: Limits, exporters: Sequence[str]) -> Round:
 
     boxes = []
     for email in run.emails:
-        if email is None or email not in run.waits:
+        if email is None or email not in run.waits or run.waits[email] > _MAX_WAIT_SECONDS:
             boxes.append(("✗", "excess"))
         else:
-            boxes.append((str(run.waits[email]), "excess" if run.waits[email] > _MAX_WAIT_SECONDS else "ok"))
+            boxes.append(("✓", "ok"))
     on_time = sum(look == "ok" for _mark, look in boxes)
     is_right = on_time == len(boxes)
     if not is_right:
         faults.insert(0, _describe_late_emails(run))
-    rows.append(
-        _draw_row(
-            "Seconds that Cy's emails wait", f"{on_time} of {len(boxes)} on time", boxes, is_right=is_right
-        )
-    )
+    rows.append(_draw_row("Cy's emails", f"{on_time} of {len(boxes)} on time", boxes, is_right=is_right))
 
     success = "Cy's emails start on time."
     if not exporters:
-        success += f" The queue rejects {run.rejected['Ann']:,} of Ann's submits, and none of Cy's."
+        success += f" The queue rejects {run.rejected.total():,} submits from Ann and Bo, and none of Cy's."
     return Round(
-        title, faults, success, draw_panel(f"{_WORKERS} workers, and a box every {_BOX_SECONDS} s", rows)
+        title, faults, success, draw_panel(f"{_WORKERS} workers over time, in steps of {_BOX_SECONDS} s", rows)
     )
 
 
