@@ -30,8 +30,7 @@ def submit_anew(job_type, arguments=""):
         (IS_WANTED, "(dead_job.deadline is None or dead_job.deadline > 20_000)"),
         (
             f"{IS_WANTED} and not {HAS_SHIPPED}:\n        {REDRIVE}",
-            f"not {HAS_SHIPPED}:\n        try:\n            {REDRIVE}\n"
-            "        except IllegalStateError:\n            pass",
+            f"not {HAS_SHIPPED}:\n        try: {REDRIVE}\n        except IllegalStateError: pass",
         ),
     ],
 )
