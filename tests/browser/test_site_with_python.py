@@ -13,6 +13,9 @@ from exercises.grader.judging.in_browser import missing_feature
 from jobqueue.simulation.load import PRESETS
 from tests.browser.built_site import NEEDS_NPM, STARTED, Host, OnlyFiles, folder, own_exercise, top, visitor  # noqa: F401 - fixtures
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
+from tests.notebooks.conftest import code_cells
+from tests.notebooks.puzzling import PLACES, SOLVED
+from webui.jupyter.lite import MISSING_FEATURES
 
 pytestmark = [pytest.mark.slow, NEEDS_NPM]
 
@@ -295,3 +298,19 @@ def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(vi
     expect(page.locator("a.item.done[href*='03_zombies']")).to_have_count(1)
     output = run_cell(lab, "lesson.finish('06')", "Open task 8")
     expect(output.get_by_role("link", name="Open task 8")).to_have_attribute("href", f"{top}/build.html?task=8")
+
+
+@pytest.mark.long
+def test_each_puzzle_that_needs_no_threads_can_be_lost_and_won(visitor, top):
+    visitor.goto(f"{top}/exercises/ex01.html")
+    lab = open_notebook(visitor)
+    for puzzle, (name, starter, solution) in PLACES.items():
+        if name in MISSING_FEATURES:
+            continue
+        imports = code_cells(name)["imports"].replace("lesson.pin_board", "# lesson.pin_board")
+        for code, words in [(starter, "✗"), (f"{solution}\n{starter.splitlines()[-1]}", SOLVED)]:
+            # The printed name tells this run's output from the previous one's.
+            output = run_cell(
+                lab, f"{imports}\nprint('{puzzle}', {len(code)})\n{code}", f"{puzzle} {len(code)}"
+            )
+            expect(output).to_contain_text(words, **STARTED)
