@@ -48,7 +48,7 @@ def test_a_right_answer_wins(old, new):
         (KEY, "__import__('uuid').uuid4().hex", "but got 2 jobs"),
         (KEY, 'f"job {len(queue.list_jobs())}"', "crashes\n✗ Order 17 had 1 outbox row, but got 2 jobs"),
         (KEY, 'f"{order} {rows.index((row_id, order))}"', "again\n✗ Order 17 had 3 outbox rows"),
-        ("id = ?", "id <= ?", "id late\n✗ Order 17 had 1 outbox row, but got no job"),
+        ("id = ?", "id <= ?", "after row 2\n✗ Order 17 had 1 outbox row, but got no job"),
         ('id = ?", [row_id]', 'order_id = ?", [order]', "again\n✗ Order 17 had 3 outbox rows, but got 2 jobs"),
         (SUBMIT, f"try: {SUBMIT}\n        except Exception: pass", "errors and a zombie\n✗"),
         ("", f"while True:\n    rows = db.execute('{SELECT}').fetchall()", "endless loop"),

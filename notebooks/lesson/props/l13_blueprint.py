@@ -93,16 +93,17 @@ def _build_arrow_from_api(y: int) -> Arrow:
 
 
 def _render_database_bars(trial: Trial, dead: int | None) -> str:
-    """Return a bar for each database's load as SVG, with a dashed line at the limit."""
+    """Return a bar for each database's load as SVG, with a dashed line at the limit. A dead one is hollow."""
     if not 1 < trial.design.databases <= _MAX_BARS:
         return ""
     scale = _BARS_HEIGHT / max(100, *trial.database_percents.values())
     step = _BARS_WIDTH / trial.design.databases
     svg = ""
     for database, percent in trial.database_percents.items():
+        look = "ar-hot" if percent > MAX_BUSIEST_PERCENT else "ar-bar"
         svg += tag(
             "rect",
-            cls="ar-hot" if percent > MAX_BUSIEST_PERCENT or database == dead else "ar-bar",
+            cls="ar-limit" if database == dead else look,
             x=round(_BARS_LEFT + step * (database + 0.1), 1),
             y=round(_BARS_BOTTOM - scale * percent, 1),
             width=round(step * 0.8, 1),

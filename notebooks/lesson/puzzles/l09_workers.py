@@ -193,7 +193,7 @@ class Workers:
         fault = f"{session}'s lease had expired, but its report changed job {number}"
         holder = self._holders.get(number)
         if not holder:
-            return f"{fault}.{self._describe_clock(session)}"
+            return f"{fault}. The reaper hadn't run yet.{self._describe_clock(session)}"
         fault += f", which {holder} is running."
         if holder[0] == session[0]:
             fault += f" Both threads send '{session[0]}' as :worker."
