@@ -131,6 +131,7 @@ def test_limits_that_protect_the_neighbor_win(code):
         (write_limits(6, 100), "Bo each submit 30 exports\n✗ Cy's emails waited up to 29 s"),
         (write_limits(3, 100), "24 of Ann's 30 exports are done"),
         (write_limits(0, 100), "24 of Cy's emails hadn't started"),
+        ("def limits(): return Limits(5, 100)", "5 of 5 allowed jobs"),
         (write_limits(None, 10), "rejected 20 of Ann's exports"),
         (write_limits(5, 0), "rejected 24 of Cy's emails"),
         (write_limits(5, 299), "300 of 300 allowed jobs"),

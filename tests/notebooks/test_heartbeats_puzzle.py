@@ -28,7 +28,8 @@ def test_a_right_answer_wins(body):
 @pytest.mark.parametrize(
     ("body", "words"),
     [
-        ("return False", "slow query\n✗ The export was healthy, but A's lease expired at 10 s"),
+        (EVERY_3_S, "never returned True"),
+        ("return now > 20_000", "slow query\n✗ The export was healthy, but A's lease expired at 10 s"),
         ("return now - last_sent >= 10_000", "exactly at the expiry time, which is already too late"),
         (f"return {EVERY_3_S} and last_progress > last_sent", "slow query\n✗ The export was healthy"),
         ("return now - last_sent >= 5000", "a lost heartbeat\n✗ The export was healthy"),

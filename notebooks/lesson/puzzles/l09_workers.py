@@ -168,7 +168,10 @@ class Workers:
             raise BlockedError(f"{session} had to wait for another session's lock.")
         if result.error:
             self._show_result("error")
-            self._lose(f"{session}'s statement failed. PostgreSQL says: {result.error}")
+            fault = f"{session}'s statement failed. PostgreSQL says: {result.error}"
+            if "could not obtain lock" in result.error:
+                fault += ". At a locked row, NOWAIT gives up instead of trying the next one."
+            self._lose(fault)
         return result
 
     def _read_claim(self, session: str, result: Result, expected: str) -> tuple[str, str]:

@@ -30,7 +30,7 @@ class _Run:
     emails: list[str | None] = field(default_factory=list)  # Cy's job ids, or None for a rejected submit
     waits: dict[str, int] = field(default_factory=dict)  # in seconds, by job id
     rejected: Counter[str] = field(default_factory=Counter)
-    rejection: str = ""  # the queue's reason for the last submit of Cy's that it rejected
+    reasons: dict[str, str] = field(default_factory=dict)  # the queue's, for the last submit that it rejected
     done: Counter[str] = field(default_factory=Counter)
     running: list[Counter[str]] = field(default_factory=list)  # at each of Cy's submits
 
@@ -87,8 +87,7 @@ def _submit(queue: JobQueue, run: _Run, job_type: str, tenant: str) -> str | Non
         return queue.submit(job_type, priority=_PRIORITIES[job_type], tenant=tenant)
     except AdmissionError as error:
         run.rejected[tenant] += 1
-        if tenant == "Cy":
-            run.rejection = str(error)
+        run.reasons[tenant] = str(error)
         return None
 
 
@@ -128,7 +127,8 @@ def _judge(title: str, limits: Limits, exporters: Sequence[str]) -> Round:
 def _describe_unfinished_exports(tenant: str, run: _Run) -> str:
     if run.rejected[tenant]:
         return (
-            f"The queue rejected {run.rejected[tenant]} of {tenant}'s exports. It must accept all {_EXPORTS}."
+            f"The queue rejected {run.rejected[tenant]} of {tenant}'s exports. It must accept all {_EXPORTS}. "
+            f"The queue said: “{run.reasons[tenant]}”"
         )
     return (
         f"After {_ROUND_SECONDS} s, {run.done[tenant]} of {tenant}'s {_EXPORTS} exports are done. "
@@ -140,7 +140,7 @@ def _describe_late_emails(run: _Run) -> str:
     if run.rejected["Cy"]:
         return (
             f"The queue rejected {run.rejected['Cy']} of Cy's emails, and it must accept them all. "
-            f"The queue said: “{run.rejection}”"
+            f"The queue said: “{run.reasons['Cy']}”"
         )
     waits = [run.waits[email] for email in run.emails if email in run.waits]
     if len(waits) < len(run.emails):
