@@ -3,14 +3,11 @@
 `drawing/plot.py` does the drawing.
 """
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from jobqueue.simulation.drawing import plot, plot_style
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown
-
-_MAX_NAMED_BARS = 6
-"""With at most this many bars, every bar keeps its text label, even on a narrow screen."""
 
 
 def bars(
@@ -19,7 +16,6 @@ def bars(
     *,
     title: str,
     axis: str = "",
-    words: Callable[[int], str] = str,
     full: int = 0,
     says: str = "",
 ) -> Shown:
@@ -30,7 +26,6 @@ def bars(
         labels: what each bar stands for, such as the second.
         title: what is counted.
         axis: what the labels are, below the last row.
-        words: how a number is written, such as `lesson.seconds` for durations.
         full: the value of a full-height bar, so that charts can be compared. The default is the highest value.
         says: a sentence to show below the chart.
     """
@@ -44,14 +39,13 @@ def bars(
     for name, row in rows.items():
         if len(rows) > 1:
             parts.append(render_legend({name: "plain"}))
-        tooltips = [f"{name}, {label}: {words(number)}" for label, number in zip(names, row, strict=True)]
-        marks = [plot.bars(row, top, ["plain"] * len(row), tooltips), plot.numbers_on_bars(row, top, words)]
-        parts.append(plot.plot(marks, top, words, f"{title}: {_describe_peak(name, row, names, axis, words)}"))
+        tooltips = [f"{name}, {label}: {number}" for label, number in zip(names, row, strict=True)]
+        marks = [plot.bars(row, top, ["plain"] * len(row), tooltips), plot.numbers_on_bars(row, top)]
+        parts.append(plot.plot(marks, top, str, f"{title}: {_describe_peak(name, row, names, axis)}"))
 
-    are_names = len(labels) <= _MAX_NAMED_BARS and all(isinstance(label, str) for label in labels)
-    parts.append(plot.names_of_bars(names) if are_names else plot.axis_of_bars(names))
+    parts.append(plot.axis_of_bars(names))
     parts.append(tag("div", axis, cls="ch-unit"))
-    return Shown(render_chart_card(title, parts, says), _format_chart_as_text(title, rows, words, says))
+    return Shown(render_chart_card(title, parts, says), _format_chart_as_text(title, rows, says))
 
 
 def render_chart_card(title: str, parts: Iterable[str], says: str = "") -> str:
@@ -68,21 +62,17 @@ def render_legend(looks: Mapping[str, str]) -> str:
     return tag("div", raw="".join(entries), cls="ch-legend")
 
 
-def _describe_peak(
-    name: str, row: Sequence[int], labels: Sequence[str], axis: str, words: Callable[[int], str]
-) -> str:
+def _describe_peak(name: str, row: Sequence[int], labels: Sequence[str], axis: str) -> str:
     """Return a sentence for screen readers that says where a row of bars is highest."""
     if not any(row):
         return f"{name} is 0 throughout"
     where = labels[row.index(max(row))]
     if axis:
         where += f" ({axis})"
-    return f"{name} is highest at {where}, with {words(max(row))}"
+    return f"{name} is highest at {where}, with {max(row)}"
 
 
-def _format_chart_as_text(
-    title: str, rows: Mapping[str, Sequence[int]], words: Callable[[int], str], says: str
-) -> str:
+def _format_chart_as_text(title: str, rows: Mapping[str, Sequence[int]], says: str) -> str:
     width = max(map(len, rows), default=0)
-    lines = [f"{name:<{width}}  {' '.join(map(words, row))}".rstrip() for name, row in rows.items()]
+    lines = [f"{name:<{width}}  {' '.join(map(str, row))}".rstrip() for name, row in rows.items()]
     return "\n".join([title, *lines, says]).rstrip("\n")

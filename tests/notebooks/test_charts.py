@@ -45,10 +45,11 @@ def test_pictures_can_share_a_scale_and_more_still_fits():
 
 
 def test_bars_bear_their_numbers_where_they_fit_and_else_only_the_first_of_the_highest():
-    root = drawn({"a": [0, 4500, 1000, 1000, 1000, 4500]}, range(6), words=lesson.seconds)
-    assert words(root, "ch-number") == ["0.0 s", "4.5 s", "1.0 s", "1.0 s", "1.0 s", "4.5 s"]
+    numbers = [0, 45_000, 10_000, 10_000, 10_000, 45_000]
+    root = drawn({"a": numbers}, range(6))
+    assert words(root, "ch-number") == [str(number) for number in numbers]
     (highest,) = having(having(root, "ch-narrow")[0], "ch-number")
-    assert (highest.text, highest.get("x")) == ("4.5 s", "25%")
+    assert (highest.text, highest.get("x")) == ("45000", "25%")
 
 
 @pytest.mark.parametrize(("many", "wide", "narrow"), [(3, 1, 1), (30, 2, 5), (100, 5, 10)])
@@ -56,12 +57,6 @@ def test_labels_are_thinned_out_evenly_until_they_fit(many, wide, narrow):
     (axis,) = having(drawn({"a": [0] * many}, range(many)), "ch-axis")
     for width, step in (("ch-wide", wide), ("ch-narrow", narrow)):
         assert words(axis, "ch-label", width) == [str(label) for label in range(0, many, step)]
-
-
-def test_a_few_names_all_stay_however_long_they_are():
-    names = ["before the report", "while the report is open", "after it"]
-    (strip,) = having(drawn({"a": [1, 2, 3]}, names), "ch-names")
-    assert [name.text for name in strip] == names
 
 
 def test_the_picture_lies_within_its_frame():

@@ -45,7 +45,7 @@ def test_a_right_answer_wins(old, new):
         (SELECT, "SELECT id, id FROM orders", "the payload “16”, but it must be an outbox row's order_id"),
         (KEY, '"receipt"', "the same request key for two different orders"),
         (KEY, "row_id", "TypeError"),
-        (KEY, "__import__('uuid').uuid4().hex", "but got 2 jobs"),
+        (KEY, "__import__('uuid').uuid4().hex", "but after a restart it sent"),
         (KEY, 'f"job {len(queue.list_jobs())}"', "crashes\n✗ Order 17 had 1 outbox row, but got 2 jobs"),
         (KEY, 'f"{order} {rows.index((row_id, order))}"', "again\n✗ Order 17 had 3 outbox rows"),
         ("id = ?", "id <= ?", "after row 2\n✗ Order 17 had 1 outbox row, but got no job"),
@@ -60,6 +60,24 @@ def test_a_wrong_answer_loses_and_hears_why(old, new, words):
     assert SOLVED not in text
 
 
+@pytest.mark.parametrize(
+    ("above", "prefix", "words"),
+    [
+        ("import uuid\nRUN = uuid.uuid4()", "RUN", "but after a restart it sent"),
+        (
+            "import functools, random\nrun = functools.cache(random.random)",
+            "run()",
+            "but after a restart it sent",
+        ),
+        ("RUN = 'outbox'", "RUN", SOLVED),
+    ],
+)
+@pytest.mark.sampled(2)
+def test_a_key_can_use_a_constant_but_no_value_that_is_drawn_at_the_start(above, prefix, words):
+    code = edited("outbox", KEY, f'f"{{{prefix}}} {{row_id}}"')
+    assert words in verdict("outbox", f"{above}\n{code}")
+
+
 def test_a_restart_erases_a_set_of_submitted_rows():
     submit = 'row_id in sent or queue.submit("receipt", str(order)); sent.add(row_id)'
     assert "but got 2 jobs" in verdict("outbox", "sent = set()\n" + edited("outbox", SUBMIT, submit))
@@ -68,7 +86,7 @@ def test_a_restart_erases_a_set_of_submitted_rows():
 @pytest.mark.parametrize(
     ("new", "words"),
     [
-        (SUBMIT.replace("{row_id}", "{row_id} {int(time.time())}"), "your relay sends different keys"),
+        (SUBMIT.replace("{row_id}", "{row_id} {int(time.time())}"), "but after a restart it sent"),
         (f"started = time.time(); {SUBMIT}", SOLVED),
     ],
 )

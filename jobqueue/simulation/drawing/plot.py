@@ -76,8 +76,8 @@ def bars(numbers: Sequence[int], top: int, looks: Sequence[str], tooltips: Seque
     return "".join(shapes)
 
 
-def numbers_on_bars(numbers: Sequence[int], top: int, words: Callable[[int], str]) -> str:
-    """Render each bar's number above the bar, as SVG text that is formatted by `words`.
+def numbers_on_bars(numbers: Sequence[int], top: int) -> str:
+    """Render each bar's number above the bar, as SVG text.
 
     At widths where the numbers don't all fit, only the first occurrence of the highest number is shown.
     """
@@ -86,7 +86,7 @@ def numbers_on_bars(numbers: Sequence[int], top: int, words: Callable[[int], str
     texts = [
         tag(
             "text",
-            words(number),
+            str(number),
             cls="ch-number",
             x=_format_bar_x(index, len(numbers)),
             y=_format_y_coordinate(number, top),
@@ -97,7 +97,7 @@ def numbers_on_bars(numbers: Sequence[int], top: int, words: Callable[[int], str
     highest = texts[numbers.index(max(numbers))]
     choices = []
     for width_class, pixels in _WIDTHS.items():
-        all_fit = _choose_label_stride([words(number) for number in numbers], pixels) == 1
+        all_fit = _choose_label_stride([str(number) for number in numbers], pixels) == 1
         choices.append(tag("g", raw="".join(texts) if all_fit else highest, cls=width_class))
     return "".join(choices)
 
@@ -163,14 +163,6 @@ def axis_of_bars(labels: Sequence[str]) -> str:
         shown = texts[:: _choose_label_stride(labels, pixels)]
         choices.append(tag("g", raw="".join(shown), cls=width_class))
     return axis(choices)
-
-
-def names_of_bars(names: Sequence[str]) -> str:
-    """Render a name below each bar as HTML, for a plot with only a few bars.
-
-    No name is left out, and a long name wraps.
-    """
-    return tag("div", raw="".join(tag("span", name) for name in names), cls="ch-names")
 
 
 def _choose_label_stride(labels: Sequence[str], pixels: int) -> int:

@@ -15,7 +15,7 @@ STYLE = themed("""
 [data-jp-theme-light="false"] .ch-card, .vscode-dark .ch-card { filter: invert(.9) hue-rotate(180deg); }
 .ch-card > b { display: block; font-size: 15px; }
 .ch-card .ch-plot { height: 104px; margin: 22px 8px 0 50px; }
-.ch-card :is(.ch-axis, .ch-names) { margin: 2px 8px 0 50px; }
+.ch-card .ch-axis { margin: 2px 8px 0 50px; }
 .ch-card .ch-plot:has(.ch-alarm) { margin-top: 34px; }
 .ch-legend { display: flex; flex-wrap: wrap; gap: 2px 16px; margin-top: 12px; }
 .ch-unit { color: var(--ink-2); font-size: 13px; text-align: right; }
@@ -25,8 +25,6 @@ STYLE = themed("""
 .ch-axis { height: 20px; }
 div:is(.ch-plot, .ch-axis) > svg { display: block; width: 100%; max-width: none; height: 100%; }
 div:is(.ch-plot, .ch-axis) svg { overflow: visible; }
-.ch-names { display: flex; color: var(--ink-2); font-size: 13px; text-align: center; }
-.ch-names > span { flex: 1; min-width: 0; overflow-wrap: anywhere; }
 .ch-narrow, .ch-medium, .ch-wide { display: none; }
 @container ch (max-width: 419.9px) { .ch-narrow { display: inline; } }
 @container ch (min-width: 420px) and (max-width: 619.9px) { .ch-medium { display: inline; } }

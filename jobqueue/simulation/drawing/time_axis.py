@@ -22,7 +22,7 @@ from jobqueue.simulation.drawing.svg import frame, percent, tag
 from jobqueue.simulation.drawing.time_axis_style import STYLE
 from jobqueue.simulation.units import brief
 
-__all__ = ["WIDTHS", "Flag", "Lane", "Line", "Pin", "Row", "Span", "TimeAxis", "Words", "width_of"]
+__all__ = ["WIDTHS", "Lane", "Line", "Pin", "Row", "Span", "TimeAxis", "Words", "width_of"]
 
 WIDTHS = (300, 360, 520, 740, 940, 1120)
 """The picture widths in pixels for which labels are laid out. `time_axis_style.py` has the same numbers."""

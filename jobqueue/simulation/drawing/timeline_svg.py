@@ -10,11 +10,11 @@ emails that really went out. A *cap* is a colored label on a job's bars, and a *
 lanes.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from jobqueue.simulation.drawing.lanes import bar_words, job_lanes, worker_lanes
 from jobqueue.simulation.drawing.outside_lane import outside_lanes
-from jobqueue.simulation.drawing.rows import Flag, Row
+from jobqueue.simulation.drawing.rows import Row
 from jobqueue.simulation.drawing.svg import tag
 from jobqueue.simulation.drawing.time_axis import TimeAxis
 from jobqueue.simulation.drawing.time_axis_style import STYLE
@@ -36,7 +36,6 @@ class TimelinePicture:
         standalone: include a style sheet and a background, as a separate file needs.
         width: the width of `svg`; `html` fills any width.
         caps: each job's band or tenant label and its color, by job id.
-        flags: further marks.
     """
 
     def __init__(
@@ -46,13 +45,11 @@ class TimelinePicture:
         standalone: bool = False,
         width: int = 920,
         caps: Mapping[str, Cap] | None = None,
-        flags: Sequence[Flag] = (),
     ) -> None:
         self._timeline = timeline
         self._standalone = standalone
         self._width = width
         self._caps = caps or {}
-        self._flags = flags
 
     def svg(self) -> str:
         """Render the timeline as a single SVG of a fixed width."""
@@ -89,5 +86,5 @@ class TimelinePicture:
                 lanes[0].name = ("queue knows",)  # in contrast to the outside lane, "really happens"
         else:
             lanes = list(worker_lanes(timeline, self._caps).values())
-        row = Row([*lanes, *outside], flags=list(self._flags))
+        row = Row([*lanes, *outside])
         return TimeAxis([row], timeline.end, timeline.begin), row

@@ -3,15 +3,17 @@
 Without that, a global counter would survive a puzzle's power cut, and a wrong answer would win.
 """
 
+import ast
 import dis
 import inspect
+import linecache
 from collections.abc import Callable, Iterator
 from copy import deepcopy
 from functools import partial
 from types import CodeType
 from typing import Any, NamedTuple
 
-from lesson.puzzles.guard import Stop
+from lesson.puzzles.guard import Stop, call_learner_code
 
 _NOTEBOOK_MODULES = {"__main__", "builtins", None}
 """The `__module__` of what a cell defines: in a kernel, and for a class or a function in runner.py."""
@@ -41,6 +43,26 @@ def remember_variables(answer: Any) -> Callable[[], None]:
             variable.assign(deepcopy(variable.value))
 
     return restore
+
+
+def read_cell(answer: object) -> str:
+    """Return the source of the cell that defines a function, or "" if the answer is no function."""
+    return "".join(linecache.getlines(answer.__code__.co_filename)) if inspect.isfunction(answer) else ""
+
+
+def define_again(answer: Any, **replacements: object) -> Any:
+    """Run an answer's cell again, as a new process would, and return the new function.
+
+    Unlike a reset, this draws a new value for a variable such as `RUN = uuid4()`, and empties every cache. The
+    cell runs on a copy of the notebook's variables. It can override the `replacements` for built-in names.
+    """
+    if not inspect.isfunction(answer):
+        return answer
+    cell = ast.parse(read_cell(answer))
+    cell.body = [statement for statement in cell.body if "lesson.puzzle(" not in ast.unparse(statement)]
+    notebook = replacements | answer.__globals__
+    call_learner_code(exec, compile(cell, answer.__code__.co_filename, "exec"), notebook)
+    return notebook.get(answer.__name__, answer)
 
 
 def _list_variables(owner: object) -> Iterator[_Variable]:
