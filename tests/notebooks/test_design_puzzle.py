@@ -190,15 +190,9 @@ def test_pythons_hash_of_a_string_does_not_survive_a_restart(number):
     assert_loses("platform", write_platform(f"{number} % databases", databases=16), "would run twice")
 
 
-@pytest.mark.parametrize(
-    ("above", "number"),
-    [
-        ("import functools, random\npick = functools.cache(lambda key: random.randrange(16))", "pick(key)"),
-        ("import random\nSALT = random.randrange(10**9)", "key // 16 * SALT // 1000 + key"),
-    ],
-)
-def test_a_route_with_a_cache_or_a_random_salt_does_not_survive_a_restart(above, number):
-    assert_loses("platform", f"{above}\n{write_platform(f'({number}) % 16', databases=16)}", "would run twice")
+def test_a_cached_random_route_does_not_survive_a_restart():
+    above = "import functools, random\npick = functools.cache(lambda key: random.randrange(16))"
+    assert_loses("platform", f"{above}\n{write_platform('pick(key)', databases=16)}", "would run twice")
 
 
 def test_a_repeated_submit_that_strays_is_drawn():

@@ -63,17 +63,18 @@ def test_a_wrong_answer_loses_and_hears_why(old, new, words):
 @pytest.mark.parametrize(
     ("above", "prefix", "words"),
     [
-        ("import uuid\nRUN = uuid.uuid4()", "RUN", "but after a restart it sent"),
+        ("", "hash(str(row_id))", "but after a restart it sent"),
         (
             "import functools, random\nrun = functools.cache(random.random)",
             "run()",
             "but after a restart it sent",
         ),
-        ("RUN = 'outbox'", "RUN", SOLVED),
+        ("", "hash(row_id)", SOLVED),
+        ("import enum\nKind = enum.Enum('Kind', 'ROW', module='__main__')", "Kind.ROW.name", SOLVED),
     ],
 )
 @pytest.mark.sampled(2)
-def test_a_key_can_use_a_constant_but_no_value_that_is_drawn_at_the_start(above, prefix, words):
+def test_a_key_wins_only_if_it_is_the_same_after_a_restart(above, prefix, words):
     code = edited("outbox", KEY, f'f"{{{prefix}}} {{row_id}}"')
     assert words in verdict("outbox", f"{above}\n{code}")
 

@@ -3,17 +3,17 @@
 Without that, a global counter would survive a puzzle's power cut, and a wrong answer would win.
 """
 
-import ast
 import dis
 import inspect
-import linecache
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from copy import deepcopy
+from enum import EnumType
 from functools import partial
 from types import CodeType
 from typing import Any, NamedTuple
 
-from lesson.puzzles.guard import Stop, call_learner_code
+from lesson.puzzles.guard import Stop
 
 _NOTEBOOK_MODULES = {"__main__", "builtins", None}
 """The `__module__` of what a cell defines: in a kernel, and for a class or a function in runner.py."""
@@ -26,13 +26,19 @@ class _Variable(NamedTuple):
 
 
 def remember_variables(answer: Any) -> Callable[[], None]:
-    """Copy the global and class variables that an answer uses, and return a function that restores them."""
+    """Copy the global and class variables that an answer uses, and return a function that restores them.
+
+    That function also empties the answer's caches.
+    """
     remembered = []
+    caches = []
     owners = [answer]
     for owner in owners:  # the list grows by the learner's own functions and classes that an owner uses
         for variable in _list_variables(owner):
-            value = variable.value
-            if inspect.isfunction(value) or inspect.isclass(value):
+            value: Any = variable.value
+            if hasattr(value, "cache_clear"):  # from `functools.cache`
+                caches.append(value)
+            elif inspect.isfunction(value) or inspect.isclass(value):
                 if value.__module__ in _NOTEBOOK_MODULES and value not in owners:
                     owners.append(value)
             elif not (callable(value) or inspect.ismodule(value) or hasattr(value, "__get__")):
@@ -41,32 +47,36 @@ def remember_variables(answer: Any) -> Callable[[], None]:
     def restore() -> None:
         for variable in remembered:
             variable.assign(deepcopy(variable.value))
+        for cache in caches:
+            cache.cache_clear()
 
     return restore
 
 
-def read_cell(answer: object) -> str:
-    """Return the source of the cell that defines a function, or "" if the answer is no function."""
-    return "".join(linecache.getlines(answer.__code__.co_filename)) if inspect.isfunction(answer) else ""
+@contextmanager
+def use_hash_of_new_process(answer: object) -> Iterator[None]:
+    """Make the notebook's `hash` treat strings as a restarted Python would, which picks a new seed for them."""
+    notebook = getattr(answer, "__globals__", {})
+    if "hash" in notebook:  # the learner's own
+        yield
+        return
+    notebook["hash"] = _hash_with_new_seed
+    try:
+        yield
+    finally:
+        del notebook["hash"]
 
 
-def define_again(answer: Any, **replacements: object) -> Any:
-    """Run an answer's cell again, as a new process would, and return the new function.
-
-    Unlike a reset, this draws a new value for a variable such as `RUN = uuid4()`, and empties every cache. The
-    cell runs on a copy of the notebook's variables. It can override the `replacements` for built-in names.
-    """
-    if not inspect.isfunction(answer):
-        return answer
-    cell = ast.parse(read_cell(answer))
-    cell.body = [statement for statement in cell.body if "lesson.puzzle(" not in ast.unparse(statement)]
-    notebook = replacements | answer.__globals__
-    call_learner_code(exec, compile(cell, answer.__code__.co_filename, "exec"), notebook)
-    return notebook.get(answer.__name__, answer)
+def _hash_with_new_seed(value: object) -> int:
+    if isinstance(value, tuple):
+        return hash(tuple(_hash_with_new_seed(part) if isinstance(part, str) else part for part in value))
+    return hash(("new seed", value) if isinstance(value, str | bytes) else value)
 
 
 def _list_variables(owner: object) -> Iterator[_Variable]:
     """Yield the attributes of a class, or the global variables that a function names."""
+    if isinstance(owner, EnumType):  # its members can't change
+        return
     if inspect.isclass(owner):
         for name, value in vars(owner).items():
             if inspect.isfunction(value) or not name.startswith("__"):
