@@ -1,4 +1,4 @@
-"""The checks of ex17: ex07's examples and races without renewals, a few of its own, and random calls."""
+"""The checks of ex17: examples, most of them part one's, then random calls and races."""
 
 from collections.abc import Iterator
 from dataclasses import replace

@@ -64,9 +64,6 @@ class JobView:
     last_error: str | None
 
 
-PENDING, RUNNING, SUCCEEDED, DEAD, CANCELLED = JobStatus
-
-
 @dataclass(slots=True)
 class _Job:
     """What the queue remembers of a job."""
@@ -76,7 +73,7 @@ class _Job:
     payload: str
     priority: int
     run_at: int
-    status: JobStatus = PENDING
+    status: JobStatus = JobStatus.PENDING
     attempts: int = 0
     generation: int = 0
     lease_until: int = 0
@@ -103,22 +100,20 @@ class JobQueue:
     """A queue with leases, retries and dead letters."""
 
     def __init__(self, time: TimeSource, policy: RetryPolicy) -> None:
-        self._clock = time
-        self._max_attempts = policy.max_attempts
-        self._base_backoff = policy.base_backoff_millis
-        self._max_backoff = policy.max_backoff_millis
-        self._jobs: dict[str, _Job] = {}
-        self._lock = threading.Lock()
+        self.time = time
+        self.policy = policy
+        self.jobs: dict[str, _Job] = {}
+        self.lock = threading.Lock()
 
     def submit(self, type: str, payload: str | None, priority: int, run_at_millis: int | None) -> str:
         """Take a new job in and return its id."""
         if not type.strip():
             raise ValueError("a job needs a type")
         payload = "" if payload is None else payload
-        with self._lock:
-            run_at = self._clock.now() if run_at_millis is None else run_at_millis
-            job = _Job(len(self._jobs) + 1, type, payload, priority, run_at)
-            self._jobs[job.id] = job
+        with self.lock:
+            run_at = self.time.now() if run_at_millis is None else run_at_millis
+            job = _Job(len(self.jobs) + 1, type, payload, priority, run_at)
+            self.jobs[job.id] = job
             return job.id
 
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
@@ -127,13 +122,13 @@ class JobQueue:
             raise ValueError("a worker needs an id")
         if lease_millis <= 0:
             raise ValueError(f"a lease must be longer than 0 ms, not {lease_millis}")
-        with self._lock:
+        with self.lock:
             now = self._expire_due()
-            ready = [job for job in self._jobs.values() if job.status == PENDING and job.run_at <= now]
+            ready = [job for job in self.jobs.values() if job.status == JobStatus.PENDING and job.run_at <= now]
             if not ready:
                 return None
             job = min(ready, key=lambda job: (-job.priority, job.run_at, job.number))
-            job.status = RUNNING
+            job.status = JobStatus.RUNNING
             job.attempts += 1
             job.generation += 1
             job.lease_until = now + lease_millis
@@ -141,70 +136,71 @@ class JobQueue:
 
     def complete(self, job_id: str, token: str) -> None:
         """Mark the job SUCCEEDED, if the token is that of its current lease."""
-        with self._lock:
+        with self.lock:
             job, _ = self._held(job_id, token)
-            job.status = SUCCEEDED
+            job.status = JobStatus.SUCCEEDED
 
     def fail(self, job_id: str, token: str, error: str | None) -> None:
         """Fail the attempt, if the token is that of the job's current lease."""
         error = "failed" if error is None else error
-        with self._lock:
+        with self.lock:
             job, now = self._held(job_id, token)
             self._end_attempt(job, now, error)
 
     def cancel(self, job_id: str) -> None:
         """Cancel a PENDING job."""
-        with self._lock:
-            self._in_state(job_id, PENDING).status = CANCELLED
+        with self.lock:
+            self._in_state(job_id, JobStatus.PENDING).status = JobStatus.CANCELLED
 
     def retry_dead(self, job_id: str) -> None:
         """Retry a DEAD job: ready now, with 0 attempts."""
-        with self._lock:
-            job = self._in_state(job_id, DEAD)
-            job.status = PENDING
+        with self.lock:
+            job = self._in_state(job_id, JobStatus.DEAD)
+            job.status = JobStatus.PENDING
             job.attempts = 0
-            job.run_at = self._clock.now()
+            job.run_at = self.time.now()
 
     def view(self, job_id: str) -> JobView:
         """Return a job as it is now."""
-        with self._lock:
+        with self.lock:
             return self._find(job_id).view()
 
     def dead_letters(self) -> list[JobView]:
         """Show all DEAD jobs, in the order of submission."""
-        with self._lock:
+        with self.lock:
             self._expire_due()
-            return [job.view() for job in self._jobs.values() if job.status == DEAD]
+            return [job.view() for job in self.jobs.values() if job.status == JobStatus.DEAD]
 
     # The callers of the methods below hold the lock.
 
     def _expire_due(self) -> int:
         """Expire every lease that is due, as of its expiry time. Return the current time."""
-        now = self._clock.now()
-        for job in self._jobs.values():
-            if job.status == RUNNING and now >= job.lease_until:
+        now = self.time.now()
+        for job in self.jobs.values():
+            if job.status == JobStatus.RUNNING and now >= job.lease_until:
                 self._end_attempt(job, job.lease_until, "lease expired")
         return now
 
     def _end_attempt(self, job: _Job, at: int, error: str) -> None:
         job.last_error = error
-        if job.attempts >= self._max_attempts:
-            job.status = DEAD
+        if job.attempts >= self.policy.max_attempts:
+            job.status = JobStatus.DEAD
             return
-        job.status = PENDING
-        job.run_at = at + min(self._max_backoff, self._base_backoff * 2 ** (job.attempts - 1))
+        job.status = JobStatus.PENDING
+        backoff = self.policy.base_backoff_millis * 2 ** (job.attempts - 1)
+        job.run_at = at + min(backoff, self.policy.max_backoff_millis)
 
     def _find(self, job_id: str) -> _Job:
         self._expire_due()
-        if job_id not in self._jobs:
+        if job_id not in self.jobs:
             raise UnknownJobError(f"no job has the id {job_id}")
-        return self._jobs[job_id]
+        return self.jobs[job_id]
 
     def _held(self, job_id: str, token: str) -> tuple[_Job, int]:
         job = self._find(job_id)
-        if job.status != RUNNING or token != job.token:
+        if job.status != JobStatus.RUNNING or token != job.token:
             raise IllegalStateError(f"{token} is not the token of a current lease on {job_id}")
-        return job, self._clock.now()
+        return job, self.time.now()
 
     def _in_state(self, job_id: str, status: JobStatus) -> _Job:
         job = self._find(job_id)

@@ -204,36 +204,27 @@ def read_repairable_mistake(name: str, texts: Table) -> Misconception:
 
 
 def merge_inherited_mutants(
-    base: Sequence[Table],
-    own: Sequence[Table],
-    without: Sequence[str],
-    renamed: Mapping[str, str],
-    killed_by: Mapping[str, Sequence[str]] | None = None,
+    base: Sequence[Table], own: Sequence[Table], inherited: Mapping[str, Sequence[str]]
 ) -> list[Table]:
-    """Merge the mutants.toml entries of a base exercise, first variants only, with this exercise's own.
+    """Merge some of a base exercise's mutants.toml entries with this exercise's own.
 
     Args:
         base: The base exercise's entries.
-        own: This exercise's. One with an id from `base` replaces just the keys that it has.
-        without: The ids in `base` that don't apply here.
-        renamed: Texts of the base solution, each with the text that this exercise's solution has instead.
-        killed_by: Checks of this exercise, each with the ids in `base` that it shows best.
+        own: This exercise's. One with an inherited id replaces just the keys that it has.
+        inherited: Checks of this exercise, each with the ids in `base` that it shows best.
     """
+    check_by_id: dict[str, str] = {}
+    for check, ids in inherited.items():
+        check_by_id |= dict.fromkeys(ids, check)
 
-    def apply_renames(text: str) -> str:
-        for old, new in renamed.items():
-            text = text.replace(old, new)
-        return text
-
-    found: dict[str, Mapping[str, Any]] = {}
+    found: dict[str, Table] = {}
     for entry in base:
-        if entry["id"] not in without:
-            old = [apply_renames(text) for text in _as_list(entry["old"])]
-            new = [apply_renames(text) for text in _as_list(entry["new"])]
-            found[entry["id"]] = {**entry, "old": old, "new": new, "form": [], "also_in_tasks": []}
-    for check, ids in (killed_by or {}).items():
-        for name in ids:
-            found[name] = {**found[name], "killed_by": check}
+        if check := check_by_id.pop(entry["id"], None):
+            # These keys are about the base exercise's own checks and tasks.
+            found[entry["id"]] = {**entry, "killed_by": check, "form": [], "also_in_tasks": [], "got": ""}
+    if check_by_id:
+        raise ValueError(f"[inherited] names unknown mistakes: {', '.join(check_by_id)}")
+
     for entry in own:
         found[entry["id"]] = {**found.get(entry["id"], {}), **entry}
     return list(found.values())

@@ -115,10 +115,10 @@ def _list_stale_equivalent_mutants(exercise: Exercise) -> Iterator[str]:
 def _build_exercise_mutants(exercise: Exercise) -> list[MechanicalMutant]:
     """Return mutants (copies with one small change) of an exercise's solution.
 
-    Alternative solutions that use a heap or a sorted list are mutated too, unless the exercise sets `ends_as`.
+    Alternative solutions that use a heap or a sorted list are mutated too, unless they are another exercise's.
     """
     mutants = build_mechanical_mutants(exercise.text("solution.py"))
-    if exercise.ends_as:  # the alternatives are tried there
+    if exercise.builds_on:  # the alternatives are tried there
         return mutants
     for path in exercise.list_alternative_solutions():
         source = path.read_text(encoding="utf-8")

@@ -1,4 +1,4 @@
-"""ex17 with three heaps, so a poll takes O(log n). Only poll, complete and fail expire leases."""
+"""ex18 with three heaps, so a poll takes O(log n). Only poll, complete and fail expire leases."""
 
 import heapq
 import threading
