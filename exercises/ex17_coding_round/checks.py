@@ -6,13 +6,12 @@ from pathlib import Path
 
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import Check, check
-from exercises.harness.queues import staged_rules, whole_queue_families
-from exercises.harness.queues.coding_round import CodingRound
-from exercises.harness.queues.every_method import reports_after_waiting, with_due_leases
+from exercises.harness.queues import staged_rules, whole_queue_races
+from exercises.harness.queues.clock_races import reports_after_waiting, with_due_leases
+from exercises.harness.queues.coding_round import CodingRound, list_stays
 from exercises.harness.queues.long_runs import with_many_leases
 from exercises.harness.queues.staged_checks import random_check
-from exercises.harness.queues.whole_queue_crowds import check_order_in_crowds
-from exercises.harness.queues.whole_queue_races import RACES
+from exercises.harness.queues.whole_queue_crowds import many_jobs
 from exercises.harness.scripts import checks
 
 # Each adds some rules to those of the check before it.
@@ -24,16 +23,6 @@ RANDOM_CHECKS = {
     "any_order": (staged_rules.PRIORITY_TASK, "priorities, scheduling and cancelling too"),
     "any_arguments": (staged_rules.ARGUMENTS_TASK, "bad arguments too"),
 }
-
-
-def list_stays(case: Case) -> None:
-    """Keep a list of dead letters, and redrive one of its jobs."""
-    whole_queue_families.list_stays(case, CodingRound)
-
-
-def many_jobs(case: Case) -> None:
-    """Run the scripts that aim at heaps and sorted lists."""
-    check_order_in_crowds(case, CodingRound)
 
 
 def examples_and_random_calls() -> Iterator[Check]:
@@ -51,7 +40,7 @@ def examples_and_random_calls() -> Iterator[Check]:
 
 CHECKS = (
     *examples_and_random_calls(),
-    *with_due_leases(RACES.bound_to(CodingRound.declared, without={"own_lease"}), CodingRound.declared),
+    *with_due_leases(whole_queue_races.RACES),
 )
 
 
@@ -69,4 +58,4 @@ def report_after_waiting(case: Case) -> None:
 
     J2's run_at tells the time of B's submit. If B then sees J1 RUNNING, A's report comes later than that.
     """
-    reports_after_waiting(case, CodingRound.declared)
+    reports_after_waiting(case)

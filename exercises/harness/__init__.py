@@ -7,7 +7,6 @@ again and records more details, from which the exercise's page draws a *picture*
 driver.py          `AnswerClass` declares the answer's methods; `Driver` calls them and compares results
 scripts.py         scripts as data: the key `story` in an exercise.toml; script_syntax.py parses them
 random_scripts.py  random scripts, and the shrinking of a script that fails
-shared_checks.py   checks that several exercises bind to their own drivers
 oracle.py          a simple, correct queue that answers are compared with
 interleaving.py    runs other clients' calls between two SQL statements of one client
 statement_log.py   SQL statements with their results, for a picture

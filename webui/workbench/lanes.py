@@ -1,7 +1,7 @@
-"""Builds the table that shows which band (ex08) or tenant (ex09) got each delivery.
+"""Builds the table that shows which tenant got each delivery, for ex09.
 
-A job's *owner* is its band or tenant. The table has a row, or *lane*, for each owner, and a column for each
-poll. A check passes `due` with each poll: the owner of each job that it expects, "-" for no job, or "" for any.
+The table has a row, or *lane*, for each tenant, and a column for each poll. A check passes `due` with each
+poll: the tenant of each job that it expects, "-" for no job, or "" for any.
 """
 
 from collections import Counter
@@ -19,12 +19,11 @@ MAX_SHOWN_CREDIT = 9_999  # a longer number doesn't fit into a column
 
 
 class SubmittedJob(NamedTuple):
-    """A job that a check has submitted. Its `owner` is its priority band in ex08, and its tenant in ex09."""
+    """A job that a check has submitted."""
 
-    owner: str
-    band: str  # the band that a poll must ask for to get this job; empty in ex08
+    tenant: str
+    band: str  # the band that a poll must ask for to get this job
     cost: int
-    priority: int
     after_poll: int  # 0 if it's there from the start
 
 
@@ -37,12 +36,12 @@ class LaneColumn:
 
     number: int
     job: str  # empty if the poll got nothing
-    owner: str  # empty unless it's a job that was submitted
+    tenant: str  # empty unless it's a job that was submitted
     band: str = ""
     cost: int = 0
     due: str = ""
-    next_job: str = ""  # the job that the expected owner should get
-    waiting: set[str] = field(default_factory=set)  # the owners with a job in the polled band
+    next_job: str = ""  # the job that the expected tenant should get
+    waiting: set[str] = field(default_factory=set)  # the tenants with a job in the polled band
     at_limit: set[str] = field(default_factory=set)
     credit: dict[str, int] = field(default_factory=dict)
     passed_over: dict[str, int] = field(default_factory=dict)  # the credit of the tenants that were skipped
@@ -50,21 +49,14 @@ class LaneColumn:
 
 
 class Lanes:
-    """A table of which priority band or tenant was served by each poll that a check made.
+    """A table of which tenant was served by each poll that a check made.
 
     `mistake` describes the first wrong poll. It's empty if no poll was wrong.
     """
 
     def __init__(self, script: Script) -> None:
-        self.has_tenants = script.class_name == "TenantQueue"
         self.has_batches = any(call.method == "poll_many" for call in script.calls)
-        self.cycle = ""
-        self.quantum = 0
-        self.limit = 0
-        if self.has_tenants:
-            self.quantum, self.limit, *_ = *script.args, 0, 0
-        else:
-            self.cycle, *_ = *script.args, "HHHNNL"
+        self.quantum, self.limit, *_ = *script.args, 0, 0
         self.jobs: dict[str, SubmittedJob] = {}
         self.columns: list[LaneColumn] = []
         self.mistake = ""
@@ -77,13 +69,13 @@ class Lanes:
             if method == "submit":
                 self._record_submit(arguments)
             elif method == "complete":
-                owner = self.jobs[arguments["job_id"]].owner
-                self._running[owner] -= 1
-                self.columns.append(LaneColumn(0, arguments["job_id"], owner))
+                tenant = self.jobs[arguments["job_id"]].tenant
+                self._running[tenant] -= 1
+                self.columns.append(LaneColumn(0, arguments["job_id"], tenant))
             elif "due" in arguments:
                 is_batch = method == "poll_many" and isinstance(value, list)
                 for got, due in zip_longest(value if is_batch else [value], arguments["due"]):
-                    self._record_poll(arguments.get("band", ""), got, NOBODY if due is None else due)
+                    self._record_poll(arguments["band"], got, NOBODY if due is None else due)
 
     @property
     def poll_columns(self) -> list[LaneColumn]:
@@ -98,8 +90,8 @@ class Lanes:
 
     @property
     def row_labels(self) -> list[str]:
-        """The priority bands or tenants that each have a row in the table, from top to bottom."""
-        return sorted({job.owner for job in self.jobs.values()}) if self.has_tenants else list("HNL")
+        """The tenants that each have a row in the table, from top to bottom."""
+        return sorted({job.tenant for job in self.jobs.values()})
 
     @property
     def has_several_bands(self) -> bool:
@@ -112,55 +104,44 @@ class Lanes:
 
         Each key is the number of polls that came before those jobs were submitted.
         """
-        has_priorities = any(abs(job.priority) > 1 for job in self.jobs.values())
         groups: dict[int, list[str]] = {}
         for job, ids in groupby(self.jobs, key=self.jobs.__getitem__):
             first, *others = ids
-            label = f"{first} to {others[-1]} for {job.owner}" if others else f"{first} for {job.owner}"
+            label = f"{first} to {others[-1]} for {job.tenant}" if others else f"{first} for {job.tenant}"
             if self.has_several_bands:
                 label += f" in band {job.band}"
             if self.quantum:
                 label += f", cost {job.cost:,}"
-            if has_priorities:
-                label += f", priority {job.priority}"
             groups.setdefault(job.after_poll, []).append(label)
         return groups
 
     @property
-    def starved_band_or_tenant(self) -> str:
-        """The band or tenant that has a job waiting at every poll but never gets a delivery, or "".
+    def starved_tenant(self) -> str:
+        """The tenant that has a job waiting at every poll but never gets a delivery, or "".
 
         It counts only if the check expects or allows more than one poll to serve it.
         """
         polls = self.poll_columns
-        if not all(poll.owner for poll in polls) or len({poll.job for poll in polls}) < len(polls):
+        if not all(poll.tenant for poll in polls) or len({poll.job for poll in polls}) < len(polls):
             return ""  # something more basic is wrong
-        for owner in self.row_labels:
-            waits = all(owner in poll.waiting and owner != poll.owner for poll in polls)
-            if waits and sum(poll.due in {owner, ""} for poll in polls) > 1:
-                return owner
+        for tenant in self.row_labels:
+            waits = all(tenant in poll.waiting and tenant != poll.tenant for poll in polls)
+            if waits and sum(poll.due in {tenant, ""} for poll in polls) > 1:
+                return tenant
         return ""
 
     @property
     def headline(self) -> str:
-        """A sentence about the starved owner or the first wrong poll, or "" if there is neither."""
-        if self.starved_band_or_tenant:
+        """A sentence about the starved tenant or the first wrong poll, or "" if there is neither."""
+        if self.starved_tenant:
             return (
-                f"{self.starved_band_or_tenant} has jobs waiting, "
+                f"{self.starved_tenant} has jobs waiting, "
                 f"but none of the {len(self.poll_columns)} polls returns one"
             )
         return self.mistake
 
     def _record_submit(self, arguments: dict[str, Any]) -> None:
-        polls = len(self.poll_columns)
-        if self.has_tenants:
-            job = SubmittedJob(
-                arguments["tenant"], arguments["band"], arguments["cost"], priority=0, after_poll=polls
-            )
-        else:
-            job = SubmittedJob(
-                arguments.get("band", "N"), band="", cost=1, priority=arguments["priority"], after_poll=polls
-            )
+        job = SubmittedJob(arguments["tenant"], arguments["band"], arguments["cost"], len(self.poll_columns))
         job_id = f"J{len(self.jobs) + 1}"
         self.jobs[job_id] = self._waiting[job_id] = job
 
@@ -171,19 +152,19 @@ class Lanes:
         )
         if job:
             poll.job = str(returned)
-            poll.owner = job.owner
+            poll.tenant = job.tenant
             poll.cost = job.cost
-        poll.waiting = {other.owner for other in self._waiting.values() if other.band == band}
-        poll.at_limit = {owner for owner in poll.waiting if 0 < self.limit <= self._running[owner]}
+        poll.waiting = {other.tenant for other in self._waiting.values() if other.band == band}
+        poll.at_limit = {tenant for tenant in poll.waiting if 0 < self.limit <= self._running[tenant]}
         if due and not self.mistake:
-            ready = [name for name, other in self._waiting.items() if (other.owner, other.band) == (due, band)]
-            poll.next_job = max(ready, key=lambda name: self.jobs[name].priority, default="")
+            ready = [name for name, other in self._waiting.items() if (other.tenant, other.band) == (due, band)]
+            poll.next_job = ready[0] if ready else ""
             if self.quantum and poll.next_job:
                 self._update_tenant_credits(poll, self.jobs[poll.next_job].cost, is_last_job=len(ready) == 1)
             self.mistake = self._describe_poll_mistake(poll)
             poll.is_wrong = bool(self.mistake)
         if self._waiting.pop(poll.job, None):
-            self._running[poll.owner] += 1
+            self._running[poll.tenant] += 1
         self.columns.append(poll)
 
     def _describe_poll_mistake(self, poll: LaneColumn) -> str:
@@ -192,27 +173,25 @@ class Lanes:
             return ""
         if not poll.job:
             problem = f"returns no job, although {next_job} is waiting"
-        elif not poll.owner:
+        elif not poll.tenant:
             problem = "returns something that isn't a job id"
         elif poll.job not in self._waiting:
             problem = f"returns {poll.job} a second time"
         elif self.jobs[poll.job].band != poll.band:
             problem = f"asks for band {poll.band}, but gets a job from band {self.jobs[poll.job].band}"
-        elif poll.owner in poll.at_limit:
-            problem = f"serves {poll.owner}, which is at its limit of {plural(self.limit, 'running job')}"
-        elif poll.owner == poll.due:
+        elif poll.tenant in poll.at_limit:
+            problem = f"serves {poll.tenant}, which is at its limit of {plural(self.limit, 'running job')}"
+        elif poll.tenant == poll.due:
             problem = f"returns {poll.job} before {next_job}"
         elif next_job:
-            problem = f"serves {poll.owner}, {self._describe_wrong_band_or_tenant(poll)}"
+            problem = f"serves {poll.tenant}, {self._describe_wrong_tenant(poll)}"
         else:
             problem = "returns one more job than the batch asked for"
         return f"Poll {poll.number} {problem}"
 
-    def _describe_wrong_band_or_tenant(self, poll: LaneColumn) -> str:
-        """Return a clause that says why the poll shouldn't have served this band or tenant."""
-        if not self.has_tenants:  # the turn may belong to an empty band
-            return f"but should serve {poll.due}"
-        credit = poll.passed_over.get(poll.owner)
+    def _describe_wrong_tenant(self, poll: LaneColumn) -> str:
+        """Return a clause that says why the poll shouldn't have served this tenant."""
+        credit = poll.passed_over.get(poll.tenant)
         if credit and credit < poll.cost:
             return f"whose credit of {credit:,} doesn't cover the job's cost of {poll.cost:,}"
         return f"but it's {poll.due}'s turn"
@@ -240,7 +219,7 @@ class Lanes:
 
 def build_delivery_table(script: Script) -> Lanes | None:
     """Return the table of deliveries for a check's script, or None if it can't be drawn."""
-    if script.class_name not in {"BandedQueue", "TenantQueue"}:
+    if script.class_name != "TenantQueue":
         return None
     lanes = Lanes(script)
     return lanes if lanes.poll_columns and lanes.jobs and len(lanes.row_labels) <= MAX_LANES else None

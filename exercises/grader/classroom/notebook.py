@@ -134,7 +134,7 @@ def points(name: str, cells: Sequence[str] | None = None) -> int:
     Nothing is written to standard error, because nbgrader would treat that as a failure.
 
     Args:
-        name: The exercise's name, such as "ex03".
+        name: The exercise's name, such as "ex16".
         cells: The texts of the cells that were run, oldest first; by default those of this notebook.
     """
     exercise = find(name)

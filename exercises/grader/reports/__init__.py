@@ -4,7 +4,6 @@ report.py          what `jobkit check` prints
 tasks.py           one task's text, and the line that says that it's done
 problem.py         its middle: the problem to work on next
 explanation.py     what is said about that problem, in a terminal, a notebook or the page
-own_queue_in_ex07.py  what to change in a queue from ex18 that was pasted into ex07
 feedback.py        the record that a notebook gets
 trace.py           the steps of a failed check, and the learner's own line
 interview.py       the interviewer's part, after a pass of ex17

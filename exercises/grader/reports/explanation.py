@@ -24,7 +24,6 @@ from exercises.grader.judging.records import (
     Result,
     Verdict,
 )
-from exercises.grader.reports import own_queue_in_ex07
 from exercises.grader.reports.trace import describe_failing_calls
 from jobqueue.installation import argument, is_for_powershell, jobkit, plain_commands, program
 
@@ -124,8 +123,6 @@ def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bo
     explanation = replace(
         _build_headline_and_rule(check, result, exercise), calls=describe_failing_calls(check)
     )
-    if hints and own_queue_in_ex07.is_pasted_ex18_queue(check, exercise):
-        return replace(explanation, lead=own_queue_in_ex07.LEAD, details=own_queue_in_ex07.CHANGES)
     if hints and result.closer_look:
         explanation = _add_rerun_findings(explanation, result.closer_look, check)
     if hints:
@@ -187,8 +184,6 @@ def list_advice_after_hints(result: Result, exercise: Exercise) -> list[str]:
     if result.is_code_missing:
         way_back = explain(check, result, exercise)
         return [way_back.lead, way_back.without_the_page]
-    if own_queue_in_ex07.is_pasted_ex18_queue(check, exercise):
-        return [own_queue_in_ex07.LEAD, *own_queue_in_ex07.CHANGES]
     if check.how == How.STUB_LEFT and not result.setback_in:
         return ["After you delete that line, the checks can test the rest of your code."]
     if check.verdict is Verdict.NOT_ATTEMPTED and check.trace and not result.setback_in:

@@ -1,4 +1,4 @@
-"""Drives the queue of ex17, which is ex07's queue with a policy object, argument rules and no `renew`.
+"""Adds the rules for arguments to whole_queue.py, and lets an answer expire leases late.
 
 Only `poll`, `complete` and `fail` have to expire leases. When another method still sees an expired lease as
 running, the driver sends the worker's late report, and calls the method again. So one oracle fits answers that
@@ -14,18 +14,11 @@ from exercises.grader.judging.records import How
 from exercises.harness.driver import HeldLease, broken_as
 from exercises.harness.oracle import DEAD, PENDING, RUNNING
 from exercises.harness.queues.queue_driver import ACCEPTED
-from exercises.harness.queues.whole_queue import ILLEGAL, QUEUE, WholeQueue
-
-POLICY = {"max_attempts": 3, "base_backoff_millis": 1_000, "max_backoff_millis": 60_000}
+from exercises.harness.queues.whole_queue import WholeQueue
 
 
 class CodingRound(WholeQueue):
-    """Makes each call on both an answer to ex17 and the reference queue, passing every argument explicitly."""
-
-    declared = replace(
-        QUEUE, settings=POLICY, settings_class="RetryPolicy", error=ILLEGAL, lacks=("renew", "worker_id")
-    )
-    has_defaults = False
+    """Makes each call on both an answer and the reference queue."""
 
     def __init__(self, case: Case, *args: int, **more: Any) -> None:
         """Create the queue at t=0, with the same arguments as `WholeQueue`."""
@@ -161,3 +154,12 @@ class CodingRound(WholeQueue):
         allowed = self.queue.words(f"{step} -> hasn't expired the lease on J{number} yet, which is allowed")
         self.queue.case.retell((*self.queue.case.trace, allowed))
         self.report(self._overdue[number])
+
+
+def list_stays(case: Case) -> None:
+    """Keep a list of dead letters, and redrive one of its jobs."""
+    queue = CodingRound(case, most=1)
+    for _ in range(2):
+        queue.submit()
+        queue.fail(queue.poll("A"), "disk full")
+    queue.dead_letters_stay()

@@ -16,7 +16,7 @@ from exercises.harness.random_scripts import Failure, Shrinker
 
 HOUR = 3_600_000  # as a lease, it outlasts every script
 MAX_SHRINKING_STEPS = 2_500  # how many steps are replayed at most: about a second's worth
-READS = {"view", "sweep", "dead"}
+READS = {"view", "dead"}
 
 Queue = Followed | WholeQueue
 NewQueue = Callable[..., Queue]
@@ -79,7 +79,7 @@ class Player:
             self._play_submit(step)
         elif step.act == "poll":
             self._play_poll(step)
-        elif step.act in {"complete", "fail", "renew"}:
+        elif step.act in {"complete", "fail"}:
             self._play_report(step)
         elif step.act == "redrive_many" and isinstance(self.queue, Followed):
             job_ids = [f"J{self._numbers[job]}" for job in step.jobs if job in self._numbers]
@@ -108,7 +108,7 @@ class Player:
         lease = self._leases.get(self._numbers[step.job])
         if lease is None:
             return
-        arguments = {"complete": (), "fail": ("disk full",), "renew": (step.millis,)}[step.act]
+        arguments = ("disk full",) if step.act == "fail" else ()
         if isinstance(self.queue, WholeQueue):
             getattr(self.queue, step.act)(lease, *arguments)
         else:

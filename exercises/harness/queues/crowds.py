@@ -4,9 +4,9 @@ With three jobs, a broken heap or sorted list is still right by luck. A bug show
 the state that the bug damages, and then looks before another call repairs the damage. So a `Crowd` lists
 rounds of actions that aim at one kind of state:
 
-    Crowd([{"submit": 20}, {"poll": 20}, {"renew": 30, "wait": 10}], policy=(1,))
+    Crowd([{"submit": 20}, {"poll": 20}, {"complete": 8, "wait": 10}], policy=(1,))
 
-This one delivers 20 jobs, and then renews their leases 30 times, while the clock moves on 10 times. Every
+This one delivers 20 jobs, and then completes 8 of them, while the clock moves on 10 times. Every
 script ends with a drain: it visits each instant at which something is due, and polls every job.
 
 The actions are the queue's methods, and these:
@@ -14,8 +14,6 @@ The actions are the queue's methods, and these:
     submit earlier, submit later    a submit with a run_at in the past or in the future
     poll                            with a lease that ends during the script; if no job is ready, a submit first
     take                            a poll with a lease that outlasts the script
-    brief renew                     a short renewal of an early lease, whose new heap entry has to rise far
-    idle renew                      a renewal that extends nothing
     tick                            a little time passes, and whichever call comes next has to notice
     wait                            time passes until something is due, and the script checks that it happens
 
@@ -41,7 +39,7 @@ from functools import partial
 from typing import NamedTuple
 
 from exercises.grader.judging.case import Case
-from exercises.harness.oracle import DEAD, PENDING, RUNNING, Job
+from exercises.harness.oracle import DEAD, PENDING, RUNNING, Job, Oracle
 from exercises.harness.queues.crowd_player import HOUR, NewQueue, Player, Queue, Step, shrunk
 from exercises.harness.random_scripts import SPARE_SECONDS, Failure
 
@@ -91,18 +89,17 @@ class Crowd:
     priorities: Sequence[int] = (0,)
 
 
-def crowded_walks(case: Case, new_queue: NewQueue, crowds: Sequence[Crowd], *, sweeps: bool = False) -> None:
+def crowded_walks(case: Case, new_queue: NewQueue, crowds: Sequence[Crowd]) -> None:
     """Run random scripts with many jobs, and fail the check with a shrunken copy of the first that fails.
 
     Args:
         case: The running check.
         new_queue: Called with `case` and a crowd's policy, creates the answer's queue beside an oracle.
         crowds: The crowds, in the order in which to run them.
-        sweeps: Whether the queue has `sweep`, which shows more about its leases than a view does.
     """
     for crowd in crowds:
         new_empty_queue = partial(new_queue, case, *crowd.policy)
-        run = partial(_run_many_jobs_script, case, new_empty_queue, sweeps=sweeps)
+        run = partial(_run_many_jobs_script, case, new_empty_queue)
         for seed in crowd.seeds:
             if failure := run(crowd, seed).failure:
                 raise shrunk(case, new_empty_queue, _find_shorter_failing_script(case, run, crowd, failure))
@@ -116,10 +113,10 @@ class _ScriptResult(NamedTuple):
 
 
 def _run_many_jobs_script(
-    case: Case, new_empty_queue: Callable[[], Queue], crowd: Crowd, seed: int, *, sweeps: bool
+    case: Case, new_empty_queue: Callable[[], Queue], crowd: Crowd, seed: int
 ) -> _ScriptResult:
     player = Player(case, new_empty_queue)
-    failure = player.play(_StepGenerator(crowd, seed, player.queue, sweeps=sweeps).steps())
+    failure = player.play(_StepGenerator(crowd, seed, player.queue.oracle).steps())
     return _ScriptResult(len(player.steps), failure)
 
 
@@ -156,15 +153,13 @@ class _StepGenerator:
     Each step must be played before the next is asked for, since playing it is what changes the oracle.
     """
 
-    def __init__(self, crowd: Crowd, seed: int, queue: Queue, *, sweeps: bool) -> None:
+    def __init__(self, crowd: Crowd, seed: int, oracle: Oracle) -> None:
         self._crowd = crowd
         self._grain = crowd.times.grain
-        self._oracle = queue.oracle
-        self._has_clock = queue.queue.declared.clock
+        self._oracle = oracle
         self._chance = random.Random(seed)  # noqa: S311  no secret
         self._now = FIRST_SIX_DIGIT_INSTANT - crowd.times.span // 2 * self._grain
-        self._old_ends: dict[int, int] = {}  # by job: when a lease would have ended that was renewed or failed
-        self._can_sweep = sweeps
+        self._old_ends: dict[int, int] = {}  # by job: when a lease would have ended that got a report
 
     def steps(self) -> Iterator[Step]:
         """Yield the steps of each round, and then the final steps that drain the queue."""
@@ -188,13 +183,13 @@ class _StepGenerator:
                 self._now += self._chance.randint(1, 3) * self._grain
             case "wait":
                 yield from self._advance_to_next_due_time()
-            case "complete" | "fail" | "renew" | "brief renew" | "idle renew":
+            case "complete" | "fail":
                 yield from self._generate_report_step(act)
             case "cancel":
                 yield from self._generate_cancel_step()
             case "retry_dead" | "redrive_many":
                 yield from self._generate_redrive_step(act)
-            case _:  # a method without arguments, such as "sweep"
+            case _:  # a method without arguments, such as "dead"
                 yield Step(self._now, act)
 
     def _build_submit_step(self, act: str) -> Step:
@@ -212,7 +207,7 @@ class _StepGenerator:
         yield self._build_poll_step(self._pick_lease_expiry() - self._now)
 
     def _build_poll_step(self, lease_millis: int) -> Step:
-        return Step(self._now, "poll", millis=lease_millis if self._has_clock else 0)
+        return Step(self._now, "poll", millis=lease_millis)
 
     def _pick_lease_expiry(self) -> int:
         """Pick the expiry time of the next poll's lease.
@@ -227,30 +222,12 @@ class _StepGenerator:
         return self._pick_later_time(self._now)
 
     def _generate_report_step(self, act: str) -> Iterator[Step]:
-        held = [
-            job
-            for job in self._list_jobs_with_status(RUNNING)
-            if job.lease_until > self._now or not self._has_clock
-        ]
+        held = [job for job in self._list_jobs_with_status(RUNNING) if job.lease_until > self._now]
         if not held:
             return
-        held.sort(key=lambda job: job.lease_until)
-        job = self._pick_job(held[:3] if act == "brief renew" else held)
-        old_end = job.lease_until
-        match act:
-            case "renew":
-                new_end = self._pick_later_time(old_end)
-            case "brief renew":
-                new_end = old_end + self._grain
-            case "idle renew":
-                new_end = self._chance.choice((old_end, self._now + self._grain))
-            case _:
-                self._old_ends[job.number] = old_end
-                yield Step(self._now, act, job.number)
-                return
-        if new_end > old_end:
-            self._old_ends[job.number] = old_end
-        yield Step(self._now, "renew", job.number, millis=new_end - self._now)
+        job = self._pick_job(sorted(held, key=lambda job: job.lease_until))
+        self._old_ends[job.number] = job.lease_until
+        yield Step(self._now, act, job.number)
 
     def _generate_cancel_step(self) -> Iterator[Step]:
         if pending := sorted(self._list_jobs_with_status(PENDING), key=self._poll_order_key):
@@ -279,7 +256,7 @@ class _StepGenerator:
         # By now every outdated entry is due as well, and none may make a job pending again.
         self._now += HOUR // 2
         yield self._build_poll_step(HOUR)
-        if self._list_jobs_with_status(DEAD) and not self._can_sweep:
+        if self._list_jobs_with_status(DEAD):
             yield Step(self._now, "dead")
 
     def _advance_to_next_due_time(self) -> Iterator[Step]:
@@ -303,14 +280,11 @@ class _StepGenerator:
     def _generate_expiry_checks(self) -> Iterator[Step]:
         """Yield steps that check that due leases have expired, and that no lease has expired early.
 
-        A lease could expire early at its old expiry time, from before a renewal or a failure.
+        A lease could expire early at its old expiry time, from before a failure.
         """
         running = self._list_jobs_with_status(RUNNING) if self._oracle.leases_expire else []
         due = [job for job in running if job.lease_until <= self._now]
         if not due:
-            return
-        if self._can_sweep:  # its count shows a lease that ends late, early or twice
-            yield Step(self._now, "sweep")
             return
         # The last of the due leases is the one that an answer is most likely to miss.
         yield Step(self._now, "view", max(due, key=lambda job: (job.lease_until, job.number)).number)

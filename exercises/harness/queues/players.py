@@ -14,12 +14,12 @@ from exercises.grader.judging.records import How
 from exercises.grader.process.answer_process import Stopped
 from exercises.grader.wire import MAX_TEXT_CHARS
 from exercises.harness.queues.batches import fill_in
-from exercises.harness.queues.coding_round import CodingRound
 from exercises.harness.queues.grown_queue import GrownQueue, read_image, restart_python
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.staged_rules import RENEW_TASK, NoRuleYet, PendingCall, Rules, Setup
 from exercises.harness.queues.staged_walks import Step
 from exercises.harness.queues.traced_calls import PartOneCall
+from exercises.harness.queues.whole_queue import QUEUE
 from exercises.harness.random_scripts import Failure
 
 BATCHES = "exercises.harness.queues.batches.Batches"
@@ -90,7 +90,7 @@ def _run(
 class _PartOnePlayer:
     def __init__(self, case: Case, setup: Setup, _steps: Sequence[Step]) -> None:
         self._rules = Rules(case, setup)
-        self._queue = QueueDriver(CodingRound.declared, case, *setup.policy)
+        self._queue = QueueDriver(QUEUE, case, *setup.policy)
 
     def at(self, now: int) -> None:
         self._rules.at(now)

@@ -26,7 +26,7 @@ from functools import partial
 from typing import Any, Literal, NamedTuple
 
 from exercises.grader.judging.acts import Act, Mismatch, attach_step_fields
-from exercises.grader.judging.case import IT_RETURNED, Broken, Case
+from exercises.grader.judging.case import Case
 from exercises.grader.judging.records import WITH_TOKEN, How
 from exercises.grader.wire import Record
 from exercises.harness.driver import (
@@ -49,14 +49,12 @@ from exercises.harness.queues.queue_words import (
     quoted,
     several,
     token_words,
-    until_in_words,
 )
 
 # The ways in which a check of a queue can fail, besides those that every exercise knows.
 TOKEN_AGAIN = "token again"  # noqa: S105  a way to fail
 TOKEN_AGAIN_FOR_ONE_WORKER = "token again for one worker"  # noqa: S105  a way to fail
 TOO_LATE = "too late"  # not a label: the error text of a `fail` that must be rejected
-A_NEW_END = "a new end"  # a renewal that must be rejected returns an expiry time
 
 MADE_UP = "please"  # a token that no poll has returned
 NOTE = "The disk has space again "  # a redrive's default note
@@ -111,7 +109,6 @@ class QueueDriver(Driver):
         self.wrong_choice: Callable[[str, Any], str] = lambda *_: ""
         # By name. With "somebody", a script reports on a job without ever having polled.
         self.leases = {"somebody": HeldLease("J1", MADE_UP, "somebody")}
-        self._ends: dict[str | None, Any] = {}  # the expiry times of renewed leases, by token
         self._polled_tokens: list[Any] = []
 
     # -- the life of a job ---------------------------------------------------------------------------------
@@ -207,13 +204,12 @@ class QueueDriver(Driver):
         """
         held = self.find(held)
         report = getattr(self, method)
-        lease_length = (60_000,) if method == "renew" else ()
         for token in near_misses(held.token or ""):
-            report(HeldLease(held.job_id, token, held.worker_id), *lease_length, gives=gives)
+            report(HeldLease(held.job_id, token, held.worker_id), gives=gives)
         refusal = expected_refusal(gives)
         if refusal and refusal.status == "RUNNING":
             with broken_as("without a token"):
-                report(HeldLease(held.job_id, None, held.worker_id), *lease_length, gives=gives)
+                report(HeldLease(held.job_id, None, held.worker_id), gives=gives)
 
     def refuses(self, words: str, method: str, *args: Any, error: str | tuple[str, ...], effect: Any) -> None:
         """Call a method of the answer, and require it to raise the named error.
@@ -247,47 +243,6 @@ class QueueDriver(Driver):
         if more.get("permanent"):
             words += ", permanent"
         self.call(words, "fail", job_id, held.token, error, **ACCEPTED, **more)
-
-    def renew(
-        self, held: str | HeldLease, lease_millis: int, *, job: str = "", gives: int | Outcome = "whatever"
-    ) -> None:
-        """Renew a lease, and require the result `gives`.
-
-        That is the new expiry time, "whatever" for any expiry time, or a `Refusal` tuple.
-        """
-        held, job_id, words = self._resolve_lease_and_trace_text("renews", held, job)
-        words += f" for {lease_millis / 1_000:g} s"
-        renew = partial(self.call, words, "renew", job_id, held.token, lease_millis, tell=until_in_words)
-        if isinstance(gives, int):
-            got = renew(expected=f"leased until {seconds(gives)} s")
-            old_end = self._ends.get(held.token, self.case.field(held.record, "lease_until"))
-            self._ends[held.token] = gives
-            with broken_as(_classify_wrong_expiry(got, wanted=gives, old=old_end)):
-                self.case.same("new end", gives, got, lambda _, end: value_words("new expiry time", end))
-        elif refusal := expected_refusal(gives):
-            self._require_rejected_renewal(words, job_id, held.token, lease_millis, stays=refusal.status)
-        else:
-            renew(expected="accepted")
-
-    def _require_rejected_renewal(
-        self, words: str, job_id: str, token: str, lease_millis: int, *, stays: str
-    ) -> None:
-        """Require the queue to reject a renewal.
-
-        If the call returns a value instead, the failure gets the label `A_NEW_END`.
-        """
-        effect = partial(self._classify_unrejected_renewal, job_id, stays=stays)
-        try:
-            self.refuses(words, "renew", job_id, token, lease_millis, error=self.declared.error, effect=effect)
-        except Broken as broken:
-            if broken.how == How.NO_ERROR and IT_RETURNED in broken.got:
-                broken.how = A_NEW_END
-            raise
-
-    def sweep(self, *, gives: int) -> None:
-        """Sweep the queue, and require it to report `gives` expired leases."""
-        got = self.call("sweep", "sweep", expected=f"{gives} expired leases", tell=repr)
-        self.case.same("leases ended", gives, got, lambda _, count: f"expired leases {count!r}")
 
     # -- looking -------------------------------------------------------------------------------------------
 
@@ -369,7 +324,7 @@ class QueueDriver(Driver):
     def _resolve_lease_and_trace_text(
         self, verb: str, held: str | HeldLease, job: str, by: str = ""
     ) -> tuple[HeldLease, str, str]:
-        """Return the lease, the job id and the trace text for a complete, fail or renew call."""
+        """Return the lease, the job id and the trace text for a complete or fail call."""
         held = self.find(held)
         job_id = job or held.job_id
         words = f"{by or held.worker_id} {verb} {job_id}{WITH_TOKEN}{token_words(held.token)}"
@@ -427,22 +382,7 @@ class QueueDriver(Driver):
             return How.ACCEPTED
         return self._classify_status_change(job_id, stays=stays, becomes="PENDING")
 
-    def _classify_unrejected_renewal(self, job_id: str, *, stays: str) -> How:
-        status = self.glance("view", job_id).get("status")
-        if status == stays:
-            return How.NO_ERROR  # a lease that was made longer does not show in the view
-        return How.ACCEPTED if status == "RUNNING" else How.CHANGED
-
     def _classify_redrive_effect(self, job_id: str, refusal: Refusal) -> How:
         view = self.glance("view", job_id)
         is_unchanged = view.get("status") == refusal.status and view.get("attempts") == refusal.attempts
         return How.SILENT if is_unchanged else How.ACCEPTED
-
-
-def _classify_wrong_expiry(got: Any, wanted: int, old: Any) -> str:
-    """Return the failure label for a renewal that returns `got` instead of the expiry time `wanted`."""
-    if got == old:
-        return "the old one"
-    if type(got) is int and got < wanted:
-        return "too early"
-    return "too late"

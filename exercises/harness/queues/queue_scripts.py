@@ -28,7 +28,7 @@ REAL_INSTANT = 1_798_761_600_123  # as a real clock shows it: too large for 32 b
 HARD_LEASE = 250
 MANY = 12  # jobs, and attempts of one job: "J1" with attempt 11 looks like "J11" with attempt 1
 UNFINISHED_STATUSES = {"PENDING", "RUNNING"}
-REPORTS = {"complete", "fail", "renew"}
+REPORTS = {"complete", "fail"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +68,7 @@ class Follows(Protocol):
         """Poll both queues as this worker, and return the answer's lease or None."""
 
     def report(self, method: str, held: Any, *args: Any, number: int) -> None:
-        """Complete, fail or renew job `number` with the token of `held`, or a made-up token if it's None."""
+        """Complete or fail job `number` with the token of `held`, or a made-up token if it's None."""
 
     def view(self, number: int) -> None:
         """View a job, and require its fields to match the oracle's."""
@@ -80,7 +80,7 @@ class Kind:
 
     Args:
         new_oracle: Creates an empty oracle.
-        acts: The possible actions and their weights. An action with no special handling, such as "sweep", calls
+        acts: The possible actions and their weights. An action with no special handling, such as "dead", calls
             the driver's method of that name.
         leases: The lease lengths to choose from, in milliseconds; empty if leases never expire.
         looks: The probability that a job is viewed after a call. A view expires due leases, so a lower value
@@ -194,7 +194,7 @@ class _ScriptWriter:
         """Pick a random job for an action, and return its number with the step's other fields."""
         job = self._pick_job_number()
         details = dict[str, Any]()
-        if act in {"poll", "renew"} and self.kind.leases:
+        if act == "poll" and self.kind.leases:
             details["lease_millis"] = self.chance.choice(self.kind.leases)
         if act == "poll":
             details["worker"] = self.chance.choice(WORKERS)
@@ -230,8 +230,6 @@ class _ScriptWriter:
                 self.oracle.complete(step.at, self._find_job_number(step), step.token_from)
             case "fail":
                 self.oracle.fail(step.at, self._find_job_number(step), step.token_from, "")
-            case "renew":
-                self.oracle.renew(step.at, self._find_job_number(step), step.token_from, step.lease_millis)
 
     def _find_job_number(self, step: Step) -> int:
         """Return the number of the job that a step is about."""
@@ -285,10 +283,10 @@ class _ScriptPlayer:
                     self._leases[step.number] = held
             case "view":
                 self._queue.view(number)
-            case "complete" | "fail" | "renew":
+            case "complete" | "fail":
                 held = None if step.token_from is None else self._leases[step.token_from]
                 error = step.text or ERRORS[step.number % len(ERRORS)].format(step.number)
-                more = {"fail": (error,), "renew": (step.lease_millis,)}.get(step.act, ())
+                more = (error,) if step.act == "fail" else ()
                 self._queue.report(step.act, held, *more, number=number)
             case act:
                 getattr(self._queue, act)()

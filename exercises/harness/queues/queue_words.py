@@ -8,8 +8,6 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from exercises.harness.driver import seconds
-
 _NAME = re.compile(r"\w+")
 
 
@@ -97,11 +95,3 @@ def attempt_of(text: str) -> tuple[Any, ...]:
     attempt, generation, *rest = text.split("/")
     outcome, error = (*rest, None, None)[:2]
     return int(attempt), int(generation), outcome, error
-
-
-def until_in_words(end: object) -> str:
-    """Format a renewed lease's expiry time as "until ... s".
-
-    A value that isn't an int is shown with `repr`.
-    """
-    return f"until {seconds(end)} s" if type(end) is int else f"until {end!r}"

@@ -50,7 +50,7 @@ def removal_walks(case: Case, new_queue: NewQueue, acts: Sequence[str], policy: 
     Args:
         case: The running check.
         new_queue: Called with `case` and `policy`, creates the answer's queue beside an oracle.
-        acts: Any of "complete", "fail", "renew" and "cancel".
+        acts: Any of "complete", "fail" and "cancel".
         policy: The arguments of the queue and its oracle, such as the maximum number of attempts.
     """
     new_empty_queue = partial(new_queue, case, *policy)
@@ -100,7 +100,7 @@ def _build_leased_jobs_script(layout: Layout, acts: Sequence[str]) -> list[Step]
     return [
         *(Step(0, "submit", job) for job in ends),
         *(Step(0, "poll", job, millis=end) for job, end in ends.items()),
-        *(Step(0, act, job, millis=HOUR) for job, act in zip(layout.removed, cycle(acts))),
+        *(Step(0, act, job) for job, act in zip(layout.removed, cycle(acts))),
         *(Step(ends[job], "view", job) for job in sorted(viewed, key=lambda job: ends[job])),
     ]
 

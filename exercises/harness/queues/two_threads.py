@@ -1,14 +1,14 @@
-"""Runs two threads, A and B, on the queue of ex07 or ex17, for the checks in whole_queue_races.py.
+"""Runs two threads, A and B, on an answer's queue, for the race checks.
 
 A check describes a `Race`, which is then run in many interleavings. `require_results` lists the pairs of
 results that a right queue can give. For any other rule, `require` takes a judge of the check's own:
 
     race = Race(before=(SUBMIT,), a=(poll("A"),), b=(poll("B"),))
     allowed = either_way("J1, attempt 1", NOTHING)
-    require_results(case, queue, race, allowed, label="one job, two workers")
+    require_results(case, race, allowed, label="one job, two workers")
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import NamedTuple
@@ -18,16 +18,19 @@ from exercises.grader.judging.race_checks import holds
 from exercises.grader.judging.records import BY_A_GAP, REJECTED, How
 from exercises.grader.races.play import AFTER, BEFORE
 from exercises.grader.races.race_test import Call, Got, Judge, Library, RaceTest, Seen, Take, Wrong
+from exercises.grader.races.schedules import Bounds
 from exercises.grader.wire import Record
-from exercises.harness.driver import GETS_NOTHING, AnswerClass
+from exercises.harness.driver import GETS_NOTHING
+from exercises.harness.queues.whole_queue import QUEUE
 
 STILL_CLOCK = Library("ManualClock")
 RUNNING_CLOCK = Library("exercises.harness.interleaving.RunningClock")  # each reading adds a second
 LEASE_MILLIS = 10_000
-COMMON_REJECTIONS = ("IllegalStateError", "UnknownJobError")  # the errors that both exercises have
-REJECTIONS = ("StaleTokenError", *COMMON_REJECTIONS)
+REJECTIONS = ("IllegalStateError", "UnknownJobError")
+# No schedules with two thread switches, and no random ones: enough for a race test with many calls.
+ONE_SWITCH = Bounds(two=0, drawn=0)
 NOTHING = "None"  # how `describe` writes the result of an empty poll, or of a call without a result
-WITHOUT_A_RESULT = ("complete", "fail", "renew", "cancel", "retry_dead")
+WITHOUT_A_RESULT = ("complete", "fail", "cancel", "retry_dead")
 
 
 def poll(worker_id: str) -> Call:
@@ -94,42 +97,31 @@ def either_way(first: str, second: str) -> list[Results]:
     return [Results(first, second), Results(second, first)]
 
 
-def require_results(
-    case: Case, queue: AnswerClass, race: Race, allowed: Sequence[Results], *, label: str
-) -> None:
+def require_results(case: Case, race: Race, allowed: Sequence[Results], *, label: str) -> None:
     """Require every interleaving to end with one of the `allowed` results.
 
     `label` names a failure for the diagnosis; the exercises' verdicts.toml list these labels.
     """
     # A last poll shows in the trace which job the race has left ready.
     with_last_poll = replace(race, after=(*race.after, poll("C")))
-    require(case, queue, with_last_poll, partial(_find_disallowed_results, queue, race, allowed, label))
+    require(case, with_last_poll, partial(_find_disallowed_results, race, allowed, label))
 
 
-def require(case: Case, queue: AnswerClass, race: Race, judge: Judge) -> None:
+def require(case: Case, race: Race, judge: Judge) -> None:
     """Run the two threads' calls in many interleavings, and fail the check if `judge` rejects a result."""
-    arguments = constructor_arguments(queue, race.clock, race.max_attempts, race.backoff)
+    arguments = constructor_arguments(race.clock, race.max_attempts, race.backoff)
     threads = {"A": race.a, "B": race.b}
-    holds(case, RaceTest(queue.name, threads, race.before, race.after, describer(queue), arguments), judge)
+    holds(case, RaceTest(QUEUE.name, threads, race.before, race.after, describe, arguments), judge)
 
 
-def constructor_arguments(
-    queue: AnswerClass, clock: Library, max_attempts: int, backoff: int = 0
-) -> tuple[Library | int, ...]:
-    """Return the constructor arguments of the answer's queue.
-
-    ex17 takes its policy as one object.
-    """
+def constructor_arguments(clock: Library, max_attempts: int, backoff: int = 0) -> tuple[Library, Library]:
+    """Return the clock and the policy for the answer's queue."""
     policy = (max_attempts, backoff, backoff)  # the base is also the cap
-    if queue.settings_class:
-        return clock, Library(queue.settings_class, policy, answers_first=True)
-    return clock, *policy
+    return clock, Library(QUEUE.settings_class, policy, answers_first=True)
 
 
-def _find_disallowed_results(
-    queue: AnswerClass, race: Race, allowed: Sequence[Results], label: str, seen: Seen
-) -> Wrong | None:
-    results = Results(a=describer(queue)(seen.of("A")[-1]), b=describer(queue)(seen.of("B")[-1]))
+def _find_disallowed_results(race: Race, allowed: Sequence[Results], label: str, seen: Seen) -> Wrong | None:
+    results = Results(a=describe(seen.of("A")[-1]), b=describe(seen.of("B")[-1]))
     if results in allowed:
         return None
     wanted = "; or ".join(_format_results(race, pair) for pair in allowed)
@@ -191,12 +183,7 @@ def rejected_with(error: str) -> str:
     return f"{REJECTED} with {error}"
 
 
-def describer(queue: AnswerClass) -> Callable[[Got], str]:
-    """Return a `describe` function that treats only one exercise's errors as rejections."""
-    return partial(describe, refusals=(queue.error, *COMMON_REJECTIONS))
-
-
-def describe(got: Got, refusals: Sequence[str] = REJECTIONS) -> str:
+def describe(got: Got) -> str:
     """Format a call's result or exception as the text that traces show and checks compare.
 
     >>> describe(Got("value", Record("Lease", {"job_id": "J1", "token": "x", "attempt": 2})))
@@ -205,7 +192,7 @@ def describe(got: Got, refusals: Sequence[str] = REJECTIONS) -> str:
     'PENDING, attempts 0'
     """
     if got.kind == "raised":
-        error = next((name for name in got.ancestors if name in refusals), None)  # a subclass will do
+        error = next((name for name in got.ancestors if name in REJECTIONS), None)  # a subclass will do
         return rejected_with(error) if error else f"raised {got.error}"
     if got.kind != "value":
         return got.kind

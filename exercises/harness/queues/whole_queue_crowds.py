@@ -1,38 +1,15 @@
-"""The scripts with many jobs, for the check "anything" of ex07, and "many_jobs" of ex17 and ex18.
+"""The scripts with many jobs, for the check "many_jobs" of ex17 and ex18.
 
 crowds.py explains a `Crowd`. A policy is the maximum number of attempts, the base of the backoff, and its cap.
 """
 
 from exercises.grader.judging.case import Case
+from exercises.harness.queues.coding_round import CodingRound
 from exercises.harness.queues.crowds import DENSE, TIED, WIDE, Crowd, Times, crowded_walks
 from exercises.harness.queues.removals import removal_walks
-from exercises.harness.queues.whole_queue import WholeQueue
 
 MANY_PRIORITIES = range(-12, 13)  # some are negative or have two digits, and so sort differently as text
 
-LEASES_WITH_RENEWALS = (
-    Crowd(
-        [{"submit": 12}, {"poll": 12}, {"renew": 5, "brief renew": 5, "idle renew": 4, "wait": 5}],
-        policy=(1,),
-        seeds=(6, 17),
-    ),
-    Crowd(
-        [
-            {"submit": 14},
-            {"poll": 14},
-            {"poll": 18, "wait": 8, "renew": 8, "complete": 4, "fail": 10, "idle renew": 2},
-        ],
-        policy=(9, 0, 0),
-        seeds=(15,),
-    ),
-)
-LEASES_WITHOUT_RENEWALS = (
-    Crowd(
-        [{"submit": 14}, {"poll": 14}, {"poll": 20, "wait": 8, "complete": 5, "fail": 12}],
-        policy=(9, 0, 0),
-        seeds=(3,),
-    ),
-)
 CROWDS = (
     # Leases.
     Crowd(
@@ -102,17 +79,16 @@ CROWDS = (
         times=TIED,
         priorities=(0, 1),
     ),
+    # Leases that come and go for long.
+    Crowd(
+        [{"submit": 14}, {"poll": 14}, {"poll": 20, "wait": 8, "complete": 5, "fail": 12}],
+        policy=(9, 0, 0),
+        seeds=(3,),
+    ),
 )
 
 
-def check_order_in_crowds(case: Case, kind: type[WholeQueue]) -> None:
-    """Require the answer to keep many jobs and leases in order.
-
-    `kind` is the driver's class.
-    """
-    if "renew" in kind.declared.lacks:
-        removal_walks(case, kind, ("complete", "fail", "cancel"), policy=(1,))
-        crowded_walks(case, kind, (*CROWDS, *LEASES_WITHOUT_RENEWALS))
-    else:
-        removal_walks(case, kind, ("complete", "fail", "renew", "cancel"), policy=(1,))
-        crowded_walks(case, kind, (*CROWDS, *LEASES_WITH_RENEWALS))
+def many_jobs(case: Case) -> None:
+    """Require the answer to keep many jobs and leases in order."""
+    removal_walks(case, CodingRound, ("complete", "fail", "cancel"), policy=(1,))
+    crowded_walks(case, CodingRound, CROWDS)

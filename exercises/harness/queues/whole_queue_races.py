@@ -1,17 +1,17 @@
-"""The checks of ex07 and ex17 in which two threads call the queue at the same time.
+"""The checks of ex17 and ex18 in which two threads call the queue at the same time.
 
 Each check describes one or more races, and two_threads.py runs them. A function that takes a `Seen` judges one
-interleaving, and returns what is wrong with it, or None. Each check's docstring is shown to the learner. The
-argument `queue` declares the answer's class.
+interleaving, and returns what is wrong with it, or None. Each check's docstring is shown to the learner.
 """
 
 from functools import partial
 
 from exercises.grader.judging.case import Case
+from exercises.grader.judging.check import check
 from exercises.grader.judging.race_checks import none_waits, pairs_of
 from exercises.grader.races.play import AFTER
 from exercises.grader.races.race_test import Call, Seen, Take, Wrong
-from exercises.harness.driver import AnswerClass, seconds
+from exercises.harness.driver import seconds
 from exercises.harness.queues.two_threads import (
     CANCEL,
     COMPLETE,
@@ -20,7 +20,6 @@ from exercises.harness.queues.two_threads import (
     J1_RUNNING,
     LEASE_MILLIS,
     NOTHING,
-    RENEW,
     RETRY_DEAD,
     RUNNING_CLOCK,
     STILL_CLOCK,
@@ -31,7 +30,6 @@ from exercises.harness.queues.two_threads import (
     constructor_arguments,
     crash,
     describe,
-    describer,
     either_way,
     on_job,
     poll,
@@ -40,9 +38,8 @@ from exercises.harness.queues.two_threads import (
     require,
     require_results,
 )
-from exercises.harness.shared_checks import SharedChecks
+from exercises.harness.queues.whole_queue import QUEUE
 
-RACES = SharedChecks()
 J1_DEAD = (*J1_RUNNING, FAIL)  # a setup for a queue that allows one attempt
 
 # Results, as `describe` writes them.
@@ -51,48 +48,48 @@ GETS_J2 = "J2, attempt 1"
 ILLEGAL = rejected_with("IllegalStateError")
 
 
-@RACES.check(
+@check(
     task=3,
     points=1,
     promise="When two threads call any two methods at the same time, the threads must never deadlock.",
     needs=("happy_path",),
 )
-def no_deadlock(case: Case, queue: AnswerClass) -> None:
+def no_deadlock(case: Case) -> None:
     """Two threads call each pair of methods at the same time. Both calls must always finish.
 
     Each pair runs from two states: with two jobs running and one pending, and with a single dead job.
     """
-    pairs = partial(pairs_of, queue.name, tell=describer(queue))
+    pairs = partial(pairs_of, QUEUE.name, tell=describe)
     while_busy = pairs(
-        _build_call_per_method(queue, "J1", poll_index=3),
-        _build_call_per_method(queue, "J2", poll_index=4),
+        _build_call_per_method("J1", poll_index=3),
+        _build_call_per_method("J2", poll_index=4),
         "busy",
         before=(SUBMIT, SUBMIT, SUBMIT, poll("W"), poll("V")),
-        make=constructor_arguments(queue, STILL_CLOCK, max_attempts=3),
+        make=constructor_arguments(STILL_CLOCK, max_attempts=3),
     )
-    calls_on_j1 = _build_call_per_method(queue, "J1", poll_index=1)
+    calls_on_j1 = _build_call_per_method("J1", poll_index=1)
     while_dead = pairs(
         calls_on_j1,
         calls_on_j1,
         "dead",
         before=J1_DEAD,
-        make=constructor_arguments(queue, STILL_CLOCK, max_attempts=1),
+        make=constructor_arguments(STILL_CLOCK, max_attempts=1),
     )
     none_waits(case, while_busy | while_dead)
 
 
-def _build_call_per_method(queue: AnswerClass, job_id: str, poll_index: int) -> dict[str, Call]:
+def _build_call_per_method(job_id: str, poll_index: int) -> dict[str, Call]:
     """Return one race-test call for each of the queue's methods, by the method's name.
 
     The calls are about `job_id`, which the setup's poll at `poll_index` has leased.
     """
-    reports = [report(method, poll_index) for method in ("complete", "fail", "renew")]
+    reports = [report(method, poll_index) for method in ("complete", "fail")]
     by_id = [on_job(method, job_id) for method in ("cancel", "retry_dead", "view")]
     calls = [*reports, *by_id, SUBMIT, poll("B"), DEAD_LETTERS]
-    return {call.method: call for call in calls if call.method not in queue.lacks}
+    return {call.method: call for call in calls}
 
 
-@RACES.check(
+@check(
     task=3,
     points=3,
     promise=(
@@ -101,13 +98,13 @@ def _build_call_per_method(queue: AnswerClass, job_id: str, poll_index: int) -> 
     ),
     needs=("happy_path",),
 )
-def one_job_two_workers(case: Case, queue: AnswerClass) -> None:
+def one_job_two_workers(case: Case) -> None:
     """Two workers poll at the same time for the only ready job. Exactly one of them must get it."""
     race = Race(before=(SUBMIT,), a=(poll("A"),), b=(poll("B"),), after=(VIEW,))
-    require_results(case, queue, race, either_way(GETS_J1, NOTHING), label="one job, two workers")
+    require_results(case, race, either_way(GETS_J1, NOTHING), label="one job, two workers")
 
 
-@RACES.check(
+@check(
     task=3,
     points=2,
     promise=(
@@ -116,26 +113,26 @@ def one_job_two_workers(case: Case, queue: AnswerClass) -> None:
     ),
     needs=("happy_path",),
 )
-def one_report(case: Case, queue: AnswerClass) -> None:
+def one_report(case: Case) -> None:
     """One thread calls complete() while another calls fail() with the same token. One call must be rejected."""
     race = Race(before=J1_RUNNING, a=(COMPLETE,), b=(FAIL,))
-    allowed = either_way(NOTHING, rejected_with(queue.error))
-    require_results(case, queue, race, allowed, label="both accepted")
+    allowed = either_way(NOTHING, ILLEGAL)
+    require_results(case, race, allowed, label="both accepted")
 
 
-@RACES.check(
+@check(
     task=3,
     points=1,
     promise="When two threads call submit() at the same time, their jobs must get different ids.",
     needs=("happy_path",),
 )
-def two_submits(case: Case, queue: AnswerClass) -> None:
+def two_submits(case: Case) -> None:
     """Two threads call submit() at the same time. One thread must get the id J1, and the other must get J2."""
     race = Race(a=(SUBMIT,), b=(SUBMIT,))
-    require_results(case, queue, race, either_way("J1", "J2"), label="one id twice")
+    require_results(case, race, either_way("J1", "J2"), label="one id twice")
 
 
-@RACES.check(
+@check(
     task=3,
     points=1,
     promise=(
@@ -144,14 +141,14 @@ def two_submits(case: Case, queue: AnswerClass) -> None:
     ),
     needs=("happy_path",),
 )
-def submitted_at_once(case: Case, queue: AnswerClass) -> None:
+def submitted_at_once(case: Case) -> None:
     """Two threads each submit a job at the same time, and one of them then polls. That poll must return J1."""
     race = Race(a=(SUBMIT,), b=(SUBMIT, poll("B")), max_attempts=2)
     allowed = [Results(a="J1", b=GETS_J1), Results(a="J2", b=GETS_J1)]
-    require_results(case, queue, race, allowed, label="seen half done")
+    require_results(case, race, allowed, label="seen half done")
 
 
-@RACES.check(
+@check(
     task=3,
     points=1,
     promise=(
@@ -160,15 +157,15 @@ def submitted_at_once(case: Case, queue: AnswerClass) -> None:
     ),
     needs=("one_job_two_workers",),
 )
-def fails_in_between(case: Case, queue: AnswerClass) -> None:
+def fails_in_between(case: Case) -> None:
     """Two jobs are ready. While A polls, B gets one job and calls fail(). A must get the other job."""
     fail_own_job = Call("B fails it", "fail", (Take("B", 0, "job_id"), Take("B", 0, "token"), "disk full"))
     race = Race(before=(SUBMIT, SUBMIT), a=(poll("A"),), b=(poll("B"), fail_own_job), backoff=1_000)
     allowed = [Results(a=GETS_J1, b=NOTHING), Results(a=GETS_J2, b=NOTHING)]
-    require_results(case, queue, race, allowed, label="ready too early")
+    require_results(case, race, allowed, label="ready too early")
 
 
-@RACES.check(
+@check(
     task=3,
     points=1,
     promise=(
@@ -177,13 +174,13 @@ def fails_in_between(case: Case, queue: AnswerClass) -> None:
     ),
     needs=("one_job_two_workers",),
 )
-def seen_and_had(case: Case, queue: AnswerClass) -> None:
+def seen_and_had(case: Case) -> None:
     """A must get J2 while B completes J1. In a second race, if B sees a failed J1 as PENDING, B must get J1."""
     race = Race(before=(*J1_RUNNING, SUBMIT), a=(poll("A"),), b=(COMPLETE,))
-    require_results(case, queue, race, [Results(a=GETS_J2, b=NOTHING)], label="nothing while one is ready")
+    require_results(case, race, [Results(a=GETS_J2, b=NOTHING)], label="nothing while one is ready")
 
     race = Race(before=J1_RUNNING, a=(FAIL,), b=(VIEW, poll("B")))
-    require(case, queue, race, _find_poll_missing_viewed_job)
+    require(case, race, _find_poll_missing_viewed_job)
 
 
 def _find_poll_missing_viewed_job(seen: Seen) -> Wrong | None:
@@ -195,7 +192,7 @@ def _find_poll_missing_viewed_job(seen: Seen) -> Wrong | None:
     return crash(seen, "seen half done")
 
 
-@RACES.check(
+@check(
     task=3,
     points=1,
     promise=(
@@ -204,14 +201,14 @@ def _find_poll_missing_viewed_job(seen: Seen) -> Wrong | None:
     ),
     needs=("happy_path",),
 )
-def cancel_or_poll(case: Case, queue: AnswerClass) -> None:
+def cancel_or_poll(case: Case) -> None:
     """A cancels J1 while B polls. Either cancel() must raise an error, or B's poll must return None."""
     race = Race(before=(SUBMIT,), a=(CANCEL,), b=(poll("B"),))
     allowed = [Results(a=NOTHING, b=NOTHING), Results(a=ILLEGAL, b=GETS_J1)]
-    require_results(case, queue, race, allowed, label="both accepted")
+    require_results(case, race, allowed, label="both accepted")
 
 
-@RACES.check(
+@check(
     task=3,
     points=1,
     promise=(
@@ -220,41 +217,25 @@ def cancel_or_poll(case: Case, queue: AnswerClass) -> None:
     ),
     needs=("happy_path",),
 )
-def back_once(case: Case, queue: AnswerClass) -> None:
+def back_once(case: Case) -> None:
     """A redrives J1 while B redrives it, polls or lists the dead letters. B must never see J1 partly reset."""
     redrive = partial(Race, before=J1_DEAD, a=(RETRY_DEAD,), max_attempts=1)
-    require_results(case, queue, redrive(b=(RETRY_DEAD,)), either_way(NOTHING, ILLEGAL), label="both accepted")
+    require_results(case, redrive(b=(RETRY_DEAD,)), either_way(NOTHING, ILLEGAL), label="both accepted")
 
     allowed = [Results(a=NOTHING, b=GETS_J1), Results(a=NOTHING, b=NOTHING)]
-    require_results(case, queue, redrive(b=(poll("B"),)), allowed, label="seen half done")
+    require_results(case, redrive(b=(poll("B"),)), allowed, label="seen half done")
 
     allowed = [Results(a=NOTHING, b="a list of 1"), Results(a=NOTHING, b="a list of 0")]
-    require_results(case, queue, redrive(b=(DEAD_LETTERS,)), allowed, label="listed half done")
+    require_results(case, redrive(b=(DEAD_LETTERS,)), allowed, label="listed half done")
 
 
-@RACES.check(
-    task=3,
-    points=1,
-    promise="renew() must return the caller's own lease or raise an error, but never return another worker's.",
-    needs=("happy_path",),
-)
-def own_lease(case: Case, queue: AnswerClass) -> None:
-    """Thread A renews a lease while B fails the job and polls it again. A must never get B's new lease."""
-    race = Race(before=J1_RUNNING, a=(RENEW,), b=(FAIL, poll("B")))
-    allowed = [
-        Results(a="J1, attempt 1", b="J1, attempt 2"),
-        Results(a=rejected_with(queue.error), b="J1, attempt 2"),
-    ]
-    require_results(case, queue, race, allowed, label="another's lease")
-
-
-@RACES.check(
+@check(
     task=3,
     points=1,
     promise="poll() must return the caller's own lease, even if that lease expires immediately.",
     needs=("happy_path",),
 )
-def own_hand_out(case: Case, queue: AnswerClass) -> None:
+def own_hand_out(case: Case) -> None:
     """Time passes, leases last 1 ms, and J1 is handed out again while A's poll has not returned yet."""
     race = Race(
         before=(SUBMIT,),
@@ -263,7 +244,7 @@ def own_hand_out(case: Case, queue: AnswerClass) -> None:
         clock=RUNNING_CLOCK,
         max_attempts=9,
     )
-    require(case, queue, race, _judge_token_uniqueness)
+    require(case, race, _judge_token_uniqueness)
 
 
 def _judge_token_uniqueness(seen: Seen) -> Wrong | None:
@@ -273,30 +254,30 @@ def _judge_token_uniqueness(seen: Seen) -> Wrong | None:
     return crash(seen, "another's lease")
 
 
-@RACES.check(
+@check(
     task=3,
     points=2,
     promise="If a call has to wait for another thread, the call must use the time at which the wait ended.",
     needs=("happy_path",),
 )
-def time_while_waiting(case: Case, queue: AnswerClass) -> None:
+def time_while_waiting(case: Case) -> None:
     """Two threads call the queue, and the clock gains 1 s on every read. Neither may use an outdated time."""
     # With a time from before both submits, A's poll takes J1 for not yet ready, and gets J2.
     urgent = Call("submit mail, priority 1", "submit", ("mail", "", 1, None))
     long_ready = Call("submit mail, run_at 0", "submit", ("mail", "", 0, 0))
     race = Race(a=(poll("A"),), b=(urgent, long_ready), clock=RUNNING_CLOCK)
     allowed = [Results(a=NOTHING, b="J2"), Results(a=GETS_J1, b="J2")]
-    require_results(case, queue, race, allowed, label="a poll with an old time")
+    require_results(case, race, allowed, label="a poll with an old time")
 
     one_attempt = partial(Race, clock=RUNNING_CLOCK, max_attempts=1)
     race = one_attempt(a=(SUBMIT,), b=(SUBMIT,), after=(poll("C"),))
-    require(case, queue, race, _judge_submit_order)
+    require(case, race, _judge_submit_order)
 
     race = one_attempt(before=J1_RUNNING, a=(RETRY_DEAD,), b=(SUBMIT, FAIL), after=(poll("C"),))
-    require(case, queue, race, _judge_redrive_order)
+    require(case, race, _judge_redrive_order)
 
     race = one_attempt(before=J1_DEAD, a=(RETRY_DEAD,), b=(poll("B"),), after=(VIEW,))
-    require(case, queue, race, _judge_delivery_time)
+    require(case, race, _judge_delivery_time)
 
 
 def _judge_submit_order(seen: Seen) -> Wrong | None:
@@ -331,7 +312,7 @@ def _judge_delivery_time(seen: Seen) -> Wrong | None:
     return Wrong("J1 is ready before it is delivered", found, "handed out before its run_at")
 
 
-@RACES.check(
+@check(
     task=3,
     points=1,
     promise=(
@@ -340,26 +321,26 @@ def _judge_delivery_time(seen: Seen) -> Wrong | None:
     ),
     needs=("happy_path",),
 )
-def whole_view(case: Case, queue: AnswerClass) -> None:
+def whole_view(case: Case) -> None:
     """B views J1 while A polls. The view must show PENDING with 0 attempts, or RUNNING with 1 attempt."""
     race = Race(before=(SUBMIT,), a=(poll("A"),), b=(VIEW,))
     allowed = [Results(a=GETS_J1, b="PENDING, attempts 0"), Results(a=GETS_J1, b="RUNNING, attempts 1")]
-    require_results(case, queue, race, allowed, label="half a change")
+    require_results(case, race, allowed, label="half a change")
 
 
-@RACES.check(
+@check(
     task=3,
     points=1,
     promise="dead_letters() must work correctly while another thread is submitting a job.",
     needs=("happy_path",),
 )
-def list_and_submit(case: Case, queue: AnswerClass) -> None:
+def list_and_submit(case: Case) -> None:
     """B calls dead_letters() while A submits a job. The list must be empty, and neither call may raise."""
     race = Race(before=(SUBMIT,), a=(SUBMIT,), b=(DEAD_LETTERS,))
-    require_results(case, queue, race, [Results(a="J2", b="a list of 0")], label="broken off")
+    require_results(case, race, [Results(a="J2", b="a list of 0")], label="broken off")
 
 
-@RACES.check(
+@check(
     task=3,
     points=1,
     promise=(
@@ -367,7 +348,25 @@ def list_and_submit(case: Case, queue: AnswerClass) -> None:
     ),
     needs=("whole_view",),
 )
-def two_readers(case: Case, queue: AnswerClass) -> None:
+def two_readers(case: Case) -> None:
     """One thread calls view() while another calls dead_letters(). Both threads must get the right result."""
     race = Race(before=(SUBMIT,), a=(VIEW,), b=(DEAD_LETTERS,))
-    require_results(case, queue, race, [Results(a="PENDING, attempts 0", b="a list of 0")], label="broken off")
+    require_results(case, race, [Results(a="PENDING, attempts 0", b="a list of 0")], label="broken off")
+
+
+RACES = (
+    no_deadlock,
+    one_job_two_workers,
+    one_report,
+    two_submits,
+    submitted_at_once,
+    fails_in_between,
+    seen_and_had,
+    cancel_or_poll,
+    back_once,
+    own_hand_out,
+    time_while_waiting,
+    whole_view,
+    list_and_submit,
+    two_readers,
+)

@@ -46,7 +46,7 @@ ZOMBIE = Mission(
         "the job."
     ),
     lesson="03_zombies_and_fencing",
-    exercise="ex03",
+    exercise="ex18",
 )
 
 AT_ONCE = Mission(
@@ -76,7 +76,7 @@ AT_ONCE = Mission(
         "statements. Tests rarely catch it, but with a hundred workers, it can happen every hour."
     ),
     lesson="06_exactly_one_worker",
-    exercise="ex06",
+    exercise="ex18",
 )
 
 TWO_HOLDERS = Mission(
@@ -102,7 +102,7 @@ TWO_HOLDERS = Mission(
         "That condition is true no matter which worker runs the statement."
     ),
     lesson="03_zombies_and_fencing",
-    exercise="ex03",
+    exercise="ex18",
 )
 
 SAME_TOKEN = Mission(
@@ -138,7 +138,7 @@ SAME_TOKEN = Mission(
         "repeat sooner or later. A repeated token can't keep a zombie out."
     ),
     lesson="03_zombies_and_fencing",
-    exercise="ex03",
+    exercise="ex18",
 )
 
 LAST_INSTANT = Mission(
@@ -172,7 +172,7 @@ LAST_INSTANT = Mission(
         "matters when two things happen in the same millisecond. In a busy system, that happens every day."
     ),
     lesson="02_leases_and_expiry",
-    exercise="ex02",
+    exercise="ex18",
 )
 
 UNDEAD = Mission(
@@ -201,5 +201,5 @@ UNDEAD = Mission(
         "expired. Reports, retries and statistics then count one attempt as both a failure and a success."
     ),
     lesson="02b_heartbeats",
-    exercise="ex02",
+    exercise="ex19",
 )

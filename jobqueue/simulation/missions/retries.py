@@ -74,7 +74,7 @@ NO_CAP = Mission(
         "lasts six days."
     ),
     lesson="04_backoff_and_jitter",
-    exercise="ex04",
+    exercise="ex18",
     policy=RetryPolicy(5, 3000, 4000),
 )
 

@@ -48,7 +48,7 @@ BACKOFF = story(
     outages=(Outage("invoice", 0, 20_000, "the bank does not answer"),),
     teaser_at=6_000,
     lesson="04_backoff_and_jitter",
-    exercise="ex04",
+    exercise="ex18",
     watch=(
         "the job backs off for 1, 2, 4, 8 and 8 seconds, because the cap is 8 s",
         "a job doesn't block other jobs while it backs off, so the emails are sent",
@@ -435,7 +435,7 @@ JITTER = story(
     options=ScenarioOptions(jitter=Jitter.full(seed=4)),
     teaser_at=3500,
     lesson="04_backoff_and_jitter",
-    exercise="ex04",
+    exercise="ex19",
     watch=(
         "the delays are spread out: the shortest is below 1 s, and the longest is above 6 s",
         (
@@ -586,7 +586,7 @@ RETRY_STORM = story(
     work_millis=_STORM_LENGTHS,
     teaser_at=9000,
     lesson="10_capacity_and_overload",
-    exercise="ex04",
+    exercise="ex19",
     watch=(
         "retries get in line ahead of newer payments, so each new payment waits longer for its first attempt",
         "the first new payment waits 4.5 s for its first attempt, and the last one waits 7.5 s",
@@ -726,7 +726,7 @@ RETRY_STORM_BUDGET = story(
     options=ScenarioOptions(retry_budget=RetryBudget(percent=20, floor=1)),
     teaser_at=9000,
     lesson="10_capacity_and_overload",
-    exercise="ex04",
+    exercise="ex19",
     watch=(
         (
             "one worker is always free for first attempts, so the last new payment waits 3.5 s, just like the "

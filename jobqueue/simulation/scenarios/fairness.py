@@ -38,7 +38,7 @@ HHHNNL = story(
     options=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
     teaser_at=4500,
     lesson=_LESSON,
-    exercise="ex08",
+    exercise="ex19",
     watch=(
         (
             "low-priority jobs get a turn in every round; with strict priority, they would wait for all the "
@@ -169,7 +169,7 @@ BORROWING = story(
     options=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
     teaser_at=5500,
     lesson=_LESSON,
-    exercise="ex08",
+    exercise="ex19",
     watch=(
         "the order is H H N N L N N L N N L, with two normal jobs for each low-priority job, as in the cycle",
         (
@@ -865,7 +865,7 @@ BAND_LIMIT = story(
     work_millis={"report": 20_000, "payment": 2000},
     teaser_at=4500,
     lesson=_LESSON,
-    exercise="ex08",
+    exercise="ex19",
     watch=(
         "the trade-off: two workers stay idle although low-priority jobs are ready",
         "both payments start at the next poll",

@@ -24,7 +24,7 @@ LATE_BY_ONE = story(
     tasks=(Task(0, "invoice", "order 1071"), Task(7000, "mail", "order 1071 is on its way")),
     teaser_at=4000,
     lesson=_LESSON,
-    exercise="ex02",
+    exercise="ex18",
     flaw=Flaw(
         queues.LateByOne,
         queues.LateByOne.lifecycle,
@@ -93,7 +93,7 @@ SWEEPS_ONLY_IN_POLL = story(
     work_millis={"film": 39_500},
     teaser_at=8000,
     lesson=_LESSON,
-    exercise="ex02",
+    exercise="ex18",
     flaw=Flaw(
         queues.SweepsOnlyInPoll,
         queues.SweepsOnlyInPoll,
@@ -443,7 +443,7 @@ RENEWS_AFTER_THE_END = story(
     tasks=(Task(0, "film", "holiday"),),
     teaser_at=3500,
     lesson="02b_heartbeats",
-    exercise="ex02",
+    exercise="ex19",
     flaw=Flaw(
         queues.RenewsAfterTheEnd,
         queues.RenewsAfterTheEnd.lifecycle,

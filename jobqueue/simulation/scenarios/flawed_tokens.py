@@ -566,7 +566,7 @@ CHECKS_THEN_ACTS = story(
     ),
     teaser_at=1000,
     lesson="06_exactly_one_worker",
-    exercise="ex06",
+    exercise="ex18",
     flaw=Flaw(
         queue=queues.ChecksThenActs,
         changed=queues.ChecksThenActs,

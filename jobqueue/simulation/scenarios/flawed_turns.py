@@ -105,7 +105,7 @@ MOVES_WHILE_IDLE = story(
     options=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
     teaser_at=5400,
     lesson="07_priorities_and_fairness",
-    exercise="ex08",
+    exercise="ex19",
     flaw=Flaw(
         queues.MovesWhileIdle,
         turns.RestlessTurns,

@@ -43,7 +43,7 @@ LIFE_OF_A_JOB = story(
     seed=7,
     teaser_at=2_600,
     lesson="01_life_of_a_job",
-    exercise="ex01",
+    exercise="ex18",
     watch=(
         "the invoice overtakes the emails, because its priority is higher",
         "a failed email backs off, and then runs again as attempt 2",
@@ -170,7 +170,7 @@ LATE_POLL = story(
     tasks=(Task(at=0, type="invoice", payload="order 1071"),),
     teaser_at=5_000,
     lesson="02_leases_and_expiry",
-    exercise="ex02",
+    exercise="ex18",
     watch=(
         "the attempt failed when the lease expired, at 5.0 s, although nobody noticed until later",
         "the backoff starts when the lease expires, so the retry was due at 6.0 s",
@@ -306,7 +306,7 @@ HEARTBEAT = story(
     tasks=(Task(at=0, type="film", payload="holiday"),),
     teaser_at=3500,
     lesson="02b_heartbeats",
-    exercise="ex02",
+    exercise="ex19",
     watch=(
         "each renewal moves the lease's expiry time to 3 s after the renewal",
         "A keeps its job for longer than its first lease, so B gets nothing",
@@ -459,7 +459,7 @@ ZOMBIE = story(
     ),
     teaser_at=32_500,
     lesson="03_zombies_and_fencing",
-    exercise="ex03",
+    exercise="ex18",
     watch=(
         "when the lease expires at 30.0 s, the queue counts attempt 1 as failed",
         "B gets the same job with a new token",

@@ -7,8 +7,8 @@ An answer cell starts with `%%exercise`, or has nbgrader's mark. But any cell th
 holds an answer. docs/reference/grading.md has the rules.
 
 An *answer* is a learner's code for one exercise, and the *starter* is the file that they begin with. An
-exercise has an `id`, such as "ex03_tokens", and a `short` one, "ex03". Most ask for classes or functions, the
-*required names*. One of the kind "tests" asks for tests instead, which can have any names.
+exercise has an `id`, such as "ex16_newest_wins", and a `short` one, "ex16". Most ask for classes or
+functions, the *required names*. One of the kind "tests" asks for tests instead, which can have any names.
 """
 
 import re
@@ -159,7 +159,7 @@ class Notebook:
 def _build_cell_answer(exercise: Exercise, cell: Cell) -> CellAnswer:
     magic = EXERCISE_LINE.search(cell.text)
     # Two exercises can ask for a class of the same name, so the magic mustn't name another exercise.
-    # `KIT_EXERCISE_ID` finds ids like "ex03".
+    # `KIT_EXERCISE_ID` finds ids like "ex16".
     has_our_magic = magic is not None and set(KIT_EXERCISE_ID.findall(magic["arguments"])) <= {exercise.short}
     return CellAnswer(
         cell, convert_cell_to_python(cell.text), is_marked=has_our_magic or _has_nbgrader_mark(exercise, cell)

@@ -20,7 +20,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.syntax import UNREADABLE, is_docstring, parse, split_lines
 
 IMPORTS = (ast.Import, ast.ImportFrom)
-SAVED_ANSWER = re.compile(r"(?:answers\.)?ex\d\d")  # a module like answers.ex01_who_is_next
+SAVED_ANSWER = re.compile(r"(?:answers\.)?ex\d\d")  # a module like answers.ex16_newest_wins
 KIT_PACKAGES = {"jobqueue", "exercises", "lesson"}
 # Appended to an answer, this hides the built-in `print` and changes no line's number.
 SILENT_PRINT = "def print(*_, **__): pass\n"
@@ -89,7 +89,7 @@ def strip_scratch_code(cell: str, wanted: set[str], answer: str) -> str:
     Raises:
         SyntaxError: The cell isn't Python.
 
-    >>> strip_scratch_code("import heapq\nfrom ex01 import Room\nheapq = Room()", {"Room"}, "class Room: ...")
+    >>> strip_scratch_code("import heapq\nfrom ex12 import Shop\nheapq = Shop()", {"Shop"}, "class Shop: ...")
     'import heapq'
     """
     body = parse(cell).body

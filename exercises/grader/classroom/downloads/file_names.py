@@ -3,8 +3,8 @@
 People name files freely. A name is split at its exercise, and what is left on either side, without words like
 "final" or "copy", is taken for the person:
 
-    Ada Quill_ex01_final.py    exercise ex01, person "Ada Quill", marked as final
-    ex01_v2 (1).py             exercise ex01, no person, version 2
+    Ada Quill_ex14_final.py    exercise ex14, person "Ada Quill", marked as final
+    ex14_v2 (1).py             exercise ex14, no person, version 2
 """
 
 import re
@@ -19,13 +19,13 @@ GAP = r"[ _.+-]"  # what people put between the words of a file's name
 ENDINGS = re.compile(r"(?i)(\.(py|ipynb|txt|json|zip|pdf|docx?|html?|md|png|jpe?g|rar|7z|tar|gz|tgz))+$")
 EXERCISE = re.compile(
     rf"""
-    (?: (?<![^\W\d_]) | (?<=[a-z])(?=Ex) )  # not behind a letter, as in "alex01"; but "AdaEx01" counts
+    (?: (?<![^\W\d_]) | (?<=[a-z])(?=Ex) )  # not behind a letter, as in "alex14"; but "AdaEx14" counts
     (?i:exercise|ex) {GAP}?
-    (\d{{1,2}}) (?!\d)                      # the number, in "ex01" or "Exercise 1"
+    (\d{{1,2}}) (?!\d)                      # the number, in "ex14" or "Exercise 14"
     """,
     re.VERBOSE,
 )
-# Only the kit's own form, "ex01". That is surer than `EXERCISE`: any course can have an "Exercise 1".
+# Only the kit's own form, "ex14". That is surer than `EXERCISE`: any course can have an "Exercise 14".
 KIT_EXERCISE_ID = re.compile(r"(?i)(?<![a-z])ex\d\d(?!\d)")
 # These words are removed from a name. None is a surname, so removing them can't merge two people.
 _EXTRA_WORDS = rf"""
@@ -37,9 +37,9 @@ _EXTRA_WORDS = rf"""
 EXTRA_WORD = re.compile(
     rf"^(?:{_EXTRA_WORDS})(?:{GAP}+|$) | {GAP}+(?:{_EXTRA_WORDS})$", re.IGNORECASE | re.VERBOSE
 )
-# What a system adds to the name of a copy: "ex01 (1)", "ex01 copy 2", "ex01 - Kopie", "Copy of ex01".
+# What a system adds to the name of a copy: "ex14 (1)", "ex14 copy 2", "ex14 - Kopie", "Copy of ex14".
 COPY_MARK = re.compile(rf"(?i) ?\(\d+\)$|(?:^|{GAP}+)(?:copy|[ck]opi[ae]) ?\d*$|^copy of ")
-LATE_MARK = re.compile(r"(?<=[_-])LATE(?=[_-]|$)")  # as Canvas marks it: ada_LATE_ex01
+LATE_MARK = re.compile(r"(?<=[_-])LATE(?=[_-]|$)")  # as Canvas marks it: ada_LATE_ex14
 VERSION_NUMBER = re.compile(rf"(?:\(|{GAP}(?:v|version|attempt)?)(\d{{1,2}})(?=\)|{GAP})")  # (2), _v2, -2
 # A name made of these words alone names nobody. Beside a name they stay: Kim Late isn't Kim.
 GENERIC_NAME = re.compile(
@@ -87,11 +87,11 @@ class ParsedName:
 class NameReader:
     """Finds the exercise, the person and the version in the names of files and folders.
 
-    >>> names = NameReader(["ex01_who_is_next"])
-    >>> files = ("Ada-4711 EX1 (2).py", "ex01-who-is-next_ada_v2.py.txt", "ex_01 copy.py")
+    >>> names = NameReader(["ex16_newest_wins"])
+    >>> files = ("Ada-4711 EX16 (2).py", "ex16-newest-wins_ada_v2.py.txt", "ex_16 copy.py")
     >>> [names.file(name).person for name in files]
     ['Ada-4711', 'ada', '']
-    >>> names.folder("Kim Late").person, names.folder("Homework 1").person, names.file("alex01.py").exercises
+    >>> names.folder("Kim Late").person, names.folder("Homework 1").person, names.file("alex14.py").exercises
     ('Kim Late', '', ())
     """
 
@@ -103,7 +103,7 @@ class NameReader:
         self._ids_by_number = {int(shorten_exercise_id(id).removeprefix("ex")): id for id in exercises}
         self._folders: dict[str, ParsedName] = {}  # a cache: each file in a folder asks for its name again
 
-        # A topic is a list of words: who, is, next from ex01_who_is_next, and Waiting, Room from WaitingRoom.
+        # A topic is a list of words: newest, wins from ex16_newest_wins, and Job, Queue from JobQueue.
         topics = [exercise_id.split("_")[1:] for exercise_id in self._ids_by_number.values()]
         topics += [re.findall(r"[A-Z]?[a-z0-9]+", name) or [name] for name in classes]
         patterns = [f"{GAP}?".join(map(re.escape, words)) for words in topics if words]
@@ -135,18 +135,18 @@ class NameReader:
             text = LATE_MARK.sub("", text)
 
         # The person's name comes before the first exercise, or else after the last.
-        before, *rest = EXERCISE.split(text)  # "ada_ex01_v2" gives "ada_", "01" and "_v2"
+        before, *rest = EXERCISE.split(text)  # "ada_ex14_v2" gives "ada_", "14" and "_v2"
         after = rest[-1] if rest else ""
         person_before = self._extract_person_name(before, is_file=is_file)
         person_after = self._extract_person_name(after, is_file=is_file)
-        if re.fullmatch(r"\d{1,2}(\D+\d{1,2})*", person_after):  # ex01-2.py is a second file, not learner 2
+        if re.fullmatch(r"\d{1,2}(\D+\d{1,2})*", person_after):  # ex14-2.py is a second file, not learner 2
             person_after = ""
 
         # Words like "old" or "v2" count only outside a leading name. The spaces give each word a gap around it.
         remarks = (f" {after} " if person_before else f" {before} {after} ").lower()
         # A file like queue_final.py names no exercise, so nothing shows where its remarks begin.
         version_remarks = f" {text} ".lower() if is_file and not numbers else remarks
-        # In "ex01_late" the word is a remark. In "Kim Late" and "ex01_kim_late" it can be a surname.
+        # In "ex14_late" the word is a remark. In "Kim Late" and "ex14_kim_late" it can be a surname.
         late_is_a_remark = not person_after and (bool(numbers) or not person_before)
         return ParsedName(
             exercises=tuple(dict.fromkeys(exercises)),

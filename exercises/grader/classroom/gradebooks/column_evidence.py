@@ -23,7 +23,7 @@ AUTO_FILLED_TITLE = re.compile(
     re.IGNORECASE | re.VERBOSE,
 )
 """Titles of columns that a course system fills itself: attendance, totals, Moodle's self-grading activities."""
-# A second number after the exercise's, as in "ex01-03" or "Exercise 3.1", but not a date or "- 10 points".
+# A second number after the exercise's, as in "ex14-16" or "Exercise 3.1", but not a date or "- 10 points".
 MORE_NUMBERS = re.compile(r"(?i)\d ?(?:[-\u2013+&,./]|and|to) ?\d\d?(?![\d/.-]| ?p)")
 
 
@@ -33,7 +33,7 @@ class ColumnEvidence:
 
     Args:
         column: The column. Its `exercises` are the assigned ones that its title names.
-        has_kits_id: Whether the title has an id like `ex03`. Any course can have an "Exercise 3" of its own.
+        has_kits_id: Whether the title has an id like `ex16`. Any course can have an "Exercise 16" of its own.
         is_only_a_name: Whether the title has nothing else but the exercise's topic or a word like "Homework".
         names_one: Whether the title names exactly one exercise, assigned or not.
         is_other_work: Whether the title calls it a quiz, an exam or the like.
@@ -96,7 +96,7 @@ def simplify_title(column: Column, system: str) -> str:
 
 
 def _names_exactly_one_exercise(title: str) -> bool:
-    """Return whether a title names exactly one exercise: "ex01" does, "ex01-03" and "Exercise 3.1" don't."""
+    """Return whether a title names exactly one exercise: "ex14" does, "ex14-16" and "Exercise 3.1" don't."""
     mentions = list(EXERCISE.finditer(title))
     numbers = {int(mention[1]) for mention in mentions}
     # The pattern starts at a mention's last digit.

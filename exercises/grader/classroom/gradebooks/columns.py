@@ -8,8 +8,8 @@ A `Roster` is the gradebook's file, and `roster.export` has its course system an
 `exports.WORKSHEET` is Moodle's grading worksheet. A `ColumnEvidence` has these facts about one column:
 
     column.exercises  the assigned exercises that its title names
-    has_kits_id       the title has an id like "ex03", which is surer than "Exercise 3"
-    names_one         the title names exactly one exercise, assigned or not; "ex01-03" doesn't
+    has_kits_id       the title has an id like "ex16", which is surer than "Exercise 16"
+    names_one         the title names exactly one exercise, assigned or not; "ex14-16" doesn't
     is_only_a_name    the title has nothing else, apart from the topic or a word like "Homework"
     is_other_work     the title calls it a quiz, an exam or the like
     is_empty          no learner has a grade in it
@@ -128,7 +128,7 @@ def _list_columns_to_suggest(roster: Roster) -> Sequence[Column]:
 
 
 def _build_new_column_title(roster: Roster, request: ColumnRequest) -> str:
-    """Return the title for a new column, like "jobkit ex01 ex02".
+    """Return the title for a new column, like "jobkit ex14 ex15".
 
     Raise `ExerciseError` if no column can be added to this kind of table.
     """
@@ -173,7 +173,7 @@ def _find_exercise_columns(candidates: Sequence[ColumnEvidence]) -> list[ColumnE
     ]
     chosen = [evidence for evidence in named if evidence.has_kits_id]
 
-    # "Exercise 3" can be the course's own. It counts only if it's empty, and there is no "ex03".
+    # "Exercise 16" can be the course's own. It counts only if it's empty, and there is no "ex16".
     with_kits_id = set(_list_column_exercises(evidence.column for evidence in chosen))
     empty = [evidence for evidence in named if evidence.names_one and evidence.is_empty]
     chosen += [evidence for evidence in empty if with_kits_id.isdisjoint(evidence.column.exercises)]
@@ -238,11 +238,11 @@ def _choose_column_exercises(evidence: ColumnEvidence, request: ColumnRequest) -
 
     Those are either the exercises in the column's title or all assigned exercises.
 
-    For example, with `--only` naming ex01 and ex02, `--column "Week 3"` and `--column "Exercise 1"` get the
-    points of both, but `--column ex01` gets only those of ex01.
+    For example, with `--only` naming ex14 and ex15, `--column "Week 3"` and `--column "Exercise 14"` get the
+    points of both, but `--column ex14` gets only those of ex14.
     """
     is_whole_assignment = request.column or have_same_words(evidence.column.title, request.title)
-    # A course's own "Exercise 1" can be a sheet with several of the kit's exercises on it.
+    # A course's own "Exercise 14" can be a sheet with several of the kit's exercises on it.
     may_be_a_sheet = request.is_explicit and not evidence.has_kits_id
     if is_whole_assignment and (may_be_a_sheet or not evidence.names_one):
         return tuple(request.points)

@@ -75,7 +75,7 @@ class Grade:
 
     @property
     def short(self) -> str:
-        """The exercise's short name, like ex03."""
+        """The exercise's short name, like ex16."""
         return shorten_exercise_id(self.exercise)
 
     def sum_task_points(self, task: int) -> int:

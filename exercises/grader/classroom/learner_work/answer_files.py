@@ -1,8 +1,8 @@
 """Finds which exercises a submitted file answers, or why the file isn't graded.
 
 submissions.py calls `classify_file` for each file of a download. The content decides first: `mine.py` with
-a `class WaitingRoom` answers ex01. A Python file without any exercise's class goes by its name, so that a
-broken `ex01.py` is still graded. Several exercises ask for a `class JobQueue`. Among those, the file's name
+a `class TenantQueue` answers ex09. A Python file without any exercise's class goes by its name, so that a
+broken `ex09.py` is still graded. Several exercises ask for a `class JobQueue`. Among those, the file's name
 decides, then its *heading* (the starter's docstring, or `%%exercise`), and then what was assigned.
 
 The *starter* is the file that a learner begins with. A `NameReader` parses the name of a file or a folder:

@@ -1,7 +1,7 @@
 """Chooses which of a learner's files for one exercise is graded.
 
 The best file has the highest `FileRank`. Among equal ranks, the file saved last wins, and then the highest
-version in the name, so `ex01_v2.py` beats `ex01.py`.
+version in the name, so `ex14_v2.py` beats `ex14.py`.
 
 A *rival* is another file with a different answer that the learner may have intended, so the teacher is asked
 about it. A file is a rival if nothing shows that it's older, or if the evidence conflicts.
@@ -158,7 +158,7 @@ def choose_file_to_grade(candidates: Sequence[CandidateFile]) -> FileChoice:
 
     top_rank = max(candidate.rank for candidate in candidates)
     tied = [candidate for candidate in candidates if candidate.rank == top_rank]
-    # Of equal versions the shorter name wins: "ex01.py", not "ex01 copy.py".
+    # Of equal versions the shorter name wins: "ex14.py", not "ex14 copy.py".
     best = max(_list_newest_files(tied), key=lambda file: (file.version, -len(file.upload.own_path.name)))
 
     others = [candidate for candidate in candidates if candidate is not best]
@@ -247,7 +247,7 @@ def _may_be_intended_despite_tiebreak(
     if other.version == best.version:
         return True
 
-    # Beside ex01_v1.py, ex01.py isn't the first version, and can be the last.
+    # Beside ex14_v1.py, ex14.py isn't the first version, and can be the last.
     unnumbered = Version(best.version.is_final, 0)
     first = Version(best.version.is_final, 1)
     return other.version_in_name == unnumbered and any(file.version_in_name == first for file in tied)

@@ -84,7 +84,7 @@ class HandIn:
 
             file_name = upload.own_path.name
             named = set(self.recogniser.names.file(file_name).exercises)
-            # Only an id like "ex01" is trusted, because any course can have an "Exercise 1" of its own.
+            # Only an id like "ex14" is trusted, because any course can have an "Exercise 14" of its own.
             is_misnamed = KIT_EXERCISE_ID.search(file_name) and named.isdisjoint(answers)
             if is_misnamed and named - answered:
                 expected = shorten_exercise_id(min(named))
@@ -97,7 +97,7 @@ class HandIn:
     def flag_later_versions(self) -> list[str]:
         """Flag each later upload that is named like a new version of an answer but isn't an answer.
 
-        For example, ex01.py is graded, and ex01_v2.py came later, but isn't recognized as an answer.
+        For example, ex14.py is graded, and ex14_v2.py came later, but isn't recognized as an answer.
         """
         flags = []
         for upload in self.uploads:

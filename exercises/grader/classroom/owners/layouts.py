@@ -63,13 +63,13 @@ CANVAS_NAME = re.compile(
 def read_canvas_uploads(listing: DownloadListing) -> Iterator[Upload]:
     """Yield an upload for each file that is named in Canvas's format.
 
-    An example is `quillada_LATE_4711_90001_ex01.py`, or `anon_x7Kq2_90001_ex01.py` with anonymous grading.
+    An example is `quillada_LATE_4711_90001_ex14.py`, or `anon_x7Kq2_90001_ex14.py` with anonymous grading.
     """
     hits = [
         hit for hit in find_matching_files(listing, CANVAS_NAME) if not EXERCISE.search(hit.match["name"] or "")
     ]
 
-    # People's own names, like ada_2026_3_ex01.py, can fit the pattern too. But in a real download from Canvas
+    # People's own names, like ada_2026_3_ex14.py, can fit the pattern too. But in a real download from Canvas
     # most files fit it, and no id has two names.
     ids = {hit.match["id"] for hit in hits}
     ids_with_names = {(hit.match["id"], (hit.match["name"] or "").casefold()) for hit in hits}
@@ -88,7 +88,7 @@ MOODLE_NAME = re.compile(r"(?i)(?P<name>.+?)_(?P<id>\d+)_assignsubmission_[a-z]+
 def read_moodle_uploads(listing: DownloadListing) -> Iterator[Upload]:
     """Yield an upload for each file that is named in Moodle's format, with or without folders.
 
-    An example is `Ada Quill_101_assignsubmission_file/ex01.py`.
+    An example is `Ada Quill_101_assignsubmission_file/ex14.py`.
     """
     for path, match, own_path in find_matching_files(listing, MOODLE_NAME):
         yield Upload(path, match["name"], match["id"], own_path)
@@ -110,7 +110,7 @@ RECEIPT = re.compile(r"\A[^:\n]+: *(?P<name>.+?) \((?P<user>[^()\n]+)\)\s*$", re
 def read_blackboard_uploads(listing: DownloadListing) -> Iterator[Upload]:
     """Yield an upload for each file that is named in Blackboard's format.
 
-    An example is `HW 1_aquill_attempt_2026-03-01-12-00-00_ex01.py`. The learner's full name comes from the
+    An example is `HW 1_aquill_attempt_2026-03-01-12-00-00_ex14.py`. The learner's full name comes from the
     receipt, a text file that Blackboard adds for each attempt.
     """
     hits = find_matching_files(listing, BLACKBOARD_NAME)

@@ -2,9 +2,9 @@
 
 Each node is a name, with the files below it:
 
-    Monday/ada/ex01.py        monday
-    Monday/bo_ex01.py    ->     ada
-    Friday/cy/ex01.py           bo
+    Monday/ada/ex14.py        monday
+    Monday/bo_ex14.py    ->     ada
+    Friday/cy/ex14.py           bo
                               friday
                                 cy
 
@@ -26,7 +26,7 @@ NodeKey = tuple[str, ...]
 class NameNode:
     """A node in the tree of names in a download's paths, with the files that belong to it.
 
-    A node stands for a folder, or for a name within file names, like `ada` in ada_ex01.py. The root's `key` is
+    A node stands for a folder, or for a name within file names, like `ada` in ada_ex14.py. The root's `key` is
     empty.
     """
 
@@ -73,7 +73,7 @@ def find_names_if_several_people(node: NameNode) -> set[str]:
     """Return the lowercase names below a node if they seem to be several people, or else an empty set."""
     node = node.copy_with_only_answer_files()
     if node.has_direct_file:
-        # Beside ex01.py, the second word of ex01_heap.py is a remark and no person.
+        # Beside ex14.py, the second word of ex14_heap.py is a remark and no person.
         deeper_files = [file for file in node.files if node.list_names_below(file)]
         node = NameNode(
             node.key, [file for file in deeper_files if node.list_names_below(file)[0].is_likely_a_person]
@@ -95,7 +95,7 @@ def _are_different_people(siblings: Sequence[NameNode]) -> bool:
     """Return whether sibling nodes seem to be different people.
 
     They do if two of them answer the same exercise, or if two have their name before the exercise in a file's
-    name, as in ada_ex01.py.
+    name, as in ada_ex14.py.
     """
     answered: set[str] = set()
     signers = []

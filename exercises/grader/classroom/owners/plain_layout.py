@@ -1,6 +1,6 @@
 """Finds the learners in folders and files that people arranged themselves, without a course system.
 
-submissions.py calls `infer_uploads_from_paths`. For `CS 340/Section A/ada/ex01.py`, the steps are:
+submissions.py calls `infer_uploads_from_paths`. For `CS 340/Section A/ada/ex14.py`, the steps are:
 
 1. trails.py reads the names in the path: CS 340, Section A and ada.
 2. name_tree.py arranges the names of all files in a tree.

@@ -1,13 +1,13 @@
 """Reads the names in a file's path, among which plain_layout.py then chooses the learner's.
 
-These names, outermost first, are the file's *trail*. Words that name nobody, like "answers" or "ex01", are
+These names, outermost first, are the file's *trail*. Words that name nobody, like "answers" or "ex14", are
 left out:
 
-    CS 340/Section A/ada/answers/ex01.py  ->  CS 340, Section A, ada
-    Monday/bo_ex01.py                     ->  Monday, bo
+    CS 340/Section A/ada/answers/ex14.py  ->  CS 340, Section A, ada
+    Monday/bo_ex14.py                     ->  Monday, bo
 
 A `NameReader` parses one part of a path. Its result's `person` is what is left without the exercise and such
-words: "bo" for `bo_ex01.py`, and "" for `answers`. `normalize_case_and_spaces` puts a name in lower case with
+words: "bo" for `bo_ex14.py`, and "" for `answers`. `normalize_case_and_spaces` puts a name in lower case with
 spaces for underscores, to compare spellings.
 """
 
@@ -29,7 +29,7 @@ class PathName:
         name: As the path spells it.
         home: The parts of the path of the folder with this name, or of the folder that holds the file.
         is_folder: Whether it's a folder's name, and not the file's own.
-        is_before_exercise: Whether an exercise follows it, as in ada_ex01.py.
+        is_before_exercise: Whether an exercise follows it, as in ada_ex14.py.
     """
 
     name: str
@@ -41,7 +41,7 @@ class PathName:
     def is_likely_a_person(self) -> bool:
         """Whether the name is that of a folder, or comes before the exercise in a file's name.
 
-        A word after the exercise, like `heap` in ex01_heap.py, may be only a remark.
+        A word after the exercise, like `heap` in ex14_heap.py, may be only a remark.
         """
         return self.is_folder or self.is_before_exercise
 
@@ -75,7 +75,7 @@ def read_possible_owner_names(
     if not any(file.trail and file.exercises for file in files):
         return files
 
-    # "main" usually names nobody. But beside `ada/ex01.py`, `main/ex01.py` must be somebody's too.
+    # "main" usually names nobody. But beside `ada/ex14.py`, `main/ex14.py` must be somebody's too.
     # A folder is shared if it holds a file that has a trail. A shared folder can't name such an owner.
     shared_folders = set(ignored_folders)
     for file in files:
@@ -101,7 +101,7 @@ def _read_names_in_path(
             continue
         if not name.person or len(name.person) > MAX_NAME_CHARS or not name.person.isprintable():
             continue
-        # In `Ada Quill/ada_ex01.py` the file names nobody new.
+        # In `Ada Quill/ada_ex14.py` the file names nobody new.
         if trail and set(normalize_case_and_spaces(name.person).split()) <= set(
             normalize_case_and_spaces(trail[-1].name).split()
         ):
@@ -127,7 +127,7 @@ def _add_fallback_owner_name(file: TrailedFile, shared_folders: Collection[PureP
         stem = ENDINGS.sub(
             "", normalize_spaces(path.name)
         )  # with plain spaces, and without endings such as ".py"
-        name = EXERCISE.split(stem)[0].strip(" _.+-")  # "main" of "main_ex01"
+        name = EXERCISE.split(stem)[0].strip(" _.+-")  # "main" of "main_ex14"
         if path in shared_folders or not name or not name.isprintable():
             continue
         if path == file.path:
