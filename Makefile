@@ -98,7 +98,7 @@ types: $(READY) ## run mypy
 notebooks-clean: $(READY) ## check that the notebooks have no outputs
 	@$(BIN)/nbstripout --keep-id --verify notebooks/*.ipynb || { echo "Notebooks are kept without outputs: run 'nbstripout --keep-id notebooks/*.ipynb'."; exit 1; }
 
-verify: $(READY) ## prove that each exercise tells right answers from wrong ones; or some: EXERCISES=ex06
+verify: $(READY) ## prove that each exercise tells right answers from wrong ones; or some: EXERCISES=ex18
 	@$(FIND_KIT) $(BIN)/jobkit verify $(EXERCISES)
 
 docs: $(READY) ## write the generated parts of the manual

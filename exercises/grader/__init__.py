@@ -42,5 +42,5 @@ class BadExerciseError(ExerciseError):
 
 
 def shorten_exercise_id(exercise_id: str) -> str:
-    """Return the short form of an exercise's id, such as "ex03" for "ex03_tokens"."""
+    """Return the short form of an exercise's id, such as "ex16" for "ex16_newest_wins"."""
     return exercise_id.partition("_")[0]

@@ -88,7 +88,7 @@ class FailedCheck(CheckReport):
     Args:
         notes: messages to show above the report.
         feedback: the report.
-        short: the exercise's short name, such as "ex03".
+        short: the exercise's short name, such as "ex16".
         hint: reveals the next hint, and returns it together with the earlier ones.
         task: the current task's Markdown, if the exercise is shown task by task. Only a new task is expanded.
         lesson: the lesson to read before a new task.
@@ -253,10 +253,10 @@ def exercise_link(name: str) -> Shown:
     """
     folder = next((path for path in folders() if name in {path.name, shorten_exercise_id(path.name)}), None)
     if folder is None:
-        raise LookupError(f'there is no exercise {name!r}. A name looks like "ex03"')
+        raise LookupError(f'there is no exercise {name!r}. A name looks like "ex16"')
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
     if Path(f"{folder.name}.ipynb").exists():
-        topic = title.partition(": ")[2] or title  # the heading begins with the id, as in "ex03: tokens"
+        topic = title.partition(": ")[2] or title  # the heading begins with the id, as in "ex09: tenants and cost"
         return Shown(_render_notebook_link(capitalised(topic), folder.name), title)
     text = f"{title}. To begin, run this in an empty cell: %%exercise {shorten_exercise_id(folder.name)}"
     return Shown(escape(text), text)

@@ -1,4 +1,4 @@
-"""The cell magic `%%exercise ex03`, which saves the cell as the answer file and checks it.
+"""The cell magic `%%exercise ex16`, which saves the cell as the answer file and checks it.
 
 The file is the one that `jobkit start` makes, and the report comes from `jobkit check`, run
 in a process of its own. So the verdict doesn't depend on the state of the notebook's kernel.
@@ -63,8 +63,8 @@ def register(shell: Any) -> None:
 def _move_magic_to_first_line(lines: list[str]) -> list[str]:
     r"""Move `%%exercise` to the cell's first line, the only place where IPython recognizes a cell magic.
 
-    >>> _move_magic_to_first_line(["# Ada\n", "%%exercise ex03\n", "x = 1\n"])
-    ['%%exercise ex03\n', '# Ada\n', 'x = 1\n']
+    >>> _move_magic_to_first_line(["# Ada\n", "%%exercise ex16\n", "x = 1\n"])
+    ['%%exercise ex16\n', '# Ada\n', 'x = 1\n']
     """
     index = next((index for index, line in enumerate(lines) if line.startswith("%%exercise ")), 0)
     if index == 0:
@@ -79,8 +79,8 @@ def _move_magic_to_first_line(lines: list[str]) -> list[str]:
 def _pad_empty_exercise_cell(lines: list[str]) -> list[str]:
     r"""Add a blank line to an empty `%%exercise` cell, because IPython rejects a cell magic without a body.
 
-    >>> _pad_empty_exercise_cell(["%%exercise ex03\n"])
-    ['%%exercise ex03\n', '\n']
+    >>> _pad_empty_exercise_cell(["%%exercise ex16\n"])
+    ['%%exercise ex16\n', '\n']
     """
     is_empty = lines and lines[0].startswith("%%exercise ") and not "".join(lines[1:]).strip()
     return [lines[0].rstrip("\n") + "\n", "\n"] if is_empty else lines

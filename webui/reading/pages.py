@@ -63,7 +63,7 @@ def find_further_reading(scenario: Scenario) -> FurtherReading:
 
 
 def _list_task_files() -> dict[str, Path]:
-    """Return each exercise's task.md by its short name, such as "ex03"."""
+    """Return each exercise's task.md by its short name, such as "ex16"."""
     return {shorten_exercise_id(folder.name): folder / "task.md" for folder in folders()}
 
 

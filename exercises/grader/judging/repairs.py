@@ -131,7 +131,7 @@ class _AssignInsteadOfComparing(ast.NodeTransformer):
 
 
 class _RaiseAndCall(ast.NodeTransformer):
-    """Adds the missing `raise` to a bare `StaleTokenError(...)`, and `()` to a bare `self.sweep`."""
+    """Adds the missing `raise` to a bare `StaleTokenError(...)`, and `()` to a bare `self.expire`."""
 
     def visit_Expr(self, node: ast.Expr) -> ast.stmt:
         if _is_an_error(node.value):

@@ -1,6 +1,6 @@
 """Retries skipped checks, so that correct code earns its points even if a prerequisite check has failed.
 
-A check's `needs` keep a report on one mistake: in ex04, nothing else is judged until `rest` works. But
+A check's `needs` keep a report on one mistake: in ex05, nothing is judged until one job can run. But
 `decorrelated` never calls `rest`, and can be right anyway. So skipped checks get a second try:
 
 - An exercise's `independent` checks wait for nothing. Each shows that a part works, and can't pass without it.
