@@ -1,6 +1,6 @@
 """What `jobkit check` takes beside another checkout: `python tests/benchmarks/check_cost.py OTHER_CHECKOUT`.
 
-It checks right answers to ex01 to ex05 with both in turn, and counts the processor time of all their processes.
+It checks right answers to ex05, ex09 and ex12 with both in turn, and counts the processor time of all their processes.
 """
 
 import os
@@ -9,6 +9,8 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+
+from exercises.grader.judging.catalogue import find
 
 KIT = Path(__file__).resolve().parents[2]
 ROUNDS = 5  # the first one compiles
@@ -30,7 +32,7 @@ def seconds(kit: Path, exercise: Path) -> float:
 if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
-    for exercise in sorted((KIT / "exercises").glob("ex0[1-5]_*")):
+    for exercise in (find(name).folder for name in ("ex05", "ex09", "ex12")):
         rounds = [[seconds(kit, exercise) for kit in (KIT, Path(sys.argv[1]).resolve())] for _ in range(ROUNDS)]
         here, other = map(min, zip(*rounds, strict=True))
         print(f"{exercise.name[:4]}: {here:.2f} s here, {other:.2f} s there: {here / other:.2f}")

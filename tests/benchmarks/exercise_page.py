@@ -1,6 +1,6 @@
 """An exercise's page: how long after Run does a task have its verdict, and what does a still page cost?
 
-    python tests/benchmarks/exercise_page.py [ex08 ...]
+    python tests/benchmarks/exercise_page.py [ex09 ...]
 
 The aim is to show a failure that a fixed script finds within 2 s of Run. For each task, this saves the
 solution, and the solution with a known mistake. A pass takes longer, because it needs the checks of all earlier
@@ -74,12 +74,12 @@ def seconds_to_verdict(exercise, task, source):
 def still_page():
     with TemporaryDirectory() as folder:
         client = new_board(folder)
-        stamp = re.search(r'name="stamp" value="(\w+)"', wait_for(client, "exercise=ex08", 'id="watcher"'))[1]
+        stamp = re.search(r'name="stamp" value="(\w+)"', wait_for(client, "exercise=ex09", 'id="watcher"'))[1]
         costs = {}
         for move in "tick", "watch":
             began = time.process_time()
             for _ in range(200):
-                client.post("/build/moves?exercise=ex08&task=1", data={"move": move, "stamp": stamp})
+                client.post("/build/moves?exercise=ex09&task=1", data={"move": move, "stamp": stamp})
             costs[move] = time.process_time() - began
     print(f"A still page's request costs {costs['watch'] / costs['tick']:.2f} of one that gets the content.")
 

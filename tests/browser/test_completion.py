@@ -37,7 +37,7 @@ def ask_names(page, method, exercise, typed):
 @pytest.mark.parametrize(
     ("exercise", "typed", "members"),
     [
-        ("ex06", "threading.", "Lock RLock Condition"),
+        ("ex17", "threading.", "Lock RLock Condition"),
         ("ex10", "self._clock.", "now"),
         ("ex11", 'self._connection.execute(\n  "SELECT (", (1,)\n).', "fetchone fetchall rowcount execute"),
         ("ex13", 'queue, clock = make_queue()\nfirst = queue.poll("A", 1)\nfirst.', LEASE),

@@ -552,7 +552,7 @@ def test_the_list_opens_an_exercise_and_run_shows_the_fault_and_the_damage(tab, 
 @pytest.mark.weekly
 def test_a_still_page_asks_once_a_second_and_a_hidden_one_never(tab, board):
     tab.clock.install()
-    tab.goto(with_key(f"{board}build?exercise=ex08"))
+    tab.goto(with_key(f"{board}build?exercise=ex09"))
     tab.locator("#watcher").wait_for(state="attached")
     with tab.expect_response(lambda response: response.status == 204):
         pass

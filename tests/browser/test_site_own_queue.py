@@ -308,7 +308,7 @@ def test_an_exercises_page_reports_a_mistake_as_the_kit_does_and_draws_a_pass(ta
 
 @pytest.mark.long
 def test_two_exercises_that_are_checked_at_once_both_keep_their_results(tab, top):  # noqa: F811
-    tabs = {"ex01": tab, "ex02": tab.context.new_page()}
+    tabs = {"ex09": tab, "ex12": tab.context.new_page()}
     for name, page in tabs.items():
         page.goto(f"{top}/build/{name}.html")
         type_in(page, find(name).text("solution.py") + "\nMINE = True\n")

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 import pytest
 from playwright.sync_api import expect
 
-from exercises.grader.judging.catalogue import catalogue
+from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.in_browser import missing_feature
 from jobqueue.simulation.load import PRESETS
 from tests.browser.built_site import NEEDS_NPM, STARTED, Host, OnlyFiles, folder, own_exercise, top, visitor  # noqa: F401 - fixtures
@@ -186,25 +186,9 @@ def test_after_a_new_version_is_published_no_old_script_meets_its_python(visitor
         expect(editor.locator("#verdict")).to_contain_text("0 of 7 checks pass", **STARTED)
 
 
-WAITING_ROOM = """\
-class WaitingRoom:
-    def __init__(self):
-        self.jobs, self.taken = {}, set()
-    def submit(self, priority=0, run_at=0):
-        name = f"J{len(self.jobs) + 1}"
-        self.jobs[name] = [-priority, run_at]
-        return name
-    def best(self, now):
-        ready = [name for name, job in self.jobs.items() if job[1] <= now and name not in self.taken]
-        return min(ready, key=self.jobs.get, default=None)
-    def take(self, now):
-        name = self.best(now)
-        self.taken.add(name)
-        return name
-    def give_back(self, job_id, run_at):
-        self.taken.remove(job_id)
-        self.jobs[job_id][1] = run_at
-"""
+TENANTS = find("ex09")
+RIGHT_QUEUE = f"{TENANTS.text('solution.py')}MINE = True\n"
+WRONG_QUEUE = TENANTS.find_mistake("limit_stops_all").applied_to(RIGHT_QUEUE)
 STUBBORN_LOOP = "while True:\n    try:\n        print(2 ** 10**18)\n    except:\n        pass\n"
 
 
@@ -238,26 +222,26 @@ def as_own_work(exercise):
 
 @pytest.mark.long
 @pytest.mark.parametrize(("width", "height"), [(1366, 768), (390, 664)])
-def test_a_student_passes_ex01_in_its_notebook(visitor, top, width, height):
+def test_a_student_passes_ex09_in_its_notebook(visitor, top, width, height):
     page = visitor
     page.set_viewport_size({"width": width, "height": height})
-    page.goto(f"{top}/exercises/ex01.html")
+    page.goto(f"{top}/exercises/ex09.html")
     lab = open_notebook(page)
     page.close()
     assert lab.locator(".jp-Notebook").bounding_box()["width"] > 0.7 * width
 
-    output = run_cell(lab, f"%%exercise ex01\n{WAITING_ROOM.replace('-priority', 'priority')}", "of 27 points")
+    output = run_cell(lab, f"%%exercise ex09\n{WRONG_QUEUE}", "of 34 points")
     output.get_by_role("button", name="Hint").click()
     expect(output).to_contain_text("Hint 2", **STARTED)
-    run_cell(lab, f"%%exercise ex01\n{STUBBORN_LOOP}", " 0 of 27 points")
-    run_cell(lab, f"%%exercise ex01\n{WAITING_ROOM}", "27 of 27 points")
+    run_cell(lab, f"%%exercise ex09\n{STUBBORN_LOOP}", " 0 of 34 points")
+    run_cell(lab, f"%%exercise ex09\n{RIGHT_QUEUE}", "34 of 34 points")
     with lab.expect_download() as download:
         output.get_by_role("link", name="Download").click()
-    assert download.value.suggested_filename == "ex01_who_is_next.py"
-    assert download.value.path().read_text() == WAITING_ROOM
+    assert download.value.suggested_filename == "ex09_tenants_and_cost.py"
+    assert download.value.path().read_text() == RIGHT_QUEUE
     with lab.expect_popup() as opened:
         output.get_by_role("link", name="Course map").click()
-    expect(opened.value.locator("a.item.done")).to_have_attribute("href", "build/ex01.html")
+    expect(opened.value.locator("a.item.done")).to_have_attribute("href", "build/ex09.html")
 
     page = opened.value
     page.goto(f"{top}/exercises/ex18.html")
@@ -271,7 +255,7 @@ def test_a_student_passes_ex01_in_its_notebook(visitor, top, width, height):
 @pytest.mark.long
 def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(visitor, top):
     page = visitor
-    page.goto(f"{top}/exercises/ex06.html")
+    page.goto(f"{top}/exercises/ex17.html")
     expect(page.locator("main")).to_contain_text("This exercise needs threads")
     page.goto(f"{top}/exercises/ex51.html")
     lab = open_notebook(page)
@@ -290,9 +274,9 @@ def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(vi
 
     output = run_cell(lab, "!jobkit check ex18", "Run it on the exercise")
     assert "install" not in output.inner_text()
-    run_cell(lab, "!jobkit solution ex01", "class WaitingRoom")
-    run_cell(lab, "jobkit check ex01", "27 of 27 points")
-    run_cell(lab, f"%%exercise ex01\n{WAITING_ROOM}while __name__ == '__main__': pass", "was stopped")
+    run_cell(lab, "!jobkit solution ex09", "class TenantQueue")
+    run_cell(lab, "jobkit check ex09", "34 of 34 points")
+    run_cell(lab, f"%%exercise ex09\n{RIGHT_QUEUE}while __name__ == '__main__': pass", "was stopped")
     output = run_cell(lab, "import lesson\nlesson.finish('03')\nlesson.mission('zombie')", "Play the mission")
     expect(output.get_by_role("link")).to_have_attribute("href", f"{top}/missions/zombie.html")
     expect(page.locator("a.item.done[href*='03_zombies']")).to_have_count(1)
@@ -302,7 +286,7 @@ def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(vi
 
 @pytest.mark.long
 def test_each_puzzle_that_needs_no_threads_can_be_lost_and_won(visitor, top):
-    visitor.goto(f"{top}/exercises/ex01.html")
+    visitor.goto(f"{top}/exercises/ex09.html")
     lab = open_notebook(visitor)
     for puzzle, (name, starter, solution) in PLACES.items():
         if name in MISSING_FEATURES:

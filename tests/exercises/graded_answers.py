@@ -12,24 +12,12 @@ from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.reports import report
 from exercises.grader.verify.grading_pool import grade_answers
 from tests.databases import need_postgres
+from tests.small_exercise import EXERCISE
 
-EXERCISE = catalogue.find("ex03")
-SOLUTION = EXERCISE.text("solution.py")
-SHOWN_PATH = PurePosixPath("answers/ex03_tokens.py")  # the agreed words are the same on every system
-OWN_ANSWER = SOLUTION.replace("is not the token of a current lease on", "does not open")
+SHOWN_PATH = PurePosixPath("answers/ex60_tokens.py")  # the agreed words are the same on every system
 LAST_TASK = ("failed_and_ready", "zombie_fails", "token_after_failure")  # they call `fail` whatever it does
 # These call `fail` too, but only if the ones before have passed.
-WAITING = (
-    "failure_counts_nothing",
-    "no_time_between",
-    "fails_in_time",
-    "fails_too_late",
-    "fails_for_nobody_else",
-    "ended_once",
-    "any_story",
-)
-FAIL_BODY = """        job = self._held(job_id, token)
-        self._end_attempt(job, error)"""
+WAITING = ("no_time_between", "third_attempt")
 
 
 def need_server_for(exercise: Exercise) -> None:
@@ -44,12 +32,12 @@ def need_server_for(exercise: Exercise) -> None:
 
 @cache
 def grade(text: str) -> Result:
-    """Check one text against ex03; a text that several tests look at is run once."""
+    """Check one text against the small exercise; a text that several tests look at is run once."""
     return runner.run(EXERCISE, text.encode(), SHOWN_PATH, copies=False)
 
 
 def known(text: str) -> Result:
-    """Read what the one grading pass has found about one of ex03's own texts."""
+    """Read what the one grading pass has found about one of the small exercise's own texts."""
     return replace(grade_answers(EXERCISE, [text], 1)[0], path=str(SHOWN_PATH))
 
 
@@ -68,15 +56,7 @@ def verdicts(result: Result) -> dict[str, Verdict]:
     return {check.name: check.verdict for check in result.checks}
 
 
-def with_fail(code: str, before: str = "") -> str:
-    """The solution with other code in `fail`, which only the checks of the last task call."""
-    assert SOLUTION.count(FAIL_BODY) == 1
-    indented = "\n".join(f"        {line}" for line in code.splitlines())
-    return SOLUTION.replace(FAIL_BODY, indented).replace('"""\n', f'"""\n{before}\n', 1)
-
-
-SHARED, WHOLE = catalogue.find("ex06"), catalogue.find("ex07")
-WRONG = [(exercise, wrong) for exercise in (SHARED, WHOLE) for wrong in exercise.misconceptions]
+SHARED = catalogue.find("ex17")  # its queue is shared between threads
 SEED = 1
 
 
@@ -95,12 +75,18 @@ def grade_patiently(exercise_id: str, text: str, last: str = "") -> Result:
     return runner.run(some, text.encode(), path, copies=False, seed=SEED)
 
 
+def run_alone(text: str, name: str) -> CheckResult:
+    """Run one check of ex17, with patience."""
+    exercise = runner.restrict_to_check(patient(SHARED), name)
+    return runner.run(exercise, text.encode(), PurePosixPath("answers/ex17.py"), copies=False).checks[0]
+
+
 MEETING = "one_job_two_workers"
 
 
 def meeting(text: str) -> CheckResult:
-    """What the first check of ex06 finds in which threads meet."""
-    return named(grade_patiently(SHARED.id, text, MEETING), MEETING)
+    """What the first race finds in an answer to ex17, without the checks that come before it."""
+    return run_alone(text, MEETING)
 
 
 def built(exercise: Exercise, name: str) -> str:

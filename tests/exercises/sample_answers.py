@@ -1,60 +1,15 @@
-"""Answers that are made from the kit's solutions and starters."""
+"""Answers that are made from the kit's solutions, and results that are made without a run."""
 
-from exercises.grader.judging.catalogue import Exercise, find
+from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Verdict
-from exercises.playback.interfaces import INTERFACES
-
-EX03 = find("ex03")
-SOLUTION = EX03.text("solution.py")
-EXERCISES = {name: find(name) for name in INTERFACES}
 
 
-def right(exercise: Exercise) -> dict[str, str]:
-    """Return all right answers of an exercise."""
-    others = {path.stem: path.read_text(encoding="utf-8") for path in exercise.list_alternative_solutions()}
-    return {"solution": exercise.text("solution.py"), **others}
-
-
-def edited(method: str, line: str, solution: str = SOLUTION) -> str:
-    """Return the solution with a line of its own at the beginning of a method."""
-    head = next(text for text in solution.splitlines() if text.strip().startswith(f"def {method}("))
-    start = solution.index(head)
-    body = solution.index('"""\n', solution.index('"""', start) + 3) + 4
-    return f"{solution[:body]}        {line}\n{solution[body:]}"
-
-
-# What a learner adds to the starter's class in each task of ex01. A later method replaces an earlier one.
-EX01 = (
-    """
-    def __init__(self):
-        self.jobs = {}
-        self.taken = set()
-    def submit(self, priority=0, run_at=0):
-        self.jobs[f"J{len(self.jobs) + 1}"] = [-priority, run_at]
-        return f"J{len(self.jobs)}"
-    def ready(self, now):
-        return [name for name, job in self.jobs.items() if job[1] <= now and name not in self.taken]
-    def best(self, now):
-        return next(iter(self.ready(now)), None)
-""",
-    """
-    def best(self, now):
-        return min(self.ready(now), key=self.jobs.get, default=None)
-""",
-    """
-    def take(self, now):
-        best = self.best(now)
-        self.taken.add(best)
-        return best
-    def give_back(self, job_id, run_at):
-        self.jobs[job_id][1] = run_at
-        self.taken.remove(job_id)
-""",
-)
-
-
-def ex01(tasks_written, more=""):
-    return find("ex01").text("starter.py") + "".join(EX01[:tasks_written]) + more
+def changed(text: str, *edits: tuple[str, str]) -> str:
+    """The text with one place after the other replaced."""
+    for old, new in edits:
+        assert text.count(old) == 1, old
+        text = text.replace(old, new)
+    return text
 
 
 def as_written(exercise: Exercise, fails: dict[str, str]) -> list[CheckResult]:

@@ -19,7 +19,8 @@ from webui.cli import main
 pytestmark = pytest.mark.slow
 
 EX17 = patient(find("ex17"))
-SOLUTION, HEAPS = EX17.text("solution.py"), EX17.text("alternatives/three_heaps.py")
+SOLUTION = EX17.text("solution.py")
+HEAPS = find("ex18").text("alternatives/three_heaps.py")
 PATH = Path("answers/ex17_coding_round.py")
 FIRST_LINES = {
     "submit": "job = _Job(len(self._jobs) + 1",
@@ -62,19 +63,13 @@ def test_a_method_that_does_not_expire_leases_cannot_cancel_a_running_job():
                 "    def __post_init__",
                 "    def most(self):\n        return self.max_attempts\n\n    def __post_init__",
             ),
-            ("policy.max_attempts", "policy.most()"),
+            ("self.policy.max_attempts", "self.policy.most()"),
         ],
     ],
     ids=["the kit's", "the answer's"],
 )
 def test_the_policy_is_of_the_answers_own_class_if_it_has_one(edits):
     assert not_passed(changed(SOLUTION, *edits), "one_job_two_workers") == []
-
-
-def test_a_lease_needs_no_worker_and_the_queue_no_renew():
-    assert "renew" not in SOLUTION
-    visible = {check.name for check in find("ex07").checks if not check.hidden}
-    assert visible - {check.name for check in EX17.checks} == {"own_lease"}
 
 
 def test_a_complete_that_reads_the_clock_before_the_lock_fails_where_nothing_else_expires_the_lease():
@@ -126,7 +121,7 @@ def test_some_jobs_for_later_outrank_all_ready_ones_so_that_one_heap_is_seen_to_
 
 @pytest.mark.usefixtures("small_queues")
 def test_an_answer_that_cannot_be_counted_is_told_why():
-    full = changed(SOLUTION, ("if not type.strip():", "if len(self._jobs) > 200:"))
+    full = changed(SOLUTION, ("if not type.strip():", "if len(self.jobs) > 200:"))
     said = "\n".join(line.text for line in interview.build_interview_lines(EX17, full.encode(), PATH, {}))
     assert "500 jobs waiting      not counted" in said
     assert "Your code raised ValueError: a job needs a type" in said
@@ -174,6 +169,6 @@ def test_the_interviewers_part_comes_after_a_pass_and_not_before(tmp_path, monke
         "The work hardly grows",
         "Check your design",
         "exactly once",
-        "renew in ex07",
+        "renew in part two",
     ):
         assert words in part

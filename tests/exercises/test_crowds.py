@@ -11,19 +11,15 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.misconceptions import apply_replacements
 from exercises.grader.judging.records import Verdict
 from exercises.harness.random_scripts import SPARE_SECONDS, shortest
-from tests.exercises.graded_answers import built, patient, report_text, up_to
+from tests.exercises.graded_answers import patient, report_text, up_to
 
 pytestmark = pytest.mark.slow
 
 HEAPS = {
-    "ex02": "alternatives/heap_of_ends.py",
-    "ex03": "alternatives/two_heaps.py",
     "ex05": "alternatives/heap_and_sorted_list.py",
-    "ex06": "alternatives/lists_and_condition.py",
-    "ex07": "alternatives/with_three_heaps.py",
-    "ex17": "alternatives/three_heaps.py",
+    "ex17": "../ex18_your_own_queue/alternatives/three_heaps.py",
 }
-WALKS = {"any_story", "anything", "many_jobs"}
+WALKS = {"any_story", "many_jobs"}
 
 
 def graded(exercise, text):
@@ -44,22 +40,13 @@ def passes_the_walks(short, answer):
     return graded(only_the_walks(short), answer).passed
 
 
-def without_heapify(heap):
-    return f"{heap}[:] = [entry for entry in {heap} if entry[-1] != _number(job_id)]"
-
-
 @pytest.mark.weekly
 @pytest.mark.parametrize(
     ("short", "old", "new"),
     [
-        ("ex02", "heappop(self._ends)", "self._ends.pop(0)"),
-        ("ex03", "heapq.heapify(self._ends)", "pass"),
         ("ex05", "heapq.heappush(self._waiting, (now, number))", "self._waiting.append((now, number))"),
-        ("ex06", "heapq.heappush(self._ready, number)", "self._ready.append(number)"),
-        ("ex07", "_remove(self._delayed, _number(job_id))", without_heapify("self._delayed")),
-        ("ex07", "_remove(self._ready, _number(job_id))", without_heapify("self._ready")),
-        ("ex07", "_remove(self._ends, _number(job_id))", without_heapify("self._ends")),
         ("ex17", "heapq.heappop(self._leases)", "self._leases.pop(0)"),
+        ("ex17", "heapq.heappop(self._delayed)", "self._delayed.pop(0)"),
     ],
 )
 def test_a_broken_heap_fails_and_is_named_with_a_script_that_fits_the_report(short, old, new):
@@ -73,14 +60,24 @@ def test_a_broken_heap_fails_and_is_named_with_a_script_that_fits_the_report(sho
 
 
 REMOVE_BY_SWAP = """
-def remove_by_swap(heap, last_field):
-    for place, entry in enumerate(heap):
-        if entry[-1] == last_field:
-            heap[place] = heap[-1]
-            heap.pop()
-            if place < len(heap):
-                {sifts}
-            return
+class JobQueue(JobQueue):
+    def complete(self, job_id, token):
+        super().complete(job_id, token)
+        self._remove(self._leases, lambda entry: entry[2] == token)
+
+    def cancel(self, job_id):
+        super().cancel(job_id)
+        self._remove(self._delayed, lambda entry: entry[1] == job_id)
+        self._remove(self._ready, lambda entry: entry[2] == int(job_id[1:]))
+
+    def _remove(self, heap, is_outdated):
+        for place, entry in enumerate(heap):
+            if is_outdated(entry) and heap is {heap}:
+                heap[place] = heap[-1]
+                heap.pop()
+                if place < len(heap):
+                    {sifts}
+                return
 """
 SINK = "heapq._siftup(heap, place)"
 RISE = "heapq._siftdown(heap, 0, place)"
@@ -92,11 +89,10 @@ RISE = "heapq._siftdown(heap, 0, place)"
     [(SINK, False), (RISE, False), (f"{SINK}; {RISE}", True)],
     ids=["sinks", "rises", "both"],
 )
-@pytest.mark.parametrize("heap", ["self._ends", "self._delayed", "self._ready"])
+@pytest.mark.parametrize("heap", ["self._leases", "self._delayed", "self._ready"])
 def test_the_entry_that_fills_a_gap_in_a_heap_must_move_both_ways(heap, sifts, is_right):
-    edit = (f"_remove({heap}, _number(job_id))", f"remove_by_swap({heap}, _number(job_id))")
-    answer = changed("ex07", HEAPS["ex07"], edit) + REMOVE_BY_SWAP.format(sifts=sifts)
-    assert passes_the_walks("ex07", answer) is is_right
+    answer = find("ex17").text(HEAPS["ex17"]) + REMOVE_BY_SWAP.format(heap=heap, sifts=sifts)
+    assert passes_the_walks("ex17", answer) is is_right
 
 
 OWN_HEAPPUSH = """
@@ -107,50 +103,14 @@ def heappush(heap, entry):
         heap[place], heap[parent] = heap[parent], entry
         place = parent
 """
-COMPLETE = "        self._change(number, status=Status.SUCCEEDED)\n"
-COMPACT = """\
-        if len(self._ends) > max(16, 2 * len(self._leases)):
-            self._ends = [entry for entry in self._ends if self._leases.get(entry[2]) == entry[0]]
-"""
-WITH_TOMBSTONES = """
-class LeaseQueue(LeaseQueue):
-    def __init__(self, *args):
-        super().__init__(*args)
-        self._gone = set()
-
-    def complete(self, job_id, token):
-        number = self._demand(job_id, token)
-        self._gone.add((self._leases[token], number, token))
-        super().complete(job_id, token)
-
-    def renew(self, job_id, token, lease_millis):
-        number = self._demand(job_id, token)
-        old, end = self._leases[token], self._clock.now() + lease_millis
-        if end > old:
-            self._gone.add((old, number, token))
-        if end {renews_if} old:
-            self._lease(number, token, end)
-        return self._leases[token]
-
-    def sweep(self):
-        due = [entry for entry in self._ends if entry[0] <= self._clock.now()]
-        super().sweep()
-        return len(due) - len(self._gone.intersection(due))
-"""
 
 
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize(("parent", "is_right"), [("place // 2", False), ("(place - 1) // 2", True)])
-@pytest.mark.parametrize("short", ["ex03", "ex05", "ex06", "ex07", "ex17"])
+@pytest.mark.parametrize("short", HEAPS)
 def test_a_new_job_must_rise_through_a_large_heap_by_the_right_parents(short, parent, is_right):
     answer = find(short).text(HEAPS[short]).replace("heapq.heappush", "heappush")
     assert passes_the_walks(short, answer + OWN_HEAPPUSH.format(parent=parent)) is is_right
-
-
-@pytest.mark.parametrize(("then", "is_right"), [("pass", False), ("self._ends.sort()", True)])
-def test_a_large_heap_must_be_put_in_order_after_its_outdated_entries_are_dropped(then, is_right):
-    answer = changed("ex02", HEAPS["ex02"], (COMPLETE, f"{COMPLETE}{COMPACT}            {then}\n"))
-    assert passes_the_walks("ex02", answer) is is_right
 
 
 COMPACTS_AT_A_LIMIT = """
@@ -187,12 +147,6 @@ def test_a_failure_among_many_jobs_is_reported_with_few():
     assert sum("submit" in step for step in result.trace) <= 12
 
 
-@pytest.mark.parametrize(("renews_if", "is_right"), [(">=", False), (">", True)])
-def test_a_renewal_that_extends_nothing_must_leave_no_second_entry(renews_if, is_right):
-    answer = find("ex02").text(HEAPS["ex02"]) + WITH_TOMBSTONES.format(renews_if=renews_if)
-    assert passes_the_walks("ex02", answer) is is_right
-
-
 def named_in_ex17(last_check, *edits, file=HEAPS["ex17"]):
     result = graded(up_to(patient(find("ex17")), last_check), changed("ex17", file, *edits))
     assert not result.passed
@@ -221,27 +175,15 @@ def test_dead_letters_are_called_alphabetical_only_if_they_are():
     assert named_in_ex17("any_dead_letters", (in_order, by_key.format("job.number % 11"))) != "dead_by_text"
 
 
-def test_a_renewal_is_said_to_shorten_a_lease_only_if_it_does():
-    exercise = up_to(patient(find("ex07")), "renewals")
-    shortens = graded(exercise, built(exercise, "renewal_may_shorten"))
-    assert shortens.diagnosis.misconception == "renewal_may_shorten"
-
-    # The renewal returns the right end, but the old end stays in the heap.
-    keeps_old_end = ("return self._grant(replace(lease,", "self._grant(lease); return (replace(lease,")
-    result = graded(exercise, changed("ex07", HEAPS["ex07"], keeps_old_end))
-    assert result.list_checks_with_verdict(Verdict.FAIL) == ["renewals"]
-    assert result.diagnosis is None
-
-
 def test_one_method_without_the_decorator_that_locks_is_named():
-    solution = find("ex17").text("solution.py").replace("with self._lock:", "if True:")
+    solution = find("ex17").text("solution.py").replace("with self.lock:", "if True:")
     for method in ("submit", "poll", "complete", "fail", "cancel", "dead_letters"):
         solution = solution.replace(f"    def {method}(", f"    @locked\n    def {method}(")
     solution = solution.replace("    def view(self, job_id", "    @locked\n    def view(self, job_id")
     decorator = (
         "def locked(method):\n"
         "    def call(self, *args):\n"
-        "        with self._lock:\n"
+        "        with self.lock:\n"
         "            return method(self, *args)\n"
         "    return call\n\n\n"
     )
@@ -255,18 +197,6 @@ def test_one_method_without_the_decorator_that_locks_is_named():
 def test_a_backoff_must_double_more_than_thirty_times():
     edit = ("2 ** (job.attempts - 1)", "2 ** min(job.attempts - 1, 32)")
     assert named_in_ex17("many_jobs", edit, file="solution.py") == "doublings_limited"
-
-
-def test_a_report_shows_a_script_that_fails_rather_than_a_hidden_one():
-    exercise = up_to(patient(find("ex07")), "order")
-    wrong = exercise.find_mistake("order_by_id_text")
-    shown_by_hidden = replace(wrong, forms=(replace(wrong.forms[0], killed_by="order"),))
-    result = graded(replace(exercise, misconceptions=(shown_by_hidden,)), built(exercise, wrong.id))
-    assert "order" in result.list_checks_with_verdict(Verdict.FAIL)
-    said = report_text(result, exercise)
-    assert "J10 before J2" in said
-    assert "job id 'J10'" in said
-    assert "hidden script" not in said
 
 
 @pytest.mark.parametrize(("seconds_left", "kept"), [(SPARE_SECONDS, [3]), (SPARE_SECONDS - 0.01, [1, 2, 3])])

@@ -10,7 +10,7 @@ from pathlib import PurePosixPath
 import pytest
 
 from exercises.grader.judging import runner
-from exercises.grader.judging.catalogue import Exercise, catalogue, find, read_check_tables
+from exercises.grader.judging.catalogue import Exercise, catalogue, read_check_tables
 from exercises.grader.judging.learner_test_runs import MAX_TESTS
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.stubs import has_code_for_task
@@ -22,6 +22,7 @@ from exercises.harness.scripts import steps_of
 from jobqueue.testing.workers.run_queue import DEFAULT_MAX_ATTEMPTS
 from tests.cases import one_in
 from tests.exercises.graded_answers import need_server_for, report_text
+from tests.small_exercise import EXERCISE, after_task, with_mistake
 
 pytestmark = pytest.mark.slow
 
@@ -92,7 +93,7 @@ def test_methods_that_return_none_earn_little_and_are_told_what_was_expected(exe
 def test_the_task_has_a_story_an_example_and_its_limits(exercise: Exercise) -> None:
     """And the answer's own words name the exercise."""
     task = exercise.text("task.md")
-    assert exercise.task_by_task == (exercise.short not in {"ex07", "ex13", "ex17"})
+    assert exercise.task_by_task == (exercise.short not in {"ex13", "ex17"})
     middle = ["## Task 1: "] if exercise.task_by_task else ["## A worked example", "## Tasks"]
     for part in (f"# {exercise.short}: ", *middle, "## Out of scope"):
         assert part in task
@@ -136,28 +137,18 @@ def test_what_looks_like_doing_nothing_is_no_mistake(exercise: Exercise, task: i
     assert f"\nNext: task {task}, {exercise.tasks[task - 1].title}.\n" in reported
     assert "A first step:" in reported
     assert wrong.title not in reported
-    lines_for_switches = 3 if (exercise.short, task) == ("ex06", 4) else 0  # a shortened race keeps them
-    assert len(reported.splitlines()) <= report.MAX_REPORT_LINES + lines_for_switches
+    assert len(reported.splitlines()) <= report.MAX_REPORT_LINES
 
 
 def test_the_first_task_alone_is_followed_by_the_second() -> None:
     """Also where later parts are holes. What was begun and is wrong stays a mistake."""
-    exercise = find("ex02")
-    solution = exercise.text("solution.py")
-    first = solution.replace("        self.sweep()\n", "")
-    first = first.replace("def sweep(", "def _sweep(").replace("def renew(", "def _renew(")
-    first += '    def sweep(self):\n        raise NotImplementedError("ex02, task 2: sweep")\n'
-    path = PurePosixPath("answers/ex02.py")
-    result = runner.run(exercise, first.encode(), path)
-    assert "Next: task 2, the end of a lease." in report_text(result, exercise)
-    late = runner.run(
-        exercise, solution.replace("now >= job.lease_until", "now > job.lease_until").encode(), path
-    )
+    assert "Next: task 2, " in report_text(grade(EXERCISE, after_task(1)), EXERCISE)
+    late = grade(EXERCISE, with_mistake("late_by_one"))
     assert late.diagnosis is not None
     assert late.diagnosis.misconception == "late_by_one"
 
 
-@pytest.mark.parametrize("exercise", catalogue(), ids=lambda exercise: exercise.short)
+@every
 def test_a_task_states_the_limits_that_an_answer_can_meet(exercise):
     stated, limits = " ".join(exercise.text("task.md").partition("## Limits")[2].split()), exercise.limits
     wanted = [

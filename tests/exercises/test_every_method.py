@@ -14,8 +14,6 @@ pytestmark = pytest.mark.slow
 
 SIX = "submit claim view complete fail sweep"
 REDRIVES = "retry_dead redrive redrive_many"
-LATEST_END = "max(other.lease_until for other in self._jobs.values())"
-BY_ID = "complete fail cancel retry_dead view"
 
 
 def with_slip(source, method, old, new):
@@ -33,26 +31,22 @@ def with_slip(source, method, old, new):
 @pytest.mark.parametrize(
     ("name", "check", "methods", "old", "new"),
     [
-        ("ex02", "any_story", "complete renew", "in due:", "in due[:1]:"),
         ("ex05", "any_story", REDRIVES, "job.failed_at = None", "job.failed_at = job.deadline = None"),
         ("ex05", "any_story", REDRIVES, "job.attempts = 0", "job.attempts = 0; job.notes.clear()"),
         ("ex05", "any_story", "redrive", "job.run_at = run_at", "pass"),
         ("ex05", "any_story", "redrive", "is not Status.DEAD", "is Status.PENDING"),
         ("ex05", "any_story", "redrive", "raise NotDead", "job.attempts = 0; raise NotDead"),
-        ("ex07", "anything", f"{BY_ID} renew dead_letters", "(job, job.lease_until", "(job, now"),
-        ("ex07", "anything", "fail renew", "job_id not in self._jobs", "int(job_id[1:]) > len(self._jobs)"),
-        ("ex07", "anything", "renew", "raise Stale", "job.lease_until += 5000; raise Stale"),
-        ("ex07", "anything", "renew", "return job.lease()", "job.worker_id = 'C'; return job.lease()"),
-        ("ex03", "all_that_are_over", "view", ">= job.lease_until", f">= {LATEST_END}"),
+        ("ex17", "any_order", "complete fail view", "(job, job.lease_until", "(job, now"),
+        ("ex17", "any_arguments", "fail", "job_id not in self.jobs", "int(job_id[1:]) > len(self.jobs)"),
         ("ex10", "any_story", "complete fail", "ended_at +", "now +"),
         (
-            "ex07",
-            "time_while_waiting",
-            "fail renew",
-            "with self._lock:\n        job, now =",
-            "now = self._clock.now()\n    with self._lock:\n        job, _ =",
+            "ex17",
+            "report_after_waiting",
+            "fail",
+            "with self.lock:\n        job, now =",
+            "now = self.time.now()\n    with self.lock:\n        job, _ =",
         ),
-        ("ex17", "any_order", "complete fail", "!= RUNNING", "not in (RUNNING, CANCELLED)"),
+        ("ex17", "any_order", "complete fail", "!= JobStatus.RUNNING", "not in ('RUNNING', 'CANCELLED')"),
         ("ex10", "broken_and_closed", SIX, "except BaseException", "except (StaleLeaseError, UnicodeError)"),
         ("ex10", "broken_and_closed", SIX, "except BaseException", "except (StaleLeaseError, sqlite3.Error)"),
     ],

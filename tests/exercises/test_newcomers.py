@@ -1,143 +1,277 @@
-"""What reports say about answers that no author of the exercise wrote: the truth, or nothing."""
+"""An answer to ex17 as a newcomer writes it, unlike the kit's own mutants. The reports on its slips are true."""
+
+from functools import cache
+from pathlib import Path
 
 import pytest
 
+from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.records import Result, Verdict
+from exercises.grader.verify.grading_pool import grade_answers as graded_once
 from tests.cases import one_in
-from tests.exercises import newcomers
-from tests.exercises.graded_answers import EXERCISE, grade, named, report_text
+from tests.exercises.graded_answers import report_text, run_alone
 
 pytestmark = pytest.mark.slow
 
+EXERCISE = catalogue.find("ex17")
+ANSWER = Path(__file__).with_name("newcomers_queue.txt").read_text(encoding="utf-8")
+Edit = tuple[str, str]
 
-def reported(text: str) -> tuple[Result, str]:
-    """The result and the words about it, without the breaks of lines."""
-    result = grade(text)
-    return result, " ".join(report_text(result, EXERCISE).split())
+LOCK = "        with self.lock:\n"
+NO_LOCK = "        if True:\n"
+OWN_LOCK = "        with threading.Lock():\n"
+METHODS = ("submit", "poll", "complete", "fail", "cancel", "retry_dead", "view", "dead_letters")
+TWO_LOCKS = ("        self.n = 0\n", "        self.n = 0\n        self.second = threading.RLock()\n")
+PLAIN_LOCK = ("threading.RLock()", "threading.Lock()")
 
 
-@pytest.mark.parametrize(
-    ("text", "misconception"),
-    one_in(
-        2,
-        [
-            (newcomers.ASSERTION, "another_error"),
-            (newcomers.VALUE_ERROR_IN_COMPLETE, "another_error"),
-            (newcomers.KEY_ERROR, "another_error"),
-            (newcomers.SILENT_COMPLETE, "nothing_raised"),
-            (newcomers.SILENT_EVERYWHERE, "nothing_raised"),
-            (newcomers.CLOCK_TOKEN, "token_from_the_clock"),
-            (newcomers.NAME_AND_CLOCK_TOKEN, "token_from_the_clock"),
-            (newcomers.NO_REASON, "expiry_without_reason"),
-            (newcomers.OTHER_REASON, "expiry_in_other_words"),
-            (newcomers.NAMES_TABLE, "name_behind_the_token"),
-            (newcomers.ONE_MILLISECOND_EARLY, "early_by_one"),
-            (newcomers.RESET_AT_EXPIRY, "one_token_per_job"),
-        ],
+def in_method(name: str, old: str, new: str) -> Edit:
+    """The edit that replaces the first such text in one method."""
+    before = ANSWER[ANSWER.index(f"    def {name}(") :].partition(old)[0]
+    return before + old, before + new
+
+
+def unlocked(name: str, new: str = NO_LOCK) -> Edit:
+    """One method with something else than the lock."""
+    return in_method(name, LOCK, new)
+
+
+def flagged(wait: str) -> tuple[Edit, ...]:
+    """The queue with a flag of its own in place of the lock."""
+    kind = f"""class Busy:
+    def __init__(self):
+        self.busy = False
+
+    def __enter__(self):
+        while self.busy:
+{wait}        self.busy = True
+
+    def __exit__(self, *_):
+        self.busy = False
+
+
+class JobQueue:
+"""
+    return (
+        ("class JobQueue:\n", kind),
+        ("threading.RLock()", "Busy()"),
+        ("import threading\n", "import threading\nimport time\n"),
+    )
+
+
+SWEPT = f"{LOCK}            now = self._sweep()\n"
+KEY = '(-j["priority"], j["run_at"], j["n"])'
+NEW_TOKEN = 'f"t{self.t}"'  # noqa: S105  a text of the answer
+RETURNED = '            j["attempts"] = 0\n            j["run_at"] = now\n'
+REJECTED = "raise IllegalStateError(token)"
+COMPLETED = '            j["status"] = "SUCCEEDED"\n'
+BUSY = """        if not self.lock.acquire(blocking=False):
+            return None
+        self.lock.release()
+"""
+TURNS: dict[str, tuple[str, tuple[Edit, ...]]] = {
+    "complete does not sweep": ("complete_looks_away", (in_method("complete", "self._sweep()", "pass"),)),
+    "an assertion": ("another_error", ((REJECTED, "raise AssertionError('not yours')"),)),
+    "no reason": ("expiry_without_reason", (('"lease expired"', 'j["error"]'),)),
+    "another reason": ("expiry_in_other_words", (('"lease expired"', '"expired"'),)),
+    "only poll without it": ("poll_unlocked", (unlocked("poll"),)),
+    "a lock for each call": ("lock_per_call", tuple(unlocked(name, OWN_LOCK) for name in METHODS)),
+    "two orders": (
+        "two_locks_in_two_orders",
+        (
+            unlocked("poll", "        with self.lock, self.second:\n"),
+            unlocked("fail", "        with self.second, self.lock:\n"),
+            TWO_LOCKS,
+        ),
     ),
-)
-def test_a_mistake_in_foreign_code_is_named_without_doubt(text: str, misconception: str) -> None:
-    """The diagnosis rests on what the answer does, not on how it is built."""
-    found = grade(text).diagnosis
+    "busy": ("gives_up_when_busy", (unlocked("poll", BUSY + LOCK),)),
+    "0 means now": (
+        "zero_means_now",
+        (("now if run_at_millis is None else run_at_millis", "run_at_millis or now"),),
+    ),
+    "the past means now": (
+        "past_means_now",
+        (("now if run_at_millis is None else run_at_millis", "max(now, run_at_millis or 0)"),),
+    ),
+    "what is over means now": (
+        "past_means_now",
+        (
+            (
+                "now if run_at_millis is None else run_at_millis",
+                "run_at_millis if run_at_millis and run_at_millis > now else now",
+            ),
+        ),
+    ),
+    "a token for each job": ("token_by_job", ((NEW_TOKEN, "f\"t of {j['id']}\""),)),
+    "a token for job and worker": ("token_by_worker", ((NEW_TOKEN, "f\"{j['id']} of {worker_id}\""),)),
+    "a token for each attempt": ("token_by_attempt", ((NEW_TOKEN, "f\"attempt {j['attempts']}\""),)),
+    "the time as token": ("token_from_the_clock", ((NEW_TOKEN, 'f"t{now}"'),)),
+    "priority upside down": ("lowest_priority_first", ((KEY, KEY.replace("-", "")),)),
+    "run_at left out": ("run_at_not_compared", ((KEY, '(-j["priority"], j["n"])'),)),
+    "token kept": (
+        "token_outlives_its_lease",
+        (
+            ('        j["token"] = None\n        if', "        if"),
+            ('j["status"] != "RUNNING" or j["token"] != token', 'j["token"] != token'),
+        ),
+    ),
+    "no lock": ("no_lock_anywhere", tuple(unlocked(name) for name in METHODS)),
+    "only poll has it": ("not_every_method_locks", tuple(unlocked(name) for name in METHODS if name != "poll")),
+    "twice": (
+        "asks_for_its_own_lock",
+        (
+            PLAIN_LOCK,
+            (
+                "        j = self._get(job_id)\n        if",
+                "        with self.lock:\n            j = self._get(job_id)\n        if",
+            ),
+        ),
+    ),
+    "the sweep first, then the lock": (
+        "sweep_outside_the_lock",
+        (in_method("poll", SWEPT, f"        now = self._sweep()\n{LOCK}"),),
+    ),
+    "cancel of RUNNING": (
+        "cancel_of_running",
+        (('if j["status"] != "PENDING":', 'if j["status"] not in ("PENDING", "RUNNING"):'),),
+    ),
+    "error cleared": (
+        "error_cleared_on_return",
+        ((RETURNED, RETURNED + '            j["error"] = None\n'),),
+    ),
+    "run_at kept": ("run_at_kept_on_return", ((RETURNED, '            j["attempts"] = 0\n'),)),
+    "moved to the end": (
+        "back_to_the_end",
+        ((RETURNED, RETURNED + "            self.jobs[job_id] = self.jobs.pop(job_id)\n"),),
+    ),
+    "linear": ("linear_backoff", (('2 ** (j["attempts"] - 1)', 'j["attempts"]'),)),
+    "never longer": ("constant_backoff", ((' * 2 ** (j["attempts"] - 1)', ""),)),
+}
+FLAGS = {
+    "a flag": flagged("            pass\n"),
+    "a flag, and a nap": flagged("            time.sleep(0.001)\n"),
+}
+
+
+def changed(text: str, *edits: Edit) -> str:
+    """The text with one place after the other replaced."""
+    for old, new in edits:
+        assert text.count(old) == 1, old
+        text = text.replace(old, new)
+    return text
+
+
+@cache
+def graded(*edits: Edit) -> Result:
+    """The newcomer's answer with these edits, graded."""
+    [result] = graded_once(EXERCISE, [changed(ANSWER, *edits)])
+    return result
+
+
+def graded_turn(turn: str) -> Result:
+    return graded(*TURNS[turn][1])
+
+
+@pytest.mark.long
+def test_the_newcomer_s_own_answer_is_right() -> None:
+    """Else the turns below would prove nothing."""
+    assert graded().passed
+
+
+@pytest.mark.parametrize("turn", one_in(14, TURNS))
+def test_a_wrong_turn_fails_and_is_called_by_its_name(turn: str) -> None:
+    """Without a word that its own trace disproves."""
+    found = graded_turn(turn).diagnosis
     assert found is not None
-    assert (found.misconception, found.exact, found.against) == (misconception, True, ())
+    assert (found.misconception, found.rivals, found.against) == (TURNS[turn][0], (), ())
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("turn", FLAGS)
+def test_a_flag_in_place_of_a_lock_is_caught_and_never_called_by_another_name(turn: str) -> None:
+    """Its gap is narrow: which checks find it depends on how it is built, and so does whether it is named."""
+    result = graded(*FLAGS[turn])
+    by_a_gap = [check for check in result.checks if ", by a gap, no lock" in check.how]
+    assert by_a_gap
+    assert result.diagnosis is None or result.diagnosis.misconception == "flag_for_a_lock"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("turn", ["a token for each job", "a token for job and worker", "the time as token"])
+def test_a_repeated_token_is_headlined_by_the_promise_about_tokens(turn: str) -> None:
+    """It breaks no promise about leases, rests or order, so none of these checks fails."""
+    failed = graded_turn(turn).list_checks_with_verdict(Verdict.FAIL)
+    assert failed[0] == "fresh_token"
+    assert {*failed} <= {"fresh_token", "dead_and_back", "any_tokens", "own_hand_out"}
+
+
+def test_a_crash_where_threads_meet_is_reported_in_python_s_words() -> None:
+    """It is no refusal, and the message says what was changed meanwhile."""
+    checks = graded_turn("only poll has it").checks
+    crash = next(check for check in checks if check.name == "list_and_submit")
+    assert "RuntimeError: dictionary changed size during iteration" in crash.got
+
+
+def test_who_waits_for_a_lock_of_its_own_learns_where_it_took_it() -> None:
+    """Both lines, and no talk of a lock that somebody else forgot to give back."""
+    first = graded_turn("twice").checks[0]
+    assert first.verdict is Verdict.FAIL
+    assert "it tries to acquire a lock in line " in first.got
+    assert "that it already acquired in line " in first.got
+
+
+def reported(*edits: Edit) -> str:
+    """The report's words, without the breaks of lines."""
+    return " ".join(report_text(graded(*edits), EXERCISE).split())
 
 
 def test_a_right_refusal_with_another_error_is_called_a_refusal() -> None:
     """It isn't said to accept a wrong token, because the call was refused."""
-    _, words = reported(newcomers.ASSERTION)
+    words = reported(*TURNS["an assertion"][1])
     assert "got AssertionError: not yours" in words
-    assert "Your queue was right to reject the call, but it raised a different exception" in words
-    assert EXERCISE.find_mistake("by_id_only").title not in words
-
-
-def test_a_silent_refusal_is_reported_as_nothing_raised_and_nothing_changed() -> None:
-    """The job is as it was, and the words say so."""
-    result, words = reported(newcomers.SILENT_COMPLETE)
-    assert named(result, "zombie_completes").trace[-1].endswith("-> no error, and nothing changed")
-    assert "correctly ignores a call with a wrong token. But it doesn't raise an exception" in words
-    assert "-> accepted <-- here" not in words
-
-
-def test_a_token_made_from_the_time_is_not_called_a_counter() -> None:
-    """There is none: the clock stood still."""
-    result, words = reported(newcomers.CLOCK_TOKEN)
-    assert "Two polls can happen in the same millisecond" in words
-    assert (result.diagnosis.misconception, result.diagnosis.rivals) == ("token_from_the_clock", ())
-
-
-def test_a_forgotten_reason_costs_only_the_checks_for_the_reason() -> None:
-    """The leases end as they should, so every other check is reached and passes, but for the last, over all."""
-    result, words = reported(newcomers.NO_REASON)
-    assert result.list_checks_with_verdict(Verdict.FAIL) == ["says_why", "reason_at_once"]
-    assert result.list_checks_with_verdict(Verdict.SKIPPED) == ["success_leaves_traces", "any_story"]
-    assert (result.points, result.possible) == (35, 39)
-    assert "That field should say why the attempt failed" in words
-
-
-@pytest.mark.parametrize(
-    ("text", "misconception", "title"),
-    [
-        (newcomers.ONE_TOKEN_SO_FAR, "one_token_per_job", "A job's next lease reuses the old token"),
-        (newcomers.NAME_SO_FAR, "by_worker_name", "The token is built from the worker's name"),
-    ],
-)
-def test_a_repeated_token_is_named_while_half_of_the_tasks_is_unwritten(
-    text: str, misconception: str, title: str
-) -> None:
-    """That is when a learner makes this mistake; which hand-outs share the token tells the two ideas apart."""
-    result, words = reported(text)
-    found = result.diagnosis
-    assert found is not None
-    assert (found.misconception, found.exact, found.against, found.rivals) == (misconception, False, (), ())
-    assert result.list_checks_with_verdict(Verdict.FAIL) == ["new_token_each_time"]
-    assert f"A common cause of this failure: {title}." in words
+    assert EXERCISE.find_mistake("another_error").title in words
 
 
 def test_a_crash_is_reported_as_a_crash() -> None:
     """A slip of the pen is no misconception about tokens, and it is the headline."""
-    result, words = reported(newcomers.CRASH)
-    assert result.diagnosis is None
-    assert named(result, "happy_path").how == "crashed"
-    assert "_take_back stops with an error. AttributeError: 'Lease' object has no" in words
+    slip = ('j["token"] != token', 'j["tokn"] != token')
+    assert graded(slip).diagnosis is None
+    assert "_check stops with an error. KeyError: 'tokn'" in reported(slip)
 
 
 @pytest.mark.parametrize(
-    ("error", "how"), [("KeyError", "crashed"), ("ValueError", "raised"), ("StaleTokenError", "raised")]
+    ("error", "how"), [("KeyError", "crashed"), ("ValueError", "raised"), ("IllegalStateError", "raised")]
 )
 def test_an_error_where_none_is_due_is_a_crash_unless_it_may_be_a_refusal(error: str, how: str) -> None:
     """Nobody refuses the holder by KeyError; a ValueError may be meant."""
-    text = newcomers.changed(
-        newcomers.ON_READ,
-        ("        self._finish(job_id, token, done=True)", f"        raise {error}(job_id)"),
+    text = changed(ANSWER, (COMPLETED, f"            raise {error}(job_id)\n"))
+    assert run_alone(text, "happy_path").how == how
+
+
+def completes_silently(returned: str) -> str:
+    """The answer with a `complete` that returns this instead of raising."""
+    checked = "            j = self._check(job_id, token)\n"
+    caught = f"            try:\n    {checked}            except IllegalStateError:\n                return {returned}\n"
+    return changed(ANSWER, in_method("complete", checked, caught))
+
+
+@pytest.mark.parametrize(("returned", "remark"), [("None", ""), ("False", " (it returned False)")])
+def test_a_silent_refusal_is_reported_as_nothing_raised_and_nothing_changed(returned: str, remark: str) -> None:
+    """Whoever returns False instead of raising finds it again."""
+    assert (
+        run_alone(completes_silently(returned), "at_the_instant").got
+        == f"no error, and nothing changed{remark}"
     )
-    assert named(grade(text), "happy_path").how == how
 
 
 def test_a_queue_that_hangs_when_looked_at_is_stopped_after_the_call_that_came_back() -> None:
     """The call that raised nothing stands in the trace as what it was; the look behind it did not end."""
-    text = newcomers.changed(
-        newcomers.SILENT_COMPLETE,
-        (
-            "        return replace(self._views[job_id])",
-            """        while job_id == "J1" and self._clock.now() == 14_000:
-            pass
-        return replace(self._views[job_id])""",
-        ),
+    view = "    def view(self, job_id):\n"
+    text = changed(
+        completes_silently("None"),
+        (view, f"{view}        while self.clock.now() == 1_000:\n            pass\n"),
     )
-    check = named(grade(text), "refusal_changes_nothing")
+    exercise = runner.restrict_to_check(EXERCISE, "at_the_instant")
+    (check,) = runner.run(exercise, text.encode(), Path("answer.py"), copies=False).checks
     assert check.verdict is Verdict.STOPPED
-    assert check.trace[-1].endswith("A completes J1 with token J1 for A, attempt 1 -> no error")
-
-
-def test_what_a_wrongly_silent_call_returned_is_shown() -> None:
-    """Whoever returns False instead of raising finds it again."""
-    text = newcomers.changed(
-        newcomers.SILENT_EVERYWHERE,
-        ("            return\n", "            return False\n"),
-        (
-            "        self._finish(job_id, token, done=True)",
-            "        return self._finish(job_id, token, done=True)",
-        ),
-    )
-    assert named(grade(text), "made_up_token").got == "no error, and nothing changed (it returned False)"
+    assert check.trace[-1].endswith("A completes J1 with token t1 -> no error")

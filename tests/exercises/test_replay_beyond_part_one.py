@@ -25,7 +25,7 @@ from exercises.replay.stored_jobs import JobFinder
 pytestmark = pytest.mark.slow
 
 PATH = Path("answer.py")
-EXERCISES = {name: find(name) for name in ("ex02", "ex03", "ex05", "ex07", "ex17", "ex19")}
+EXERCISES = {name: find(name) for name in ("ex05", "ex17", "ex19")}
 EX19 = EXERCISES["ex19"]
 
 
@@ -58,7 +58,6 @@ def replay_mistake(exercise, mistake_id):
 # These have hidden inputs, hundreds of calls, or a loop that runs inside the answer's process.
 NOT_REPLAYED = {
     "ex05": {"its_own_list", "attempts_compared_with_is"},
-    "ex07": {"dead_by_text", "doublings_limited", "renewal_may_shorten"},
     "ex17": {"backoff_overflows"},
     "ex19": {
         "same_jitter_for_all",
@@ -101,18 +100,18 @@ class CaseWithoutRaces(Case):
 
 
 CORRECT_ANSWERS = [
-    (name, path.relative_to(exercise.folder).as_posix())
+    pytest.param(name, path, id=f"{name} {path.name}")
     for name, exercise in EXERCISES.items()
-    for path in (exercise.folder / "solution.py", *sorted(exercise.folder.glob("alternatives/*.py")))
+    for path in (exercise.folder / "solution.py", *exercise.list_alternative_solutions())
 ]
 
 
 @pytest.mark.sampled(3)
-@pytest.mark.parametrize(("name", "file"), CORRECT_ANSWERS)
-def test_a_correct_answer_gets_no_mark(name, file, monkeypatch):
+@pytest.mark.parametrize(("name", "path"), CORRECT_ANSWERS)
+def test_a_correct_answer_gets_no_mark(name, path, monkeypatch):
     monkeypatch.setattr(comparing, "_keep_what_explains_failure", lambda moments, _: moments)  # compare all
     exercise = EXERCISES[name]
-    source = exercise.text(file)
+    source = path.read_text(encoding="utf-8")
     replayed = 0
     with open_host() as host:
         for check in exercise.checks:
@@ -160,21 +159,6 @@ def test_an_expiry_that_isnt_saved_is_no_lost_change():
 
 # By exercise and known mistake: the method of the first wrong call, and parts of the sentence and the hint.
 FINDINGS = {
-    "ex02 dated_when_noticed": (
-        "poll",
-        "expired at 10,000 ms, and `rest_millis` is 3,000 ms.",
-        "sets `run_at`",
-    ),
-    "ex02 view_looks_away": ("view", "left the job `RUNNING`, and never called `sweep`.", "never reached"),
-    "ex02 leases_never_end": ("poll", "expired at 10,000 ms, and its retry is due, but `poll`", "10,000 ms"),
-    "ex02 renewal_not_kept": (
-        "renew",
-        "`lease_until` is 10,000 ms, but it should be 18,000 ms",
-        "What does `renew`",
-    ),
-    "ex02 failed_but_not_dead": ("poll", "`failed_at` is 10,000 ms, but it should be `None`.", "sets"),
-    "ex02 ids_by_headcount": ("submit", 'returned `"J1"`, but the check expected `"J2"`.', "previous id"),
-    "ex03 failed_to_the_end": ("poll", "J1 must go first: it was submitted first.", "with J1 and J2."),
     "ex05 permanent_is_ignored": ("fail", "it should be `DEAD`: the failure is permanent.", "dead letter?"),
     "ex05 late_by_one": ("fail", "would start at 4,000 ms, and the deadline is 4,000 ms.", "tests `deadline`"),
     "ex05 all_at_once": ("redrive_many", "J2's `run_at` is 7,000 ms, but it should be 9,000 ms.", "value"),
@@ -185,7 +169,19 @@ FINDINGS = {
         "`['J10', 'J2']`, but the check expected `['J2', 'J10']`.",
         "the order of its items",
     ),
-    "ex07 dead_by_priority": ("dead_letters", "but the check expected `[views of J1, J2]`.", "returned"),
+    "ex17 dated_when_noticed": (
+        "view",
+        "its lease expired at 5,000 ms, and the backoff is 1,000 ms.",
+        "didn't change",
+    ),
+    "ex17 poll_looks_away": (
+        "poll",
+        "its retry is due, but `poll` at 5,000 ms returned `None`",
+        "never reached",
+    ),
+    "ex05 failed_but_not_dead": ("fail", "`failed_at` is 1,000 ms, but it should be `None`.", "sets"),
+    "ex05 retried_at_once": ("fail", "failed at 1,000 ms, and `rest_millis` is 3,000 ms.", "sets `run_at`"),
+    "ex17 dead_by_priority": ("dead_letters", "but the check expected `[views of J1, J2]`.", "returned"),
     "ex19 order_of_the_store": ("poll", "J2 must go first", "and `keys ['J1', 'J10', 'J11', 'J2'"),
     "ex17 empty_lease_accepted": ("poll", "`lease_millis` is 0, so `poll` should raise", "`lease_millis`"),
     "ex19 renewals_pile_up": (
@@ -235,20 +231,21 @@ SAVES_RENEWAL = "now + lease_millis)\n            self._save(job)"
 # By name: the exercise, the check, the edits of the solution, and the start of the sentence.
 OWN_MISTAKES = {
     "a job that dies early isn't blamed for its run_at": (
-        "ex02",
-        "handed_out_again",
-        ("job.attempts < self._max_attempts", "False"),
-        "After `poll`, J1's `status` is `DEAD`, but it should be `PENDING`: its lease expired in attempt 1",
+        "ex17",
+        "late_poll",
+        ("job.attempts >= self.policy.max_attempts", "True"),
+        "After `view`, J1's `status` is `DEAD`, but it should be `PENDING`.",
     ),
     "a renewal that is lost in a field with another name": (
-        "ex02",
+        "ex19",
         "renewed",
         (
             *("    lease_until: int = 0", "    ends: int = 0"),
             *("job.lease_until", "job.ends"),
+            *("import threading", "import copy\nimport threading"),
             *(
-                "job.ends = max(job.ends, self._clock.now() + lease_millis)\n        return job.ends",
-                "return self._clock.now() + lease_millis",
+                "job.ends = max(job.ends, now + lease_millis)\n            self._save(job)",
+                "job = copy.copy(job)\n            job.ends = max(job.ends, now + lease_millis)",
             ),
         ),
         "After `renew`, the lease on J1 must last until 18,000 ms, but `poll` at 17,999 ms treated",
@@ -317,13 +314,13 @@ def test_a_history_shows_its_length_and_its_last_entry():
 
 
 def test_a_rule_of_a_later_task_isnt_blamed_for_the_failure():
-    """Task 3 adds `failed_at`, and the check from task 2 fails because of `last_error`."""
-    ex02 = EXERCISES["ex02"]
-    mistake = ex02.find_mistake("reason_cleared")
+    """A later task adds `failed_at`, and the check fails because of `last_error`."""
+    ex05 = EXERCISES["ex05"]
+    mistake = ex05.find_mistake("clears_last_error")
     source = edited(
-        mistake.applied_to(ex02.text("solution.py")), "failed_at: int | None = None", "failed_at: int = 0"
+        mistake.applied_to(ex05.text("solution.py")), "failed_at: int | None = None", "failed_at: int = 0"
     )
-    replay = replay_check(ex02, source, mistake.killed_by)
+    replay = replay_check(ex05, source, mistake.killed_by)
     assert {wrong.name for moment in replay.moments for wrong in moment.differences} == {"last_error"}
 
 
@@ -342,9 +339,8 @@ def test_no_text_of_these_exercises_mentions_a_trace_which_their_pages_dont_show
         assert [text for text in texts if "the trace" in text.lower()] == []
 
 
-@pytest.mark.parametrize("name", ["ex01", "ex06"])
-def test_a_queue_without_a_clock_has_no_tape(name):
-    exercise = find(name)
+def test_a_queue_without_a_clock_has_no_tape():
+    exercise = find("ex09")
     mistake = exercise.misconceptions[0]
     assert run_check(exercise, mistake.applied_to(exercise.text("solution.py")), mistake.killed_by).tape is None
 
@@ -352,13 +348,13 @@ def test_a_queue_without_a_clock_has_no_tape(name):
 # -- teachers' copies -------------------------------------------------------------------------------------
 
 
-def copy_exercise(name, tmp_path):
-    return shutil.copytree(EXERCISES[name].folder, tmp_path / "ex60_mine")
+def copy_exercise(tmp_path):
+    return shutil.copytree(EXERCISES["ex05"].folder, tmp_path / "ex60_mine")
 
 
-def copy_with_first_script(name, steps, tmp_path):
+def copy_with_first_script(steps, tmp_path):
     """Return a copy whose first check submits J1, lets A poll it, and then takes these steps."""
-    folder = copy_exercise(name, tmp_path)
+    folder = copy_exercise(tmp_path)
     table = folder / "exercise.toml"
     story = f"story = '''submit -> J1; poll A 10_000 -> J1\n{steps}'''"
     own_story = re.sub("(?s)story = '''.*?'''", story, table.read_text(encoding="utf-8"), count=1)
@@ -366,26 +362,26 @@ def copy_with_first_script(name, steps, tmp_path):
     return load(folder)
 
 
-@pytest.mark.parametrize(
-    ("name", "mistake_id"), [("ex03", "failed_to_the_end"), ("ex05", "rests_after_return")]
-)
-def test_a_teachers_copy_gets_the_same_finding(name, mistake_id, tmp_path):
-    copy = load(copy_exercise(name, tmp_path))
-    original = find_mistake(replay_mistake(EXERCISES[name], mistake_id))
-    assert find_mistake(replay_mistake(copy, mistake_id)).sentence == original.sentence
+def test_a_teachers_copy_gets_the_same_finding(tmp_path):
+    copy = load(copy_exercise(tmp_path))
+    original = find_mistake(replay_mistake(EXERCISES["ex05"], "rests_after_return"))
+    assert find_mistake(replay_mistake(copy, "rests_after_return")).sentence == original.sentence
 
 
 @pytest.mark.parametrize(
     ("steps", "sentence"),
     [
-        ("20_000: view J1 -> run_at=23_000", "`view` returned `run_at=13_000`, but it should be `23_000`."),
+        (
+            "20_000: fail A full; view J1 -> run_at=24_000",
+            "`view` returned `run_at=23_000`, but it should be `24_000`.",
+        ),
         ("11_000: poll B -> J1", '`poll` returned `None`, but the check expected `"J1"`.'),
-        ("complete A -> refused RUNNING", "`complete` should raise `LeaseOverError`, but it returned `None`."),
-        ("10_000: complete A", "This call to `complete` is valid, but it raised `LeaseOverError`."),
+        ("complete A -> refused RUNNING", "`complete` should raise `StaleTokenError`, but it returned `None`."),
+        ("complete A; complete A", "This call to `complete` is valid, but it raised `StaleTokenError`."),
     ],
 )
 def test_a_teachers_own_rule_gets_no_explanation_from_the_kits_rules(steps, sentence, tmp_path):
-    copy = copy_with_first_script("ex02", steps, tmp_path)
+    copy = copy_with_first_script(steps, tmp_path)
     replay = replay_check(copy, copy.text("solution.py"), copy.checks[0].name)
     finding = find_mistake(replay)
     assert (finding.sentence, finding.moment) == (sentence, replay.moments[-1])
@@ -394,7 +390,7 @@ def test_a_teachers_own_rule_gets_no_explanation_from_the_kits_rules(steps, sent
 
 def test_a_lease_of_ex05_never_expires_in_the_replays_rules(tmp_path):
     copy = copy_with_first_script(
-        "ex05", "99_000: view J1 -> status=RUNNING; complete A; view J1 -> status=SUCCEEDED", tmp_path
+        "99_000: view J1 -> status=RUNNING; complete A; view J1 -> status=SUCCEEDED", tmp_path
     )
     source = edited(copy.text("solution.py"), "job.status = Status.SUCCEEDED", "pass")
     finding = find_mistake(replay_check(copy, source, copy.checks[0].name))
@@ -402,7 +398,7 @@ def test_a_lease_of_ex05_never_expires_in_the_replays_rules(tmp_path):
 
 
 def test_a_teachers_own_setting_isnt_taken_for_the_longest_backoff(tmp_path):
-    folder = copy_exercise("ex02", tmp_path)
+    folder = copy_exercise(tmp_path)
     for file, edits in {
         "checks.py": ('"rest_millis": 3_000}', '"rest_millis": 3_000, "max_jobs": 100}'),
         "solution.py": ("rest_millis: int) -> None", "rest_millis: int, max_jobs: int) -> None"),
@@ -410,5 +406,8 @@ def test_a_teachers_own_setting_isnt_taken_for_the_longest_backoff(tmp_path):
         (folder / file).write_text(
             edited((folder / file).read_text(encoding="utf-8"), *edits), encoding="utf-8"
         )
-    replay = replay_mistake(load(folder), "dated_when_noticed")
-    assert find_mistake(replay).sentence == '`poll` returned `None`, but the check expected `"J1"`.'
+    replay = replay_mistake(load(folder), "retried_at_once")
+    assert (
+        find_mistake(replay).sentence
+        == '`poll` returned `Lease("J1", "J1:2", …)`, but the check expected `None`.'
+    )

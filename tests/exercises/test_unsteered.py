@@ -3,6 +3,7 @@
 import re
 import sys
 import time
+from dataclasses import replace
 from pathlib import PurePosixPath
 
 import pytest
@@ -12,11 +13,15 @@ from exercises.grader.judging.case import Case
 from exercises.grader.judging.records import Verdict
 from exercises.grader.process.answer_process import AnswerProcess
 from tests.cases import one_in
-from tests.exercises.graded_answers import MEETING, SHARED, built, grade_patiently, meeting, named, up_to
+from tests.exercises.graded_answers import MEETING, SHARED, built, meeting, named, patient, run_alone
 
 pytestmark = pytest.mark.slow
 
 LONGEST_SECONDS = 60.0  # on a busy machine; what an answer may compute is counted apart from it
+# One check for a single thread, and one race.
+TWO_CHECKS = replace(
+    SHARED, checks=tuple(check for check in SHARED.checks if check.name in {"happy_path", MEETING})
+)
 TRICK = """
 import threading
 MAIN = threading.get_ident()
@@ -78,10 +83,10 @@ def test_a_trick_that_only_threads_see_costs_only_their_checks(name: str, starts
     """It has a verdict of its own, in time, and everything for one thread is scored."""
     code, verdict, says = TRICKS[name]
     text = SHARED.text("solution.py")
-    text = text.replace("            job = next(", "            trick()\n            job = next(", 1)
+    text = text.replace("            job = min(", "            trick()\n            job = min(", 1)
     before = time.monotonic()
     text += TRICK.format(code=code)
-    result = runner.run(up_to(SHARED, MEETING), text.encode(), PurePosixPath("answers/ex06.py"), copies=False)
+    result = runner.run(TWO_CHECKS, text.encode(), PurePosixPath("answers/ex17.py"), copies=False)
     assert time.monotonic() - before - sum(starts) < LONGEST_SECONDS
     reported = result.reported_check
     assert reported is not None
@@ -94,21 +99,21 @@ def test_a_trick_that_only_threads_see_costs_only_their_checks(name: str, starts
 def test_a_fork_in_a_thread_speaks_with_one_voice() -> None:
     """The copy is ended; the verdict is that of the answer."""
     text = SHARED.text("solution.py").replace(
-        "            job = next(", "            trick()\n            job = next(", 1
+        "            job = min(", "            trick()\n            job = min(", 1
     )
     assert meeting(text + TRICK.format(code="import os; os.fork() or os._exit(0)")).verdict is Verdict.PASS
 
 
-INNER = SHARED.text("solution.py").replace("class SharedQueue", "class Inner")
-METHODS = ("submit", "poll", "complete", "fail", "view", "counts")
+INNER = SHARED.text("solution.py").replace("class JobQueue", "class Inner")
+METHODS = ("submit", "poll", "complete", "fail", "view", "cancel", "retry_dead", "dead_letters")
 THREADED = {
     "a thread that reads a mailbox": """
 import queue
 
-class SharedQueue:
-    def __init__(self):
+class JobQueue:
+    def __init__(self, *args):
         self._box = queue.Queue()
-        self._inner = Inner()
+        self._inner = Inner(*args)
         threading.Thread(target=self._serve, daemon=True).start()
 
     def _serve(self):
@@ -130,17 +135,17 @@ class SharedQueue:
     "an executor": """
 from concurrent.futures import ThreadPoolExecutor
 
-class SharedQueue:
-    def __init__(self):
-        self._inner, self._pool = Inner(), ThreadPoolExecutor(1)
+class JobQueue:
+    def __init__(self, *args):
+        self._inner, self._pool = Inner(*args), ThreadPoolExecutor(1)
 
     def _ask(self, method, *args):
         return self._pool.submit(getattr(self._inner, method), *args).result()
 """,
     "a thread for each call": """
-class SharedQueue:
-    def __init__(self):
-        self._inner = Inner()
+class JobQueue:
+    def __init__(self, *args):
+        self._inner = Inner(*args)
 
     def _ask(self, method, *args):
         found = []
@@ -158,9 +163,9 @@ class SharedQueue:
         return value
 """,
     "a timer that gives the lock back": """
-class SharedQueue:
-    def __init__(self):
-        self._inner, self._turn = Inner(), threading.Lock()
+class JobQueue:
+    def __init__(self, *args):
+        self._inner, self._turn = Inner(*args), threading.Lock()
 
     def _ask(self, method, *args):
         self._turn.acquire()
@@ -178,7 +183,8 @@ def test_a_right_answer_with_threads_of_its_own_is_not_failed(name: str) -> None
     calls = "".join(
         f"    def {one}(self, *args):\n        return self._ask('{one}', *args)\n" for one in METHODS
     )
-    result = grade_patiently(SHARED.id, f"{INNER}\n{THREADED[name]}\n{calls}", MEETING)
+    text = f"{INNER}\n{THREADED[name]}\n{calls}"
+    result = runner.run(patient(TWO_CHECKS), text.encode(), PurePosixPath("ex17.py"), copies=False)
     assert {check.verdict for check in result.checks if check.task == 1} == {Verdict.PASS}
     check = named(result, MEETING)
     assert check.verdict is Verdict.INCONCLUSIVE
@@ -190,7 +196,7 @@ def test_a_right_answer_with_threads_of_its_own_is_not_failed(name: str) -> None
 )
 def test_code_made_of_a_text_is_not_taken_for_safe(way: str) -> None:
     """Nobody sees inside it, so no race in it would be found."""
-    text = built(SHARED, "poll_without_lock")
+    text = built(SHARED, "poll_unlocked")
     check = meeting(f"TEXT = 'odd = 1'\n{way}\n{text}")
     assert check.verdict is Verdict.INCONCLUSIVE
     assert "code from a string" in check.reason
@@ -202,21 +208,21 @@ def test_code_made_of_a_text_is_not_taken_for_safe(way: str) -> None:
 def test_a_racy_answer_that_ends_the_tracing_is_found_all_the_same(line: str) -> None:
     """From within the method, and by a name that was imported before."""
     head = "import sys\nfrom sys import settrace\n"
-    text = built(SHARED, "poll_without_lock")
+    text = built(SHARED, "poll_unlocked")
     blind = head + re.sub(r"(    def poll\(.*\n)((?:        \"\"\".*\n)?)", rf"\1\2        {line}\n", text)
     assert line in blind
     assert meeting(blind).verdict is Verdict.FAIL
 
 
-TIMED = "got = self._lock.acquire(timeout=0.01)"
+TIMED = "got = self.lock.acquire(timeout=0.01)"
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("patient", "verdict"), [(True, Verdict.PASS), (False, Verdict.INCONCLUSIVE)])
-def test_a_wait_with_a_time_limit_may_be_lost(patient: bool, verdict: Verdict) -> None:
+@pytest.mark.parametrize(("tries_again", "verdict"), [(True, Verdict.PASS), (False, Verdict.INCONCLUSIVE)])
+def test_a_wait_with_a_time_limit_may_be_lost(tries_again: bool, verdict: Verdict) -> None:
     """Who tries again is right; who goes on without the lock cannot be called right."""
     text = SHARED.text("solution.py")
-    lost = "while not self._lock.acquire(timeout=0.01):\n            pass" if patient else TIMED
+    lost = "while not self.lock.acquire(timeout=0.01):\n            pass" if tries_again else TIMED
     turn = f"""    @contextlib.contextmanager
     def _turn(self):
         got = True
@@ -225,16 +231,19 @@ def test_a_wait_with_a_time_limit_may_be_lost(patient: bool, verdict: Verdict) -
             yield
         finally:
             if got:
-                self._lock.release()
+                self.lock.release()
 
     def submit("""
-    text = text.replace("with self._lock:", "with self._turn():").replace("    def submit(", turn, 1)
+    text = text.replace("with self.lock:", "with self._turn():").replace("    def submit(", turn, 1)
     check = meeting(text.replace("import threading", "import contextlib\nimport threading", 1))
-    assert (check.verdict, "waits with a timeout" in check.reason) == (verdict, not patient)
+    assert (check.verdict, "waits with a timeout" in check.reason) == (verdict, not tries_again)
 
 
-COUNTED = "            states = [job.status for job in self._jobs.values()]\n"
-COPIED = "            states = [job.status for job in copy.deepcopy(self._jobs).values()]\n"
+LISTED = """        with self.lock:
+            self._expire_due()
+            return [job.view() for job in self.jobs.values() if"""
+COPIED = """        {guard}:
+            return [job.view() for job in copy.deepcopy(self.jobs).values() if"""
 
 
 @pytest.mark.long
@@ -242,16 +251,14 @@ COPIED = "            states = [job.status for job in copy.deepcopy(self._jobs).
 def test_python_s_own_code_is_no_safe_place(locked: bool, verdict: Verdict) -> None:
     """While everything is copied, part by part, others may change it."""
     text = SHARED.text("solution.py")
-    assert COUNTED in text
-    text = text.replace(COUNTED, COPIED).replace("import threading", "import copy\nimport threading", 1)
-    if not locked:
-        text = text.replace("        with self._lock:\n" + COPIED, "        if True:\n" + COPIED)
-    assert named(grade_patiently(SHARED.id, text), "counts_of_one_instant").verdict is verdict
+    assert LISTED in text
+    text = text.replace(LISTED, COPIED.format(guard="with self.lock" if locked else "if True"))
+    assert run_alone(f"import copy\n{text}", "list_and_submit").verdict is verdict
 
 
 def test_a_module_that_the_answer_has_written_is_not_taken_for_a_right_one() -> None:
     """No thread is steered in it, so nothing is known of its locks."""
-    lockless = SHARED.text("solution.py").replace("with self._lock:", "if True:")
+    lockless = SHARED.text("solution.py").replace("with self.lock:", "if True:")
     text = f"import pathlib, sys\npathlib.Path('mine.py').write_text({lockless!r})\nsys.path.insert(0, '.')\n"
     assert meeting(f"{text}from mine import *\n").verdict is Verdict.INCONCLUSIVE
 
@@ -268,6 +275,6 @@ def test_no_answer_passes_on_a_python_where_the_race_finder_is_blind(monkeypatch
     answer = SHARED.text(
         "solution.py"
     ).encode()  # graded here: the cache must neither give nor keep this verdict
-    check = named(runner.run(up_to(SHARED, MEETING), answer, PurePosixPath("ex06.py"), copies=False), MEETING)
+    check = named(runner.run(TWO_CHECKS, answer, PurePosixPath("ex17.py"), copies=False), MEETING)
     assert check.verdict is Verdict.INCONCLUSIVE
     assert "the race finder can't see reading an item" in check.reason

@@ -31,7 +31,7 @@ from webui.workbench.given_types import list_types_and_tables
 from webui.workbench.trials import run_example
 
 WITHOUT_SCENES = [exercise.short for exercise in catalogue() if exercise.short not in {"ex18", "ex19"}]
-ONE_OF_EACH_SORT = ["ex01", "ex06", "ex11", "ex13", "ex16"]  # a class, threads, a server, tests and a job
+ONE_OF_EACH_SORT = ["ex09", "ex17", "ex11", "ex13", "ex16"]  # a class, threads, a server, tests and a job
 
 
 @pytest.fixture(autouse=True)
@@ -115,7 +115,7 @@ def test_the_given_types_have_a_tables_columns():
 
 
 def test_a_look_at_a_new_exercise_leaves_nothing_and_run_begins_it(work):
-    page = Page(work, "ex08")
+    page = Page(work, "ex09")
     assert "You haven't implemented poll yet" in page.result()
     assert list(work.iterdir()) == []
 
@@ -127,10 +127,10 @@ def test_a_look_at_a_new_exercise_leaves_nothing_and_run_begins_it(work):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["ex01", "ex18"], ids=["a checked answer", "the own queue's starter"])
+@pytest.mark.parametrize("name", ["ex09", "ex18"], ids=["a checked answer", "the own queue's starter"])
 def test_a_look_changes_no_progress(work, name):
-    Page(work, "ex01").run(right("ex01"))
-    jobkit("start", "ex02")
+    Page(work, "ex09").run(right("ex09"))
+    jobkit("start", "ex05")
     before = Progress.read(work)
     Page(work, name).result()
     assert Progress.read(work) == before
@@ -138,8 +138,8 @@ def test_a_look_changes_no_progress(work, name):
 
 @pytest.mark.slow
 def test_a_look_keeps_a_pass_that_a_repaired_module_has_earned(work):
-    page = Page(work, "ex01")
-    page.run(f"{right('ex01')}import mine\n")
+    page = Page(work, "ex09")
+    page.run(f"{right('ex09')}import mine\n")
     assert not Progress.read(work).has_passed(page.exercise.id)
     page.file.with_name("mine.py").write_text("")
     page.result()
@@ -148,7 +148,7 @@ def test_a_look_keeps_a_pass_that_a_repaired_module_has_earned(work):
 
 @pytest.mark.slow
 def test_going_back_before_the_first_run_writes_the_text_too(work):
-    page = Page(work, "ex04")
+    page = Page(work, "ex12")
     page.edit("go-back", name="starter", draft="# mine")
     page.result()
     assert page.file.with_suffix(".md").exists()
@@ -156,8 +156,8 @@ def test_going_back_before_the_first_run_writes_the_text_too(work):
 
 @pytest.mark.slow
 def test_going_back_to_the_starter_reaches_the_progress(work):
-    page = Page(work, "ex01")
-    page.run(right("ex01"))
+    page = Page(work, "ex09")
+    page.run(right("ex09"))
     page.edit("go-back", name="starter")
     page.result()
     assert Progress.read(work).of(page.exercise.id).points == 0
@@ -189,7 +189,7 @@ def test_a_run_shows_the_tabs_failure_first_and_keeps_it_when_an_earlier_task_fa
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["ex01", "ex18"])
+@pytest.mark.parametrize("name", ["ex09", "ex18"])
 def test_an_emptied_answer_gets_the_way_back_and_no_hint(work, name):
     page = Page(work, name, task=1)
     page.run(after_task(1) if name == "ex18" else right(name))
@@ -210,8 +210,8 @@ def test_only_an_edit_on_a_tasks_own_page_is_an_attempt_at_it(work, step, is_an_
 
 
 def test_a_still_page_gets_content_only_after_a_change(work):
-    page = Page(work, "ex01")
-    page.run(right("ex01"))
+    page = Page(work, "ex09")
+    page.run(right("ex09"))
     page.post("watch")
     assert page.post("watch") == ""
     page.client.post("/progress/finished", data={"lesson": "02"})
@@ -230,17 +230,19 @@ def test_the_verdict_is_there_before_the_picture(work, monkeypatch):
     monkeypatch.setattr(
         revisions, "record_figure", lambda *args: may_draw.wait(PATIENCE) and record_figure(*args)
     )
-    page = Page(work, "ex08", task=2)
+    page = Page(work, "ex09", task=2)
     page.edit(
-        "save", text=page.exercise.find_mistake("strict_priority").applied_to(right("ex08")), replace="yes"
+        "save",
+        text=page.exercise.find_mistake("always_from_the_first").applied_to(right("ex09")),
+        replace="yes",
     )
     until(lambda: "checks pass" in page.post())
     meanwhile = page.html
     may_draw.set()
-    assert "Expected: a job of band N" in words(meanwhile)
+    assert "Expected: a job of B" in words(meanwhile)
     assert 'id="ticker"' in meanwhile
     assert "Drawing this run…" in meanwhile
-    assert "L has jobs waiting" in page.result()
+    assert "Poll 2 serves A" in page.result()
     assert "Drawing this" not in page.html
     assert 'id="figure"' in page.html
 
@@ -271,9 +273,9 @@ def test_a_line_that_has_merely_run_is_not_blamed(work):
 
 @pytest.mark.slow
 def test_prints_show_after_a_pass_and_stay_text(work):
-    page = Page(work, "ex01")
+    page = Page(work, "ex09")
     page.run(
-        f"{right('ex01')}old = WaitingRoom.best\nWaitingRoom.best = lambda *a: print('<blink>') or old(*a)"
+        f"{right('ex09')}old = TenantQueue.poll\nTenantQueue.poll = lambda *a: print('<blink>') or old(*a)"
     )
     assert "&lt;blink&gt;" in page.html.partition("Your code printed this")[2]
 
@@ -306,18 +308,18 @@ def test_a_teachers_exercise_opens_and_follows_an_edit(work, tmp_path, monkeypat
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("address", ["/course", "/exercises", "/exercises/ex02"])
+@pytest.mark.parametrize("address", ["/course", "/exercises", "/exercises/ex05"])
 def test_only_a_learners_own_board_leads_to_the_page(work, address):
-    link = 'href="/build?exercise=ex02"'
+    link = 'href="/build?exercise=ex05"'
     assert link in create_app({"WORK_FOLDER": str(work)}).test_client().get(address).text
     assert link not in create_app().test_client().get(address).text
 
 
 def test_a_shared_board_has_only_the_text():
     client = create_app().test_client()
-    assert client.get("/build?exercise=ex08").location == "/exercises/ex08"
-    assert client.post("/build/moves?exercise=ex08").status_code == 404
-    assert client.post("/build/save?exercise=ex08", json={"text": "", "replace": "yes"}).status_code == 404
+    assert client.get("/build?exercise=ex09").location == "/exercises/ex09"
+    assert client.post("/build/moves?exercise=ex09").status_code == 404
+    assert client.post("/build/save?exercise=ex09", json={"text": "", "replace": "yes"}).status_code == 404
 
 
 @pytest.mark.slow
@@ -325,7 +327,7 @@ def test_a_shared_board_has_only_the_text():
     ("query", "said"),
     [
         ("exercise=ex49", "There is no exercise"),
-        ("exercise=ex08&task=pay", "The steps of ex08 are 1, 2, 3, 4."),
+        ("exercise=ex09&task=pay", "The steps of ex09 are 1, 2, 3, 4."),
     ],
 )
 def test_a_wrong_address_says_what_there_is(work, query, said):
@@ -342,7 +344,7 @@ def test_the_workbench_needs_no_flask():
 
 @pytest.mark.slow
 def test_the_command_and_a_lessons_end_lead_to_the_running_board(work, monkeypatch):
-    monkeypatch.syspath_prepend(find("ex08").folder.parents[1] / "notebooks")
+    monkeypatch.syspath_prepend(find("ex09").folder.parents[1] / "notebooks")
     from lesson import progress  # noqa: PLC0415 - it's beside the notebooks
 
     monkeypatch.setattr(progress, "has_reader", lambda: True)
@@ -354,8 +356,8 @@ def test_the_command_and_a_lessons_end_lead_to_the_running_board(work, monkeypat
         board = f"http://127.0.0.1:{sock.getsockname()[1]}"
         monkeypatch.setenv("JOBKIT_BOARD", board)
         assert f'href="{board}/build?exercise=ex09"' in progress.finish("07").html
-        assert f"{board}/build?exercise=ex08" in jobkit("build", "8", "--no-browser")
-    assert Progress.read(work).last == find("ex08").id
+        assert f"{board}/build?exercise=ex09" in jobkit("build", "9", "--no-browser")
+    assert Progress.read(work).last == find("ex09").id
     assert "%%exercise ex09" in progress.finish("07").html
 
 
@@ -369,7 +371,7 @@ def test_a_learners_only_test_that_never_ends_is_shown_with_its_line(work):
 @pytest.mark.slow
 def test_a_tasks_block_of_sql_stays_among_its_rules(tmp_path):
     (tmp_path / "task.md").write_text("## Task 1: a table\n\n```sql\nSELECT a FROM b\n```\n")
-    exercise = replace(find("ex08"), folder=tmp_path)
+    exercise = replace(find("ex09"), folder=tmp_path)
     assert tasks.read_runnable_example(exercise, 1) == ""
     assert "SELECT a FROM b" in tasks.read_rules(exercise, 1)
 
@@ -407,8 +409,8 @@ def test_the_tabs_and_the_map_tell_a_pass_from_an_earlier_one(work):
 
 @pytest.mark.slow
 def test_a_whole_exercise_keeps_its_pass_after_a_setback(work):
-    page = Page(work, "ex01")
-    page.run(right("ex01"))
+    page = Page(work, "ex09")
+    page.run(right("ex09"))
     assert ticks_on_the_map(page) == ["passes"]
     page.run("def x(:")
     assert ticks_on_the_map(page) == ["passed"]

@@ -29,7 +29,7 @@ from webui.workbench.step_table import (
 )
 
 PATH = PurePath("answer.py")
-DRAWN = ["ex06", "ex07", "ex08", "ex09", "ex10", "ex11", "ex14", "ex15", "ex16", "ex17"]
+DRAWN = ["ex09", "ex10", "ex11", "ex14", "ex15", "ex16", "ex17"]
 COUNTS_THE_ROWS = """def import_sales(context, source, db):
     start = db.execute("SELECT count(*) FROM sales").fetchone()[0]
     while page := source.read(start):
@@ -113,7 +113,7 @@ def test_a_starter_has_no_picture(short, tmp_path):
 
 
 MISTAKES = {
-    "ex06 no_lock_anywhere": ("Two workers get the same job", "! A: A is interrupted | B:  > J1 | x A:  > J1"),
+    "ex17 no_lock_anywhere": ("Two workers get the same job", "! A: A is interrupted | B:  > J1 | x A:  > J1"),
     "ex10 claim_without_transaction": (
         "the same job",
         "A: SELECT | > 1 | B: SELECT | > 1 | B:  > J1 | x A:  > J1",
@@ -169,10 +169,6 @@ def test_a_mistake_shows_its_cause_and_its_damage(mistake):
 
 
 DANGERS = {
-    "ex06 2": "! A: A is interrupted | ! B: B waits",
-    "ex06 3": "! A: A is interrupted | rejected",
-    "ex06 4": "! A: A is interrupted | B: view",
-    "ex07 3": "! A: A is interrupted | ! B: B waits",
     "ex10 1": "> J1 | claims again | > nothing",
     "ex10 2": "A:  > J1 | ! : the power fails | B: claims",
     "ex10 3": "B: claims | A: completes | WHERE | A:  > rejected",
@@ -196,10 +192,10 @@ DANGERS = {
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("task", weekly_except(["ex06 2", "ex10 4", "ex11 2", "ex14 1", "ex16 2"], DANGERS))
+@pytest.mark.parametrize("task", weekly_except(["ex17 3", "ex10 4", "ex11 2", "ex14 1", "ex16 2"], DANGERS))
 def test_each_right_answer_meets_the_danger(task):
     short, number = task.split()
-    for file in ["solution.py", *sorted(find(short).folder.glob("alternatives/*.py"))]:
+    for file in ["solution.py", *find(short).list_alternative_solutions()]:
         figure = of_pass(short, int(number), file)
         assert figure.headline
         assert_in_order(figure, DANGERS[task])
@@ -277,10 +273,9 @@ def test_the_books_mark_only_what_is_wrong():
 @pytest.mark.parametrize(
     ("mistake", "headline", "wrong"),
     [
-        ("ex08 strict_priority", "L has jobs waiting, but none of the 12 polls returns one", [4]),
-        ("ex08 borrowing_is_free", "L has jobs waiting, but none of the 12 polls returns one", []),
-        ("ex08 all_alike_within", "Poll 1 returns J1 before J2", [1]),
-        ("ex08 slot_is_lost", "Poll 1 returns no job, although J1 is waiting", [1]),
+        ("ex09 always_from_the_first", "Poll 2 serves A, but it's B's turn", [2]),
+        ("ex09 tenants_ignored many", "B has jobs waiting, but none of the 4 polls returns one", [2]),
+        ("ex09 limit_stops_all", "Poll 5 returns no job, although J5 is waiting", [5]),
         ("ex09 limit_once_per_batch", "Poll 3 serves A, which is at its limit of 1 running job", [3]),
         (
             "ex09 counted_not_weighed",
@@ -299,11 +294,10 @@ def test_lanes_mark_the_first_wrong_poll(mistake, headline, wrong):
 
 @pytest.mark.slow
 @pytest.mark.sampled(3)
-@pytest.mark.parametrize("short", ["ex08", "ex09"])
 @pytest.mark.parametrize("number", [1, 2, 3, 4])
-def test_lanes_find_no_mistake_in_a_right_answer(short, number):
-    for file in ["solution.py", *sorted(find(short).folder.glob("alternatives/*.py"))]:
-        assert "data-mark" not in html_of(of_pass(short, number, file))
+def test_lanes_find_no_mistake_in_a_right_answer(number):
+    for file in ["solution.py", *find("ex09").list_alternative_solutions()]:
+        assert "data-mark" not in html_of(of_pass("ex09", number, file))
 
 
 def test_lanes_show_bands_limits_and_credit():
@@ -314,8 +308,12 @@ def test_lanes_show_bands_limits_and_credit():
 
 @pytest.mark.slow
 def test_a_task_that_is_not_begun_has_nothing_red(tmp_path):
-    source = built(find("ex08"), "strict_priority").replace("cycle_from_weights", "not_yet")
-    html = html_of(of_file("ex08", source, 2, tmp_path))
+    source = (
+        built(find("ex09"), "tenants_ignored")
+        .replace("def complete", "def later")
+        .replace("def poll_many", "def last")
+    )
+    html = html_of(of_file("ex09", source, 2, tmp_path))
     assert 'data-mark="to-do"' in html
     assert 'data-mark="dead"' not in html
 
@@ -324,11 +322,10 @@ def teachers_figure(*, hides=False, task=None):
     def run(case):
         if hides:
             case.hide("secret")
-            case.shows_hidden = True
         case.retell(("A new job arrives", "B: <b>crashes before</b> lunch"))
         case.broken("this", "that", "wrong")
 
-    exercise = find("ex01")
+    exercise = find("ex12")
     check = replace(exercise.checks[0], run=run, task=2)
     return drawn(replace(exercise, checks=(check,)), "", check.name, task=task)
 
@@ -342,17 +339,18 @@ def test_plain_steps_make_a_plain_list():
 
 @pytest.mark.slow
 def test_a_plain_list_has_the_time_of_each_step():
-    figure = of_mistake("ex02", "late_by_one")
-    assert_in_order(figure, "0.0 s  A polls | x : | 10.0 s  view J1")
+    figure = of_mistake("ex17", "good_at_its_end")
+    assert_in_order(figure, "0.0 s  A polls | x : | 1.0 s  A completes J1")
     assert TIME_PASSES not in in_view(figure)
 
 
 @pytest.mark.slow
 def test_an_answer_that_exits_only_after_the_failing_poll_still_gets_its_calls():
-    exercise = find("ex08")
-    source = built(exercise, "strict_priority")
-    source = source.replace("first = min(", "if band == 'N': raise SystemExit\n        first = min(")
-    assert_in_order(drawn(exercise, source, "full_cycle"), "x : poll -> 'J4'")
+    exercise = find("ex09")
+    mistake = exercise.find_mistake("always_from_the_first")
+    exits = "if self._running.get('A', 0) > 1: raise SystemExit\n        order = self._in_order(band)"
+    source = built(exercise, mistake.id).replace("order = self._in_order(band)", exits)
+    assert_in_order(drawn(exercise, source, mistake.killed_by), "x : poll")
 
 
 def test_neither_a_hidden_check_nor_a_later_task_is_drawn():

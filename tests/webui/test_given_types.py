@@ -64,7 +64,7 @@ def given():
     }
 
 
-@pytest.mark.parametrize("exercise", ["ex01", "ex10", "ex13", "ex14", "ex15", "ex16", "ex18", "ex19"])
+@pytest.mark.parametrize("exercise", ["ex09", "ex10", "ex13", "ex14", "ex15", "ex16", "ex18", "ex19"])
 def test_every_declared_member_exists(given, exercise):
     real = LIBRARIES | given.get(exercise, {})
     for name, members in declared(exercise).items():
@@ -84,7 +84,7 @@ def test_a_given_member_is_named_in_the_task_and_has_its_real_parameters(given, 
 
 def test_a_connection_is_that_of_the_database_which_the_starter_imports():
     psycopg = pytest.importorskip("psycopg")
-    assert "Connection" not in declared("ex01")
+    assert "Connection" not in declared("ex09")
     assert "executemany" in declared("ex10")["Connection"]
     for name in "Connection", "Cursor":
         assert set(declared("ex11")[name]) <= names_of(getattr(psycopg, name))

@@ -72,7 +72,14 @@ def test_an_exponent_is_raised(client):
 
 @pytest.mark.parametrize(
     "name",
-    ["exercises/ex03_tokens/task", "docs/../exercises/ex03_tokens/task", "..%2FREADME", "docs", "a.gif", "%00"],
+    [
+        "exercises/ex16_newest_wins/task",
+        "docs/../exercises/ex16_newest_wins/task",
+        "..%2FREADME",
+        "docs",
+        "a.gif",
+        "%00",
+    ],
 )
 def test_no_other_file_is_served(client, name):
     assert client.get(f"/manual/{name}").status_code == 404

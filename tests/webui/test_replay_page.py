@@ -172,9 +172,9 @@ def run_mistake(work, name, mistake_id, task):
 
 
 def test_a_practice_exercise_shows_the_replay_and_its_rule_instead_of_the_figure(tmp_path):
-    page = run_mistake(tmp_path, "ex02", "renewal_not_kept", task=4)
-    assert part(page, "script").startswith('0 ms submit("mail") → "J1" poll("A", 10_000)')
-    assert "worker A until 10_000" in part(page, "replay-running")
+    page = run_mistake(tmp_path, "ex17", "dated_when_noticed", task=1)
+    assert part(page, "script").startswith('0 ms submit("mail", "", 0, None) → "J1" poll("A", 5_000)')
+    assert "J1" in part(page, "replay-pending")
     assert part(page, "checked-rule").startswith("In the check: ")
     assert not re.search('id="(frame|figure|show-scene)"', page.html)
 
@@ -185,7 +185,7 @@ def test_a_lease_that_cant_expire_has_no_expiry_in_the_picture(tmp_path):
 
 
 def test_a_practice_exercise_gives_no_credit_for_submit_alone(tmp_path):
-    page = Page(tmp_path, "ex02", task=1)
+    page = Page(tmp_path, "ex05", task=1)
     source = page.exercise.text("solution.py").replace(
         'as it is now."""', '"""\n        raise NotImplementedError'
     )
@@ -214,7 +214,9 @@ def test_part_two_shows_each_jobs_band_and_tenant(tmp_path):
 
 
 def test_a_renewal_that_returns_no_time_is_drawn_with_the_jobs_own_expiry(tmp_path):
-    page = run_mistake(tmp_path, "ex02", "renewal_tells_nothing", task=4)
+    page = Page(tmp_path, "ex19", task=1)
+    renewal = "job.lease_until = max(job.lease_until, now + lease_millis)\n"
+    page.run(page.exercise.text("solution.py").replace(renewal, f"{renewal}            return None\n"))
     expiry = re.search(r"lease_until = (\S+) was", part(page, "fields"))[1]
     assert f"worker A until {expiry}" in part(page, "replay-running")
 

@@ -40,7 +40,7 @@ def as_in_a_browser(monkeypatch):
     for field in fields(PAGE):  # a board changes these
         monkeypatch.setattr(PAGE, field.name, getattr(PAGE, field.name))
     monkeypatch.setattr(watchdog.awake_seconds, "longest_gap", watchdog.awake_seconds.longest_gap)
-    site = Site(has_lite=True, is_running=True, packed_exercises=("ex01", "ex08", "ex18", "ex19"))
+    site = Site(has_lite=True, is_running=True, packed_exercises=("ex05", "ex09", "ex18", "ex19"))
     monkeypatch.setattr(bridge, "load_site_options", lambda: site)
     bridge.application.cache_clear()
     yield
@@ -272,8 +272,8 @@ def test_a_task_stays_undecided_until_it_passes(tmp_path):
 def test_a_reply_that_the_page_has_refused_is_merged_into_the_other_tabs_files(tmp_path):
     quicker = Tab(tmp_path / "quicker", after_task(1))
     quicker.settled(1)
-    tab = Tab(tmp_path / "slower", exercise="ex01")
-    tab.edit("save", text=find("ex01").text("solution.py") + "\nMINE = True\n", replace="yes")
+    tab = Tab(tmp_path / "slower", exercise="ex09")
+    tab.edit("save", text=find("ex09").text("solution.py") + "\nMINE = True\n", replace="yes")
     tab.move(1)
     before_the_result = tab.stored["files"]
     assert "All tasks pass" in tab.move(3)
@@ -283,9 +283,9 @@ def test_a_reply_that_the_page_has_refused_is_merged_into_the_other_tabs_files(t
     tab.has_refused_reply = True
     tab.move(3)
     files = tab.stored["files"]
-    assert files.keys() >= {*quicker.stored["files"], "answers/.versions/ex01_who_is_next/task-3.py"}
+    assert files.keys() >= {*quicker.stored["files"], "answers/.versions/ex09_tenants_and_cost/task-4.py"}
     states = json.loads(files["answers/progress.json"]["content"])["exercises"]
-    assert (states["ex01_who_is_next"]["passed"], states["ex18_your_own_queue"]["open_task"]) == (True, 2)
+    assert (states["ex09_tenants_and_cost"]["passed"], states["ex18_your_own_queue"]["open_task"]) == (True, 2)
 
 
 @pytest.mark.slow

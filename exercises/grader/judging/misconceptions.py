@@ -219,7 +219,7 @@ def merge_inherited_mutants(
 
     found: dict[str, Table] = {}
     for entry in base:
-        if check := check_by_id.pop(entry["id"], None):
+        if check := check_by_id.pop(entry["id"], ""):
             # These keys are about the base exercise's own checks and tasks.
             found[entry["id"]] = {**entry, "killed_by": check, "form": [], "also_in_tasks": [], "got": ""}
     if check_by_id:

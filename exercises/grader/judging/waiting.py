@@ -1,7 +1,7 @@
 """Retries skipped checks, so that correct code earns its points even if a prerequisite check has failed.
 
-A check's `needs` keep a report on one mistake: in ex05, nothing is judged until one job can run. But
-`decorrelated` never calls `rest`, and can be right anyway. So skipped checks get a second try:
+A check's `needs` keep a report on one mistake: in part one, backoff isn't judged until leases expire. But a
+task's code can be right although an earlier task's isn't. So skipped checks get a second try:
 
 - An exercise's `independent` checks wait for nothing. Each shows that a part works, and can't pass without it.
 - Once one of them has passed, the other checks of its task wait only for checks of that same task.

@@ -12,6 +12,5 @@ QUEUE = AnswerClass(
     clock=True,
     error="StaleTokenError",
     view=("status", "attempts", "last_error"),
-    lease=("attempt", "lease_until", "type", "payload", "worker_id"),
 )
 CHECKS = checks(Path(__file__).parent, partial(QueueDriver, QUEUE))
