@@ -103,7 +103,7 @@ TURNS: dict[str, tuple[str, tuple[Edit, ...]]] = {
         ),
     ),
     "a token for each job": ("token_by_job", ((NEW_TOKEN, "f\"t of {j['id']}\""),)),
-    "a token for job and worker": ("token_by_worker", ((NEW_TOKEN, "f\"{j['id']} of {worker_id}\""),)),
+    "a token for each worker": ("token_by_worker", ((NEW_TOKEN, "'of ' + worker_id"),)),
     "a token for each attempt": ("token_by_attempt", ((NEW_TOKEN, "f\"attempt {j['attempts']}\""),)),
     "the time as token": ("token_from_the_clock", ((NEW_TOKEN, 'f"t{now}"'),)),
     "priority upside down": ("lowest_priority_first", ((KEY, KEY.replace("-", "")),)),
@@ -117,16 +117,6 @@ TURNS: dict[str, tuple[str, tuple[Edit, ...]]] = {
     ),
     "no lock": ("no_lock_anywhere", tuple(unlocked(name) for name in METHODS)),
     "only poll has it": ("not_every_method_locks", tuple(unlocked(name) for name in METHODS if name != "poll")),
-    "twice": (
-        "asks_for_its_own_lock",
-        (
-            PLAIN_LOCK,
-            (
-                "        j = self._get(job_id)\n        if",
-                "        with self.lock:\n            j = self._get(job_id)\n        if",
-            ),
-        ),
-    ),
     "the sweep first, then the lock": (
         "sweep_outside_the_lock",
         (in_method("poll", SWEPT, f"        now = self._sweep()\n{LOCK}"),),
@@ -197,7 +187,7 @@ def test_a_flag_in_place_of_a_lock_is_caught_and_never_called_by_another_name(tu
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("turn", ["a token for each job", "a token for job and worker", "the time as token"])
+@pytest.mark.parametrize("turn", ["a token for each job", "a token for each worker", "the time as token"])
 def test_a_repeated_token_is_headlined_by_the_promise_about_tokens(turn: str) -> None:
     """It breaks no promise about leases, rests or order, so none of these checks fails."""
     failed = graded_turn(turn).list_checks_with_verdict(Verdict.FAIL)
@@ -214,7 +204,8 @@ def test_a_crash_where_threads_meet_is_reported_in_python_s_words() -> None:
 
 def test_who_waits_for_a_lock_of_its_own_learns_where_it_took_it() -> None:
     """Both lines, and no talk of a lock that somebody else forgot to give back."""
-    first = graded_turn("twice").checks[0]
+    found = "        j = self._get(job_id)\n        if"
+    first = graded(PLAIN_LOCK, (found, f"{LOCK}    {found}")).checks[0]
     assert first.verdict is Verdict.FAIL
     assert "it tries to acquire a lock in line " in first.got
     assert "that it already acquired in line " in first.got

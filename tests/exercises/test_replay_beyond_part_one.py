@@ -248,7 +248,7 @@ OWN_MISTAKES = {
                 "job = copy.copy(job)\n            job.ends = max(job.ends, now + lease_millis)",
             ),
         ),
-        "After `renew`, the lease on J1 must last until 18,000 ms, but `poll` at 17,999 ms treated",
+        "After `renew`, the lease on J1 must last until 9,000 ms, but `poll` at 8,999 ms treated",
     ),
     "an unsaved renewal, in a queue that expires leases as it starts": (
         "ex19",

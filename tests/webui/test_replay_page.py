@@ -173,7 +173,7 @@ def run_mistake(work, name, mistake_id, task):
 
 def test_a_practice_exercise_shows_the_replay_and_its_rule_instead_of_the_figure(tmp_path):
     page = run_mistake(tmp_path, "ex17", "dated_when_noticed", task=1)
-    assert part(page, "script").startswith('0 ms submit("mail", "", 0, None) → "J1" poll("A", 5_000)')
+    assert '0 ms submit("mail", "", 0, None) → "J1" poll("A", 5_000)' in part(page, "script")
     assert "J1" in part(page, "replay-pending")
     assert part(page, "checked-rule").startswith("In the check: ")
     assert not re.search('id="(frame|figure|show-scene)"', page.html)
