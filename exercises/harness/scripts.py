@@ -26,28 +26,16 @@ from exercises.grader import BadExerciseError
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.catalogue import SETTINGS, describe_unknown_keys, read_check_tables
 from exercises.grader.judging.check import Check, Story, check
-from exercises.harness.random_scripts import Timed, shortest
+from exercises.harness.random_scripts import shortest
 from exercises.harness.script_syntax import Step, steps_of, type_hints_in
 
-__all__ = ["TIMED", "Step", "checks", "retell", "steps_of", "take"]
+__all__ = ["Step", "checks", "steps_of", "take"]
 
-READ_ONLY_STEPS = {
-    "view",
-    "history",
-    "dead",
-    "notes",
-    "counts",
-    "differ",
-    "forged",
-    "waiting",
-    "balance",
-    "best",
-    "rest",
-}
+READ_ONLY_STEPS = {"view", "history", "dead", "notes", "differ", "forged", "waiting", "balance"}
 """The steps that only read the answer's object."""
 
 Make = Callable[..., Any]
-"""A function that creates a driver. `checks` and `retell` pass it the `Case` first; `take` has that bound."""
+"""A function that creates a driver. `checks` passes it the `Case` first; `take` has that bound."""
 
 
 class Numbered(NamedTuple):
@@ -55,21 +43,6 @@ class Numbered(NamedTuple):
 
     position: int
     step: Step
-
-
-def _get_step_time(numbered: Numbered) -> int | None:
-    step = numbered.step
-    return step.args[0] if step.method == "at" else None
-
-
-def _replace_step_time(numbered: Numbered, instant: int) -> Numbered:
-    if numbered.step.method != "at":
-        return numbered
-    return Numbered(numbered.position, replace(numbered.step, args=(instant,)))
-
-
-TIMED: Timed[Numbered] = Timed(_get_step_time, _replace_step_time)
-"""Lets `retell` shrink a script's times too. Only its `at` steps have one."""
 
 
 def checks(folder: Path, make: Make, *code: Story, all_can_go: bool = False) -> tuple[Check, ...]:
@@ -111,7 +84,7 @@ def _build_script_runner(make: Make, steps: list[Step], *, all_can_go: bool) -> 
         try:
             take(partial(make, case), steps)
         except Broken as broken:
-            retell(case, make, steps, broken, all_can_go=all_can_go)
+            _retell(case, make, steps, broken, all_can_go=all_can_go)
 
     return run
 
@@ -129,19 +102,11 @@ def _build_check(name: str, task: int, table: dict[str, Any], run: Story) -> Che
     return replace(as_check(run), name=name, about=first_line_of_about)
 
 
-def retell(
-    case: Case,
-    make: Make,
-    steps: list[Step],
-    broken: Broken,
-    timed: Timed[Numbered] | None = None,
-    *,
-    all_can_go: bool = True,
-) -> NoReturn:
+def _retell(case: Case, make: Make, steps: list[Step], broken: Broken, *, all_can_go: bool) -> NoReturn:
     """Shrink a failing script to the shortest that fails in the same way, and fail the check with it.
 
     Each step is paired with its position, so that the kept steps and the required ones can be merged in order.
-    `checks` explains `make` and `all_can_go`. With `timed`, the gaps between the steps shrink too.
+    `checks` explains `make` and `all_can_go`.
     """
     droppable: list[Numbered] = []
     required: list[Numbered] = []
@@ -156,7 +121,7 @@ def retell(
         with suppress(KeyError):  # a step names a job or a worker that only a dropped step introduced
             take(partial(make, case), [numbered.step for numbered in in_order])
 
-    remaining, failure, _ = shortest(case, droppable, run_kept_steps, broken, timed, same=True)
+    remaining, failure, _ = shortest(case, droppable, run_kept_steps, broken, same=True)
     case.is_cut = all_can_go and len(remaining) < len(droppable) and not case.hidden
     raise failure
 

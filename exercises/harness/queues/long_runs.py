@@ -34,9 +34,7 @@ def with_many_leases(
     def require_unique_tokens(case: Case) -> None:
         script = case.trace
         queue = new_queue(case)
-        submit_args = ["mail", "", 0, None] if queue.declared.settings else ["mail"]
-        poll_args = ["A", queue.lease_millis] if queue.lease_millis else ["A"]
-        run = case.make(f"{WORKLOADS}.ManyLeases", queue.object, submit_args, poll_args, library=True)
+        run = case.make(f"{WORKLOADS}.ManyLeases", queue.object, library=True)
 
         words = "on a new queue, A polls and fails jobs many times"
         case.is_cut = True  # the check's description is about its script

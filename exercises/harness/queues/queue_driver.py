@@ -36,7 +36,6 @@ from exercises.harness.driver import (
     broken_as,
     field_words,
     handed_out,
-    named_failures,
     seconds,
     value_words,
 )
@@ -56,6 +55,7 @@ TOKEN_AGAIN = "token again"  # noqa: S105  a way to fail
 TOKEN_AGAIN_FOR_ONE_WORKER = "token again for one worker"  # noqa: S105  a way to fail
 TOO_LATE = "too late"  # not a label: the error text of a `fail` that must be rejected
 
+LEASE_MILLIS = 10_000  # unless a poll names a length
 MADE_UP = "please"  # a token that no poll has returned
 NOTE = "The disk has space again "  # a redrive's default note
 # The arguments of `Driver.call` for a step that only has to raise nothing.
@@ -95,16 +95,14 @@ class QueueDriver(Driver):
     def __init__(self, declared: AnswerClass, case: Case, *args: int, **more: Any) -> None:
         """Create the answer's queue.
 
-        The constructor call appears in the trace if the queue has settings, or if it takes a clock and the
-        trace already has steps.
+        The constructor call appears in the trace if the queue has settings, or if the trace already has steps.
         """
         super().__init__(declared, case, *args, **more)
-        if self.settings or (declared.clock and case.trace):
+        if self.settings or case.trace:
             options = "".join(f", {name}={value:_}" for name, value in self.settings.items())
             if declared.settings_class:
                 options = f", {declared.settings_class}({', '.join(f'{n:_}' for n in self.settings.values())})"
             case.retell((*case.trace, self.words(f"{declared.name}(clock{options})")))
-        self.lease_millis = 10_000 if declared.clock else None  # without a clock, leases have no length
         # An exercise can replace this. It gets the right job's id and the polled one, and returns a label.
         self.wrong_choice: Callable[[str, Any], str] = lambda *_: ""
         # By name. With "somebody", a script reports on a job without ever having polled.
@@ -136,13 +134,13 @@ class QueueDriver(Driver):
         Each lease must have the given `fields`, and is 10 s long unless `lease` is set. Return the last lease.
         """
         for job_id in several(gives):
-            held = self._poll_once(worker_id, lease or self.lease_millis, job_id)
+            held = self._poll_once(worker_id, lease or LEASE_MILLIS, job_id)
             if job_id is not None:
                 self.leases[called or worker_id] = held
                 self.has(held.record, {**fields, **self.jobs.get(job_id, {}), "worker_id": worker_id})
         return held
 
-    def _poll_once(self, worker_id: str, lease_millis: int | None, wanted_id: str | None) -> HeldLease:
+    def _poll_once(self, worker_id: str, lease_millis: int, wanted_id: str | None) -> HeldLease:
         """Poll once, require the job `wanted_id`, and return its lease.
 
         If `wanted_id` is None, require an empty poll, and return a lease with an empty job id.
@@ -159,11 +157,10 @@ class QueueDriver(Driver):
             self.case.broken("a token that is a string", f"token {token!r}", f"{How.WRONG} token")
         return HeldLease(wanted_id, token, worker_id, got)
 
-    def poll_whatever(self, worker_id: str, lease_millis: int | None, expected: str = "a result") -> Any:
+    def poll_whatever(self, worker_id: str, lease_millis: int, expected: str = "a result") -> Any:
         """Poll as this worker, and return the result unchecked."""
-        length = "" if lease_millis is None else f", lease {lease_millis / 1_000:g} s"
-        args = (worker_id,) if lease_millis is None else (worker_id, lease_millis)
-        got = self.call(f"{worker_id} polls{length}", "poll", *args, expected=expected, tell=lease_words)
+        words = f"{worker_id} polls, lease {lease_millis / 1_000:g} s"
+        got = self.call(words, "poll", worker_id, lease_millis, expected=expected, tell=lease_words)
         if isinstance(got, Record):
             self._polled_tokens.append(got.fields.get("token"))
         return got
@@ -182,15 +179,12 @@ class QueueDriver(Driver):
                 how = TOKEN_AGAIN_FOR_ONE_WORKER if one_worker else TOKEN_AGAIN
                 self.case.broken("a token that was never given before", f"token {held.token!r} again", how)
 
-    def complete(
-        self, held: str | HeldLease, job: str = "", by: str = "", *, gives: Outcome = "accepted"
-    ) -> None:
+    def complete(self, held: str | HeldLease, job: str = "", *, gives: Outcome = "accepted") -> None:
         """Complete a job with a lease's token, and require the queue to accept or reject it, per `gives`.
 
-        The job is the lease's own, unless `job` is given. `by` names the worker in the trace, if it isn't the
-        one that got the lease.
+        The job is the lease's own, unless `job` is given.
         """
-        held, job_id, words = self._resolve_lease_and_trace_text("completes", held, job, by)
+        held, job_id, words = self._resolve_lease_and_trace_text("completes", held, job)
         if refusal := expected_refusal(gives):
             effect = partial(self._classify_status_change, job_id, stays=refusal.status, becomes="SUCCEEDED")
             self.refuses(words, "complete", job_id, held.token, error=self.declared.error, effect=effect)
@@ -250,12 +244,11 @@ class QueueDriver(Driver):
         """View a job, and require its fields to have the `wanted` values."""
         expected = ", ".join(value_words(name, value) for name, value in wanted.items())
         view = self.call(f"view {job_id}", "view", job_id, expected=expected, tell=field_words(*wanted))
-        with named_failures(self.declared.failures):
-            self.has(view, {**wanted, "id": job_id})
+        self.has(view, {**wanted, "id": job_id})
 
     def view_stays(self) -> None:
         """Require that a view of the PENDING job J1 is a snapshot, which a later poll doesn't change."""
-        polls = partial(self.poll_whatever, "A", self.lease_millis)
+        polls = partial(self.poll_whatever, "A", LEASE_MILLIS)
         tell = field_words("status")
         self.has(self.kept("view", "J1", meanwhile=polls, tell=tell), {"status": "PENDING"})
 
@@ -322,12 +315,12 @@ class QueueDriver(Driver):
         return self.leases[held] if isinstance(held, str) else held
 
     def _resolve_lease_and_trace_text(
-        self, verb: str, held: str | HeldLease, job: str, by: str = ""
+        self, verb: str, held: str | HeldLease, job: str
     ) -> tuple[HeldLease, str, str]:
         """Return the lease, the job id and the trace text for a complete or fail call."""
         held = self.find(held)
         job_id = job or held.job_id
-        words = f"{by or held.worker_id} {verb} {job_id}{WITH_TOKEN}{token_words(held.token)}"
+        words = f"{held.worker_id} {verb} {job_id}{WITH_TOKEN}{token_words(held.token)}"
         act = Act(words, has_repeated_token=self._polled_tokens.count(held.token) > 1)
         return held, job_id, attach_step_fields(words, act)
 
