@@ -20,10 +20,8 @@ _BLUEPRINTS_WITHOUT_SECRETS = frozenset(
         "actions",
         "drawers",
         "files",
-        "free_lab",
         "texts",
         "missions",
-        "answers",
         "load",
         "course",
     }

@@ -171,7 +171,6 @@ KIT = {
         "1 again."
     ),
     "flagged for review": Term("In a teacher's grading report, the label for work to check by hand."),
-    "free lab": Term("The board's page for building your own simulation."),
     "free play": Term(
         "A one-minute simulation in which you try to break your own queue, by freezing or crashing its workers."
     ),

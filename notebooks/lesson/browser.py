@@ -1,6 +1,6 @@
 """Supports notebooks in JupyterLite, which run `jobkit` in the kernel and link to the course's site.
 
-`jobkit site --lite` puts JupyterLite into a folder of the course's site. After `jobkit lite`, it stands alone.
+`jobkit site --lite` puts JupyterLite into a folder of the course's site.
 The site has the page "Build your own queue" unless a teacher has replaced ex18. That page has its own answer.
 """
 
@@ -28,10 +28,9 @@ from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown, card, rich
 from lesson.workplace import folder
 
-_COMMANDS = ("check", "hint", "solution", "trace", "scenarios")
+_COMMANDS = ("check", "hint", "solution")
 """The commands of `jobkit` that work in a browser."""
 _MAX_DEMO_SECONDS = 10
-_STANDS_ALONE = "JOBKIT_STANDS_ALONE" in os.environ
 _NO_THREADS_MESSAGE = (
     "This check needs threads, which this notebook doesn't have. Run it on the exercise's page."
 )
@@ -132,7 +131,7 @@ def render_report_footer(exercise: Exercise, answer: Path) -> Shown:
     is_own_queue = exercise.id == OWN_QUEUE_ID
     if is_own_queue and has_build_page():
         links.append(render_site_link("build", "Build your own queue"))
-    html = tag("p", raw=" · ".join(filter(None, links)))
+    html = tag("p", raw=" · ".join(links))
 
     progress = Progress.read(folder())
     last_task = exercise.tasks[-1].number
@@ -179,9 +178,7 @@ def build_task_url(task: int, exercise: str = OWN_QUEUE) -> str:
 
 
 def render_site_link(page: str, words: str) -> str:
-    """Return an HTML link to a page of the site, such as "missions/zombie", or "" if there is no site."""
-    if _STANDS_ALONE:
-        return ""
+    """Return an HTML link to a page of the site, such as "missions/zombie"."""
     name, mark, anchor = page.partition("#")
     return tag("a", words, href=f"{_read_site_url()}{name}.html{mark}{anchor}", target="_blank", rel="noopener")
 
@@ -201,7 +198,7 @@ def send_progress_to_site(progress: Progress, *, with_path: bool = False) -> Non
     A kernel can't reach the site's storage, so this broadcasts a message that visitor.js receives. With
     `with_path`, the message includes the chosen learning path.
     """
-    if not grader.IN_BROWSER or _STANDS_ALONE:
+    if not grader.IN_BROWSER:
         return
     course = PATHS[WHOLE_COURSE]
     steps = [*course.steps, *map(CourseStep, course.optional)]

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 IN_BROWSER = sys.platform == "emscripten"
-"""Whether this Python runs in a browser, where `jobkit lite` puts it: without threads or processes."""
+"""Whether this Python runs in a browser, where the site puts it: without threads or processes."""
 
 
 _FRONTENDS = ("JPY_SESSION_NAME", "VSCODE_PID", "VSCODE_CWD")

@@ -1,8 +1,8 @@
 """What a job costs in memory: `python tests/benchmarks/core_cost.py`.
 
 A cycle is submit, poll and complete, with default options, while others are ready. It is compared with the same
-cycle at fewer ready jobs: ratios mean something on a noisy machine. `jobkit bench` has the other queues, and a
-bare heap.
+cycle at fewer ready jobs: ratios mean something on a noisy machine. `other_queues.py` has the other queues,
+and a bare heap.
 """
 
 import gc

@@ -21,6 +21,7 @@ from contextlib import contextmanager, suppress
 from functools import partial
 from importlib import import_module
 from itertools import count
+from pathlib import Path
 from statistics import median
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
@@ -41,7 +42,9 @@ from jobqueue import (
     Worker,
     open_queue,
 )
-from webui.bench import postgres, races
+
+sys.path.insert(0, str(Path(__file__).parents[2]))
+from tests.benchmarks.comparison import postgres, races
 
 ROUND_TRIP_SECONDS = 0.010
 FLEETS = (1, 2, 4, 8, 16)

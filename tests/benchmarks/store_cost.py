@@ -19,10 +19,10 @@ import psycopg
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
 from jobqueue.stores.sqlite import file_locks
-from webui.bench import postgres, races, sqlite
-from webui.bench.race import Contestant, NewQueueUrl
 
 sys.path.insert(0, str(Path(__file__).parents[2]))
+from tests.benchmarks.comparison import postgres, races, sqlite
+from tests.benchmarks.comparison.race import Contestant, NewQueueUrl
 from tests.databases import PLACES, Place
 
 FUTURE, FINISHED = 100_000, 1_000_000

@@ -28,7 +28,7 @@ pytestmark = pytest.mark.slow
 
 WINDOWS = [(1366, 650), (1024, 768), (390, 844)]
 UNREADABLE_TEXT = Path(__file__).with_name("unreadable_text.js").read_text(encoding="utf-8")
-WITH_A_STAGE = {"board.html", "run.html", "missions/play.html", "site/story.html"}
+WITH_A_STAGE = {"board.html", "missions/play.html", "site/story.html"}
 WITHOUT_THE_FRAME = {
     "workbench/page.html",
     "site/build.html",
@@ -59,13 +59,10 @@ CASES = [
     Case("code.html", "{board}/code/jobqueue/clock.py"),
     Case("board.html", "{board}/scenarios/zombie?position=10"),
     Case("missions/play.html", "{board}/missions/two_holders?made=a-polls.10-s-pass.b-polls"),
-    Case("free.html", "{board}/free"),
     Case("open.html", "{board}/open"),
     Case("load.html", "{board}/load"),
     Case("waiting.html", "{board}/waiting"),
     Case("problem.html", "{board}/no-such-page"),
-    Case("answer.html", "{board}/answers/ex03"),
-    Case("run.html", "{board}/answers/ex03", button="The zombie"),
     Case("workbench/page.html", "{board}/build?task=2"),
     Case("workbench/elsewhere.html", "{shared}/build"),
     Case("live/overview.html", "{board}/live/"),

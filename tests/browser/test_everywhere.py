@@ -12,11 +12,10 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from exercises.grader.judging.catalogue import find
 from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.missions.own import example_of
 from tests.browser.conftest import ALL_LOOKS, check_access, list_page_templates, served, tinker, visit
 from tests.patience import until
+from tests.stored.samples import SIMULATIONS
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -36,11 +35,10 @@ PAGES = {
     "lesson": "/lessons/02_leases_and_expiry",
     "exercise": "/exercises/ex03",
     "missions": "/missions",
-    "own mission": f"/free?search={example_of('by_status')}",
+    "own mission": SIMULATIONS["missions"]["from the form"]["search"],
     "mission": "/missions/two_holders?made=a-polls.10-s-pass.b-polls",
     "mission won": "/missions/zombie?made=a-polls.10-s-pass.a-reports-success",
     "problem": "/b/1-gone",
-    "free lab": "/free",
     "empty": "/scenarios/life_of_a_job",
     "refusal": "/scenarios/zombie?position=10",
     "dead letter": "/scenarios/crash_loop?position=14",
@@ -137,22 +135,16 @@ def test_a_reader_goes_from_a_story_to_its_code_lesson_and_exercise(page: Page, 
     expect(page.locator("h1")).to_contain_text(re.compile("heartbeat", re.IGNORECASE))
 
 
-@pytest.mark.pages("free.html", "board.html", "open.html", "problem.html")
+@pytest.mark.pages("board.html", "open.html", "problem.html")
 @pytest.mark.usefixtures("expected")
-def test_a_free_lab_is_saved_and_opened_again(page: Page, site: str, tmp_path: Path) -> None:
+def test_a_changed_story_is_saved_and_opened_again(page: Page, site: str, tmp_path: Path) -> None:
     """A wrong file leads to a page that says so and offers a way on; the right one brings the board back."""
     saved = tmp_path / "board.json"
-    page.goto(f"{site}/free")
-    check_access(page)
-    expect(page.locator("#stages [data-worker]")).to_have_count(2)
-    page.get_by_role("slider", name="Workers").fill("2")
-    expect(page.locator("#stages [data-worker]")).to_have_count(3)
-    page.locator("#exact > summary").click()
-    expect(page.locator("#worker3_name")).to_be_visible()
-    expect(page.locator("#worker3_name")).to_have_value("C")
-    page.get_by_role("textbox", name="Type").first.fill("fax")
-    page.get_by_role("button", name="Open the simulation").first.click()
-    page.wait_for_selector("#stage.set [data-worker]")
+    tinker(page, f"{site}/scenarios/zombie?position=1")
+    page.get_by_role("link", name="Submit a job").click()
+    page.get_by_label("Type", exact=True).fill("fax")
+    page.get_by_role("button", name="Submit", exact=True).click()
+    page.wait_for_url("**/b/**")
     page.get_by_role("link", name="Share").click()
     with page.expect_download() as download:
         page.get_by_role("link", name="as a file").click()
@@ -167,55 +159,7 @@ def test_a_free_lab_is_saved_and_opened_again(page: Page, site: str, tmp_path: P
     page.get_by_label("File").set_input_files(saved)
     page.get_by_role("button", name="Open the simulation").click()
     page.wait_for_selector("#stage.set [data-worker]")
-    page.keyboard.press("Home")
-    page.keyboard.press("ArrowRight")
     expect(page.locator("#narrator .sentence")).to_contain_text("(fax)")
-
-
-@pytest.mark.pages("missions/list.html", "free.html", "missions/play.html")
-def test_a_learner_makes_a_mission_and_plays_it(page: Page, site: str) -> None:
-    """From the list to the search in the free lab, and from what it finds to the first move."""
-    page.goto(f"{site}/missions")
-    check_access(page)
-    page.get_by_role("link", name="Make your own mission").click()
-    page.get_by_role("button", name="Search for moves").click()
-    page.get_by_text("The promise can be broken in").wait_for(timeout=150_000)
-    check_access(page)
-    page.get_by_role("link", name="Play it").click()
-    page.wait_for_selector("#stage.set [data-worker]")
-    page.get_by_role("button", name="A polls").first.click()
-    expect(page.locator("[data-worker='A']")).to_have_attribute("data-state", "working")
-    check_access(page)
-
-
-LOOKS_OF = """(query) => [...document.querySelectorAll(query)].map((one) =>
-  ['fill', 'stroke', 'color', 'background-color', 'font-family']
-    .map((name) => getComputedStyle(one)[name]).join(' '))"""
-
-
-@pytest.mark.pages("answer.html", "run.html")
-def test_a_recorded_answer_looks_like_every_other_story(page: Page, tmp_path: Path) -> None:
-    """Its page brings no styles of its own to running jobs and workers, nor leaves any behind."""
-    answer = tmp_path / "answers" / "ex03_tokens.py"
-    answer.parent.mkdir()
-    answer.write_text(find("ex03").text("solution.py"), encoding="utf-8")
-    running = "[data-state='running'] *, [data-state='working'] *"
-    page.emulate_media(reduced_motion="reduce")  # or a colour is read in the middle of its transition
-    with served({"WORK_FOLDER": str(tmp_path)}) as site:
-        visit(page, f"{site}/scenarios/zombie?position=2")
-        before = page.evaluate(LOOKS_OF, running)
-        page.goto(f"{site}/answers/ex03")
-        page.locator("[name=story][value=zombie]").click()
-        page.wait_for_url("**/answers/runs/**")
-        visit(page, f"{page.url.partition('?')[0]}?position=2")
-        expect(page.locator("[data-state='working']")).to_have_count(1)
-        assert set(page.evaluate(LOOKS_OF, running)) <= set(before)
-        expect(page.locator("#scene-0")).not_to_contain_text("submit")
-        page.locator("[data-worker='A']").click()  # nobody can interfere: no page is asked for that isn't there
-        page.keyboard.press("f")
-        expect(page.locator("#narrator .sentence")).to_contain_text("A polls and gets J1")
-        visit(page, f"{site}/scenarios/zombie?position=2")
-        assert page.evaluate(LOOKS_OF, running) == before
 
 
 @pytest.mark.weekly

@@ -18,8 +18,8 @@ from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from jobqueue.simulation.scenario import Mishap, Outage, Task
 from jobqueue.simulation.scenarios import GUIDES
 from tests.browser.conftest import is_uncovered, tinker, visit
+from tests.stored.samples import SIMULATIONS
 from webui.board.boards import Board
-from webui.board.changes import fork_branch
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -36,7 +36,7 @@ LONG_NAMES = FreeLab(
     (Task(0, "thumbnails", tenant="a-long-customer", times=5),),
     (Habits("Grace-Hopper", mishap=Mishap(MishapKind.FREEZE, 1000, 20_000)), Habits("Ada"), Habits("worker-7")),
 )
-FORK = fork_branch(Board.at_start((Recipe(FREE, 1, RuleSettings(), LONG_NAMES),)).seek_to_time(3000))
+TWO_RUNS = Board.at_start((Recipe(FREE, 1, RuleSettings(), LONG_NAMES),) * 2)
 PROBLEMS = Path(__file__).with_name("visible.js").read_text(encoding="utf-8")
 # What can reach below the fold: on a phone a card or the lower of two queues. An answer is checked by ANSWER.
 SCROLLS = """() => {
@@ -90,7 +90,7 @@ BROKEN_WORDS = """() => [...document.querySelectorAll('.doing b span')].flatMap(
 
 
 def during_an_outage(jobs: int, names: Iterable[str]) -> str:
-    """Return the address of a free lab's simulation in which the first attempts fail."""
+    """Return the address of a simulation in which the first attempts fail."""
     tasks = tuple(Task(1000 * number, "mail") for number in range(jobs))
     lab = FreeLab(tasks, tuple(map(Habits, names)), (Outage("mail", 0, 12_000, "down"),))
     return f"/b/{Board.at_start((Recipe(FREE, 1, RuleSettings(), lab),)).code}"
@@ -147,9 +147,10 @@ def test_stories_can_be_read_in_a_notebook_and_on_a_tablet(page: Page, site: str
 
 
 @pytest.mark.weekly
-def test_a_fork_with_long_names_can_be_read(page: Page, site: str) -> None:
+def test_two_saved_runs_with_long_names_can_be_read(page: Page, site: str) -> None:
     assert (
-        problems_of(page, f"{site}/b/{FORK.code}?position=10&beside=1", ["End"], WINDOWS + OTHER_WINDOWS) == {}
+        problems_of(page, f"{site}/b/{TWO_RUNS.code}?position=10&beside=1", ["End"], WINDOWS + OTHER_WINDOWS)
+        == {}
     )
 
 
@@ -387,27 +388,11 @@ def test_a_control_that_gets_the_focus_comes_out_from_behind_the_words(page):
         assert is_uncovered(page, ":focus")
 
 
-def test_the_free_lab_keeps_its_jobs_ids_on_a_small_phone(page):
+def test_a_saved_simulation_keeps_its_jobs_ids_on_a_small_phone(page):
     page.set_viewport_size({"width": 360, "height": 640})
-    page.goto("/free")
-    page.wait_for_selector("#stages [data-worker]")
-    expect(page.locator(".scene.tight")).to_have_count(0)
-    page.get_by_role("button", name="Open the simulation").first.click()
-    page.wait_for_url("**/b/**")
+    page.goto(SIMULATIONS["links"]["the lab's defaults, as its button opened them"]["address"])
     page.wait_for_selector("#stage.set [data-worker]")
     expect(page.locator(".scene.tight")).to_have_count(0)
-
-
-def test_a_full_free_lab_fits_a_small_phones_window(page):
-    page.set_viewport_size({"width": 360, "height": 640})
-    page.goto("/free")
-    page.get_by_role("slider", name="Workers").fill("6")
-    expect(page.locator("#stages [data-worker]")).to_have_count(6)
-    assert page.locator(".playground .picture").bounding_box()["height"] <= 640
-
-    page.set_viewport_size({"width": 360, "height": 1000})
-    page.evaluate("dispatchEvent(new Event('resize'))")
-    assert page.locator(".playground .picture").bounding_box()["height"] <= 640, "it jumps with the height"
 
 
 def test_a_workers_button_keeps_the_focus_when_it_is_pressed(page):

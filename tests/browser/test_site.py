@@ -181,7 +181,7 @@ def test_a_story_plays_with_its_drawers_and_any_moment_is_an_address(page, publi
     visit(page, page.locator("#share-link").evaluate("link => link.href") + "&present=1")
     expect(page.locator("body.presenting #stage")).to_have_attribute("data-position", "6")
     page.keyboard.press("Escape")
-    page.keyboard.press("b")
+    page.keyboard.press("f")
     expect(page.locator("#drawer")).to_contain_text("This needs Python")
     page.get_by_role("link", name="Rules of this queue").click()
     page.locator('#drawer a[href*="lifecycle.py"]').first.click()
@@ -558,7 +558,7 @@ def test_the_sites_map_shows_what_was_done_beyond_the_path(page, publish):
 def test_without_python_the_presets_are_there_and_each_link_to_a_mission_is_marked(page, publish):
     top = publish("/course", "/load", "/load?preset=outage", "/plot.css")
     page.goto(f"{top}/course.html")
-    links = page.locator("a[href^='missions'], a[href='free.html'], a[href='open.html']").all_text_contents()
+    links = page.locator("a[href^='missions'], a[href='open.html']").all_text_contents()
     assert len(links) > 3
     assert [text for text in links if "needs Python" not in text] == []
     page.goto(f"{top}/load.html")

@@ -15,6 +15,7 @@ from tests.browser.built_site import NEEDS_NPM, STARTED, Host, OnlyFiles, folder
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
 from tests.notebooks.conftest import code_cells
 from tests.notebooks.puzzling import PLACES, SOLVED
+from tests.stored.samples import SIMULATIONS
 from webui.jupyter.lite import MISSING_FEATURES
 
 pytestmark = [pytest.mark.slow, NEEDS_NPM]
@@ -104,20 +105,13 @@ def test_the_presets_need_no_python_and_both_labs_compute(visitor, top):
     page.get_by_role("switch").first.click()
     expect(page.locator("#settings")).to_contain_text("changed", **STARTED)
 
-    page.goto(f"{top}/free.html")
-    outcome = page.locator("#outcome").inner_text()
-    page.locator("#sliders input").first.press("End")
-    expect(page.locator("#outcome")).not_to_have_text(outcome)
-    assert "the previous run" not in page.locator("#outcome").inner_text()
-    page.get_by_role("button", name="Open the simulation", exact=True).click()
+    lab = SIMULATIONS["links"]["the lab's own address, with every setting"]["address"]
+    page.goto(top + lab.replace("?", ".html?"))
     page.wait_for_selector("#stage.set [data-worker]")
     page.reload()
     page.wait_for_selector("#stage.set [data-worker]")
 
-    page.goto(f"{top}/free.html")
-    page.get_by_role("button", name="Search for moves").click()
-    expect(page.locator(".found")).to_contain_text("The promise can be broken in", **STARTED)
-    page.get_by_role("link", name="Play it").click()
+    page.goto(top + SIMULATIONS["missions"]["from the form"]["search"].replace("?", ".html?"))
     expect(page.locator(".choices button").first).to_be_enabled()
     assert loads_of_python() == 1
 
@@ -172,7 +166,7 @@ def test_after_a_new_version_is_published_no_old_script_meets_its_python(visitor
 
     with newer_version(folder / "a" / "b"):
         lab = page.context.new_page()
-        lab.goto(f"{top}/free.html")
+        lab.goto(f"{top}/open.html")
         expect(lab.locator(new_script)).to_be_attached()
         lab.get_by_role("button", name="Play in your browser").click()
         expect(lab.locator("#python")).to_be_hidden(**STARTED)

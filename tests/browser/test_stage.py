@@ -501,25 +501,18 @@ def test_a_server_that_stopped_is_said_to_have(page: Page, complaints: list[str]
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize("name", ["zombie", "flawed_late_by_one"])
-def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str, name: str) -> None:
-    """Whoever has gone on to the end before the answer comes, or forks there, still gets the new story."""
-    visit(page, f"{site}/scenarios/{name}?position=5")
-    if name == "zombie":
-        held = list[Route]()
-        page.route("**/crash", lambda route: held.append(route))  # noqa: PLW0108 - it is given a name
-        page.keyboard.press("2")
-        page.keyboard.press("c")
-        until(lambda: page.title() and held)
-        page.keyboard.press("End")
-        at(page, 19)
-        held[0].continue_()
-        expect(page.locator("#narrator .sentence")).to_contain_text("B crashes")
-    else:
-        page.keyboard.press("End")
-        page.keyboard.press("b")
-        expect(page).to_have_url(re.compile("beside=1"))
-        expect(page.locator("#narrator .sentence")).to_contain_text("Now change something")
+def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str) -> None:
+    """Whoever has gone on to the end before the answer comes still gets the new story."""
+    visit(page, f"{site}/scenarios/zombie?position=5")
+    held = list[Route]()
+    page.route("**/crash", lambda route: held.append(route))  # noqa: PLW0108 - it is given a name
+    page.keyboard.press("2")
+    page.keyboard.press("c")
+    until(lambda: page.title() and held)
+    page.keyboard.press("End")
+    at(page, 19)
+    held[0].continue_()
+    expect(page.locator("#narrator .sentence")).to_contain_text("B crashes")
 
 
 @pytest.mark.weekly

@@ -105,7 +105,6 @@ def test_a_token_with_a_line_break_is_not_shown(host):
         ["worker", "--db", "postgresql:bo:hunter", "hunter@db/shop"],
         ["worker", "--db", "host=/nowhere", "password=hunter"],
         ["demo-load", "--jobs", "URL"],
-        ["bench", "postgres", "--postgres", "URL"],
     ],
     ids=" ".join,
 )

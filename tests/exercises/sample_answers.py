@@ -2,26 +2,6 @@
 
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.records import CheckResult, Verdict
-from exercises.playback.interfaces import INTERFACES
-
-EX03 = find("ex03")
-SOLUTION = EX03.text("solution.py")
-EXERCISES = {name: find(name) for name in INTERFACES}
-
-
-def right(exercise: Exercise) -> dict[str, str]:
-    """Return all right answers of an exercise."""
-    others = {path.stem: path.read_text(encoding="utf-8") for path in exercise.list_alternative_solutions()}
-    return {"solution": exercise.text("solution.py"), **others}
-
-
-def edited(method: str, line: str, solution: str = SOLUTION) -> str:
-    """Return the solution with a line of its own at the beginning of a method."""
-    head = next(text for text in solution.splitlines() if text.strip().startswith(f"def {method}("))
-    start = solution.index(head)
-    body = solution.index('"""\n', solution.index('"""', start) + 3) + 4
-    return f"{solution[:body]}        {line}\n{solution[body:]}"
-
 
 # What a learner adds to the starter's class in each task of ex01. A later method replaces an earlier one.
 EX01 = (

@@ -114,12 +114,9 @@ def test_a_site_publishes_no_line_of_the_solution_with_the_known_mistakes():
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize(
-    ("stands_alone", "has_own_ex18", "has_page"),
-    [(False, False, True), (True, False, False), (False, True, False)],
-)
+@pytest.mark.parametrize(("has_own_ex18", "has_page"), [(False, True), (True, False)])
 def test_jupyterlite_leads_to_the_build_page_only_if_there_is_one(
-    tmp_path, monkeypatch, stands_alone, has_own_ex18, has_page
+    tmp_path, monkeypatch, has_own_ex18, has_page
 ):
     if has_own_ex18:
         shutil.copytree(EXERCISES / OWN_QUEUE_ID, tmp_path / "own" / OWN_QUEUE_ID)
@@ -134,7 +131,7 @@ def test_jupyterlite_leads_to_the_build_page_only_if_there_is_one(
         monkeypatch.setattr(lite, step, lambda *_: "")
     monkeypatch.setattr(lite, "run_tool", keep_the_source)
     with pytest.raises(lite.LiteFailedError):
-        lite.build_lite_site(tmp_path / "site", stands_alone=stands_alone, publishes_checks=True)
+        lite.build_lite_site(tmp_path / "site", publishes_checks=True)
 
     notebook = json.loads((tmp_path / "source" / "files" / f"{OWN_QUEUE_ID}.ipynb").read_text())
     opening = notebook["cells"][0]["source"]

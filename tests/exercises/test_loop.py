@@ -1,4 +1,4 @@
-"""Around the loop: copy, open, solution, and the help of all commands, as a learner uses them."""
+"""Around the loop: solution, and the help of all commands, as a learner uses them."""
 
 import subprocess
 import sys
@@ -13,7 +13,6 @@ from exercises.grader.progress.progress_file import Progress
 from tests.children import Child
 from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SOLUTION
 from tests.patience import PATIENCE
-from webui.cli import editor as open_command
 from webui.cli import main
 
 pytestmark = pytest.mark.slow
@@ -28,86 +27,11 @@ def own_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     folder = tmp_path / "my löve of queues"
     folder.mkdir()
     monkeypatch.chdir(folder)
-    for name in ("VISUAL", "EDITOR"):
-        monkeypatch.delenv(name, raising=False)
     return folder
 
 
 def jobkit(*words: str) -> Result:
     return CliRunner().invoke(main, words, catch_exceptions=False)
-
-
-def test_a_copy_has_task_starter_and_answer_and_overwrites_nothing() -> None:
-    """A file of the same name and other content stops it before it writes anything, unless a flag allows it."""
-    ANSWER.parent.mkdir()
-    ANSWER.write_text("# mine\n", encoding="utf-8")
-    to = Path("copies of mine")
-    assert jobkit("copy", "ex03", str(to)).exit_code == 0
-    assert (to / "ex03_tokens.py").read_text(encoding="utf-8") == "# mine\n"
-    assert (to / "ex03_tokens_starter.py").read_text(encoding="utf-8") == EXERCISE.text("starter.py")
-    assert (to / "ex03_tokens.md").read_text(encoding="utf-8") == EXERCISE.text("task.md")
-    assert jobkit("copy", "ex03", str(to)).output.count("(already there, identical)") == 3
-    (to / "ex03_tokens.py").write_text("# edited there\n", encoding="utf-8")
-    (to / "ex03_tokens.md").unlink()
-    said = jobkit("copy", "ex03", str(to))
-    assert said.exit_code == 2
-    assert said.output.startswith(f"Error: Nothing copied: {to / 'ex03_tokens.py'} would be overwritten.")
-    assert (to / "ex03_tokens.py").read_text(encoding="utf-8") == "# edited there\n"
-    assert not (to / "ex03_tokens.md").exists()
-    assert f"{to / 'ex03_tokens.py'}  (replaced)" in jobkit("copy", "ex03", str(to), "--replace").output
-    assert (to / "ex03_tokens.py").read_text(encoding="utf-8") == "# mine\n"
-
-
-def test_a_copy_without_an_answer_says_so() -> None:
-    """The folder is named after the exercise then; an answer is not made up."""
-    said = jobkit("copy", "ex03")
-    assert "Begin with: jobkit start ex03" in said.output
-    assert sorted(path.name for path in Path("ex03_tokens").iterdir()) == [
-        "ex03_tokens.md",
-        "ex03_tokens_starter.py",
-    ]
-
-
-def test_open_prints_both_paths_and_never_waits_where_there_is_no_terminal(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    """Also with an editor set: a test, a pipe or a server has nobody who could close it."""
-    assert jobkit("open", "ex03").exit_code == 2
-    jobkit("start", "ex03")
-    paths = f"The task:     {ANSWER.with_suffix('.md')}\nYour answer:  {ANSWER}\n"
-    assert (
-        jobkit("open").output
-        == paths + "To open both files with this command, set $VISUAL or $EDITOR to your editor.\n"
-    )
-    monkeypatch.setenv("EDITOR", f"{sys.executable} -c 'input()'")
-    assert jobkit("open").output == paths
-
-
-def test_on_a_terminal_open_starts_the_editor_with_both_files(monkeypatch: pytest.MonkeyPatch) -> None:
-    """$VISUAL comes first; one that is not there, or fails, is one clear line."""
-    jobkit("start", "ex03")
-    started: list[list[str]] = []
-
-    def run(command: list[str], **_: object) -> subprocess.CompletedProcess[bytes]:
-        started.append(command)
-        return subprocess.CompletedProcess(command, len(started) - 1)
-
-    class Terminal:
-        stdin = stdout = type("Stream", (), {"isatty": lambda _: True})()
-
-    monkeypatch.setattr(open_command, "sys", Terminal)
-    monkeypatch.setattr("subprocess.run", run)
-    monkeypatch.setattr("shutil.which", lambda name: None if name == "nothere" else f"/bin/{name}")
-    monkeypatch.setenv("EDITOR", "nothere")
-    said = jobkit("open")
-    assert said.exit_code == 2
-    assert said.output.splitlines()[-1].startswith("Error: The editor 'nothere' wasn't found. Set $VISUAL")
-    monkeypatch.setenv("VISUAL", "vim -n")
-    assert jobkit("open").exit_code == 0
-    assert started == [["/bin/vim", "-n", "-O", str(ANSWER.with_suffix(".md")), str(ANSWER)]]
-    assert jobkit("open").output.endswith("Error: vim exited with code 1.\n")
-    monkeypatch.setenv("VISUAL", 'ed "')
-    assert "isn't a command" in jobkit("open").output
 
 
 def test_the_solution_is_shown_only_after_passing() -> None:

@@ -9,10 +9,11 @@ from click.testing import CliRunner
 
 from jobqueue.simulation.missions import MISSIONS, Play, played
 from jobqueue.simulation.missions.fingerprint import fingerprint
-from jobqueue.simulation.missions.own import FLAWS, example_of, own_mission
+from jobqueue.simulation.missions.own import FLAWS, own_mission
 from jobqueue.simulation.missions.proofs import NotProvenError, proofs, prove
 from jobqueue.simulation.missions.search import search
 from tests.missions.playing import moves
+from tests.stored.samples import SIMULATIONS
 from webui.cli import verify_missions as verifying
 from webui.cli.verify import verify_
 
@@ -87,8 +88,9 @@ def test_a_mission_that_cannot_be_won_is_not_proven() -> None:
 
 @pytest.mark.parametrize("rule", FLAWS)
 def test_each_wrong_rule_breaks_its_own_promise(rule: str) -> None:
-    """In the smallest free lab that shows it, and the correct queue withstands the same moves."""
-    mission = own_mission(example_of(rule))
+    """In the smallest mission that shows it, and the correct queue withstands the same moves."""
+    address = SIMULATIONS["missions"][f"the example for {rule}"]["search"]
+    mission = own_mission(address.partition("=")[2])
     found = search(mission, mission.bound)
     assert found.way
     possible = Play(mission, right=True)

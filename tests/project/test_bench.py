@@ -1,4 +1,4 @@
-"""`jobkit bench`: it measures only what did its work, and says so of the rest. No time is asserted."""
+"""`other_queues.py`: it measures only what did its work, and says so of the rest. No time is asserted."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from click.testing import CliRunner
 
-from webui.bench.kit import JobkitAdapter, build_jobkit_contestant
-from webui.bench.race import Benchmark, Contestant, run_benchmark
-from webui.bench.tables import build_report_row, format_results_table
-from webui.cli import main
+from tests.benchmarks.comparison.kit import JobkitAdapter, build_jobkit_contestant
+from tests.benchmarks.comparison.race import Benchmark, Contestant, run_benchmark
+from tests.benchmarks.comparison.tables import build_report_row, format_results_table
+from tests.benchmarks.other_queues import bench
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -58,7 +58,7 @@ def test_the_command_prints_tables_and_writes_json(tmp_path: Path) -> None:
     """A tiny run in memory and on SQLite."""
     file = tmp_path / "bench.json"
     result = CliRunner().invoke(
-        main, ["bench", "memory", "sqlite", "simulation", "--jobs", "2", "--rounds", "1", "--json", str(file)]
+        bench, ["memory", "sqlite", "simulation", "--jobs", "2", "--rounds", "1", "--json", str(file)]
     )
     assert result.exit_code == 0, result.output
     found = json.loads(file.read_text())
@@ -84,6 +84,14 @@ def test_batches_and_single_calls_do_the_same_jobs() -> None:
 def test_the_worker_command_is_measured_as_a_process(tmp_path: Path) -> None:
     """It does each job once and in order, with either scheduler."""
     file = tmp_path / "bench.json"
-    result = CliRunner().invoke(main, ["bench", "worker", "--jobs", "3", "--rounds", "1", "--json", str(file)])
+    result = CliRunner().invoke(bench, ["worker", "--jobs", "3", "--rounds", "1", "--json", str(file)])
     assert result.exit_code == 0, result.output
     assert [race["queues"][0]["work_ratio"] for race in json.loads(file.read_text())["races"]] == [1, 1]
+
+
+def test_a_server_that_cannot_be_reached_is_reported_without_its_password(tmp_path):
+    result = CliRunner().invoke(
+        bench, ["postgres", "--postgres", f"postgresql://bo:hunter@/shop?host={tmp_path}"]
+    )
+    assert "Error" in result.output
+    assert "hunter" not in result.output

@@ -20,13 +20,12 @@ from click.testing import CliRunner
 
 from exercises.escaping import escape_and_truncate
 from jobqueue import JobQueue, ManualClock, RetryPolicy
-from jobqueue.simulation import SCENARIOS, run
-from jobqueue.simulation.trace import trace
 from tests.children import Child
 from tests.patience import PATIENCE
 from tests.worker.boards import own_data, said_at_start
 from webui.auth import Role
 from webui.cli import main
+from webui.cli.jobkit import _UNKNOWN_COMMAND_ADVICE, GROUPS
 from webui.cli.worker_log import WorkerLog
 from webui.token_files import format_token_table, read_tokens
 
@@ -51,27 +50,27 @@ def test_every_command_has_help(command) -> None:
     assert (by_word.exit_code, by_word.output) == (0, result.output)
 
 
-def test_the_help_fits_a_terminal_of_24_lines(monkeypatch) -> None:
-    """Click's test runner would set a width of its own, two columns more than in such a terminal."""
+def test_the_help_gives_every_command_one_line_in_its_group(monkeypatch) -> None:
+    """Click's test runner would set a width of its own, two columns more than in a terminal of 80."""
     monkeypatch.setenv("COLUMNS", "80")
-    lines = main.get_help(click.Context(main, info_name="jobkit", **main.context_settings)).splitlines()
-    assert len(lines) <= 24
-    assert max(map(len, lines)) <= 80
+    text = main.get_help(click.Context(main, info_name="jobkit", **main.context_settings))
+    assert max(map(len, text.splitlines())) <= 80
 
-
-def test_the_help_explains_the_newcomers_commands_and_names_each_other_one_once() -> None:
-    first, more = _call("--help").output.partition("Commands:\n")[2].split("\n\n")
-    explained = dict(line.split(maxsplit=1) for line in first.splitlines())
-    assert list(explained)[:2] == ["lab", "build"]
-
-    _heading, *rows = more.splitlines()
-    named = [name for row in rows for name in row.rpartition("  ")[2].replace(",", "").split()]
-    assert sorted([*explained, *named]) == COMMANDS
+    sections = text.split("\n\n")[-len(GROUPS) :]
+    for section, (title, group) in zip(sections, GROUPS.items(), strict=True):
+        heading, *rows = section.splitlines()
+        assert heading == f"{title}:"
+        assert [row.split(maxsplit=1) for row in rows] == [[name, group[name].summary] for name in group]
 
 
 def test_the_help_names_a_command_that_a_program_has_added(monkeypatch) -> None:
-    monkeypatch.setitem(main.commands, "deploy", click.Command("deploy"))
-    assert _call("--help").output.endswith("compare, bench, deploy\n")
+    monkeypatch.setitem(main.commands, "deploy", click.Command("deploy", help="Ship it."))
+    assert _call("--help").output.endswith("  deploy        Ship it.\n")
+
+
+def test_the_advice_for_an_unknown_command_names_only_commands_that_exist() -> None:
+    advised = re.findall(r"`jobkit ([a-z-]+)", " ".join(_UNKNOWN_COMMAND_ADVICE.values()))
+    assert set(advised) <= set(COMMANDS)
 
 
 def test_a_command_that_a_message_prints_has_its_flags():
@@ -87,32 +86,9 @@ def test_a_command_that_a_message_prints_has_its_flags():
     assert [(name, flag) for name, flag in advised if flag not in _call(name, "--help").output] == []
 
 
-def test_a_trace_is_printed_as_it_is() -> None:
-    """`jobkit trace NAME` prints what the trace of that scenario is."""
-    result = _call("trace", "zombie")
-    assert (result.exit_code, result.output) == (0, trace(run(SCENARIOS["zombie"])))
-
-
-def test_a_seed_draws_other_working_times() -> None:
-    """Another seed gives another trace where working times vary, the same seed the same."""
-    own, other, again = (_call("trace", "life_of_a_job", "--seed", seed).output for seed in ("7", "8", "8"))
-    assert own != other == again
-
-
-def test_scenarios_are_listed_with_their_questions() -> None:
-    """`jobkit scenarios` names each scenario and asks its question."""
-    lines = _call("scenarios").output.splitlines()
-    assert [line.split()[0] for line in lines] == list(SCENARIOS)
-    assert all(line.endswith("?") for line in lines)
-
-
 @pytest.mark.parametrize(
     ("arguments", "words"),
     [
-        (["trace", "zmbie"], "did you mean zombie?"),
-        (["trace", "x" * 500], f"there are {len(SCENARIOS)}, and `jobkit scenarios` lists them"),
-        (["trace"], "Missing argument 'NAME'"),
-        (["trace", "zombie", "--seed", "many"], "'many' is not a valid integer"),
         (["board", "--port", "0"], "0 is not in the range"),
         (["board", "--port", "99999"], "99999 is not in the range"),
         (["board", "--db", "nowhere:"], "url: 'nowhere:' isn't a supported store"),
@@ -140,7 +116,7 @@ def test_scenarios_are_listed_with_their_questions() -> None:
         (["bord"], "No such command 'bord'"),
         (["help", "bord"], "No such command 'bord'"),
         (["serve"], "`jobkit lab` serves the lessons"),
-        (["stories"], "`jobkit scenarios` lists the stories"),
+        (["stories"], "`jobkit lab` serves the stories"),
         (["Exercises"], "`jobkit list` lists the exercises"),
         (["notebooks"], "`jobkit lab` opens the notebooks"),
         (["course"], "`jobkit progress`"),
@@ -307,13 +283,12 @@ FORGED = "w: J7 done"
 
 HOSTILE = f"x\x1b[2J\x9b31m\x7f\r\u202e\u2066\u200by\n{FORGED}"
 
-WITHOUT_FOREIGN_TEXT = {"build", "review", "list", "lite", "scenarios"}
+WITHOUT_FOREIGN_TEXT = {"build", "review", "list"}
 
 CASES = [
     [HOSTILE],
-    ["trace", f"--{HOSTILE}"],
-    ["trace", HOSTILE],
-    ["trace", "zombie", "--seed", HOSTILE],
+    ["mission", f"--{HOSTILE}"],
+    ["demo-load", "--jobs", HOSTILE],
     ["board", "--db", HOSTILE],
     ["board", "--token-file", HOSTILE],
     ["board", "--db", "memory:", "--host", HOSTILE],
@@ -321,8 +296,6 @@ CASES = [
     ["worker", "--types", HOSTILE],
     ["worker", "--url", HOSTILE, "--token", "x"],
     ["demo-load", "--db", HOSTILE],
-    ["bench", HOSTILE],
-    ["bench", "postgres", "--postgres", HOSTILE],
     ["demo-load", "--db", f"sqlite:///{HOSTILE}/none.db"],
     ["demo-load", "--url", f"http://127.0.0.1:9/{HOSTILE}", "--token", "x"],
     ["token", "--role", "worker", "--name", HOSTILE],
@@ -341,10 +314,7 @@ CASES = [
             "hint",
             "reset",
             "watch",
-            "copy",
-            "open",
             "solution",
-            "play",
             "grade",
             "verify",
             "autograder",
@@ -352,7 +322,6 @@ CASES = [
             "mission",
         )
     ),
-    ["copy", "ex01", HOSTILE.replace("/", "")],
     ["grade", "handed_in", "--dry-run"],
     ["notebook", HOSTILE, "x.ipynb"],
     ["notebook", "ex01", HOSTILE],
@@ -407,7 +376,7 @@ def test_a_worker_prints_one_line_for_each_thing_that_it_says(word, capsys: pyte
 
 def test_what_is_logged_is_plain() -> None:
     """A traceback quotes the words of errors, and those may be anybody's."""
-    CliRunner().invoke(main, ["scenarios"])
+    CliRunner().invoke(main, ["list"])
     try:
         pytest.fail(HOSTILE)
     except pytest.fail.Exception:

@@ -109,7 +109,6 @@ LIMITS = {
     "a payload in a simulation": "jobqueue.simulation.saved_runs.recipe:MAX_PAYLOAD_CHARS",
     "your actions in a simulation": "jobqueue.simulation.saved_runs.recipe:MAX_INTERVENTIONS",
     "events in a simulation": "jobqueue.simulation.saved_runs.recipe:MAX_ENTRIES",
-    "forks": "jobqueue.simulation.saved_runs.link:MAX_RECIPES",
     "a simulation's file": "jobqueue.simulation.saved_runs.link:MAX_FILE_BYTES",
     "tabs that run free play": "webui.workbench.scenes.plays:MAX_RUNNING_PLAYS",
     "actions in one run": "webui.workbench.scenes.plays:MAX_PRESSES",

@@ -159,7 +159,7 @@ main({}, standalone_mode=False)
 print("loaded:", *[name for name in ("flask", "jobqueue.simulation") if name in sys.modules])
 """
     assert python(code.format(["--help"]), ROOT).endswith("loaded:\n")
-    assert python(code.format(["scenarios"]), ROOT).endswith("loaded: jobqueue.simulation\n")
+    assert python(code.format(["mission", "--help"]), ROOT).endswith("loaded: jobqueue.simulation\n")
     assert "flask" not in python(code.format(["check", "--help"]), ROOT)
 
 

@@ -191,7 +191,6 @@ SPELLED_OUT = {
     "notebooks/lesson/kernel.py": 1,
     "notebooks/lesson/props/l00_recording.py": 1,
     "notebooks/lesson/props/l14_project.py": 1,
-    "webui/answers/pages.py": 1,
     "webui/jupyter/lite.py": 1,
     "webui/templates/site/get.html": 6,
     "webui/templates/workbench/elsewhere.html": 2,
@@ -208,7 +207,6 @@ SPELLED_OUT = {
     # A sentence only mentions the command, as in "the file that `jobkit start` wrote".
     "notebooks/lesson/props/l00_worker.py": 1,
     "notebooks/lesson/props/l12_other_queues.py": 1,
-    "webui/bench/consumers.py": 1,
     "webui/cli/common.py": 1,
     "webui/cli/postgres.py": 1,
     "webui/cli/serve.py": 1,

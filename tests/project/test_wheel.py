@@ -76,7 +76,7 @@ def installed(wheel, tmp_path_factory: pytest.TempPathFactory):
 
 @pytest.mark.slow
 def test_the_installed_command_runs_from_an_empty_folder(installed, tmp_path: Path) -> None:
-    """It says its version, plays a scenario, begins and checks an exercise, and serves the board."""
+    """It says its version, lists the missions, begins and checks an exercise, and serves the board."""
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
     environment |= own_data(tmp_path / "own")
     more = {"cwd": tmp_path, "env": environment, "text": True, "encoding": "utf-8"}
@@ -101,7 +101,7 @@ def test_the_installed_command_runs_from_an_empty_folder(installed, tmp_path: Pa
         assert Path(found.strip(), name).is_file()
     newest = re.search(r"(?m)^## (\d\S+)$", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"))[1]
     assert jobkit("--version") == (0, f"jobkit, version {newest}\n")
-    assert "zombie" in jobkit("trace", "zombie")[1]
+    assert "zombie" in jobkit("mission")[1]
     assert jobkit("start", "ex01")[0] == 0
     code, output = jobkit("check", "ex01")
     assert (code, "Task 1" in output) == (1, True)

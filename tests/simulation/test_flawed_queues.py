@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 import pytest
+from jobqueue.simulation.saved_test import as_test
 
 from jobqueue import JobQueue, JobQueueError, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, World, run
@@ -17,9 +18,8 @@ from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from jobqueue.simulation.saved_runs.link import decode, encode
 from jobqueue.simulation.saved_runs.playback import Playback
 from jobqueue.simulation.saved_runs.recipe import VERBS, Recipe, advance
-from jobqueue.simulation.saved_test import as_test
-from jobqueue.simulation.trace import differences, parting
 from tests.cases import one_in
+from tests.simulation.trace import differences, parting
 from tests.simulation.worlds import a_poke, played, poke, whole_state
 
 pytestmark = pytest.mark.slow

@@ -8,8 +8,8 @@ import pytest
 from jobqueue import JobStatus
 from jobqueue.simulation import SCENARIOS, World, run
 from jobqueue.simulation.narration import narrate
-from jobqueue.simulation.trace import trace
 from tests.cases import differences, one_in
+from tests.simulation.trace import trace
 from tests.simulation.worlds import keys, played, reported
 
 

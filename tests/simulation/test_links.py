@@ -276,7 +276,7 @@ def test_every_parameter_is_explained_and_takes_its_own_default() -> None:
 
 
 def test_a_required_text_of_spaces_is_called_blank() -> None:
-    name = Parameter("name", "Name", "", Unit.TEXT, "A", low=1, high=10)
+    name = Parameter("name", Unit.TEXT, "A", low=1, high=10)
     with pytest.raises(ValueError, match="name: is blank, expected 1 to 10 characters"):
         name.check("   ")
     with pytest.raises(ValueError, match="name: has 0 characters, expected 1 to 10"):

@@ -46,13 +46,6 @@ def releases_with(name):
     return [release for release in RELEASES if (KEPT / release / name).exists()]
 
 
-def run_saved(source):
-    names = {}
-    exec(source, names)  # noqa: S102 - a test that a board wrote
-    (test,) = (value for name, value in names.items() if name.startswith("test_"))
-    test()
-
-
 @pytest.mark.parametrize(("release", "story"), STORIES)
 def test_a_link_and_a_file_open_the_board_that_was_saved(release, story):
     client, saved = create_app().test_client(), json.loads(read(release, "boards.json"))[story]
@@ -63,9 +56,10 @@ def test_a_link_and_a_file_open_the_board_that_was_saved(release, story):
     by_file = client.post("/boards", data=file, follow_redirects=True)
     assert (by_link.status_code, by_file.status_code) == (200, 200)
     moment = by_file.request.args  # a file opens after its last change
-    tests = [client.get(f"{one.request.path}/test.py", query_string=moment) for one in (by_link, by_file)]
-    assert tests[0].text == tests[1].text
-    run_saved(tests[0].text)
+    timelines = [
+        client.get(f"{page.request.path}/timeline.txt", query_string=moment) for page in (by_link, by_file)
+    ]
+    assert (timelines[0].status_code, timelines[0].text) == (200, timelines[1].text)
     content = json.loads(saved["file"])
     saved_at = content["recipes"][0].get("at", 0)
     assert client.get(f"{by_link.request.path}/story.json?at={saved_at}").json == content

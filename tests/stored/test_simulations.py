@@ -10,10 +10,8 @@ from io import BytesIO
 
 import pytest
 
-from tests.stored.samples import KEPT
+from tests.stored.samples import SIMULATIONS
 from webui import create_app
-
-SAMPLES = json.loads((KEPT / "2553f9fd" / "simulations.json").read_text(encoding="utf-8"))
 
 
 @pytest.fixture(scope="module")
@@ -47,15 +45,15 @@ def open_file(client, text):
     return client.post("/boards", data={"file": (BytesIO(text.encode()), "saved.json")}, follow_redirects=True)
 
 
-@pytest.mark.parametrize("name", SAMPLES["links"])
+@pytest.mark.parametrize("name", SIMULATIONS["links"])
 def test_a_link_shows_the_same_run(client, name):
-    sample = SAMPLES["links"][name]
+    sample = SIMULATIONS["links"][name]
     assert read_run(client, client.get(sample["address"], follow_redirects=True)) == sample["shows"]
 
 
-@pytest.mark.parametrize("name", SAMPLES["files"])
+@pytest.mark.parametrize("name", SIMULATIONS["files"])
 def test_a_file_shows_the_same_run_and_leads_to_its_other_runs(client, name):
-    sample = SAMPLES["files"][name]
+    sample = SIMULATIONS["files"][name]
     page = open_file(client, sample["text"])
     assert read_run(client, page) == sample["shows"]
 
@@ -64,10 +62,19 @@ def test_a_file_shows_the_same_run_and_leads_to_its_other_runs(client, name):
     assert [read_run(client, other)["steps"] for other in others] == sample["other_runs"]
 
 
-@pytest.mark.parametrize("name", SAMPLES["missions"])
+@pytest.mark.parametrize("name", SIMULATIONS["missions"])
 def test_a_mission_that_a_learner_made_is_won_by_the_same_moves(client, name):
-    sample = SAMPLES["missions"][name]
+    sample = SIMULATIONS["missions"][name]
     start = client.get(sample["search"], follow_redirects=True)
     assert start.request.path == sample["won"].partition("?")[0]
     assert "Save as a test" not in start.text
     assert "Save as a test" in client.get(sample["won"]).text
+
+
+def test_a_link_that_was_cut_off_gets_an_error_page(client):
+    lab = SIMULATIONS["links"]["the lab's own address, with every setting"]["address"]
+    search = SIMULATIONS["missions"]["from the form"]["search"]
+    statuses = [
+        client.get(address, follow_redirects=True).status_code for address in (lab[:-3], search[:-3], "/free")
+    ]
+    assert statuses == [400, 404, 404]

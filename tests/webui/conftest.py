@@ -10,7 +10,6 @@ import pytest
 
 from tests.webui.pages import BoardClient
 from webui import create_app
-from webui.answers.runs import Recordings
 from webui.missions.hints import Hints
 
 if TYPE_CHECKING:
@@ -39,7 +38,7 @@ def shared_app() -> Flask:
 def app(shared_app: Flask, monkeypatch: pytest.MonkeyPatch) -> Flask:
     """Return the application as if it were new; what goes wrong in it is raised here and not made a page."""
     monkeypatch.setattr(shared_app, "config", copy(shared_app.config))
-    shared_app.extensions |= {"recordings": Recordings(), "hints": Hints()}
+    shared_app.extensions["hints"] = Hints()
     return shared_app
 
 

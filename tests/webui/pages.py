@@ -107,10 +107,11 @@ def is_refusal(html: str) -> bool:
 class BoardClient:
     """One board, driven as the page's own script does: it plays, and says with each action where it stands."""
 
-    def __init__(self, app: Flask, scenario: str, position: int = 0) -> None:
+    def __init__(self, app: Flask, scenario: str, position: int = 0, beside: Recipe | None = None) -> None:
         self.client = app.test_client()
-        self.base, self.position, self.at = f"/b/{encode([Recipe(scenario)])}", position, 0
-        self.beside = ""
+        recipes = [Recipe(scenario), beside] if beside else [Recipe(scenario)]
+        self.base, self.position, self.at = f"/b/{encode(recipes)}", position, 0
+        self.beside = "1" if beside else ""
         self.at = self.board.story.at(position)
 
     @property

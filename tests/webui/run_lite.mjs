@@ -1,12 +1,13 @@
-// Runs the lessons of a site made by `jobkit lite` in its own Python, and prints what failed as JSON.
+// Runs the lessons of a site made by `build_lite_site` in its own Python, and prints what failed as JSON.
 import { readFileSync, readdirSync } from "node:fs";
 
 const site = process.argv[2];
 const { loadPyodide } = await import(`${site}/static/pyodide/pyodide.mjs`);
 const quiet = () => {};
 const python = await loadPyodide({
-  indexURL: `${site}/static/pyodide/`, packages: ["jobkit", "ipython"], stdout: quiet, stderr: quiet, env: { JOBKIT_STANDS_ALONE: "1" },
+  indexURL: `${site}/static/pyodide/`, packages: ["jobkit", "ipython"], stdout: quiet, stderr: quiet,
 });
+globalThis.location = { href: "http://localhost/lite/extensions/worker.js" }; // lessons link to the site from here
 python.runPython(`
 import json, sys
 from IPython.core.interactiveshell import InteractiveShell

@@ -15,7 +15,6 @@ from jobqueue.simulation.saved_runs.recipe import MAX_INTERVENTIONS, Interventio
 from tests.cases import one_in
 from tests.webui.pages import BoardClient, Parsed, words
 from webui import create_app
-from webui.board import changes
 from webui.board.boards import Board
 
 if TYPE_CHECKING:
@@ -122,10 +121,7 @@ def test_a_job_is_submitted_as_typed(app: Flask) -> None:
         ("submit", {"type": "mail", "delay": "NaN"}, "delay"),
         ("submit", {"type": "mail", "payload": "x" * 1001}, "1000"),
         ("submit", {"type": "a\0b"}, "type"),
-        ("switch", {"target": "3"}, "no such fork"),
-        ("compare", {"target": "x"}, "no such fork"),
-        ("drop", {"target": "0"}, "no such fork"),
-        ("fork_rules", {"max_attempts": "0"}, "setting has an invalid value"),
+        ("rules", {"max_attempts": "0"}, "setting has an invalid value"),
     ],
 )
 def test_what_cannot_be_done_says_why_and_changes_nothing(
@@ -153,45 +149,26 @@ def test_without_a_script_an_action_leads_to_the_page_that_shows_it(app: Flask) 
     assert "B crashes" in words(answer.text)
 
 
-# -- branches --------------------------------------------------------------------------------------------
+# -- changes ---------------------------------------------------------------------------------------------
 
 
-def test_doing_something_else_earlier_keeps_what_was_done_later(app: Flask) -> None:
-    """In a branch of its own; without anything ahead there is nothing to keep."""
+def test_an_earlier_action_replaces_the_later_ones(app: Flask) -> None:
     client = BoardClient(app, "zombie", 8)
-    assert len(client.do("crash", target="B").recipes) == 1
+    client.do("crash", target="B")
     client.position, client.at = 2, 0
-    board = client.do("freeze", target="B")
-    assert [len(recipe.interventions) for recipe in board.recipes] == [1, 1]
-    assert board.recipes[1].interventions[0].verb == "crash"
+    (recipe,) = client.do("freeze", target="B").recipes
+    assert [intervention.verb for intervention in recipe.interventions] == ["freeze"]
 
 
-def test_a_fork_is_the_same_up_to_now_and_stands_beside(app: Flask) -> None:
-    """And what is done then is done in one of them."""
-    client = BoardClient(app, "zombie", 8)
-    fork = client.do("fork")
-    assert (fork.position, fork.beside, fork.story.diverging_step) == (8, 1, None)
+def test_an_action_changes_only_the_first_of_two_saved_runs(app: Flask) -> None:
+    client = BoardClient(app, "zombie", 8, beside=Recipe("zombie"))
+    assert client.board.story.diverging_step is None
     board = client.do("crash", target="B")
-    assert board.beside == 1
-    assert board.story.diverging_step is not None
+    assert (board.beside, board.recipes[1]) == (1, Recipe("zombie"))
     assert board.story.at(board.story.diverging_step + 1) == client.at
-    assert [client.do("compare", target=number).beside for number in "01"] == [0, 1]
-    assert client.do("switch", target="1").recipes[0].interventions == ()
-    assert len(client.do("drop", target="1").recipes) == 1
 
 
-@pytest.mark.parametrize("name", ["flawed_late_by_one", "flawed_tenants", "zombie"])
-def test_a_fork_stands_where_it_was_made(name: str) -> None:
-    """A flawed queue has the right one beside it, with steps of its own; a fork has not."""
-    board = Board.at_start((Recipe(name),))
-    for position in range(1, len(board.story.steps) + 1):
-        at = Board.from_query(board.recipes, {"position": str(position)})
-        fork = changes.fork_branch(at)
-        shown = [step[0].text for step in at.story.steps[:position] if step[0]]
-        assert [step[0].text for step in fork.story.steps[: fork.position] if step[0]] == shown
-
-
-def test_a_branch_beside_another_counts_its_own_interventions() -> None:
+def test_a_run_beside_another_counts_its_own_interventions() -> None:
     """More was done in the other one, and its steps are shown too."""
     did = [Intervention.of(at, verb, {"worker": "A"}) for at, verb in ((2000, "crash"), (33_000, "restart"))]
     recipes = Recipe("zombie"), Recipe("zombie", interventions=tuple(did))
@@ -203,20 +180,16 @@ def test_a_branch_beside_another_counts_its_own_interventions() -> None:
 
 
 def test_other_rules_play_from_the_beginning(app: Flask) -> None:
-    """Beside the old ones."""
     client = BoardClient(app, "crash_loop", 8)
     rules = {"max_attempts": "1", "base_backoff_millis": "1", "max_backoff_millis": "60"}
     usual = {"jitter_seed": "0", "retry_budget_floor": "1", "dispatch_floor": "1"}
-    board = client.do("fork_rules", **rules, **usual)
-    assert (board.position, board.beside, board.story.scenario.policy.max_attempts) == (0, 1, 1)
+    board = client.do("rules", **rules, **usual)
+    assert (board.position, len(board.recipes), board.story.scenario.policy.max_attempts) == (0, 1, 1)
+    assert "already has these rules" in client.refused("rules", **rules, **usual)
 
 
-def test_branches_and_interventions_are_bounded(app: Flask) -> None:
+def test_interventions_are_bounded(app: Flask) -> None:
     """The address can't grow for ever; the board says so."""
-    client = BoardClient(app, "zombie", 4)
-    for _ in range(5):
-        client.do("fork")
-    assert "at most 6 forks" in client.refused("fork")
     client = BoardClient(app, "zombie", 4)
     refused, dice = "", Random(7)  # noqa: S311 - texts that can't be packed into fewer bytes
     for _ in range(MAX_INTERVENTIONS + 1):

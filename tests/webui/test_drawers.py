@@ -19,13 +19,16 @@ from jobqueue.simulation.drawing.bar_chart import BarChart, Row
 from jobqueue.simulation.narration import narrate
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
 from jobqueue.simulation.saved_runs.recipe import MAX_PAYLOAD_CHARS, Recipe
+from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
 from jobqueue.simulation.units import in_seconds
 from tests.cases import one_in
-from tests.simulation.worlds import played
+from tests.simulation.worlds import SETTINGS, played
+from tests.stored.samples import SIMULATIONS
 from tests.webui.pages import BoardClient, Parsed, words
 from webui.board import boards, drawers
 from webui.board.boards import Board
 from webui.board.drawers import TITLES
+from webui.board.forms import BadFormError, format_as_form, parse_rules
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -58,8 +61,7 @@ def test_a_drawer_is_whole(app: Flask, name: str, scenario: str) -> None:
 
 def test_a_request_builds_its_view_once(app: Flask, monkeypatch: pytest.MonkeyPatch) -> None:
     """One story, at most one scene and one queue; only a timeline simulates a played story again."""
-    client, built = BoardClient(app, "hhhnnl", 6), Counter[str]()
-    client.do("fork")
+    client, built = BoardClient(app, "hhhnnl", 6, beside=Recipe("hhhnnl")), Counter[str]()
 
     def count(what: str, owner: object, name: str) -> None:
         build = getattr(owner, name)
@@ -89,10 +91,9 @@ def test_a_request_builds_its_view_once(app: Flask, monkeypatch: pytest.MonkeyPa
 
 @pytest.mark.parametrize("name", ["retry_storm", "hhhnnl", "flawed_by_status"])
 def test_the_events_say_what_the_simulation_says(app: Flask, name: str) -> None:
-    """Outages, shares and ages are those of the simulated world, also beside a branch that differs."""
-    client = BoardClient(app, name, 6)
+    """Outages, shares and ages are those of the simulated world, also beside a run that differs."""
+    client = BoardClient(app, name, 6, beside=Recipe(name))
     type_ = client.board.stage_state.jobs["J1"].type
-    client.do("fork")
     client.do("bring_up" if client.board.world.is_down(type_) else "take_down", target=type_)
     for client.position, client.at in ((position, 0) for position in range(0, 30, 6)):
         board = client.board
@@ -143,7 +144,7 @@ def test_a_flawed_queue_can_be_asked_after_it_broke(app: Flask, name: str) -> No
 
 
 def test_a_worker_with_a_slash_in_its_name_has_a_card(app: Flask) -> None:
-    """The free lab takes any name."""
+    """A link can hold any name."""
     board = Board.at_start((Recipe(FREE, free=FreeLab(workers=(Habits("eu/1"),))),))
     answer = app.test_client().get(f"/b/{board.code}/workers/eu%2F1")
     assert (answer.status_code, "eu/1" in words(answer.text)) == (200, True)
@@ -331,9 +332,73 @@ def test_a_payload_of_the_greatest_length_is_submitted(app: Flask) -> None:
 def test_refused_settings_come_back_as_typed_with_the_wrong_field_marked(app: Flask) -> None:
     client = BoardClient(app, "zombie", 2)
     answer = client.client.post(
-        f"{client.base}/fork_rules", data={"max_attempts": "many"}, headers={"Accept": "application/json"}
+        f"{client.base}/rules", data={"max_attempts": "many"}, headers={"Accept": "application/json"}
     )
     field = answer.get_json()["drawer"].partition('id="rule-max_attempts"')[2].partition("</p>")[0]
     assert 'value="many"' in field
     assert 'aria-invalid="true"' in field
     assert "expected a whole number" in field
+
+
+USUAL_RULES = format_as_form(RuleSettings(), OPTION_FIELDS)
+
+
+@pytest.mark.parametrize(
+    ("typed", "field", "says"),
+    [
+        ({"max_attempts": "9" * 400}, "max_attempts", "expected a whole number"),
+        ({"max_attempts": ""}, "max_attempts", "found nothing"),
+        ({"base_backoff_millis": "1e9"}, "base_backoff_millis", "expected seconds from 0 to 3600"),
+        ({"base_backoff_millis": "61"}, "max_backoff_millis", "more than the cap"),
+        ({"jitter": "wild"}, "jitter", "expected one of"),
+        ({"cycle": "HHHX"}, "cycle", "is not a band"),
+        ({"quantum": "0"}, "quantum", "not between"),
+        ({"dispatch_ceiling": "3", "dispatch_floor": "9"}, "dispatch_floor", "less than the floor"),
+    ],
+)
+def test_an_invalid_rule_is_explained_at_its_field(typed, field, says):
+    with pytest.raises(BadFormError) as invalid:
+        parse_rules(USUAL_RULES | typed)
+    assert list(invalid.value.errors) == [field]
+    assert says in invalid.value.errors[field]
+
+
+def test_all_invalid_rules_are_reported_together():
+    with pytest.raises(BadFormError) as invalid:
+        parse_rules(USUAL_RULES | {"max_attempts": "0", "quantum": "x"})
+    assert set(invalid.value.errors) == {"max_attempts", "quantum"}
+
+
+@pytest.mark.parametrize("rules", [rules for rules in SETTINGS if rules])
+def test_the_rules_in_the_form_read_back_as_the_same(rules):
+    assert parse_rules(format_as_form(rules, OPTION_FIELDS)) == rules
+
+
+def test_markup_in_a_rule_makes_no_element(app):
+    client = BoardClient(app, "zombie", 2)
+    plain, hostile = (
+        client.answer("rules", **dict.fromkeys(USUAL_RULES, text)).json["drawer"] for text in ("x", "\"'><img>")
+    )
+    assert Parsed(hostile).shape == Parsed(plain).shape
+
+
+def test_the_settings_list_everything_that_decides_the_outcome(client):
+    address = SIMULATIONS["links"]["a lab with every setting, and actions"]["address"]
+    text = words(client.get(f"{address}&drawer=settings").text)
+    for shown in (
+        "at most 5",
+        "bands take turns in the cycle HHNL",
+        "by cost, 10 per turn",
+        "at most 50 waiting",
+        "at most 1 running",
+        "equal, seed 9",
+        "1 + 20 %",
+        "4 running jobs per type, can drop to 1",
+        "longest run30.0 s",
+        "a film takes7.5 s",
+        "worker Ada",
+        "mail is down",
+        "3 x film",
+        "seed11",
+    ):
+        assert shown in text

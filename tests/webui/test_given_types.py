@@ -14,9 +14,9 @@ from exercises.ex13_break_the_queue import right_queue
 from exercises.grader.judging.catalogue import find
 from exercises.harness.disk import Disk
 from exercises.harness.jobs import syncing
-from exercises.playback import payers
 from jobqueue import Context, Lease, ManualClock, TimeSource
 from webui.workbench.given_types import build_editor_declarations
+from webui.workbench.scenes import payers
 
 LIBRARIES = {
     "dict": dict,

@@ -25,7 +25,6 @@ from exercises.grader.progress.progress_file import Progress
 from tests.notebooks.conftest import Session
 from tests.webui.lesson_copies import update_copies
 from webui.cli import serve
-from webui.cli.lite import create_site_app
 from webui.jupyter import copies, lite, lite_python
 from webui.jupyter.copies import NOTEBOOKS, copy_lessons, list_original_lessons
 from webui.jupyter.lab import JupyterFailedError, _wait_for_port, jupyter
@@ -358,7 +357,7 @@ def test_task_8_in_a_notebook_leads_to_the_build_page_or_else_to_the_kit(in_a_si
 
     reach_task(8)
     note = in_a_site.browser.render_report_footer(find("ex18"), answer).html
-    in_a_site.browser.run_jobkit_in_kernel(["scenarios"])
+    in_a_site.browser.run_jobkit_in_kernel(["hint", "--help"])
     assert ("Load a file…" in note) is has_page
     assert ("install jobkit" in note) is not has_page
     assert ("install jobkit" in PAGE.no_races) is not has_page
@@ -398,15 +397,6 @@ def test_the_kit_is_a_wheel_with_what_lessons_import_on_top(tmp_path: Path) -> N
     names = set(zipfile.ZipFile(wheel).namelist())
     assert {"lesson/views.py", "jobqueue/__init__.py", "feedback/00_start_here.toml"} <= names
     assert [name for name in names if name.endswith((".ipynb", ".pyc"))] == []
-
-
-def test_the_site_opens_on_the_first_lesson(tmp_path: Path) -> None:
-    """Files are served with the types without which a browser runs no module."""
-    (tmp_path / "pyodide.mjs").touch()
-    client = create_site_app(tmp_path).test_client()
-    assert client.get("/").headers["Location"] == lite.FIRST_PAGE
-    with client.get("/pyodide.mjs") as answer:
-        assert str(answer.mimetype).endswith("/javascript")
 
 
 def test_what_is_missing_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -17,7 +17,7 @@ from webui.own.server import OwnBoards
 from webui.workbench.revisions import Revision
 
 FOLDER, EARLIER, JUPYTER = (f"secret-{digit * 32}" for digit in "abc")
-OWN_PAGES = ["/build", "/build?exercise=ex03", "/build?bare=1", "/answers/ex03"]
+OWN_PAGES = ["/build", "/build?exercise=ex03", "/build?bare=1"]
 OPEN_PAGES = ["/", "/course", "/lessons", "/exercises", "/exercises/ex18", "/lessons/03_zombies_and_fencing"]
 OPEN_PAGES += [
     "/lessons/playground",

@@ -14,15 +14,16 @@ from flask.testing import FlaskClient
 from exercises.course import IDEAS
 from jobqueue.simulation.animation.moves import KINDS
 from jobqueue.simulation.glossary import KIT
-from jobqueue.simulation.missions import MISSIONS
+from jobqueue.simulation.missions import MISSIONS, find_mission
 from jobqueue.simulation.missions.mission import codes_of
 from jobqueue.simulation.missions.proofs import proofs
 from jobqueue.simulation.missions.rules import is_about_tokens, rule_of, rules
 from jobqueue.simulation.missions.staged import staged
+from jobqueue.simulation.saved_runs.link import encode
+from jobqueue.simulation.saved_runs.recipe import Recipe
 from tests.missions.playing import moves, play
 from tests.webui.pages import Parsed, check_page, words
 from webui import create_app
-from webui.board.free_form import format_recipe_as_form
 from webui.missions import hints
 from webui.missions.hints import GAVE_UP, NOT_YET, Hint, Hints
 
@@ -233,43 +234,25 @@ def test_the_words_of_a_mission_are_explained(client: FlaskClient) -> None:
     assert KIT["band"].meaning not in said
 
 
-def test_a_learner_makes_a_mission_in_the_free_lab_and_plays_it(client: FlaskClient) -> None:
-    """The search says in how many moves it breaks. The address holds jobs, rules, flaw and promise."""
-    form = format_recipe_as_form(None) | {
-        "cycle": "HN",
-        "task1_tenant": "acme",
-        "task2_type": "mail",
-        "task2_tenant": "bo",
-    }
-    chosen = {"flaw": "tenants", "promise": "tenants_take_turns", "bound": "4", "search": "1"}
-    address = client.post("/free/labs", data=form | chosen).headers["Location"]
-    while "Searching" in (said := words(check_page(client.get(address).text).text)):
-        pass
-    assert "The promise can be broken in 2 moves." in said
-    play_it = next(
-        a["href"] for a in Parsed(client.get(address).text).all("a") if "/missions/own." in a["href"]
-    )
-    assert "acme submits a mail" in words(check_page(client.get(play_it).text).text)
-    assert client.get(play_it[:-3]).status_code == 404
-    assert client.get(address[:-3]).status_code == 400
-
-
 @pytest.mark.parametrize(
-    ("chosen", "why"),
+    ("parts", "why"),
     [
-        ({"flaw": "tenants", "promise": "one_worker"}, "set a cycle of bands below"),
-        ({"flaw": "batch", "promise": "one_worker"}, "set a limit below, such as 2 running jobs per tenant"),
-        ({"promise": "limits_hold"}, "doesn't promise that"),
-        ({"task1_times": "30"}, "can handle at most 12"),
-        ({"flaw": "none"}, "expected one of"),
+        ("tenants.one_worker.5", "needs a cycle of bands"),
+        ("batch.one_worker.5", "needs a limit"),
+        ("by_id.limits_hold.5", "doesn't make that promise"),
+        ("none.one_worker.5", "is unknown"),
+        ("by_id.one_worker.99", "is unknown"),
+        ("by_id.one_worker", "isn't a mission"),
     ],
 )
-def test_what_cannot_be_searched_is_said_at_its_field(
-    client: FlaskClient, chosen: dict[str, str], why: str
-) -> None:
-    answer = client.post("/free/labs", data=format_recipe_as_form(None) | chosen | {"search": "1"})
-    assert answer.status_code == 422
-    assert why in words(check_page(answer.text).text)
+def test_an_impossible_mission_in_a_link_is_rejected(parts, why):
+    with pytest.raises(LookupError, match=why):
+        find_mission(f"own.{parts}.{encode([Recipe('zombie')])}")
+
+
+def test_a_mission_with_too_many_jobs_to_search_is_rejected():
+    with pytest.raises(LookupError, match="more than 12 jobs"):
+        find_mission(f"own.by_id.one_worker.5.{encode([Recipe('noisy_neighbour')])}")
 
 
 def test_a_saved_test_fails_on_the_flawed_queue_and_passes_on_the_right_one(

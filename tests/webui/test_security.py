@@ -35,7 +35,7 @@ OF_PAGE = {
     "drawers.drawer": "log",
     "drawers.worker_card": "A",
 }
-ACTIONS = ["submit", "cancel", "redrive", "crash", "restart", "freeze", "fork", "switch"]
+ACTIONS = ["submit", "cancel", "redrive", "crash", "restart", "freeze", "rules"]
 
 
 def urls(app: Flask, board: BoardClient, method: str) -> list[str]:
@@ -58,9 +58,9 @@ def test_every_reading_request_is_answered_alike(app: Flask, method: str) -> Non
     assert len(asked) >= 15
     for url in asked:
         answers = [board.client.open(url, method=method, query_string=board.query) for _ in range(2)]
-        # This story has no charts, and this board runs nobody's answers.
-        is_missing = ("/chart-" in url or url.startswith("/answers/")) and method != "OPTIONS"
-        assert answers[0].status_code in ({404, 410} if is_missing else {200}), url
+        # This story has no charts, and /free needs a simulation in its query.
+        is_missing = ("/chart-" in url or url == "/free") and method != "OPTIONS"
+        assert answers[0].status_code == (404 if is_missing else 200), url
         assert answers[0].data == answers[1].data
         for answer in answers:
             answer.close()
@@ -112,7 +112,7 @@ def test_another_sites_page_cannot_change_anything(
 )
 def test_ones_own_page_and_a_program_may(board: BoardClient, headers: dict[str, str]) -> None:
     """The same origin, an address typed by hand, or no browser at all."""
-    assert board.answer("fork", headers=headers).status_code == 200
+    assert board.answer("submit", headers=headers, type="mail").status_code == 200
 
 
 @pytest.mark.parametrize(
@@ -128,7 +128,7 @@ def test_the_names_of_this_machine_are_answered(app: Flask, host: str) -> None:
 def test_a_name_that_only_points_here_is_refused(host: str, method: str) -> None:
     """400, and no page: else another site could rename this machine as its own."""
     client = create_app().test_client()
-    url = "/" if method == "GET" else "/free/labs"
+    url = "/" if method == "GET" else "/boards"
     answer = client.open(url, method=method, headers={"Host": host})
     assert answer.status_code == 400
     assert "Traceback" not in answer.text

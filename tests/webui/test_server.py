@@ -52,7 +52,7 @@ def half_sent(port: int, path: str, body: bytes) -> socket.socket:
 
 def post(port: int, path: str) -> int:
     request = urllib.request.Request(
-        f"http://127.0.0.1:{port}{path}", data=b"", headers={"Accept": "application/json"}
+        f"http://127.0.0.1:{port}{path}", data=b"type=mail", headers={"Accept": "application/json"}
     )
     with urllib.request.urlopen(request, timeout=60) as answer:
         return int(answer.status)
@@ -112,7 +112,7 @@ def test_nobody_listens_after_the_end() -> None:
 def test_a_half_sent_form_holds_up_nobody_else(served: int) -> None:
     """While one client has not sent its last byte, others act on the same board and look at it."""
     with closing(half_sent(served, f"{ZOMBIE}/submit", b"type=mai")) as slow:
-        assert post(served, f"{ZOMBIE}/fork") == 200
+        assert post(served, f"{ZOMBIE}/submit") == 200
         assert get(served, ZOMBIE) == 200
         slow.sendall(b"1")
         assert slow.recv(12).startswith(b"HTTP/1.")
@@ -133,7 +133,7 @@ def test_the_server_writes_no_lines(
     """Neither for a request nor for one that makes no sense: a playing board would fill the terminal."""
     caplog.set_level("INFO")  # what would be written, had not pytest a handler of its own
     assert get(served) == 200
-    assert post(served, f"{ZOMBIE}/fork") == 200
+    assert post(served, f"{ZOMBIE}/submit") == 200
     with closing(socket.create_connection(("127.0.0.1", served), timeout=10)) as client:
         client.sendall(b"nonsense\r\n\r\n")
         while client.recv(4096):
@@ -222,7 +222,7 @@ def test_no_address_leaves_the_prefix_or_leads_nowhere(prefix: str, cuts: bool) 
     crawler.go("GET", f"{prefix}/")
     assert {key: status for key, status in crawler.answers.items() if status not in FINE} == {}
     posted = {address.removeprefix(prefix) for method, address in crawler.answers if method == "POST"}
-    assert posted >= {"/free/labs", "/boards", "/b/*/submit", "/b/*/fork", "/b/*/fork_rules"}
+    assert posted >= {"/boards", "/b/*/submit", "/b/*/rules"}
     assert len(crawler.answers) >= len(SCENARIOS) + 50
 
 
@@ -239,7 +239,7 @@ def test_a_name_that_only_begins_like_the_prefix_is_another() -> None:
     """/laboratory is not below /lab."""
     client = create_app({"TESTING": True, "PREFIX": "/lab"}).test_client()
     assert client.get("/laboratory").status_code == 404
-    assert client.get("/lab/free").status_code == 200
+    assert client.get("/lab/stories").status_code == 200
 
 
 @pytest.mark.parametrize("path", ["/", "/scenarios/zombie", "/static/stage.css", "/missions"])

@@ -1,17 +1,17 @@
-"""The pages of the stories and the free lab. A simulation's whole state is in its URL.
+"""The pages of the stories. A simulation's whole state is in its URL.
 
 The routes:
 
     pages.py        the catalogue, a simulation, a source file
     actions.py      changes a simulation, and redirects to its new URL
     drawers.py      the side panels; drawer_rows.py, charts.py and settings.py compute what they list
-    files.py        simulations as files, tests and pictures
-    free_lab.py     the free lab
+    forms.py        builds and parses the fields of those panels
+    files.py        simulations as files and pictures
 
 A simulation:
 
-    boards.py       `Board`: a simulation with its forks, and the position that is shown
-    changes.py      interventions and forks, each of which returns a new `Board`
+    boards.py       `Board`: a simulation, and the position that is shown
+    changes.py      interventions and other rules, each of which returns a new `Board`
 
 Its page:
 
@@ -20,9 +20,4 @@ Its page:
     plan.py         which rows and regions its stage has; plan_times.py measures their scales
     cards.py        its question and its answer; knob.py draws the answer, and card_links.py leads onward
     catalogue.py    which stories have a card, and which are listed under each
-
-Forms:
-
-    forms.py        builds and parses fields
-    free_form.py    the free lab's form; free_parser.py reads it, and free_stage.py previews it
 """

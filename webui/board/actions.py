@@ -14,25 +14,22 @@ from webui.board import changes
 from webui.board.boards import Board
 from webui.board.changes import RefusedError
 from webui.board.drawers import render_invalid_settings
-from webui.board.forms import parse_integer, parse_millis
-from webui.board.free_parser import BadFormError, parse_rules
+from webui.board.forms import BadFormError, parse_integer, parse_millis, parse_rules
 from webui.board.payload import build_player_payload
 from webui.board.story_page import build_board_base_url, build_board_url, render_board
 
 actions = Blueprint("actions", __name__)
 
 _MAX_DELAY_MILLIS = 3_600_000
-_FORK_VERBS = frozenset({"fork", "fork_rules", "switch", "compare", "drop"})
-"""The actions on a simulation's forks. `VERBS` has the interventions in its world, such as "crash"."""
 
 
 @actions.post("/b/<code>/<verb>")
 def act(code: str, verb: str) -> Response | BaseResponse:
-    """Apply a user's action, such as "crash" or "fork", to a simulation at the displayed step.
+    """Apply a user's action, such as "crash", to a simulation at the displayed step.
 
     If the action is rejected, the response says why.
     """
-    if verb not in VERBS and verb not in _FORK_VERBS:
+    if verb not in VERBS and verb != "rules":
         abort(404, "There is no such action.")
     form = request.form.to_dict()
     board = Board.from_code(code, {**request.args, **form})
@@ -57,38 +54,19 @@ def act(code: str, verb: str) -> Response | BaseResponse:
         "at": changed.at,
         "steps": has_new_step,
     }
-    if verb == "fork":
-        response_data["said"] = (
-            "Both queues are the same so far. Now change something: click a worker or a job."
-        )
     return jsonify(response_data)
 
 
 def _apply_action(board: Board, verb: str, form: Mapping[str, str]) -> Board:
     """Return the simulation with the action `verb` applied.
 
-    The form's `target` names a fork, a worker, a job or a job type.
+    The form's `target` names a worker, a job or a job type.
     """
+    if verb == "rules":
+        return changes.change_rules(board, parse_rules(form))
     target = form.get("target", "")
-    match verb:
-        case "fork":
-            return changes.fork_branch(board)
-        case "fork_rules":
-            return changes.fork_with_rules(board, parse_rules(form))
-        case "switch":
-            return changes.switch_branch(board, _parse_fork_index(board, target))
-        case "compare":
-            return changes.compare_with_branch(board, _parse_fork_index(board, target))
-        case "drop":
-            return changes.delete_branch(board, _parse_fork_index(board, target))
     arguments = _parse_submit_form(form) if verb == "submit" else {VERBS[verb][0].name: target}
     return changes.apply_user_action(board, verb, arguments)
-
-
-def _parse_fork_index(board: Board, target: str) -> int:
-    if target not in map(str, range(len(board.recipes))):
-        raise RefusedError("There is no such fork.")
-    return int(target)
 
 
 def _parse_submit_form(form: Mapping[str, str]) -> Mapping[str, object]:
@@ -119,7 +97,7 @@ def _build_rejection_response(board: Board, message: str) -> Response:
 
 
 def _build_bad_settings_response(board: Board, form: Mapping[str, str], errors: Mapping[str, str]) -> Response:
-    message = "Not forked: a setting has an invalid value."
+    message = "Not started: a setting has an invalid value."
     if not _wants_json():
         return _build_rejection_response(board, message)
     return make_response(

@@ -1,15 +1,18 @@
-"""`Board`: a simulation with its forks, and the step that is displayed.
+"""`Board`: a simulation, and the step that is displayed.
 
-A board's whole state is in its URL, `/b/<code>?position=7&at=5000&beside=1`, so the server stores nothing. A
+A board's whole state is in its URL, `/b/<code>?position=7&at=5000`, so the server stores nothing. A
 route reads one `Board` from the URL and hands it to everything that renders the page. Its stage, queue and
 world are each built once, on first use. A `Board` is immutable: `changes.py` returns changed copies.
 
+A link or a file from release 0.12.0 or earlier can hold several recipes. The first one is played, and the query
+`beside=1` shows the second one beside it.
+
 The terms of this file:
 
-    recipe, branch  a scenario and the user's interventions in it; the page calls a branch a fork
+    recipe          a scenario and the user's interventions in it
     intervention    one action of the user, such as a crash; `applied` counts those that have been made
-    story           the animation of the played branch, and of the branch beside it if there is one
-    step            one frame of the story: a `Beat` for each branch, or None where a branch does nothing
+    story           the animation of the played recipe, and of the recipe beside it if there is one
+    step            one frame of the story: a `Beat` for each queue, or None where a queue does nothing
     position        how many steps have been shown
     `at`, instant   a time in milliseconds; several steps can share one
 """
@@ -30,14 +33,14 @@ from webui.board.forms import parse_query_number
 
 @dataclass(frozen=True)
 class Board:
-    """A simulation with its forks and its displayed step, as one request's URL describes it.
+    """A simulation and its displayed step, as one request's URL describes it.
 
     Create one with `at_start`, `from_query` or `from_code`.
 
     Attributes:
-        recipes: its branches; the first is the one that is played.
-        beside: the index of the branch that is shown beside the played one; 0 for none.
-        story: the animation of those one or two branches.
+        recipes: usually one; the first is the one that is played.
+        beside: the index of the recipe that is shown beside the played one; 0 for none.
+        story: the animation of those one or two recipes.
         position: how many steps are shown.
         at: the instant that is shown, which may be later than the last shown step's.
     """
@@ -50,7 +53,7 @@ class Board:
 
     @classmethod
     def at_start(cls, recipes: tuple[Recipe, ...], beside: int = 0) -> "Board":
-        """Return a board that has one branch for each recipe, positioned before its first step."""
+        """Return a board for these recipes, positioned before its first step."""
         story = animation_of(recipes[0], recipes[beside] if beside else None)
         return cls(recipes, beside, story)
 
@@ -81,12 +84,12 @@ class Board:
 
     @cached_property
     def code(self) -> str:
-        """The simulation's branches, encoded as a string for the URL's path."""
+        """The simulation's recipes, encoded as a string for the URL's path."""
         return encode(self.recipes)
 
     @cached_property
     def query(self) -> dict[str, str]:
-        """The URL's query parameters for the displayed step, its time, and the compared branch."""
+        """The URL's query parameters for the displayed step, its time, and the compared recipe."""
         query = {"position": str(self.position)}
         if self.at != self.story.at(self.position):
             query["at"] = str(self.at)
@@ -94,7 +97,7 @@ class Board:
             query["beside"] = str(self.beside)
         return query
 
-    # -- the played branch at the displayed step ---------------------------------------------------------
+    # -- the played recipe at the displayed step ---------------------------------------------------------
 
     @cached_property
     def stage_state(self) -> StageState:
@@ -124,11 +127,11 @@ class Board:
     def recipe_so_far(self) -> Recipe:
         """The scenario and the user's actions up to the displayed step, as a replayable `Recipe`.
 
-        It describes the branch that is being played. Replays and changes start from this recipe.
+        Replays and changes start from this recipe.
         """
         recipe = self.recipes[0]
         # A recipe must have applied all interventions before its instant, and none after it. The story's count
-        # can be outside that range: the step can be the other branch's, and an intervention can have no step.
+        # can be outside that range: the step can be the other queue's, and an intervention can have no step.
         applied = self.story.applied(self.position)
         applied = max(applied, recipe.made_before(self.at))
         applied = min(applied, recipe.made_by(self.at))
@@ -150,12 +153,6 @@ class Board:
             if (beat.at, beat.user_actions) <= replay_end
         ]
         return replace(self, position=max(replayed, default=0))
-
-    def seek_to_time(self, at: int) -> "Board":
-        """Return a copy of this board, moved to the last step at or before the time `at`."""
-        positions = range(1, len(self.story.steps) + 1)
-        reached = [position for position in positions if self.story.at(position) <= at]
-        return replace(self, position=len(reached), at=at)
 
     def count_steps_until(self, at: int, applied: int) -> int:
         """Count the animation's steps up to the time `at`, when `applied` user actions have been made.

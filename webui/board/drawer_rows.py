@@ -1,7 +1,7 @@
-"""The rows that the side panels list: the log, the guarantees, job types, a flaw's code, and the forks.
+"""The rows that the side panels list: the log, the guarantees, job types, and a flaw's code.
 
 `drawers.py` passes them to `templates/drawers.html`, which reads their attributes. `boards.py` explains the
-terms step, beat and branch.
+terms step and beat.
 """
 
 import inspect
@@ -9,7 +9,7 @@ from collections.abc import Callable
 from textwrap import dedent
 from typing import Any, NamedTuple
 
-from jobqueue.simulation.animation.animation import Animation, animation_of
+from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.guarantees.invariants import INVARIANTS, Invariant
 from jobqueue.simulation.units import seconds
@@ -66,16 +66,6 @@ class SourceListing(NamedTuple):
     source: str
     file: str
     line: int
-
-
-class BranchRow(NamedTuple):
-    """One branch in the panel "Forks".
-
-    `divergence` says when the branch begins to differ from the played one.
-    """
-
-    label: str
-    divergence: str
 
 
 def build_log_rows(story: Animation) -> list[LogRow]:
@@ -156,36 +146,3 @@ def build_flaw_listings(story: Animation) -> list[SourceListing]:
 def _build_source_listing(title: str, method: Callable[..., object]) -> SourceListing:
     lines, first_line = inspect.getsourcelines(method)
     return SourceListing(title, dedent("".join(lines)), f"{method.__module__.replace('.', '/')}.py", first_line)
-
-
-def build_branch_rows(board: Board) -> list[BranchRow]:
-    """Return a row for each of the simulation's branches, starting with the one that is being played."""
-    return [
-        BranchRow(_format_branch_label(board, index), _describe_divergence(board, index))
-        for index in range(len(board.recipes))
-    ]
-
-
-def _format_branch_label(board: Board, index: int) -> str:
-    """Describe a branch by its last intervention, as in "crash A at 5.0 s"."""
-    recipe = board.recipes[index]
-    if not recipe.interventions:
-        return "The original story" if recipe.rules == board.recipes[-1].rules else "With different rules"
-    last = recipe.interventions[-1]
-    arguments = dict(last.arguments)
-    target = arguments.get("worker") or arguments.get("job_id") or arguments.get("type", "")
-    return f"{last.verb.replace('_', ' ').replace('thaw', 'wake')} {target} at {seconds(last.at)}"
-
-
-def _describe_divergence(board: Board, index: int) -> str:
-    """Describe when the branch at `index` begins to differ from the branch that is being played.
-
-    Return "" for the played branch itself.
-    """
-    if index == 0:
-        return ""
-    story = board.story if index == board.beside else animation_of(board.recipes[0], board.recipes[index])
-    if story.diverging_step is None:
-        return "the same so far"
-    differs_at = story.at(position=story.diverging_step + 1)  # once that step has been played
-    return f"differs from {seconds(differs_at)} on"

@@ -12,7 +12,6 @@ from flask import Blueprint, abort, render_template, request, url_for
 
 from jobqueue import JobStatus, UnknownJobError
 from jobqueue.queue.operator_calls import explain_state
-from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beat_texts import in_stage_words
 from jobqueue.simulation.animation.stage_state import (
     CRASHED,
@@ -26,8 +25,7 @@ from jobqueue.simulation.animation.stage_state import (
 )
 from jobqueue.simulation.drawing.state_diagram import LifeDiagram, path_of
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
-from jobqueue.simulation.saved_runs.free_lab import FREE
-from jobqueue.simulation.saved_runs.link import MAX_SHARED_CODE_CHARS
+from jobqueue.simulation.saved_runs.link import MAX_SHARED_CODE_CHARS, encode
 from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
 from jobqueue.simulation.units import in_seconds, seconds
 from jobqueue.wording import message
@@ -47,7 +45,6 @@ TITLES = {
     "submit": "Submit a job",
     "outages": "Outages",
     "rules": "Rules of this queue",
-    "branches": "Forks",
     "settings": "Settings",
     "charts": "Shares and ages",
     "lamps": "Promises",
@@ -58,8 +55,6 @@ TITLES = {
 }
 """The title of each side panel, by its name in URLs; each is a section of drawers.html."""
 
-_READ_ONLY_DRAWERS = frozenset({"log", "lamps", "legend", "keys"})
-"""The panels that need only an animation, and no `Board`."""
 
 MAX_SHOWN_ATTEMPTS = 20
 """How many of a job's latest attempts its history shows."""
@@ -114,13 +109,6 @@ def render_drawer(board: Board, name: str, base: str | None = None) -> str:
     )
 
 
-def render_story_drawer(story: Animation, base: str, name: str) -> str:
-    """Render a read-only side panel, such as the log, for an animation that the user can't change."""
-    if name not in _READ_ONLY_DRAWERS:
-        abort(404, "There is no such drawer.")
-    return _render_drawer_template(name, base=base, position=0, **_build_read_only_context(story, name))
-
-
 def render_invalid_settings(board: Board, form: Mapping[str, str], errors: Mapping[str, str]) -> str:
     """Render the Settings panel with the values that were submitted, and the error of each invalid field."""
     return _render_drawer_template("settings", board=board, **_build_settings_context(board, form, errors))
@@ -144,8 +132,6 @@ def _build_drawer_context(board: Board, name: str) -> Mapping[str, object]:
                 "listings": drawer_rows.build_flaw_listings(story),
                 "rules": urls,
             }
-        case "branches":
-            variables = {"branches": drawer_rows.build_branch_rows(board)}
         case "settings":
             rules = RuleSettings.of(board.recipes[0].scenario())
             variables = _build_settings_context(board, format_as_form(rules, OPTION_FIELDS), errors={})
@@ -154,29 +140,27 @@ def _build_drawer_context(board: Board, name: str) -> Mapping[str, object]:
         case "charts":
             variables = {"charts": build_charts(board)}
         case "about":
-            variables = {"scenario": story.scenario, "further": find_further_reading(story.scenario)}
+            variables = {
+                "scenario": story.scenario,
+                "further": find_further_reading(story.scenario),
+                "other_runs": [encode([recipe]) for recipe in board.recipes[1:]],
+            }
+        case "log":
+            variables = {"rows": drawer_rows.build_log_rows(story)}
+        case "lamps":
+            guarantees = drawer_rows.build_guarantee_rows(story)
+            variables = {"guarantees": guarantees, "others": len(INVARIANTS) - len(guarantees)}
         case _:
-            variables = _build_read_only_context(story, name)
+            variables = {}  # the panel is all in the template
     return variables
-
-
-def _build_read_only_context(story: Animation, name: str) -> Mapping[str, object]:
-    if name == "log":
-        return {"rows": drawer_rows.build_log_rows(story)}
-    if name == "lamps":
-        guarantees = drawer_rows.build_guarantee_rows(story)
-        return {"guarantees": guarantees, "others": len(INVARIANTS) - len(guarantees)}
-    return {}  # the panel is all in the template
 
 
 def _build_settings_context(
     board: Board, form: Mapping[str, str], errors: Mapping[str, str]
 ) -> dict[str, object]:
-    played = board.recipes[0]
     return {
-        "settings": list_setting_rows(played),
+        "settings": list_setting_rows(board.recipes[0]),
         "fields": build_fields(OPTION_FIELDS, form, errors),
-        "is_free": played.name == FREE,
         "errors": errors,
     }
 

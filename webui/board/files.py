@@ -1,4 +1,4 @@
-"""The routes that export a simulation as a file, a test or a picture, and that open a saved file again."""
+"""The routes that export a simulation as a file or a picture, and that open a saved file again."""
 
 import hashlib
 from base64 import b64encode
@@ -17,7 +17,6 @@ from jobqueue.simulation.saved_runs.link import (
     from_file,
     to_file,
 )
-from jobqueue.simulation.saved_test import as_test
 from jobqueue.simulation.timeline_text import timeline_text
 from webui.board.boards import Board
 from webui.board.charts import build_charts
@@ -27,19 +26,13 @@ from webui.failures import render_error_page
 board_files = Blueprint("files", __name__)
 
 
-@board_files.get("/b/<code>/test.py")
-def save_as_test(code: str) -> Response:
-    """Download the simulation up to the displayed step as a pytest file."""
-    recipe = Board.from_code(code, request.args).recipe_so_far
-    return _build_download_response(as_test(recipe), f"test_{recipe.name}.py", "text/x-python")
-
-
 @board_files.get("/b/<code>/story.json")
 def save_as_file(code: str) -> Response:
-    """Download a simulation, with all its forks and the displayed step, as a JSON file."""
+    """Download a simulation and its displayed step as a JSON file."""
     board = Board.from_code(code, request.args)
     recipes = (board.recipe_so_far, *board.recipes[1:])
-    return _build_download_response(to_file(recipes), f"{recipes[0].name}.json", "application/json")
+    headers = {"Content-Disposition": f'attachment; filename="{recipes[0].name}.json"'}
+    return Response(to_file(recipes), mimetype="application/json", headers=headers)
 
 
 @board_files.get("/b/<code>/timeline.<form>")
@@ -71,10 +64,6 @@ def chart(code: str, number: int) -> Response:
     return _build_picture_response(
         svg, "image/svg+xml", f"{board.recipe_so_far.name}-chart-{number}.svg", bar_chart.STYLE
     )
-
-
-def _build_download_response(text: str, name: str, mimetype: str) -> Response:
-    return Response(text, mimetype=mimetype, headers={"Content-Disposition": f'attachment; filename="{name}"'})
 
 
 def _build_picture_response(text: str, mimetype: str, name: str, style: str = "") -> Response:
@@ -110,9 +99,9 @@ def open_file() -> Response | BaseResponse:
     if len(encode(recipes)) > MAX_CODE_CHARS:
         raise BadLinkError("The file has more changes than a simulation can hold.")
 
-    played, *forks = recipes
+    played, *others = recipes
     opens_at = max([played.at, *(intervention.at for intervention in played.interventions)])
-    return redirect(build_board_url(Board.from_query((played.at_instant(opens_at), *forks), {})), 303)
+    return redirect(build_board_url(Board.from_query((played.at_instant(opens_at), *others), {})), 303)
 
 
 def handle_bad_link(error: BadLinkError) -> Response:

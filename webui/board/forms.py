@@ -1,22 +1,36 @@
 """Builds form fields from tables of `Parameter`s, and parses what a user submitted.
 
 Throughout, `form` maps each field's name to its text, and `errors` maps a field's name to its error message.
-`prefix` tells the rows of a table apart, as in "task2_type". A form shows times in seconds, while the
-parameters' values are milliseconds.
+A form shows times in seconds, while the parameters' values are milliseconds.
 """
 
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import Any, NamedTuple
+from typing import Any
 
 from jobqueue.simulation.saved_runs.parameters import Parameter, Unit
+from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
 from jobqueue.wording import format_seconds
 
 _PLAIN_DECIMAL = re.compile(r"[+-]?[0-9]+(\.[0-9]+)?")
 _MAX_NUMBER_CHARS = 20  # parsing a number with a million digits would be slow
 _MAX_QUERY_NUMBER_DIGITS = 9
 _DEFAULT_MAX_LENGTH = 40  # of a field; a text parameter has a limit of its own
+
+_FIELD_OF_RULE = {"base_backoff_millis": "max_backoff_millis", "cycle": "cycle", "ceiling": "dispatch_floor"}
+"""The field that shows an error of `RuleSettings`, by the name that the error begins with."""
+
+
+class BadFormError(ValueError):
+    """The submitted form has invalid values.
+
+    `errors` has a message for each invalid field.
+    """
+
+    def __init__(self, errors: Mapping[str, str]) -> None:
+        super().__init__(f"{len(errors)} fields have an invalid value")
+        self.errors = dict(errors)
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,27 +50,20 @@ class Field:
     choices: tuple[tuple[str, str], ...]
 
 
-class ParsedFields(NamedTuple):
-    """The valid values of a form by parameter name, and its errors by field name."""
-
-    values: dict[str, Any]
-    errors: dict[str, str]
-
-
 # -- from values to a form ---------------------------------------------------------------------------------
 
 
 def build_fields(
-    parameters: Iterable[Parameter], form: Mapping[str, str], errors: Mapping[str, str], prefix: str = ""
+    parameters: Iterable[Parameter], form: Mapping[str, str], errors: Mapping[str, str]
 ) -> list[Field]:
     """Return a form field for each parameter, with the submitted value and its error message."""
     return [
         Field(
-            name=prefix + parameter.name,
+            name=parameter.name,
             label=parameter.label,
             help=parameter.help,
-            value=form.get(prefix + parameter.name, ""),
-            error=errors.get(prefix + parameter.name, ""),
+            value=form.get(parameter.name, ""),
+            error=errors.get(parameter.name, ""),
             unit=parameter.unit.value,
             max_length=parameter.high if parameter.unit is Unit.TEXT else _DEFAULT_MAX_LENGTH,
             choices=parameter.choices,
@@ -65,42 +72,45 @@ def build_fields(
     ]
 
 
-def format_as_form(record: object, parameters: Iterable[Parameter], prefix: str = "") -> dict[str, str]:
+def format_as_form(record: object, parameters: Iterable[Parameter]) -> dict[str, str]:
     """Return a record's values as the texts of form fields, by field name.
 
-    `record` has a key or an attribute for each parameter.
+    `record` has an attribute for each parameter.
     """
     form = {}
     for parameter in parameters:
-        value = record[parameter.name] if isinstance(record, Mapping) else getattr(record, parameter.name)
+        value = getattr(record, parameter.name)
         if value is None:
             text = ""
         elif parameter.unit is Unit.SECONDS:
             text = format_seconds(value)
         else:
             text = str(value)
-        form[prefix + parameter.name] = text
+        form[parameter.name] = text
     return form
 
 
 # -- from a form to values ---------------------------------------------------------------------------------
 
 
-def parse_fields(parameters: Iterable[Parameter], form: Mapping[str, str], prefix: str = "") -> ParsedFields:
-    """Parse each parameter's form field.
-
-    Parsing continues after an error, so that a page can show all errors.
-    """
-    values = {}
+def parse_rules(form: Mapping[str, str]) -> RuleSettings:
+    """Parse the fields of the panel "Settings". Raise `BadFormError` with the errors of all invalid fields."""
+    values: dict[str, Any] = {}
     errors = {}
-    for parameter in parameters:
-        field = prefix + parameter.name
+    for parameter in OPTION_FIELDS:
         try:
-            values[parameter.name] = _parse_field(parameter, form.get(field, ""))
+            values[parameter.name] = _parse_field(parameter, form.get(parameter.name, ""))
         except ValueError as error:
             # `Parameter.check` starts its message with the name. The page has the field's label instead.
-            errors[field] = str(error).removeprefix(f"{parameter.name}: ")
-    return ParsedFields(values, errors)
+            errors[parameter.name] = str(error).removeprefix(f"{parameter.name}: ")
+    if errors:
+        raise BadFormError(errors)
+
+    try:
+        return RuleSettings(**values)
+    except ValueError as error:
+        name, _, message = str(error).partition(": ")
+        raise BadFormError({_FIELD_OF_RULE.get(name, "max_attempts"): message}) from error
 
 
 def _parse_field(parameter: Parameter, text: str) -> object:

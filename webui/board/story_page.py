@@ -42,7 +42,7 @@ class StoryView:
     position: int
     at: int
     stage_state: StageState
-    beside: int = 0  # the index of the fork that is shown beside the played one; 0 for none
+    beside: int = 0  # the index of the recipe that is shown beside the played one; 0 for none
 
 
 class Bookmark(NamedTuple):

@@ -8,11 +8,8 @@ check.py           check; board_link.py links a report to the board
 debug.py           `check --debug`
 pytest_setup.py    the conftest.py in a learner's `answers/`
 watch.py           watch; file_changes.py notices a saved file
-editor.py          open
 course.py          progress
 mission.py         mission; mission_lines.py has what it prints
-stories.py         trace, scenarios
-play.py            build, play
 serve.py           lab, board
 classroom.py       grade; class_plan.py reads the download, and class_report.py has the printed lines
 handouts.py        notebook, autograder
@@ -24,8 +21,8 @@ worker_output.py   keeps a closed stream from failing its jobs
 worker_stop.py     stops it on a signal, and logs the jobs that are still running
 leftovers.py       ends a worker whose jobs have left threads or processes behind
 
-bench.py, compare.py, copy.py, demo_load.py, lite.py, new_exercise.py, postgres.py, review.py,
-site.py, solution.py, status.py and tokens.py each have the command of that name.
+build.py, compare.py, demo_load.py, new_exercise.py, postgres.py, review.py, site.py, solution.py, status.py
+and tokens.py each have the command of that name.
 """
 
 from webui.name_clashes import describe_name_clashes

@@ -229,7 +229,7 @@ def _format_board_link(checked: CheckedAnswer) -> str | None:
 
 def _suggest_steps_after_pass(checked: CheckedAnswer, *, commands: bool) -> Iterator[Line]:
     """Yield lines about what the learner can do after passing, such as viewing the kit's solution."""
-    from webui.cli.board_link import format_own_queue_link, pay_once_line  # noqa: PLC0415 - it's slow to load
+    from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - it's slow to load
 
     yield Line()
     if checked.exercise.id == OWN_QUEUE_ID:
@@ -238,8 +238,6 @@ def _suggest_steps_after_pass(checked: CheckedAnswer, *, commands: bool) -> Iter
         return
     if checked.exercise.id == PART_TWO_ID and not IN_BROWSER:
         yield Line(f"For the finale, run your queue through one bad day: {jobkit()} build ex19")
-    if line := format_own_queue_link(checked.exercise, checked.answer):
-        yield Line(line, "link")
     if commands:
         yield Line(
             f"Compare your code with the kit's solution: {jobkit()} solution {checked.exercise.as_argument}"

@@ -15,65 +15,48 @@ from webui.cli.terminal import EscapingGroup, say_lines
 
 
 class Subcommand(NamedTuple):
-    """The module in `webui.cli` and the function that define a subcommand."""
+    """The module in `webui.cli` and the function that define a subcommand, and its line in `jobkit --help`."""
 
     module: str
     function: str
+    summary: str
 
 
 # All commands, grouped as in `jobkit --help`. To add a command, add its row here and run `make docs`.
 GROUPS = {
     "Learn": {
-        "lab": Subcommand("serve", "lab"),
-        "build": Subcommand("play", "build"),
-        "list": Subcommand("exercises", "list_"),
-        "start": Subcommand("exercises", "start"),
-        "open": Subcommand("editor", "open_"),
-        "check": Subcommand("check", "check"),
-        "hint": Subcommand("exercises", "hint"),
-        "watch": Subcommand("watch", "watch"),
-        "solution": Subcommand("solution", "solution"),
-        "play": Subcommand("play", "play"),
-        "reset": Subcommand("exercises", "reset"),
-        "copy": Subcommand("copy", "copy"),
-        "progress": Subcommand("course", "progress"),
-        "review": Subcommand("review", "review"),
-        "mission": Subcommand("mission", "mission"),
-        "scenarios": Subcommand("stories", "scenarios"),
-        "trace": Subcommand("stories", "trace"),
+        "lab": Subcommand("serve", "lab", "Begin here: open the board and the notebooks in your browser."),
+        "build": Subcommand("build", "build", "Build your own queue in the browser, and try to break it."),
+        "list": Subcommand("exercises", "list_", "List all exercises."),
+        "start": Subcommand("exercises", "start", "Start an exercise by creating answers/NAME.py."),
+        "check": Subcommand("check", "check", "Check your code for an exercise."),
+        "hint": Subcommand("exercises", "hint", "Show the next hint about what the last check found."),
+        "watch": Subcommand("watch", "watch", "Check your code each time you save it."),
+        "solution": Subcommand("solution", "solution", "Show the kit's solution, once your code has passed."),
+        "reset": Subcommand("exercises", "reset", "Start an exercise over, and keep your old answer."),
+        "progress": Subcommand("course", "progress", "Show your progress and your next step."),
+        "review": Subcommand("review", "review", "Retry a few questions that you got wrong."),
+        "mission": Subcommand("mission", "mission", "Break a flawed queue in as few moves as possible."),
     },
     "Teach": {
-        "grade": Subcommand("classroom", "grade"),
-        "autograder": Subcommand("handouts", "autograder"),
-        "notebook": Subcommand("handouts", "notebook"),
-        "new-exercise": Subcommand("new_exercise", "new_exercise_"),
-        "verify": Subcommand("verify", "verify_"),
-        "site": Subcommand("site", "site"),
-        "lite": Subcommand("lite", "lite"),
+        "grade": Subcommand("classroom", "grade", "Grade a folder of submissions, or a zip file of them."),
+        "autograder": Subcommand("handouts", "autograder", "Write an autograder for Gradescope."),
+        "notebook": Subcommand("handouts", "notebook", "Write an exercise as a notebook for nbgrader."),
+        "new-exercise": Subcommand("new_exercise", "new_exercise_", "Create your own exercise."),
+        "verify": Subcommand("verify", "verify_", "Test the exercises and the missions themselves."),
+        "site": Subcommand("site", "site", "Write the course and the manual as a static website."),
     },
     "Run a queue": {
-        "worker": Subcommand("worker", "worker"),
-        "board": Subcommand("serve", "board"),
-        "status": Subcommand("status", "status"),
-        "token": Subcommand("tokens", "token"),
-        "demo-load": Subcommand("demo_load", "demo_load"),
-        "postgres": Subcommand("postgres", "postgres"),
+        "worker": Subcommand("worker", "worker", "Run your own jobs from a live queue."),
+        "board": Subcommand("serve", "board", "Serve the board, a live queue and its HTTP API."),
+        "status": Subcommand("status", "status", "Show how many jobs are pending, running, dead and done."),
+        "token": Subcommand("tokens", "token", "Create an API token."),
+        "demo-load": Subcommand("demo_load", "demo_load", "Submit a mix of demo jobs for workers to run."),
+        "postgres": Subcommand("postgres", "postgres", "Run a local PostgreSQL server."),
     },
     "Other": {
-        "compare": Subcommand("compare", "compare"),
-        "bench": Subcommand("bench", "bench"),
+        "compare": Subcommand("compare", "compare", "Run a failure experiment on Celery or another queue."),
     },
-}
-
-# The commands that `jobkit --help` explains. It lists the others by name, to fit a terminal of 24 lines.
-_NEWCOMER_COMMANDS = {
-    "lab": "Begin here: open the board and the notebooks in your browser.",
-    "build": "Build your own queue in the browser, and try to break it.",
-    "list": "List all exercises.",
-    "start": "Start an exercise by creating answers/NAME.py.",
-    "check": "Check your code for an exercise.",
-    "hint": "Show the next hint about what the last check found.",
-    "worker": "Run your own jobs from a live queue.",
 }
 
 # Commands that people try, and what to do instead. Click would suggest by spelling: `reset` for `test`.
@@ -86,9 +69,7 @@ _UNKNOWN_COMMAND_ADVICE = {
         "To hand in an exercise, run `jobkit check`, and give your teacher the file in answers/."
     ),
     # Words that the board's pages use.
-    **dict.fromkeys(
-        ("stories", "story"), "`jobkit scenarios` lists the stories, and `jobkit trace zombie` prints one."
-    ),
+    **dict.fromkeys(("stories", "story"), "`jobkit lab` serves the stories: choose More on the board."),
     **dict.fromkeys(
         ("exercises", "exercise", "tasks", "task"),
         "`jobkit list` lists the exercises, and `jobkit start ex01` starts one.",
@@ -104,10 +85,7 @@ _UNKNOWN_COMMAND_ADVICE = {
     **dict.fromkeys(
         ("manual", "docs", "glossary"), "`jobkit lab` serves the manual: choose Manual on the board."
     ),
-    **dict.fromkeys(
-        ("load", "load-lab", "free-lab"),
-        "`jobkit lab` serves the load lab and the free lab: choose More on the board.",
-    ),
+    **dict.fromkeys(("load", "load-lab"), "`jobkit lab` serves the load lab: choose More on the board."),
     "missions": "`jobkit mission` lists the missions, and `jobkit mission zombie` plays one.",
     "tour": "`jobkit lab` serves the tour: choose Play on the board.",
 }
@@ -177,21 +155,21 @@ class _Jobkit(EscapingGroup):
         return self.resolve_command(ctx, [rest[0], "--help"])
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Write the help's list of commands without importing their modules.
-
-        The commands for newcomers get a description. The others are only named, by group.
-        """
-        with formatter.section("Commands"):
-            formatter.write_dl(list(_NEWCOMER_COMMANDS.items()))
-
-        names = {}
-        unlisted = set(self.list_commands(ctx))  # what remains was added with `main.add_command`
+        """Write each command with its summary, by group, without importing the commands' modules."""
+        added = dict(self._list_added_commands(ctx))
+        width = max(map(len, self.list_commands(ctx)))  # so that the summaries of all groups line up
         for title, group in GROUPS.items():
-            names[title] = [name for name in group if name not in _NEWCOMER_COMMANDS]
-            unlisted -= group.keys()
-        names["Other"] += sorted(unlisted)
-        with formatter.section("More commands, each with its own --help"):
-            formatter.write_dl([(title, ", ".join(group)) for title, group in names.items()])
+            summaries = {name: command.summary for name, command in group.items()}
+            if title == "Other":
+                summaries |= added
+            with formatter.section(title):
+                formatter.write_dl([(name.ljust(width), summary) for name, summary in summaries.items()])
+
+    def _list_added_commands(self, ctx: click.Context) -> Iterator[tuple[str, str]]:
+        """Yield the name and the summary of each command that a program has added with `main.add_command`."""
+        for name in self.list_commands(ctx):
+            if not any(name in group for group in GROUPS.values()):
+                yield name, self.commands[name].get_short_help_str()
 
 
 @click.group(cls=_Jobkit, commands=_Subcommands(), context_settings={"help_option_names": ["-h", "--help"]})

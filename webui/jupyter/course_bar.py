@@ -27,7 +27,6 @@ _PLACES = {  # as in the menu of base.html
     "Stories": "stories",
     "Missions": "missions",
     "Load lab": "load",
-    "Free lab": "free",
 }
 
 

@@ -86,7 +86,6 @@ def _write_jupyterlite_and_bundle(folder: Path, site: Site, report: Callable[[st
     try:
         lite.build_lite_site(
             folder / LITE_FOLDER,
-            stands_alone=False,
             publishes_checks=site.publishes_checks,
             static_folder=site.static_folder,
         )

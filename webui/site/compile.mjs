@@ -30,7 +30,7 @@ def add_bytecode(name):
 zipfile.ZipFile("/0.zip").extractall()
 from webui.site.bridge import answer
 
-for page in ("index", "missions/zombie", "load", "free"):
+for page in ("index", "missions/zombie", "load"):
     status, *_ = answer(TOP, "GET", f"/{page}.html", {}, b"")
     assert status == 200, f"{page}.html answers {status}"
 add_bytecode("/0.zip")

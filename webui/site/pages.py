@@ -60,7 +60,6 @@ _NEED_PYTHON = {
         "Missions",
         "One of the queue's rules is flawed. Find the moves that make the queue break a promise.",
     ),
-    "free_lab.page": ("The free lab", "Set up your own workers, jobs and failures, and watch what happens."),
     "files.open_form": ("Open a saved simulation", "Play a simulation that somebody saved as a file."),
 }
 """The endpoints that only say "get the kit" on a site without `--lite`, each with a title and a description."""
@@ -69,7 +68,6 @@ _INTERACTIVE = {
     "front.page",
     "front.bare_page",
     "missions.mission",
-    "free_lab.page",
     "files.open_form",
     "site.no_file",
 }

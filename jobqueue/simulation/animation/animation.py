@@ -42,8 +42,8 @@ class Animation:
         questions: the prediction questions, keyed by the index of the step that answers each.
         ending: a sentence that says why nothing more happens.
         log: the events of the first queue, from which it can be rebuilt as it was at any step.
-        is_of_recipe: whether it was made from a `Recipe`, unlike a mission or the recording of an answer.
-        compares_forks: whether the second queue is another fork of the simulation.
+        is_of_recipe: whether it was made from a `Recipe`, unlike a mission.
+        compares_recipes: whether the second queue plays a second recipe, which an old link can hold.
     """
 
     scenario: Scenario
@@ -54,7 +54,7 @@ class Animation:
     ending: str
     log: EventLog
     is_of_recipe: bool = False
-    compares_forks: bool = False
+    compares_recipes: bool = False
 
     @classmethod
     def of_one_queue(
@@ -67,7 +67,7 @@ class Animation:
     @property
     def is_flawed(self) -> bool:
         """Whether the animation shows a flawed queue beside the correct queue."""
-        return len(self.names) > 1 and not self.compares_forks
+        return len(self.names) > 1 and not self.compares_recipes
 
     def is_quiet(self, step_index: int) -> bool:
         """Return whether a step contains only polls that get no job.
@@ -156,7 +156,7 @@ def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
     names: tuple[str, ...]
     if beside is not None:
         other = Playback(beside.at_the_start())
-        names = ("This fork", "The other fork")
+        names = ("This run", "The other run")
         beats_by_queue = _play_and_collect_animation_steps(
             playback, [world]
         ) + _play_and_collect_animation_steps(other, [other.world])
@@ -181,7 +181,7 @@ def animation_of(recipe: Recipe, beside: Recipe | None = None) -> Animation:
         ending=_describe_why_story_ended(world),
         log=world.log,
         is_of_recipe=True,
-        compares_forks=beside is not None,
+        compares_recipes=beside is not None,
     )
 
 

@@ -82,7 +82,7 @@ def place_guide(story: animation.Animation) -> PlacedGuide | None:
     Return None unless the animation plays an unchanged story. Interventions, another seed and other rules can
     all change a run.
     """
-    if story.scenario.guide is None or not story.is_of_recipe or story.compares_forks:
+    if story.scenario.guide is None or not story.is_of_recipe or story.compares_recipes:
         return None
     name = story.scenario.name
     original = animation.animation_of(Recipe(name))

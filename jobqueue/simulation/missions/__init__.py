@@ -2,7 +2,7 @@
 
 mission.py   `Mission` and `Move`: what a mission is made of. Read it first
 leases.py, retries.py, fairness.py   the built-in missions, a chapter each
-own.py       missions that learners make in the free lab
+own.py       decodes the missions that learners made with release 0.12.0 or earlier
 play.py      `Play`: makes moves on the real queue, and detects when the guarantee breaks
 words.py     the texts about a play: jobs, workers, and what each move did
 staged.py    a play as an animation for the board

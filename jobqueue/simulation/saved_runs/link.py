@@ -1,9 +1,11 @@
 """Encodes a simulation's state, its recipes, as a short code for a URL or as a file, and decodes it.
 
 A code is a version, a checksum, and the recipes as compressed JSON in URL-safe base64. Input is untrusted: its
-size, depth and counts are checked before anything is played. The JSON has one object for each fork:
+size, depth and counts are checked before anything is played. The JSON has one object for each recipe:
 
     [{"name": "zombie", "did": [[1000, "crash", "A"]], "at": 5000}]
+
+Only a simulation that began in release 0.12.0 or earlier has more than one recipe.
 """
 
 import json
@@ -75,7 +77,7 @@ def encode(recipes: Sequence[Recipe]) -> str:
 
 
 def decode(code: str) -> tuple[Recipe, ...]:
-    """Decode a URL's code into the recipes of a simulation, one for each fork.
+    """Decode a URL's code into the recipes of a simulation.
 
     Raises:
         BadLinkError: the code is damaged, of another version, or describes an impossible state.
@@ -116,7 +118,7 @@ def to_file(recipes: Sequence[Recipe]) -> str:
 
 
 def from_file(content: bytes) -> tuple[Recipe, ...]:
-    """Parse a saved simulation's file into its recipes, one for each fork.
+    """Parse a saved simulation's file into its recipes.
 
     Raises:
         BadLinkError: the file isn't a valid saved simulation.
@@ -192,14 +194,11 @@ def _serialize_intervention(intervention: Intervention) -> list[Any]:
 
 def _parse_recipes(rows: object) -> tuple[Recipe, ...]:
     if not isinstance(rows, list) or not 1 <= len(rows) <= MAX_RECIPES:
-        raise BadLinkError(f"It doesn't contain a simulation with 1 to {MAX_RECIPES} forks.")
+        raise BadLinkError(f"It doesn't contain a simulation with 1 to {MAX_RECIPES} runs.")
     try:
-        recipes = tuple(_parse_recipe(row) for row in rows)
+        return tuple(_parse_recipe(row) for row in rows)
     except (ValueError, TypeError, LookupError) as error:
         raise BadLinkError(f"It describes an impossible simulation: {error}.") from error
-    if len({recipe.at for recipe in recipes}) > 1:
-        raise BadLinkError("The forks that it compares aren't at the same point in time.")
-    return recipes
 
 
 def _parse_recipe(row: object) -> Recipe:

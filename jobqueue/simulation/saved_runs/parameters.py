@@ -33,23 +33,23 @@ class Parameter:
 
     Args:
         name: the record's field for it.
-        label: its name in forms.
-        help: what it does, in one sentence.
         unit: how people type it; seconds are stored as milliseconds.
         default: the value if nobody sets one; None means "off".
         low: the smallest number, or the shortest length of a text.
         high: the largest number, or the longest length of a text.
         choices: for a choice, each value with its label.
+        label: its name in a form, if it has a field there.
+        help: what it does, in one sentence below that field.
     """
 
     name: str
-    label: str
-    help: str
     unit: Unit
     default: Any
     low: int = 0
     high: int = HOUR
     choices: tuple[tuple[str, str], ...] = ()
+    label: str = ""
+    help: str = ""
 
     def check(self, value: Any) -> Any:
         """Return the value if it's allowed.

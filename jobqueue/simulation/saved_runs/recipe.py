@@ -26,10 +26,10 @@ MAX_STORY_MILLIS = 2 * HOUR
 MAX_PAYLOAD_CHARS = 1000
 _MAX_PRIORITY = 2**53 - 1
 
-# Each row is: name, label, help, unit, default, and then the range of a number or of a text's length.
-_JOB = (Parameter("job_id", "Job", "", Unit.TEXT, "", 1, 20),)
-_WORKER = (Parameter("worker", "Worker", "", Unit.TEXT, "", 1, 20),)
-_TYPE = (Parameter("type", "Type", "", Unit.TEXT, "", 1, 200),)
+# Each row is: name, unit, default, and then the range of a number or of a text's length.
+_JOB = (Parameter("job_id", Unit.TEXT, "", 1, 20),)
+_WORKER = (Parameter("worker", Unit.TEXT, "", 1, 20),)
+_TYPE = (Parameter("type", Unit.TEXT, "", 1, 200),)
 
 VERBS: Mapping[str, tuple[Parameter, ...]] = {
     "crash": _WORKER,
@@ -45,12 +45,12 @@ VERBS: Mapping[str, tuple[Parameter, ...]] = {
     "bring_up": _TYPE,
     "submit": (
         *_TYPE,
-        Parameter("payload", "Payload", "", Unit.TEXT, "", 0, MAX_PAYLOAD_CHARS),
-        Parameter("priority", "Priority", "", Unit.NUMBER, 0, -_MAX_PRIORITY, _MAX_PRIORITY),
-        Parameter("delay_millis", "Delay", "", Unit.SECONDS, 0),
-        Parameter("tenant", "Tenant", "", Unit.TEXT, "default", 1, 200),
-        Parameter("cost", "Cost", "", Unit.NUMBER, 1, 1, 1_000_000),
-        Parameter("deadline_millis", "Deadline", "", Unit.SECONDS, None, 1),
+        Parameter("payload", Unit.TEXT, "", 0, MAX_PAYLOAD_CHARS),
+        Parameter("priority", Unit.NUMBER, 0, -_MAX_PRIORITY, _MAX_PRIORITY),
+        Parameter("delay_millis", Unit.SECONDS, 0),
+        Parameter("tenant", Unit.TEXT, "default", 1, 200),
+        Parameter("cost", Unit.NUMBER, 1, 1, 1_000_000),
+        Parameter("deadline_millis", Unit.SECONDS, None, 1),
     ),
 }
 """The actions that a user can take, by the name of the `World` method, each with its parameters."""
@@ -95,10 +95,10 @@ class Recipe:
     """Everything needed to reproduce a run: its scenario, the user's interventions, and the position.
 
     Args:
-        name: the name of the scenario or of the free lab.
+        name: the scenario's name, or `FREE`.
         seed: the random seed for working times; None for the scenario's own.
         rules: the queue's retry policy and options; None for the scenario's own.
-        free: the free lab's settings; None for any other story.
+        free: the jobs and workers, if the name is `FREE`.
         interventions: the user's actions, oldest first.
         at: the instant up to which the story has been played.
         applied: how many of the interventions have been applied so far.
@@ -118,10 +118,8 @@ class Recipe:
             raise ValueError(f"at: {self.at} is not between 0 and {MAX_STORY_MILLIS}")
         if self.seed is not None and not 0 <= self.seed <= MAX_SEED:
             raise ValueError(f"seed: {self.seed} is not between 0 and {MAX_SEED}")
-        is_free_lab = self.name == FREE
-        has_lab_settings = self.free is not None
-        if is_free_lab != has_lab_settings:
-            raise ValueError("free: the free lab needs these settings, and no other scenario can have them")
+        if (self.name == FREE) != (self.free is not None):
+            raise ValueError(f"free: {FREE} needs these settings, and no other scenario can have them")
         if len(self.interventions) > MAX_INTERVENTIONS:
             raise ValueError(f"interventions: more than {MAX_INTERVENTIONS}")
         verbs = [intervention.verb for intervention in self.interventions]

@@ -1,4 +1,4 @@
-"""The queue's rules in a story as plain values, for forms, links, and forks with another policy.
+"""The queue's rules in a story as plain values, for the panel "Settings" and for links.
 
 A scenario has its rules as nested objects, such as a `RetryBudget`. `RuleSettings.of` flattens them, and
 `policy` and `options` build them again. So a new rule needs a `Parameter`, a field, and a line in each direction.
@@ -30,31 +30,31 @@ _JITTERS = (
     ("decorrelated", "decorrelated: up to three times the previous delay"),
 )
 
-# Each row is: name, label, help, unit, default, and then the range of a number or of a text's length.
+# Each row is: name, unit, default, and then the range of a number or of a text's length.
 # Each name is a field of `RuleSettings`, with the same default, and a key in saved links and files.
 RETRIES = (
-    Parameter("max_attempts", "Attempts", "After this many failures, a job becomes a dead letter.", Unit.NUMBER, 3, 1, 1000),
-    Parameter("base_backoff_millis", "Backoff", "The delay after a job's first failure. Each further failure doubles the delay.", Unit.SECONDS, 1000),
-    Parameter("max_backoff_millis", "Longest backoff", "The backoff never exceeds this.", Unit.SECONDS, 60_000),
-    Parameter("jitter", "Jitter", "How much of each backoff is random, so that failed jobs don't all retry together.", Unit.CHOICE, "", choices=_JITTERS),
-    Parameter("jitter_seed", "Jitter seed", "A different seed gives different random delays.", Unit.NUMBER, 0, 0, MAX_SEED),
-    Parameter("retry_budget_percent", "Retry budget, %", "How many retries can run at the same time, as a percentage of the running first attempts. Leave empty for no budget.", Unit.NUMBER, None, 0, 1000),
-    Parameter("retry_budget_floor", "Retry budget, minimum", "This many retries can always run.", Unit.NUMBER, 1, 1, _MAX_JOB_LIMIT),
-    Parameter("dispatch_ceiling", "Dispatch limit", "How many jobs of one type can run at the same time. Failures halve this limit, and successes raise it again. Leave empty for no limit.", Unit.NUMBER, None, 1, _MAX_JOB_LIMIT),
-    Parameter("dispatch_floor", "Dispatch limit, minimum", "Failures never push the limit below this.", Unit.NUMBER, 1, 1, _MAX_JOB_LIMIT),
-    Parameter("max_run_millis", "Longest run", "An attempt expires after this time, however often its lease is renewed. Leave empty for no limit.", Unit.SECONDS, None, 100),
+    Parameter("max_attempts", Unit.NUMBER, 3, 1, 1000, label="Attempts", help="After this many failures, a job becomes a dead letter."),
+    Parameter("base_backoff_millis", Unit.SECONDS, 1000, label="Backoff", help="The delay after a job's first failure. Each further failure doubles the delay."),
+    Parameter("max_backoff_millis", Unit.SECONDS, 60_000, label="Longest backoff", help="The backoff never exceeds this."),
+    Parameter("jitter", Unit.CHOICE, "", choices=_JITTERS, label="Jitter", help="How much of each backoff is random, so that failed jobs don't all retry together."),
+    Parameter("jitter_seed", Unit.NUMBER, 0, 0, MAX_SEED, label="Jitter seed", help="A different seed gives different random delays."),
+    Parameter("retry_budget_percent", Unit.NUMBER, None, 0, 1000, label="Retry budget, %", help="How many retries can run at the same time, as a percentage of the running first attempts. Leave empty for no budget."),
+    Parameter("retry_budget_floor", Unit.NUMBER, 1, 1, _MAX_JOB_LIMIT, label="Retry budget, minimum", help="This many retries can always run."),
+    Parameter("dispatch_ceiling", Unit.NUMBER, None, 1, _MAX_JOB_LIMIT, label="Dispatch limit", help="How many jobs of one type can run at the same time. Failures halve this limit, and successes raise it again. Leave empty for no limit."),
+    Parameter("dispatch_floor", Unit.NUMBER, 1, 1, _MAX_JOB_LIMIT, label="Dispatch limit, minimum", help="Failures never push the limit below this."),
+    Parameter("max_run_millis", Unit.SECONDS, None, 100, label="Longest run", help="An attempt expires after this time, however often its lease is renewed. Leave empty for no limit."),
 )  # fmt: skip
 
 TURNS = (
-    Parameter("cycle", "Cycle of bands", "The order of the slots for the high, normal and low bands, such as HHHNNL. Leave empty for strict priority, which ignores bands and tenants.", Unit.TEXT, "", 0, MAX_SLOTS),
-    Parameter("quantum", "Quantum", "How many credits a tenant gets per turn, to pay for its jobs. If you leave this empty, a tenant gets one job per turn.", Unit.NUMBER, None, 1, 1_000_000),
-    Parameter("aging_millis", "Aging", "A ready job moves up one band each time this much time passes. Leave empty for no aging.", Unit.SECONDS, None, 100),
-    Parameter("max_running_per_tenant", "Running per tenant", "How many jobs of one tenant can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
-    Parameter("max_running_high", "Running, band H", "How many high-priority jobs can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
-    Parameter("max_running_normal", "Running, band N", "How many jobs of priority 0 can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
-    Parameter("max_running_low", "Running, band L", "How many low-priority jobs can run at the same time. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
-    Parameter("max_queued", "Waiting, total", "The queue rejects new jobs while this many jobs are pending. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
-    Parameter("max_queued_per_tenant", "Waiting per tenant", "The queue rejects a tenant's new jobs while this many of its jobs are pending. Leave empty for no limit.", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT),
+    Parameter("cycle", Unit.TEXT, "", 0, MAX_SLOTS, label="Cycle of bands", help="The order of the slots for the high, normal and low bands, such as HHHNNL. Leave empty for strict priority, which ignores bands and tenants."),
+    Parameter("quantum", Unit.NUMBER, None, 1, 1_000_000, label="Quantum", help="How many credits a tenant gets per turn, to pay for its jobs. If you leave this empty, a tenant gets one job per turn."),
+    Parameter("aging_millis", Unit.SECONDS, None, 100, label="Aging", help="A ready job moves up one band each time this much time passes. Leave empty for no aging."),
+    Parameter("max_running_per_tenant", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT, label="Running per tenant", help="How many jobs of one tenant can run at the same time. Leave empty for no limit."),
+    Parameter("max_running_high", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT, label="Running, band H", help="How many high-priority jobs can run at the same time. Leave empty for no limit."),
+    Parameter("max_running_normal", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT, label="Running, band N", help="How many jobs of priority 0 can run at the same time. Leave empty for no limit."),
+    Parameter("max_running_low", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT, label="Running, band L", help="How many low-priority jobs can run at the same time. Leave empty for no limit."),
+    Parameter("max_queued", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT, label="Waiting, total", help="The queue rejects new jobs while this many jobs are pending. Leave empty for no limit."),
+    Parameter("max_queued_per_tenant", Unit.NUMBER, None, 0, _MAX_JOB_LIMIT, label="Waiting per tenant", help="The queue rejects a tenant's new jobs while this many of its jobs are pending. Leave empty for no limit."),
 )  # fmt: skip
 
 OPTION_FIELDS = (*RETRIES, *TURNS)

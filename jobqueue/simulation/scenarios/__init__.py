@@ -13,7 +13,6 @@ Each file ends with `STORIES`: its stories, in the best order to watch them.
 
 from difflib import get_close_matches
 
-from jobqueue.installation import jobkit
 from jobqueue.simulation.scenario import Scenario
 from jobqueue.simulation.scenarios import (
     effects,
@@ -60,6 +59,6 @@ def find_scenario(name: str) -> Scenario:
     hint = (
         f"did you mean {close[0]}?"
         if close
-        else f"there are {len(SCENARIOS)}, and `{jobkit()} scenarios` lists them"
+        else f"there are {len(SCENARIOS)}, and `jobqueue.simulation.SCENARIOS` has their names"
     )
     raise LookupError(f"no scenario is called {name[:60]!a}; {hint}")

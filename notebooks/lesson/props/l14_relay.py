@@ -13,7 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple, cast
 
-from exercises.playback.interfaces import PARAMETERS, named_arguments
+from exercises.queue_calls import PARAMETERS, named_arguments
 from lesson.props.l14_processes import Processes
 from lesson.props.l14_trace import RunEndedError, RunTimedOutError, Trace, TraceNote, read_clock_millis
 

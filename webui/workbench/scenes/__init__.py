@@ -7,11 +7,13 @@ answer stay loaded between requests.
     part_one.py      what happens in each scene of ex18, and its captions
     world.py         the workers, the bank and the clock; records the frames
     answer_calls.py  calls the learner's class, and keeps what it returned
+    remote_queue.py  sends those calls to the answer's process
     picture.py       lays out a frame in the front page's picture
     race.py          the last task's picture: two threads side by side
     pay_once.py      the scene of "Pay once", and the stub of the learner's `pay`
     statement.py     lists the bank's calls in that scene
     paying.py        the workers that call that `pay`, and a bank that detects duplicates by key
+    payers.py        calls that `pay`, in the answer's process
     free_play.py     one minute with the front page's buttons: the presses, the captions and the goals
     plays.py         keeps each tab's free play, with its process, and replays its presses after a save
     playback.py      a browser tab's position in a scene

@@ -15,18 +15,17 @@ from exercises.grader.judging.replies import find_check_ending_error, source_lin
 from exercises.grader.judging.syntax import split_lines
 from exercises.grader.process.answer_process import Serve, Stopped
 from exercises.grader.wire import Opaque, Record, unpack
-from exercises.playback.interfaces import INTERFACES
-from exercises.playback.payers import Fate
-from exercises.playback.remote_queue import RemoteQueue, Reply
 from jobqueue import JobStatus, JobView, Lease, ManualClock, RetryPolicy, StaleTokenError
 from jobqueue.arguments import MAX_INTEGER
 from jobqueue.display.markup import excerpt
 from jobqueue.ids import token_of
 from webui.front.options import NewJob
+from webui.workbench.scenes.payers import Fate
+from webui.workbench.scenes.remote_queue import RemoteQueue, Reply
 
 T = TypeVar("T")
 
-INTERFACE = INTERFACES["ex17"]  # the finished file is an answer to that exercise too
+TOKEN_ERROR = "IllegalStateError"  # noqa: S105 - what the learner's queue raises for an invalid token
 MAX_VALUE_CHARS = 60  # in a caption
 
 
@@ -86,9 +85,7 @@ class AnswerCalls:
         self.session = session  # free play replaces it for each request
         self._clock = clock
         self._lines = split_lines(session.answer.source)
-        self._remote = RemoteQueue(
-            self._send_command, clock, session.answer.source, INTERFACE, INTERFACE.get_policy_args(policy)
-        )
+        self._remote = RemoteQueue(self._send_command, clock, session.answer.source, policy)
         self.is_running = True  # until a stopped call ends the process, or another queue takes its place
         self.jobs: dict[str, NewJob] = {}  # by id, as submitted
         self.fixed: set[str] = set()  # the ids of the poison jobs that have been repaired
@@ -193,7 +190,7 @@ class AnswerCalls:
 
     def load_pay_function(self, answer: Answer) -> None:
         """Load this answer's `pay` function into the learner's process, so that workers can call it."""
-        self._remote.add("payers", "exercises.playback.payers.Payers", answer.source, str(answer.path))
+        self._remote.add("payers", "webui.workbench.scenes.payers.Payers", answer.source, str(answer.path))
 
     def pay(self, process: str, lease: Lease, fate: Fate, *known: object) -> Any:
         """Run the learner's `pay` function on the lease that their `poll` returned.
@@ -236,7 +233,7 @@ class AnswerCalls:
         try:
             self.call(method, job_id, delivery.token, *error)
         except CallError as problem:
-            if is_valid or INTERFACE.token_error not in problem.raised:
+            if is_valid or TOKEN_ERROR not in problem.raised:
                 raise
             self.calls[-1] = LoggedCall(label, "rejected", "ghost")
             raise StaleTokenError(problem.text) from None

@@ -13,13 +13,12 @@ from exercises.grader.judging.answer_session import Answer, AnswerSession, OutOf
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.answer_process import Stopped
 from exercises.grader.process.workspace import open_host
-from exercises.playback.limited_run import LIMITS
-from exercises.playback.remote_queue import AnswerEndedError
 from jobqueue import JobStatus, ManualClock, RetryPolicy
 from jobqueue.simulation.units import seconds
 from jobqueue.wording import plural
 from webui.front.workers import PAYS_AFTER, TICK, WORK_MILLIS_BY_TYPE, Worker
 from webui.workbench.scenes.answer_calls import AnswerCalls, CallError, LoggedCall
+from webui.workbench.scenes.remote_queue import LIMITS, AnswerEndedError
 from webui.workbench.scenes.world import LEASE_MILLIS, Caption, Ending, Frame, SceneWorld
 
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)

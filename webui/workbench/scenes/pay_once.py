@@ -10,7 +10,6 @@ from typing import NamedTuple
 
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.syntax import UNREADABLE, parse, split_lines
-from exercises.playback.payers import Fate
 from jobqueue import JobStatus
 from webui.front.workers import PAYS_AFTER, TICK, WORK_MILLIS_BY_TYPE
 from webui.workbench.given_types import GivenType
@@ -22,6 +21,7 @@ from webui.workbench.scenes.part_one import (
     give_invoice_to_worker_a,
     run_until_redelivery,
 )
+from webui.workbench.scenes.payers import Fate
 from webui.workbench.scenes.paying import AMOUNT, PayingWorld, format_differing_key, format_key
 from webui.workbench.scenes.world import Caption, Ending
 

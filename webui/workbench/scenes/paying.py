@@ -1,18 +1,18 @@
 """A world whose workers call the learner's `pay` function, with a bank that detects duplicates by key.
 
-`exercises/playback/payers.py` runs that function, and explains why it runs only when its payment is due.
+`payers.py` runs that function, and explains why it runs only when its payment is due.
 """
 
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any, Literal, NamedTuple, cast
 
-from exercises.playback.payers import Fate
 from jobqueue import JobStatus, Lease, ManualClock
 from jobqueue.display.markup import excerpt
 from webui.front.bank import Bank, BankDownError, Payment
 from webui.front.workers import FAILS_AFTER, PAYS_AFTER, Worker
 from webui.workbench.scenes.answer_calls import AnswerCalls, CallError
+from webui.workbench.scenes.payers import Fate
 from webui.workbench.scenes.world import Caption, Ending, SceneWorld
 
 AMOUNT = "$40"  # of every invoice

@@ -17,7 +17,6 @@ from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.remove_tree import remove_tree
 from exercises.grader.process.workspace import Host
-from exercises.playback.limited_run import LIMITS
 from jobqueue import ManualClock
 from webui.front.workers import TICK
 from webui.workbench.revisions import UNREADABLE_FRAME, Revision
@@ -31,6 +30,7 @@ from webui.workbench.scenes.part_one import (
     end_scene_with_error,
 )
 from webui.workbench.scenes.paying import PayingWorld
+from webui.workbench.scenes.remote_queue import LIMITS
 from webui.workbench.scenes.world import STARTING_FRAME, Caption, Frame
 
 MAX_RUNNING_PLAYS = 3  # each running session has a process

@@ -47,7 +47,7 @@ function stored(key, value) {
   }
 }
 
-/** What an address or an action says of the place in the story; a branch beside this one stays there. */
+/** What an address or an action says of the place in the story; a saved run beside this one stays there. */
 function here() {
   const beside = new URLSearchParams(search).get("beside");
   return { position: player.position, at: Math.round(player.now), ...(beside ? { beside } : {}) };
@@ -308,7 +308,6 @@ const ACTIONS = {
     drawers.close();
     focusPicture();
   }),
-  fork: () => drawers.act(`${base}/fork`, {}),
   copy,
 };
 
@@ -392,7 +391,6 @@ if (!query.has("bare"))
     N: moving(() => toMark(-1)),
     p: ACTIONS.predict,
     l: () => drawers.open("log"),
-    b: ACTIONS.fork,
     f: () => poke("freeze", "thaw", "frozen"),
     c: () => poke("crash", "restart", "crashed"),
     t: ACTIONS.tinker,

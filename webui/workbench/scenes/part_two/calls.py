@@ -6,10 +6,16 @@ from typing import Any
 
 from exercises.grader.judging.answer_session import AnswerSession
 from exercises.harness.queues.grown_queue import DISK, lacking
-from exercises.playback.remote_queue import RemoteQueue, Reply, has_raised
 from jobqueue import Lease, ManualClock, RetryPolicy, StaleTokenError
 from webui.front.options import NewJob
-from webui.workbench.scenes.answer_calls import INTERFACE, AnswerCalls, CallError, LoggedCall, read_record_field
+from webui.workbench.scenes.answer_calls import (
+    TOKEN_ERROR,
+    AnswerCalls,
+    CallError,
+    LoggedCall,
+    read_record_field,
+)
+from webui.workbench.scenes.remote_queue import RemoteQueue, Reply, has_raised
 
 CYCLE = "HHHNNL"
 SETTINGS = {"cycle": CYCLE, "jitter": True, "store": {"handle": "disk"}}  # of the constructor
@@ -49,7 +55,7 @@ class PartTwoCalls(AnswerCalls):
         try:
             record = self.call("renew", job_id, delivery.token, lease_millis)
         except CallError as problem:
-            if delivery.is_valid(now) or INTERFACE.token_error not in problem.raised:
+            if delivery.is_valid(now) or TOKEN_ERROR not in problem.raised:
                 raise
             self.calls[-1] = LoggedCall(label, "rejected", "ghost")
             raise StaleTokenError(problem.text) from None
@@ -80,10 +86,7 @@ class PartTwoCalls(AnswerCalls):
     def _reload_and_create_queue(self, image: Any) -> Reply:
         """Reload the answer so that no variable survives, and create a queue on this disk image."""
         self.session.reload()
-        numbers = INTERFACE.get_policy_args(self._policy)
-        self._remote = RemoteQueue(
-            self._send_command, self._clock, self.session.answer.source, INTERFACE, numbers
-        )
+        self._remote = RemoteQueue(self._send_command, self._clock, self.session.answer.source, self._policy)
         self._remote.add("disk", DISK, image)
         return self._remote.make_queue(**{name: SETTINGS[name] for name in SETTINGS if name in self.features})
 
