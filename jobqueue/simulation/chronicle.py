@@ -133,6 +133,4 @@ def why_nothing(queue: JobQueue, jobs: Iterable[JobView], now: int) -> str:
     first = min(pending, key=lambda job: job.next_run_at)
     if first.next_run_at > now:
         return f"{first.id} isn't due until {seconds(first.next_run_at)}"
-    # A learner's queue can replace the kit's, but gives no reasons.
-    why = queue.why_not(first.id) if isinstance(queue, JobQueue) else "poll didn't return it"
-    return f"{first.id} is ready, but {why}"
+    return f"{first.id} is ready, but {queue.why_not(first.id)}"

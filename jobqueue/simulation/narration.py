@@ -79,12 +79,12 @@ _DONE_BY_THE_QUEUE = {
 _DONE_BY_AN_OPERATOR = {EventKind.PAUSED, EventKind.RESUMED, EventKind.REDRIVEN, EventKind.CANCELLED}
 
 
-def narrate(entry: Entry, max_attempts: int | None, flaw: Flaw | None = None) -> Sentence:
+def narrate(entry: Entry, max_attempts: int, flaw: Flaw | None = None) -> Sentence:
     """Return the `Sentence` that describes a queue event or a note.
 
     Args:
         entry: an event of the queue, or a note.
-        max_attempts: how many attempts the policy allows, for "attempt 2 of 3"; None if that is unknown.
+        max_attempts: how many attempts the policy allows, for "attempt 2 of 3".
         flaw: the queue's deliberate mistake, if any. A rule that the flaw breaks isn't cited.
     """
     if isinstance(entry, Note):
@@ -142,9 +142,9 @@ def due(job_ids: Sequence[str]) -> str:
     return f"{listed(job_ids)} {verb} due: ready for the next worker that polls."
 
 
-def _format_attempt_count(event: Event, max_attempts: int | None) -> str:
-    """Return an event's attempt number as "2 of 3", or as "2" if the maximum is unknown."""
-    return str(event.attempt) if max_attempts is None else f"{event.attempt} of {max_attempts}"
+def _format_attempt_count(event: Event, max_attempts: int) -> str:
+    """Return an event's attempt number as "2 of 3"."""
+    return f"{event.attempt} of {max_attempts}"
 
 
 # One function for each kind of event. It takes the event and `max_attempts`, and returns the text.
@@ -169,7 +169,7 @@ def _describe_submit(event: Event, _: int | None) -> str:
     return message(template, job_id=event.job_id, type=detail["type"], traits=traits, terms=terms)
 
 
-def _describe_delivery(event: Event, max_attempts: int | None) -> str:
+def _describe_delivery(event: Event, max_attempts: int) -> str:
     until = seconds(event.detail["lease_until"])
     return (
         f"polls and gets {event.job_id}: attempt {_format_attempt_count(event, max_attempts)}, "
@@ -186,12 +186,12 @@ def _describe_completion(event: Event, _: int | None) -> str:
     return f"completes {event.job_id} with token {event.detail['token']}"
 
 
-def _describe_failure(event: Event, max_attempts: int | None) -> str:
+def _describe_failure(event: Event, max_attempts: int) -> str:
     attempt = f"attempt {_format_attempt_count(event, max_attempts)}"
     return f'reports that {event.job_id} failed, {attempt}: "{event.detail["error"]}"'
 
 
-def _describe_lease_expiry(event: Event, max_attempts: int | None) -> str:
+def _describe_lease_expiry(event: Event, max_attempts: int) -> str:
     attempt = f"attempt {_format_attempt_count(event, max_attempts)}"
     lease = f"{event.worker_id}'s lease on {event.job_id}"
     return message("{lease} {expires}: {attempt} failed", lease=lease, expires="expires", attempt=attempt)
@@ -205,7 +205,7 @@ def _describe_scheduled_retry(event: Event, _: int | None) -> str:
     return f"{event.job_id} backs off for {backoff}; it can be retried from {seconds(run_at)}"
 
 
-def _describe_dead_letter(event: Event, max_attempts: int | None) -> str:
+def _describe_dead_letter(event: Event, max_attempts: int) -> str:
     why = {
         lifecycle.PERMANENT: ": its failure is permanent",
         lifecycle.ATTEMPTS_EXHAUSTED: f" after attempt {_format_attempt_count(event, max_attempts)}",
@@ -228,7 +228,7 @@ def _describe_resume(event: Event, _: int | None) -> str:
     return f"resumes {event.detail['type']}"
 
 
-def _describe_redrive(event: Event, max_attempts: int | None) -> str:
+def _describe_redrive(event: Event, max_attempts: int) -> str:
     run_at = event.detail["run_at"]
     ready = "ready now" if run_at <= event.at else f"ready at {seconds(run_at)}"
     if event.attempt:  # only a flawed queue keeps the count
@@ -267,7 +267,7 @@ def _describe_rejection_reason(event: Event) -> str:
         return "the limit on waiting jobs has been reached"
     if detail["operation"] in {"redrive", "retry_dead", "submit_once"}:
         wording = getattr(detail, "wording", "")
-        after_colon = str(detail["message"]).partition(": ")[2]  # for a learner's queue, or a pickled event
+        after_colon = str(detail["message"]).partition(": ")[2]  # for a pickled event
         return in_seconds(wording.values["found"]) if isinstance(wording, Message) else after_colon
     if "holder" in detail:
         until = seconds(detail["lease_until"])
@@ -279,7 +279,7 @@ def _describe_rejection_reason(event: Event) -> str:
     return message("the job is {status}", status=detail["status"])
 
 
-_DESCRIBERS: dict[EventKind, Callable[[Event, int | None], str]] = {
+_DESCRIBERS: dict[EventKind, Callable[[Event, int], str]] = {
     EventKind.SUBMITTED: _describe_submit,
     EventKind.LEASED: _describe_delivery,
     EventKind.RENEWED: _describe_renewal,

@@ -265,7 +265,6 @@ class Promises:
         limits: how many jobs can run at once.
         has_limits: whether something other than a pause can hold ready jobs back. If so, no turn is certain.
         longest_lease_millis: the longest lease that any worker asks for; None if unknown.
-        leases_end: whether leases expire; if not, a worker keeps its job until it reports.
     """
 
     policy: RetryPolicy | None = None
@@ -274,7 +273,6 @@ class Promises:
     limits: Limits = field(default_factory=Limits)
     has_limits: bool = False
     longest_lease_millis: int | None = None
-    leases_end: bool = True
 
     @classmethod
     def of(cls, scenario: Scenario) -> "Promises":

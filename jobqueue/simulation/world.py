@@ -187,8 +187,7 @@ class World:
 
         Some queues apply such changes only during a poll.
         """
-        # A learner's queue can be of any class, so its timers can't be read.
-        due = self.queue._store.next_due if isinstance(self.queue, JobQueue) else None  # noqa: SLF001
+        due = self.queue._store.next_due  # noqa: SLF001
         return due is not None and due <= self.now()
 
     def timeline(self) -> Timeline:

@@ -95,7 +95,7 @@ def test_when_the_browser_ends_python_a_click_says_so_and_the_cards_stay(visitor
 
 
 @pytest.mark.long
-def test_the_presets_need_no_python_and_both_labs_compute(visitor, top):
+def test_the_presets_need_no_python_and_the_load_lab_and_old_links_do(visitor, top):
     page = visitor
     page.goto(f"{top}/load.html")
     page.get_by_role("link", name=PRESETS["outage"].title, exact=True).click()

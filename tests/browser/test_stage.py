@@ -515,6 +515,25 @@ def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str) -> None:
     expect(page.locator("#narrator .sentence")).to_contain_text("B crashes")
 
 
+def test_other_rules_restart_the_story_and_back_restores_the_old_ones(page, site, complaints):
+    tinker(page, f"{site}/scenarios/backoff?position=5")
+    page.get_by_role("link", name="Settings").click()
+    attempts, play = page.get_by_label("Attempts"), page.get_by_role("button", name="Play with these rules")
+    attempts.fill("many")
+    play.click()
+    expect(page.locator("#rule-max_attempts-help")).to_contain_text("expected a whole number")
+    expect(attempts).to_be_focused()
+    complaints[:] = [text for text in complaints if "422" not in text]
+
+    attempts.fill("2")
+    play.click()
+    page.wait_for_url("**/b/**")
+    at(page, 0)
+    page.go_back()
+    page.wait_for_url("**/scenarios/backoff?position=5")
+    at(page, 5)
+
+
 @pytest.mark.weekly
 def test_a_long_story_arrives_in_parts(page: Page, site: str) -> None:
     """The rest comes while it plays, and the end is there."""

@@ -262,7 +262,7 @@ def test_every_download_says_what_it_is_once(live) -> None:
     """One type, one charset, a name, no guessing by the browser."""
     live.store.submit("mail", "x")
     board = f"/b/{encode([Recipe('zombie')])}"
-    for path in ("/live/jobs/J1/payload", f"{board}/story.json", f"{board}/test.py", f"{board}/timeline.svg"):
+    for path in ("/live/jobs/J1/payload", f"{board}/story.json", f"{board}/timeline.svg"):
         answer = live.client.get(path)
         assert answer.status_code == 200, path
         assert answer.headers["Content-Type"].count("charset") <= 1

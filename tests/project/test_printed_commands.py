@@ -186,7 +186,7 @@ SPELLED_OUT = {
     "webui/cli/jobkit.py": 12,
     "webui/cli/verify_missions.py": 1,
     # The reader is in a browser, on another computer, or in a Python without the kit.
-    "notebooks/lesson/embedding.py": 3,
+    "notebooks/lesson/embedding.py": 2,
     "notebooks/lesson/imports.py": 1,
     "notebooks/lesson/kernel.py": 1,
     "notebooks/lesson/props/l00_recording.py": 1,

@@ -16,11 +16,13 @@ from tests.systems import needs_git, needs_make
 from webui.cli import main
 
 TEXT = "\n".join(path.read_text(encoding="utf-8") for path in PAGES)
+# The changelog also names the commands that are gone.
+MANUAL = "\n".join(path.read_text(encoding="utf-8") for path in PAGES if path.name != "CHANGELOG.md")
 
 
-def _named(pattern):
+def _named(pattern, text=TEXT):
     """Return what the README's code names: in indented lines and between backticks."""
-    code = re.findall(r"^    .*$|`[^`\n]+`", TEXT, re.MULTILINE)
+    code = re.findall(r"^    .*$|`[^`\n]+`", text, re.MULTILINE)
     return sorted({name for piece in code for name in re.findall(r"(?<![\w-])" + pattern, piece)})
 
 
@@ -48,7 +50,7 @@ def test_a_target_that_takes_long_begins_with_how_long(target: str) -> None:
     assert re.match(r"echo .*about (\d+ (seconds|minutes)|an hour) on two processors", known.stdout)
 
 
-@pytest.mark.parametrize("command", _named(r"jobkit ([a-z][a-z-]*)"))
+@pytest.mark.parametrize("command", _named(r"jobkit ([a-z][a-z-]*)", MANUAL))
 def test_each_command_exists(command) -> None:
     """A command that the README names is one of jobkit's."""
     assert command in {*main.commands, "help"}

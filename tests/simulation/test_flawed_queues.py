@@ -8,7 +8,6 @@ from contextlib import suppress
 from dataclasses import replace
 
 import pytest
-from jobqueue.simulation.saved_test import as_test
 
 from jobqueue import JobQueue, JobQueueError, ManualClock, RetryPolicy
 from jobqueue.simulation import SCENARIOS, World, run
@@ -269,12 +268,3 @@ def test_a_hand_that_only_the_right_queue_notices_is_written_down() -> None:
     assert after[1] > entries[1], "the right queue has a dead letter, and brings it back"
     assert [made.verb for made in playback.recipe.interventions] == ["redrive"]
     assert whole_state(playback.recipe.replay()) == whole_state(playback.world)
-
-
-def test_a_saved_test_of_a_flawed_queue_says_what_broke() -> None:
-    """flawed_by_id: a report of a zombie was believed."""
-    playback = Playback(Recipe("flawed_by_id"))
-    to_the_end(playback)
-    source = as_test(playback.recipe)
-    assert "assert {broken.invariant.name for broken in world.watch.violations} == {" in source
-    assert "violations" not in as_test(Recipe("zombie").at_instant(41_000))

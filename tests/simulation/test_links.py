@@ -142,7 +142,6 @@ HOSTILE = {
     "no list": forged('{"name":"zombie"}'),
     "no story": forged("[]"),
     "seven stories": forged("[" + ",".join(['{"name":"zombie"}'] * 7) + "]"),
-    "two clocks": forged('[{"name":"zombie","at":5},{"name":"zombie"}]'),
     "a story that is a number": forged("[1]"),
     "no name": forged("[{}]"),
     "an unknown scenario": story(name="zombi"),

@@ -55,11 +55,17 @@ def test_a_link_shows_the_same_run(client, name):
 def test_a_file_shows_the_same_run_and_leads_to_its_other_runs(client, name):
     sample = SIMULATIONS["files"][name]
     page = open_file(client, sample["text"])
-    assert read_run(client, page) == sample["shows"]
+    assert read_run(client, page)["steps"] == sample["shows"]["steps"]  # 0.12.0 opened a file at its start
 
     about = client.get(f"{page.request.path}/drawers/about").text
     others = [client.get(unescape(address)) for address in re.findall(r'href="(/b/[^"]+)"', about)]
     assert [read_run(client, other)["steps"] for other in others] == sample["other_runs"]
+
+
+def test_an_old_link_with_several_runs_can_be_saved_at_any_moment_and_opened_again(client):
+    path, _, query = SIMULATIONS["links"]["a fork of a fork"]["address"].partition("?")
+    page = open_file(client, client.get(f"{path}/story.json?{query}").text)
+    assert (page.status_code, page.request.path) == (200, path)
 
 
 @pytest.mark.parametrize("name", SIMULATIONS["missions"])

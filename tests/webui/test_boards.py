@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from io import BytesIO
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -265,16 +265,6 @@ def test_a_file_that_is_none_of_ours_is_a_friendly_page(app: Flask, content: byt
     """400 with words."""
     answer = app.test_client().post("/boards", data={"file": (BytesIO(content), "x.json")})
     assert answer.status_code == 400
-
-
-def test_the_saved_test_passes(app: Flask, tmp_path) -> None:
-    """It plays the story up to the position that was shown, and finds the same."""
-    client = BoardClient(app, "zombie", 8)
-    client.do("crash", target="B")
-    source = client.client.get(f"{client.base}/test.py", query_string=client.query).text
-    names: dict[str, Any] = {}
-    exec(compile(source, str(tmp_path / "test_zombie.py"), "exec"), names)  # noqa: S102 - what we have written
-    names["test_zombie"]()
 
 
 def test_a_board_of_every_story_starts_and_ends() -> None:

@@ -161,7 +161,8 @@ def test_every_button_can_be_pressed(app: Flask) -> None:
     """Whatever a card offers can be done; between steps of one instant it is done after them all."""
     for position in range(1, 20):
         client = BoardClient(app, "zombie", position)
-        if client.board.seek_to_time(client.at).position > position:
+        story = client.board.story
+        if position < len(story.steps) and story.at(position + 1) == client.at:
             continue
         jobs = client.board.stage_state.jobs
         for path in [*(f"/jobs/{job}" for job in jobs), "/workers/A", "/workers/B"]:

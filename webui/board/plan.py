@@ -194,7 +194,7 @@ def _plan_queue_region(facts: StoryFacts) -> _QueuePlan:
     guide = facts.scenario.guide
     rows = _plan_ready_job_rows(facts)
     has_band_rows = "band" in rows[0]
-    # A mission, or the recording of a learner's queue, isn't played from a recipe, and shows no cycle.
+    # A mission isn't played from a recipe, and shows no cycle.
     shows_cycle = has_band_rows and facts.stories[0].is_of_recipe
     has_limits = any(Promises.of(story.scenario).has_limits for story in facts.stories)
     return {

@@ -35,8 +35,8 @@ def _parse_web_address(_context: click.Context, _option: click.Parameter, addres
 @click.option(
     "--lite",
     is_flag=True,
-    help="Make the front page, missions, labs, lessons and exercises run in the browser. This needs npm and "
-    "pip.",
+    help="Make the front page, missions, load lab, lessons and exercises run in the browser. This needs npm "
+    "and pip.",
 )
 @click.option(
     "--publish-checks",

@@ -85,7 +85,7 @@ class Site:
     Args:
         base_url: where the site will be published, with a slash at its end; empty if unknown.
         source_url: the repository from which readers get the kit; empty if unknown.
-        has_lite: whether the lessons, the front page, the missions and the labs also run in the browser.
+        has_lite: whether the lessons, the front page, the missions and the load lab run in the browser.
         is_running: whether this code is running in a visitor's browser.
         publishes_checks: whether a teacher's own exercises are checked in the browser too.
         static_folder: where the scripts and the kit's Python are. With `--lite`, each version has its own.

@@ -152,7 +152,7 @@ class BeatWriter:
             for job_id in ready:
                 del self._due_at[job_id]
             moves = tuple({"kind": "due", "job": job_id} for job_id in ready)
-            shown_at = max(at, self._beats[-1].at)  # a recording may report a delay only after it's over
+            shown_at = max(at, self._beats[-1].at)  # the animation never goes back in time
             # It has the old count of actions: at one instant, jobs become due before the user acts.
             self._append_beat(Beat(shown_at, self._previous_actions, moves, due(ready)))
 

@@ -86,7 +86,7 @@ def one_worker(ledger: Ledger, event: Event, _: Promises) -> str | None:
     )
 
 
-def current_lease(ledger: Ledger, event: Event, promises: Promises) -> str | None:
+def current_lease(ledger: Ledger, event: Event, _: Promises) -> str | None:
     """Return a violation message if the queue misjudges a worker's lease.
 
     That is, it accepts a report without the job's current lease, or rejects a call from that lease's holder.
@@ -95,7 +95,7 @@ def current_lease(ledger: Ledger, event: Event, promises: Promises) -> str | Non
     if job is None:
         return None
     token = event.detail.get("token")
-    is_in_time = event.at < job.lease_until or not promises.leases_end
+    is_in_time = event.at < job.lease_until
 
     if event.kind is EventKind.REFUSED:
         is_the_holder = (
@@ -276,7 +276,6 @@ INVARIANTS = (
         "a lease expires exactly at its expiry time, even if nobody polls until later",
         check_event=ends_in_time,
         check_statuses=none_runs_past_its_end,
-        applies_to=lambda promises: promises.leases_end,
     ),
     Invariant(
         "lease_length",

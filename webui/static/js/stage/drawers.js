@@ -117,6 +117,12 @@ export class Drawers {
     this.act(form.action, Object.fromEntries(new FormData(form, event.submitter)));
   }
 
+  /** Show a form again as the board has sent it back, with what is wrong at each field. */
+  showInvalidFields(html) {
+    this.drawer.replaceChildren(...new DOMParser().parseFromString(html, "text/html").body.childNodes);
+    this.drawer.querySelector("[aria-invalid]")?.focus();
+  }
+
   /** Do something at the place that is shown. The queue alone says what comes of it. */
   async act(address, fields) {
     if (!this.card) return written("change") && this.open("change");
@@ -125,6 +131,7 @@ export class Drawers {
       const answer = await request(address, { ...fields, ...this.board.place() }, { headers: { Accept: "application/json" } }),
         told = await answer.json();
       if (answer.ok) this.close();
+      else if (told.drawer) this.showInvalidFields(told.drawer);
       this.board.show(told);
     } catch {
       this.board.show({ said: NO_ANSWER });

@@ -58,9 +58,9 @@ export class Stage {
 
   /**
    * Choose the layout and the font size with which the tallest moment fits a height. If none does, the page scrolls.
-   * A phone's tight layout leaves out the jobs' ids, so a run without a story gets it only above the height `tallest`.
+   * A phone's tight layout leaves out the jobs' ids, so a run without a story gets it only if nothing else fits.
    */
-  fit(room, { largest = 19, tallest = room + PADDING } = {}) {
+  fit(room, { largest = 19 } = {}) {
     const { root, scenes, player } = this,
       { plan, workers } = player.story,
       width = root.clientWidth,
@@ -74,7 +74,7 @@ export class Stage {
     const needsIds = !plan.isMission && !player.story.told; // its captions call the jobs by their ids
     let found;
     for (const density of densities) {
-      if (density === "compact tight" && needsIds && found.height <= tallest) break;
+      if (density === "compact tight" && needsIds && found.height <= room + PADDING) break;
       this.dress(shape, density);
       found = this.shrink(shape, room, largest);
       if (found.height <= room && found.size >= Math.min(COMFORTABLE, width / WIDTHS[shape])) break;
