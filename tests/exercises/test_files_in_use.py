@@ -154,12 +154,11 @@ def test_a_copy_is_not_outdated_because_its_original_is_unreadable(other):
     assert copy.is_an_outdated_copy(PART_TWO)
 
 
-@pytest.mark.parametrize("command", ["reset", "copy"])
-def test_a_command_does_not_take_an_unreadable_part_one_for_empty(other, command):
+def test_a_reset_does_not_take_an_unreadable_part_one_for_empty(other):
     part_two = ANSWER.get_sibling_answer(PART_TWO)
     write_whole(part_two.path, "mine = 2\n")
     other.hold(ANSWER.path, OPENING, FOREVER)
-    result = jobkit(command, "ex19")
+    result = jobkit("reset", "ex19")
     assert result.exit_code != 0
     assert "Permission denied" in result.output
     assert part_two.path.read_text() == "mine = 2\n"

@@ -18,7 +18,7 @@ from exercises.grader.progress.progress_file import Progress
 from tests.exercises import own_queue_stages
 from tests.exercises.classes import jobkit, sorted_out
 from tests.exercises.grown_queue_stages import RENEW, after_task
-from webui.cli import play
+from webui.cli import build
 from webui.jupyter.exercise_notebooks import build_exercise_notebook
 from webui.jupyter.lite_python import _belongs_in_wheel
 
@@ -105,15 +105,14 @@ def test_the_copy_of_a_private_answer_is_private():
     assert COPY.path.stat().st_mode & 0o777 == 0o600
 
 
-@pytest.mark.parametrize("command", ["build", "play"])
-def test_the_page_opens_part_one_until_there_is_something_to_grow(command, monkeypatch):
+def test_the_page_opens_part_one_until_there_is_something_to_grow(monkeypatch):
     pages = []
-    monkeypatch.setattr(play, "_open_board_page", lambda _exercise, _answer, page, *_, **__: pages.append(page))
-    said(command, "ex19")
+    monkeypatch.setattr(build, "_open_board_page", lambda exercise, *_, **__: pages.append(exercise.short))
+    said("build", "ex19")
     assert not COPY.path.exists()
     COPY.path.write_text(after_task(1))
-    said(command, "ex19")
-    assert pages == ["build", "build?exercise=ex19"]
+    said("build", "ex19")
+    assert pages == ["ex18", "ex19"]
 
 
 @pytest.mark.parametrize("name", ["ex18_mine", "ex19_mine"])

@@ -18,7 +18,7 @@ from exercises.grader.progress.progress_file import Progress
 from tests.exercises.grown_queue_stages import RENEW
 from tests.webui.exercise_tab import Page, right
 from tests.webui.next_steps import Case
-from webui.cli import main, play
+from webui.cli import build, main
 
 pytestmark = pytest.mark.slow
 
@@ -112,7 +112,7 @@ def test_an_edited_file_is_kept_and_an_untouched_copy_becomes_a_backup():
 
 
 def test_the_commands_name_the_way_while_part_one_is_unfinished(monkeypatch):
-    monkeypatch.setattr(play, "_open_board_page", lambda *_, **__: None)
+    monkeypatch.setattr(build, "_open_board_page", lambda *_, **__: None)
     for command in "build ex19", "start ex19", "reset ex19":
         assert OFFER in jobkit(command)
     assert "finish that exercise first" in jobkit("build ex19")
