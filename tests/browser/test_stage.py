@@ -518,7 +518,10 @@ def test_an_action_can_lead_to_a_shorter_story(page: Page, site: str) -> None:
 def test_other_rules_restart_the_story_and_back_restores_the_old_ones(page, site, complaints):
     tinker(page, f"{site}/scenarios/backoff?position=5")
     page.get_by_role("link", name="Settings").click()
-    attempts, play = page.get_by_label("Attempts"), page.get_by_role("button", name="Play with these rules")
+    attempts, play = (
+        page.locator("#rule-max_attempts"),
+        page.get_by_role("button", name="Play with these rules"),
+    )
     attempts.fill("many")
     play.click()
     expect(page.locator("#rule-max_attempts-help")).to_contain_text("expected a whole number")
