@@ -148,6 +148,9 @@ HOSTILE = {
     "a scenario that is a list": story(name=["zombie"]),
     "an unknown field": story(password="x"),  # noqa: S106 - no secret, only an unknown word
     "a free lab of nothing": story(name=FREE),
+    "a deadline within the delay": story(
+        name=FREE, free={"tasks": [{"delay_millis": 5, "deadline_millis": 5}]}
+    ),
     "a scenario with a free lab": story(free={}),
     "a time before the beginning": story(at=-1),
     "a time beyond the end": story(at=10**9),

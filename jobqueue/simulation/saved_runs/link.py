@@ -57,15 +57,6 @@ class BadLinkError(ValueError):
     """
 
 
-def is_code(text: str) -> bool:
-    """Return whether a text has the form of an encoded simulation, without checking its content.
-
-    >>> is_code("1-abcdefgh"), is_code("zombie-abcdefgh")
-    (True, False)
-    """
-    return re.match(r"[0-9]+-", text) is not None
-
-
 def encode(recipes: Sequence[Recipe]) -> str:
     """Encode a simulation's recipes as a short string for a URL.
 
