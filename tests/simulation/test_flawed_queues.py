@@ -17,9 +17,8 @@ from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from jobqueue.simulation.saved_runs.link import decode, encode
 from jobqueue.simulation.saved_runs.playback import Playback
 from jobqueue.simulation.saved_runs.recipe import VERBS, Recipe, advance
-from jobqueue.simulation.saved_test import as_test
-from jobqueue.simulation.trace import differences, parting
 from tests.cases import one_in
+from tests.simulation.trace import differences, parting
 from tests.simulation.worlds import a_poke, played, poke, whole_state
 
 pytestmark = pytest.mark.slow
@@ -269,12 +268,3 @@ def test_a_hand_that_only_the_right_queue_notices_is_written_down() -> None:
     assert after[1] > entries[1], "the right queue has a dead letter, and brings it back"
     assert [made.verb for made in playback.recipe.interventions] == ["redrive"]
     assert whole_state(playback.recipe.replay()) == whole_state(playback.world)
-
-
-def test_a_saved_test_of_a_flawed_queue_says_what_broke() -> None:
-    """flawed_by_id: a report of a zombie was believed."""
-    playback = Playback(Recipe("flawed_by_id"))
-    to_the_end(playback)
-    source = as_test(playback.recipe)
-    assert "assert {broken.invariant.name for broken in world.watch.violations} == {" in source
-    assert "violations" not in as_test(Recipe("zombie").at_instant(41_000))

@@ -142,13 +142,15 @@ HOSTILE = {
     "no list": forged('{"name":"zombie"}'),
     "no story": forged("[]"),
     "seven stories": forged("[" + ",".join(['{"name":"zombie"}'] * 7) + "]"),
-    "two clocks": forged('[{"name":"zombie","at":5},{"name":"zombie"}]'),
     "a story that is a number": forged("[1]"),
     "no name": forged("[{}]"),
     "an unknown scenario": story(name="zombi"),
     "a scenario that is a list": story(name=["zombie"]),
     "an unknown field": story(password="x"),  # noqa: S106 - no secret, only an unknown word
     "a free lab of nothing": story(name=FREE),
+    "a deadline within the delay": story(
+        name=FREE, free={"tasks": [{"delay_millis": 5, "deadline_millis": 5}]}
+    ),
     "a scenario with a free lab": story(free={}),
     "a time before the beginning": story(at=-1),
     "a time beyond the end": story(at=10**9),
@@ -276,7 +278,7 @@ def test_every_parameter_is_explained_and_takes_its_own_default() -> None:
 
 
 def test_a_required_text_of_spaces_is_called_blank() -> None:
-    name = Parameter("name", "Name", "", Unit.TEXT, "A", low=1, high=10)
+    name = Parameter("name", Unit.TEXT, "A", low=1, high=10)
     with pytest.raises(ValueError, match="name: is blank, expected 1 to 10 characters"):
         name.check("   ")
     with pytest.raises(ValueError, match="name: has 0 characters, expected 1 to 10"):

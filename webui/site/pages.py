@@ -60,7 +60,6 @@ _NEED_PYTHON = {
         "Missions",
         "One of the queue's rules is flawed. Find the moves that make the queue break a promise.",
     ),
-    "free_lab.page": ("The free lab", "Set up your own workers, jobs and failures, and watch what happens."),
     "files.open_form": ("Open a saved simulation", "Play a simulation that somebody saved as a file."),
 }
 """The endpoints that only say "get the kit" on a site without `--lite`, each with a title and a description."""
@@ -69,7 +68,6 @@ _INTERACTIVE = {
     "front.page",
     "front.bare_page",
     "missions.mission",
-    "free_lab.page",
     "files.open_form",
     "site.no_file",
 }
@@ -87,7 +85,7 @@ class Site:
     Args:
         base_url: where the site will be published, with a slash at its end; empty if unknown.
         source_url: the repository from which readers get the kit; empty if unknown.
-        has_lite: whether the lessons, the front page, the missions and the labs also run in the browser.
+        has_lite: whether the lessons, the front page, the missions and the load lab run in the browser.
         is_running: whether this code is running in a visitor's browser.
         publishes_checks: whether a teacher's own exercises are checked in the browser too.
         static_folder: where the scripts and the kit's Python are. With `--lite`, each version has its own.
