@@ -54,7 +54,7 @@ CASES = [
     Case("missions/list.html", "{board}/missions"),
     Case("lesson.html", "{board}/lessons/03_zombies_and_fencing"),
     Case("playground.html", "{board}/lessons/playground"),
-    Case("exercise.html", "{board}/exercises/ex03"),
+    Case("exercise.html", "{board}/exercises/ex05"),
     Case("manual.html", "{board}/manual/docs/rules"),
     Case("code.html", "{board}/code/jobqueue/clock.py"),
     Case("board.html", "{board}/scenarios/zombie?position=10"),
@@ -99,7 +99,7 @@ def create_live_queue():
 def create_learners_board(work, service):
     answers = work / "answers"
     answers.mkdir()
-    (answers / "ex03_tokens.py").write_text(find("ex03").text("solution.py"), encoding="utf-8")
+    (answers / "ex05_dead_letters_and_redrive.py").write_text(find("ex05").text("solution.py"), encoding="utf-8")
     (answers / "ex18_your_own_queue.py").write_text(after_task(1), encoding="utf-8")
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("webui.app.read_cached_outputs", cache(run_lesson))
@@ -202,7 +202,7 @@ def test_the_check_finds_each_kind_of_fault(page, damage, fault):
 
 
 def test_a_long_word_in_a_teachers_title_wraps(still_page, servers):
-    open_case(still_page, servers, Case("exercise.html", "{board}/exercises/ex03"), (320, 568))
+    open_case(still_page, servers, Case("exercise.html", "{board}/exercises/ex05"), (320, 568))
     still_page.locator("h1").evaluate("title => { title.textContent = 'Warteschlangen'.repeat(4) }")
     assert still_page.evaluate(UNREADABLE_TEXT) == []
 

@@ -33,7 +33,7 @@ PAGES = {
     "load lab": "/load?preset=noisy",
     "code": "/code/jobqueue/clock.py#L10",
     "lesson": "/lessons/02_leases_and_expiry",
-    "exercise": "/exercises/ex03",
+    "exercise": "/exercises/ex05",
     "missions": "/missions",
     "own mission": SIMULATIONS["missions"]["from the form"]["search"],
     "mission": "/missions/two_holders?made=a-polls.10-s-pass.b-polls",
@@ -121,8 +121,8 @@ def test_a_reader_goes_from_a_story_to_its_code_lesson_and_exercise(page: Page, 
     page.locator("a[href$='/late_poll']").first.click()
     page.wait_for_selector("#stage.set [data-worker]")
     page.get_by_role("link", name="About this story").click()
-    page.get_by_role("link", name="Exercise: Leases and expiry").click()
-    expect(page.locator("main")).to_contain_text("jobkit start ex02")
+    page.get_by_role("link", name="Exercise: Build your own queue").click()
+    expect(page.locator("main")).to_contain_text("jobkit start ex18")
     check_access(page)
     page.get_by_role("button", name="More").click()
     page.get_by_role("link", name="Stories").click()

@@ -65,7 +65,7 @@ def lite_top(publish, host):
         "/paths/safe",
         "/paths/all",
         "/build",
-        "/build/ex01",
+        "/build/ex09",
         "/build/ex19",
         *lessons,
     ):
@@ -118,7 +118,7 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     page.goto(f"{top}/manual{'.html' * is_static}")
     page.keyboard.press("/")
     page.keyboard.type("zombies")
-    for kind in ("(lesson 03)", "Story: The zombie", "Exercise ex03"):
+    for kind in ("(lesson 03)", "Story: The zombie", "Exercise ex18"):
         expect(page.get_by_role("listbox")).to_contain_text(kind)
     check_access(page, ALL_LOOKS[:2])
     page.get_by_role("combobox").fill("qqqq")
@@ -211,17 +211,17 @@ def test_the_site_keeps_a_visitors_progress_and_continues_from_it(new_context, p
 
 @pytest.mark.weekly
 def test_the_sites_buttons_lead_past_what_is_done(new_context, publish):
-    top = publish("/lessons", "/exercises/ex01", "/exercises/ex02")
+    top = publish("/lessons", "/exercises/ex09", "/exercises/ex12")
     page = new_context().new_page()
-    done = ["exercises/ex01", f"lessons/{IDEAS['00'].lesson}"]
+    done = ["exercises/ex09", f"lessons/{IDEAS['00'].lesson}"]
     page.goto(f"{top}/lessons.html")
     page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 1, done}))", done)
     page.reload()
     expect(page.locator("#begin a")).to_have_text(f"Next: {IDEAS['01'].title} →")
-    page.goto(f"{top}/exercises/ex01.html")
-    expect(page.locator("#score")).to_have_text("✓ Passed: 27 of 27 points.")
+    page.goto(f"{top}/exercises/ex09.html")
+    expect(page.locator("#score")).to_have_text("✓ Passed: 34 of 34 points.")
     expect(page.locator("main .primary")).to_have_text(["Continue the course →"] * 2)
-    page.goto(f"{top}/exercises/ex02.html")
+    page.goto(f"{top}/exercises/ex12.html")
     expect(page.locator("#score")).to_have_text("Worth 43 points.")
 
 
@@ -257,10 +257,10 @@ def test_the_sites_last_screen_lists_what_has_passed_in_this_browser(new_context
     page = new_context().new_page()
     page.goto(f"{lite_top}/course.html")
     note = "async done => (await import('./static/js/site/visitor.js')).note({done})"
-    page.evaluate(note, [*Case("..11 -ex19:6", "", "").on_a_site()["done"], "exercises/ex03"])
+    page.evaluate(note, [*Case("..11 -ex19:6", "", "").on_a_site()["done"], "exercises/ex05"])
     expect(page.locator(".continue .primary")).to_have_text("Continue to “Your queue, for real” →")
     page.evaluate(note, [STEPS["14"].key])
-    built = ["Build your own queue8 of 8 tasks", "Your queue grows5 of 6 tasks", "Tokens and zombies"]
+    built = ["Build your own queue8 of 8 tasks", "Your queue grows5 of 6 tasks", "Dead letters and redrive"]
     expect(page.locator("#built li:visible")).to_have_text(built)
     expect(page.locator("[data-feat]:visible").last).to_have_text("✓ a lost reply")
     expect(page.locator(".continue .primary:visible, #nothing-built")).to_have_count(0)
@@ -355,9 +355,9 @@ def test_a_download_that_is_pressed_before_the_editor_has_loaded_waits_for_it(ne
 
 
 STORE = "([key, text]) => localStorage.setItem(`${key} /a/b/c/`, text)"
-CHANGE_EX01 = """async () => {
+CHANGE_EX09 = """async () => {
   const record = await import("/a/b/c/static/js/site/own_files.js");
-  record.change("ex01", { files: record.read().files, step: "2", ticks: ["1"] });
+  record.change("ex09", { files: record.read().files, step: "2", ticks: ["1"] });
 }"""
 
 
@@ -380,7 +380,7 @@ def test_a_save_outlives_the_write_of_a_tab_that_has_not_seen_it_but_not_a_later
         page.goto(f"{lite_top}/course.html")
     first.evaluate(SAVE, ["ex18", "old"])
     until(lambda: second.evaluate(HAS_ANSWERS, "old"))
-    unaware = second.evaluate(SAVE, ["ex08", "draft"]).replace("draft", "eight")
+    unaware = second.evaluate(SAVE, ["ex12", "draft"]).replace("draft", "eight")
     first.evaluate(SAVE, ["ex18", "new"])
     until(lambda: second.evaluate(HAS_ANSWERS, "new,draft"))
 
@@ -407,8 +407,8 @@ def test_a_released_record_opens_whole_also_after_another_exercise_has_stored_it
     page = new_context().new_page()
     page.goto(f"{lite_top}/course.html")
     page.evaluate(STORE, ["own queue", released])
-    page.evaluate(CHANGE_EX01)
-    page.goto(f"{lite_top}/build/ex01.html")
+    page.evaluate(CHANGE_EX09)
+    page.goto(f"{lite_top}/build/ex09.html")
     expect(page.locator("#task-title")).to_contain_text("Task 2")
     page.goto(f"{lite_top}/build.html")
     expect(page.locator("#task-title")).to_contain_text("Task 3")
@@ -434,7 +434,7 @@ def test_a_record_that_cannot_be_read_is_set_aside_and_offered(new_context, lite
     page.goto(f"{lite_top}/course.html")
     page.evaluate(STORE, [key, text])
     page.goto(f"{lite_top}/paths/safe.html")
-    page.evaluate(CHANGE_EX01)
+    page.evaluate(CHANGE_EX09)
     expect(page.locator("#set-aside")).to_be_visible()
     page.reload()
     with page.expect_download() as download:
@@ -458,7 +458,7 @@ def test_without_room_to_set_it_aside_a_record_stays(new_context, lite_top, key)
       store.call(this, key, text);
     }""")
     page.goto(f"{lite_top}/paths/safe.html")
-    page.evaluate(CHANGE_EX01)
+    page.evaluate(CHANGE_EX09)
     assert page.evaluate(f"localStorage['{key} /a/b/c/']") == "damaged"
 
 
@@ -466,7 +466,7 @@ def test_without_room_to_set_it_aside_a_record_stays(new_context, lite_top, key)
 def test_the_first_run_asks_the_browser_to_keep_the_storage(new_context, lite_top):
     page = new_context().new_page()
     page.add_init_script("window.asked = 0; navigator.storage.persist = async () => window.asked++")
-    page.goto(f"{lite_top}/build/ex01.html")
+    page.goto(f"{lite_top}/build/ex09.html")
     expect(page.locator("#code-state")).to_have_text("Not started")
     assert page.evaluate("asked") == 0
     page.click("#run")

@@ -17,7 +17,7 @@ from webui.own.server import OwnBoards
 from webui.workbench.revisions import Revision
 
 FOLDER, EARLIER, JUPYTER = (f"secret-{digit * 32}" for digit in "abc")
-OWN_PAGES = ["/build", "/build?exercise=ex03", "/build?bare=1"]
+OWN_PAGES = ["/build", "/build?exercise=ex05", "/build?bare=1"]
 OPEN_PAGES = ["/", "/course", "/lessons", "/exercises", "/exercises/ex18", "/lessons/03_zombies_and_fencing"]
 OPEN_PAGES += [
     "/lessons/playground",
@@ -39,7 +39,7 @@ def queue():
 @pytest.fixture
 def app(tmp_path, queue, monkeypatch):
     monkeypatch.setenv(LESSONS_VARIABLE, f"http://127.0.0.1:8888/{JUPYTER}/lab/tree/lessons/")
-    for name in ("ex03", "ex18"):
+    for name in ("ex05", "ex18"):
         answer = AnswerFile.of(find(name), tmp_path)
         answer.start(find(name))
         answer.path.write_text("my_own_idea = 1\n")
@@ -60,7 +60,7 @@ def test_no_route_reads_runs_or_changes_anything_without_the_key(app, root, queu
     client = app.test_client()
     fields = {"move": "check", "path": "safe", "story": "life_of_a_job", "text": "theirs", "replace": "yes"}
     for rule in app.url_map.iter_rules():
-        path = re.sub("<.*?>", "J1" if "/jobs/" in rule.rule else "ex03", rule.rule)
+        path = re.sub("<.*?>", "J1" if "/jobs/" in rule.rule else "ex05", rule.rule)
         for response in client.get(root + path), client.post(root + path, data=fields):
             assert not re.search(
                 f"my_own_idea|private payload|{FOLDER}|{re.escape(str(tmp_path))}", response.text

@@ -29,8 +29,8 @@ FILL = {
 OF_PAGE = {
     "pages.code": "core.py",
     "texts.lesson": "03_zombies_and_fencing",
-    "texts.exercise": "ex03",
-    "texts.starter": "ex03",
+    "texts.exercise": "ex05",
+    "texts.starter": "ex05",
     "manual.page": "docs/reference/limits",
     "drawers.drawer": "log",
     "drawers.worker_card": "A",

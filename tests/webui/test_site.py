@@ -296,7 +296,7 @@ def test_the_build_page_brings_every_step_and_nothing_of_the_machine_that_wrote_
 def test_each_exercises_card_opens_its_page_or_says_that_it_needs_the_kit():
     page = create_static_board(Site(has_lite=True), NO_OUTPUTS).test_client().get("/exercises").text
     cards = dict(re.findall(rf'(?s)class="item new"\s+href="{ROOT}(.*?)"(.*?)</a>', page))
-    assert cards.keys() >= {"/build", "/build/ex19", "/build/ex08", "/exercises/ex14"}
+    assert cards.keys() >= {"/build", "/build/ex19", "/build/ex09", "/exercises/ex14"}
     for address, card in cards.items():
         assert ("needs the kit" in card) is not address.startswith("/build")
 
@@ -361,10 +361,10 @@ def test_pages_workers_and_the_packed_python_name_only_their_versions_folder(pac
     monkeypatch.setattr(bridge, "_UNPACKED", pack(site))
     monkeypatch.setattr(bridge, "load_site_options", bridge.load_site_options.__wrapped__)
     monkeypatch.setattr(bridge, "application", bridge.application.__wrapped__)
-    SiteWriter(create_static_board(site, NO_OUTPUTS), site, tmp_path).write_page("/build/ex01")
+    SiteWriter(create_static_board(site, NO_OUTPUTS), site, tmp_path).write_page("/build/ex05")
 
     texts = [
-        (tmp_path / name).read_bytes() for name in ("build/ex01.html", "python.js", "static-1/own_queue.js")
+        (tmp_path / name).read_bytes() for name in ("build/ex05.html", "python.js", "static-1/own_queue.js")
     ]
     _, _, mission = answer(BASE, "GET", f"{BASE}missions/zombie.html", {}, b"")
     for text in [*texts, mission]:
