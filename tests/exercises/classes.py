@@ -1,4 +1,4 @@
-"""What the tests of a class share: answers to ex01, and downloads packed in code."""
+"""What the tests of a class share: answers, and downloads packed in code."""
 
 import csv
 import io
@@ -11,48 +11,76 @@ from exercises.grader.classroom.downloads.download import read_download
 from exercises.grader.classroom.grading import worker_pool
 from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging import catalogue
+from tests.small_exercise import EXERCISE
 from webui.cli import main
 
-EXERCISES = catalogue.catalogue()
-EX01 = catalogue.find("ex01")
+EXERCISES = [*catalogue.catalogue(), EXERCISE]
+# Answers to the small exercise, for tests that grade. They aren't similar to its own right answers.
 RIGHT = """\
-class WaitingRoom:
-    def __init__(self):
-        self.count = 0
-        self.waiting, self.known = {}, {}
+from collections import namedtuple
 
-    def submit(self, priority=0, run_at=0):
+Lease = namedtuple("Lease", "job_id token type payload attempt lease_until worker_id")
+JobView = namedtuple("JobView", "id status attempts last_error")
+
+class StaleTokenError(RuntimeError):
+    pass
+
+class TokenQueue:
+    def __init__(self, clock):
+        self.clock, self.count = clock, 0
+        self.work, self.state, self.tries, self.error, self.held = {}, {}, {}, {}, {}
+
+    def submit(self, type, payload=""):
         self.count += 1
         name = "J" + str(self.count)
-        self.known[name] = (-priority, self.count)
-        self.give_back(name, run_at)
+        self.work[name], self.state[name], self.tries[name] = (type, payload), "PENDING", 0
         return name
 
-    def best(self, now):
-        for key, name in sorted((key, name) for name, key in self.waiting.items()):
-            if key[1] <= now:
-                return name
-        return None
+    def poll(self, worker_id, lease_millis):
+        waiting = [name for name in self.work if self.view(name).status == "PENDING"]
+        if waiting:
+            name = waiting[0]
+            self.state[name] = "RUNNING"
+            self.tries[name] += 1
+            token, until = f"{name}/{self.tries[name]}", self.clock.now() + lease_millis
+            self.held[name] = Lease(name, token, *self.work[name], self.tries[name], until, worker_id)
+            return self.held[name]
 
-    def take(self, now):
-        name = self.best(now)
-        self.waiting.pop(name, None)
-        return name
+    def view(self, job_id):
+        now = self.clock.now()
+        if self.state[job_id] == "RUNNING" and self.held[job_id].lease_until <= now:
+            self.state[job_id], self.error[job_id] = "PENDING", "lease expired"
+        return JobView(job_id, self.state[job_id], self.tries[job_id], self.error.get(job_id))
 
-    def give_back(self, job_id, run_at):
-        urgency, place = self.known[job_id]
-        self.waiting[job_id] = (urgency, run_at, place)
+    def complete(self, job_id, token):
+        if self.view(job_id).status != "RUNNING" or self.held[job_id].token != token:
+            raise StaleTokenError(token)
+        self.state[job_id] = "SUCCEEDED"
+
+    def fail(self, job_id, token, error):
+        self.complete(job_id, token)
+        self.state[job_id], self.error[job_id] = "PENDING", error
 """
 WRONG = RIGHT.replace("<= now", "< now")
-STARTER = EX01.text("starter.py")
+# Two answers to one of the kit's exercises, for tests that only sort files.
+EX09 = catalogue.find("ex09")
+ANSWER = """\
+class TenantQueue:
+    def __init__(self, quantum=0, max_running=0):
+        self.waiting = []
+
+    def poll(self, band="N"):
+        return self.waiting.pop(0)
+"""
+OTHER = ANSWER.replace("pop(0)", "pop()")
 # The name of a learner's file in each layout.
 FILES = {
-    "Canvas": lambda n, first, last: f"{''.join(filter(str.isalnum, last + first)).lower()}_{n}_9{n}_ex01.py",
-    "Moodle": lambda n, first, last: f"{first} {last}_{n}_assignsubmission_file/ex01.py",
-    "Brightspace": lambda n, first, last: f"5{n}-88 - {first} {last} - Mar 1, 2026 215 PM/ex01.py",
-    "Blackboard": lambda n, *_: f"HW 1_u{n}_attempt_2026-03-01-12-00-00_ex01.py",
-    "Gradescope": lambda n, *_: f"export/submission_9{n}/ex01.py",
-    "plain": lambda n, first, last: f"CS 340/room {n % 3}/{last}, {first}/ex01.py",
+    "Canvas": lambda n, first, last: f"{''.join(filter(str.isalnum, last + first)).lower()}_{n}_9{n}_ex09.py",
+    "Moodle": lambda n, first, last: f"{first} {last}_{n}_assignsubmission_file/ex09.py",
+    "Brightspace": lambda n, first, last: f"5{n}-88 - {first} {last} - Mar 1, 2026 215 PM/ex09.py",
+    "Blackboard": lambda n, *_: f"HW 1_u{n}_attempt_2026-03-01-12-00-00_ex09.py",
+    "Gradescope": lambda n, *_: f"export/submission_9{n}/ex09.py",
+    "plain": lambda n, first, last: f"CS 340/room {n % 3}/{last}, {first}/ex09.py",
 }
 
 

@@ -8,6 +8,7 @@ import pytest
 
 from exercises.grader.process import answer_process, interpreter
 from tests.patience import PATIENCE
+from tests.small_exercise import small_exercise  # noqa: F401 - a fixture
 
 
 @pytest.fixture(autouse=True)

@@ -20,13 +20,13 @@ from exercises.grader.classroom.grading.similarity import SimilarityGroup, Submi
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
 from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging import catalogue
-from tests.exercises.classes import EX01, RIGHT, list_isolation_options, table_in
-from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
+from tests.exercises.classes import RIGHT, list_isolation_options, table_in
 from tests.patience import PATIENCE
+from tests.small_exercise import EXERCISE, OWN_ANSWER
 from tests.systems import needs_symlinks
 from webui.cli.classroom import grade
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
 
 ROOT = Path(__file__).parents[2]
 EXERCISES = {EXERCISE.id: EXERCISE}
@@ -54,7 +54,7 @@ if who == "ctrlc":
     os.kill(os.getppid(), signal.SIGINT)
 if who in {"hang", "ctrlc"}:
     time.sleep(60)
-print(json.dumps({"exercise": "ex03_tokens", "title": "T", "file": asked["file"], "points": 1, "possible": 39,
+print(json.dumps({"exercise": "ex60_tokens", "title": "T", "file": asked["file"], "points": 1, "possible": 12,
   "passed": False, "problem": "", "misconception": "", "checks": checks, "report": []}))
 """
 FAKE_COMMAND = (sys.executable, "-c", FAKE)
@@ -79,7 +79,7 @@ def jobkit_grade(*words: object) -> Result:
 
 def a_run(folder: Path, *learners: str) -> ClassRun:
     for learner in learners:
-        (folder / f"{learner}_ex03.py").touch()
+        (folder / f"{learner}_ex60.py").touch()
     found = sort_download_by_learner(read_download(folder), [EXERCISE])
     run = ClassRun(
         found, EXERCISES, ResultsFolder(folder.with_name("out"), assign_file_names(list(found.learners)))
@@ -91,30 +91,30 @@ def a_run(folder: Path, *learners: str) -> ClassRun:
 def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> None:
     """A right answer, one that Python cannot read, one that never ends; in any number of processes the same."""
     (folder / "ada").mkdir()
-    (folder / "ada" / "ex03_tokens.py").write_text(OWN_ANSWER, encoding="utf-8")
-    (folder / "Böb_ex03.py").write_text("def broken(:\n", encoding="utf-8")
-    (folder / "cy_ex03.ipynb").write_text(json.dumps({"cells": []}), encoding="utf-8")
-    (folder / "eve_ex03.py").write_text("import time\ntime.sleep(1000)\n", encoding="utf-8")
+    (folder / "ada" / "ex60_tokens.py").write_text(OWN_ANSWER, encoding="utf-8")
+    (folder / "Böb_ex60.py").write_text("def broken(:\n", encoding="utf-8")
+    (folder / "cy_ex60.ipynb").write_text(json.dumps({"cells": []}), encoding="utf-8")
+    (folder / "eve_ex60.py").write_text("import time\ntime.sleep(1000)\n", encoding="utf-8")
     (folder / "notes.txt").touch()
     Path("class.txt").write_text("Ada\nZoe\n", encoding="utf-8")
-    options = ("--only", "ex03", "--roster", "class.txt", "--seed", 7)
+    options = ("--only", "ex60", "--roster", "class.txt", "--seed", 7)
     said = jobkit_grade(folder, *options, "--jobs", 2)
     assert said.exit_code == 1
-    assert "No grade: cy_ex03.ipynb: No cell of the notebook defines TokenQueue.\n" in said.output
+    assert "No grade: cy_ex60.ipynb: No cell of the notebook defines TokenQueue.\n" in said.output
     assert (
         "Recognized: 4 submissions from 4 students.\n"
         "  not graded: notes.txt: it's neither a Python file nor a notebook\n" in said.output
     )
-    assert "\nada    39 of 39    ex03 39/39\n" in said.output
+    assert "\nada    12 of 12    ex60 12/12\n" in said.output
     assert "3 of 4 graded." in said.output
     out = folder.with_name("handed in-grades")
     written = {path.relative_to(out).as_posix(): path.read_bytes() for path in out.rglob("*") if path.is_file()}
     ada = json.loads(written["learners/ada.json"])
-    assert (ada["points"], ada["grades"][0]["file"]) == (39, "ada/ex03_tokens.py")
+    assert (ada["points"], ada["grades"][0]["file"]) == (12, "ada/ex60_tokens.py")
     assert "didn't return within" in str(json.loads(written["learners/eve.json"])["grades"][0]["report"])
     assert {"grades.csv", "junit.xml", "learners/Böb.html", "gradescope/eve/results.json"} <= set(written)
     assert {Path(name).suffix for name in written} == {".csv", ".html", ".json", ".output", ".xlsx", ".xml"}
-    assert "\nZoe,0,39,,,,,,,,\n" in written["grades.csv"].decode()
+    assert "\nZoe,0,12,,,,,,,,\n" in written["grades.csv"].decode()
     assert written["grades.csv"].startswith(b"learner,")
     assert "No answer from:</strong> Zoe<" in written["class.html"].decode()
     again = jobkit_grade(folder, *options, "--jobs", 1, "--out", "again")
@@ -160,17 +160,17 @@ def test_what_stays_undecided_is_no_silent_zero(folder: Path, monkeypatch: pytes
     """It is run once more at the end; what stays open has a column, a line, a place on the page, and exit 1."""
     monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
     for learner in ("open", "openfirst", "ada"):
-        (folder / f"{learner}_ex03.py").touch()
+        (folder / f"{learner}_ex60.py").touch()
     said = grade_as_typed(folder, "--jobs", 2, "--no-isolation")
-    words = "open_ex03.py: 6 of 39 points undecided (order): No time."
+    words = "open_ex60.py: 6 of 12 points undecided (order): No time."
     assert said.exit_code == 1
     assert f"Undecided: {words}\n" in said.output
     assert said.output.count("Undecided") == 1
     out = folder.with_name("handed in-grades")
-    assert f"open,1,39,1,,{words},,,,,\nopenfirst,1,39,1,,,,,,,\n" in (out / "grades.csv").read_text(
+    assert f"open,1,12,1,,{words},,,,,\nopenfirst,1,12,1,,,,,,,\n" in (out / "grades.csv").read_text(
         encoding="utf-8"
     )
-    assert "6 of 39 points undecided" in (out / "learners" / "open.html").read_text(encoding="utf-8")
+    assert "6 of 12 points undecided" in (out / "learners" / "open.html").read_text(encoding="utf-8")
 
 
 def test_ctrl_c_leaves_what_is_done(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -186,14 +186,14 @@ def test_ctrl_c_leaves_what_is_done(folder: Path, monkeypatch: pytest.MonkeyPatc
     assert [(learner, grade.problem) for learner, grade in run.ungraded_submissions] == [("hang", NOT_REACHED)]
     assert (run.results.folder / "learners" / "ada.json").exists()
     assert not (run.results.folder / "learners" / "hang.json").exists()
-    assert "hang,0,39,not graded" in (run.results.folder / "grades.csv").read_text(encoding="utf-8")
+    assert "hang,0,12,not graded" in (run.results.folder / "grades.csv").read_text(encoding="utf-8")
 
 
 @pytest.mark.skipif(os.name == "nt", reason="Windows has no SIGINT for one process")
 def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
     """The signal itself, sent while one grader is at work: code 130, and no traceback."""
-    (folder / "ada_ex03.py").touch()
-    (folder / "ctrlc_ex03.py").touch()
+    (folder / "ada_ex60.py").touch()
+    (folder / "ctrlc_ex60.py").touch()
     code = (
         # Who runs the tests in the background has Ctrl-C ignored, and so would what they start.
         "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
@@ -233,20 +233,20 @@ def test_a_mistake_is_answered_in_one_line(folder: Path, words: tuple[str, ...],
     del folder
     Path("empty").mkdir()
     Path("full").mkdir()
-    Path("full/ada_ex03.py").touch()
+    Path("full/ada_ex60.py").touch()
     said = jobkit_grade(*words)
     assert said.exit_code == 2
     assert said.output.splitlines()[-1].startswith(says)
-    assert sorted(path.name for path in Path().rglob("*.*")) == ["ada_ex03.py"]
+    assert sorted(path.name for path in Path().rglob("*.*")) == ["ada_ex60.py"]
 
 
 def test_what_an_earlier_run_wrote_is_named(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A learner who is gone keeps the old files; nobody should take them for new ones."""
     monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
     for learner in ("ada", "bob"):
-        (folder / f"{learner}_ex03.py").touch()
+        (folder / f"{learner}_ex60.py").touch()
     assert grade_as_typed(folder, "--format", "csv", "--no-isolation").exit_code == 0
-    (folder / "bob_ex03.py").unlink()
+    (folder / "bob_ex60.py").unlink()
     said = grade_as_typed(folder, "--format", "csv", "--no-isolation")
     old = folder.with_name("handed in-grades") / "learners" / "bob.json"
     assert f"1 file in {old.parent.parent} is from an earlier run and was kept, like {old}." in said.stderr
@@ -260,10 +260,10 @@ def test_every_exercise_can_be_graded() -> None:
 
 def test_a_copy_of_the_solution_is_no_silent_zero(folder: Path) -> None:
     """The teacher reads why it has no grade."""
-    (folder / "ada_ex03.py").write_text(EXERCISE.text("solution.py"), encoding="utf-8")
+    (folder / "ada_ex60.py").write_text(EXERCISE.text("solution.py"), encoding="utf-8")
     result = jobkit_grade(folder)
     assert result.exit_code == 1
-    assert "No grade: ada_ex03.py: This is jobkit's own solution" in result.output
+    assert "No grade: ada_ex60.py: This is jobkit's own solution" in result.output
 
 
 SPY = """
@@ -289,14 +289,14 @@ def test_an_isolated_answer_reaches_no_classmate_network_or_environment(folder, 
     if (obstacle := WorkerPool({}).obstacle) and not (os.environ.get("CI") and sys.platform == "linux"):
         pytest.skip(obstacle)
     monkeypatch.setenv("GRADEBOOK_PASSWORD", "secret")
-    (folder / "bo_ex01.py").write_text(RIGHT, encoding="utf-8")
+    (folder / "bo_ex60.py").write_text(RIGHT, encoding="utf-8")
     with socket.create_server(("127.0.0.1", 0)) as server:
-        spy = SPY.format(classmate=str(folder / "bo_ex01.py"), port=server.getsockname()[1])
+        spy = SPY.format(classmate=str(folder / "bo_ex60.py"), port=server.getsockname()[1])
         answer = spy + RIGHT.replace('"J"', '("J" if all(IS_ISOLATED) else str(IS_ISOLATED[::2]))')
-        (folder / "spy_ex01.py").write_text(answer, encoding="utf-8")
+        (folder / "spy_ex60.py").write_text(answer, encoding="utf-8")
         inside, outside = jobkit_grade(folder), jobkit_grade(folder, "--no-isolation", "--out", "outside")
     assert "Students' code runs isolated by bubblewrap" in inside.output
-    assert "\nspy    27 of 27" in inside.output
+    assert "\nspy    12 of 12" in inside.output
     assert "with your permissions, and isn't isolated." in outside.output
     assert "[False, False]" in Path("outside/learners/spy.json").read_text(encoding="utf-8")
 
@@ -319,7 +319,7 @@ def test_without_a_sandbox_nothing_runs_unless_the_teacher_says_so(folder, tmp_p
         (tmp_path / "bwrap").write_text(f"#!/bin/sh\necho {'no namespaces ' * 50} >&2\nexit 1\n")
         (tmp_path / "bwrap").chmod(0o755)
     mark = tmp_path / "has run"
-    (folder / "ada_ex01.py").write_text(f"open({str(mark)!r}, 'w').close()\n{RIGHT}", encoding="utf-8")
+    (folder / "ada_ex60.py").write_text(f"open({str(mark)!r}, 'w').close()\n{RIGHT}", encoding="utf-8")
 
     refused = grade_as_typed(folder, "--out", "out")
     assert (refused.exit_code, "add --no-isolation" in refused.output) == (2, True)
@@ -335,7 +335,7 @@ def test_the_teachers_server_stops_only_an_exercise_that_needs_it(folder, monkey
     if list_isolation_options():
         pytest.skip("there is no sandbox")
     monkeypatch.setenv("JOBKIT_PG_DSN", f"postgresql:///none?host={folder}")
-    (folder / "ada_ex01.py").write_text(RIGHT, encoding="utf-8")
+    (folder / "ada_ex60.py").write_text(RIGHT, encoding="utf-8")
     assert grade_as_typed(folder).exit_code == 0
 
     (folder / "ada_ex11.py").write_text("def claim(): ...", encoding="utf-8")
@@ -349,7 +349,7 @@ def test_an_answer_without_isolation_gets_none_of_the_teachers_variables(folder,
         monkeypatch.setenv(name, str(tmp_path / "teacher-only"))
     seen = tmp_path / "seen"
     spy = f"import os, pathlib\npathlib.Path({str(seen)!r}).write_text(ascii(dict(os.environ)))\n"
-    (folder / "ada_ex01.py").write_text(spy + RIGHT, encoding="utf-8")
+    (folder / "ada_ex60.py").write_text(spy + RIGHT, encoding="utf-8")
     monkeypatch.setattr("site.USER_BASE", str(tmp_path / "packages"))
     assert grade_as_typed(folder, "--no-isolation").exit_code == 0
     assert "teacher-only" not in seen.read_text()
@@ -380,10 +380,10 @@ def test_a_disguised_copy_of_the_kits_solution_is_noticed_and_a_starter_is_not(e
 
 
 def test_a_disguised_copy_of_a_classmate_is_noticed_and_a_group_is_no_copy():
-    mine = [SubmittedAnswer(("ada", "al"), RIGHT), SubmittedAnswer(("cy",), EX01.text("solution.py"))]
-    assert find_similar_answers(EX01, mine).whose == {"cy": "the kit's solution"}
-    assert find_similar_answers(EX01, mine).groups == [SimilarityGroup(("cy",), has_the_kits=True)]
-    found = find_similar_answers(EX01, [*mine, SubmittedAnswer(("bo",), disguised(RIGHT))])
+    mine = [SubmittedAnswer(("ada", "al"), RIGHT), SubmittedAnswer(("cy",), EXERCISE.text("solution.py"))]
+    assert find_similar_answers(EXERCISE, mine).whose == {"cy": "the kit's solution"}
+    assert find_similar_answers(EXERCISE, mine).groups == [SimilarityGroup(("cy",), has_the_kits=True)]
+    found = find_similar_answers(EXERCISE, [*mine, SubmittedAnswer(("bo",), disguised(RIGHT))])
     assert found.whose == {"ada": "bo", "al": "bo", "bo": "ada, al", "cy": "the kit's solution"}
     assert found.groups == [
         SimilarityGroup(("ada", "al", "bo"), has_the_kits=False),
@@ -393,12 +393,12 @@ def test_a_disguised_copy_of_a_classmate_is_noticed_and_a_group_is_no_copy():
 
 def test_a_similar_answer_keeps_its_points_and_only_the_teacher_reads_of_it(folder):
     for name in ("ada", "bo"):
-        (folder / f"{name}_ex01.py").write_text(RIGHT, encoding="utf-8")
+        (folder / f"{name}_ex60.py").write_text(RIGHT, encoding="utf-8")
     said, out = jobkit_grade(folder), folder.with_name("handed in-grades")
-    assert (said.exit_code, re.findall("Similar.*", said.output)) == (0, ["Similar: ex01: ada, bo"])
+    assert (said.exit_code, re.findall("Similar.*", said.output)) == (0, ["Similar: ex60: ada, bo"])
     assert (out / "class.html").read_text(encoding="utf-8").count("each other") == 1
     assert [(row["points"], row["similar to"]) for row in table_in(out / "grades.csv")] == [
-        ("27", "ex01: bo"),
-        ("27", "ex01: ada"),
+        ("12", "ex60: bo"),
+        ("12", "ex60: ada"),
     ]
     assert not [path for path in out.glob("*/ada*.*") if re.search(r"\bbo\b", path.read_text(encoding="utf-8"))]

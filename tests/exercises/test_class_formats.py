@@ -31,8 +31,8 @@ from exercises.grader.classroom.notebook import build_notebook, points
 from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.copies import dump_normalized_tree
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
-from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from tests.patience import PATIENCE
+from tests.small_exercise import EXERCISE, OWN_ANSWER
 from webui.cli.handouts import notebook as command
 
 pytestmark = pytest.mark.slow
@@ -46,9 +46,9 @@ CHECKS = (
     CheckMark("bound", 2, "It is safe.", "inconclusive", 0, 2, ("12 of 90 were run.",)),
 )
 GOOD = Grade(
-    "ex03_tokens", "Tokens", f"{EVIL}.py", 3, 13, False, "", "", CHECKS, ((EVIL, "bad"), ("fine", "plain"))
+    "ex60_tokens", "Tokens", f"{EVIL}.py", 3, 13, False, "", "", CHECKS, ((EVIL, "bad"), ("fine", "plain"))
 )
-LOST = Grade("ex04_backoff", "Backoff", "=x.py", 0, 20, False, problem=f"The grader failed {EVIL}")
+LOST = Grade("ex61_backoff", "Backoff", "=x.py", 0, 20, False, problem=f"The grader failed {EVIL}")
 RECORD = Record(f"={EVIL}", (GOOD, LOST))
 OTHER = Record("ada", (replace(GOOD, checks=CHECKS[:1], points=3, possible=3, passed=True),))
 
@@ -78,8 +78,8 @@ def test_the_table_has_a_row_for_each_learner_and_no_formula() -> None:
         "learner",
         "points",
         "possible",
-        "ex03_tokens",
-        "ex04_backoff",
+        "ex60_tokens",
+        "ex61_backoff",
         "problems",
         "undecided",
         "not counted",
@@ -161,7 +161,7 @@ def test_a_page_shows_everything_and_runs_nothing() -> None:
 def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
     """Mistakes by number, each check with how many pass it, who is stuck where, late, missing, alike."""
     stuck = replace(GOOD, misconception="Late by one", likeness="ab12")
-    records = (Record("ada", (stuck,), late=("ex03 by 2 h",)), Record("Bob & Co", (stuck,)), RECORD)
+    records = (Record("ada", (stuck,), late=("ex60 by 2 h",)), Record("Bob & Co", (stuck,)), RECORD)
     others = (Record("eve", ()), replace(OTHER, learner="zoe"))
     groups = {GOOD.exercise: [SimilarityGroup(("ada", "zoe"), has_the_kits=False)]}
     text = render_class_page(
@@ -171,7 +171,7 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
         "<p>1 of 4 have passed this exercise.</p>",
         "<strong>No answer from:</strong> eve</p>",
         "<strong>No answer found:</strong> eve</p>",
-        "<strong>Late:</strong> ada: ex03 by 2 h</p>",
+        "<strong>Late:</strong> ada: ex60 by 2 h</p>",
         'Late by one</td><td class="number">2</td><td>ada; <a',
         '<a href="learners/B%20%231.html">Bob &amp; Co</a></td>',
         '<td>ada</td><td class="number">3 of 13</td><td>Task 2: Late is late &lt;/script&gt;',
@@ -272,7 +272,7 @@ def test_the_answer_is_taken_out_of_a_notebook_that_was_handed_in() -> None:
     made["cells"].append({"cell_type": "code", "source": OWN_ANSWER})
     assert read_notebook_answer(EXERCISE, json.dumps(made).encode()) == OWN_ANSWER
     lines = "%load_ext webui.jupyter\n%time 1 + 1\nfiles = !ls\n"
-    made["cells"].append({"cell_type": "code", "source": f"%%exercise ex03\n{lines}{OWN_ANSWER}"})
+    made["cells"].append({"cell_type": "code", "source": f"%%exercise ex60\n{lines}{OWN_ANSWER}"})
     read = read_notebook_answer(EXERCISE, json.dumps(made).encode())
     assert read == f"\nNone\n1 + 1\nfiles = None\n{OWN_ANSWER}"  # its line numbers stay
     del made["cells"][2:]
@@ -291,19 +291,21 @@ def test_what_is_no_notebook_is_reported(content: bytes) -> None:
         read_notebook_answer(EXERCISE, content)
 
 
+@pytest.mark.usefixtures("small_exercise")
 def test_without_an_answer_there_are_no_points(capfd: pytest.CaptureFixture[str]) -> None:
     """Said on standard output: nbgrader takes anything on the other stream for a failure."""
-    assert points("ex03", ["x = 1"]) == 0
+    assert points("ex60", ["x = 1"]) == 0
     said = capfd.readouterr()
     assert said.out == "No cell that was run defines TokenQueue. Run the cell with your answer first.\n"
     assert said.err == ""
 
 
+@pytest.mark.usefixtures("small_exercise")
 def test_an_answer_that_python_cannot_read_is_told_like_on_the_command_line(
     capfd: pytest.CaptureFixture[str],
 ) -> None:
     """The cell itself fails in the notebook; its text is checked all the same."""
-    assert points("ex03", ["class TokenQueue:\n    def submit(self:\n"]) == 0
+    assert points("ex60", ["class TokenQueue:\n    def submit(self:\n"]) == 0
     said = capfd.readouterr()
     assert said.out.splitlines()[2].startswith("Python cannot read the file: SyntaxError")
     assert "jobkit check" not in said.out
@@ -313,11 +315,12 @@ def test_an_answer_that_python_cannot_read_is_told_like_on_the_command_line(
 @pytest.mark.parametrize(
     ("answer", "earned", "says"),
     [
-        (None, 0, "Next: task 1, submit, poll and view."),
-        (OWN_ANSWER, 39, "All 39 checks pass."),
+        (None, 0, "Next: task 1, submit, poll, view and complete."),
+        (OWN_ANSWER, 12, "All 12 checks pass."),
     ],
     ids=["starter", "right"],
 )
+@pytest.mark.usefixtures("small_exercise")
 def test_running_it_gives_the_points(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, answer: str | None, earned: int, says: str
 ) -> None:
@@ -327,7 +330,7 @@ def test_running_it_gives_the_points(
         monkeypatch.setenv(f"JUPYTER_{folder}_DIR", str(tmp_path / folder.lower()))
     monkeypatch.setenv("IPYTHONDIR", str(tmp_path / "ipython"))
     path = tmp_path / "für ada.ipynb"
-    assert jobkit_notebook("ex03", path).output == f"{path}: ex03 Tokens and zombies, 39 points\n"
+    assert jobkit_notebook("ex60", path).output == f"{path}: ex60 Tokens and zombies, 12 points\n"
     made = reads(path.read_text(encoding="utf-8"))
     if answer is not None:
         made.cells[-2].source = answer
@@ -351,16 +354,16 @@ def test_every_exercise_at_once_and_nothing_is_overwritten(tmp_path: Path) -> No
     assert said.exit_code == 0
     written = sorted(path.stem for path in (tmp_path / "to hand out").iterdir())
     assert written == [exercise.id for exercise in EXERCISES]
-    file = tmp_path / "to hand out" / f"{EXERCISE.id}.ipynb"
+    file = tmp_path / "to hand out" / "ex05_dead_letters_and_redrive.ipynb"
     file.write_text("mine", encoding="utf-8")
-    said = jobkit_notebook("ex03", file)
+    said = jobkit_notebook("ex05", file)
     assert (said.exit_code, file.read_text(encoding="utf-8")) == (2, "mine")
     assert said.output == f"Error: {file} already exists. Choose a different name, or use --replace.\n"
-    assert jobkit_notebook("ex03", file, "--replace").exit_code == 0
+    assert jobkit_notebook("ex05", file, "--replace").exit_code == 0
     assert json.loads(file.read_text(encoding="utf-8"))["nbformat"] == 4
 
 
-@pytest.mark.parametrize("words", [("ex03",), ("--all", "ex03", "a"), ("ex03", ".")])
+@pytest.mark.parametrize("words", [("ex05",), ("--all", "ex05", "a"), ("ex05", ".")])
 def test_a_mistake_is_answered_in_one_line(
     words: tuple[str, ...], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

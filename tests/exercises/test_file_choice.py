@@ -17,8 +17,9 @@ from exercises.grader.classroom.owners.submissions import sort_download_by_learn
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find, load
 from tests.exercises import grown_queue_stages
-from tests.exercises.classes import EX01, EXERCISES, RIGHT, downloaded, jobkit, packed, sorted_out
+from tests.exercises.classes import EXERCISES, RIGHT, downloaded, jobkit, packed, sorted_out
 from tests.exercises.own_queue_stages import after_task
+from tests.small_exercise import EXERCISE
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_contents_notebook, write_exercise_notebooks
 
@@ -124,7 +125,7 @@ def test_two_answers_that_no_rule_orders_need_a_look(tmp_path, layout, files):
             {"part1.py": PART_ONE, "two.ipynb": as_notebook(f"%%exercise ex19\n{headed(PART_TWO, '')}")},
             "part1.py",
         ),
-        ("Canvas", {"mine.py": EARLY, "practice.py": headed(PART_ONE, "ex07, the whole queue")}, "mine.py"),
+        ("Canvas", {"mine.py": EARLY, "practice.py": headed(PART_ONE, "ex17, the coding round")}, "mine.py"),
     ],
     ids=lambda value: value if isinstance(value, str) else ", ".join(value),
 )
@@ -164,8 +165,8 @@ def test_a_module_without_an_owner_serves_only_the_answers_in_its_folder(tmp_pat
 
 
 def test_of_a_learners_files_only_the_replaced_one_is_listed_as_not_graded(tmp_path):
-    files = {"ada/ex01.py": RIGHT, "ada/ex18.py": PART_ONE, "ada/ex18_old.py": EARLY}
-    found = sorted_out(tmp_path, files, only=[EX01.id, EX18.id])
+    files = {"ada/ex60.py": RIGHT, "ada/ex18.py": PART_ONE, "ada/ex18_old.py": EARLY}
+    found = sorted_out(tmp_path, files, only=[EXERCISE.id, EX18.id])
     [learner] = found.learners.values()
     assert learner.not_graded == {PurePosixPath("ada/ex18_old.py"): "ada/ex18.py is graded for ex18 instead"}
     assert (learner.older, found.unassigned) == (["ada/ex18_old.py"], {})
@@ -255,7 +256,7 @@ def test_part_two_that_was_continued_in_part_ones_file_needs_a_look(tmp_path):
         {"test_queue.py": "from ex18 import JobQueue\ndef test_it(): pass"},
         {"ex18_your_own_queue.backup-1.py": PART_ONE},
         {"lessons/Untitled.ipynb": as_notebook(EARLY), "lessons/lesson.py": ""},
-        {"ex07.py": headed(PART_ONE, "ex07")},
+        {"ex17.py": headed(PART_ONE, "ex17")},
         {"ex19.py": headed(EARLY, "ex19")},
         {"queue.py": STARTER},
         {"ex18_demo.py": "from ex18 import JobQueue"},
@@ -328,7 +329,7 @@ def test_part_two_counts_for_part_one_once_its_name_says_so(tmp_path, name):
         {"ex19.py": PART_TWO, "ex18.py": STARTER},
         {"ex19.py": PART_TWO, "progress.json": "{}"},
         {"ex19_your_queue_grows.backup-1.py": PART_TWO},
-        {"ex07.py": PART_ONE, "ex18.py": STARTER},
+        {"ex17.py": PART_ONE, "ex18.py": STARTER},
         {"lessons/Untitled.ipynb": as_notebook(PART_ONE), "lessons/lesson.py": "", "ex18.py": STARTER},
     ],
     ids=", ".join,
@@ -359,18 +360,18 @@ def test_a_class_that_hands_in_only_part_two_needs_no_look(tmp_path):
 def test_a_queue_that_names_no_exercise_needs_a_look_unless_the_teacher_names_it(tmp_path):
     files = {"ada/queue.py": headed(PART_ONE, "Mine."), "bo/ex18.py": EARLY}
     [flag] = sorted_out(tmp_path, files).flags
-    assert flag == "ada: ada/queue.py is graded as ex07, but it may be the answer to ex18."
+    assert flag == "ada: ada/queue.py is graded as ex17, but it may be the answer to ex18."
     assert sorted_out(tmp_path, files, only=[EX18.id]).flags == []
 
 
 def test_a_folder_can_name_the_exercise(tmp_path):
-    files = {"ex18/ada.py": headed(PART_ONE, "Mine."), "ex07/bo.py": headed(EARLY, "Mine.")}
+    files = {"ex18/ada.py": headed(PART_ONE, "Mine."), "ex17/bo.py": headed(EARLY, "Mine.")}
     assert sorted_out(tmp_path, files).flags == []
 
 
 def test_part_two_is_graded_where_a_teachers_exercise_has_replaced_part_one(tmp_path):
     listing = read_download(downloaded(tmp_path, {"ada/ex19.py": PART_TWO}))
-    assert sort_download_by_learner(listing, [EX01, EX19]).assigned == [EX19.id]
+    assert sort_download_by_learner(listing, [EXERCISE, EX19]).assigned == [EX19.id]
 
 
 @pytest.mark.parametrize(
@@ -388,15 +389,15 @@ def test_the_lessons_are_not_graded_but_can_hold_the_only_work(tmp_path, name, t
 
 
 def test_a_teachers_copy_of_an_exercise_can_keep_the_heading(tmp_path):
-    own = load(Path(shutil.copytree(EX01.folder, tmp_path / "ex51_mine")))
-    listing = read_download(downloaded(tmp_path, {"ada/mine.py": f'"""ex01, who is next."""\n{RIGHT}'}))
+    own = load(Path(shutil.copytree(EXERCISE.folder, tmp_path / "ex51_mine")))
+    listing = read_download(downloaded(tmp_path, {"ada/mine.py": f'"""ex60, tokens and zombies."""\n{RIGHT}'}))
     found = sort_download_by_learner(listing, [*EXERCISES, own], only=[own.id])
     assert ([submission.exercise for submission in found.submissions], found.flags) == ([own.id], [])
 
 
 def test_a_heading_leaves_the_other_classes_in_its_file_alone(tmp_path):
-    source = f'"""ex01, who is next."""\n{RIGHT}\nclass Backoff: ...'
-    assert sorted_out(tmp_path, {"ada/all.py": source}).assigned == [EX01.id, find("ex04").id]
+    source = f'"""ex60, tokens and zombies."""\n{RIGHT}\nclass TenantQueue: ...'
+    assert sorted_out(tmp_path, {"ada/all.py": source}).assigned == [find("ex09").id, EXERCISE.id]
 
 
 @pytest.fixture(scope="module")
@@ -477,10 +478,11 @@ def test_a_folder_that_only_has_the_name_of_jobkits_is_graded(tmp_path, files):
         ({"ada_1_91_ex18.py": PART_ONE, "bo_2_92_ex18.py": EARLY}, True),
         ({"ada_1_91_report.pdf": "", "bo_2_92_ex18.py": EARLY}, True),
         ({"ada/ex18.py": PART_ONE, "bo/ex18.py": (EARLY, (2026, 3, 2, 0, 0, 0))}, True),
-        ({"ada_1_91_ex01.py": RIGHT, "ada_1_92_ex18.py": PART_ONE}, False),
-        ({"queue/ex18.py": PART_ONE, "room/ex01.py": RIGHT}, False),
+        ({"ada_1_91_ex60.py": RIGHT, "ada_1_92_ex18.py": PART_ONE}, False),
+        ({"queue/ex18.py": PART_ONE, "room/ex60.py": RIGHT}, False),
     ],
 )
+@pytest.mark.usefixtures("small_exercise")
 def test_one_learner_is_not_silently_given_a_classmates_file(tmp_path, files, needs_a_look):
     done = jobkit("grade", downloaded(tmp_path, files), "--learner", "ada", "--dry-run")
     assert (done.exit_code == 1) == ("leave out --learner" in done.output) == needs_a_look
@@ -549,8 +551,8 @@ def test_a_damaged_notebook_is_called_that(tmp_path):
 
 
 def test_a_right_script_can_have_an_exported_cell_in_it():
-    source = f"{RIGHT}\nget_ipython().run_cell_magic('exercise', 'ex01', '')\n"
-    mark = grade(EX01, PurePosixPath("ex01.py"), source.encode(), seed=0)
+    source = f"{RIGHT}\nget_ipython().run_cell_magic('exercise', 'ex60', '')\n"
+    mark = grade(EXERCISE, PurePosixPath("ex60.py"), source.encode(), seed=0)
     assert (mark.passed, mark.flag) == (True, "")
 
 

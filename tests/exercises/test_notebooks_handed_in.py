@@ -23,14 +23,15 @@ from exercises.grader.classroom.notebook import build_notebook
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.copies import dump_normalized_tree
-from tests.exercises.classes import EX01, RIGHT, STARTER, WRONG, sorted_out
+from tests.exercises.classes import RIGHT, WRONG, sorted_out
 from tests.exercises.graded_answers import report_text
+from tests.small_exercise import EXERCISE, SOLUTION, STARTER
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 
 pytestmark = pytest.mark.slow
 
-MAGIC = "%%exercise ex01\n"
-TRY_OUT = "room = WaitingRoom()\nprint(room.submit())\n"
+MAGIC = "%%exercise ex60\n"
+TRY_OUT = "queue = TokenQueue(None)\nprint(queue.submit('mail'))\n"
 
 
 def code(text, count=None, ran_at=None):
@@ -45,7 +46,7 @@ def timed(text, count, minute):
 
 
 def reported(text, count, points):
-    lines = ["A backup was made.\n", f"ex01 Who is next, task 2 of 3     {points} of 27 points\n"]
+    lines = ["A backup was made.\n", f"ex60 Tokens and zombies, task 2 of 3     {points} of 12 points\n"]
     return code(text, count) | {"outputs": [{"data": {}}, {"data": {"text/plain": lines}}]}
 
 
@@ -57,7 +58,7 @@ def saved(*cells):
     return json.dumps({"cells": [code(one) if isinstance(one, str) else one for one in cells]}).encode()
 
 
-def graded(*cells, exercise=EX01):
+def graded(*cells, exercise=EXERCISE):
     return grade(exercise, PurePosixPath("a.ipynb"), saved(*cells), 0)
 
 
@@ -76,7 +77,7 @@ CHOICES = {
     "Run All": ([code(MAGIC + RIGHT, 1), code(TRY_OUT, 2), code(MAGIC + WRONG, 3)], None),
     "Run All, then a try-out": ([code(MAGIC + RIGHT, 1), code(TRY_OUT, 4), code(MAGIC + WRONG, 3)], None),
     "Run All, then a new cell": ([code(MAGIC + RIGHT, 1), TRY_OUT, code(MAGIC + WRONG, 2)], None),
-    "the better one was seen": ([reported(MAGIC + RIGHT, 3, 27), code(MAGIC + WRONG, 7)], 2),
+    "the better one was seen": ([reported(MAGIC + RIGHT, 3, 12), code(MAGIC + WRONG, 7)], 2),
     "mended, but not run again": ([reported(MAGIC + RIGHT, 3, 5), code(MAGIC + WRONG, 7)], None),
     "a comment calls it old": ([code(MAGIC + RIGHT, 3), code(f"{MAGIC}# OLD version\n{WRONG}", 7)], None),
     "a heading calls it old": ([code(MAGIC + RIGHT, 3), heading("# First try"), code(MAGIC + WRONG, 7)], None),
@@ -91,14 +92,14 @@ CHOICES = {
 
 @pytest.mark.parametrize(("cells", "counts"), CHOICES.values(), ids=CHOICES)
 def test_which_cell_counts(cells, counts):
-    found = Notebook(EX01, saved(*cells))
-    choice = choose_answer(found, {one: 27 if "<= now" in one.source else 9 for one in found.answers})
+    found = Notebook(EXERCISE, saved(*cells))
+    choice = choose_answer(found, {one: 12 if "<= now" in one.source else 9 for one in found.answers})
     assert (None if choice.flag else choice.answer.cell.number) == counts
 
 
-@pytest.mark.parametrize(("points", "count", "is_flagged"), [(9, 5, True), (9, 1, False), (27, 5, False)])
+@pytest.mark.parametrize(("points", "count", "is_flagged"), [(9, 5, True), (9, 1, False), (12, 5, False)])
 def test_a_newer_answer_that_cannot_run_needs_a_look_unless_nothing_is_lost(points, count, is_flagged):
-    found = Notebook(EX01, saved(code(MAGIC + WRONG, 3), code(f"{RIGHT}def (", count)))
+    found = Notebook(EXERCISE, saved(code(MAGIC + WRONG, 3), code(f"{RIGHT}def (", count)))
     checked, broken = found.answers
     choice = choose_answer(found, {checked: points, broken: 0}, ungraded=[broken])
     assert (choice.answer, bool(choice.flag)) == (checked, is_flagged)
@@ -106,35 +107,35 @@ def test_a_newer_answer_that_cannot_run_needs_a_look_unless_nothing_is_lost(poin
 
 def test_the_grade_says_which_cell_it_is_for():
     made = graded(code(MAGIC + RIGHT, 7), code(MAGIC + WRONG, 3))
-    assert (made.points, made.flag) == (27, "")
+    assert (made.points, made.flag) == (12, "")
     assert made.note.startswith("Graded cell 1, which was run last; cell 2 would get ")
 
 
 def test_the_points_are_read_from_the_kits_own_report():
-    result = runner.run(EX01, WRONG.encode(), PurePosixPath("ex01.py"))
-    cell = code(WRONG) | {"outputs": [{"data": {"text/plain": report_text(result, EX01)}}]}
+    result = runner.run(EXERCISE, WRONG.encode(), PurePosixPath("ex60.py"))
+    cell = code(WRONG) | {"outputs": [{"data": {"text/plain": report_text(result, EXERCISE)}}]}
     assert parse_cells(saved(cell))[0].shown_points == result.points > 0
 
 
 def test_cells_that_try_the_answer_out_change_nothing():
     made = graded(
         f"{MAGIC}import heapq\n{RIGHT.replace('self.count += 1', 'self.count += 1; heapq.heapify([])')}",
-        "import sys; sys.path.append('..'); from ex01_who_is_next import WaitingRoom",
-        "from answers.ex01_who_is_next import *\nfrom jobqueue import *",
+        "import sys; sys.path.append('..'); from ex60_tokens import TokenQueue",
+        "from answers.ex60_tokens import *\nfrom jobqueue import *",
         f"heapq = 'abc'\n{TRY_OUT}",
-        "WaitingRoom.__repr__ = lambda self: 'a room'",
+        "TokenQueue.__repr__ = lambda self: 'a queue'",
     )
-    assert (made.points, made.flag, made.problem, made.note) == (27, "", "", "")
+    assert (made.points, made.flag, made.problem, made.note) == (12, "", "", "")
 
 
 def test_a_class_in_a_cell_of_its_own_gets_what_it_needs_and_no_try_out():
-    made = graded("ONE = 1", RIGHT.replace("+= 1", "+= ONE"), f"ONE = 2\n{TRY_OUT}", "from ex01 import *")
-    assert (made.points, made.flag, made.problem) == (27, "", "")
+    made = graded("ONE = 1", RIGHT.replace("+= 1", "+= ONE"), f"ONE = 2\n{TRY_OUT}", "from ex60 import *")
+    assert (made.points, made.flag, made.problem) == (12, "", "")
 
 
 @pytest.mark.parametrize(
     "cell",
-    [{"cell_type": "raw", "source": RIGHT}, RIGHT.replace("WaitingRoom", "Mine")],
+    [{"cell_type": "raw", "source": RIGHT}, RIGHT.replace("TokenQueue", "Mine")],
     ids=["raw", "renamed"],
 )
 def test_work_beside_the_untouched_starter_needs_a_look(cell):
@@ -147,12 +148,13 @@ def test_work_beside_the_untouched_starter_needs_a_look(cell):
 @pytest.mark.parametrize(
     ("name", "text", "defined"),
     [
-        ("ex01", MAGIC + RIGHT, "WaitingRoom"),
-        ("ex01", f"```python\n{RIGHT}```", "WaitingRoom"),
+        ("ex60", MAGIC + RIGHT, "TokenQueue"),
+        ("ex60", f"```python\n{RIGHT}```", "TokenQueue"),
         ("ex13", "def test_order(make_queue): ...", "test_order"),
     ],
     ids=["answer cell", "fenced", "tests"],
 )
+@pytest.mark.usefixtures("small_exercise")
 def test_an_answer_in_a_markdown_cell_is_named_as_that(name, text, defined):
     problem = graded("import heapq", heading(text), exercise=find(name)).problem
     assert problem.startswith(f"{defined} is in cell 2, which is a Markdown cell and not code.")
@@ -161,8 +163,8 @@ def test_an_answer_in_a_markdown_cell_is_named_as_that(name, text, defined):
 def test_a_markdown_answer_is_named_beside_the_starter_and_in_a_notebook_without_a_name(tmp_path):
     words = "in cell 2, which is a Markdown cell and not code."
     assert graded(MAGIC + STARTER, heading(RIGHT)).flag.endswith(words)
-    found = sorted_out(tmp_path, {"ada/Untitled.ipynb": saved("1", heading(RIGHT)), "bo/ex01.py": RIGHT})
-    assert found.learners["ada"].flags == [f"Handed in, not graded: ada/Untitled.ipynb: WaitingRoom is {words}"]
+    found = sorted_out(tmp_path, {"ada/Untitled.ipynb": saved("1", heading(RIGHT)), "bo/ex60.py": RIGHT})
+    assert found.learners["ada"].flags == [f"Handed in, not graded: ada/Untitled.ipynb: TokenQueue is {words}"]
 
 
 def test_no_notebook_that_the_kit_hands_out_looks_like_work(tmp_path):
@@ -195,15 +197,15 @@ def test_an_answer_can_have_a_cell_for_each_part(name, parts):
     "top", [MAGIC, f"# mine\nimport heapq\n{MAGIC}", f"%load_ext lesson_exercise\n{MAGIC}"]
 )
 def test_magics_that_were_pasted_into_a_script_cost_nothing(top):
-    made = grade(EX01, PurePosixPath("ex01.py"), f"{top}{RIGHT}".encode(), 0)
-    assert (made.points, made.flag) == (27, "")
+    made = grade(EXERCISE, PurePosixPath("ex60.py"), f"{top}{RIGHT}".encode(), 0)
+    assert (made.points, made.flag) == (12, "")
 
 
 @pytest.mark.parametrize(
     ("cell", "python"),
     [
         ("\n%%time\nx = 1\n", "\n\nx = 1\n"),
-        ("  %%capture\n\n%%exercise ex03\nx = 1\n", "\n\n\nx = 1\n"),
+        ("  %%capture\n\n%%exercise ex60\nx = 1\n", "\n\n\nx = 1\n"),
         ("\n\n!ls\nx = 1\n", "\n\nNone\nx = 1\n"),
         ("%time import heapq\nx = %time 1\n", "import heapq\nx = 1\n"),
         ("a, b = %time --no-raise-error 1, 2\n", "a, b = 1, 2\n"),
@@ -232,18 +234,17 @@ OLD = "class TokenQueue: ..."
 )
 def test_a_cell_that_only_looks_like_an_answer_displaces_none(later: str) -> None:
     """The answer is found even if all of it is indented, which Jupyter allows."""
-    assert find_newest_answer(find("ex03"), [" class TokenQueue: pass\n", later]) == "class TokenQueue: pass\n"
+    assert find_newest_answer(EXERCISE, [" class TokenQueue: pass\n", later]) == "class TokenQueue: pass\n"
 
 
 @pytest.mark.parametrize("is_filled_in", [True, False])
 def test_the_marked_answer_cell_wins_over_a_later_definition(is_filled_in: bool) -> None:
     """The later cell counts only while the marked one still has the starter."""
-    exercise = find("ex03")
-    cells, later = build_notebook(exercise)["cells"], exercise.text("solution.py")
+    cells, later = build_notebook(EXERCISE)["cells"], SOLUTION
     if is_filled_in:
         next(cell for cell in cells if cell["id"] == "answer")["source"] = OLD
     content = json.dumps({"cells": [*cells, {"cell_type": "code", "source": later}]})
-    assert read_notebook_answer(exercise, content.encode()) == (OLD if is_filled_in else later)
+    assert read_notebook_answer(EXERCISE, content.encode()) == (OLD if is_filled_in else later)
 
 
 @pytest.mark.parametrize(
@@ -253,5 +254,5 @@ def test_the_marked_answer_cell_wins_over_a_later_definition(is_filled_in: bool)
 def test_a_cell_that_needs_its_notebook_goes_to_the_teacher(line: str, doubted: bool) -> None:
     """A name that no other cell has either is a mistake like any other."""
     cells = [{"cell_type": "code", "source": one} for one in ("import heapq", f"class TokenQueue: {line}")]
-    found = grade(find("ex03"), PurePosixPath("a.ipynb"), json.dumps({"cells": cells}).encode(), 0)
+    found = grade(EXERCISE, PurePosixPath("a.ipynb"), json.dumps({"cells": cells}).encode(), 0)
     assert ("doesn't run by itself" in found.problem) == doubted

@@ -21,9 +21,11 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.harness.driver import AnswerClass, Driver, Method
 from exercises.harness.script_syntax import FLOAT
 from exercises.harness.scripts import steps_of, take
-from tests.exercises.classes import RIGHT, WRONG, downloaded, jobkit, table_in
+from tests.exercises.classes import ANSWER, EX09, OTHER, downloaded, jobkit, table_in
+from tests.small_exercise import EXERCISE
 from webui.app import create_app
 
+RIGHT = EX09.text("solution.py") + "AUTHOR = 'Ada'\n"
 OWN = """
 class RateLimit:
     def __init__(self, limit):
@@ -60,9 +62,9 @@ def test_a_new_exercise_is_sound_and_a_weakened_one_is_not(own, tmp_path):
     ("old", "new", "said"),
     [
         ('happy_path = "happy_path"', 'happy_path = "sad"', "the happy path 'sad' isn't the name of a check"),
-        ("prerequisites = []", 'prerequisites = []\nkind = "essay"', "its kind is 'essay'"),
-        ("prerequisites = []", 'prerequisites = []\nindependent = ["x"]', "'x' is listed as independent"),
-        ("prerequisites = []", 'prerequisites = []\nscenarios = {x = "zombie"}', "'x' has a scenario"),
+        ("happy_path =", 'kind = "essay"\nhappy_path =', "its kind is 'essay'"),
+        ("happy_path =", 'independent = ["x"]\nhappy_path =', "'x' is listed as independent"),
+        ("happy_path =", 'scenarios = {x = "zombie"}\nhappy_path =', "'x' has a scenario"),
         ("points = 4", "points = 5", "task 1 is worth 5 points, but its checks add up to 4"),
         (
             'needs = ["happy_path"]',
@@ -100,7 +102,7 @@ def test_it_is_started_checked_and_graded_like_the_kits(own, tmp_path, monkeypat
     ("name", "says"),
     [
         ("rate_limit", "already exists"),
-        ("ex03_mine", "ex03_tokens already exists"),
+        ("ex05_mine", "ex05_dead_letters_and_redrive already exists"),
         ("../x", "isn't a valid name"),
     ],
 )
@@ -114,7 +116,7 @@ def test_a_folder_without_exercises_or_with_one_of_the_kits_numbers_is_named(tmp
     assert (
         "contains no exercise folder, such as ex51_rate_limit" in jobkit("--exercises", tmp_path, "list").output
     )
-    (tmp_path / "ex03_mine").mkdir()
+    (tmp_path / "ex05_mine").mkdir()
     assert "have the same number" in jobkit("list", "--exercises", tmp_path).output
 
 
@@ -143,7 +145,7 @@ def image(own, tmp_path_factory):
     if sys.platform == "win32":
         pytest.skip("the scripts are for Gradescope's Linux")
     root, programs = tmp_path_factory.mktemp("autograder"), tmp_path_factory.mktemp("bin")
-    assert jobkit("autograder", "ex01", "ex51", "--exercises", own, "--out", root / "a.zip").exit_code == 0
+    assert jobkit("autograder", "ex09", "ex51", "--exercises", own, "--out", root / "a.zip").exit_code == 0
     with zipfile.ZipFile(root / "a.zip") as archive:
         assert archive.getinfo("run_autograder").external_attr >> 16 & 0o111
         archive.extractall(root / "source")
@@ -171,10 +173,10 @@ def submitted(image, files):
 @pytest.mark.parametrize(
     ("files", "score", "says"),
     [
-        ({"ex01_who_is_next.py": RIGHT, "ex51.py": OWN}, 31, "ex51 A rate limit: 4 of 4 points"),
-        ({"solution.py": RIGHT}, 27, "Expected a file named ex01_who_is_next.py; graded solution.py"),
-        ({"ex01.py": WRONG[:20]}, 0, "Python cannot read the file"),
-        ({"homework.pdf": ""}, 0, "ex01: no answer found. Hand in a file named ex01_who_is_next.py."),
+        ({"ex09_tenants_and_cost.py": RIGHT, "ex51.py": OWN}, 38, "ex51 A rate limit: 4 of 4 points"),
+        ({"solution.py": RIGHT}, 34, "Expected a file named ex09_tenants_and_cost.py; graded solution.py"),
+        ({"ex09.py": ANSWER[:17]}, 0, "Python cannot read the file"),
+        ({"homework.pdf": ""}, 0, "ex09: no answer found. Hand in a file named ex09_tenants_and_cost.py."),
         ({}, 0, "Hand in a file named ex51_rate_limit.py."),
     ],
     ids=["right", "other name", "broken", "no answer", "nothing"],
@@ -190,7 +192,7 @@ def test_there_are_results_even_if_the_grader_fails(image):
     assigned = image[0] / "source/assigned.txt"
     hidden = assigned.rename(assigned.with_suffix(".gone"))
     try:
-        assert "The autograder gave no result" in submitted(image, {"ex01.py": RIGHT})["output"]
+        assert "The autograder gave no result" in submitted(image, {"ex09.py": RIGHT})["output"]
     finally:
         hidden.rename(assigned)
 
@@ -281,7 +283,7 @@ def test_a_dict_in_a_script_is_a_dict_as_argument_and_as_result(wanted, passes):
     steps = list(steps_of(f'add {{"a b": 0.1}} [{{c: 0.2}}] -> {{sum: {wanted}, rest: {{}}}}'))
     adds = check(promise="It adds.", task=1, points=1)(lambda case: take(lambda: Driver(declared, case), steps))
     answer = b"class Sums:\n def add(_, first, others): return dict(rest={}, sum=first['a b'] + others[0]['c'])"
-    exercise = replace(find("ex04"), checks=(adds,), misconceptions=())
+    exercise = replace(EXERCISE, checks=(adds,), misconceptions=())
     assert runner.run(exercise, answer, Path("a.py")).passed == passes
 
 
@@ -372,7 +374,7 @@ def test_the_other_exercises_work_until_a_typo_is_repaired(settings, tmp_path):
     client = create_app({"WORK_FOLDER": str(tmp_path)}).test_client()
     for text in (client.get("/course").text, client.get("/exercises").text, jobkit("list").output):
         assert "ex51_rate_limit: exercise.toml: TOMLDecodeError" in text
-        assert "ex03" in text
+        assert "ex05" in text
     assert jobkit("progress").exit_code == 0
 
     settings.write_bytes(BOM_UTF8 + original)
@@ -384,9 +386,9 @@ def test_an_exercise_that_does_not_load_is_not_offered_after_a_pass(settings, tm
     monkeypatch.setattr(Progress, "has_passed", lambda _self, name: not name.startswith("ex51"))
     monkeypatch.setattr(Progress, "has_built", lambda *_: False)
     progress = Progress.read(tmp_path)
-    assert after_pass(progress, find("ex03")).exercise == "ex51_rate_limit"
+    assert after_pass(progress, find("ex05")).exercise == "ex51_rate_limit"
     settings.write_text("title = oops")
-    assert after_pass(progress, find("ex03")).exercise == ""
+    assert after_pass(progress, find("ex05")).exercise == ""
 
 
 def test_a_page_names_two_exercises_with_one_number(settings, tmp_path):
@@ -400,13 +402,13 @@ def test_a_page_names_two_exercises_with_one_number(settings, tmp_path):
     ("words", "exit_code"),
     [
         ("grade class.zip --dry-run", 2),
-        ("grade class.zip --dry-run --only ex01 --only ex51", 2),
-        ("grade class.zip --dry-run --only ex01", 0),
+        ("grade class.zip --dry-run --only ex09 --only ex51", 2),
+        ("grade class.zip --dry-run --only ex09", 0),
         ("site out", 1),
     ],
 )
 def test_a_command_stops_if_it_would_leave_out_a_broken_exercise(settings, tmp_path, words, exit_code):
     settings.write_text("title = oops")
-    downloaded(tmp_path, {"ada/ex01.py": RIGHT, "bo/ex01.py": WRONG})
+    downloaded(tmp_path, {"ada/ex09.py": ANSWER, "bo/ex09.py": OTHER})
     said = jobkit(*words.split())
     assert (said.exit_code, "ex51_rate_limit: exercise.toml" in said.output) == (exit_code, True)

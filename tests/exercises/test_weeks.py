@@ -134,9 +134,10 @@ def test_jobkits_own_files_do_not_hide_the_others_that_are_not_graded(options):
         )
 
 
+@pytest.mark.usefixtures("small_exercise")
 def test_similar_answers_of_names_with_commas_are_told_apart():
-    downloaded(Path(), {f"{name}/ex01.py": RIGHT for name in ("Quill, Ada", "Tern, Bo")})
-    assert "Similar: ex01: Quill, Ada; Tern, Bo" in jobkit("grade", "class.zip").output
+    downloaded(Path(), {f"{name}/ex60.py": RIGHT for name in ("Quill, Ada", "Tern, Bo")})
+    assert "Similar: ex60: Quill, Ada; Tern, Bo" in jobkit("grade", "class.zip").output
 
 
 def test_a_learners_own_part_one_is_not_called_the_starter():
