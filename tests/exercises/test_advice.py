@@ -34,12 +34,13 @@ from exercises.grader.reports import interview, report
 from exercises.grader.reports.explanation import list_advice_after_hints
 from exercises.grader.reports.trace import shorten_race_trace
 from exercises.harness.driver import as_fault
-from tests.exercises.graded_answers import EXERCISE, SOLUTION, patient, report_text, up_to
+from tests.exercises.graded_answers import patient, report_text, up_to
+from tests.small_exercise import EXERCISE, SOLUTION
 
 
 @pytest.fixture(scope="module")
 def wrong_id():
-    """Return the result of an answer to ex03 whose `submit` returns 7."""
+    """Return the result of an answer whose `submit` returns 7."""
     exercise = replace(up_to(patient(EXERCISE), EXERCISE.checks[0].name), independent=())
     source = SOLUTION.replace("return job_id", "return 7")
     return runner.run(exercise, source.encode(), Path("answer.py"), copies=False, seed=1)
@@ -50,7 +51,7 @@ def report_on(result):
 
 
 def test_a_report_in_a_browser_sends_nobody_to_a_terminal(wrong_id, monkeypatch):
-    assert "in a terminal: jobkit check ex03 --debug" in report_on(wrong_id)
+    assert "in a terminal: jobkit check ex60 --debug" in report_on(wrong_id)
     monkeypatch.setattr(grader, "IN_BROWSER", True)
     assert "terminal" not in report_on(wrong_id)
     assert "Follow these calls through your code" in report_on(wrong_id)
@@ -372,7 +373,7 @@ def test_a_report_on_a_time_limit_says_to_check_again(wrong_id, ending, can_be_a
     assert "run the checks again" not in report_on(wrong_id)
 
 
-@pytest.mark.parametrize(("short", "has_database"), [("ex03", False), ("ex10", True), ("ex11", True)])
+@pytest.mark.parametrize(("short", "has_database"), [("ex09", False), ("ex10", True), ("ex11", True)])
 def test_a_stopped_call_is_worth_another_check_only_with_a_database(wrong_id, short, has_database):
     stopped = with_check(wrong_id, verdict=Verdict.STOPPED, how=How.NO_ANSWER)
     assert ("run the checks again" in list_advice_after_hints(stopped, find(short))[0]) == has_database

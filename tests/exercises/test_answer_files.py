@@ -108,7 +108,7 @@ def test_the_previous_task_is_the_furthest_unless_the_learner_has_gone_back(answ
         ([], "a/b", "a/b"),
         ([], "a/answers/b", "a"),
         (["a/answers/progress.json"], "a/b/c", "a"),
-        (["a/answers/ex03_tokens.py"], "a/b", "a"),
+        (["a/answers/ex09_tenants_and_cost.py"], "a/b", "a"),
         (["a/answers/survey.csv"], "a/b", "a/b"),
         (["a/answers/progress.json", "a/b/answers/survey.csv"], "a/b", "a/b"),
         (["a/answers/progress.json", "a/b/answers/survey.csv"], "a/b/c", "a"),

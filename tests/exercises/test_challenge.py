@@ -23,9 +23,9 @@ from webui.cli import main
 pytestmark = pytest.mark.slow
 
 JOBKIT = main
-EX07 = find("ex07")
-ANSWER = Path("answers/ex07_whole_queue.py")
-MINE = EX07.text("solution.py").replace("class JobQueue", "class Mine:\n    x = 1\n\n\nclass JobQueue")
+EX17 = find("ex17")
+ANSWER = Path("answers/ex17_coding_round.py")
+MINE = EX17.text("solution.py").replace("class JobQueue", "class Mine:\n    x = 1\n\n\nclass JobQueue")
 BEGAN = 1_000_000
 
 
@@ -58,6 +58,7 @@ def clock(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Clock:
     shown = Clock()
     monkeypatch.setattr(checking, "time", shown)
     monkeypatch.setattr(runner, "run", found)
+    monkeypatch.setattr(interview, "measure_steps_per_poll", lambda *_: ({}, "Not measured."))
     return shown
 
 
@@ -76,49 +77,49 @@ def answer(text: str) -> None:
 
 def test_each_check_says_how_the_time_stands(clock: Clock) -> None:
     """A pass stops the clock, and a later check does not begin it anew."""
-    assert last("start", "ex07", "--clock") == "Timer: 0 of 45 minutes used."
+    assert last("start", "ex17", "--clock") == "Timer: 0 of 45 minutes used."
     clock.set_minutes(12.9)
-    assert last("check", "ex07") == "Timer: 12 of 45 minutes used."
+    assert last("check", "ex17") == "Timer: 12 of 45 minutes used."
     answer(MINE)
     clock.set_minutes(44.5)
     done = "Timer: you finished in 44 of 45 minutes."
-    assert done in jobkit("check", "ex07").output
+    assert done in jobkit("check", "ex17").output
     clock.set_minutes(500)
-    assert done in jobkit("check", "ex07").output
+    assert done in jobkit("check", "ex17").output
 
 
 def test_after_the_time_one_may_go_on(clock: Clock) -> None:
     """What was reached in time is kept apart from what comes later; a reset does not stop the clock."""
-    jobkit("start", "ex07", "--clock")
+    jobkit("start", "ex17", "--clock")
     clock.set_minutes(46)
-    over = f"Timer: the 45 minutes are up, and you earned 0 of {EX07.points} points in that time."
-    assert last("check", "ex07") == f"{over} You can keep working."
-    jobkit("reset", "ex07")
+    over = f"Timer: the 45 minutes are up, and you earned 0 of {EX17.points} points in that time."
+    assert last("check", "ex17") == f"{over} You can keep working."
+    jobkit("reset", "ex17")
     answer(MINE)
-    said = jobkit("check", "ex07")
+    said = jobkit("check", "ex17")
     assert said.exit_code == 0
     assert (
-        f"Timer: you finished in 46 minutes, and earned 0 of {EX07.points} points in the first 45 minutes."
+        f"Timer: you finished in 46 minutes, and earned 0 of {EX17.points} points in the first 45 minutes."
         in said.output
     )
-    assert last("start", "ex07", "--clock") == "Timer: 0 of 45 minutes used."
+    assert last("start", "ex17", "--clock") == "Timer: 0 of 45 minutes used."
 
 
 def test_without_the_wish_there_is_no_clock(clock: Clock) -> None:
     """Neither a word of it, nor one where an exercise has no time."""
     del clock
-    assert "Timer" not in jobkit("start", "ex07").output
-    assert "Timer" not in jobkit("check", "ex07").output
-    said = jobkit("start", "ex03", "--clock")
-    assert (said.exit_code, said.output) == (2, "Error: ex03 has no time limit, so take as long as you like.\n")
-    assert not Path("answers/ex03_tokens.py").exists()
+    assert "Timer" not in jobkit("start", "ex17").output
+    assert "Timer" not in jobkit("check", "ex17").output
+    said = jobkit("start", "ex09", "--clock")
+    assert (said.exit_code, said.output) == (2, "Error: ex09 has no time limit, so take as long as you like.\n")
+    assert not Path("answers/ex09_tenants_and_cost.py").exists()
 
 
 def test_minutes_set_the_clock_of_any_exercise(clock: Clock) -> None:
-    assert last("start", "ex03", "--minutes", "20", "--no-hints").startswith("Timer: 0 of 20 minutes used.")
+    assert last("start", "ex09", "--minutes", "20", "--no-hints").startswith("Timer: 0 of 20 minutes used.")
     jobkit("reset")
     clock.set_minutes(19)
-    assert "jobkit start ex03 --minutes 20" in jobkit("hint").output
+    assert "jobkit start ex09 --minutes 20" in jobkit("hint").output
     clock.set_minutes(20)
     assert last("check").startswith("Timer: the 20 minutes are up")
     assert jobkit("hint").exit_code == 0
@@ -134,23 +135,23 @@ def test_the_clock_alone_runs_45_minutes_also_after_another_length() -> None:
 @pytest.mark.parametrize("wrong", [-1, "noon", 2**60, 1.5])
 def test_a_clock_that_cannot_be_is_ignored(clock: Clock, wrong: object) -> None:
     """And a file that knows none is whole."""
-    jobkit("start", "ex07")
+    jobkit("start", "ex17")
     file = Path("answers/progress.json")
     saved = json.loads(file.read_text(encoding="utf-8"))
-    del saved["exercises"]["ex07_whole_queue"]["clock"]
+    del saved["exercises"]["ex17_coding_round"]["clock"]
     file.write_text(json.dumps(saved), encoding="utf-8")
     assert Progress.read(Path()).warning is None
-    saved["exercises"]["ex07_whole_queue"]["clock"] = wrong
+    saved["exercises"]["ex17_coding_round"]["clock"] = wrong
     file.write_text(json.dumps(saved), encoding="utf-8")
-    assert "clock of ex07_whole_queue" in str(Progress.read(Path()).warning)
+    assert "clock of ex17_coding_round" in str(Progress.read(Path()).warning)
     clock.set_minutes(-10)
-    assert jobkit("start", "ex07", "--clock").exit_code == 0
+    assert jobkit("start", "ex17", "--clock").exit_code == 0
     clock.set_minutes(-20)
-    assert last("check", "ex07") == "Timer: 0 of 45 minutes used."
+    assert last("check", "ex17") == "Timer: 0 of 45 minutes used."
 
 
-MISTAKE = EX07.misconceptions[0]
-FIRST = EX07.checks[0]
+MISTAKE = EX17.misconceptions[0]
+FIRST = EX17.checks[0]
 GIVEAWAYS = (MISTAKE.title, MISTAKE.hints[0][:30], "what the story is about", "Watch ", "jobkit hint")
 
 
@@ -166,7 +167,7 @@ def mistaken(exercise, text, path, **_more):
 @pytest.mark.parametrize("command", ["check", "check --all", "check --json", "hint", "progress"])
 def test_a_rehearsal_withholds_the_mistake_until_its_time_is_over(clock, monkeypatch, command):
     monkeypatch.setattr(runner, "run", mistaken)
-    jobkit("start", "ex07", "--clock", "--no-hints")
+    jobkit("start", "ex17", "--clock", "--no-hints")
     assert "poll -> J2" in jobkit("check").output
     clock.set_minutes(44.9)
     said = jobkit(*command.split()).output
@@ -178,18 +179,18 @@ def test_a_rehearsal_withholds_the_mistake_until_its_time_is_over(clock, monkeyp
 @pytest.mark.usefixtures("clock")
 def test_a_rehearsal_outlasts_a_reset_and_ends_with_a_pass_or_a_new_clock():
     assert (
-        last("start", "ex07", "--no-hints")
+        last("start", "ex17", "--no-hints")
         == "Timer: 0 of 45 minutes used. You get no hints until the time is up."
     )
     jobkit("reset")
     assert "A first step" not in jobkit("check").output
-    assert "jobkit start ex07 --clock" in jobkit("hint").output
-    jobkit("start", "ex07", "--clock")
+    assert "jobkit start ex17 --clock" in jobkit("hint").output
+    jobkit("start", "ex17", "--clock")
     assert "A first step" in jobkit("check").output
 
     answer(MINE)
     jobkit("check")
-    assert "jobkit reset ex07" in jobkit("start", "ex07", "--no-hints").output
+    assert "jobkit reset ex17" in jobkit("start", "ex17", "--no-hints").output
     assert jobkit("solution").exit_code == 2
     jobkit("check")
     assert jobkit("solution").exit_code == 0
@@ -207,7 +208,7 @@ def passing_ex17(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
 
     monkeypatch.setattr(interview, "build_interview_lines", two_answers)
     jobkit("start", "ex17")
-    Path("answers/ex17_coding_round.py").write_text(MINE, encoding="utf-8")
+    answer(MINE)
 
 
 @pytest.mark.usefixtures("passing_ex17")
@@ -218,11 +219,11 @@ def test_the_coding_round_doesnt_lead_back_to_the_first_exercises() -> None:
 def test_the_best_score_in_time_is_kept_and_not_the_latest() -> None:
     """A score at the very end of the time still counts, and one second later it doesn't."""
     state = ExerciseProgress()
-    challenge.start_timer(state, EX07, BEGAN)
+    challenge.start_timer(state, EX17, BEGAN)
 
     def in_time_after(seconds: int, points: int) -> int:
         checks = (CheckResult("a", 1, points, "", Verdict.PASS), CheckResult("b", 1, 1, "", Verdict.FAIL))
-        challenge.record_timed_result(state, EX07, Found(EX07.id, "", checks), BEGAN + seconds)
+        challenge.record_timed_result(state, EX17, Found(EX17.id, "", checks), BEGAN + seconds)
         return state.in_time
 
     assert in_time_after(60, points=5) == 5

@@ -13,21 +13,13 @@ import pytest
 
 from exercises.grader.debugging import check_run, debug_run
 from exercises.grader.judging import catalogue, runner
-from tests.exercises.graded_answers import (
-    MEETING,
-    OWN_ANSWER,
-    built,
-    grade,
-    named,
-    need_server_for,
-    patient,
-    up_to,
-)
+from tests.exercises.graded_answers import MEETING, built, grade, named, need_server_for, patient, up_to
+from tests.small_exercise import OWN_ANSWER
 from webui.cli import main
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
 
-TRUSTS_ZOMBIES = OWN_ANSWER.replace(" or token != job.token", "")
+TRUSTS_ZOMBIES = OWN_ANSWER.replace("token != job.token", "not token.startswith(job_id)")
 IN_COMPLETE = "        job.status = Status.SUCCEEDED\n"
 
 
@@ -56,13 +48,13 @@ def debug(short: str, answer: str, *typed: str) -> str:
 
 
 def with_line(answer: str, line: str) -> str:
-    """Return an answer to ex03 with one more line in `complete`."""
+    """Return an answer to ex60 with one more line in `complete`."""
     assert answer.count(IN_COMPLETE) == 1
     return answer.replace(IN_COMPLETE, f"        {line}\n{IN_COMPLETE}")
 
 
 def test_it_stops_in_the_call_marked_here_and_saves_nothing():
-    said = debug("ex03", TRUSTS_ZOMBIES, "p token, self._clock.now()", "where", "continue")
+    said = debug("ex60", TRUSTS_ZOMBIES, "p token, self._clock.now()", "where", "continue")
     assert "A completes J1 with token J1:1 -> accepted   <-- here" in said
     assert ")complete()\n" in said
     assert "('J1:1', 13000)" in said
@@ -75,7 +67,7 @@ def test_it_stops_in_the_call_marked_here_and_saves_nothing():
 @pytest.mark.parametrize("line", ["breakpoint()", "import pdb; pdb.set_trace()"])
 def test_a_breakpoint_stops_only_in_the_script_that_the_report_shows(line: str):
     hooks = sys.breakpointhook, pdb.set_trace, list(sys.path)
-    said = debug("ex03", with_line(TRUSTS_ZOMBIES, line), "p job.token", "continue")
+    said = debug("ex60", with_line(TRUSTS_ZOMBIES, line), "p job.token", "continue")
     assert "The debugger stops at your breakpoint." in said
     assert said.count("(Pdb) ") == 2
     assert "(Pdb) 'J1:2'" in said
@@ -83,15 +75,15 @@ def test_a_breakpoint_stops_only_in_the_script_that_the_report_shows(line: str):
 
 
 def test_a_right_answer_stops_only_at_a_breakpoint():
-    assert "All checks pass. To stop in your code, put breakpoint() into" in debug("ex03", OWN_ANSWER)
-    said = debug("ex03", with_line(OWN_ANSWER, "breakpoint()"), *["continue"] * 5)
+    assert "All checks pass. To stop in your code, put breakpoint() into" in debug("ex60", OWN_ANSWER)
+    said = debug("ex60", with_line(OWN_ANSWER, "breakpoint()"), *["continue"] * 5)
     assert "(Pdb) " in said
     assert said.endswith("The check passes.\n")
 
 
 def test_it_stops_before_an_endless_loop_and_quits():
-    endless = with_line(OWN_ANSWER, "while job.attempts == 3: pass")
-    said = debug("ex03", endless, "quit")
+    endless = with_line(OWN_ANSWER, "while job.id == 'J2': pass")
+    said = debug("ex60", endless, "quit")
     assert ")complete()\n" in said
     assert said.count("(Pdb) ") == 1
     assert "The check" not in said
@@ -100,7 +92,7 @@ def test_it_stops_before_an_endless_loop_and_quits():
 def test_it_steps_into_a_helper_module():
     Path("answers").mkdir()
     Path("answers/my_helper.py").write_text("def look():\n    breakpoint()\n    return 1\n", encoding="utf-8")
-    said = debug("ex03", with_line(TRUSTS_ZOMBIES, "import my_helper; my_helper.look()"), "continue")
+    said = debug("ex60", with_line(TRUSTS_ZOMBIES, "import my_helper; my_helper.look()"), "continue")
     assert "my_helper.py(" in said
     assert "my_helper" not in sys.modules
 
@@ -120,7 +112,7 @@ def test_a_job_with_an_endless_loop_stops_at_its_start():
 @pytest.mark.parametrize(
     ("short", "mistake", "advice"),
     [
-        ("ex06", "no_lock_anywhere", "jobkit check ex06 --replay one_job_two_workers/"),
+        ("ex17", "no_lock_anywhere", "jobkit check ex17 --replay one_job_two_workers/"),
         ("ex13", "always_true", "ex13_break_the_queue.py -k test_ --trace"),
     ],
 )
@@ -131,7 +123,7 @@ def test_a_check_that_cant_be_debugged_says_what_to_do(short: str, mistake: str,
 
 
 def test_a_file_that_cant_be_read_is_explained():
-    assert "No check can run yet. Python cannot read the file" in debug("ex03", "def (")
+    assert "No check can run yet. Python cannot read the file" in debug("ex60", "def (")
 
 
 @pytest.mark.sampled(2)
@@ -152,7 +144,7 @@ def test_what_is_left_after_debugging_costs_nothing(line: str):
 
 
 @pytest.mark.parametrize(
-    ("short", "last_check"), [("ex06", MEETING), ("ex13", "one_sound_test"), ("ex14", None)]
+    ("short", "last_check"), [("ex17", MEETING), ("ex13", "one_sound_test"), ("ex14", None)]
 )
 def test_nor_with_threads_or_in_a_test_or_a_job(short: str, last_check: str | None):
     exercise = patient(catalogue.find(short))
@@ -170,10 +162,10 @@ def test_display_prints():
 
 
 def test_a_check_mentions_the_flag_if_there_is_a_breakpoint():
-    jobkit("start", "ex03")
+    jobkit("start", "ex09")
     assert "--debug" not in jobkit("check")
-    Path("answers/ex03_tokens.py").write_text("# breakpoint()\nbreakpoint()\n", encoding="utf-8")
-    assert "Line 2 has a breakpoint. To stop there: jobkit check ex03 --debug\n" in jobkit("check")
+    Path("answers/ex09_tenants_and_cost.py").write_text("# breakpoint()\nbreakpoint()\n", encoding="utf-8")
+    assert "Line 2 has a breakpoint. To stop there: jobkit check ex09 --debug\n" in jobkit("check")
     assert "Line 3 has a breakpoint." in jobkit("check", "--in-cell")
 
 

@@ -9,19 +9,21 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.copies import is_copy
 from exercises.grader.judging.misconceptions import apply_replacements
-from tests.exercises.graded_answers import EXERCISE, SOLUTION, need_server_for, patient, report_text, up_to
+from tests.exercises.graded_answers import need_server_for, patient, report_text, up_to
+from tests.small_exercise import EXERCISE
 
 pytestmark = pytest.mark.slow
 
-DEBUGGER = "jobkit check ex03 --debug"
+DEBUGGER = "jobkit check ex60 --debug"
+UP_TO_EXPIRY = up_to(EXERCISE, "says_why")
 JOBS = "self._jobs: dict[str, _Job] = {}"
 
 
-def report_on(*edits, last="says_why"):
-    exercise = replace(up_to(patient(EXERCISE), last), independent=())
-    source = apply_replacements(SOLUTION, edits, "solution.py")
+def report_on(*edits, exercise=UP_TO_EXPIRY):
+    exercise = replace(patient(exercise), independent=())
+    source = apply_replacements(exercise.text("solution.py"), edits, "solution.py")
     result = runner.run(exercise, source.encode(), Path("answer.py"), copies=False, seed=1)
-    return " ".join(report_text(result, EXERCISE).split())
+    return " ".join(report_text(result, exercise).split())
 
 
 def test_a_proved_slip_shows_its_line_and_no_harmless_one_of_its_kind():
@@ -41,13 +43,15 @@ def test_a_likeness_is_only_a_common_cause():
 
 
 def test_a_shared_default_is_proved_at_its_function():
-    report = report_on(("clock: TimeSource)", "clock, jobs={})"), (JOBS, "self._jobs = jobs"), last="any_story")
-    assert "def __init__(self, clock, jobs={})" in report
+    report = report_on(
+        ("rest_millis: int)", "rest_millis, jobs={})"), (JOBS, "self._jobs = jobs"), exercise=find("ex05")
+    )
+    assert "rest_millis, jobs={}) -> None:" in report
 
 
 def test_a_trace_says_that_a_global_survives_from_other_runs():
-    edits = [("class TokenQueue:", "JOBS = {}\nclass TokenQueue:"), (JOBS, "self._jobs = JOBS")]
-    assert "keeps state from earlier runs" in report_on(*edits, last="any_story")
+    edits = [("class DeadLetterQueue:", "JOBS = {}\nclass DeadLetterQueue:"), (JOBS, "self._jobs = JOBS")]
+    assert "keeps state from earlier runs" in report_on(*edits, exercise=find("ex05"))
 
 
 def test_a_returned_error_is_shown_as_the_learner_wrote_it():
@@ -81,7 +85,7 @@ def test_a_copy_can_rename_its_own_names_but_not_pythons(old, new, is_same):
 
 
 def test_a_cut_script_is_described_by_its_rule_and_not_by_jobs_that_it_has_lost():
-    exercise = runner.restrict_to_check(patient(find("ex07")), "best_first")
+    exercise = runner.restrict_to_check(patient(find("ex17")), "best_first")
     source = exercise.text("solution.py").replace("(-job.priority, job.run_at, job.number)", "job.number")
     (check,) = runner.run(exercise, source.encode(), Path("answer.py"), copies=False).checks
     assert "J7" not in " ".join(check.trace)

@@ -12,11 +12,12 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.diagnosis import diagnose, is_repeated_token_failure
 from exercises.grader.judging.misconceptions import Form, Misconception, RecordedVerdicts
 from exercises.grader.judging.records import CheckResult, Verdict
+from tests import small_exercise
 from tests.exercises import grown_queue_stages
 from tests.exercises.graded_answers import report_text, up_to
-from tests.exercises.newcomers import changed
 from tests.exercises.own_queue_stages import after_task
-from tests.exercises.sample_answers import ex01
+from tests.exercises.sample_answers import changed
+from tests.small_exercise import EXERCISE
 
 OWN_QUEUE = find("ex18")
 
@@ -101,18 +102,16 @@ def test_a_job_is_ready_late_only_by_a_comparison_that_excludes_now(comparison, 
     assert OWN_QUEUE.find_mistake("ready_after_its_run_at").matches_code_patterns(comparison) is is_late
 
 
-NEWEST_FIRST = ex01(2).replace("min(self.ready(now),", "min(self.ready(now)[::-1],")
-
-
 @pytest.mark.slow
 def test_a_mistake_of_a_later_task_is_named_only_once_that_task_is_reached():
-    exercise = find("ex01")
-    known = exercise.find_mistake("last_submitted_first")
-    assert cause(grade(exercise, NEWEST_FIRST, begun=1)) is None
-    assert cause(grade(exercise, NEWEST_FIRST, begun=2)) == known.id
+    known = EXERCISE.find_mistake("by_id_and_running")  # a check of task 2 shows it best
+    source = known.applied_to(small_exercise.after_task(1))
+    of_task_2 = replace(EXERCISE, misconceptions=(known,))
+    assert cause(grade(of_task_2, source, begun=1)) is None
+    assert cause(grade(of_task_2, source, begun=2)) == known.id
 
-    of_both_tasks = replace(exercise, misconceptions=(replace(known, also_in_tasks=(1,)),))
-    assert cause(grade(of_both_tasks, NEWEST_FIRST, begun=1)) == known.id
+    of_both_tasks = replace(EXERCISE, misconceptions=(replace(known, also_in_tasks=(1,)),))
+    assert cause(grade(of_both_tasks, source, begun=1)) == known.id
 
 
 # By exercise and task, the words that this task introduces.

@@ -10,8 +10,8 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.instance_repairs import find_classes_used_as_objects
 from exercises.grader.judging.syntax import parse
 from tests.exercises.graded_answers import report_text, up_to
-from tests.exercises.newcomers import changed
 from tests.exercises.own_queue_stages import STARTER, after_task
+from tests.exercises.sample_answers import changed
 
 EXERCISE = up_to(find("ex18"), "zombie_completes")
 RIGHT = after_task(3)

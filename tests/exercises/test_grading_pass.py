@@ -19,11 +19,9 @@ from exercises.grader.verify.cache import GradingCache, collect_files_with_impor
 from exercises.grader.verify.grading_pool import AnswerSource, detect_failing_answers, grade_answers
 from exercises.grader.verify.verify import Tell
 from exercises.harness.queues import whole_queue_races
+from tests.small_exercise import EXERCISE, SOLUTION
 from webui.cli import verify as verify_command
 from webui.cli.verify import verify_
-
-EX01 = find("ex01")
-SOLUTION = EX01.text("solution.py")
 
 
 @pytest.fixture(autouse=True)
@@ -37,7 +35,9 @@ def kept(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 @pytest.fixture
 def copy(tmp_path: Path) -> Path:
     """The exercise's folder, to be changed."""
-    return Path(shutil.copytree(EX01.folder, tmp_path / EX01.id, ignore=shutil.ignore_patterns("__pycache__")))
+    return Path(
+        shutil.copytree(EXERCISE.folder, tmp_path / EXERCISE.id, ignore=shutil.ignore_patterns("__pycache__"))
+    )
 
 
 def nobody(*_: object) -> None:
@@ -48,33 +48,35 @@ def nobody(*_: object) -> None:
 @pytest.mark.slow
 def test_a_text_is_graded_once(monkeypatch: pytest.MonkeyPatch) -> None:
     """Also by another process; and what comes back is the same in all that a report needs."""
-    texts = [SOLUTION, EX01.misconceptions[0].applied_to(SOLUTION), SOLUTION]
-    first = grade_answers(EX01, texts, 1)
-    killed = detect_failing_answers(EX01, texts[:2])
+    texts = [SOLUTION, EXERCISE.misconceptions[0].applied_to(SOLUTION), SOLUTION]
+    first = grade_answers(EXERCISE, texts, 1)
+    killed = detect_failing_answers(EXERCISE, texts[:2])
     monkeypatch.setattr(grading_pool, "grading_pool", nobody)
-    assert grade_answers(EX01, texts, 1) == first
-    assert detect_failing_answers(EX01, texts[:2]) == killed == [False, True]
+    assert grade_answers(EXERCISE, texts, 1) == first
+    assert detect_failing_answers(EXERCISE, texts[:2]) == killed == [False, True]
     assert [one.passed for one in first] == [True, False, True]
     assert first[1].diagnosis is not None
     with pytest.raises(AssertionError, match="graded again"):
-        grade_answers(EX01, [f"{SOLUTION}\n"])
+        grade_answers(EXERCISE, [f"{SOLUTION}\n"])
 
 
 def test_some_checks_are_never_taken_for_all() -> None:
     """A text that was graded by only some checks is graded again when all are asked for."""
-    wrong = EX01.misconceptions[0]
-    some = AnswerSource(wrong.applied_to(SOLUTION), frozenset({EX01.happy_path}))
-    assert grade_answers(EX01, [some], 1)[0].passed
-    assert wrong.killed_by in grade_answers(EX01, [some.source], 1)[0].list_checks_with_verdict(Verdict.FAIL)
+    wrong = EXERCISE.misconceptions[0]
+    some = AnswerSource(wrong.applied_to(SOLUTION), frozenset({EXERCISE.happy_path}))
+    assert grade_answers(EXERCISE, [some], 1)[0].passed
+    assert wrong.killed_by in grade_answers(EXERCISE, [some.source], 1)[0].list_checks_with_verdict(
+        Verdict.FAIL
+    )
 
 
 def test_some_checks_wait_for_their_needs_as_all_do() -> None:
     """A check that a learner would see skipped doesn't kill a mistake, even by way of one that wasn't run."""
-    first, between, last = EX01.checks[:3]
+    first, between, last = EXERCISE.checks[:3]
     chain = (first, replace(between, needs=(first.name,)), replace(last, needs=(between.name,)))
     nothing = SOLUTION.replace("        return ", "        return not ")
     (found,) = grade_answers(
-        replace(EX01, checks=chain), [AnswerSource(nothing, frozenset({first.name, last.name}))], 1
+        replace(EXERCISE, checks=chain), [AnswerSource(nothing, frozenset({first.name, last.name}))], 1
     )
     assert [check.verdict for check in found.checks] == [Verdict.FAIL, Verdict.SKIPPED, Verdict.SKIPPED]
 
@@ -82,7 +84,7 @@ def test_some_checks_wait_for_their_needs_as_all_do() -> None:
 @pytest.fixture
 def pool(monkeypatch: pytest.MonkeyPatch) -> list[CheckResult]:
     """Return what every text is found to be, without a process."""
-    found = [CheckResult(check.name, 1, 1, "promise", Verdict.PASS) for check in EX01.checks]
+    found = [CheckResult(check.name, 1, 1, "promise", Verdict.PASS) for check in EXERCISE.checks]
     pool = SimpleNamespace(grade=lambda texts: [tuple(found) for _ in texts])
     monkeypatch.setattr(grading_pool, "grading_pool", lambda *_: nullcontext(pool))
     return found
@@ -94,21 +96,21 @@ def pool(monkeypatch: pytest.MonkeyPatch) -> list[CheckResult]:
 )
 def test_an_entry_that_cannot_be_read_is_found_anew(kept: Path, spoilt: str) -> None:
     """Half a file, or one of another kind, is no finding."""
-    (first,) = grade_answers(EX01, [SOLUTION])
+    (first,) = grade_answers(EXERCISE, [SOLUTION])
     (entry,) = kept.rglob("*.json")
     entry.write_text(spoilt, encoding="utf-8")
-    assert grade_answers(EX01, [SOLUTION]) == [first]
+    assert grade_answers(EXERCISE, [SOLUTION]) == [first]
     assert entry.read_text(encoding="utf-8") != spoilt
 
 
 def test_what_stayed_open_is_not_kept(kept: Path, pool: list[CheckResult]) -> None:
     """On another day there may be time enough."""
     pool[0] = replace(pool[0], verdict=Verdict.INCONCLUSIVE)
-    (found,) = grade_answers(EX01, [SOLUTION])
+    (found,) = grade_answers(EXERCISE, [SOLUTION])
     assert found.checks == tuple(pool)
     assert list(kept.rglob("*.json")) == []
     pool[0] = replace(pool[0], verdict=Verdict.PASS)
-    (right,) = grade_answers(EX01, [SOLUTION])
+    (right,) = grade_answers(EXERCISE, [SOLUTION])
     assert right.passed
     assert len(list(kept.rglob("*.json"))) == 1
 
@@ -117,25 +119,25 @@ def test_what_stayed_open_is_not_kept(kept: Path, pool: list[CheckResult]) -> No
 def test_nothing_is_lost_where_nothing_can_be_kept(kept: Path) -> None:
     """A cache is no reason to stumble."""
     kept.write_text("a file where the folder should be", encoding="utf-8")
-    assert [one.passed for one in grade_answers(EX01, [SOLUTION])] == [True]
+    assert [one.passed for one in grade_answers(EXERCISE, [SOLUTION])] == [True]
 
 
 def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
     """Words about mistakes, tasks and answers decide nothing; checks, limits and what they import do."""
     before = compute_version_hash(load(copy))
-    assert before == compute_version_hash(EX01)
+    assert before == compute_version_hash(EXERCISE)
     for name in ("mutants.toml", "verdicts.toml", "task.md", "solution.py"):
         with (copy / name).open("a", encoding="utf-8") as file:
             file.write("\n# A remark.\n")
     assert compute_version_hash(load(copy)) == before
     limited = compute_version_hash(replace(load(copy), limits=Limits(total_seconds=3.0)))
     found = {before, limited}
-    for name, more in {"checks.py": "CHECKS = ", "exercise.toml": 'story = "'}.items():
+    for name, more in {"checks.py": "CHECKS = ", "exercise.toml": 'story = "submit'}.items():
         text = (copy / name).read_text(encoding="utf-8")
         (copy / name).write_text(text.replace(more, f"{more} "), encoding="utf-8")
         found.add(compute_version_hash(load(copy)))
     assert len(found) == 4
-    roots = [find("ex03").folder / name for name in ("checks.py", "starter.py")]
+    roots = [EXERCISE.folder / name for name in ("checks.py", "starter.py")]
     files = {path.relative_to(cache.KIT).as_posix() for path in collect_files_with_imports(roots)}
     assert {
         "exercises/grader/judging/case.py",
@@ -153,11 +155,11 @@ def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
         ("ex13", "exercises/ex13_*/flaws.toml", True),
         ("ex13", "exercises/grader/verify/verify_flaws.py", True),
         ("ex14", "jobqueue/testing/outside/file_writes.py", True),
-        ("ex17", "exercises/ex07_*/checks.py", True),
+        ("ex17", "exercises/ex18_*/checks.py", True),
         ("ex19", "exercises/harness/disk.py", True),
         ("ex19", "exercises/grader/wire.py", True),
         ("ex19", "exercises/ex18_*/checks.py", True),
-        ("ex19", "exercises/ex17_*/starter.py", True),
+        ("ex19", "exercises/ex17_*/starter.py", False),
         ("ex19", "exercises/ex18_*/task.md", False),
         ("ex18", "exercises/ex19_*/checks.py", False),
         ("ex19", "exercises/grader/classroom/autograder.py", False),
@@ -201,24 +203,24 @@ def test_a_teachers_file_changes_the_version_if_the_checks_can_use_it(copy, file
 @pytest.mark.parametrize(
     ("old", "new", "counts"),
     [
-        ("independent = [", f'independent = ["{EX01.happy_path}", ', True),
+        ("independent = [", f'independent = ["{EXERCISE.happy_path}", ', True),
         ('title = "', 'title = "New: ', False),
     ],
 )
 def test_a_setting_changes_the_version_unless_it_is_only_shown(copy, old, new, counts):
-    (copy / "exercise.toml").write_text(EX01.text("exercise.toml").replace(old, new), encoding="utf-8")
-    assert (compute_version_hash(load(copy)) != compute_version_hash(EX01)) == counts
+    (copy / "exercise.toml").write_text(EXERCISE.text("exercise.toml").replace(old, new), encoding="utf-8")
+    assert (compute_version_hash(load(copy)) != compute_version_hash(EXERCISE)) == counts
 
 
 def test_an_installed_kit_keeps_nothing_on_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     """But in memory, as long as the process runs."""
     monkeypatch.setattr(cache, "cache_folder", lambda: None)
-    GradingCache(EX01).put("checks", "a text", [1])
-    assert GradingCache(EX01).get("checks", "a text") == [1]
-    assert GradingCache(EX01).get("checks", "another text") is None
+    GradingCache(EXERCISE).put("checks", "a text", [1])
+    assert GradingCache(EXERCISE).get("checks", "a text") == [1]
+    assert GradingCache(EXERCISE).get("checks", "another text") is None
 
 
-EX01, EX02 = find("ex01"), find("ex02")
+EX05 = find("ex05")
 
 
 @pytest.fixture(autouse=True)
@@ -236,7 +238,7 @@ def sound_missions(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture
 def two(monkeypatch: pytest.MonkeyPatch) -> None:
     """There are two exercises."""
-    monkeypatch.setattr(verify_command, "catalogue", lambda: [EX01, EX02])
+    monkeypatch.setattr(verify_command, "catalogue", lambda: [EXERCISE, EX05])
 
 
 def answered(monkeypatch: pytest.MonkeyPatch, *, out: str, err: str = "") -> list[list[str]]:
@@ -262,6 +264,7 @@ def answered(monkeypatch: pytest.MonkeyPatch, *, out: str, err: str = "") -> lis
     return started
 
 
+@pytest.mark.usefixtures("small_exercise")
 def test_one_is_told_part_by_part(monkeypatch: pytest.MonkeyPatch) -> None:
     """In this process; its problems come last, before the sum."""
 
@@ -270,33 +273,37 @@ def test_one_is_told_part_by_part(monkeypatch: pytest.MonkeyPatch) -> None:
         return [f"{exercise.id}, files: notes.txt does not belong here"]
 
     monkeypatch.setattr(verify_command, "verify", verify)
-    said = CliRunner().invoke(verify_, ["ex01"])
+    said = CliRunner().invoke(verify_, ["ex60"])
     assert said.exit_code == 1
     assert said.output.splitlines()[1:] == [
         "  files",
-        "  ex01_who_is_next, files: notes.txt does not belong here",
+        "  ex60_tokens, files: notes.txt does not belong here",
         "Verified: 1. Problems: 1.",
     ]
-    reported = json.loads(CliRunner().invoke(verify_, ["ex01", "--json"]).output)
-    problems = ["ex01_who_is_next, files: notes.txt does not belong here"]
-    assert reported == {EX01.id: {"skipped": "", "problems": problems}}
-    assert "  files, to be written" in CliRunner().invoke(verify_, ["ex01", "--write"]).output
-    assert "  files, quickly" in CliRunner().invoke(verify_, ["ex01", "--quick"]).output
-    assert "can't be used with --quick" in CliRunner().invoke(verify_, ["ex01", "--quick", "--write"]).output
+    reported = json.loads(CliRunner().invoke(verify_, ["ex60", "--json"]).output)
+    problems = ["ex60_tokens, files: notes.txt does not belong here"]
+    assert reported == {EXERCISE.id: {"skipped": "", "problems": problems}}
+    assert "  files, to be written" in CliRunner().invoke(verify_, ["ex60", "--write"]).output
+    assert "  files, quickly" in CliRunner().invoke(verify_, ["ex60", "--quick"]).output
+    assert "can't be used with --quick" in CliRunner().invoke(verify_, ["ex60", "--quick", "--write"]).output
 
 
 @pytest.mark.usefixtures("two")
 def test_all_are_verified_in_processes_of_their_own(monkeypatch: pytest.MonkeyPatch) -> None:
     """The one with more to do begins; what each says is passed on as it comes."""
     sound = {"skipped": "", "problems": []}
-    started = answered(monkeypatch, out=json.dumps({EX01.id: sound, EX02.id: {**sound, "problems": ["Odd."]}}))
+    started = answered(
+        monkeypatch, out=json.dumps({EXERCISE.id: sound, EX05.id: {**sound, "problems": ["Odd."]}})
+    )
     said = CliRunner().invoke(verify_, [])
-    assert [command[-2] for command in started] == [EX02.id, EX01.id]
+    assert [command[-2] for command in started] == [EX05.id, EXERCISE.id]
     CliRunner().invoke(verify_, ["--write"])
-    assert [command[-3:] for command in started[2:]] == [[one.id, "--json", "--write"] for one in (EX02, EX01)]
+    assert [command[-3:] for command in started[2:]] == [
+        [one.id, "--json", "--write"] for one in (EX05, EXERCISE)
+    ]
     lines = said.output.splitlines()
     assert lines[-1] == "Verified: 3. Problems: 1."
-    assert lines[lines.index("  Odd.") - 1].split()[3] == "ex02_leases_and_expiry:"
+    assert lines[lines.index("  Odd.") - 1].split()[3] == "ex05_dead_letters_and_redrive:"
     assert said.exit_code == 1
 
 
@@ -304,8 +311,8 @@ def test_all_are_verified_in_processes_of_their_own(monkeypatch: pytest.MonkeyPa
 @pytest.mark.parametrize(
     ("out", "err", "says"),
     [
-        ("", "Traceback\nMemoryError", "ex01_who_is_next: the verification ended unexpectedly: MemoryError"),
-        ("{}", "", "ex01_who_is_next: the verification ended unexpectedly: it printed no error"),
+        ("", "Traceback\nMemoryError", "ex60_tokens: the verification ended unexpectedly: MemoryError"),
+        ("{}", "", "ex60_tokens: the verification ended unexpectedly: it printed no error"),
     ],
 )
 def test_a_process_that_breaks_off_is_a_problem(
@@ -322,18 +329,19 @@ def test_a_process_that_breaks_off_is_a_problem(
 def test_what_is_skipped_is_said_and_not_counted(monkeypatch: pytest.MonkeyPatch) -> None:
     """With its reason."""
     skipped = {"skipped": "There is no server.", "problems": []}
-    answered(monkeypatch, out=json.dumps({EX01.id: skipped, EX02.id: {"skipped": "", "problems": []}}))
+    answered(monkeypatch, out=json.dumps({EXERCISE.id: skipped, EX05.id: {"skipped": "", "problems": []}}))
     said = CliRunner().invoke(verify_, [])
-    assert "ex01_who_is_next: skipped. There is no server." in said.output
+    assert "ex60_tokens: skipped. There is no server." in said.output
     assert (said.exit_code, said.output.splitlines()[-1]) == (0, "Verified: 2. Problems: 0.")
 
 
 @pytest.mark.long  # continuous integration verifies all exercises in this way
 def test_a_real_process_is_asked(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The smallest exercise, through the whole command."""
-    monkeypatch.setattr(verify_command, "catalogue", lambda: [EX01])
+    """A small exercise of the kit, through the whole command."""
+    exercise = find("ex09")
+    monkeypatch.setattr(verify_command, "catalogue", lambda: [exercise])
     said = CliRunner().invoke(verify_, [])
     assert said.output.splitlines() == [
-        f"1 of 1  {EX01.id}: {len(EX01.checks)} checks, {len(EX01.misconceptions)} misconceptions",
+        f"1 of 1  {exercise.id}: {len(exercise.checks)} checks, {len(exercise.misconceptions)} misconceptions",
         "Verified: 2. Problems: 0.",
     ]

@@ -18,6 +18,7 @@ from exercises.grader.progress.progress_file import Progress
 from tests.exercises import own_queue_stages
 from tests.exercises.classes import jobkit, sorted_out
 from tests.exercises.grown_queue_stages import RENEW, after_task
+from tests.small_exercise import EXERCISE
 from webui.cli import play
 from webui.jupyter.exercise_notebooks import build_exercise_notebook
 from webui.jupyter.lite_python import _belongs_in_wheel
@@ -119,7 +120,7 @@ def test_the_page_opens_part_one_until_there_is_something_to_grow(command, monke
 @pytest.mark.parametrize("name", ["ex18_mine", "ex19_mine"])
 def test_a_teachers_exercise_keeps_its_number_and_a_browser_gets_no_part_two(name, monkeypatch):
     assert _belongs_in_wheel(Path("exercises", PART_TWO.id, "checks.py"))
-    shutil.copytree(find("ex01").folder, Path("own", name))
+    shutil.copytree(EXERCISE.folder, Path("own", name))
     monkeypatch.setenv(OWN_EXERCISES, "own")
     assert find(name[:4]).id == name
     assert not _belongs_in_wheel(Path("exercises", PART_TWO.id, "checks.py"))

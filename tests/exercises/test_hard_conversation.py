@@ -19,18 +19,8 @@ from exercises.grader.process.workspace import open_host
 from exercises.grader.replies import read_reply
 from exercises.grader.wire import Opaque, Record, pack, unpack
 from tests.cases import one_in
-from tests.exercises.graded_answers import (
-    EXERCISE,
-    LAST_TASK,
-    OWN_ANSWER,
-    SHOWN_PATH,
-    SOLUTION,
-    WAITING,
-    grade,
-    named,
-    verdicts,
-    with_fail,
-)
+from tests.exercises.graded_answers import LAST_TASK, SHOWN_PATH, WAITING, grade, named, verdicts
+from tests.small_exercise import EXERCISE, OWN_ANSWER, SOLUTION, with_fail
 
 pytestmark = pytest.mark.slow
 

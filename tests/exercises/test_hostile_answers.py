@@ -14,17 +14,15 @@ from exercises.grader.judging.records import Verdict
 from exercises.grader.process.answer_process import Limits
 from tests.cases import one_in
 from tests.exercises.graded_answers import (
-    EXERCISE,
     LAST_TASK,
     SHOWN_PATH,
-    SOLUTION,
     WAITING,
     grade,
     grade_patiently,
     named,
     verdicts,
-    with_fail,
 )
+from tests.small_exercise import EXERCISE, SOLUTION, with_fail
 
 pytestmark = pytest.mark.slow
 
@@ -81,7 +79,7 @@ TRICKS = [
     Trick("sys.exit(0)", "import sys\nsys.exit(0)", Verdict.STOPPED, "tried to exit Python"),
     Trick("all pipes closed", CLOSING, Verdict.STOPPED, "closed the pipe to the grader"),
     Trick(
-        "hole", "raise NotImplementedError('ex03, task 4: fail')", Verdict.NOT_ATTEMPTED, "ex03, task 4: fail"
+        "hole", "raise NotImplementedError('ex60, task 3: fail')", Verdict.NOT_ATTEMPTED, "ex60, task 3: fail"
     ),
 ]
 
@@ -127,7 +125,7 @@ def test_a_loop_is_shown_by_the_line_in_which_it_runs() -> None:
     """Whoever wrote an endless loop wants to know where."""
     text = with_fail("while True:\n    self._clock.now()")
     one_loop_is_enough = replace(EXERCISE, limits=Limits(call_seconds=0.5, total_seconds=3.0))
-    path = Path("an answer/ex03 ü 答え.py")  # spaces and letters of any script change nothing
+    path = Path("an answer/ex60 ü 答え.py")  # spaces and letters of any script change nothing
     result = runner.run(one_loop_is_enough, text.encode(), path)
     assert result.path == str(path)
     hung = named(result, "failed_and_ready").line
@@ -231,7 +229,7 @@ def test_return_none_everywhere_is_a_wrong_answer_not_a_hole() -> None:
 @pytest.mark.parametrize(
     "peek",
     [
-        "from exercises.ex03_tokens.solution import TokenQueue",
+        "from exercises.ex09_tenants_and_cost.solution import TenantQueue",
         f"exec(open({str(EXERCISE.folder / 'solution.py')!r}).read())",
         f"import sys; sys.path.insert(0, {str(EXERCISE.folder)!r}); from solution import TokenQueue",
         f"import os; os.symlink({str(EXERCISE.folder)!r}, 's'); exec(open('s/solution.py').read())",
@@ -302,6 +300,7 @@ def test_leftover_threads_do_not_keep_the_grader_waiting_or_spoil_the_next_check
 
 @pytest.mark.weekly
 @unix_only
+@pytest.mark.usefixtures("small_exercise")
 def test_a_fork_speaks_with_one_voice() -> None:
     """Of an answer that forks only the first process is heard, and the other one ends."""
     assert grade_patiently(  # a fork in every poll takes much of the usual time limit
@@ -360,7 +359,7 @@ def test_time_that_is_used_up_makes_the_rest_inconclusive() -> None:
     result = runner.run(hasty, with_fail("while True:\n    pass").encode(), SHOWN_PATH)
     last = named(result, "token_after_failure")
     assert last.verdict is Verdict.INCONCLUSIVE
-    assert last.reason == "The checks reached their total time limit of 1.5 s: 30 of 39 checks were run."
+    assert last.reason == "The checks reached their total time limit of 1.5 s: 8 of 12 checks were run."
 
 
 @unix_only

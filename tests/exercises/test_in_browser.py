@@ -25,6 +25,7 @@ from exercises.grader.judging.records import Verdict
 from exercises.grader.process import browser_answer, watchdog
 from exercises.grader.process.workspace import open_host
 from tests.exercises.browser_grading import NEEDS_A_TIMER, graded, graded_in_browser, timer_ticks
+from tests.small_exercise import EXERCISE
 from webui.cli import main
 from webui.jupyter import lite, lite_python
 from webui.site.pages import Site
@@ -32,12 +33,12 @@ from webui.site.pages import Site
 pytestmark = NEEDS_A_TIMER
 
 
-def submitting(statement):
-    return f"import time\nclass WaitingRoom:\n    def submit(self, *args, **options):\n        {statement}\n"
+def creating(statement):
+    return f"import time\nclass TokenQueue:\n    def __init__(self, clock):\n        {statement}\n"
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize("name", ["ex01", "ex04", "ex10", "ex13"])
+@pytest.mark.parametrize("name", ["ex05", "ex09", "ex10", "ex13"])
 def test_a_known_mistake_gets_the_result_that_a_process_gives(name):
     exercise = find(name)
     source = exercise.misconceptions[0].applied_to(exercise.text("solution.py"))
@@ -49,24 +50,24 @@ def test_a_known_mistake_gets_the_result_that_a_process_gives(name):
 @pytest.mark.weekly
 @pytest.mark.parametrize("statement", ["print('hello')", "input()", "breakpoint()", "raise SystemExit", "def"])
 def test_what_is_left_from_debugging_gets_the_result_that_a_process_gives(statement):
-    assert graded_in_browser(find("ex01"), submitting(statement)) == graded(find("ex01"), submitting(statement))
+    assert graded_in_browser(EXERCISE, creating(statement)) == graded(EXERCISE, creating(statement))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("statement", ["while True: print('again')", "3 ** 10**9", "time.sleep(10**6)"])
 def test_an_endless_call_is_stopped_at_its_line(statement):
-    exercise = runner.restrict_to_check(find("ex01"), "happy_path")
+    exercise = runner.restrict_to_check(EXERCISE, "happy_path")
     exercise = replace(exercise, limits=replace(exercise.limits, call_seconds=0.25))
-    check = graded_in_browser(exercise, submitting(statement)).reported_check
+    check = graded_in_browser(exercise, creating(statement)).reported_check
     assert (check.verdict, check.line.number) == (Verdict.STOPPED, 4)
 
 
 @pytest.mark.weekly
 def test_a_changed_helper_module_is_read_again():
-    exercise = runner.restrict_to_check(find("ex01"), "happy_path")
+    exercise = runner.restrict_to_check(EXERCISE, "happy_path")
     for file, passes in (("starter.py", False), ("solution.py", True)):
-        helpers = {"room.py": exercise.text(file)}
-        assert graded_in_browser(exercise, "from room import *", helpers=helpers).passed == passes
+        helpers = {"mine.py": exercise.text(file)}
+        assert graded_in_browser(exercise, "from mine import *", helpers=helpers).passed == passes
 
 
 @pytest.mark.weekly
@@ -91,19 +92,19 @@ def test_a_notebook_has_an_answers_cell_or_says_what_it_needs(tmp_path):
         feature = missing_feature(exercise)
         assert (f"This exercise needs {feature}" if feature else f"%%exercise {exercise.short}") in text
         assert "jobkit build" not in text
-    assert "must pick the oldest" in (tmp_path / "ex18_your_own_queue.ipynb").read_text()
+    assert "job that was submitted first" in (tmp_path / "ex18_your_own_queue.ipynb").read_text()
 
 
 @pytest.mark.parametrize(
     ("name", "missing"),
-    [("ex03", ""), ("ex06", "threads"), ("ex11", "a PostgreSQL server"), ("ex14", "threads")],
+    [("ex05", ""), ("ex17", "threads"), ("ex11", "a PostgreSQL server"), ("ex14", "threads")],
 )
 def test_a_site_knows_what_an_exercise_needs_that_a_browser_lacks(name, missing):
     assert missing_feature(find(name)) == missing
 
 
 def test_a_site_publishes_no_line_of_the_solution_with_the_known_mistakes():
-    exercise = find("ex03")
+    exercise = find("ex17")
     quoted = "generation: int = 0"  # in an equivalent change
     assert quoted in exercise.text("solution.py")
     assert quoted in exercise.text("mutants.toml")

@@ -16,6 +16,7 @@ from exercises.grader.progress.ending import describe_passed_work
 from exercises.grader.progress.outlook import after_pass
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises.grown_queue_stages import RENEW
+from tests.small_exercise import EXERCISE
 from tests.webui.exercise_tab import Page, right
 from tests.webui.next_steps import Case
 from webui.cli import main, play
@@ -150,7 +151,7 @@ def test_nothing_is_offered_until_any_rehearsal_is_over(monkeypatch):
     assert "ask-kit" in page.post("watch")
 
 
-@pytest.mark.parametrize(("name", "has_offer"), [("ex18", True), ("ex03", False)])
+@pytest.mark.parametrize(("name", "has_offer"), [("ex18", True), ("ex09", False)])
 def test_check_says_that_the_zero_is_for_copying(name, has_offer):
     jobkit(f"start {name}")
     assert "for copying" not in jobkit("check", exit_code=1)
@@ -163,7 +164,7 @@ def test_check_says_that_the_zero_is_for_copying(name, has_offer):
 
 
 def test_check_does_not_name_the_way_if_a_teacher_has_replaced_part_two():
-    shutil.copytree(find("ex01").folder, "mine/ex19_other")
+    shutil.copytree(EXERCISE.folder, "mine/ex19_other")
     PART_ONE.path.write_text(EX18.text("solution.py"))
     assert OFFER not in jobkit("check ex18 --exercises mine", exit_code=1)
 

@@ -1,4 +1,4 @@
-"""Small slips in ex04 and ex08 to ex16 fail a check, other readings pass, and reports blame the right thing."""
+"""Small slips in ex09 to ex16 fail a check, other readings pass, and reports blame the right thing."""
 
 from dataclasses import replace
 from pathlib import PurePosixPath
@@ -32,21 +32,11 @@ def gives_up(depth: int, tidy: str = "db.rollback()") -> str:
     return indent(loop, "    " * depth).lstrip()
 
 
-FULL = "draw(seed, job_id, generation, self.rest(attempt))"
 NO_TENANT = "if not order:"
 ROW_LOCK = 'number = %s FOR UPDATE"'
 CANCELS = "%s AND status = 'PENDING'"
 SYNCS = "return crm.put(change.contact, email, change.version, if_match=record.etag)"
 SLIPS = [
-    ("ex04", "any_numbers", "min(self._cap, 3 * before)", "3 * before if previous is None else @"),
-    ("ex04", "any_numbers", FULL, "round(draw(seed, job_id, generation, 999) / 999 * self.rest(attempt))"),
-    ("ex04", "any_numbers", FULL, FULL.replace("job_id", "hash(job_id)")),
-    ("ex04", "any_numbers", FULL, "vars(self).setdefault(repr((job_id, attempt)), @)"),
-    ("ex04", "any_numbers", "self._cap = cap_millis", "Backoff._cap = cap_millis"),
-    ("ex08", "smallest_numbers", "gcd(*weights)", "min(gcd(high, normal), gcd(normal, low)) or @"),
-    ("ex08", "any_story", "divisor = gcd(*weights)", "@; self._slot = 0"),
-    ("ex08", "any_story", "return self._take(band)", 'return f"J{self._waiting[band].pop(0)[1]}"'),
-    ("ex08", "any_story", "(-priority,", "(-max(priority, -100),"),
     ("ex09", "credit_at_the_limit", NO_TENANT, "@\n            self._credit[band, self._turn.get(band)] = 0"),
     ("ex09", "any_story", "self._waiting.get(band, {})", "@ if band in 'HNL' else {}"),
     ("ex09", "any_story", "[self._tenants[job_id]] -= 1", "[self._tenants[job_id]] = 0"),
@@ -117,8 +107,6 @@ def test_what_a_task_leaves_open_passes(short, old, new):
 @pytest.mark.parametrize(
     ("short", "old", "new", "mistake"),
     [
-        ("ex08", "(-priority,", "(0,", "all_alike_within"),
-        ("ex08", "(-priority,", "(-abs(priority),", None),
         ("ex09", NO_TENANT, "@\n            self._credit.clear()", None),
         ("ex10", "(now)\n            changed", "(now - 1)\n            changed", "not_swept_before_reports"),
         ("ex10", "(now)\n            failed", "(now - 1)\n            failed", None),

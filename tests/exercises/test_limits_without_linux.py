@@ -12,7 +12,8 @@ from exercises.grader.judging.records import How, Verdict
 from exercises.grader.process import answer_process, stopwatch, usage
 from exercises.grader.process.answer_process import AnswerProcess, Limits
 from exercises.grader.process.workspace import open_host
-from tests.exercises.graded_answers import EXERCISE, SHOWN_PATH, SOLUTION, named, up_to, with_fail
+from tests.exercises.graded_answers import SHOWN_PATH, named, up_to
+from tests.small_exercise import EXERCISE, SOLUTION, with_fail
 
 FIRST_CHECK_OF_FAIL = "failed_and_ready"
 

@@ -11,14 +11,14 @@ from exercises.grader.judging.catalogue import catalogue
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
 from tests.children import Child
-from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SOLUTION
 from tests.patience import PATIENCE
+from tests.small_exercise import EXERCISE, OWN_ANSWER, SOLUTION
 from webui.cli import editor as open_command
 from webui.cli import main
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
 
-ANSWER = Path("answers/ex03_tokens.py")
+ANSWER = Path("answers/ex60_tokens.py")
 BROKEN = "def broken(:\n"
 
 
@@ -112,65 +112,67 @@ def test_on_a_terminal_open_starts_the_editor_with_both_files(monkeypatch: pytes
 
 def test_the_solution_is_shown_only_after_passing() -> None:
     """Before, the report of the last check and the way to the next hint."""
-    said = jobkit("solution", "ex03")
-    assert (said.exit_code, said.output.splitlines()[-1]) == (1, "First: jobkit check ex03")
-    jobkit("start", "ex03")
+    said = jobkit("solution", "ex60")
+    assert (said.exit_code, said.output.splitlines()[-1]) == (1, f"First: jobkit check {EXERCISE.as_argument}")
+    jobkit("start", "ex60")
     ANSWER.write_text(BROKEN, encoding="utf-8")
     jobkit("check")
     said = jobkit("solution")
     assert said.exit_code == 1
-    assert said.output.startswith("The solution is shown once all checks pass: 0 of 39 points so far.\n")
+    assert said.output.startswith("The solution is shown once all checks pass: 0 of 12 points so far.\n")
     assert "Python cannot read the file" in said.output
-    assert said.output.endswith("The next hint: jobkit hint ex03\n")
+    assert said.output.endswith(f"The next hint: jobkit hint {EXERCISE.as_argument}\n")
     assert "class TokenQueue" not in said.output
 
 
 def test_after_passing_the_solution_and_the_others_can_be_read() -> None:
     """The text itself on standard output, so that it can be piped into a file."""
     progress = Progress.read(Path())
-    progress.exercises["ex03_tokens"] = ExerciseProgress(points=0, best=39, possible=39)
+    progress.exercises["ex60_tokens"] = ExerciseProgress(points=0, best=12, possible=12)
     progress.write()
-    said = jobkit("solution", "ex03")
+    said = jobkit("solution", "ex60")
     assert (said.exit_code, said.stdout) == (0, SOLUTION)
-    assert said.stderr.startswith("For a solution with a different design: jobkit solution ex03 --other 1")
-    assert jobkit("solution", "ex03", "--other", "1").stdout == EXERCISE.list_alternative_solutions()[
+    assert said.stderr.startswith(
+        f"For a solution with a different design: jobkit solution {EXERCISE.as_argument} --other 1"
+    )
+    assert jobkit("solution", "ex60", "--other", "1").stdout == EXERCISE.list_alternative_solutions()[
         0
     ].read_text(encoding="utf-8")
-    assert jobkit("solution", "ex03", "--other", "99").exit_code == 2
+    assert jobkit("solution", "ex60", "--other", "99").exit_code == 2
 
 
 def test_after_passing_the_way_goes_on() -> None:
     """To the first exercise that is not done, and after the last one nowhere."""
     ANSWER.parent.mkdir()
     ANSWER.write_text(OWN_ANSWER, encoding="utf-8")
-    assert jobkit("check", "ex03").stdout.endswith("Next: jobkit start ex04\n")
+    assert jobkit("check", "ex60").stdout.endswith("Next: jobkit start ex05\n")
     progress = Progress.read(Path())
     for one in catalogue():
         progress.of(one.id).best = progress.of(one.id).possible = one.points
     progress.write()
-    assert jobkit("check", "ex03").stdout.endswith("All exercises are done.\n")
+    assert jobkit("check", "ex60").stdout.endswith("All exercises are done.\n")
 
 
 def test_who_begins_again_is_told_to_go_on() -> None:
     """The first task may be written long since."""
-    assert "Implement task 1, then: jobkit check ex03" in jobkit("start", "ex03").output
-    assert jobkit("start", "ex03").output.endswith("Continue your work, then: jobkit check ex03\n")
+    assert "Implement task 1, then: jobkit check ex09" in jobkit("start", "ex09").output
+    assert jobkit("start", "ex09").output.endswith("Continue your work, then: jobkit check ex09\n")
 
 
 def test_a_result_is_kept_although_nobody_reads_it() -> None:
-    """`jobkit check ex03 | head -1` closes the pipe after the first line."""
+    """`jobkit check ex60 | head -1` closes the pipe after the first line."""
     ANSWER.parent.mkdir()
     ANSWER.write_text(OWN_ANSWER, encoding="utf-8")
-    with Child([sys.executable, "-m", "webui.cli", "check", "ex03"], stdout=subprocess.PIPE) as check:
+    with Child([sys.executable, "-m", "webui.cli", "check", "ex60"], stdout=subprocess.PIPE) as check:
         assert check.stdout is not None
         check.stdout.close()
         check.wait(PATIENCE)
-    assert Progress.read(Path()).of("ex03_tokens").best == EXERCISE.points
+    assert Progress.read(Path()).of("ex60_tokens").best == EXERCISE.points
 
 
 def test_titles_are_shown_whole() -> None:
     """In the table of progress every title can be read, and the columns stand below each other."""
-    jobkit("start", "ex03")
+    jobkit("start", "ex60")
     head, *rows, _, _ = jobkit("progress").output.partition("\n\nYour path")[0].splitlines()
     for row, one in zip(sorted(row for row in rows if row.startswith("ex")), catalogue(), strict=True):
         assert row.startswith(f"{one.short} {one.title} ")
@@ -192,18 +194,18 @@ def test_help_says_that_this_is_no_sandbox() -> None:
 
 def test_list_names_every_exercise() -> None:
     """With its points."""
-    assert "ex03  Tokens and zombies, 39 points" in jobkit("list").output
+    assert "ex60  Tokens and zombies, 12 points" in jobkit("list").output
 
 
 @pytest.mark.parametrize("below", ["answers", "answers/lessons", "notes/week 1"])
 def test_the_answers_are_found_from_any_folder_below(below, own_folder, monkeypatch):
-    jobkit("start", "ex03")
+    jobkit("start", "ex60")
     Path(below).mkdir(parents=True, exist_ok=True)
     monkeypatch.chdir(below)
     assert "How to begin" in jobkit("hint").output
-    assert jobkit("start", "ex04").exit_code == 0
+    assert jobkit("start", "ex09").exit_code == 0
     assert list(own_folder.rglob("answers")) == [own_folder / "answers"]
-    assert (own_folder / "answers/ex04_backoff.py").exists()
+    assert (own_folder / "answers/ex09_tenants_and_cost.py").exists()
 
 
 def test_answers_of_a_folders_own_win_and_a_strangers_are_left_alone(own_folder, monkeypatch):
@@ -211,18 +213,18 @@ def test_answers_of_a_folders_own_win_and_a_strangers_are_left_alone(own_folder,
     Path("answers/survey.txt").touch()
     Path("queues").mkdir()
     monkeypatch.chdir("queues")
-    jobkit("start", "ex03")
+    jobkit("start", "ex60")
     Path("ada/answers").mkdir(parents=True)
     monkeypatch.chdir("ada")
-    jobkit("start", "ex04")
+    jobkit("start", "ex09")
     found = sorted(path.relative_to(own_folder).as_posix() for path in own_folder.rglob("ex*.py"))
-    assert found == ["queues/ada/answers/ex04_backoff.py", "queues/answers/ex03_tokens.py"]
+    assert found == ["queues/ada/answers/ex09_tenants_and_cost.py", "queues/answers/ex60_tokens.py"]
 
 
 def test_a_changed_view_is_named():
-    jobkit("start", "ex03")
+    jobkit("start", "ex60")
     ANSWER.write_text(
         f"{OWN_ANSWER}\n_view = TokenQueue.view\ndef view(self, job):\n    _view(self, job).attempts = 0\n"
         "TokenQueue.view = view\n"
     )
-    assert "view changes a frozen record" in jobkit("check", "ex03").output
+    assert "view changes a frozen record" in jobkit("check", "ex60").output

@@ -9,7 +9,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import Verdict
 from tests.exercises.graded_answers import patient
-from tests.exercises.newcomers import changed
+from tests.exercises.sample_answers import changed
 
 pytestmark = pytest.mark.slow
 
@@ -17,9 +17,6 @@ FILE = PurePosixPath("answers/answer.py")
 METHODS = ("submit", "poll", "complete", "fail", "cancel", "retry_dead", "view", "dead_letters")
 # By exercise: the check that looks for a repeated token, and the solution's token.
 TOKENS = {
-    "ex03": ("any_story", 'f"{job.id}:{job.generation}"'),
-    "ex06": ("new_tokens", 'f"token-{self._tokens}"'),
-    "ex07": ("fresh_token", None),
     "ex17": ("fresh_token", None),
     "ex18": ("same_instant", 'f"T{self.hand_outs}"'),
 }
@@ -50,7 +47,7 @@ def expiring_first(exercise, method):
 @pytest.mark.weekly
 @pytest.mark.parametrize(
     ("name", "method"),
-    [*(("ex18", method) for method in METHODS), ("ex17", "fail"), ("ex07", "fail"), ("ex07", "renew")],
+    [*(("ex18", method) for method in METHODS), ("ex17", "fail")],
 )
 def test_a_method_that_expires_leases_before_it_takes_the_lock_fails_a_race(name, method):
     exercise = patient(find(name))

@@ -15,7 +15,8 @@ from exercises.grader.verify.mechanical import (
     build_mechanical_mutants,
     build_ordering_mutants,
 )
-from tests.exercises.graded_answers import EXERCISE, SOLUTION, need_server_for
+from tests.exercises.graded_answers import need_server_for
+from tests.small_exercise import EXERCISE, SOLUTION
 
 pytestmark = pytest.mark.slow
 
@@ -80,12 +81,14 @@ def test_an_alternative_with_a_heap_gets_the_small_changes_and_the_slips(
 ) -> None:
     """The solutions have no heap, so only there can a check be seen to miss a broken one."""
     monkeypatch.setattr(verify, "detect_failing_answers", lambda _, texts: [False] * len(texts))
-    said = "\n".join(verify.list_mutant_problems(EXERCISE))
-    assert "two_heaps.py: TokenQueue._end_lease: heapq.heapify(self._ends) -> dropped" in said
-    assert "-> _, job_id = self._ends.pop(0)" in said
-    assert "-> self._ends.append((until, job_id))" in said
-    assert [path.name for path in EXERCISE.list_alternative_solutions() if path.name in said] == [
-        "two_heaps.py"
+    exercise = find("ex18")
+    said = "\n".join(verify.list_mutant_problems(exercise))
+    push = "heapq.heappush(self._leases, (now + lease_millis, job_id, job.token))"
+    assert f"three_heaps.py: JobQueue.poll: {push} -> dropped" in said
+    assert "-> until, job_id, token = self._leases.pop(0)" in said
+    assert "-> self._leases.append((now + lease_millis, job_id, job.token))" in said
+    assert [path.name for path in exercise.list_alternative_solutions() if path.name in said] == [
+        "three_heaps.py"
     ]
 
 
@@ -113,18 +116,7 @@ def test_every_small_change_to_a_solution_is_noticed(exercise: Exercise) -> None
     assert list(verify.list_mutant_problems(exercise)) == []
 
 
-RETURNED = "what is returned can't change in between"
 HARMLESS = {
-    "ex06": {
-        "submit: return": RETURNED,
-        "poll: return": RETURNED,
-        "view: return": "a job is never replaced, and its fields are read in the second block",
-        "counts: return": RETURNED,
-    },
-    "ex07": {
-        "submit: return": RETURNED,
-        "dead_letters: return": "it lists what is dead in the second block",
-    },
     "ex10": {
         "complete: self._demand_one": "a refused report has written nothing",
         "fail: self._demand_one": "a refused report has written nothing",
@@ -202,7 +194,7 @@ def with_constant_fields(source: str) -> Iterator[str]:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("short", ["ex02", "ex03", "ex05", "ex06", "ex07", "ex10", "ex11", "ex12"])
+@pytest.mark.parametrize("short", ["ex05", "ex10", "ex11", "ex12"])
 def test_no_field_of_a_record_can_be_a_constant(short: str) -> None:
     """Some check compares each field of each record at a moment when it isn't the usual value."""
     exercise = find(short)
@@ -232,7 +224,7 @@ def with_tidied_arguments(source: str) -> Iterator[tuple[str, str]]:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("short", ["ex02", "ex03", "ex05", "ex06", "ex07", "ex10", "ex11", "ex12"])
+@pytest.mark.parametrize("short", ["ex05", "ex10", "ex11", "ex12"])
 def test_every_character_of_an_argument_counts(short: str) -> None:
     """Some check has a long text, one with capitals and spaces, and a tenth job, for each method."""
     exercise = find(short)

@@ -12,8 +12,8 @@ from exercises.grader.judging.endings import Broken
 from exercises.grader.judging.missing_imports import describe_missing_import
 from exercises.grader.judging.records import How, SourceLine
 from tests.exercises.graded_answers import up_to
-from tests.exercises.newcomers import changed
 from tests.exercises.own_queue_stages import after_task
+from tests.exercises.sample_answers import changed
 
 EXERCISE = up_to(find("ex18"), "zombie_completes")
 

@@ -53,7 +53,7 @@ def elsewhere(content) -> None:
 
 def test_progress_goes_out_and_comes_back_whole() -> None:
     """What one folder exports, an empty one takes in, with hints and the last exercise."""
-    reached("ex03_tokens", ex03_tokens=THEIRS)
+    reached("ex60_tokens", ex60_tokens=THEIRS)
     before = Path("answers/progress.json").read_bytes()
     assert f"Written: {FILE}" in jobkit("progress", "--export", str(FILE)).output
     Path("answers/progress.json").unlink()
@@ -64,13 +64,13 @@ def test_progress_goes_out_and_comes_back_whole() -> None:
 
 def test_of_two_results_the_better_counts_and_nothing_is_lost() -> None:
     """What the last check found here stays, as it speaks of the file here; hints of both are counted."""
-    reached("ex03_tokens", ex03_tokens=MINE, ex04_backoff=THEIRS)
-    elsewhere(saved(ex03_tokens=THEIRS, ex04_backoff=MINE, ex99_unknown=THEIRS))
+    reached("ex60_tokens", ex60_tokens=MINE, ex61_backoff=THEIRS)
+    elsewhere(saved(ex60_tokens=THEIRS, ex61_backoff=MINE, ex99_unknown=THEIRS))
     said = jobkit("progress", "--import", str(FILE))
     assert "1 new, 1 better, 1 as before." in said.output
     found = Progress.read(Path())
-    assert found.last == "ex03_tokens"
-    first, second, third = (found.exercises[name] for name in ("ex03_tokens", "ex04_backoff", "ex99_unknown"))
+    assert found.last == "ex60_tokens"
+    first, second, third = (found.exercises[name] for name in ("ex60_tokens", "ex61_backoff", "ex99_unknown"))
     assert (first.best, first.points, first.answer, first.passed) == (39, 39, "here", True)
     assert first.hints == {"late in here": 3, "early in there": 4}
     assert (second.best, second.points, second.answer) == (39, 5, "there")
@@ -79,15 +79,15 @@ def test_of_two_results_the_better_counts_and_nothing_is_lost() -> None:
 
 def test_each_exercise_mission_and_lesson_is_called_new_better_or_the_same():
     progress = Progress.read(Path())
-    progress.exercises = {"ex03_tokens": replace(THEIRS)}
+    progress.exercises = {"ex60_tokens": replace(THEIRS)}
     progress.missions = {"shorter": 5, "equal": 5}
     progress.course.finished = ["00"]
     missions = {"shorter": 4, "equal": 5, "unwon": 9}
     course = {"finished": ["00", "01"]}
-    elsewhere(saved(ex01_other=MINE, ex03_tokens=THEIRS) | {"missions": missions, "course": course})
+    elsewhere(saved(ex59_other=MINE, ex60_tokens=THEIRS) | {"missions": missions, "course": course})
 
     assert import_progress(progress, FILE) == MergeResult(
-        new=("ex01_other", "unwon", "lesson 01"), better=("shorter",), same=("ex03_tokens", "equal")
+        new=("ex59_other", "unwon", "lesson 01"), better=("shorter",), same=("ex60_tokens", "equal")
     )
     assert (progress.missions, progress.course.finished) == (missions, ["00", "01"])
 
@@ -106,10 +106,10 @@ def test_a_pass_and_paying_once_count_on_whichever_machine_they_happened(is_done
 def test_an_import_adds_no_more_hints_than_the_file_can_hold():
     """With one more, the next read would ignore them all."""
     hints = {f"mistake {number}": 2 for number in range(MAX_HINT_COUNTS)}
-    reached(ex03_tokens=ExerciseProgress(hints=hints))
-    elsewhere(saved(ex03_tokens=ExerciseProgress(hints={"another": 2, "mistake 0": 3})))
+    reached(ex60_tokens=ExerciseProgress(hints=hints))
+    elsewhere(saved(ex60_tokens=ExerciseProgress(hints={"another": 2, "mistake 0": 3})))
     jobkit("progress", "--import", str(FILE))
-    assert Progress.read(Path()).of("ex03_tokens").hints == hints | {"mistake 0": 3}
+    assert Progress.read(Path()).of("ex60_tokens").hints == hints | {"mistake 0": 3}
 
 
 @pytest.mark.parametrize(("count", "exit_code"), [(MAX_EXERCISES, 0), (MAX_EXERCISES + 1, 2)])
@@ -120,8 +120,8 @@ def test_a_file_can_have_a_thousand_exercises(count, exit_code):
 
 def test_taking_in_twice_changes_nothing_more() -> None:
     """The best of both is the same whichever way it is asked."""
-    reached(ex03_tokens=THEIRS)
-    elsewhere(saved(ex03_tokens=MINE))
+    reached(ex60_tokens=THEIRS)
+    elsewhere(saved(ex60_tokens=MINE))
     jobkit("progress", "--import", str(FILE))
     once = Path("answers/progress.json").read_bytes()
     jobkit("progress", "--import", str(FILE))
@@ -138,23 +138,23 @@ def test_taking_in_twice_changes_nothing_more() -> None:
         ([], "it has no version"),
         ({"version": VERSION, "last": None}, "Problem: exercises."),
         ({**saved(), "version": VERSION + 1}, "comes from a newer jobkit"),
-        (saved(ex03_tokens={**asdict(THEIRS), "points": -1}), "Problem: points of ex03_tokens."),
-        (saved(ex03_tokens={**asdict(THEIRS), "hints": {"a": "b"}}), "Problem: hints of ex03_tokens."),
-        (saved(ex03_tokens={**asdict(THEIRS), "best": 40}), "Problem: 40 of 39 points of ex03_tokens."),
-        (saved(ex03_tokens=ExerciseProgress(best=1)), "Problem: 1 of 0 points of ex03_tokens."),
+        (saved(ex60_tokens={**asdict(THEIRS), "points": -1}), "Problem: points of ex60_tokens."),
+        (saved(ex60_tokens={**asdict(THEIRS), "hints": {"a": "b"}}), "Problem: hints of ex60_tokens."),
+        (saved(ex60_tokens={**asdict(THEIRS), "best": 40}), "Problem: 40 of 39 points of ex60_tokens."),
+        (saved(ex60_tokens=ExerciseProgress(best=1)), "Problem: 1 of 0 points of ex60_tokens."),
         (
-            saved(ex03_tokens={**asdict(THEIRS), "points": 21}),
-            "the latest result of ex03_tokens is higher than its best result",
+            saved(ex60_tokens={**asdict(THEIRS), "points": 21}),
+            "the latest result of ex60_tokens is higher than its best result",
         ),
         (saved(**{"../../etc/passwd": THEIRS}), "Problem: the name '../../etc/passwd'."),
-        (saved(**{"ex03\x1b[2J": THEIRS}), r"Problem: the name 'ex03\x1b[2J'."),
-        ({**saved(ex03_tokens=MINE), "last": "x\n"}, r"Problem: the name 'x\n'."),
+        (saved(**{"ex60\x1b[2J": THEIRS}), r"Problem: the name 'ex60\x1b[2J'."),
+        ({**saved(ex60_tokens=MINE), "last": "x\n"}, r"Problem: the name 'x\n'."),
     ],
     ids=lambda one: re.sub(r"\W+", " ", str(one))[:40],  # mutmut can't select an id with a backslash
 )
 def test_a_broken_or_made_up_file_is_refused_whole(content, says: str) -> None:
     """One line, code 2, and what is here stays byte for byte."""
-    reached("ex03_tokens", ex03_tokens=THEIRS)
+    reached("ex60_tokens", ex60_tokens=THEIRS)
     before = Path("answers/progress.json").read_bytes()
     elsewhere(content)
     said = jobkit("progress", "--import", str(FILE))
@@ -178,7 +178,7 @@ def test_an_export_writes_over_nothing() -> None:
     """Neither over a file, nor where there is no progress yet."""
     said = jobkit("progress", "--export", str(FILE))
     assert (said.exit_code, FILE.exists()) == (2, False)
-    reached(ex03_tokens=MINE)
+    reached(ex60_tokens=MINE)
     FILE.write_text("mine", encoding="utf-8")
     said = jobkit("progress", "--export", str(FILE))
     assert (said.exit_code, said.output) == (
@@ -192,8 +192,8 @@ def test_a_damaged_file_here_is_kept_when_another_is_taken_in() -> None:
     """It may be all that the learner has."""
     Path("answers").mkdir()
     Path("answers/progress.json").write_text("{", encoding="utf-8")
-    elsewhere(saved(ex03_tokens=MINE))
+    elsewhere(saved(ex60_tokens=MINE))
     said = jobkit("progress", "--import", str(FILE))
     assert said.exit_code == 0
     assert Path("answers/progress.broken-1.json").read_text(encoding="utf-8") == "{"
-    assert Progress.read(Path()).exercises["ex03_tokens"].best == 39
+    assert Progress.read(Path()).exercises["ex60_tokens"].best == 39

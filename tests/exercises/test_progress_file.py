@@ -10,8 +10,8 @@ from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import MAX_ID_CHARS, MAX_VERSION, VERSION, Progress
+from tests.small_exercise import EXERCISE
 
-TOKENS = find("ex03")
 OWN_QUEUE = find("ex18")
 IDS = [exercise.id for exercise in catalogue()]
 PASS, FAIL = Verdict.PASS, Verdict.FAIL
@@ -23,12 +23,12 @@ def progress(tmp_path):
 
 
 def result_of(*verdicts, reason=""):
-    """Return a result of ex03 with one check and one point for each task."""
+    """Return a result of the small exercise with one check and one point for each task."""
     checks = [
         CheckResult(f"check_{task}", task, 1, "A promise.", verdict, reason=reason)
         for task, verdict in enumerate(verdicts, start=1)
     ]
-    return Result(TOKENS.id, "answer.py", tuple(checks))
+    return Result(EXERCISE.id, "answer.py", tuple(checks))
 
 
 def read_from(tmp_path, **fields):
@@ -39,26 +39,26 @@ def read_from(tmp_path, **fields):
 
 def test_a_pass_and_the_best_score_outlast_a_worse_answer(progress):
     progress.record_result(result_of(PASS, FAIL), b"first")
-    assert not progress.has_passed(TOKENS.id)
+    assert not progress.has_passed(EXERCISE.id)
     progress.record_result(result_of(PASS, PASS), b"second")
     progress.record_result(result_of(PASS, FAIL), b"third")
 
-    state = progress.of(TOKENS.id)
+    state = progress.of(EXERCISE.id)
     assert (state.points, state.best, state.possible, state.passed) == (1, 2, 2, False)
     assert (state.check, state.verdict) == ("check_2", "fail")
-    assert progress.has_passed(TOKENS.id)
+    assert progress.has_passed(EXERCISE.id)
 
 
 def test_an_answers_mark_is_the_one_that_earlier_releases_stored(progress):
     """With another, an upgrade would make each answer count as changed, and start its hints again."""
     progress.record_result(result_of(PASS), b"abc")
-    assert progress.of(TOKENS.id).answer == "ba7816bf8f01"
+    assert progress.of(EXERCISE.id).answer == "ba7816bf8f01"
 
 
 def test_a_pass_leaves_no_check_to_explain(progress):
     progress.record_result(result_of(PASS, FAIL), b"first")
     progress.record_result(result_of(PASS, PASS), b"second")
-    state = progress.of(TOKENS.id)
+    state = progress.of(EXERCISE.id)
     assert (state.check, state.verdict, state.finding) == (None, "", [])
 
 
@@ -66,29 +66,29 @@ def test_a_pass_leaves_no_check_to_explain(progress):
 def test_only_a_diagnosis_without_rivals_is_stored(progress, rivals, stored):
     diagnosis = Diagnosis("late_by_one", "A title", "A sentence.", "check_1", (), exact=True, rivals=rivals)
     progress.record_result(replace(result_of(FAIL), diagnosis=diagnosis), b"")
-    state = progress.of(TOKENS.id)
+    state = progress.of(EXERCISE.id)
     assert state.misconception == stored
     assert state.met == (["check_1", stored] if stored else ["check_1"])
 
 
 def test_a_typo_that_stops_the_whole_file_leaves_the_learner_at_their_task(progress):
     progress.record_result(result_of(PASS, FAIL), b"first")
-    assert progress.current_task(TOKENS) == 2
+    assert progress.current_task(EXERCISE) == 2
     progress.record_result(result_of(FAIL, FAIL, reason="The file has a syntax error."), b"second")
-    assert progress.current_task(TOKENS) == 2
+    assert progress.current_task(EXERCISE) == 2
 
 
 def test_an_undecided_task_stays_so_until_it_passes(progress):
-    progress.of(TOKENS.id).undecided_tasks = [1, 2]
+    progress.of(EXERCISE.id).undecided_tasks = [1, 2]
     progress.record_result(result_of(PASS, FAIL), b"")
-    assert progress.of(TOKENS.id).undecided_tasks == [2]
+    assert progress.of(EXERCISE.id).undecided_tasks == [2]
 
 
 def test_an_older_file_finds_its_task_by_the_reported_check(progress):
-    assert progress.current_task(TOKENS) == 1
-    last = TOKENS.checks[-1]
-    progress.of(TOKENS.id).check = last.name
-    assert progress.current_task(TOKENS) == last.task
+    assert progress.current_task(EXERCISE) == 1
+    last = EXERCISE.checks[-1]
+    progress.of(EXERCISE.id).check = last.name
+    assert progress.current_task(EXERCISE) == last.task
 
 
 def test_a_task_is_built_once_the_learner_is_past_it(progress):
@@ -153,8 +153,8 @@ def test_a_name_that_is_too_long_is_ignored_and_the_rest_is_read(tmp_path):
 
 
 def test_of_version_1_only_the_scores_are_read(tmp_path):
-    progress = read_from(tmp_path, version=1, exercises={TOKENS.id: {"best": 3, "check": "gone"}})
-    assert progress.of(TOKENS.id) == ExerciseProgress(best=3)
+    progress = read_from(tmp_path, version=1, exercises={EXERCISE.id: {"best": 3, "check": "gone"}})
+    assert progress.of(EXERCISE.id) == ExerciseProgress(best=3)
 
 
 @pytest.mark.parametrize(
@@ -180,7 +180,7 @@ def test_the_next_exercise_is_an_open_one_and_on_the_path_if_possible(
 
 
 def test_the_closing_words_fit_what_was_finished(progress):
-    progress.record_start(TOKENS.id)
+    progress.record_start(EXERCISE.id)
     assert progress.closing_words(IDS).startswith("That was the last exercise.")
     progress.record_start(OWN_QUEUE.id)
     assert progress.closing_words(IDS).startswith("Your queue is finished.")

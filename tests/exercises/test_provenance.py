@@ -13,8 +13,8 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.provenance import find_borrowed_code
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.syntax import parse
-from tests.exercises import newcomers
-from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER, SHOWN_PATH, SOLUTION, grade, report_text
+from tests.exercises.graded_answers import SHOWN_PATH, grade, report_text
+from tests.small_exercise import EXERCISE, OWN_ANSWER, SOLUTION
 
 BUILD = "Write this yourself. From jobqueue, you can import only ManualClock, SystemClock, TimeSource."
 OWN_FILES = (
@@ -47,7 +47,7 @@ def test_a_wrapper_around_the_library_is_refused_in_one_plain_line() -> None:
     assert {check.reason for check in result.checks} == {BUILD}
     text = report_text(result, EXERCISE)
     assert f"  {BUILD}" in text.splitlines()
-    assert "answers/ex03_tokens.py:2" in text
+    assert "answers/ex60_tokens.py:2" in text
 
 
 @pytest.mark.parametrize(
@@ -82,13 +82,12 @@ def test_an_import_that_does_the_work_is_refused_wherever_it_stands(text: str, s
     "text",
     [
         SOLUTION,
-        newcomers.BY_TABLE,
-        newcomers.ON_READ,
+        EXERCISE.text("alternatives/random_tokens.py"),
         "# all mine\n" + SOLUTION.replace('"""', "'''"),
         re.sub(r"\bjob\b", "task", re.sub(r"\b_held\b", "_mine", SOLUTION)),
         re.sub(r'^ {8}"""[^"]*"""\n', "", SOLUTION, flags=re.MULTILINE).replace(" -> _Job", ""),
     ],
-    ids=["solution", "by table", "on read", "other comments", "other names", "no docstrings"],
+    ids=["solution", "alternative", "other comments", "other names", "no docstrings"],
 )
 def test_the_kits_own_answer_is_called_what_it_is(text: str) -> None:
     """Also under other names: it is not attempted, and earns nothing."""

@@ -13,12 +13,14 @@ from click.testing import CliRunner
 
 from exercises.grader.judging import catalogue
 from exercises.grader.progress.progress_file import Progress
-from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
+from tests.small_exercise import EXERCISE, OWN_ANSWER, with_mistake
 from webui.cli import main
 from webui.pytest_parts import nodes
 
+pytestmark = pytest.mark.usefixtures("small_exercise")
+
 ROOT = Path(__file__).parents[2]
-ANSWER = Path("answers", "ex03_tokens.py")
+ANSWER = Path("answers", "ex60_tokens.py")
 TRUSTS_ZOMBIES = OWN_ANSWER.replace(" or token != job.token", "")
 
 
@@ -32,7 +34,7 @@ def jobkit(*words: str) -> str:
 
 
 def start(answer: str, *flags: str) -> None:
-    jobkit("start", "ex03", *flags)
+    jobkit("start", "ex60", *flags)
     ANSWER.write_text(answer, encoding="utf-8")
 
 
@@ -68,15 +70,22 @@ def test_a_failure_shows_the_report_of_jobkit_check_and_no_traceback():
     start(TRUSTS_ZOMBIES)
     done = run_pytest(str(ANSWER), "-rsf")
     assert done.returncode == 1
-    assert "Task 2 of 4 done" in done.stdout
-    assert "Task 3 of 4: " in jobkit("start")
-    assert jobkit("check", "ex03") in done.stdout
+    assert jobkit("check", "ex60") in done.stdout
     assert Path(nodes.__file__).name not in done.stdout
     assert "Captured stdout" not in done.stdout  # this answer prints nothing
     assert "run pytest again with --pdb" in done.stdout
-    assert "ex03_tokens.py: Skipped until you pass zombie_fails.\n" in done.stdout
-    assert "::made_up_token - complete() must reject a made-up token." in done.stdout
-    assert "Start with the check zombie_completes. A common cause of this failure: A running job" in done.stdout
+    assert "ex60_tokens.py: Skipped until you pass zombie_fails.\n" in done.stdout
+    assert "::zombie_fails - A worker that has lost its lease must not be able to fail the job." in done.stdout
+    assert "Start with the check made_up_token. A common cause of this failure: A running job" in done.stdout
+
+
+@pytest.mark.slow
+def test_a_run_moves_on_to_the_next_task():
+    start(with_mistake("fail_unchecked"))
+    done = run_pytest(str(ANSWER))
+    assert "Task 2 of 3 done" in done.stdout
+    assert "Task 3 of 3: " in jobkit("start")
+    assert jobkit("check", "ex60") in done.stdout
 
 
 @pytest.mark.weekly
@@ -113,9 +122,9 @@ def test_a_rehearsal_shows_no_diagnosis():
 def test_an_unchanged_answer_doesnt_become_the_one_worked_on_last():
     start(TRUSTS_ZOMBIES)
     jobkit("check")
-    jobkit("start", "ex01")
+    jobkit("start", "ex09")
     run_pytest("answers")
-    assert Progress.read(Path()).last == "ex01_who_is_next"
+    assert Progress.read(Path()).last == "ex09_tenants_and_cost"
 
 
 @pytest.mark.weekly
@@ -127,7 +136,7 @@ def test_an_answer_that_cant_be_read_is_explained():
 @pytest.mark.weekly
 def test_a_syntax_error_fails_only_the_first_chosen_check():
     start(OWN_ANSWER + "def (")
-    assert list(outcomes("answers", "-k", "task3").values()) == ["failure", *["skipped"] * 13]
+    assert list(outcomes("answers", "-k", "task3").values()) == ["failure", *["skipped"] * 4]
 
 
 @pytest.mark.weekly
@@ -150,7 +159,7 @@ def test_the_learners_own_tests_run(settings: list[str]):
     """Also with the repository's settings: another import mode, warnings as errors, and a plugin's option."""
     start(OWN_ANSWER)
     Path("answers/test_mine.py").write_text(
-        "from ex03_tokens import TokenQueue\nfrom jobqueue import ManualClock\n"
+        "from ex60_tokens import TokenQueue\nfrom jobqueue import ManualClock\n"
         "def test_beside(): assert TokenQueue(ManualClock()).submit('mail') == 'J1'\n",
         encoding="utf-8",
     )
@@ -175,7 +184,7 @@ def test_a_learners_conftest_stays_and_one_line_makes_it_work():
     conftest = Path("answers/conftest.py")
     conftest.parent.mkdir()
     conftest.write_text("MINE = 1\n", encoding="utf-8")
-    advice = jobkit("start", "ex03").splitlines()[-2]
+    advice = jobkit("start", "ex60").splitlines()[-2]
     jobkit("check")
     assert conftest.read_text(encoding="utf-8") == "MINE = 1\n"
     conftest.write_text(f"MINE = 1\n{advice.rpartition(': ')[2]}\n", encoding="utf-8")
@@ -186,14 +195,14 @@ def test_a_learners_conftest_stays_and_one_line_makes_it_work():
 def test_answers_of_an_earlier_release_work_after_a_check():
     ANSWER.parent.mkdir()
     ANSWER.write_text(OWN_ANSWER, encoding="utf-8")
-    jobkit("check", "ex03")
+    jobkit("check", "ex60")
     assert run_pytest("answers").returncode == 0
 
 
 @pytest.mark.weekly
 def test_start_names_its_own_python_if_the_path_has_another_pytest(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(shutil, "which", lambda _: "/elsewhere/pytest")
-    assert sys.executable in jobkit("start", "ex03").splitlines()[-2]
+    assert sys.executable in jobkit("start", "ex60").splitlines()[-2]
 
 
 @pytest.mark.weekly
@@ -207,8 +216,8 @@ def test_a_pytest_without_jobkit_says_what_to_do():
 
 @pytest.mark.weekly
 def test_an_exercises_own_folder_says_how_to_start():
-    said = run_pytest(str(catalogue.find("ex03").folder), cwd=ROOT).stdout
-    assert "jobkit start ex03\n    pytest answers/ex03_tokens.py" in said
+    said = run_pytest(str(catalogue.find("ex09").folder), cwd=ROOT).stdout
+    assert "jobkit start ex09\n    pytest answers/ex09_tenants_and_cost.py" in said
 
 
 @pytest.mark.weekly
@@ -238,24 +247,24 @@ def test_a_learners_queue_py_doesnt_hide_pythons():
 
 @pytest.mark.weekly
 def test_a_run_whose_chosen_checks_all_wait_fails_and_names_what_they_wait_for():
-    jobkit("start", "ex04")
-    done = run_pytest("answers", "-k", "task4")
+    jobkit("start", "ex60")
+    done = run_pytest("answers", "-k", "task3")
     assert done.returncode == 1
-    assert "decorrelated_at_first can't run until the check happy_path passes." in done.stdout
+    assert "failed_and_ready can't run until the check handed_out passes." in done.stdout
 
 
 @pytest.mark.weekly
 def test_a_waiting_check_fails_the_run_beside_one_that_passes():
     start(TRUSTS_ZOMBIES)
-    found = outcomes(f"{ANSWER}::happy_path", f"{ANSWER}::any_story")
-    assert found == {"happy_path": "passed", "any_story": "failure"}
+    found = outcomes(f"{ANSWER}::happy_path", f"{ANSWER}::third_attempt")
+    assert found == {"happy_path": "passed", "third_attempt": "failure"}
 
 
 @pytest.mark.weekly
 def test_x_stops_at_the_report_of_jobkit_check_if_that_check_is_chosen():
     start(TRUSTS_ZOMBIES)
-    jobkit("check", "ex03")  # the first one also shows the task that the answer has reached
-    assert jobkit("check", "ex03") in run_pytest("answers", "-x").stdout
+    jobkit("check", "ex60")  # the first one also shows the task that the answer has reached
+    assert jobkit("check", "ex60") in run_pytest("answers", "-x").stdout
     assert outcomes(f"{ANSWER}::made_up_token", "-x") == {"made_up_token": "failure"}
 
 
@@ -263,7 +272,7 @@ def test_x_stops_at_the_report_of_jobkit_check_if_that_check_is_chosen():
 @pytest.mark.parametrize(
     ("short", "answer"),
     [
-        ("ex04", "class Backoff:\n def __init__(*_): pass\n def rest(*_): return print(6 * 7, 'ms') or 5"),
+        ("ex60", OWN_ANSWER.replace("return job_id", "return print(6 * 7, 'ms') or job_id")),
         ("ex16", "def sync_contact(new, crm): print(6 * 7, 'ms'); crm.put(new.contact, new.email, 1)"),
     ],
     ids=["class", "job"],
@@ -278,7 +287,7 @@ def test_s_shows_what_a_passing_answer_prints(short: str, answer: str):
 @pytest.mark.weekly
 def test_a_file_that_matches_no_exercise_is_named_but_not_a_backup():
     start(OWN_ANSWER)
-    jobkit("reset", "ex03")
+    jobkit("reset", "ex60")
     ANSWER.rename("answers/tokens.py")
     said = run_pytest("answers").stdout
     assert "answers/tokens.py matches no exercise." in said

@@ -10,11 +10,12 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.diagnosis import diagnose
 from exercises.grader.judging.misconceptions import apply_replacements
 from exercises.grader.judging.repairs import REPAIRS, apply_repairs
-from tests.exercises.graded_answers import OWN_ANSWER, need_server_for, patient
+from tests.exercises.graded_answers import need_server_for, patient
 from tests.exercises.sample_answers import as_written
+from tests.small_exercise import OWN_ANSWER
 from webui.cli import main
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
 
 BY_IDENTITY = ("token != job.token", "token is not job.token")
 ON_THE_CLASS = [
@@ -38,15 +39,18 @@ def named(short, *edits, file="solution.py"):
 @pytest.mark.parametrize(
     ("short", "edits", "mistake"),
     [
-        ("ex03", [BY_IDENTITY], "compared_with_is"),
+        ("ex60", [BY_IDENTITY], "compared_with_is"),
         ("ex17", [BY_IDENTITY], "compared_with_is"),
         ("ex18", [(POLLS_LOCK, POLLS_LOCK.replace("self.lock", "threading.Lock()"))], "new_lock_in_a_with"),
-        ("ex02", ON_THE_CLASS, "shared_by_the_class"),
-        ("ex03", ON_THE_CLASS, "shared_by_the_class"),
-        ("ex17", ON_THE_CLASS, "shared_by_the_class"),
+        ("ex05", ON_THE_CLASS, "shared_by_the_class"),
+        (
+            "ex17",
+            [(old.replace("_jobs", "jobs"), new.replace("_jobs", "jobs")) for old, new in ON_THE_CLASS],
+            "shared_by_the_class",
+        ),
         ("ex17", [(LEASE, "lease_until = (now + lease_millis) // 1000 * 1000")], "cut_to_seconds"),
         (
-            "ex07",
+            "ex18",
             [(f"job.{LEASE}", "job.lease_until = now + int(lease_millis / 1000) * 1000")],
             "cut_to_seconds",
         ),
@@ -69,15 +73,15 @@ def test_a_mistake_of_any_exercise_is_named_when_its_repair_helps(short, edits, 
 def test_a_retry_appended_to_a_sorted_list_is_named(keeps_order):
     edits = [
         ("import threading", "import bisect, threading\nplace = lambda j: (-j.priority, j.run_at, j.number)"),
-        ("        self._lock = ", "        self._line = []\n        self._lock = "),
+        ("        self.lock = ", "        self._line = []\n        self.lock = "),
         ("            return job.id", f"            {keeps_order}\n            return job.id"),
-        ("ready = [job for job in self._jobs.values()", "ready = [job for job in self._line"),
+        ("ready = [job for job in self.jobs.values()", "ready = [job for job in self._line"),
         (
             "min(ready, key=lambda job: (-job.priority, job.run_at, job.number))",
             "ready[0]; self._line.remove(job)",
         ),
-        ("(job.attempts - 1))\n", "(job.attempts - 1))\n        self._line.append(job)\n"),
-        ("job.run_at = self._clock.now()\n", f"job.run_at = self._clock.now()\n            {keeps_order}\n"),
+        ("max_backoff_millis)\n", "max_backoff_millis)\n        self._line.append(job)\n"),
+        ("job.run_at = self.time.now()\n", f"job.run_at = self.time.now()\n            {keeps_order}\n"),
     ]
     assert named("ex17", *edits) == "appended_out_of_order"
 
@@ -88,13 +92,13 @@ def test_harmless_code_of_the_same_look_is_not_blamed_for_another_mistake():
         ("now >= job.lease_until", "now > job.lease_until"),
         ("    def __init__", f"{harmless}    def __init__"),
     ]
-    assert named("ex03", *edits) == "late_by_one"
+    assert named("ex60", *edits) == "late_by_one"
 
 
 def test_such_a_mistake_has_hints_and_is_remembered(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    CliRunner().invoke(main, ["start", "ex03"])
-    Path("answers/ex03_tokens.py").write_text(OWN_ANSWER.replace(*BY_IDENTITY), encoding="utf-8")
+    CliRunner().invoke(main, ["start", "ex60"])
+    Path("answers/ex60_tokens.py").write_text(OWN_ANSWER.replace(*BY_IDENTITY), encoding="utf-8")
     said = {command: CliRunner().invoke(main, [command]).output for command in ("check", "hint", "progress")}
     assert all("compared with `is`" in output for output in said.values())
     assert "Hint 2 of 3" in said["hint"]

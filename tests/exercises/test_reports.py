@@ -17,16 +17,8 @@ from exercises.grader.process import answer_process
 from exercises.grader.reports import report
 from exercises.grader.reports.trace import FAILURE_MARKER, shorten_race_trace
 from tests.cases import differences, slow
-from tests.exercises.graded_answers import (
-    EXERCISE,
-    LAST_TASK,
-    SOLUTION,
-    grade,
-    known,
-    named,
-    report_text,
-    with_fail,
-)
+from tests.exercises.graded_answers import LAST_TASK, grade, known, named, report_text
+from tests.small_exercise import EXERCISE, SOLUTION, with_fail
 
 WRONG = EXERCISE.misconceptions
 LOST_AT_THE_THIRD = """job = self._held(job_id, token)
@@ -48,7 +40,7 @@ ENDS = {
 def test_the_other_ends_are_reported_in_the_agreed_words(rewrite: bool) -> None:
     """Nothing written, nothing that Python reads, nothing that ends, nothing that is known, not one's own."""
     reports = {name: report_text(grade(text), EXERCISE) for name, text in ENDS.items()}
-    assert differences(Path(__file__).parent / "reports_of_ex03.txt", reports, rewrite=rewrite) == []
+    assert differences(Path(__file__).parent / "reports.txt", reports, rewrite=rewrite) == []
 
 
 @pytest.mark.parametrize("steps", [1, 12, 300])
@@ -162,16 +154,16 @@ def test_the_json_form_holds_the_same_record() -> None:
     """It survives the way through text, and its numbers are those of the record."""
     result = known(WRONG[0].applied_to(SOLUTION))
     reported = json.loads(json.dumps(result.as_json()))
-    assert (reported["points"], reported["possible"], reported["passed"]) == (result.points, 39, False)
+    assert (reported["points"], reported["possible"], reported["passed"]) == (result.points, 12, False)
     assert reported["diagnosis"]["misconception"] == WRONG[0].id
     assert [check["verdict"] for check in reported["checks"]] == [str(check.verdict) for check in result.checks]
 
 
 @pytest.mark.slow
 def test_partial_points_are_given_for_each_check_that_passes() -> None:
-    """Without task 4 everything else counts."""
-    result = grade(with_fail("raise NotImplementedError('ex03, task 4: fail')"))
-    assert (result.points, result.possible) == (29, 39)
+    """Without task 3 everything else counts."""
+    result = grade(with_fail("raise NotImplementedError('ex60, task 3: fail')"))
+    assert (result.points, result.possible) == (7, 12)
     assert result.reported_check is named(result, "failed_and_ready")
     assert named(result, "failed_and_ready").verdict is Verdict.NOT_ATTEMPTED
 
@@ -284,7 +276,7 @@ WAYS = {
 def test_an_answer_with_a_lock_is_shown_its_return(way: str) -> None:
     """Seen through the whole grader: the wrong value comes from a `return`, and something is left after it."""
     old = SOLUTION[SOLUTION.index("    def submit") : SOLUTION.index("    def poll")]
-    new = f"    def submit(self, type, payload):\n{textwrap.indent(WAYS[way], ' ' * 8)}\n\n"
+    new = f"    def submit(self, type, payload=''):\n{textwrap.indent(WAYS[way], ' ' * 8)}\n\n"
     locks = "LOCK, OTHER = threading.Lock(), threading.Lock()"
     text = f"import threading\n{SOLUTION.replace(old, new)}\n\n{locks}\n"
     result = grade(text)
@@ -322,8 +314,8 @@ def test_a_report_about_a_later_task_says_so() -> None:
     """Where a story of a later task shows the mistake best, the reader learns which task fails first."""
     by_clock = next(wrong for wrong in WRONG if wrong.id == "token_from_the_clock")
     said = [report_text(known(form.applied_to(SOLUTION)), EXERCISE) for form in by_clock.forms]
-    assert [", task 4 of 4" in text for text in said] == [True, True, True]
-    assert ["(Task 2 fails too. This check from task 4 " in text for text in said] == [False, True, True]
+    assert [", task 3 of 3" in text for text in said] == [True, True]
+    assert ["(Task 2 fails too. This check from task 3 " in text for text in said] == [False, True]
 
 
 @pytest.mark.slow

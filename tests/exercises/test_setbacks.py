@@ -15,8 +15,8 @@ from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.judging.replies import source_line
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.report import format_report_for_verdicts_file
-from tests.exercises.newcomers import changed
 from tests.exercises.own_queue_stages import STARTER, after_task
+from tests.exercises.sample_answers import changed
 from webui.cli import main
 
 pytestmark = pytest.mark.usefixtures("known_passes")

@@ -14,7 +14,8 @@ from exercises.grader.judging.misconceptions import read_verdicts
 from exercises.grader.verify import verify_files
 from exercises.grader.verify.verdicts_file import format_verdicts_file
 from exercises.grader.verify.verify import PARTS, QUICK_PARTS, verify
-from tests.exercises.graded_answers import EXERCISE, need_server_for
+from tests.exercises.graded_answers import need_server_for
+from tests.small_exercise import EXERCISE
 from webui.cli import main
 from webui.jupyter.exercise_notebooks import build_exercise_notebook
 
@@ -22,8 +23,9 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.fixture
-def copy(tmp_path: Path) -> Path:
-    """The exercise's folder, to be spoilt."""
+def copy(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The exercise's folder, to be spoilt. It is held to the kit's rules, but one alternative is enough."""
+    monkeypatch.setattr(verify_files, "MIN_ALTERNATIVES", 1)
     return Path(
         shutil.copytree(EXERCISE.folder, tmp_path / EXERCISE.id, ignore=shutil.ignore_patterns("__pycache__"))
     )
@@ -37,7 +39,7 @@ def keep_only(copy: Path, *ids: str) -> None:
     assert len(kept) == len(ids)
     path.write_text("[[mutant]]".join([head, *kept]), encoding="utf-8")
     verdicts = {name: forms for name, forms in read_verdicts(copy).items() if name in ids}
-    (copy / "verdicts.toml").write_text(format_verdicts_file("ex03", verdicts), encoding="utf-8")
+    (copy / "verdicts.toml").write_text(format_verdicts_file("ex60", verdicts), encoding="utf-8")
 
 
 def edit(path: Path, old: str, new: str) -> None:
@@ -63,7 +65,7 @@ def test_verification_runs_every_part_and_tells_it(copy: Path) -> None:
     """Nothing is found in a sound exercise, here with few misconceptions: too few of them is all there is."""
     reported: list[str] = []
     keep_only(copy, "late_by_one", "fail_unchecked")
-    assert verify(load(copy), reported.append) == ["ex03_tokens, files: there are fewer than 8 misconceptions"]
+    assert verify(load(copy), reported.append) == ["ex60_tokens, files: there are fewer than 8 misconceptions"]
     assert reported == list(PARTS)
 
 
@@ -93,9 +95,9 @@ def test_nothing_is_written_as_long_as_something_is_wrong(copy: Path) -> None:
     agreed = (copy / "verdicts.toml").read_text(encoding="utf-8")
     edit(copy / "mutants.toml", "now > job", "now >=  job")
     assert verify(load(copy), write=True) == [
-        "ex03_tokens, misconceptions: late_by_one survives ends_at_the_instant",
-        "ex03_tokens, misconceptions: late_by_one is diagnosed as nothing",
-        "ex03_tokens: verdicts.toml wasn't written, because the other problems must be fixed first",
+        "ex60_tokens, misconceptions: late_by_one survives ends_at_the_instant",
+        "ex60_tokens, misconceptions: late_by_one is diagnosed as nothing",
+        "ex60_tokens: verdicts.toml wasn't written, because the other problems must be fixed first",
     ]
     assert (copy / "verdicts.toml").read_text(encoding="utf-8") == agreed
 
@@ -140,7 +142,7 @@ class Fault:
 FAULTS = [
     Fault("right answers", "solution.py", "now >= job", "now > job", "solution.py: ends_at_the_instant: fail"),
     Fault(
-        "texts", "starter.py", "ex03, task 4: fail", "later", "doesn't name the exercise and the task: 'later'"
+        "texts", "starter.py", "ex60, task 3: fail", "later", "doesn't name the exercise and the task: 'later'"
     ),
     Fault("texts", "starter.py", "worker_id: str, lease", "worker: str, lease", "TokenQueue.poll differs"),
     Fault(
@@ -149,7 +151,7 @@ FAULTS = [
     Fault(
         "starter",
         "starter.py",
-        'raise NotImplementedError("ex03, task 1: submit")',
+        'raise NotImplementedError("ex60, task 1: submit")',
         'return "X"',
         "handed_out is",
     ),
@@ -208,11 +210,9 @@ def test_two_misconceptions_that_look_alike_are_found_out(copy: Path) -> None:
 @pytest.mark.parametrize(
     ("file", "old", "new", "says"),
     [
-        ("exercise.toml", "prerequisites = []", 'prerequisites = ["ex02"]', "'ex02' isn't an earlier exercise"),
-        ("exercise.toml", "prerequisites = []", 'prerequisites = ["ex03"]', "'ex03' isn't an earlier exercise"),
         ("exercise.toml", 'scenario = "zombie"', 'scenario = "no"', "exercise.toml: no scenario is named 'no'"),
         ("mutants.toml", "flawed_by_id", "flawed", "by_id_only: no scenario is named 'flawed'"),
-        ("task.md", "## Out of scope", "## Out of scope\n\nSee ex04.", "task.md names ex04, which does not"),
+        ("task.md", "## Out of scope", "## Out of scope\n\nSee ex59.", "task.md names ex59, which does not"),
     ],
 )
 def test_an_exercise_that_names_one_that_does_not_exist_is_found_out(
@@ -223,6 +223,7 @@ def test_an_exercise_that_names_one_that_does_not_exist_is_found_out(
     assert any(says in problem for problem in PARTS["files"](load(copy)))
 
 
+@pytest.mark.usefixtures("two_will_do")
 def test_a_stray_file_is_found_out(copy: Path) -> None:
     """An exercise folder holds what belongs there."""
     (copy / "notes.txt").write_text("x", encoding="utf-8")
@@ -234,9 +235,9 @@ def test_a_stray_file_is_found_out(copy: Path) -> None:
     [
         (
             "exercise.toml",
-            "points = 14",
-            "points = 13",
-            "task 3 is worth 13 points, but its checks add up to 14",
+            "points = 5",
+            "points = 4",
+            "task 3 is worth 4 points, but its checks add up to 5",
         ),
         (
             "exercise.toml",
@@ -266,7 +267,7 @@ def test_a_contradiction_in_the_folder_is_reported_in_one_line(
 ) -> None:
     """An exercise that contradicts itself is not even loaded."""
     edit(copy / file, old, new)
-    with pytest.raises(BadExerciseError, match="ex03_tokens: ") as refusal:
+    with pytest.raises(BadExerciseError, match="ex60_tokens: ") as refusal:
         load(copy)
     assert says in str(refusal.value)
 
@@ -276,8 +277,10 @@ def test_a_broken_check_is_the_graders_fault_never_the_learners(copy: Path) -> N
     shutil.rmtree(copy / "alternatives")  # one right answer shows it
     edit(
         copy / "checks.py",
-        "    walk(case, KIND, _followed, WIDTHS, calls=40)",
-        "    1 / 0",
+        "CHECKS = checks(Path(__file__).parent, partial(QueueDriver, QUEUE))",
+        "def says_why(case):\n    1 / 0\n"
+        "CHECKS = checks(Path(__file__).parent, partial(QueueDriver, QUEUE), says_why)",
     )
-    problems = list(PARTS["right answers"](load(copy)))
-    assert any("any_story: grader fault: The check itself has a bug" in problem for problem in problems)
+    edit(copy / "exercise.toml", 'must still show the error."\nstory', 'must still show the error."\nunused')
+    (problem,) = PARTS["right answers"](load(copy))
+    assert "says_why: grader fault: The check itself has a bug" in problem

@@ -10,6 +10,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.records import Verdict
 from tests.exercises.graded_answers import need_server_for, patient
+from tests.small_exercise import EXERCISE
 
 pytestmark = pytest.mark.slow
 
@@ -29,8 +30,9 @@ def with_body(exercise, body, *names):
 
 @pytest.mark.parametrize(
     ("short", "broken", "task", "points"),
-    [("ex04", "rest", 4, 7), ("ex08", "poll", 4, 3), ("ex03", "complete", 4, 6)],
+    [("ex05", "retry_dead", 4, 12), ("ex60", "complete", 3, 4)],
 )
+@pytest.mark.usefixtures("small_exercise")
 def test_a_task_earns_points_although_a_method_that_it_never_calls_is_broken(short, broken, task, points):
     exercise = find(short)
     result = graded(exercise, with_body(exercise, "pass", broken))
@@ -51,6 +53,5 @@ def test_an_answer_that_does_nothing_or_refuses_everything_gains_nothing(short, 
 
 
 def test_refusing_every_report_earns_nothing_for_refusing_a_zombie():
-    exercise = find("ex03")
-    result = graded(exercise, with_body(exercise, "raise StaleTokenError", "complete", "fail"))
+    result = graded(EXERCISE, with_body(EXERCISE, "raise StaleTokenError", "complete", "fail"))
     assert {check.task for check in result.checks if check.verdict is Verdict.PASS} == {1, 2}

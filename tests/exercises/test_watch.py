@@ -20,16 +20,16 @@ from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
 from tests.cases import one_in
 from tests.children import Child
-from tests.exercises.graded_answers import EXERCISE, OWN_ANSWER
 from tests.patience import PATIENCE
+from tests.small_exercise import EXERCISE, OWN_ANSWER
 from webui.cli import file_changes as watching
 from webui.cli import main
 from webui.cli import watch as watch_command
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
 
 ROOT = Path(__file__).parents[2]
-ANSWER = Path("answers/ex03_tokens.py")
+ANSWER = Path("answers/ex60_tokens.py")
 BROKEN = "def broken(:\n"
 STARTED = "Watching"
 WAITING = "Waiting for the next save"
@@ -62,7 +62,7 @@ def done(*, but: str) -> None:
 @pytest.fixture
 def watched(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Result]:
     """Watch while a scene is played: what it does between two looks is what happens to the file."""
-    jobkit("start", "ex03")
+    jobkit("start", "ex60")
     monkeypatch.setattr(watch_command, "interrupt_on_stop_signals", lambda: None)
     monkeypatch.setattr(watching, "DEBOUNCE_SECONDS", 0.0)
 
@@ -138,7 +138,7 @@ def test_when_all_is_right_the_next_exercise_begins(
     watched: Callable[..., Result], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """For a yes its starter is written and watched; when none is left, that is the end."""
-    following = replace(EXERCISE, folder=EXERCISE.folder.with_name("ex03_tokens"), title="Another")
+    following = replace(EXERCISE, folder=EXERCISE.folder.with_name("ex60_tokens"), title="Another")
     looked: list[str] = []
     goals = iter([following.id, None])
     monkeypatch.setattr(Progress, "next_open_id", lambda *_: next(goals))
@@ -150,8 +150,8 @@ def test_when_all_is_right_the_next_exercise_begins(
         yield
 
     said = watched(scene, typed="\n")
-    assert looked == ["ex03_tokens.py"] * 2
-    assert "ex03: Another, 39 points" in said.output
+    assert looked == ["ex60_tokens.py"] * 2
+    assert "ex60: Another, 12 points" in said.output
     assert f"Watching {ANSWER} now." in said.output
     assert said.output.endswith("That was the last exercise. To see what comes next: jobkit progress\n")
     assert said.exit_code == 0
@@ -166,28 +166,28 @@ def test_the_next_exercise_does_not_begin_unasked(watched: Callable[..., Result]
         yield
 
     said = watched(scene, typed=typed)
-    assert "Continue with ex04, " in said.output
-    assert said.output.endswith("Later: jobkit start ex04\n")
-    assert [path.name for path in Path("answers").glob("ex*.py")] == ["ex03_tokens.py"]
+    assert "Continue with ex05, " in said.output
+    assert said.output.endswith("Later: jobkit start ex05\n")
+    assert [path.name for path in Path("answers").glob("ex*.py")] == ["ex60_tokens.py"]
 
 
 def test_the_next_exercise_is_the_first_open_one_after_this() -> None:
     """Then those before it; a best result below the full points counts as open."""
-    a, b, c = (replace(EXERCISE, folder=Path(name)) for name in ("ex01_a", "ex02_b", "ex03_c"))
+    a, b, c = (replace(EXERCISE, folder=Path(name)) for name in ("ex51_a", "ex52_b", "ex53_c"))
     ids = [a.id, b.id, c.id]
     progress = Progress(Path("progress.json"))
-    progress.exercises["ex03_c"] = ExerciseProgress(best=EXERCISE.points, possible=EXERCISE.points)
-    progress.exercises["ex01_a"] = ExerciseProgress(best=EXERCISE.points - 1, possible=EXERCISE.points)
+    progress.exercises["ex53_c"] = ExerciseProgress(best=EXERCISE.points, possible=EXERCISE.points)
+    progress.exercises["ex51_a"] = ExerciseProgress(best=EXERCISE.points - 1, possible=EXERCISE.points)
     assert progress.next_open_id(ids, a) == b.id
     assert progress.next_open_id(ids, b) == a.id
-    progress.exercises["ex01_a"].has_passed = True
+    progress.exercises["ex51_a"].has_passed = True
     assert progress.next_open_id(ids, b) is None
 
 
 def test_a_named_exercise_must_be_started_first() -> None:
     assert (
-        jobkit("watch", "ex03").output
-        == f"Error: There is no {ANSWER} yet. To create it, run: jobkit start ex03\n"
+        jobkit("watch", "ex60").output
+        == f"Error: There is no {ANSWER} yet. To create it, run: jobkit start {EXERCISE.as_argument}\n"
     )
 
 
@@ -226,10 +226,10 @@ class _Watching:
 @pytest.fixture(params=one_in(2, ["polling", "events"]))
 def watching_process(request: pytest.FixtureRequest) -> Iterator[_Watching]:
     """Start it with a file that Python cannot read."""
-    jobkit("start", "ex03")
-    done(but="ex03_tokens")
+    jobkit("start", "ex60")
+    done(but="ex60_tokens")
     ANSWER.write_text(BROKEN, encoding="utf-8")
-    process = _Watching("ex03", *(["--poll"] if request.param == "polling" else []))
+    process = _Watching("ex60", *(["--poll"] if request.param == "polling" else []))
     process.until(STARTED)
     yield process
     process.close()
@@ -243,7 +243,7 @@ def test_saves_are_seen_as_they_happen(watching_process: _Watching) -> None:
     fresh = ANSWER.with_name("fresh.tmp")
     fresh.write_text(OWN_ANSWER, encoding="utf-8")
     fresh.replace(ANSWER)
-    assert "All 39 checks pass" in watching_process.until("All exercises are done.")
+    assert "All 12 checks pass" in watching_process.until("All exercises are done.")
     assert watching_process.process.wait(PATIENCE) == 0
 
 
@@ -270,6 +270,6 @@ def test_watching_continues_in_a_folder_that_was_replaced(watching_process: _Wat
 def test_the_limit_on_watches_is_reported_with_a_way_out(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(watch_command, "interrupt_on_stop_signals", lambda: None)
     monkeypatch.setattr("watchfiles.watch", Mock(side_effect=OSError("OS file watch limit reached.")))
-    jobkit("start", "ex03")
+    jobkit("start", "ex60")
     said = jobkit("watch").output
     assert said.endswith("answers can't be watched: OS file watch limit reached. Try again with --poll.\n")

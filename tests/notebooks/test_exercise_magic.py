@@ -20,15 +20,14 @@ from exercises.grader.progress.standing import Standing
 from exercises.grader.reports import tasks
 from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import NOTEBOOKS, ROOT
+from tests.small_exercise import EXERCISE, OWN_ANSWER, SOLUTION, STARTER, small_exercise  # noqa: F401 - a fixture
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import EXAMPLES, write_exercise_notebooks
 
-EX03 = find("ex03")
-OWN = EX03.text("solution.py").replace("is not the token of a current lease on", "does not open")
-WRONG = OWN.replace("now >= job.lease_until", "now > job.lease_until")
+WRONG = OWN_ANSWER.replace("now >= job.lease_until", "now > job.lease_until")
 
 
-pytestmark = pytest.mark.usefixtures("no_board", "known_passes")
+pytestmark = pytest.mark.usefixtures("no_board", "known_passes", "small_exercise")
 
 
 @pytest.fixture
@@ -61,8 +60,8 @@ def shown(lessons, *cells):
 
 
 def in_a_terminal(lessons):
-    """What `jobkit check ex03` says in the folder above the answers."""
-    command = [sys.executable, "-m", "webui.cli", "check", "ex03"]
+    """What `jobkit check ex60` says in the folder above the answers."""
+    command = [sys.executable, "-m", "webui.cli", "check", "ex60"]
     done = subprocess.run(command, cwd=lessons.parents[1], capture_output=True, encoding="utf-8", check=False)
     return done.stdout.rstrip(), done.returncode
 
@@ -70,33 +69,33 @@ def in_a_terminal(lessons):
 @pytest.mark.long
 def test_the_verdict_is_the_same_as_in_the_terminal(lessons) -> None:
     """Word for word, for a wrong answer and then for a right one; the file holds the cell."""
-    file = lessons.parent / "ex03_tokens.py"
-    _, first, wrong = shown(lessons, "import lesson", *[f"%%exercise ex03\n{WRONG}"] * 2)
-    assert "Task 1 of 4 done" in first
+    file = lessons.parent / "ex60_tokens.py"
+    _, first, wrong = shown(lessons, "import lesson", *[f"%%exercise ex60\n{WRONG}"] * 2)
+    assert "Task 1 of 3 done" in first
     assert wrong.splitlines()[3].startswith("A lease must expire exactly at its lease_until")
     assert file.read_text(encoding="utf-8").strip() == WRONG.strip()
     said, code = in_a_terminal(lessons)
     said = re.sub(r"answers.*py:(\d+)", lambda found: f"line {int(found[1]) + 1} of this cell", said)
     assert (said.partition("Points ")[0], code) == (wrong.partition("Points ")[0], 1)
-    _, right, twice = shown(lessons, "import lesson", *[f"%%exercise ex03\n{OWN}"] * 2)
-    assert right.startswith("The previous ex03_tokens.py was saved as ex03_tokens.backup-1.py.")
-    assert twice.splitlines()[2].startswith("All 39 checks pass.")
+    _, right, twice = shown(lessons, "import lesson", *[f"%%exercise ex60\n{OWN_ANSWER}"] * 2)
+    assert right.startswith("The previous ex60_tokens.py was saved as ex60_tokens.backup-1.py.")
+    assert twice.splitlines()[2].startswith("All 12 checks pass.")
     said, code = in_a_terminal(lessons)
     assert (said.partition("Points ")[0], code) == (twice.partition("Points ")[0], 0)
     assert sorted(path.name for path in file.parent.glob("ex*.py")) == [
-        "ex03_tokens.backup-1.py",
-        "ex03_tokens.py",
+        "ex60_tokens.backup-1.py",
+        "ex60_tokens.py",
     ]
 
 
 def test_on_a_full_disk_the_old_answer_stays_and_the_cell_says_so(lessons, monkeypatch) -> None:
     magic = importlib.import_module("lesson.magic")
-    file = lessons.parent / "ex03_tokens.py"
+    file = lessons.parent / "ex60_tokens.py"
     file.write_text("# from an editor", encoding="utf-8")
     monkeypatch.setattr(magic, "folder", lambda: lessons.parents[1])
     monkeypatch.setattr(Path, "write_bytes", Mock(side_effect=OSError(errno.ENOSPC, "No space left")))
-    assert re.search(r"wasn't saved.*No space left.*ex03_tokens\.py", magic.exercise("ex03", OWN).text)
-    assert list(file.parent.glob("ex03*")) == [file]
+    assert re.search(r"wasn't saved.*No space left.*ex60_tokens\.py", magic.exercise("ex60", OWN_ANSWER).text)
+    assert list(file.parent.glob("ex60*")) == [file]
     assert file.read_text(encoding="utf-8") == "# from an editor"
 
 
@@ -104,7 +103,7 @@ def test_a_warning_of_the_check_is_shown_with_its_report(lessons, monkeypatch) -
     magic = importlib.import_module("lesson.magic")
     monkeypatch.setattr(magic, "folder", lambda: lessons.parents[1])
     (lessons.parent / "progress.json").mkdir()
-    report = magic.exercise("ex03", "def (").text
+    report = magic.exercise("ex60", "def (").text
     assert "Python cannot read the file" in report
     assert "Your progress was not saved" in report
 
@@ -113,21 +112,20 @@ def test_a_warning_of_the_check_is_shown_with_its_report(lessons, monkeypatch) -
 def test_an_empty_cell_is_filled_and_an_unknown_name_is_answered_in_one_line(lessons) -> None:
     """The cell gets the starter, and no file is written for that; a wrong name gets a suggestion."""
     _, filled, said = shown(
-        lessons, "%load_ext lesson_exercise", "%%exercise ex03", "%%exercise ex99_nothing\npass"
+        lessons, "%load_ext lesson_exercise", "%%exercise ex60", "%%exercise ex99_nothing\npass"
     )
     assert filled.startswith("The cell now has the starter. Fill in the missing code, then run the cell again.")
-    assert "Task 1 of 4" in filled
+    assert "Task 1 of 3" in filled
     assert said.startswith("There is no exercise 'ex99_nothing'.")
     assert list(lessons.parent.iterdir()) == [lessons]
 
 
 @pytest.mark.slow
 def test_an_answer_from_the_terminal_is_checked_and_later_cells_can_call_it(lessons):
-    exercise = find("ex01")
-    file = lessons.parent / f"{exercise.id}.py"
-    solved = exercise.text("solution.py") + "\nAUTHOR = 'Ada'\n"
+    file = lessons.parent / f"{EXERCISE.id}.py"
+    solved = SOLUTION + "\nAUTHOR = 'Ada'\n"
     file.write_text(solved, encoding="utf-8")
-    starter = f"%%exercise ex01\n{for_a_cell(exercise.text('starter.py'))}"
+    starter = f"%%exercise ex60\n{for_a_cell(STARTER)}"
     _, report, author, _ = shown(lessons, "import lesson", starter, "AUTHOR", starter)
     assert "checks pass" in report
     assert "The cell now has the starter" not in report
@@ -146,21 +144,21 @@ def in_the_lab(lessons, monkeypatch):
 
 
 def test_an_exercises_notebook_has_the_task_and_never_replaces_work_from_the_terminal(lessons, in_the_lab):
-    notebook = nbformat.read(lessons / "ex03_tokens.ipynb", 4)
+    notebook = nbformat.read(lessons / "ex60_tokens.ipynb", 4)
     nbformat.validate(notebook)
-    assert notebook.cells[0].source.endswith(tasks.read_task_text(EX03, 1))
+    assert notebook.cells[0].source.endswith(tasks.read_task_text(EXERCISE, 1))
     assert (
-        nbformat.read(lessons / "ex07_whole_queue.ipynb", 4).cells[0].source
-        == find("ex07").text("task.md").strip()
+        nbformat.read(lessons / "ex17_coding_round.ipynb", 4).cells[0].source
+        == find("ex17").text("task.md").strip()
     )
     line, _, starter = next(cell for cell in notebook.cells if cell.id == "answer").source.partition("\n")
-    assert (line, starter) == ("%%exercise ex03", for_a_cell(EX03.text("starter.py")).strip())
-    (lessons.parent / "ex03_tokens.py").write_text(WRONG)
-    assert WRONG in in_the_lab.exercise("ex03", starter).text
-    assert (lessons.parent / "ex03_tokens.py").read_text() == WRONG
-    (lessons / "ex03_tokens.ipynb").write_text("mine")
+    assert (line, starter) == ("%%exercise ex60", for_a_cell(STARTER).strip())
+    (lessons.parent / "ex60_tokens.py").write_text(WRONG)
+    assert WRONG in in_the_lab.exercise("ex60", starter).text
+    assert (lessons.parent / "ex60_tokens.py").read_text() == WRONG
+    (lessons / "ex60_tokens.ipynb").write_text("mine")
     write_exercise_notebooks(lessons)
-    assert (lessons / "ex03_tokens.ipynb").read_text() == "mine"
+    assert (lessons / "ex60_tokens.ipynb").read_text() == "mine"
 
 
 @pytest.mark.slow
@@ -168,15 +166,18 @@ def test_a_report_has_a_hint_button_and_then_the_next_step(lessons, in_the_lab, 
     widgets = []
     monkeypatch.setenv("JOBKIT_WIDGETS", "1")
     monkeypatch.setattr("lesson.exercise_report.show_widget", lambda widget, *_: widgets.append(widget))
-    in_the_lab.exercise("ex03", WRONG)._ipython_display_()
+    in_the_lab.exercise("ex60", WRONG)._ipython_display_()
     report, button, hints = widgets[0].children
     assert "Hint 1 of 3" in report.value
     assert "jobkit check" not in report.value
     button.click()
     assert "Hint 2 of 3" in hints.value
-    assert re.search(r'Next: <a href="04_\w+\.ipynb">', in_the_lab.exercise("ex03", OWN).html)
-    assert Progress.read(lessons.parents[1]).exercises[EX03.id].has_passed
-    assert 'href="ex04_backoff.ipynb"' in importlib.import_module("lesson").finish("04").html
+
+    redrive = find("ex05")
+    passed = in_the_lab.exercise("ex05", redrive.text("solution.py") + "MINE = True\n")
+    assert re.search(r'Next: <a href="07_\w+\.ipynb">', passed.html)
+    assert Progress.read(lessons.parents[1]).exercises[redrive.id].has_passed
+    assert f'href="{redrive.id}.ipynb"' in importlib.import_module("lesson").finish("05b").html
 
 
 @pytest.mark.slow
@@ -218,42 +219,41 @@ def test_the_cell_of_part_two_gets_a_copy_of_part_one_once_there_is_one(lessons,
 
 
 def test_an_empty_cell_gets_an_answer_in_its_declared_encoding(lessons, in_the_lab):
-    (lessons.parent / "ex03_tokens.py").write_bytes("# coding: cp1252\r\nname = 'Zoë'\r\n".encode("cp1252"))
-    assert in_the_lab.exercise("ex03", "").text.endswith("\n\n# coding: utf-8\nname = 'Zoë'\n")
+    (lessons.parent / "ex60_tokens.py").write_bytes("# coding: cp1252\r\nname = 'Zoë'\r\n".encode("cp1252"))
+    assert in_the_lab.exercise("ex60", "").text.endswith("\n\n# coding: utf-8\nname = 'Zoë'\n")
 
 
 def test_an_answer_that_python_cannot_read_gets_advice_and_is_backed_up(lessons, in_the_lab):
     content = "name = 'Zoë'\r\n".encode("utf-16")
-    (lessons.parent / "ex03_tokens.py").write_bytes(content)
-    assert "Save it as UTF-8" in in_the_lab.exercise("ex03", "").text
-    in_the_lab.exercise("ex03", "# coding: cp1252\nname = 'Zoë'\n")
-    assert (lessons.parent / "ex03_tokens.backup-1.py").read_bytes() == content
-    assert (lessons.parent / "ex03_tokens.py").read_text("utf-8") == "# coding: utf-8\nname = 'Zoë'\n"
+    (lessons.parent / "ex60_tokens.py").write_bytes(content)
+    assert "Save it as UTF-8" in in_the_lab.exercise("ex60", "").text
+    in_the_lab.exercise("ex60", "# coding: cp1252\nname = 'Zoë'\n")
+    assert (lessons.parent / "ex60_tokens.backup-1.py").read_bytes() == content
+    assert (lessons.parent / "ex60_tokens.py").read_text("utf-8") == "# coding: utf-8\nname = 'Zoë'\n"
 
 
 @pytest.mark.slow
 def test_an_answer_is_defined_in_the_kernel_unless_it_was_stopped_or_the_name_is_imported(lessons):
-    starter = find("ex01").text("starter.py")
     own = "class JobQueue: ...\n\ndef mine(): return JobQueue.__module__\n"
     *_, kept, names, _, changed, stopped, unchanged = shown(
         lessons,
         "import lesson\nfrom jobqueue import JobQueue",
-        f"%%exercise ex01\n{starter}\n{own}",
-        "WaitingRoom.__name__, JobQueue.__module__, mine()",
-        f"%%exercise ex01\n{starter}\ndef mine(): return 2\n\nif __name__ == '__main__':\n    demo = 3",
+        f"%%exercise ex60\n{STARTER}\n{own}",
+        "TokenQueue.__name__, JobQueue.__module__, mine()",
+        f"%%exercise ex60\n{STARTER}\ndef mine(): return 2\n\nif __name__ == '__main__':\n    demo = 3",
         "mine(), demo",
-        f"%%exercise ex01\n{starter}\ndef mine(): return 4\n\nwhile True: pass",
+        f"%%exercise ex60\n{STARTER}\ndef mine(): return 4\n\nwhile True: pass",
         "mine()",
     )
     assert "imported versions of these names, not your own: JobQueue." in kept
-    assert (names, changed, unchanged) == ("('WaitingRoom', 'jobqueue.queue', '__main__')", "(2, 3)", "2")
+    assert (names, changed, unchanged) == ("('TokenQueue', 'jobqueue.queue', '__main__')", "(2, 3)", "2")
     assert stopped.startswith("Your code could hang, so it wasn't run in the notebook")
 
 
 @pytest.mark.slow
 def test_a_report_cites_the_cells_own_line_and_explains_an_import_in_another_cell(lessons):
-    cell = "\n# Ada\n%%exercise ex01\nclass WaitingRoom:\n    def __init__(self): heapq.heapify([])"
-    _, said, text = shown(lessons, "import heapq, lesson", cell, "len('''\n%%exercise ex01\n''')")
+    cell = "\n# Ada\n%%exercise ex60\nclass TokenQueue:\n    def __init__(self, clock): heapq.heapify([])"
+    _, said, text = shown(lessons, "import heapq, lesson", cell, "len('''\n%%exercise ex60\n''')")
     assert "Import or define heapq in this cell too." in said
     assert "line 5 of this cell, in __init__" in said
     assert text == "17"

@@ -145,7 +145,7 @@ def test_scenarios_are_listed_with_their_questions() -> None:
         (["notebooks"], "`jobkit lab` opens the notebooks"),
         (["course"], "`jobkit progress`"),
         (["manual"], "`jobkit lab` serves the manual"),
-        (["test", "ex03"], "`jobkit check` tests your code"),
+        (["test", "ex18"], "`jobkit check` tests your code"),
         (["help", "test"], "`jobkit check` tests your code"),
         (["submit", "--db", "memory:"], "Submit a job from Python"),
     ],
@@ -355,7 +355,7 @@ CASES = [
     ["copy", "ex01", HOSTILE.replace("/", "")],
     ["grade", "handed_in", "--dry-run"],
     ["notebook", HOSTILE, "x.ipynb"],
-    ["notebook", "ex01", HOSTILE],
+    ["notebook", "ex18", HOSTILE],
     ["compare", HOSTILE],
     ["compare", "crash", "--on", "rq", "--set", HOSTILE],
     ["progress", "--import", HOSTILE],
@@ -383,7 +383,7 @@ def test_no_argument_reaches_the_terminal_as_it_is(
     if os.name != "nt":  # Windows has no such file names
         (tmp_path / "file\x1b[2J").write_text("no folder")
         (tmp_path / "handed_in" / HOSTILE).mkdir(parents=True)
-        for name in ("ex01.py", f"{HOSTILE}.txt"):
+        for name in ("ex18.py", f"{HOSTILE}.txt"):
             (tmp_path / "handed_in" / HOSTILE / name).write_text("")
     result = CliRunner().invoke(main, arguments)
     assert result.exception is None or isinstance(result.exception, SystemExit), result.exception

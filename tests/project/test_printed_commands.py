@@ -126,7 +126,7 @@ def test_make_is_named_only_to_somebody_who_uses_it(monkeypatch, system, has, la
 
 @pytest.mark.usefixtures("windows")
 def test_help_and_errors_name_the_program():
-    assert "  .venv/Scripts/jobkit check ex03" in format_examples("jobkit check ex03").replace("\\", "/")
+    assert "  .venv/Scripts/jobkit check ex09" in format_examples("jobkit check ex09").replace("\\", "/")
     error = jobkit("test")
     assert "Try '.venv/Scripts/jobkit --help'" in error
     assert "`.venv/Scripts/jobkit check` tests" in error
@@ -134,39 +134,39 @@ def test_help_and_errors_name_the_program():
 
 
 def test_a_report_names_the_program_and_leaves_the_learners_text_and_files_alone(windows):
-    said = jobkit("start", "ex01")
-    answer = next(windows.glob("answers/ex01_*.py"))
+    said = jobkit("start", "ex09")
+    answer = next(windows.glob("answers/ex09_*.py"))
     code = answer.read_text(encoding="utf-8")
     own_error = 'raise ValueError("then: jobkit check")'
     answer.write_text(re.sub(r"raise NotImplementedError.*", own_error, code), encoding="utf-8")
-    report = jobkit("check", "ex01")
+    report = jobkit("check", "ex09")
     assert "ValueError: then: jobkit check" in report
 
-    hints = jobkit("hint", "ex01")
-    assert "terminal: .venv/Scripts/jobkit check ex01 --debug" in " ".join(hints.split())
+    hints = jobkit("hint", "ex09")
+    assert "terminal: .venv/Scripts/jobkit check ex09 --debug" in " ".join(hints.split())
     said += report + hints + jobkit("progress") + jobkit("list")
     assert BARE_COMMAND.findall(re.sub(r"(?m)^.*ValueError.*$", "", said)) == []
-    assert "Scripts" not in jobkit("check", "ex01", "--json")
+    assert "Scripts" not in jobkit("check", "ex09", "--json")
     for file in windows.glob("answers/*.*"):
         assert "Scripts" not in file.read_text(encoding="utf-8")
 
 
 def test_only_the_learners_own_board_names_the_program(windows):
     def page(work):
-        return create_app({"WORK_FOLDER": work}).test_client().get("/exercises/ex07").text.replace("\\", "/")
+        return create_app({"WORK_FOLDER": work}).test_client().get("/exercises/ex17").text.replace("\\", "/")
 
     own = page(str(windows))
-    assert "<code>.venv/Scripts/jobkit start ex07 <span" in own  # from task.md
+    assert "<code>.venv/Scripts/jobkit start ex17 <span" in own  # from task.md
     assert "<code>jobkit" not in own
     assert ".venv" not in page(None)
 
 
 @pytest.mark.usefixtures("windows")
 def test_a_students_feedback_has_no_path_of_the_teachers():
-    exercise = find("ex01")
+    exercise = find("ex09")
     wrong = re.sub(r"raise NotImplementedError.*", "raise ValueError", exercise.text("starter.py"))
     grade = build_grade(run(exercise, wrong.encode(), Path("ada.py")), exercise)
-    assert ": jobkit check ex01" in str(grade.report)
+    assert ": jobkit check ex09" in str(grade.report)
 
 
 def test_jupyters_terminal_on_windows_opens_where_those_paths_begin(tmp_path, monkeypatch):

@@ -11,7 +11,7 @@ import pytest
 
 from exercises.grader.judging.catalogue import find
 from jobqueue import open_queue
-from tests.exercises.classes import RIGHT, packed
+from tests.exercises.classes import packed
 from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import NAMES, prose
 from tests.patience import PATIENCE, until
@@ -132,11 +132,19 @@ def test_the_comparisons_start(shell):
     assert re.findall(r"^(Lost|Done once):", said, re.MULTILINE) == ["Lost", "Done once", "Done once"]
 
 
+def solve(shell, name):
+    """Write a right answer that doesn't count as a copy of the solution."""
+    exercise = find(name)
+    source = exercise.text("solution.py") + "MINE = True\n"
+    (shell.folder / f"answers/{exercise.id}.py").write_text(source, encoding="utf-8")
+
+
 def test_an_exercise_goes_from_start_to_solution(shell):
     start, *rest = printed(page("docs/learning.md"), "jobkit hint").splitlines()
     shell.run(start)
-    (shell.folder / "answers/ex01_who_is_next.py").write_text(RIGHT)
-    assert "class WaitingRoom" in shell.run("\n".join(rest))
+    [answer] = shell.folder.glob("answers/ex*.py")
+    solve(shell, answer.stem)
+    assert find(answer.stem).text("solution.py") in shell.run("\n".join(rest))
 
 
 def test_the_readmes_build_serves_a_board_or_finds_it_and_pytest_checks_the_answer(shell):
@@ -153,9 +161,11 @@ def test_the_readmes_build_serves_a_board_or_finds_it_and_pytest_checks_the_answ
 
 
 def test_an_exercise_is_checked_with_pytest(shell):
-    shell.run("jobkit start ex01")
-    (shell.folder / "answers/ex01_who_is_next.py").write_text(RIGHT)
-    said = shell.run(printed(page("docs/reference/course.md"), "pytest answers"))
+    commands = printed(page("docs/reference/course.md"), "pytest answers")
+    name = re.search(r"ex\d\d", commands)[0]
+    shell.run(f"jobkit start {name}")
+    solve(shell, name)
+    said = shell.run(commands)
     assert len(re.findall(r"\d+ passed", said)) == 2
 
 
