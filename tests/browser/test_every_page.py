@@ -99,7 +99,9 @@ def create_live_queue():
 def create_learners_board(work, service):
     answers = work / "answers"
     answers.mkdir()
-    (answers / "ex05_dead_letters_and_redrive.py").write_text(find("ex05").text("solution.py"), encoding="utf-8")
+    (answers / "ex05_dead_letters_and_redrive.py").write_text(
+        find("ex05").text("solution.py"), encoding="utf-8"
+    )
     (answers / "ex18_your_own_queue.py").write_text(after_task(1), encoding="utf-8")
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("webui.app.read_cached_outputs", cache(run_lesson))

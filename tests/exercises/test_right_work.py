@@ -9,31 +9,32 @@ import pytest
 from exercises.grader.classroom.grading.single import grade
 from exercises.grader.classroom.notebook import build_notebook, points
 from exercises.grader.judging import catalogue, runner
-from tests.exercises.classes import EX01, RIGHT, WRONG, downloaded, jobkit, table_in
+from tests.exercises.classes import RIGHT, WRONG, downloaded, jobkit, table_in
+from tests.small_exercise import EXERCISE
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
 
-PATH = PurePosixPath("ex01.py")
+PATH = PurePosixPath("ex60.py")
 
 
 @pytest.mark.parametrize(("opening", "encoding"), [("", "utf-8-sig"), ("# coding: cp1252\n", "cp1252")])
 def test_an_answer_is_read_as_python_reads_it(opening, encoding):
     content = f"{opening}{RIGHT}assert len('Zoë') == 3\n".replace("\n", "\r\n").encode(encoding)
-    assert runner.run(EX01, content, PATH).passed
-    graded = grade(EX01, PATH, content, seed=1)
+    assert runner.run(EXERCISE, content, PATH).passed
+    graded = grade(EXERCISE, PATH, content, seed=1)
     assert (graded.passed, graded.note) == (True, "")
 
 
 def test_a_student_whose_file_python_cannot_read_is_flagged(tmp_path):
     text = f"{RIGHT}# Zoë\n"
     files = {
-        "ada/ex01.py": text.encode("utf-16"),
-        "bo/ex01.py": text.encode("cp1252"),
-        "cy/ex01.py": RIGHT.encode("utf-16-le"),
+        "ada/ex60.py": text.encode("utf-16"),
+        "bo/ex60.py": text.encode("cp1252"),
+        "cy/ex60.py": RIGHT.encode("utf-16-le"),
         "di/mine.py": text.encode("utf-16"),
-        "ed/ex01.py": f"import tools\n{RIGHT}",
+        "ed/ex60.py": f"import tools\n{RIGHT}",
         "ed/tools.py": "# Zoë\n".encode("cp1252"),
-        "flo/ex01.py": EX01.text("starter.py"),
+        "flo/ex60.py": EXERCISE.text("starter.py"),
         "flo/mine.py": text.encode("utf-16"),
     }
     jobkit("grade", downloaded(tmp_path, files), "--out", tmp_path / "out")
@@ -45,11 +46,11 @@ def test_a_student_whose_file_python_cannot_read_is_flagged(tmp_path):
 
 def test_debug_prints_cost_nothing_and_their_start_is_shown():
     def noisy(text):
-        return text.replace("best(self, now):\n", "best(self, now):\n        print('at', now, 'x' * 300_000)\n")
+        return text.replace("now = self.clock.now()\n", "now = self.clock.now(); print('now', 'x' * 300_000)\n")
 
-    assert runner.run(EX01, noisy(RIGHT).encode(), PATH).passed
-    printed = runner.run(EX01, noisy(WRONG).encode(), PATH).reported_check.printed
-    assert printed == "at 5000 ".ljust(4_000, "x")
+    assert runner.run(EXERCISE, noisy(RIGHT).encode(), PATH).passed
+    printed = runner.run(EXERCISE, noisy(WRONG).encode(), PATH).reported_check.printed
+    assert printed == "now ".ljust(4_000, "x")
 
 
 def test_a_helper_module_is_imported_fresh_for_each_check():
@@ -59,19 +60,23 @@ def test_a_helper_module_is_imported_fresh_for_each_check():
     helper = "import itertools\nfrom tools import seen\nseen.append(1)\nassert seen == [1]\n"
     helper += "def numbers(room):\n    return itertools.count(room.count + 1)\n"
     helpers = {"tools/__init__.py": "seen = []", "tools/ids.py": helper}
-    assert runner.run(EX01, f"{answer}import tools\ntools.seen.pop()".encode(), PATH, helpers=helpers).passed
+    assert runner.run(
+        EXERCISE, f"{answer}import tools\ntools.seen.pop()".encode(), PATH, helpers=helpers
+    ).passed
 
 
 def test_jobkit_check_finds_a_helper_beside_the_answer(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "answers").mkdir()
-    (tmp_path / "answers/ex01_who_is_next.py").write_text("from room import WaitingRoom", encoding="utf-8")
+    (tmp_path / "answers/ex60_tokens.py").write_text("from room import *", encoding="utf-8")
     (tmp_path / "answers/room.py").write_text(RIGHT, encoding="utf-8")
-    assert jobkit("check", "ex01").exit_code == 0
+    assert jobkit("check", "ex60").exit_code == 0
 
 
 def test_a_helper_module_cannot_do_what_an_answer_cannot():
-    result = runner.run(EX01, b"from room import *", PATH, helpers={"room.py": EX01.text("solution.py")})
+    result = runner.run(
+        EXERCISE, b"from room import *", PATH, helpers={"room.py": EXERCISE.text("solution.py")}
+    )
     assert result.points == 0
     assert result.checks[0].reason.startswith("room.py: This is jobkit's own solution")
 
@@ -79,32 +84,32 @@ def test_a_helper_module_cannot_do_what_an_answer_cannot():
 @pytest.mark.parametrize(
     "below",
     [
-        "room = WaitingRoom()\nprint(room.submit(int(input())))",
+        "queue = TokenQueue(None)\nprint(queue.submit(input()))",
         "import sys\nsys.exit(0)",
         "def main():\n    while True:\n        input()\nmain()",
         "import a_plotting_library",
-        "name = WaitingRoom().best(0)\nassert name",
+        "name = TokenQueue(None).poll('A', 1)\nassert name",
     ],
 )
 def test_code_around_a_right_class_costs_nothing_and_is_noted(below):
     needed = "STEP = {}\nSTEP.update(size=1)\n" + RIGHT.replace("+= 1", "+= STEP['size']")
-    made = grade(EX01, PATH, f"{needed}\n{below}\n".encode(), 0)
-    assert (made.points, made.flag) == (27, "")
+    made = grade(EXERCISE, PATH, f"{needed}\n{below}\n".encode(), 0)
+    assert (made.points, made.flag) == (12, "")
     assert made.note.startswith("Graded without its print calls and the code around the answer. As handed in: ")
 
 
 def test_no_break_spaces_cost_nothing():
-    made = grade(EX01, PATH, RIGHT.replace("    ", "\u00a0" * 4).encode(), 0)
-    assert (made.points, made.note.startswith("Graded with non-breaking spaces replaced")) == (27, True)
+    made = grade(EXERCISE, PATH, RIGHT.replace("    ", "\u00a0" * 4).encode(), 0)
+    assert (made.points, made.note.startswith("Graded with non-breaking spaces replaced")) == (12, True)
 
 
 def test_prints_that_use_up_the_time_cost_nothing():
-    noisy = RIGHT.replace("take(self, now):\n", "take(self, now):\n        print('x' * 20_000_000)\n")
-    assert grade(EX01, PATH, noisy.encode(), 0).points == 27
+    noisy = RIGHT.replace("lease_millis):\n", "lease_millis):\n        print('x' * 20_000_000)\n")
+    assert grade(EXERCISE, PATH, noisy.encode(), 0).points == 12
 
 
 def with_line_in_init(line):
-    return RIGHT.replace("self.count = 0", f"self.count = 0; {line}")
+    return RIGHT.replace("clock, 0\n", f"clock, 0; {line}\n")
 
 
 def notebook_of(*texts):
@@ -113,31 +118,31 @@ def notebook_of(*texts):
 
 def test_what_is_left_from_debugging_costs_nothing_in_the_gradebook(tmp_path):
     files = {
-        "ada/ex01.py": with_line_in_init("display(self); breakpoint(); import pdb; pdb.set_trace()"),
-        "bo/ex01.ipynb": notebook_of(f"%%exercise ex01\n{with_line_in_init('display(self); breakpoint()')}"),
-        "cy/ex01.ipynb": notebook_of(
+        "ada/ex60.py": with_line_in_init("display(self); breakpoint(); import pdb; pdb.set_trace()"),
+        "bo/ex60.ipynb": notebook_of(f"%%exercise ex60\n{with_line_in_init('display(self); breakpoint()')}"),
+        "cy/ex60.ipynb": notebook_of(
             "import pdb\nfrom IPython.display import display",
             with_line_in_init("display(self); pdb.set_trace()"),
-            "pdb.set_trace()\ndisplay(WaitingRoom())",
+            "pdb.set_trace()\ndisplay(TokenQueue(None))",
         ),
-        "di/ex01.py": f"import tools\n{with_line_in_init('tools.look(self)')}",
+        "di/ex60.py": f"import tools\n{with_line_in_init('tools.look(self)')}",
         "di/tools.py": "import pdb\ndef look(room):\n    display(room)\n    pdb.set_trace()\n",
     }
     export = tmp_path / "export.csv"
-    export.write_text("Student,ID,ex01 (7)\nada,1,\nbo,2,\ncy,3,\ndi,4,\n", encoding="utf-8")
+    export.write_text("Student,ID,ex60 (7)\nada,1,\nbo,2,\ncy,3,\ndi,4,\n", encoding="utf-8")
     said = jobkit("grade", downloaded(tmp_path, files), "--gradebook", export, "--out", tmp_path / "out")
     assert said.exit_code == 0, said.output
-    assert [row["ex01 (7)"] for row in table_in(tmp_path / "out/gradebook.csv")] == ["27"] * 4
+    assert [row["ex60 (7)"] for row in table_in(tmp_path / "out/gradebook.csv")] == ["12"] * 4
 
 
 def test_trimming_neither_mends_a_mistake_nor_moves_its_line():
-    plain, trimmed = (grade(EX01, PATH, f"{top}\n{WRONG}".encode(), 0) for top in ("", "input()"))
-    assert 0 < trimmed.points < 27
+    plain, trimmed = (grade(EXERCISE, PATH, f"{top}\n{WRONG}".encode(), 0) for top in ("", "input()"))
+    assert 0 < trimmed.points < 12
     assert trimmed.checks == plain.checks
 
 
 def test_a_file_that_does_not_load_says_why_and_a_missing_module_is_flagged():
-    broken = grade(EX01, PATH, f"{RIGHT}def (".encode(), 0)
+    broken = grade(EXERCISE, PATH, f"{RIGHT}def (".encode(), 0)
     assert (
         broken.points,
         "a newer version may accept the file" in broken.flag,
@@ -147,7 +152,7 @@ def test_a_file_that_does_not_load_says_why_and_a_missing_module_is_flagged():
         True,
         True,
     )
-    needy = grade(EX01, PATH, f"from lost import one\n{RIGHT.replace('+= 1', '+= one')}".encode(), 0)
+    needy = grade(EXERCISE, PATH, f"from lost import one\n{RIGHT.replace('+= 1', '+= one')}".encode(), 0)
     assert (
         needy.flag
         == "The code needs a module or a file that is missing here: ModuleNotFoundError: No module named 'lost'"
@@ -162,7 +167,7 @@ def handed_in(exercise, marked, before=(), after=()):
     return grade(exercise, PurePosixPath("a.ipynb"), json.dumps({"cells": cells}).encode(), 0)
 
 
-HEAD, TAIL = RIGHT[: RIGHT.index("    def take")], RIGHT[RIGHT.index("    def take") :]
+HEAD, TAIL = RIGHT[: RIGHT.index("    def complete")], RIGHT[RIGHT.index("    def complete") :]
 
 
 @pytest.mark.parametrize(
@@ -170,19 +175,22 @@ HEAD, TAIL = RIGHT[: RIGHT.index("    def take")], RIGHT[RIGHT.index("    def ta
     [
         {"marked": [HEAD, TAIL]},
         {"marked": [HEAD], "after": [TAIL]},
-        {"marked": [], "after": [HEAD, TAIL, "WaitingRoom().best(0)"]},
+        {"marked": [], "after": [HEAD, TAIL, "TokenQueue(None).poll('A', 1)"]},
         {"marked": [RIGHT, RIGHT]},
         {"marked": [RIGHT.replace("+= 1", "+= ONE")], "before": ["!pip list", "ONE = 1\ninput()"]},
-        {"marked": [HEAD], "after": [f"class WaitingRoom(WaitingRoom):\n{TAIL}", "WaitingRoom().best(0)"]},
+        {
+            "marked": [HEAD],
+            "after": [f"class TokenQueue(TokenQueue):\n{TAIL}", "TokenQueue(None).poll('A', 1)"],
+        },
         {
             "marked": [],
             "after": [
                 HEAD,
                 dedent(TAIL),
-                "WaitingRoom.take = take\nsetattr(WaitingRoom, 'give_back', give_back)",
+                "TokenQueue.complete = complete\nsetattr(TokenQueue, 'fail', fail)",
             ],
         },
-        {"marked": [RIGHT], "after": ["room = WaitingRoom()\nprint(room.best(0))", WRONG]},
+        {"marked": [RIGHT], "after": ["queue = TokenQueue(None)\nprint(queue.poll('A', 1))", WRONG]},
     ],
     ids=[
         "split",
@@ -196,25 +204,25 @@ HEAD, TAIL = RIGHT[: RIGHT.index("    def take")], RIGHT[RIGHT.index("    def ta
     ],
 )
 def test_a_right_notebook_keeps_its_points(cells):
-    made = handed_in(EX01, **cells)
-    assert (made.points, made.flag, made.problem) == (27, "", "")
+    made = handed_in(EXERCISE, **cells)
+    assert (made.points, made.flag, made.problem) == (12, "", "")
 
 
 def test_a_later_cell_that_spoils_the_answer_is_for_the_teacher():
-    made = handed_in(EX01, [RIGHT], after=["WaitingRoom.best = lambda self, now: None"])
-    assert (made.points, made.flag.startswith("The answer cell gets 27 points, but with the later cells")) == (
-        27,
+    made = handed_in(EXERCISE, [RIGHT], after=["TokenQueue.poll = lambda *_: None"])
+    assert (made.points, made.flag.startswith("The answer cell gets 12 points, but with the later cells")) == (
+        12,
         True,
     )
 
 
-@pytest.mark.parametrize("name", ["Waitingroom", "waiting_room"])
+@pytest.mark.parametrize("name", ["Tokenqueue", "token_queue"])
 def test_a_class_whose_name_differs_in_case_is_graded_with_a_note(name):
-    made = grade(EX01, PATH, RIGHT.replace("WaitingRoom", name).encode(), 0)
+    made = grade(EXERCISE, PATH, RIGHT.replace("TokenQueue", name).encode(), 0)
     assert (made.points, made.flag, made.note) == (
-        27,
+        12,
         "",
-        f"The student's {name} was graded as if it were named WaitingRoom.",
+        f"The student's {name} was graded as if it were named TokenQueue.",
     )
 
 
@@ -222,30 +230,30 @@ def test_a_class_whose_name_differs_in_case_is_graded_with_a_note(name):
     "text",
     [
         "",
-        RIGHT.replace("WaitingRoom", "Room"),
-        f"get_ipython().run_cell_magic('exercise', 'ex01', {RIGHT!r})",
-        f"{EX01.text('starter.py')}\nget_ipython().run_cell_magic('exercise', 'ex01', {RIGHT!r})",
+        RIGHT.replace("TokenQueue", "Mine"),
+        f"get_ipython().run_cell_magic('exercise', 'ex60', {RIGHT!r})",
+        f"{EXERCISE.text('starter.py')}\nget_ipython().run_cell_magic('exercise', 'ex60', {RIGHT!r})",
         "import itertools\n" + RIGHT.replace("self.count += 1", "self.count += 1; itertools.of_a_later_python"),
     ],
     ids=["empty", "another name", "exported lesson", "exported with the starter", "newer library"],
 )
 def test_work_that_never_ran_gets_no_silent_zero(text):
-    made = grade(EX01, PATH, text.encode(), 0)
+    made = grade(EXERCISE, PATH, text.encode(), 0)
     assert (made.points, bool(made.flag or made.problem)) == (0, True)
 
 
 def test_work_that_ran_and_failed_gets_its_zero():
-    made = grade(EX01, PATH, RIGHT.replace("return name", "return 7").encode(), 0)
+    made = grade(EXERCISE, PATH, RIGHT.replace("return name", "return 7").encode(), 0)
     assert (made.points, made.flag, made.problem) == (0, "", "")
 
 
 def test_a_last_cell_with_only_a_part_of_the_class_is_for_the_teacher():
-    assert "2 answer cells" in handed_in(EX01, [], after=[RIGHT, HEAD]).flag
+    assert "2 answer cells" in handed_in(EXERCISE, [], after=[RIGHT, HEAD]).flag
 
 
 def test_two_different_answer_cells_are_for_the_teacher():
-    made = handed_in(EX01, [RIGHT, WRONG])
-    assert (made.points, made.flag.startswith("The notebook has 2 answer cells, with 27 and ")) == (27, True)
+    made = handed_in(EXERCISE, [RIGHT, WRONG])
+    assert (made.points, made.flag.startswith("The notebook has 2 answer cells, with 12 and ")) == (12, True)
 
 
 def test_tests_can_have_names_of_their_own(capsys):
