@@ -192,7 +192,7 @@ KIT = {
         "as possible.",
         "02b",
     ),
-    "path": Term("A selection of lessons and exercises, in a recommended order."),
+    "path": Term("The course, or a shortcut through it that has only some of its lessons and exercises."),
     "pay once": Term(
         "The step after task 3 of your own queue, in which you write a payment that is safe to run twice."
     ),

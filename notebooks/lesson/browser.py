@@ -18,7 +18,7 @@ from typing import Any, TextIO
 from urllib.parse import urljoin
 
 from exercises import grader
-from exercises.course import IDEAS, OWN_QUEUE, OWN_QUEUE_ID, PATHS, WHOLE_COURSE, CourseStep
+from exercises.course import COURSE, IDEAS, OWN_QUEUE, OWN_QUEUE_ID, CourseStep
 from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.browser_answer import PAGE
@@ -26,7 +26,7 @@ from exercises.grader.process.watchdog import TooSlow, watchdog
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown, card, rich
-from lesson.workplace import folder
+from lesson.workplace import build_notebook_address, folder
 
 _COMMANDS = ("check", "hint", "solution")
 """The commands of `jobkit` that work in a browser."""
@@ -150,7 +150,7 @@ def render_report_footer(exercise: Exercise, answer: Path) -> Shown:
     elif is_at_last_task:
         note = f"{needs_the_kit(f'Task {last_task}', 'threads')} Put your file in the kit's `answers` folder."
         html = card([rich(note), " ", render_site_link("get", "Get the kit")]) + html
-        lesson = tag("a", "lesson 08b", href=f"{IDEAS['08b'].lesson}.ipynb")
+        lesson = tag("a", "lesson 08b", href=build_notebook_address(f"{IDEAS['08b'].lesson}.ipynb"))
         html += tag(
             "p", raw=f"A zombie's invoice is still paid twice. To learn the fix, continue with {lesson}."
         )
@@ -200,8 +200,7 @@ def send_progress_to_site(progress: Progress, *, with_path: bool = False) -> Non
     """
     if not grader.IN_BROWSER:
         return
-    course = PATHS[WHOLE_COURSE]
-    steps = [*course.steps, *map(CourseStep, course.optional)]
+    steps = [*COURSE.steps, *map(CourseStep, COURSE.optional)]
     done = [step.key for step in steps if progress.has_done(step)]
     done += [f"exercises/{name.partition('_')[0]}" for name in progress.exercises if progress.has_passed(name)]
 

@@ -11,8 +11,9 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from exercises.course import OWN_QUEUE_ID, PART_TWO, PATHS, READ_AT_THE_END, Idea, idea_for_task
+from exercises.course import OWN_QUEUE_ID, PART_TWO, READ_AT_THE_END, WHOLE_COURSE, Idea, idea_for_task
 from exercises.grader import shorten_exercise_id
+from exercises.grader.judging.answers import find_exercise_notebook, find_lessons_around
 from exercises.grader.judging.catalogue import Exercise, folders
 from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import Outlook, after_pass
@@ -25,6 +26,7 @@ from lesson.display import PRE, Shown, card, coloured, render_scroll_into_view
 from lesson.kernel import widgets_work
 from lesson.references import read_more
 from lesson.widgets import show_widget
+from lesson.workplace import build_notebook_address
 
 _ADDRESS = re.compile(r"(?:http:/|(?<=: ))/(?:[\w.:/?=@%~-]|&amp;)+")  # or a path below Jupyter's address
 _NEW_TASK_ADVICE = (
@@ -229,44 +231,41 @@ def _build_next_step_message(done: Exercise, progress: Progress) -> Shown:
 
 
 def build_path_done_message(outlook: Outlook) -> Shown:
-    """Return a message that the learning path is done, with the skills gained and the path to take next."""
-    head = f"Your path “{outlook.path.title}” is done. You can now:"
-    items = tag("ul", raw="".join(tag("li", skill) for skill in outlook.path.can_now), style="margin:4px 0")
-    html = tag("b", head) + items
-    lines = [head, *(f"- {skill}" for skill in outlook.path.can_now)]
-    if READ_AT_THE_END:
-        pages = read_more(READ_AT_THE_END)
-        html += pages.html
-        lines.append(pages.text)
-    if outlook.then and not outlook.step:
-        lines.append(
-            f'To take “{PATHS[outlook.then].title}” next, run lesson.course("{outlook.then}") in a new cell.'
-        )
-        html += tag("div", lines[-1])
-    return Shown(html, "\n".join(lines))
+    """Return a message that a shortcut is done, with the skills gained and how to take the course."""
+    parts = [build_skills_message(outlook.path.name, outlook.path.can_now), read_more(READ_AT_THE_END)]
+    if outlook.offers_course:
+        advice = f'To continue with the rest of the course, run lesson.course("{WHOLE_COURSE}") in a new cell.'
+        parts.append(Shown(tag("div", advice), advice))
+    return Shown("".join(part.html for part in parts), "\n".join(part.text for part in parts))
+
+
+def build_skills_message(finished: str, skills: Sequence[str]) -> Shown:
+    """Return a message that names what the learner has finished, and lists what they can do now."""
+    head = f"You've finished {finished}. You can now:"
+    items = tag("ul", raw="".join(tag("li", skill) for skill in skills), style="margin:4px 0")
+    return Shown(tag("b", head) + items, "\n".join([head, *(f"- {skill}" for skill in skills)]))
 
 
 def exercise_link(name: str) -> Shown:
     """Return a link to an exercise's notebook.
 
-    If the current folder has no such notebook, return instructions for starting the exercise in a cell.
+    If the lessons' folder has no such notebook, return instructions for starting the exercise in a cell.
     """
     folder = next((path for path in folders() if name in {path.name, shorten_exercise_id(path.name)}), None)
     if folder is None:
         raise LookupError(f'there is no exercise {name!r}. A name looks like "ex16"')
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
-    if Path(f"{folder.name}.ipynb").exists():
-        topic = (
-            title.partition(": ")[2] or title
-        )  # the heading begins with the id, as in "ex09: tenants and cost"
-        return Shown(_render_notebook_link(capitalised(topic), folder.name), title)
+    if notebook := find_exercise_notebook(find_lessons_around(Path.cwd()), folder.name):
+        topic = title.partition(": ")[2] or title  # the heading is like "ex09: tenants and cost"
+        return Shown(_render_notebook_link(capitalised(topic), notebook), title)
     text = f"{title}. To begin, run this in an empty cell: %%exercise {shorten_exercise_id(folder.name)}"
     return Shown(escape(text), text)
 
 
 def _build_lesson_link(idea: Idea) -> Shown:
-    return Shown(_render_notebook_link(idea.title, idea.lesson), f"lesson {idea.number}, {idea.title}")
+    link = _render_notebook_link(idea.title, f"{idea.lesson}.ipynb")
+    return Shown(link, f"lesson {idea.number}, {idea.title}")
 
 
 def _render_notebook_link(label: str, notebook: str) -> str:
-    return tag("a", raw=tag("b", label), href=f"{notebook}.ipynb")
+    return tag("a", raw=tag("b", label), href=build_notebook_address(notebook))

@@ -20,8 +20,9 @@ def with_outputs(monkeypatch):
 def test_a_learner_chooses_a_path_guesses_finishes_and_reviews(page, with_outputs):
     page.goto(with_outputs)
     page.get_by_role("link", name="Course", exact=True).click()
-    page.get_by_text("Choose another path").click()
-    page.get_by_role("button", name="Build a queue").click()
+    page.get_by_role("button", name="Shortcut: Make my jobs safe").click()
+    expect(page.locator(".continue")).to_contain_text("Celery and Django")
+    page.get_by_role("button", name="The course").click()
     page.get_by_role("link", name="Start →").click()
     page.get_by_role("button", name="Finish lesson").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("The life of a job")
@@ -60,8 +61,8 @@ def test_a_learner_chooses_a_path_guesses_finishes_and_reviews(page, with_output
     page.get_by_role("link", name="Back to the course").click()
     page.get_by_role("link", name="All exercises").click()
     check_access(page)
-    page.get_by_role("link", name="Tokens and zombies").click()
-    expect(page.get_by_text("jobkit start ex03").first).to_be_visible()
+    page.get_by_role("link", name="Dead letters and redrive").click()
+    expect(page.get_by_text("jobkit start ex05").first).to_be_visible()
 
 
 def test_arrow_keys_move_between_options_and_only_enter_guesses(page, with_outputs):

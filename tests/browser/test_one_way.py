@@ -103,10 +103,10 @@ def test_run_is_the_filled_button_until_there_is_a_way_on(new_context, tmp_path)
         return [button.get_attribute("id") for button in buttons if button.evaluate(is_dark)]
 
     with served({"WORK_FOLDER": str(tmp_path)}) as board:
-        page.goto(f"{board}/build?exercise=ex01")
+        page.goto(f"{board}/build?exercise=ex05")
         page.wait_for_selector("#banner[data-kind=to-do]")
         assert filled() == ["run"]
-        paste(page, answer_for("ex01", "1"))
+        paste(page, find("ex05").text("solution.py"))
         page.wait_for_selector("#next-step")
         until(lambda: filled() == ["next-step"])
         page.type("#editor .cm-content", "# An edit")

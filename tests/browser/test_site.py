@@ -8,7 +8,7 @@ from http.server import ThreadingHTTPServer
 import pytest
 from playwright.sync_api import expect
 
-from exercises.course import IDEAS, PATHS
+from exercises.course import IDEAS, PART_ONE_LESSONS, PART_ONE_SKILLS, PATHS
 from jobqueue.simulation.load import PRESETS
 from tests.browser.built_site import OnlyFiles, finish_lesson
 from tests.browser.conftest import ALL_LOOKS, check_access, list_loaded_fonts, visit
@@ -96,7 +96,6 @@ def test_a_reader_follows_a_path_and_finds_how_to_get_the_kit(page, publish):
     expect(page.locator(".chain li")).to_have_count(6)
     check_access(page)
     page.get_by_role("link", name="Course", exact=True).click()
-    page.get_by_text("Choose another path").click()
     page.get_by_role("button", name="Make my jobs safe").click()
     expect(page.locator(".continue footer")).to_contain_text("Make my jobs safe")
     page.get_by_role("link", name="Start →").click()
@@ -195,7 +194,6 @@ def test_the_site_keeps_a_visitors_progress_and_continues_from_it(new_context, p
     pictures = ("/manual/docs/front-page.gif", "/manual/docs/front-page.webp")
     top, page = publish("/", "/course", "/paths/safe", *lessons, *pictures), new_context().new_page()
     page.goto(f"{top}/course.html")
-    page.get_by_text("Choose another path").click()
     page.get_by_role("button", name=PATHS["safe"].title).click()
     page.get_by_role("link", name="Start →").click()
     page.locator("#whole").check()
@@ -226,22 +224,23 @@ def test_the_sites_buttons_lead_past_what_is_done(new_context, publish):
 
 
 @pytest.mark.weekly
-def test_the_sites_map_ends_a_path_and_leads_to_the_next(new_context, publish):
+def test_the_sites_map_ends_part_one_and_leads_to_part_two(new_context, publish):
     top, page = publish("/course", "/lessons/02b_heartbeats"), new_context().new_page()
-    done = [f"lessons/{idea.lesson}" for idea in PATHS["first"].ideas]
+    done = [f"lessons/{idea.lesson}" for idea in PART_ONE_LESSONS]
     page.goto(f"{top}/course.html")
     page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 1, done}))", done)
     page.reload()
-    expect(page.locator(".continue")).to_contain_text(PATHS["first"].can_now[0])
+    expect(page.locator(".continue")).to_contain_text(PART_ONE_SKILLS[0])
     page.get_by_role("link", name="Continue to “Heartbeats”").click()
     page.wait_for_url("**/02b_heartbeats.html")
 
 
-FIRST_PATH = [idea.number for idea in PATHS["first"].ideas]
+PART_ONE = [idea.number for idea in PART_ONE_LESSONS]
 NEXT_STEP = """async ([progress, after]) => {
   const { outlook } = await import("./static/js/site/next_step.js");
-  const { step, isDone } = outlook(JSON.parse(document.querySelector("#paths").textContent), progress, after);
-  return [step?.key ?? "", isDone];
+  const course = JSON.parse(document.querySelector("#paths").textContent);
+  const { step, isDone, endsPartOne } = outlook(course, progress, after);
+  return [step?.key ?? "", isDone, endsPartOne];
 }"""
 
 
@@ -250,7 +249,8 @@ def test_the_site_chooses_the_next_step_of_the_table(new_context, lite_top):
     page.goto(f"{lite_top}/course.html")
     for case in CASES:
         after = STEPS[case.after].key if case.after else ""
-        assert page.evaluate(NEXT_STEP, [case.on_a_site(), after]) == [case.expected_key, case.is_done], case
+        expected = [case.expected_key, case.is_done, case.ends_part_one]
+        assert page.evaluate(NEXT_STEP, [case.on_a_site(), after]) == expected, case
 
 
 def test_the_sites_last_screen_lists_what_has_passed_in_this_browser(new_context, lite_top):
@@ -273,7 +273,7 @@ def test_the_sites_last_screen_lists_what_has_passed_in_this_browser(new_context
     [
         (["00"], [], "The life of a job", "lessons/01_life_of_a_job.html", []),
         (["01"], [], "Task 1: a queue that runs", "build.html?task=1", ["Skip to “Start here”"]),
-        (FIRST_PATH, range(1, 9), "Pay once", "build.html?task=pay", ["Skip to “Heartbeats”"]),
+        (PART_ONE[:4], range(1, 4), "Pay once", "build.html?task=pay", ["Skip to “Backoff and jitter”"]),
     ],
 )
 def test_continue_leads_to_the_task_that_is_due(new_context, lite_top, *, lessons, tasks, title, target, skip):
@@ -299,23 +299,28 @@ def test_the_front_pages_cards_have_a_tick_for_each_task_that_has_passed(new_con
 
 
 @pytest.mark.weekly
-def test_paying_once_ends_the_path(new_context, lite_top):
+@pytest.mark.parametrize("stored_path", ["", "first", "all"])
+def test_part_one_ends_with_paying_once_and_leads_to_part_two(new_context, lite_top, stored_path):
     page = new_context().new_page()
-    store_progress(page, lite_top, FIRST_PATH, range(1, 9))
+    store_progress(page, lite_top, PART_ONE, range(1, 9), stored_path)
+    expect(page.locator("a.item.done")).to_have_count(len(PART_ONE) + 8)
+    expect(page.locator(".continue .primary")).to_have_text("Continue to “Pay once” →")
+    expect(page.locator(".continue footer a:visible")).to_have_text("Skip to “Heartbeats”")
     check_access(page)
     note = "async () => (await import('./static/js/site/visitor.js')).note({done: ['exercises/ex18#task-pay']})"
     page.evaluate(note)
-    expect(page.locator(".continue b")).to_have_text("✓ “Build a queue” is done.")
+    expect(page.locator(".continue b")).to_have_text("✓ You've finished part one.")
+    expect(page.locator(".continue .primary")).to_have_text("Continue to “Heartbeats” →")
     expect(page.locator("a.item.done[data-key$=pay]")).to_have_count(1)
 
 
 @pytest.mark.weekly
 def test_an_undecided_race_has_no_tick_and_holds_up_no_visitor(new_context, lite_top):
     page = new_context().new_page()
-    store_progress(page, lite_top, [*FIRST_PATH, "02b"], [*range(1, 8), "pay"])
+    store_progress(page, lite_top, [*PART_ONE, "02b"], [*range(1, 8), "pay"])
     note = "async key => (await import('./static/js/site/visitor.js')).note({done: [], undecided: [key]})"
     page.evaluate(note, "exercises/ex18#task-8")
-    expect(page.locator(".continue .primary")).to_have_text("Continue to task 1 of part two →")
+    expect(page.locator(".continue .primary")).to_have_text("Build →")
     page.evaluate(note, "exercises/ex19#task-1")
     expect(page.locator(".continue .primary")).to_have_js_property(
         "href", f"{lite_top}/lessons/{IDEAS['07'].lesson}.html"
@@ -499,9 +504,7 @@ def test_another_paths_map_has_only_the_tasks_that_are_done(new_context, lite_to
 def test_the_whole_course_is_done_with_its_lessons(new_context, lite_top):
     page = new_context().new_page()
     store_progress(page, lite_top, IDEAS, path="all")
-    expect(page.locator(".continue b")).to_have_text(
-        "✓ You've finished the course: “Understand queues” is done."
-    )
+    expect(page.locator(".continue b")).to_have_text("✓ You've finished the course.")
 
 
 @pytest.mark.weekly

@@ -89,7 +89,9 @@ def test_the_notebook_pins_the_page_and_a_run_of_the_cell_restarts_it(new_contex
     page = new_context(viewport={"width": 1366, "height": 768}).new_page()
     page.set_default_timeout(PATIENCE * 1000)
     with running_lab(f"{own_site}/", lessons, tmp_path) as links:
-        page.goto(links.lessons.replace("/lab?", "/doc/tree/lessons/ex18_your_own_queue.ipynb?"))
+        page.goto(
+            links.lessons.replace("/lab?", "/doc/tree/lessons/exercise-notebooks/ex18_your_own_queue.ipynb?")
+        )
         page.get_by_text("(ipykernel) | Idle").wait_for()
         page.locator(".cm-content", has_text="lesson.build()").click()
         page.keyboard.press("Shift+Enter")

@@ -21,7 +21,7 @@ from tests.exercises.classes import EXERCISES, RIGHT, downloaded, jobkit, packed
 from tests.exercises.own_queue_stages import after_task
 from tests.small_exercise import EXERCISE
 from webui.jupyter.copies import copy_lessons
-from webui.jupyter.exercise_notebooks import write_contents_notebook, write_exercise_notebooks
+from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 
 pytestmark = pytest.mark.slow
 
@@ -407,7 +407,6 @@ def answers(tmp_path_factory):
     lessons = work / "answers/lessons"
     copy_lessons(lessons)
     write_exercise_notebooks(lessons)
-    write_contents_notebook(lessons)
     for exercise, source in ((EX18, PART_ONE), (EX19, PART_TWO)):
         answer = AnswerFile.of(exercise, work)
         answer.start(exercise)

@@ -1,11 +1,13 @@
-"""Where a command without a name sends a learner who hasn't started an exercise."""
+"""Which exercise a command takes if it's given no name."""
 
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader.progress.progress_file import Progress
+from exercises.grader.judging.catalogue import find
+from exercises.grader.progress.progress_file import Progress, hash_answer
 from webui.cli import main
 
 
@@ -18,26 +20,112 @@ def jobkit(*words):
     return CliRunner().invoke(main, words)
 
 
+def note_pass(name):
+    """Start an exercise, and save what a check saves when the file passes."""
+    jobkit("start", name)
+    progress = Progress.read(Path())
+    state = progress.of(find(name).id)
+    state.passed = True
+    state.has_passed = True
+    state.answer = hash_answer(Path(f"answers/{find(name).id}.py").read_bytes())
+    progress.write()
+
+
+def note_paid_once():
+    progress = Progress.read(Path())
+    progress.of(find("ex18").id).has_paid_once = True
+    progress.write()
+
+
+@pytest.fixture
+def taken_by(monkeypatch):
+    """Return a function that says which exercise a bare command takes. The command stops there."""
+
+    def run(command):
+        target = {
+            "start": "exercises.begin_exercise",
+            "watch": "watch.begin_exercise",
+            "check": "check.AnswerFile",
+            "hint": "exercises.AnswerFile",
+            "build": "play.AnswerFile",
+        }[command]
+        stop = Mock(side_effect=SystemExit)
+        stop.of = stop
+        with monkeypatch.context() as patch:
+            patch.setattr(f"webui.cli.{target}", stop)
+            jobkit(command)
+        return stop.call_args.args[0].short
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("history", "expected"),
+    [
+        ("", "ex18"),
+        ("start:ex05", "ex05"),
+        ("start:ex18 start:ex05", "ex05"),
+        ("pass:ex05", "ex18"),
+        ("pass:ex05 edit:ex05", "ex05"),
+        ("start:ex12 pass:ex05", "ex12"),
+        ("start:ex12 start:ex18 pass:ex05", "ex18"),
+        ("pass:ex18", "ex18"),  # "Pay once" is left
+        ("pass:ex18 pay:", "ex19"),
+        ("pass:ex18 pay: pass:ex19 pass:ex15", "ex14"),
+        ("start:ex19", "ex18"),  # there is no queue to copy yet
+        ("kit: pass:ex19", "ex14"),
+        ("path:safe", "ex14"),
+        ("path:interview pass:ex14 pass:ex15 pass:ex16", "ex17"),
+        ("path:safe pass:ex14 pass:ex15 pass:ex16", "ex18"),
+    ],
+)
+def test_the_commands_agree_on_the_exercise_in_progress_or_else_the_next(taken_by, history, expected):
+    actions = {
+        "start": lambda name: jobkit("start", name),
+        "pass": note_pass,
+        "edit": lambda name: Path(f"answers/{find(name).id}.py").write_text("mine = 1", encoding="utf-8"),
+        "pay": lambda _: note_paid_once(),
+        "kit": lambda _: jobkit("start", "--from-kit", "--yes"),
+        "path": lambda name: jobkit("progress", "--path", name),
+    }
+    for word in history.split():
+        action, _, name = word.partition(":")
+        actions[action](name)
+    assert {taken_by(command) for command in ("start", "build", "check", "watch", "hint")} == {expected}
+
+
 @pytest.mark.parametrize("command", ["check", "hint"])
 def test_a_beginner_is_sent_to_the_first_exercise_of_the_course(command):
     said = jobkit(command)
     assert said.exit_code == 2
-    assert said.output == (
-        "Error: You haven't started an exercise yet. To start the course's first one, run `jobkit build`, "
-        "or `jobkit start ex18` to work in the terminal.\n"
-    )
-    assert jobkit("list").output.splitlines()[1].startswith("ex18 ")
+    assert said.output.endswith("yet. To create it, run: jobkit start ex18\n")
 
 
-def test_a_bare_start_still_begins_ex01_and_check_follows_it():
-    jobkit("start")
-    assert Path("answers/ex01_who_is_next.py").is_file()
-    assert "ex01" in jobkit("check").output
+def test_a_bare_start_begins_part_one_and_check_follows_it():
+    assert "jobkit build" in jobkit("start").output
+    assert Path("answers/ex18_your_own_queue.py").is_file()
+    assert "ex18" in jobkit("check").output
 
 
-def test_a_learner_with_progress_but_no_last_exercise_is_asked_for_a_name():
-    jobkit("start", "ex03")
+@pytest.mark.parametrize("command", ["start", "build", "check", "watch"])
+def test_after_the_courses_exercises_a_command_asks_for_a_name(command):
+    for name in "ex18", "ex19", "ex14", "ex15", "ex16":
+        note_pass(name)
+    said = jobkit(command)
+    assert said.exit_code == 2
+    assert "You've passed the course's exercises." in said.output
+
+
+def test_solution_and_reset_stay_with_the_exercise_that_has_just_passed():
+    jobkit("start", "ex18")
+    note_pass("ex05")
+    assert find("ex05").text("solution.py").strip() in jobkit("solution").stdout
+    assert "ex05" in jobkit("reset").output
+
+
+def test_reset_picks_no_exercise_for_the_learner():
+    jobkit("start", "ex05")
     progress = Progress.read(Path())
     progress.last = None
     progress.write()
-    assert jobkit("check").output == "Error: Pass the name of an exercise. `jobkit list` shows them all.\n"
+    assert jobkit("reset").output == "Error: Pass the name of an exercise. `jobkit list` shows them all.\n"

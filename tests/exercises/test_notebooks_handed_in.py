@@ -169,9 +169,10 @@ def test_a_markdown_answer_is_named_beside_the_starter_and_in_a_notebook_without
 
 def test_no_notebook_that_the_kit_hands_out_looks_like_work(tmp_path):
     write_exercise_notebooks(tmp_path)
+    folder = tmp_path / "exercise-notebooks"
     for exercise in catalogue():
         starter_shape = dump_normalized_tree(exercise.text("starter.py"))
-        for content in ((tmp_path / f"{exercise.id}.ipynb").read_bytes(), json.dumps(build_notebook(exercise))):
+        for content in ((folder / f"{exercise.id}.ipynb").read_bytes(), json.dumps(build_notebook(exercise))):
             found = Notebook(exercise, content)
             assert [dump_normalized_tree(answer.source) for answer in found.answers] == [starter_shape]
             assert (find_misplaced_answer_cell(found), extend_with_other_cells(found, found.answers[0])) == (

@@ -4,11 +4,11 @@ import re
 
 import pytest
 
-from exercises.course import FIRST_HOUR, PATHS
+from exercises.course import PART_ONE_LESSONS
 from tests.notebooks.conftest import NAMES, WITH_STEPS, code_cells, prose, read, run, run_to
 from tests.notebooks.edits import run_all, visible_cells
 
-BEFORE_A_TASK = [idea.lesson for idea in PATHS[FIRST_HOUR].ideas if idea.tasks]
+BEFORE_A_TASK = [idea.lesson for idea in PART_ONE_LESSONS if idea.tasks]
 
 # By lesson and cell: what the kit's queue prints there. Each line is a rule that the lesson's task checks.
 RULES = {

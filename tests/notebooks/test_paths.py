@@ -10,7 +10,7 @@ from lesson.props.l13_design import WORKED
 from lesson.questions import written
 
 import exercises.course
-from exercises.course import FIRST_HOUR, IDEAS, PATHS, get_part_title
+from exercises.course import COURSE, IDEAS, PATHS, get_part_title
 from exercises.course.pace import (
     WORDS_A_MINUTE,
     estimate_exercise_minutes,
@@ -22,7 +22,7 @@ from exercises.grader.judging.catalogue import folders
 from exercises.grader.progress.standing import Standing
 from tests.notebooks.conftest import NOTEBOOKS, code_cells, prose, read
 
-COURSE = Path(exercises.course.__file__).with_name("course.toml")
+DECLARATION = Path(exercises.course.__file__).with_name("course.toml")
 CITED = re.compile(r"\b[Ll]essons? (\d\d[a-z]?)(?: and (\d\d[a-z]?))?\b")
 LINKED = re.compile(r"\((\d\d[a-z]?)_\w+\.ipynb")
 
@@ -51,12 +51,17 @@ def test_a_lesson_looks_back_only_at_what_it_needs(number):
     assert earlier <= all_needs(number)
 
 
-def test_a_newcomer_gets_the_first_hour_and_a_saved_path_stays():
-    assert Standing().chosen is PATHS[FIRST_HOUR]
-    assert Standing.read({"path": "all"})[0].chosen is PATHS["all"]
-    here = Standing("all")
-    here.merge(Standing())
-    assert here.path == "all"
+def test_a_newcomer_gets_the_course_and_a_chosen_shortcut_stays():
+    assert Standing().chosen is COURSE
+    assert Standing.read({"path": "safe"})[0].chosen is PATHS["safe"]
+    for here, there, merged in [
+        ("safe", "all", "safe"),
+        ("all", "safe", "safe"),
+        ("safe", "interview", "safe"),
+    ]:
+        standing = Standing(here)
+        standing.merge(Standing(there))
+        assert standing.path == merged
 
 
 @pytest.mark.parametrize("number", IDEAS)
@@ -72,7 +77,7 @@ def test_the_minutes_are_computed(number, rewrite):
         text = re.sub(r'".*\*\d+ minutes.*"', lambda _: in_json, file.read_text("utf-8"), count=1)
         file.write_text(text, "utf-8")
         declared = rf'(lesson = "{idea.lesson}"\n(?:.+\n)*?minutes = )\d+'
-        COURSE.write_text(re.sub(declared, rf"\g<1>{minutes}", COURSE.read_text("utf-8")), "utf-8")
+        DECLARATION.write_text(re.sub(declared, rf"\g<1>{minutes}", DECLARATION.read_text("utf-8")), "utf-8")
         return
     assert line in read(idea.lesson).cells[0].source
     assert idea.minutes == minutes
@@ -95,10 +100,14 @@ def worked_minutes():
     return 5 * round(len(words) / WORDS_A_MINUTE / 5)
 
 
-def test_the_whole_course_has_every_lesson_and_begins_with_the_first_path():
-    first = PATHS[FIRST_HOUR].steps
-    assert sorted(idea.number for idea in [*PATHS["all"].ideas, *PATHS["all"].optional]) == list(IDEAS)
-    assert PATHS["all"].steps[: len(first)] == first
+def test_the_course_has_every_lesson():
+    assert sorted(idea.number for idea in [*COURSE.ideas, *COURSE.optional]) == list(IDEAS)
+
+
+def test_the_interviews_shortcut_has_heartbeats_and_redrive():
+    parts = PATHS["interview"].parts
+    assert IDEAS["05b"] in parts["Part one: build a queue"]
+    assert IDEAS["02b"] in parts["Part two: your queue grows"]
 
 
 def test_a_paths_time_includes_its_exercises_and_no_practice():
@@ -109,6 +118,6 @@ def test_a_paths_time_includes_its_exercises_and_no_practice():
     assert float(format_path_duration(PATHS["safe"]).split()[0]) * 60 == pytest.approx(minutes, abs=15)
 
 
-def test_the_whole_queue_takes_longer_than_its_first_part():
+def test_a_whole_queue_takes_longer_than_one_job():
     minutes = {folder.name[:4]: estimate_exercise_minutes(folder) for folder in folders()}
-    assert 5 <= minutes["ex01"] < minutes["ex07"]
+    assert 5 <= minutes["ex14"] < minutes["ex18"]

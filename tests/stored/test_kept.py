@@ -5,10 +5,13 @@ A release has a grade record in kept/ only if it differs from the earlier ones.
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
 import tarfile
+import zlib
+from base64 import urlsafe_b64encode
 from contextlib import ExitStack
 from io import BytesIO
 from pathlib import Path
@@ -27,6 +30,7 @@ from tests.patience import PATIENCE, until
 from tests.stored.samples import KEPT
 from webui import create_app
 from webui.cli import main
+from webui.cli.serve import _copy_lessons
 from webui.workbench.editing import OpenAnswer
 
 from lesson.props.l14_project import read_project_template_files  # isort: skip - tests.notebooks.conftest puts it on the path
@@ -88,19 +92,129 @@ def test_a_progress_file_opens_whole(learner):
 
 
 def test_what_has_passed_stays_passed_when_there_are_new_checks(learner):
-    ex02, reached = find("ex02"), learner["exercises"]["ex02_leases_and_expiry"]["best"]
-    note = "; new checks: jobkit check ex02" if reached < ex02.points else ""
-    assert row("ex02").endswith(f"{reached} {ex02.points} done{note}")
-    assert row("ex03").endswith("begun")
-    assert CliRunner().invoke(main, ["solution", "ex02"]).exit_code == 0
+    """Not every release's record has an exercise that the kit still has, so ex05 gets that of ex02."""
+    ex05, ex09, ex10 = find("ex05"), find("ex09"), find("ex10")
+    reached = ex05.points - 1
+    passed = learner["exercises"]["ex02_leases_and_expiry"] | dict.fromkeys(
+        ("points", "best", "possible"), reached
+    )
+    learner["exercises"] = {ex09.id: learner["exercises"]["ex03_tokens"], ex05.id: passed}
+    Path("answers/progress.json").write_text(json.dumps(learner), encoding="utf-8")
+    assert row("ex05").endswith(f"{reached} {ex05.points} done; new checks: jobkit check ex05")
+    assert row("ex09").endswith("begun")
+    assert CliRunner().invoke(main, ["solution", "ex05"]).exit_code == 0
 
-    progress, starter = Progress.read(Path()), ex02.text("starter.py").encode()
-    progress.record_result(runner.run(ex02, starter, Path("ex02.py")), starter)
-    progress.record_reset(ex02.id)
+    progress, starter = Progress.read(Path()), ex05.text("starter.py").encode()
+    progress.record_result(runner.run(ex05, starter, Path("ex05.py")), starter)
+    progress.record_reset(ex05.id)
     progress.write()
-    assert row("ex02").endswith(f"done{note}")
-    ex01, ex03 = find("ex01"), find("ex03")
-    assert Progress.read(Path()).next_open_id([ex01.id, ex02.id, ex03.id], ex01) == ex03.id
+    assert row("ex05").endswith("done; new checks: jobkit check ex05")
+    assert Progress.read(Path()).next_open_id([ex05.id, ex09.id, ex10.id], ex10) == ex09.id
+
+
+# -- 0.12.0, which had more paths and more exercises ------------------------------------------------------
+
+REMOVED = ["ex02_leases_and_expiry", "ex03_tokens"]
+OLD_PATHS = ["first", "all", "short"]
+
+
+def jobkit(*words):
+    result = CliRunner().invoke(main, words, input="1\n", catch_exceptions=False)
+    assert "damaged" not in result.output
+    return result
+
+
+@pytest.fixture
+def saved(tmp_path, monkeypatch):
+    """The progress in a folder of 0.12.0, whose learner worked on a removed exercise last."""
+    monkeypatch.chdir(tmp_path)
+    Path("answers/lessons").mkdir(parents=True)
+    with tarfile.open(KEPT / "2553f9fd" / "lessons.tar.gz") as archive:
+        for file in filter(tarfile.TarInfo.isfile, archive):
+            Path("answers", file.name).write_bytes(archive.extractfile(file).read())
+    for name in REMOVED:
+        Path(f"answers/{name}.py").write_text("raise SystemExit('mine')\n", encoding="utf-8")
+    progress = json.loads(read("2553f9fd", "progress.json"))
+    progress["course"]["path"] = "first"
+    Path("answers/progress.json").write_text(json.dumps(progress), encoding="utf-8")
+    return progress
+
+
+def assert_shows_the_course(client):
+    page = client.get("/course").text
+    assert re.findall(r'value="(\w+)"\s+aria-pressed="true"', page) == ["all"]
+    assert re.findall(r'class="item done" href="/lessons/([^_]+)', page) == ["02", "14"]
+
+
+@pytest.mark.parametrize("path", OLD_PATHS)
+def test_an_old_path_opens_as_the_course_from_a_file_an_export_and_a_cookie(saved, path, monkeypatch):
+    saved["course"]["path"] = path
+    Path("answers/progress.json").write_text(json.dumps(saved), encoding="utf-8")
+    assert "Your path: The course. 2 of 16 lessons." in jobkit("progress").output
+    assert_shows_the_course(create_app({"WORK_FOLDER": "."}).test_client())
+
+    Path("other/answers").mkdir(parents=True)
+    monkeypatch.chdir("other")
+    assert jobkit("progress", "--import", "../answers/progress.json").exit_code == 0
+    assert Progress.read(Path()).to_json_values() == saved | {"course": saved["course"] | {"path": "all"}}
+
+    shared = create_app().test_client()
+    shared.set_cookie("course", urlsafe_b64encode(zlib.compress(json.dumps(saved["course"]).encode())).decode())
+    assert_shows_the_course(shared)
+
+
+def test_a_removed_exercise_keeps_its_files_and_its_score_and_is_never_chosen(saved, monkeypatch):
+    files = {path: path.read_bytes() for path in Path("answers").rglob("ex0[1-46-8]_*")}
+    for command in "progress", "list", "review":
+        assert jobkit(command).exit_code == 0
+    assert "Pass the name" in jobkit("reset").output
+    assert "answers/ex14_charge_and_receipt.py" in jobkit("start").output.replace(os.sep, "/")
+    assert jobkit("check").exit_code == 1
+    _copy_lessons(Path("answers/lessons"))
+    board = create_app({"WORK_FOLDER": "."}).test_client()
+    assert board.post("/progress/finished", data={"lesson": "00"}, follow_redirects=True).status_code == 200
+    assert board.get("/exercises").status_code == 200
+    collect = [sys.executable, "-m", "pytest", "answers", "--collect-only", "-q"]
+    assert "ex14_charge_and_receipt.py" in subprocess.check_output(collect, text=True, timeout=PATIENCE)
+    assert files == {path: path.read_bytes() for path in Path("answers").rglob("ex0[1-46-8]_*")}
+
+    jobkit("progress", "--export", "mine.json")
+    Path("other/answers").mkdir(parents=True)
+    monkeypatch.chdir("other")
+    jobkit("progress", "--import", "../mine.json")
+    for file in "../answers/progress.json", "../mine.json", "answers/progress.json":
+        written = json.loads(Path(file).read_bytes())
+        assert written["version"] == saved["version"]
+        assert [written["exercises"][name] for name in REMOVED] == [
+            saved["exercises"][name] for name in REMOVED
+        ]
+
+
+@pytest.mark.usefixtures("saved")
+def test_an_edited_notebook_of_an_exercise_moves_into_the_subfolder(capsys):
+    lessons = Path("answers/lessons")
+    beside = lessons / "ex18_your_own_queue.ipynb"
+    moved = lessons / "exercise-notebooks" / beside.name
+    mine = beside.read_bytes().replace(b"%%exercise ex18", b"%%exercise ex18\\n# mine")
+    beside.write_bytes(mine)
+    _copy_lessons(lessons)
+    assert moved.read_bytes() == mine
+    assert str(moved) in capsys.readouterr().out
+    left = [path.name[:4] for path in sorted(lessons.glob("ex*.ipynb"))]
+    assert left == ["ex01", "ex02", "ex03", "ex04", "ex06", "ex07", "ex08", "ex51"]
+    assert [path.parent.name for path in lessons.rglob("00_contents.ipynb")] == ["earlier"]
+
+    beside.write_bytes(b"edited with 0.12.0 again")
+    _copy_lessons(lessons)
+    assert moved.read_bytes() == mine
+    assert moved.with_stem(f"{moved.stem}-2").read_bytes() == b"edited with 0.12.0 again"
+
+
+def test_an_edited_notebook_takes_the_place_of_a_fresh_copy(tmp_path):
+    _copy_lessons(tmp_path)
+    (tmp_path / "ex11_skip_locked.ipynb").write_bytes(b"mine")
+    _copy_lessons(tmp_path)
+    assert [path.read_bytes() for path in tmp_path.rglob("ex11_*")] == [b"mine"]
 
 
 @pytest.mark.parametrize("release", releases_with("grade_record.json"))

@@ -9,13 +9,13 @@ from pathlib import Path
 from click.testing import CliRunner
 
 import tests.notebooks.conftest  # noqa: F401 - it puts `lesson` on the path
-from exercises.course import IDEAS, OWN_QUEUE, OWN_QUEUE_ID, PATHS
+from exercises.course import IDEAS, OWN_QUEUE, OWN_QUEUE_ID, PART_ONE_LESSONS
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.progress_file import Progress
 from webui.cli import main
 
 lesson = import_module("lesson")
-FIRST_PATH = [idea.number for idea in PATHS["first"].ideas]
+PART_ONE = [idea.number for idea in PART_ONE_LESSONS]
 
 
 def jobkit(*arguments, typed=None):
@@ -42,7 +42,7 @@ def note_in_own_queue(**fields):
 
 
 def add_teachers_exercise(monkeypatch, name):
-    shutil.copytree(find("ex01").folder, Path("mine", name))
+    shutil.copytree(find("ex05").folder, Path("mine", name))
     monkeypatch.setenv("JOBKIT_EXERCISES", str(Path("mine").resolve()))
 
 

@@ -12,7 +12,7 @@ STEPS = {
     f"{step.exercise}:{step.task}" if step.task else step.exercise or step.idea.number: step
     for step in [*PATHS["all"].steps, *map(CourseStep, IDEAS.values())]
 }
-"""Each step by a short name, such as "02b", "ex18:3" or "ex14". The main way's come first, in order."""
+"""Each step by a short name, such as "02b", "ex18:3" or "ex14". The course's come first, in order."""
 FROM_KIT = "kit"
 """At the start of a case's `done`: part two began as the kit's queue."""
 
@@ -23,12 +23,13 @@ class Case(NamedTuple):
     done: str
     after: str
     expected: str
-    path: str = "first"
+    path: str = "all"
     is_done: bool = False
+    ends_part_one: bool = False
 
     @property
     def names(self):
-        """Return the done steps. "..03" stands for the main way up to that step, and "-00" takes one back."""
+        """Return the done steps. "..03" stands for the course up to that step, and "-00" takes one back."""
         names = []
         for word in self.done.removeprefix(FROM_KIT).split():
             if word.startswith(".."):
@@ -83,9 +84,9 @@ CASES = [
     Case("..ex18:3 ex18:4", "", "04"),
     Case("..ex18:5", "", "ex18:6"),
     Case("..06 -ex18:pay", "", "ex18:8"),
-    Case("..ex18:8 -ex18:pay", "", "ex18:pay", is_done=True),
-    Case("..ex18:8", "", "02b", is_done=True),
-    Case("..02b", "", "ex19:1", is_done=True),
+    Case("..ex18:8 -ex18:pay", "", "ex18:pay", ends_part_one=True),
+    Case("..ex18:8", "", "02b", ends_part_one=True),
+    Case("..02b", "", "ex19:1"),
     Case("..ex19:1 -ex18:pay", "", "07"),
     Case("..ex19:6", "", "08b"),
     Case("..ex16", "", "08c"),
@@ -96,12 +97,13 @@ CASES = [
     Case("..14", "", "", is_done=True),
     Case("..14 -07", "", "07"),
     Case("..14 -ex19:6", "", "", is_done=True),
-    Case(LESSONS_OF_0_9_0, "", "14", path="all", is_done=True),
+    Case(LESSONS_OF_0_9_0, "", "14", is_done=True),
     Case(f"..ex19:6 {LESSONS_OF_0_9_0}", "", "14", is_done=True),
-    Case(LESSONS_OF_0_9_0, "", "ex18:1"),
     Case(f"{LESSONS_OF_0_9_0} 14", "", "", is_done=True),
     Case("", "", "01b", path="safe"),
     Case("01b 02", "", "03", path="safe"),
+    Case("01 02 03 04 05", "", "05b", path="interview"),
+    Case("..ex18:8 05b", "", "02b", path="interview"),
     Case(SAFE + " ex14 ex15 ex16", "", "", path="safe", is_done=True),
     # A lesson's last button
     Case("", "00", "01"),
@@ -110,7 +112,7 @@ CASES = [
     Case("..ex18:2", "05", "ex18:3"),
     Case("..ex18:3", "03", "ex18:pay"),
     Case("..ex18:3", "04", "ex18:4"),
-    Case("..ex18:8 -ex18:pay", "06", "02b", is_done=True),
+    Case("..ex18:8 -ex18:pay", "06", "02b", ends_part_one=True),
     Case("..ex19:4", "08", "ex19:5"),
     Case("..ex16", "08c", "09"),
     Case("..08c", "09", "10"),
@@ -130,7 +132,6 @@ CASES = [
     # Part two from the kit's queue
     Case("kit", "", "02b"),
     Case("kit 02b", "", "ex19:1"),
-    Case("kit 02b", "", "ex19:1", path="all"),
     Case("kit ..03 02b ex19:1", "", "07"),
     Case("kit ..ex18:3 02b ex19:1 07", "", "ex19:2"),
     Case("kit", "02b", "ex19:1"),

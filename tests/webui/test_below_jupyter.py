@@ -162,7 +162,7 @@ def test_a_read_only_user_gets_a_shared_board_that_says_why(stranger, key, home)
     assert stranger.post("jobkit/build/moves", data={"move": "check"}).status_code == 404
     assert "permission to run code" in stranger.get("jobkit/build").text
     assert stranger.post("jobkit/progress/path", data={"path": "safe"}).ok
-    assert Progress.read(home).course.path == "first"
+    assert Progress.read(home).course.path == "all"
 
 
 def board_of(folder):

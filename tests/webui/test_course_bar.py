@@ -96,9 +96,9 @@ def test_the_bar_ticks_what_is_done(own):
 @pytest.mark.parametrize(
     ("path", "number", "steps"),
     [
-        ("first", "07", "Heartbeats|Task 1|[Fairness]|Task 2|Task 3|Task 4|Durability|Task 5|Task 6|Finale"),
-        ("first", "05b", "Celery and Django|[Redrive]|Queues at work|Design round"),
-        ("first", "playground", PART_ONE),
+        ("all", "07", "Heartbeats|Task 1|[Fairness]|Task 2|Task 3|Task 4|Durability|Task 5|Task 6|Finale"),
+        ("all", "05b", "Celery and Django|[Redrive]|Queues at work|Design round"),
+        ("all", "playground", PART_ONE),
         ("safe", "03", "Celery and Django|Leases|[Zombies]|Backoff|Dead letters"),
         ("safe", "01", PART_ONE.replace("Jobs", "[Jobs]")),
         ("interview", "13", "SKIP LOCKED|Capacity|Running it|[Design round]|The coding round"),
@@ -124,7 +124,7 @@ def test_after_the_course_the_playground_shows_its_last_part():
                 "A resumable import|The newest change wins|Submitting safely"
             ),
         ),
-        ("exercise=ex03", "[Task 1]|Task 2|Task 3|Task 4"),
+        ("exercise=ex05", "[Task 1]|Task 2|Task 3|Task 4"),
         ("bare=1", "[Task 1]|Task 2|Task 3|Pay once|Task 4|Task 5|Task 6|Task 7|Task 8|Free play"),
     ],
 )

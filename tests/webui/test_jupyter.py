@@ -353,7 +353,7 @@ def test_task_8_in_a_notebook_leads_to_the_build_page_or_else_to_the_kit(in_a_si
     answer = Path("answer.py")
     answer.touch()
     assert (BUILD_PAGE in in_a_site.browser.render_report_footer(find("ex18"), answer).html) is has_page
-    assert BUILD_PAGE not in in_a_site.browser.render_report_footer(find("ex01"), answer).html
+    assert BUILD_PAGE not in in_a_site.browser.render_report_footer(find("ex05"), answer).html
 
     reach_task(8)
     note = in_a_site.browser.render_report_footer(find("ex18"), answer).html
@@ -411,7 +411,7 @@ def test_the_builders_own_work_stays_out_of_the_site(tmp_path: Path, monkeypatch
     """Lessons can be run in the clone itself, which leaves answers and outputs among them."""
     kit = tmp_path / "kit"
     wanted = {"lesson/views.py", "feedback/01.toml", "recorded/09.json"}
-    for name in (*wanted, "answers/progress.json", "answers/ex01.py", ".ipynb_checkpoints/a.py", "jobs.db"):
+    for name in (*wanted, "answers/progress.json", "answers/ex05.py", ".ipynb_checkpoints/a.py", "jobs.db"):
         (kit / "notebooks" / name).parent.mkdir(parents=True, exist_ok=True)
         (kit / "notebooks" / name).touch()
     cell = {"cell_type": "code", "source": "", "outputs": ["private"]}

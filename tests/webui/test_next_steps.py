@@ -27,9 +27,9 @@ def buttons(client, path):
 
 def save_score(folder, best):
     progress = Progress.read(folder)
-    record = progress.of("ex03_tokens")
+    record = progress.of("ex14_charge_and_receipt")
     record.best = best
-    record.possible = 39
+    record.possible = 20
     progress.write()
 
 
@@ -52,7 +52,7 @@ def test_a_list_has_one_button_which_follows_the_progress(own, tmp_path):
     save_score(tmp_path, 5)
     assert buttons(own, "/lessons") == ["/lessons/01_life_of_a_job"]
     assert buttons(own, "/stories") == ["/scenarios/late_poll"]
-    assert buttons(own, "/exercises") == ["/build?exercise=ex03"]
+    assert buttons(own, "/exercises") == ["/build?exercise=ex14"]
 
     for number in IDEAS:
         own.post("/progress/finished", data={"lesson": number})
@@ -76,12 +76,12 @@ def test_each_exercise_shows_its_starter_and_offers_it_as_a_file_unless_it_begin
 
 
 def test_an_exercise_shows_the_score_and_leads_on_after_a_pass(own, tmp_path):
-    assert "Not started: 0 of" in words(own.get("/exercises/ex03").text)
+    assert "Not started: 0 of" in words(own.get("/exercises/ex14").text)
     save_score(tmp_path, 5)
-    assert "Your best: 5 of" in words(own.get("/exercises/ex03").text)
-    save_score(tmp_path, 39)
-    assert "Passed: 39 of" in words(own.get("/exercises/ex03").text)
-    assert set(buttons(own, "/exercises/ex03")) == {"/lessons/00_start_here"}
+    assert "Your best: 5 of" in words(own.get("/exercises/ex14").text)
+    save_score(tmp_path, 20)
+    assert "Passed: 20 of" in words(own.get("/exercises/ex14").text)
+    assert set(buttons(own, "/exercises/ex14")) == {"/lessons/00_start_here"}
     assert set(buttons(own, "/exercises/ex18")) == {"/build"}
 
 

@@ -6,7 +6,6 @@ import shutil
 from html import unescape
 from pathlib import Path
 
-import nbformat
 import pytest
 
 from exercises.course import IDEAS, OWN_QUEUE_ID
@@ -19,7 +18,6 @@ from tests.webui.course_steps import build_up_to, continues_with, jobkit, lesson
 from tests.webui.exercise_tab import Page
 from tests.webui.next_steps import CASES, Case
 from webui import create_app
-from webui.jupyter.exercise_notebooks import write_contents_notebook
 
 JUPYTER = "http://127.0.0.1:8888/lab/tree/"
 PARTS = ["Part one: build a queue", "Part two: your queue grows", "Safe jobs", "In production"]
@@ -43,7 +41,7 @@ def signed_in(own, monkeypatch):
     return own
 
 
-def save(done, path="first"):
+def save(done, path="all"):
     progress = Case(done, "", "", path).on_a_board()
     progress.path = Path("answers/progress.json")
     progress.write()
@@ -63,6 +61,7 @@ def finish_in_a_notebook(number):
 def test_the_board_chooses_the_next_step_of_the_table(case):
     ahead = outlook(case.on_a_board(), IDEAS.get(case.after), can_pay=True)
     assert (ahead.step.key if ahead.step else "", ahead.is_done) == (case.expected_key, case.is_done)
+    assert ahead.ends_part_one == case.ends_part_one
 
 
 def test_lesson_09_leads_to_lesson_10_and_offers_its_exercise_beside_that(own, monkeypatch):
@@ -76,7 +75,7 @@ def test_lesson_09_leads_to_lesson_10_and_offers_its_exercise_beside_that(own, m
     assert offer in jobkit("progress")
     build_up_to(None, "ex11")
     assert offer not in own.get("/course").text
-    save("..09", path="interview")
+    save("..09 05b", path="interview")
     assert continues_with(own) == "/lessons/10_capacity_and_overload"
 
 
@@ -102,7 +101,7 @@ WITH_LINKS_TO_LESSONS = [
     "/",
     "/course",
     "/lessons",
-    "/exercises/ex03",
+    "/exercises/ex05",
     "/build?task=1",
     "/load",
     "/manual/docs/reference/course",
@@ -162,11 +161,6 @@ def test_a_puzzle_on_a_page_opens_in_jupyter(monkeypatch):
 # -- titles, in one order ---------------------------------------------------------------------------------
 
 
-def contents():
-    write_contents_notebook(Path())
-    return nbformat.read("00_contents.ipynb", as_version=4).cells[0].source
-
-
 def test_each_list_of_lessons_has_the_same_parts_and_order(own):
     expected = []
     for part, numbers in zip([*PARTS, "Optional lessons"], LESSONS, strict=True):
@@ -175,7 +169,7 @@ def test_each_list_of_lessons_has_the_same_parts_and_order(own):
         own.get("/course").text.partition('class="map')[2],
         own.get("/lessons").text.partition('id="begin"')[2].partition("</div>")[2],
         jobkit("progress").partition("Your path")[2],
-        contents().partition("\n## ")[2],
+        lesson.course().text,
     ]
     for text in lists:
         assert re.search(".*".join(map(re.escape, expected)), unescape(text), re.DOTALL)
@@ -187,16 +181,15 @@ def test_each_list_of_exercises_has_the_same_parts_and_order(own):
         own.get("/exercises").text,
         jobkit("list"),
         jobkit("progress"),
-        contents().partition("The exer")[2],
     ]
     for text in lists:
         found = re.findall("|".join([*PARTS, "Optional practice", r"ex\d\d(?=[ <])"]), text)
-        assert found[:10] == [*expected, "Optional practice", "ex01"]
+        assert found[:10] == [*expected, "Optional practice", "ex05"]
 
 
 @pytest.mark.parametrize(
     ("path", "number", "part"),
-    [("first", "02b", PARTS[1]), ("first", "13", "Optional lessons"), ("interview", "13", PARTS[3])],
+    [("all", "02b", PARTS[1]), ("all", "13", "Optional lessons"), ("interview", "13", PARTS[3])],
 )
 def test_a_lessons_heading_names_its_part_on_the_learners_map(own, path, number, part):
     own.post("/progress/path", data={"path": path})
@@ -217,7 +210,7 @@ def test_the_map_has_a_row_for_tasks_6_and_7_and_one_for_the_finale(own):
     assert [re.findall(r"/build\?task=(\d)", row) for row in rows[6:8]] == [["5"], ["6", "7"]]
     assert [row.startswith(" next") for row in rows[6:8]] == [False, True]
     (finale,) = (row for row in rows if "task=day" in row)
-    assert 'Shortcut: <a href="/lessons/14_your_queue_for_real">' in finale
+    assert 'Or skip to <a href="/lessons/14_your_queue_for_real">' in finale
 
 
 # -- the last screen --------------------------------------------------------------------------------------
@@ -226,7 +219,7 @@ def test_the_map_has_a_row_for_tasks_6_and_7_and_one_for_the_finale(own):
 def last_screens(own, monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     card = own.get("/course").text.partition('class="continue')[2].partition("<footer")[0]
-    return [unescape(card), jobkit("progress").partition("is done")[2], lesson.finish("14").text]
+    return [unescape(card), jobkit("progress").partition("finished the course")[2], lesson.finish("14").text]
 
 
 def test_the_last_screen_lists_only_what_has_passed_and_where_it_is(own, monkeypatch, tmp_path):
@@ -290,7 +283,7 @@ def test_the_last_screen_leads_to_the_learners_own_readme(own, monkeypatch, reco
 
 
 def test_the_last_screen_of_a_reader_claims_no_work(own, monkeypatch):
-    save(MAIN_WAY, path="all")
+    save(MAIN_WAY)
     assert all("None of your exercises has passed" in screen for screen in last_screens(own, monkeypatch))
 
 
@@ -299,14 +292,14 @@ def test_a_shared_board_ends_the_course_too():
     for number in MAIN_WAY.split():
         shared.post("/progress/finished", data={"lesson": number})
     page = shared.get("/course").text
-    assert "“Understand queues” is done" in page
+    assert "You've finished the course." in page
     assert "This page can't see your exercises" in page
-    assert "Next path" not in page
+    assert "Continue with the course" not in page
 
 
 def test_whoever_finished_0_9_0_stays_finished_and_is_offered_lesson_14(own):
     shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
     build_up_to(None, "ex19")
-    assert "“Understand queues” is done" in own.get("/course").text
+    assert "You've finished the course." in own.get("/course").text
     assert continues_with(own) == "/lessons/14_your_queue_for_real"
     assert "One lesson is left, “Your queue, for real” (14): jobkit lab" in jobkit("progress")

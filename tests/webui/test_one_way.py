@@ -4,19 +4,19 @@ import re
 import shutil
 from pathlib import Path
 
-import nbformat
 import pytest
 
 from exercises.course import IDEAS, OWN_QUEUE_ID, PART_TWO_ID, PATHS
 from exercises.course.pace import estimate_exercise_minutes
-from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.answers import LESSON_PACKAGE, find_relative_work_folder
+from exercises.grader.judging.catalogue import find, folders
 from exercises.grader.progress.outlook import after_pass, outlook
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises import own_queue_stages
 from tests.exercises.grown_queue_stages import after_task
 from tests.stored.samples import KEPT
 from tests.webui.course_steps import (
-    FIRST_PATH,
+    PART_ONE,
     add_teachers_exercise,
     build_up_to,
     continues_with,
@@ -27,7 +27,7 @@ from tests.webui.course_steps import (
 )
 from webui import create_app
 from webui.jupyter.copies import copy_lessons
-from webui.jupyter.exercise_notebooks import write_contents_notebook, write_exercise_notebooks
+from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 
 
 @pytest.fixture(autouse=True)
@@ -73,7 +73,7 @@ def test_a_lesson_opens_the_first_open_task_of_either_part(own):
 def test_pay_once_follows_task_3_and_if_it_is_skipped_task_8(lessons, state, step):
     note_in_own_queue(**state)
     progress = Progress.read(Path())
-    progress.course.finished = FIRST_PATH[:lessons]
+    progress.course.finished = PART_ONE[:lessons]
     assert outlook(progress).step.name == step
     assert progress.is_pay_once_due() is (step == "“Pay once”")
 
@@ -93,13 +93,13 @@ def test_after_task_3_the_board_leads_to_pay_once_and_shows_a_way_past_it(own):
 
 def test_after_task_3_the_terminal_offers_pay_once_until_the_learner_goes_on(own):
     build_up_to(3)
-    assert jobkit("progress").endswith("Your own queue is ready for “Pay once”: jobkit build\n")
+    assert jobkit("progress").endswith("Your own queue is ready for “Pay once”: jobkit build ex18\n")
     finish(own, "00", "01", "02")
-    offer = after_pass(Progress.read(Path()), find("ex02"))
+    offer = after_pass(Progress.read(Path()), find("ex05"))
     assert (offer.lesson, offer.exercise) == (IDEAS["03"], "")
     finish(own, "03")
     assert jobkit("progress").endswith(
-        "Continue with “Pay once”: jobkit build\nOr skip to lesson 04, Backoff and jitter: jobkit lab\n"
+        "Continue with “Pay once”: jobkit build ex18\nOr skip to lesson 04, Backoff and jitter: jobkit lab\n"
     )
     finish(own, "04")
     assert "Pay once" not in jobkit("progress")
@@ -177,7 +177,7 @@ def test_in_a_browser_part_two_doesnt_wait_for_task_8(monkeypatch):
 
 def test_a_task_with_an_undecided_race_is_not_done_and_holds_up_no_later_task(tmp_path):
     progress = Progress.read(tmp_path)
-    progress.course.finished = [idea.number for idea in PATHS["first"].ideas] + ["02b"]
+    progress.course.finished = [*PART_ONE, "02b"]
     progress.of(OWN_QUEUE_ID).open_task = 8
     progress.of(OWN_QUEUE_ID).undecided_tasks = [8]
     progress.of(PART_TWO_ID).open_task = 2
@@ -193,12 +193,12 @@ def test_a_story_leads_to_part_two_only_after_part_one(own):
     assert "exercise=ex19" in own.get("/scenarios/heartbeat", follow_redirects=True).text
 
 
-def test_another_path_ticks_what_the_queue_does_and_gives_no_points(own):
+def test_a_shortcut_ticks_what_the_queue_does_and_gives_no_points(own):
     own.post("/progress/path", data={"path": "safe"})
     build_up_to(3)
     tasks = re.findall(r'class="item (\w+)" href="/build\?task=(\d)"', own.get("/course").text)
     assert tasks == [("done", "2"), ("done", "3")]
-    assert re.search(r"(?s)\n0 of \d+ points.*ex18 task 3 +done +optional: ex03", jobkit("progress"))
+    assert re.search(r"(?s)\n0 of \d+ points.*ex18 task 3 +done\n", jobkit("progress"))
 
 
 def test_after_its_last_lesson_a_path_leads_to_its_closing_exercise(own):
@@ -212,14 +212,14 @@ def test_after_its_last_lesson_a_path_leads_to_its_closing_exercise(own):
     ("done", "number", "exercise"),
     [
         ("ex18", "02b", "ex19"),
-        ("ex03", "02b", "ex19"),
+        ("ex05", "02b", "ex19"),
         ("ex19", "08b", "ex14"),
         ("ex14", None, "ex15"),
         ("ex16", "08c", ""),
     ],
 )
 def test_a_report_leads_a_learner_with_a_queue_along_the_way(own, done, number, exercise):
-    finish(own, *FIRST_PATH)
+    finish(own, *PART_ONE)
     build_up_to(8)
     build_up_to(None, done)
     offer = after_pass(Progress.read(Path()), find(done))
@@ -237,7 +237,7 @@ def test_a_part_of_the_queue_leads_on_the_same_on_any_path(own, done, number):
 def test_with_a_teachers_ex19_part_two_has_only_its_lessons(own, monkeypatch):
     add_teachers_exercise(monkeypatch, "ex19_mine")
     build_up_to(8)
-    assert finish(own, *FIRST_PATH, "02b") == "/lessons/07_priorities_and_fairness"
+    assert finish(own, *PART_ONE, "02b") == "/lessons/07_priorities_and_fairness"
     assert "ex19" not in own.get("/course").text
     assert "From your teacher:\nex19" in jobkit("list")
     assert after_pass(Progress.read(Path()), find("ex19")).exercise.startswith("ex0")  # not ex14, as the kit's
@@ -248,46 +248,47 @@ def test_practice_doesnt_lead_back_to_a_teachers_ex18(own, monkeypatch):
     build_up_to(1)
     add_teachers_exercise(monkeypatch, "ex18_mine")
     assert finish(own, "00", "01", "02") == "/build?task=2"
-    offer = after_pass(Progress.read(Path()), find("ex02"))
+    offer = after_pass(Progress.read(Path()), find("ex05"))
     assert (offer.exercise, offer.closing_words) == ("", "Continue with task 2 of your own queue: jobkit build")
 
 
 def test_a_shared_board_leads_through_the_lessons_and_links_to_texts():
     shared = create_app().test_client()
-    assert finish(shared, *FIRST_PATH) == continues_with(shared) == "/lessons/02b_heartbeats"
+    assert finish(shared, *PART_ONE) == continues_with(shared) == "/lessons/02b_heartbeats"
     assert 'href="/exercises/ex19"' in ending(shared, "02b")
     assert finish(shared, "02b", "07", "08", "08b") == "/lessons/08c_submitting_safely"
 
 
-def test_a_first_path_that_was_finished_with_0_8_0_stays_done_and_goes_on(own):
+def test_part_one_that_was_finished_with_0_8_0_stays_done_and_goes_on(own):
     shutil.copy(KEPT / "10c8dc71/progress_first_path.json", "answers/progress.json")
-    assert "“Build a queue” is done" in own.get("/course").text
-    assert "Your path is done" in jobkit("progress")
+    assert "You've finished part one." in own.get("/course").text
+    assert "You've finished part one." in jobkit("progress")
     assert continues_with(own) == "/build?task=pay"
-    assert after_pass(Progress.read(Path()), find("ex03")).closing_words.endswith("“Pay once”: jobkit build")
+    assert after_pass(Progress.read(Path()), find("ex05")).closing_words.endswith(
+        "“Pay once”: jobkit build ex18"
+    )
     assert finish(own, "06") == "/lessons/02b_heartbeats"
     build_up_to(0, "ex19")
     assert continues_with(own) == "/lessons/02b_heartbeats"
-    assert "Understand queues. 7 of 16" in jobkit("progress")
+    assert "The course. 7 of 16" in jobkit("progress")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", PATHS)
 def test_everything_that_was_finished_with_0_8_0_stays_done(own, path):
     shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
-    assert "Your path is done" in jobkit("progress", "--path", path)
-    assert f"“{PATHS[path].title}” is done" in own.get("/course").text
-    assert jobkit("start") == "All exercises are done.\n"
+    assert f"You've finished {PATHS[path].name}." in jobkit("progress", "--path", path)
+    assert f"You've finished {PATHS[path].name}." in own.get("/course").text
     assert "Back to the course" in own.get("/exercises").text
-    assert ("Continue with" in jobkit("progress")) is (path == "first")  # which goes on
-    assert after_pass(Progress.read(Path()), find("ex03")).closing_words == "All exercises are done."
+    assert "Continue with" not in jobkit("progress")
+    assert after_pass(Progress.read(Path()), find("ex05")).closing_words == "All exercises are done."
     build_up_to(0, "ex19")
     assert "Back to the course" not in own.get("/exercises").text
 
 
 def test_lesson_14_follows_11_but_keeps_no_path_from_being_done(own):
     shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
-    assert "Your path is done" in jobkit("progress", "--path", "all")
+    assert "You've finished the course." in jobkit("progress")
     assert finish(own, "11") == continues_with(own) == "/lessons/14_your_queue_for_real"
 
 
@@ -297,14 +298,36 @@ def test_part_twos_time_leaves_out_what_part_one_has_written():
     assert estimate_exercise_minutes(find("ex19").folder) < estimate_exercise_minutes(alone)
 
 
-def test_a_work_folder_begins_with_its_contents(tmp_path):
+def test_the_lessons_folder_lists_only_lessons_and_the_playground(own, tmp_path, monkeypatch):
     copy_lessons(tmp_path)
     write_exercise_notebooks(tmp_path)
-    write_contents_notebook(tmp_path)
-    first, *others = sorted(path.name for path in tmp_path.glob("*.ipynb"))
-    text = nbformat.read(first, as_version=4).cells[0].source
-    assert sorted([*re.findall(r"\((\w+\.ipynb)\)", text), "playground.ipynb"]) == others
-    assert re.search("(?s)06_.*02b_.*task 1 of part two.*ex18_.*ex14_.*Optional practice.*ex01_", text)
+    lessons = [idea.lesson for idea in IDEAS.values()]
+    assert sorted(path.stem for path in tmp_path.glob("*.ipynb")) == [*lessons, "playground"]
+    assert sorted(path.stem for path in tmp_path.glob("*/*.ipynb")) == [folder.name for folder in folders()]
+
+    monkeypatch.setenv("JOBKIT_LESSONS", "/lab/tree/")
+    notebook = "exercise-notebooks/ex14_charge_and_receipt.ipynb"
+    assert f'href="/lab/tree/{notebook}"' in own.get("/exercises/ex14").text
+    assert f'href="{notebook}"' in lesson.finish("08b").html
+
+
+@pytest.mark.parametrize("kind", ["copies", "a browser's", "handed out"])
+def test_an_exercises_notebook_shares_the_lessons_answers_and_links_to_the_lessons(tmp_path, monkeypatch, kind):
+    Path("answers").rmdir()
+    lessons = tmp_path / {"copies": "answers/lessons", "a browser's": "", "handed out": "notebooks"}[kind]
+    if kind == "copies":
+        copy_lessons(lessons)
+    elif kind == "handed out":
+        (lessons / "lesson").mkdir(parents=True)
+        (lessons / LESSON_PACKAGE).touch()
+    write_exercise_notebooks(lessons)
+    monkeypatch.chdir(lessons / "exercise-notebooks")
+    assert lesson.workplace.folder() == find_relative_work_folder().resolve() == tmp_path
+    assert 'href="../00_start_here.ipynb"' in lesson.course().html
+
+    assert 'href="../exercise-notebooks/ex11_skip_locked.ipynb"' in lesson.finish("09").html
+    (lessons / "ex11_skip_locked.ipynb").touch()  # as a browser has saved it before there was a subfolder
+    assert 'href="../ex11_skip_locked.ipynb"' in lesson.finish("09").html
 
 
 @pytest.mark.slow
@@ -317,38 +340,3 @@ def test_the_terminal_leads_through_part_two(own):
     assert re.search(
         r"(?s)bad day: jobkit build ex19.*lesson 08b.*jobkit start ex14\n$", jobkit("check", "ex19")
     )
-
-
-@pytest.mark.slow
-def test_ex07_says_all_that_a_queue_from_ex18_has_to_change():
-    answer = Path("answers/ex07_whole_queue.py")
-    source = find("ex18").text("solution.py")
-    answer.write_text(source, encoding="utf-8")
-    assert "Is this your queue from ex18?" in jobkit("check", "ex07")
-    assert "StaleTokenError" in jobkit("hint", "ex07")
-
-    renew = """def renew(self, job_id, token, lease_millis):
-        with self.lock:
-            now = self._expire_due()
-            job = self._held(job_id, token)
-            job.lease_until = max(job.lease_until, now + lease_millis)
-            return Lease(job.id, token, job.type, job.payload, job.attempts, job.lease_until, job.worker)
-
-    """
-    changes = {
-        "policy: RetryPolicy) ->": "*numbers) ->",
-        "= policy": "= RetryPolicy(*numbers)",
-        "payload: str | None,": 'payload="",',
-        "lease_until: int\n": "lease_until: int\n    worker_id: str\n",
-        "job.attempts, job.lease_until)": "job.attempts, job.lease_until, worker_id)",
-        "job.attempts += 1": "job.attempts += 1; job.worker = worker_id",
-        "class JobStatus": "class StaleTokenError(IllegalStateError): pass\nclass JobStatus",
-        'IllegalStateError(f"{token}': 'StaleTokenError(f"{token}',
-        "if job_id not in": "self._expire_due()\n        if job_id not in",
-        "return [self.view": "self._expire_due(); return [self.view",
-        "def cancel": f"{renew}def cancel",
-    }
-    for old, new in changes.items():
-        source = source.replace(old, new)
-    answer.write_text(source, encoding="utf-8")
-    assert "54 of 54" in jobkit("check", "ex07")

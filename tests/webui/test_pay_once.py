@@ -364,7 +364,7 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     for lesson in "00", "01", "02", "03", "04", "05", "06":
         tab.client.post("/progress/finished", data={"lesson": lesson})
     course = tab.client.get("/course").text
-    assert "“Build a queue” is done" in course
+    assert "You've finished part one." in course
     assert "Pay once” →" in course
     assert "“Pay once”: jobkit build" in CliRunner().invoke(main, ["progress"]).output
     assert "/build/moves?task=pay" in tab.client.get("/build").text

@@ -13,7 +13,7 @@ from tests.exercises.classes import jobkit
 from tests.webui.exercise_tab import Page
 from tests.worker.boards import own_data
 from webui.jupyter.copies import copy_lessons
-from webui.jupyter.exercise_notebooks import write_contents_notebook, write_exercise_notebooks
+from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 from webui.live.opening import get_default_store_path, get_default_token_path
 from webui.running_boards import noted_addresses
 from webui.user_folder import get_user_data_folder
@@ -65,8 +65,7 @@ def test_the_data_folder_is_private_even_if_it_was_open(use, exists):
 def test_lessons_in_an_open_folder_are_private():
     copy_lessons(Path())
     write_exercise_notebooks(Path())
-    write_contents_notebook(Path())
-    assert {find_file_mode(notebook) for notebook in Path().glob("*.ipynb")} == {0o600}
+    assert {find_file_mode(notebook) for notebook in Path().rglob("*.ipynb")} == {0o600}
 
 
 def test_exported_progress_is_private_and_so_is_the_folder_of_its_import():

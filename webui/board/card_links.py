@@ -103,10 +103,10 @@ def _find_closest_mission(story: Scenario) -> Mission | None:
 def build_next_story_link(story: Scenario, main: Scenario) -> CardLink:
     """Return the link to the next story, or to the course after the last story.
 
-    The order is that of the learner's chosen path if the story is on that path, and otherwise that of the
+    The order is that of the learner's shortcut if the story is on that shortcut, and otherwise that of the
     catalogue.
     """
-    path = learner.find_chosen_path()
+    path = learner.find_chosen_shortcut()
     on_path = set(chain.from_iterable(idea.stories for idea in path.ideas)) if path else set()
     if path and story.name in on_path:
         name = find_next_story(story, path)

@@ -8,12 +8,13 @@ import click
 from exercises.course import OWN_QUEUE_ID, PART_TWO_ID
 from exercises.grader.checking import describe_kit_queue_offer, is_original_unfinished
 from exercises.grader.judging.answers import AnswerFile, can_start_from_kit, find_relative_work_folder
-from exercises.grader.judging.catalogue import EXERCISES, Exercise, find
+from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.progress.progress_file import Progress
 from webui import browser
 from webui.cli.board_link import FIRST_PAGE_SECONDS, board_with, get_editor_path
 from webui.cli.common import (
     NO_SANDBOX,
+    find_current_exercise,
     save_progress_or_warn,
     with_one_line_errors,
 )
@@ -36,12 +37,13 @@ _REDIRECT_SECONDS = 10  # for the browser to read the file with a secret link, b
 def build(*, name: str | None = None, port: int | None, no_browser: bool) -> None:
     """Build your own queue, or solve any exercise, in the browser.
 
-    The command opens a page with your task, an editor and the results. NAME defaults to ex18. If no board is
-    running, the command serves one until you press Ctrl-C.
+    The command opens a page with your task, an editor and the results. NAME defaults to the exercise in
+    progress, or else the course's next. If no board is running, the command serves one until you press
+    Ctrl-C.
 
     Keep the link private, because other users of this machine could use it to run code as you.
     """
-    exercise = find(name) if name else find(OWN_QUEUE_ID, EXERCISES)
+    exercise = find(name) if name else find_current_exercise()
     answer = AnswerFile.of(exercise, find_relative_work_folder())
     progress = Progress.read(find_relative_work_folder())
     origin = exercise.origin

@@ -26,7 +26,7 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview, report, tasks
 from exercises.grader.reports.feedback import Feedback
 from jobqueue.installation import jobkit
-from webui.cli.common import NO_SANDBOX, find_named_or_last_exercise, warn, with_one_line_errors
+from webui.cli.common import NO_SANDBOX, find_named_or_current_exercise, warn, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
 from webui.cli.pytest_setup import write_conftest
 from webui.cli.terminal import format_examples, say, say_lines, show
@@ -39,7 +39,7 @@ _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # Python's own message
 @click.command(
     epilog=format_examples(
         "jobkit check ex03",
-        "jobkit check --json          the exercise that you worked on last",
+        "jobkit check --json          the exercise in progress",
         "jobkit check ex03 --debug    step through the call that fails",
         note=NO_SANDBOX,
     )
@@ -71,12 +71,12 @@ def check(
 ) -> None:
     """Check your code for an exercise.
 
-    Without NAME, it checks the exercise you worked on last. The exit code is 0 if all checks pass. With
-    --debug, it's 0 if the debugger ran.
+    Without NAME, it checks the exercise in progress, or else the course's next. The exit code is 0 if all
+    checks pass. With --debug, it's 0 if the debugger ran.
     """
     if debug and (as_json or replay is not None):
         raise click.UsageError("--debug can't be combined with --json or --replay.")
-    exercise = find_named_or_last_exercise(name)
+    exercise = find_named_or_current_exercise(name)
     answer = AnswerFile.of(exercise, find_relative_work_folder())
     text = answer.read(exercise)
 

@@ -10,13 +10,14 @@ from typing import ParamSpec, TypeVar
 
 import click
 
-from exercises.course import OWN_QUEUE
+from exercises.course import COURSE, OWN_QUEUE_ID, PART_TWO_ID
 from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
-from exercises.grader.checking import is_in_no_hints_challenge, read_epoch_seconds, save
+from exercises.grader.checking import is_in_no_hints_challenge, is_original_unfinished, read_epoch_seconds, save
 from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
-from exercises.grader.judging.catalogue import Exercise, find, folders
+from exercises.grader.judging.catalogue import Exercise, find, folders, load
 from exercises.grader.progress import challenge
+from exercises.grader.progress.outlook import list_exercise_folders
 from exercises.grader.progress.progress_file import Progress, hash_answer
 from jobqueue.installation import jobkit
 from webui.cli.terminal import print_to_stderr, say
@@ -65,22 +66,34 @@ def warn(text: str | None) -> None:
         print_to_stderr(f"Warning: {text}")
 
 
+def find_named_or_current_exercise(name: str | None) -> Exercise:
+    """Return the exercise called `name`, or the learner's current exercise if `name` is None."""
+    return find_current_exercise() if name is None else _find_named_exercise(name)
+
+
 def find_named_or_last_exercise(name: str | None) -> Exercise:
-    """Return the exercise called `name`, or the learner's most recent exercise if `name` is None."""
+    """Return the exercise called `name`, or the learner's most recent exercise if `name` is None.
+
+    Unlike the current exercise, that stays the same after a pass, and is never one that jobkit has picked.
+    """
     if name is not None:
-        exercise = _find_exercise_by_name_or_file(name)
-        _reject_non_answer_file(name, exercise)
-        return exercise
+        return _find_named_exercise(name)
     progress = Progress.read(find_relative_work_folder())
     progress.require_readable()
-    if progress.last is None and progress.exercises:
-        raise ExerciseError(f"Pass the name of an exercise. `{jobkit()} list` shows them all.")
-    if progress.last is None:
-        raise ExerciseError(
-            f"You haven't started an exercise yet. To start the course's first one, run `{jobkit()} build`, "
-            f"or `{jobkit()} start {OWN_QUEUE}` to work in the terminal."
-        )
-    return find(progress.last)
+    if last := _find_last_exercise(progress):
+        return last
+    raise ExerciseError(f"Pass the name of an exercise. `{jobkit()} list` shows them all.")
+
+
+def _find_last_exercise(progress: Progress) -> Exercise | None:
+    """Return the exercise that the learner worked on last, or None if there is none or it's gone."""
+    return next((load(folder) for folder in folders() if folder.name == progress.last), None)
+
+
+def _find_named_exercise(name: str) -> Exercise:
+    exercise = _find_exercise_by_name_or_file(name)
+    _reject_non_answer_file(name, exercise)
+    return exercise
 
 
 def _find_exercise_by_name_or_file(name: str) -> Exercise:
@@ -108,31 +121,41 @@ def _reject_non_answer_file(name: str, exercise: Exercise) -> None:
         )
 
 
-def find_exercise_to_continue() -> Exercise | None:
-    """Return the learner's unfinished exercise, or else their next exercise.
+def find_current_exercise() -> Exercise:
+    """Return the exercise for a command that names none: the one in progress, or else the course's next.
 
-    If no exercise is left, print a closing message and return None.
+    Raises:
+        ExerciseError: Nothing is in progress, and the course's exercises have all passed.
     """
     progress = Progress.read(find_relative_work_folder())
     progress.require_readable()
-    ids = [folder.name for folder in folders()]
-    last = find(progress.last) if progress.last and progress.last in ids else None
-    if last and not _is_passed_and_unedited(last, progress):
-        return last
+    exercise = _find_last_exercise(progress)
+    if exercise is None or _is_finished(exercise, progress):
+        exercise = _find_unpassed_exercise(progress)
 
-    unfinished_ids = progress.list_unpassed_ids(ids)
-    if not unfinished_ids:
-        say(progress.closing_words(ids))
-        return None
-    started_ids = [name for name in unfinished_ids if name in progress.exercises]
-    if started_ids:
-        return find(started_ids[0])
-    next_id = progress.next_open_id(ids, last) if last else None
-    return find(next_id or unfinished_ids[0])
+    answer = AnswerFile.of(exercise, find_relative_work_folder())
+    if exercise.origin and not answer.read_learner_code(exercise) and is_original_unfinished(exercise, answer):
+        return exercise.origin
+    return exercise
 
 
-def _is_passed_and_unedited(exercise: Exercise, progress: Progress) -> bool:
-    """Return whether an answer passed its last check, and hasn't been edited since."""
+def _find_unpassed_exercise(progress: Progress) -> Exercise:
+    """Return an exercise that the learner has begun, or else the next one of their shortcut or the course."""
+    steps = [*list_exercise_folders(progress.course.chosen), *list_exercise_folders(COURSE)]
+    begun = [folder for folder in (*steps, *folders()) if folder.name in progress.exercises]
+    for folder in (*begun, *steps):
+        is_skipped = folder.name == OWN_QUEUE_ID and progress.has_skipped_part_one()
+        if not progress.has_passed(folder.name) and not is_skipped:
+            return load(folder)
+    raise ExerciseError(
+        f"You've passed the course's exercises. Pass the name of an exercise. `{jobkit()} list` shows them all."
+    )
+
+
+def _is_finished(exercise: Exercise, progress: Progress) -> bool:
+    """Return whether an answer passed its last check, hasn't been edited since, and has no step left."""
+    if exercise.id == OWN_QUEUE_ID and progress.is_at_last_step() and PART_TWO_ID not in progress.exercises:
+        return False
     state = progress.of(exercise.id)
     answer = AnswerFile.of(exercise, find_relative_work_folder())
     if not answer.path.is_file():

@@ -1,20 +1,21 @@
 """`jobkit progress`: shows, exports and imports the learner's progress in the course.
 
-A *path* is a selection of the course's lessons, and ends with one exercise. An `Idea` is a lesson's entry in
+A *path* is the course, or a shortcut through it. An `Idea` is a lesson's entry in
 the course. `Standing` is the learner's progress in the lessons, and `Outlook` holds their next steps.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import chain
 from pathlib import Path
 
 import click
 
 from exercises.course import (
+    PART_ONE_SKILLS,
     PATHS,
     PAY_ONCE,
     READ_AT_THE_END,
-    RELEASED_FIRST,
+    WHOLE_COURSE,
     Idea,
     task_words,
 )
@@ -29,6 +30,7 @@ from exercises.grader.progress.outlook import (
     Outlook,
     describe_next_step_for_terminal,
     find_optional_exercise,
+    format_build_command,
     group_exercise_folders,
     outlook,
     titled,
@@ -46,7 +48,7 @@ from webui.course.questions import list_missed_questions
 @click.command(
     epilog=format_examples(
         "jobkit progress",
-        "jobkit progress --path interview      to choose a path through the course",
+        "jobkit progress --path interview      to take a shortcut through the course",
         "jobkit progress --export mine.json    to continue on another machine",
         "jobkit progress --import mine.json    on the other machine",
     )
@@ -55,7 +57,7 @@ from webui.course.questions import list_missed_questions
     "--path",
     "path",
     type=click.Choice(list(PATHS)),
-    help=f"Choose your path. {'; '.join(f'{name}: {path.title}' for name, path in PATHS.items())}.",
+    help=f"Choose your path. {'; '.join(f'{name}: {path.name}' for name, path in PATHS.items())}.",
 )
 @click.option(
     "--export", "target", type=click.Path(path_type=Path), help="Also save your progress to a new file."
@@ -94,20 +96,20 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
     ]
     show(build_progress_table(groups, saved, rehearsed))
     ahead = outlook(saved)
-    show(_list_path_lessons(saved, ahead))
+    show(_list_path_lessons(saved))
     show(_describe_next_step(saved, ahead))
     if saved.is_pay_once_due() and not any(step.task == PAY_ONCE for step in ahead.work):
-        show([Line(f"Your own queue is ready for “Pay once”: {jobkit()} build", "strong")])
+        show([Line(f"Your own queue is ready for “Pay once”: {format_build_command()}", "strong")])
     warn(saved.warning)
 
 
-def _list_path_lessons(saved: Progress, ahead: Outlook) -> Iterator[Line]:
+def _list_path_lessons(saved: Progress) -> Iterator[Line]:
     """List the lessons of the learner's path, each with its state and its exercises."""
     standing = saved.course
-    path = standing.chosen if ahead.path is RELEASED_FIRST else ahead.path
+    path = standing.chosen
     yield Line()
     yield Line(f"Your path: {path.title}. {standing.done_of(path)} of {len(path.ideas)} lessons.", "strong")
-    for title, lessons in standing.way.parts.items():
+    for title, lessons in path.parts.items():
         yield Line(title, "strong")
         yield from (_build_lesson_line(lesson, saved) for lesson in lessons)
     if list_missed_questions(standing):
@@ -128,7 +130,7 @@ def _build_lesson_line(lesson: Idea, saved: Progress) -> Line:
 def _format_lesson_exercises(lesson: Idea, saved: Progress) -> str:
     """Format the exercises or tasks that follow a lesson on the learner's path, with their state."""
     steps = [step for step in work_shown(saved, lesson) if step.task != PAY_ONCE]
-    practice = " ".join(saved.course.way.practice(lesson))
+    practice = " ".join(saved.course.chosen.practice(lesson))
     optional = f"optional: {practice}" if practice else ""
     if not steps:
         return optional
@@ -143,9 +145,12 @@ def _format_lesson_exercises(lesson: Idea, saved: Progress) -> str:
 
 
 def _describe_next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
-    """Yield lines that say whether the learner's path is done, and which step or path comes next."""
+    """Yield lines that say whether the learner's path is done, and which step comes next."""
     if ahead.is_done:
-        yield from _describe_finished_path(ahead)
+        yield from _describe_skills(ahead.path.name, ahead.path.can_now)
+        yield from (Line(f"Read “{title}” in the manual.") for title in READ_AT_THE_END.values())
+    elif ahead.ends_part_one:
+        yield from _describe_skills("part one", PART_ONE_SKILLS)
     if ahead.ends_course:
         yield from map(Line, summarize_course(saved))
         heading, built = built_in_words(saved)
@@ -166,15 +171,10 @@ def _describe_next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
             yield Line(
                 f"Optional: {titled(optional_step)}. To try it: {jobkit()} start {optional_step.exercise}"
             )
-    elif ahead.then:
-        yield Line(f"Take “{PATHS[ahead.then].title}” next: {jobkit()} progress --path {ahead.then}", "strong")
+    elif ahead.offers_course:
+        yield Line(f"Continue with the rest of the course: {jobkit()} progress --path {WHOLE_COURSE}", "strong")
 
 
-def _describe_finished_path(ahead: Outlook) -> Iterator[Line]:
-    if ahead.path is RELEASED_FIRST:
-        yield Line(f"The path above has replaced the path that you took. To try the new path: {jobkit()} build")
-        yield Line(f"Your path is done: “{ahead.path.title}”. You can now:", "good")
-    else:
-        yield Line("Your path is done. You can now:", "good")
-    yield from (Line(f"  - {skill}") for skill in ahead.path.can_now)
-    yield from (Line(f"Read “{title}” in the manual.") for title in READ_AT_THE_END.values())
+def _describe_skills(finished: str, skills: Sequence[str]) -> Iterator[Line]:
+    yield Line(f"You've finished {finished}. You can now:", "good")
+    yield from (Line(f"  - {skill}") for skill in skills)

@@ -26,7 +26,10 @@ from webui.cli.terminal import format_examples, print_to_stderr, say_lines, show
 @click.pass_context
 @with_one_line_errors
 def solution(context: click.Context, name: str | None, other: int | None) -> None:
-    """Show the kit's solution, once your code has passed all checks."""
+    """Show the kit's solution, once your code has passed all checks.
+
+    Without NAME, it's the solution to the exercise that you worked on last.
+    """
     exercise = find_named_or_last_exercise(name)
     progress = Progress.read(find_relative_work_folder())
     state = progress.exercises.get(exercise.id, ExerciseProgress())

@@ -8,14 +8,13 @@ from collections.abc import Sequence
 from typing import Literal, NamedTuple
 
 from exercises.course import (
+    COURSE,
     EXERCISE_TITLES,
     FINALE,
     FREE_PLAY,
     OWN_QUEUE,
     PART_TWO,
-    PATHS,
     STEP_LABELS,
-    WHOLE_COURSE,
     CoursePath,
     CourseStep,
     Idea,
@@ -70,7 +69,7 @@ class CourseBar(NamedTuple):
 
 def build_lesson_bar(progress: Progress, lesson: Idea, *, is_open: bool = True) -> CourseBar:
     """Return the bar for the part of the course that has this lesson, which is marked if it `is_open`."""
-    path = progress.course.way if lesson in progress.course.way.ideas else PATHS[WHOLE_COURSE]
+    path = progress.course.chosen if lesson in progress.course.chosen.ideas else COURSE
     return _build_bar(progress, path, lesson, CourseStep(lesson) if is_open else None)
 
 
@@ -79,7 +78,7 @@ def build_exercise_bar(progress: Progress, exercise: str, tabs: Sequence[BarLink
 
     If the exercise isn't a step of the course, the bar has only those.
     """
-    for path in progress.course.way, PATHS[WHOLE_COURSE]:
+    for path in progress.course.chosen, COURSE:
         if step := next((step for step in steps_of(path) if step.exercise == exercise), None):
             return _build_bar(progress, path, step.idea, step, tabs)
     return build_task_bar(tabs)

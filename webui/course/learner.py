@@ -20,8 +20,9 @@ from threading import Lock
 
 from flask import Response, abort, after_this_request, current_app, g, request, url_for
 
-from exercises.course import FIRST_HOUR, CoursePath, Idea
+from exercises.course import COURSE, CoursePath, Idea
 from exercises.grader import ExerciseError
+from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS, find_exercise_notebook
 from exercises.grader.progress.mission_wins import record_win
 from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
@@ -33,8 +34,6 @@ from webui.prefix import get_public_root
 
 WINS_COOKIE = "won"
 COURSE_COOKIE = "course"
-CHOICE_COOKIE = "chose_path"
-"""Set once a path is chosen. The first path is the default, so the progress alone can't show that choice."""
 READ_COOKIE = "read_here"
 """Set while the learner prefers pages to notebooks. Its value is their last finished lesson at that time."""
 _NEEDS_KEY = (
@@ -69,10 +68,19 @@ def jupyter_address(name: str) -> str:
 
 
 def notebook_address(name: str) -> str:
-    """Return the URL that opens an exercise's or a lesson's notebook in Jupyter; "" if there is none."""
+    """Return the URL that opens a lesson's notebook in Jupyter; "" if there is none."""
     lessons = current_app.config["LESSONS_FOLDER"]
     is_missing = lessons is not None and not (lessons / f"{name}.ipynb").exists()
     return "" if is_shared_board() or is_missing else build_jupyter_lesson_url(name)
+
+
+def exercise_notebook_address(exercise_id: str) -> str:
+    """Return the URL that opens an exercise's notebook in Jupyter; "" if there is none."""
+    lessons = current_app.config["LESSONS_FOLDER"]
+    if lessons is None:  # `jobkit lab` has put them all into the subfolder
+        return notebook_address(f"{EXERCISE_NOTEBOOKS}/{exercise_id}")
+    notebook = find_exercise_notebook(lessons, exercise_id)
+    return notebook_address(notebook.removesuffix(".ipynb")) if notebook else ""
 
 
 def load_progress() -> Progress:
@@ -113,18 +121,16 @@ def build_next_steps(after: Idea | None = None) -> Outlook:
     return outlook(load_progress(), after, sees_answers=not is_shared_board(), can_pay=True)
 
 
-def find_chosen_path() -> CoursePath | None:
-    """Return the course path that the current learner has chosen, or None if they haven't chosen one."""
-    standing = load_progress().course
-    has_chosen = standing.path != FIRST_HOUR or CHOICE_COOKIE in request.cookies
-    return standing.chosen if has_chosen else None
+def find_chosen_shortcut() -> CoursePath | None:
+    """Return the shortcut that the current learner has chosen, or None if they take the course."""
+    path = load_progress().course.chosen
+    return None if path is COURSE else path
 
 
 def choose_path(name: str) -> None:
     """Save the current learner's choice of a path."""
     with edit_progress("Your path") as current:
         current.course.path = name
-    _set_cookie(CHOICE_COOKIE, "yes")
 
 
 def finish_lesson(idea: Idea) -> None:

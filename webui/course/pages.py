@@ -11,9 +11,11 @@ from flask import Blueprint, Response, abort, redirect, render_template, request
 from werkzeug.wrappers import Response as BaseResponse
 
 from exercises.course import (
+    COURSE,
     IDEAS,
     MAX_OFFERED_GUESSES,
     OWN_QUEUE,
+    PART_ONE_SKILLS,
     PATHS,
     PAY_ONCE,
     READ_AT_THE_END,
@@ -102,7 +104,7 @@ def exercise_title(name: str) -> str:
 @course.app_template_global()
 def get_course_part_title(idea: Idea) -> str:
     """Return the title of the course part that contains this lesson on the learner's path."""
-    return get_part_title(idea, learner.load_progress().course.way)
+    return get_part_title(idea, learner.load_progress().course.chosen)
 
 
 @course.app_template_global()
@@ -143,6 +145,8 @@ def render_map(progress: Progress) -> str:
         "course/home.html",
         standing=standing,
         paths=PATHS,
+        whole_course=WHOLE_COURSE,
+        part_one_skills=PART_ONE_SKILLS,
         format_path_duration=format_path_duration,
         parts=rows,
         beyond=list_items_outside_path(list(chain(*rows.values())), progress),
@@ -192,7 +196,7 @@ def lessons() -> str:
     """List all lessons, in the course's order."""
     progress = learner.load_progress()
     groups = {}
-    for title, ideas in PATHS[WHOLE_COURSE].parts.items():
+    for title, ideas in COURSE.parts.items():
         groups[title] = [_build_lesson_entry(idea, progress) for idea in ideas]
     idea = outlook(progress).lesson
     return render_template(
@@ -226,7 +230,7 @@ def all_exercises() -> str:
 
     items = [entry.item for entry in chain(*groups.values())]
     begun = [item for item in items if item.state == BEGUN]
-    on_the_way = {step.exercise for step in PATHS[WHOLE_COURSE].steps}
+    on_the_way = {step.exercise for step in COURSE.steps}
     required = [item for item in items if item.number in on_the_way and item.state != DONE]
     is_finished = not progress.list_unpassed_ids([exercise.id for exercise in load_exercises().values()])
     return render_template(
@@ -354,6 +358,6 @@ def choose_path() -> BaseResponse:
     """Remember the path that the learner has chosen."""
     name = request.form.get("path", "")
     if name not in PATHS:
-        abort(422, f"There is no such path. The course's paths are {', '.join(PATHS)}.")
+        abort(422, f"There is no such path. The paths are {', '.join(PATHS)}.")
     learner.choose_path(name)
     return redirect(url_for("course.home"), 303)

@@ -28,6 +28,7 @@ from webui.jupyter.terms import mark_glossary_terms, render_tooltip, strip_toolt
 NOTEBOOKS = Path(__file__).resolve().parents[2] / "notebooks"
 HASHES_FILE = LESSON_COPIES_MARKER
 """The file beside the copies that holds the hash of each one's original. It also marks a folder of copies."""
+_OLD_CONTENTS = "00_contents.ipynb"  # up to 0.12.0, written beside the copies without a hash
 
 IMPORT_SHIM = '''"""Leads `import lesson` to the kit's own module, for the lessons in this folder."""
 
@@ -83,13 +84,13 @@ def copy_lessons(folder: Path, on_move: Callable[[Path], object] = lambda _: Non
     if (folder / LESSON_PACKAGE).exists():
         return
     make_private_folder(folder)
-    _write_lesson_import_shim(folder)
+    write_lesson_import_shim(folder)
     hashes_when_copied = _read_hashes(folder / HASHES_FILE)
     originals = {original.name: original for original in list_original_lessons(NOTEBOOKS)}
 
     for copy in sorted(folder.glob("*.ipynb")):
         if _is_outdated(copy, originals.get(copy.name), hashes_when_copied.get(copy.name)):
-            on_move(_move_aside(copy))
+            on_move(move_notebook(copy, folder / "earlier"))
 
     for name, original in originals.items():
         if not (folder / name).exists():
@@ -98,7 +99,8 @@ def copy_lessons(folder: Path, on_move: Callable[[Path], object] = lambda _: Non
     write_whole(folder / HASHES_FILE, json.dumps(hashes))
 
 
-def _write_lesson_import_shim(folder: Path) -> None:
+def write_lesson_import_shim(folder: Path) -> None:
+    """Write the `lesson.py` for the notebooks in a folder. Raise `FileExistsError` if it has another."""
     shim = folder / "lesson.py"
     if shim.exists() and not read_bytes_with_retry(shim).startswith(_IMPORT_SHIM_FIRST_LINE.encode()):
         raise FileExistsError(f"{shim} is a file of your own; choose another folder")
@@ -110,6 +112,8 @@ def _is_outdated(copy: Path, original: Path | None, hash_when_copied: str | None
 
     The learner's edits don't make a copy outdated.
     """
+    if copy.name == _OLD_CONTENTS:
+        return True
     if original is None:
         return hash_when_copied is not None  # otherwise it's a notebook of the learner's own, or an exercise's
     is_todays_lesson = hash_when_copied == _hash_file(original)
@@ -122,21 +126,20 @@ def _is_outdated(copy: Path, original: Path | None, hash_when_copied: str | None
     return not is_todays_lesson and sources != _read_cell_sources(original)
 
 
-def _move_aside(copy: Path) -> Path:
-    """Move a copy into the subfolder `earlier`, under a name that is still free, and return its new path."""
-    earlier = copy.parent / "earlier"
-    if earlier.is_file():
-        raise FileExistsError(f"{earlier} is a file of your own; rename it")
-    make_private_folder(earlier)
+def move_notebook(copy: Path, folder: Path) -> Path:
+    """Move a notebook into `folder`, under a name that is still free, and return its new path."""
+    if folder.is_file():
+        raise FileExistsError(f"{folder} is a file of your own; rename it")
+    make_private_folder(folder)
 
     # Not a rename, which would overwrite a file of that name, and would break a relative link.
     content = read_bytes_with_retry(copy)
     mode = find_file_mode(copy) or USUAL_MODE
-    target = earlier / copy.name
+    target = folder / copy.name
     number = 1
     while not create_if_missing(target, content, mode | PRIVATE_MODE):
         number += 1
-        target = earlier / f"{copy.stem}-{number}{copy.suffix}"
+        target = folder / f"{copy.stem}-{number}{copy.suffix}"
     remove(copy)
     return target
 

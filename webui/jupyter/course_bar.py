@@ -53,7 +53,7 @@ def render_course_bar(
         bar = build_lesson_bar(progress, idea)
     else:
         step = outlook(progress).step
-        bar = build_lesson_bar(progress, step.idea if step else progress.course.way.ideas[-1], is_open=False)
+        bar = build_lesson_bar(progress, step.idea if step else progress.course.chosen.ideas[-1], is_open=False)
 
     return _TEMPLATES.get_template("course/_bar.html").render(
         bar=bar,

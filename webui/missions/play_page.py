@@ -173,12 +173,12 @@ def _replay_on_correct_queue(name: str, moves: tuple[Move, ...]) -> CorrectQueue
 
 
 def _find_next_mission(mission: Mission) -> Mission | None:
-    """Return the next mission on the learner's chosen path, or else in the list of missions.
+    """Return the next mission on the learner's shortcut, or else in the list of missions.
 
     Return None after the last mission, and for a mission that the learner built.
     """
     if mission.name not in MISSIONS:
         return None
-    path = learner.find_chosen_path()
+    path = learner.find_chosen_shortcut()
     name = find_next_mission(mission, path) if path else dict(pairwise(MISSIONS)).get(mission.name)
     return MISSIONS[name] if name else None

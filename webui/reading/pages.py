@@ -155,7 +155,7 @@ def exercise(name: str) -> str:
         record=learner.load_progress().exercises.get(loaded_exercise.id),
         starter=loaded_exercise.text("starter.py"),
         coloured=highlight_python,
-        jupyter=learner.notebook_address(path.parent.name),
+        jupyter=learner.exercise_notebook_address(path.parent.name),
         name=name,
         title=title,
         task=html,

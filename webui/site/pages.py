@@ -19,6 +19,7 @@ from flask import Blueprint, Flask, render_template, request, url_for
 from exercises.course import (
     OWN_QUEUE,
     OWN_QUEUE_ID,
+    PART_ONE_LESSONS,
     PART_TWO,
     PATHS,
     WHOLE_COURSE,
@@ -28,6 +29,7 @@ from exercises.course import (
     get_part_title,
 )
 from exercises.grader import shorten_exercise_id
+from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue, find, folders
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.progress.outlook import group_exercise_folders, steps_of, titled
@@ -136,16 +138,21 @@ class Site:
         """Return each learning path as JSON values, from which next_step.js picks the next lesson or task."""
         paths = {}
         for name, path in PATHS.items():
-            steps = [step for step in steps_of(Standing(name).way) if can_take(step)]
+            steps = [step for step in steps_of(path) if can_take(step)]
             paths[name] = {
                 "title": path.title,
                 "href": url_for("site.path", name=name),
                 "endsWith": path.ends_with,
                 "lessons": [_serialize_step(CourseStep(idea), path) for idea in path.ideas],
-                "steps": [_serialize_step(step, Standing(name).way) for step in steps],
+                "steps": [_serialize_step(step, path) for step in steps],
             }
-        names = {"usual": Standing().path, "whole": WHOLE_COURSE, "partOne": OWN_QUEUE, "partTwo": PART_TWO}
-        return {"paths": paths, **names}
+        return {
+            "paths": paths,
+            "whole": WHOLE_COURSE,
+            "partOne": OWN_QUEUE,
+            "partTwo": PART_TWO,
+            "partOneLessons": [CourseStep(idea).key for idea in PART_ONE_LESSONS],
+        }
 
     def list_exercise_titles(self) -> dict[str, str]:
         """Return the titles of the exercises that the site can check, by short name, in the course's order."""
@@ -162,7 +169,7 @@ class Site:
         """Return the JupyterLite URL of an exercise's notebook, or "" if a browser can't check the exercise."""
         if not self.can_check(exercise):
             return ""
-        return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={exercise.id}.ipynb"
+        return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={EXERCISE_NOTEBOOKS}/{exercise.id}.ipynb"
 
 
 def _serialize_step(step: CourseStep, path: CoursePath) -> dict[str, object]:

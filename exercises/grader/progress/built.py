@@ -6,12 +6,11 @@ from hashlib import sha256
 from pathlib import Path
 from typing import NamedTuple
 
-from exercises.course import PATHS, PAY_ONCE, QUEUE_IDS, WHOLE_COURSE, task_words
+from exercises.course import COURSE, PAY_ONCE, QUEUE_IDS, task_words
 from exercises.grader.judging.answers import PROJECT
 from exercises.grader.judging.catalogue import Exercise, load_valid_exercises
-from exercises.grader.progress.outlook import group_exercise_folders, steps_of
+from exercises.grader.progress.outlook import format_build_command, group_exercise_folders, steps_of
 from exercises.grader.progress.progress_file import Progress
-from jobqueue.installation import jobkit
 
 WORKER = "worker.py"
 DIGESTS = ".written.json"
@@ -110,7 +109,7 @@ def _describe_passed_work(exercise: Exercise, progress: Progress) -> str:
     """
     if exercise.id not in QUEUE_IDS.values():
         return exercise.title if progress.has_passed(exercise.id) else ""
-    steps = [step for step in steps_of(PATHS[WHOLE_COURSE]) if step.exercise == exercise.short]
+    steps = [step for step in steps_of(COURSE) if step.exercise == exercise.short]
     done = [step.task for step in steps if progress.has_done(step)]
     numbers = [task for task in done if isinstance(task, int)]
     if not numbers:
@@ -129,6 +128,7 @@ def built_in_words(progress: Progress) -> tuple[str, list[str]]:
     """Return a heading and one line for each piece of passed work, for a terminal or a notebook."""
     built = list_passed_work(progress)
     if not built:
-        return f"None of your exercises has passed yet. To start building your own queue: {jobkit()} build", []
+        advice = f"To start building your own queue: {format_build_command()}"
+        return f"None of your exercises has passed yet. {advice}", []
     lines = [f"{work.title} ({work.file or 'its file is missing here'})" for work in built]
     return f"What you've built, in {progress.path.parent.resolve()}:", lines

@@ -11,7 +11,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Self
 
-from exercises.course import FIRST_HOUR, IDEAS, PATHS, WHOLE_COURSE, CoursePath, Idea, find_topic_for_exercise
+from exercises.course import IDEAS, PATHS, WHOLE_COURSE, CoursePath, Idea, find_topic_for_exercise
 
 STORY = "story"
 """The prefix in the names of a story's questions, as in "story/zombie". A lesson's look like "03/invoices"."""
@@ -33,7 +33,7 @@ class Standing:
         missed: the questions that the learner last answered wrongly, oldest first.
     """
 
-    path: str = FIRST_HOUR
+    path: str = WHOLE_COURSE
     begun: list[str] = field(default_factory=list)
     finished: list[str] = field(default_factory=list)
     watched: list[str] = field(default_factory=list)
@@ -43,29 +43,24 @@ class Standing:
     def read(cls, saved: Any) -> tuple[Self, list[str]]:
         """Build a `Standing` from the valid fields of untrusted JSON.
 
-        Also return the names of the invalid fields.
+        Also return the names of the invalid fields. A path that the kit no longer has is read as the course.
 
         >>> Standing.read({"finished": ["00"], "missed": 3})
-        (Standing(path='first', begun=[], finished=['00'], watched=[], missed=[]), ['missed of the course'])
+        (Standing(path='all', begun=[], finished=['00'], watched=[], missed=[]), ['missed of the course'])
         """
         if not isinstance(saved, dict):
             return cls(), ["the course"]
         given = {name: saved[name] for name in ("path", *_LIST_FIELDS) if name in saved}
         valid = {name: value for name, value in given.items() if _is_valid_field(name, value)}
-        return cls(**valid), [f"{name} of the course" for name in given if name not in valid]
+        standing = cls(**valid)
+        if standing.path not in PATHS:
+            standing.path = WHOLE_COURSE
+        return standing, [f"{name} of the course" for name in given if name not in valid]
 
     @property
     def chosen(self) -> CoursePath:
-        """The path through the course that the learner has chosen."""
+        """The course, or the shortcut that the learner has chosen."""
         return PATHS[self.path]
-
-    @property
-    def way(self) -> CoursePath:
-        """The course path that the map shows.
-
-        It's the chosen path, except that a learner on the default path sees the whole course.
-        """
-        return PATHS[WHOLE_COURSE] if self.path == FIRST_HOUR else self.chosen
 
     def note_guess(self, question: str, *, is_right: bool) -> None:
         """Add a question to `missed` after a wrong guess, or remove it after a right guess.
@@ -90,10 +85,9 @@ class Standing:
     def merge(self, other: Self) -> None:
         """Merge in the course progress from another machine.
 
-        The local choice of path is kept, unless none was made.
+        A shortcut that was chosen here is kept.
         """
-        # Either of these can mean "not chosen": FIRST_HOUR is the default, and older files have WHOLE_COURSE.
-        if self.path in {FIRST_HOUR, WHOLE_COURSE} and other.path != FIRST_HOUR:
+        if self.path == WHOLE_COURSE:
             self.path = other.path
         _append_without_duplicates(self.begun, *other.begun)
         _append_without_duplicates(self.finished, *other.finished)
@@ -132,7 +126,7 @@ class Standing:
         """
         current = find_topic_for_exercise(after)
         # Practice exercises build on each other in the order of their lessons' numbers.
-        by_number = sorted([*self.way.ideas, *self.way.optional], key=lambda idea: idea.number)
+        by_number = sorted([*self.chosen.ideas, *self.chosen.optional], key=lambda idea: idea.number)
         ideas = _order_lessons_starting_after(by_number, current)
         if current is not None:
             ideas.insert(0, current)
@@ -170,6 +164,6 @@ def _append_without_duplicates(names: list[str], *more: str) -> None:
 
 def _is_valid_field(name: str, value: Any) -> bool:
     if name == "path":
-        return isinstance(value, str) and value in PATHS
+        return isinstance(value, str) and bool(_NAME.fullmatch(value))
     is_list = isinstance(value, list) and len(value) <= _MAX_NAMES
     return is_list and all(isinstance(item, str) and _NAME.fullmatch(item) for item in value)

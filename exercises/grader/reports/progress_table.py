@@ -3,10 +3,12 @@
 from collections.abc import Collection, Iterator, Mapping
 from itertools import chain
 
+from exercises.course import COURSE
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.mission_wins import build_missions_won_line
+from exercises.grader.progress.outlook import list_exercise_folders
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.installation import jobkit
 
@@ -14,7 +16,7 @@ from jobqueue.installation import jobkit
 def build_progress_table(
     groups: Mapping[str, list[Exercise]], progress: Progress, rehearsed: Collection[str] = ()
 ) -> list[Line]:
-    """Return the table of exercises under their headings, with totals and the learner's past mistakes.
+    """Return the table of exercises under their headings, with the course's total and past mistakes.
 
     Mistakes are left out for the exercise ids in `rehearsed`, which the learner is doing without hints.
     """
@@ -22,7 +24,6 @@ def build_progress_table(
     names = {exercise.id: f"{exercise.short} {exercise.title}" for exercise in exercises}
     width = max(map(len, ["exercise", *names.values()])) + 1
     rows = [Line(f"{'exercise':<{width}}{'now':>5}{'best':>6}{'of':>5}  state", "strong")]
-    total = 0
     for heading, group in groups.items():
         rows.append(Line(heading, "strong"))
         for exercise in group:
@@ -32,11 +33,18 @@ def build_progress_table(
             rows.append(
                 Line(f"{names[exercise.id]:<{width}}{points}  {_format_exercise_state(exercise, begun)}")
             )
-            total += reached.best
-    possible = sum(exercise.points for exercise in exercises)
-    sums = [Line(f"{total} of {possible} points.", "strong"), build_missions_won_line(progress.missions)]
+    sums = [_build_course_total(exercises, progress), build_missions_won_line(progress.missions)]
     unrehearsed = [exercise for exercise in exercises if exercise.id not in rehearsed]
     return [*rows, *sums, *_format_past_mistakes(unrehearsed, progress)]
+
+
+def _build_course_total(exercises: list[Exercise], progress: Progress) -> Line:
+    """Return the line that adds up the course's exercises, without optional practice or a teacher's."""
+    course_folders = list_exercise_folders(COURSE)
+    counted = [exercise for exercise in exercises if exercise.folder in course_folders]
+    best = sum(progress.exercises.get(exercise.id, ExerciseProgress()).best for exercise in counted)
+    possible = sum(exercise.points for exercise in counted)
+    return Line(f"{best} of {possible} points in the course.", "strong")
 
 
 def _format_exercise_state(exercise: Exercise, begun: ExerciseProgress | None) -> str:

@@ -1,7 +1,7 @@
 // Chooses a visitor's next step, as exercises/grader/progress/outlook.py does on a board. One table tests both.
 //
-// `course` comes from `Site.paths`. Each path has its own `lessons`, and the `steps` that this site can offer on
-// it. The default path's steps continue through the whole course. `after` is the key of a lesson that ends now.
+// `course` comes from `Site.serialize_learning_paths`. A path is the whole course or a shortcut. It has its own
+// `lessons`, and the `steps` that this site can offer on it. `after` is the key of a lesson that ends now.
 
 const PAY_ONCE = "pay";
 const isNumbered = ({ task }) => Number.isInteger(task);
@@ -16,7 +16,7 @@ class Visitor {
   constructor(course, progress, after) {
     this.course = course;
     this.whole = course.paths[course.whole];
-    this.chosen = Object.hasOwn(course.paths, progress.path) ? progress.path : course.usual;
+    this.chosen = Object.hasOwn(course.paths, progress.path) ? progress.path : course.whole;
     this.done = new Set([...progress.done, after]);
     this.undecided = new Set(progress.undecided);
   }
@@ -33,9 +33,9 @@ class Visitor {
 
   /** Return whether a lesson is in part one, which the visitor has skipped by starting from the kit's queue. */
   skips(lesson) {
-    const { paths, usual, whole, partOne, partTwo } = this.course;
+    const { whole, partOne, partTwo, partOneLessons } = this.course;
     const hasSkipped = this.done.has(`exercises/${partTwo}#from-kit`) && !this.hasPassed(partOne);
-    return hasSkipped && [usual, whole].includes(this.chosen) && includes(paths[usual].lessons, lesson);
+    return hasSkipped && this.chosen === whole && partOneLessons.includes(lesson);
   }
 
   /** "Pay once" follows task 3 until the visitor has moved on, and then task 8. */
@@ -45,14 +45,12 @@ class Visitor {
     return this.isDone(nextLesson) || this.isDone(nextTask) ? this.hasPassed(step.exercise) : this.isDone(taskBefore);
   }
 
-  /** Return the name of the visitor's path. Past part one, the default path becomes the whole course. */
-  pathName(after) {
-    const { paths, usual, whole, partOne, partTwo } = this.course;
-    if (this.chosen !== usual) return this.chosen;
-    if (after && !includes(paths[usual].lessons, after)) return whole;
-    if (this.whole.lessons.every(this.isDone)) return whole;
-    if (!this.tasksOf(partTwo).length) return this.hasRead(this.whole) ? whole : usual;
-    return this.hasBegun(partTwo) && this.hasPassed(partOne) ? whole : usual;
+  /** Return whether part one is finished, and the next `step` leads into part two. */
+  endsPartOne(step) {
+    const { whole, partOne, partOneLessons } = this.course;
+    const hasFinished = partOneLessons.every((key) => this.done.has(key)) && this.hasPassed(partOne);
+    const isPartTwoNext = step?.task === PAY_ONCE || step?.key === this.whole.lessons[partOneLessons.length].key;
+    return this.chosen === whole && hasFinished && isPartTwoNext;
   }
 
   /** Return a lesson's first open task. A path without tasks offers it if the visitor's queue has got that far. */
@@ -91,19 +89,18 @@ class Visitor {
   }
 
   /** A visitor who has left their path follows the whole course, as long as that has a later lesson. */
-  nextLesson(name, after) {
-    const path = this.course.paths[name];
+  nextLesson(path, after) {
     if (after && !includes(path.lessons, after)) {
       const later = this.whole.lessons.slice(this.whole.lessons.findIndex(({ key }) => key === after));
       return later.find((lesson) => !this.isDone(lesson)) ?? this.openLesson(path, after);
     }
-    return this.openLesson(path, after) ?? (name === this.course.usual ? this.openLesson(this.whole, after) : undefined);
+    return this.openLesson(path, after);
   }
 }
 
 const includes = (steps, wanted) => steps.some(({ key }) => key === wanted);
 
-/** Return the next `step`, the next `lesson`, the name of the visitor's `path`, and whether that `isDone`. */
+/** Return the next `step`, the next `lesson`, the name of the visitor's `path`, whether that `isDone`, and `endsPartOne`. */
 export function outlook(course, progress, after = "") {
   const visitor = new Visitor(course, progress, after);
   const isDetour = after && !includes([...visitor.whole.lessons, ...course.paths[visitor.chosen].lessons], after);
@@ -112,13 +109,13 @@ export function outlook(course, progress, after = "") {
   const skipped = visitor.skips(after) ? [] : visitor.whole.lessons.filter(({ key }) => visitor.skips(key));
   for (const { key } of skipped) visitor.done.add(key);
 
-  const name = skipped.length ? course.whole : visitor.pathName(after);
-  const path = course.paths[name];
+  const path = course.paths[visitor.chosen];
   const hasRead = after ? path.lessons.every(visitor.isDone) : visitor.hasRead(path);
   const isDone = hasRead && visitor.hasPassed(path.endsWith);
 
   let work = after ? visitor.taskOfLesson(path, after) : undefined;
-  if (!work && (!isDone || name === course.usual)) [work] = visitor.workDue(path, after);
-  const lesson = visitor.nextLesson(name, after);
-  return { step: visitor.fromFirstOpenTask(work) ?? lesson, lesson, path: name, isDone };
+  if (!work && !isDone) [work] = visitor.workDue(path, after);
+  const lesson = visitor.nextLesson(path, after);
+  const step = visitor.fromFirstOpenTask(work) ?? lesson;
+  return { step, lesson, path: visitor.chosen, isDone, endsPartOne: visitor.endsPartOne(step) };
 }

@@ -27,6 +27,18 @@ function fitSides(shell) {
   if (NARROW.matches) shell.collapseLeft();
 }
 
+/** Open the linked notebook in front of the others. If the visitor has saved it beside the lessons, open that copy instead. */
+async function openLinked(app) {
+  const opened = await app.commands.execute("docmanager:open", { path: linked });
+  const beside = linked.replace(/^exercise-notebooks\//, "");
+  if (beside === linked) return;
+  const { content } = await app.serviceManager.contents.get("");
+  if (!content.some(({ path }) => path === beside)) return;
+  await app.commands.execute("docmanager:open", { path: beside });
+  await opened.context.ready;
+  opened.dispose();
+}
+
 new MutationObserver(async (_, observer) => {
   const app = window.jupyterapp;
   if (!app) return;
@@ -36,5 +48,5 @@ new MutationObserver(async (_, observer) => {
   app.shell.layoutModified.connect(() => NARROW.matches && !app.shell.leftCollapsed && app.shell.collapseLeft());
   NARROW.addEventListener("change", () => fitSides(app.shell));
   fitSides(app.shell);
-  if (linked) app.commands.execute("docmanager:open", { path: linked }); // in front of those that were opened from it
+  if (linked) openLinked(app);
 }).observe(document.body, { childList: true, subtree: true });

@@ -152,17 +152,17 @@ function showOnward(button, course) {
   button.classList.add("primary");
 }
 
-/** Fill the map's card with the next step, or with the end of the path. */
+/** Fill the map's card with the next step, or with the end of part one or of the path. */
 function showContinue(card, course, progress) {
   const ahead = outlook(course, progress);
   const { step } = ahead;
   const link = step && find(`a.item[data-key="${step.key}"]`);
   const footer = card.querySelector("footer");
-  const hasEnded = ahead.isDone && step?.task !== "pay";
+  const hasEnded = ahead.isDone || ahead.endsPartOne;
 
   card.classList.toggle("ended", hasEnded);
   if (hasEnded) {
-    card.replaceChildren(find(ahead.path === course.whole ? "#course-done" : "#path-done").content.cloneNode(true), footer);
+    card.replaceChildren(find(ahead.isDone ? "#path-done" : "#part-one-done").content.cloneNode(true), footer);
     if (find("#built")) showBuilt(find("#built"), course.paths[course.whole]);
     if (step) Object.assign(card.querySelector(".primary"), { href: step.href, text: `Continue to ${step.name} →`, hidden: false });
   } else {
@@ -171,7 +171,6 @@ function showContinue(card, course, progress) {
     const verb = progress.begun ? "Continue" : "Start";
     fillCard(card, [`Next · ${step.about}`, title, step.teaser], { href: step.href, text: `${step.task ? "Build" : verb} →` });
   }
-  footer.lastElementChild.textContent = course.paths[ahead.path].title;
   showSkip(find("#skip-task"), ahead);
   showOnMap(link);
 }
@@ -198,9 +197,9 @@ function keepWorld({ elements }) {
 
 /** Show the next step on the visitor's path. A path's own map keeps to that path, whatever another tab has chosen since. */
 function showNextStep(course) {
-  const { paths, usual } = course;
-  const chosen = Object.hasOwn(paths, read().path) ? read().path : usual;
-  if (here === "course" && chosen !== usual) return location.replace(paths[chosen].href);
+  const { paths, whole } = course;
+  const chosen = Object.hasOwn(paths, read().path) ? read().path : whole;
+  if (here === "course" && chosen !== whole) return location.replace(paths[chosen].href);
   const path = here.startsWith("paths/") ? here.slice("paths/".length) : chosen;
   if (find(".continue")) showContinue(find(".continue"), course, { ...read(), path });
   else if (find("#after-lesson")) showLessonsEnd(find("#after-lesson"), course);
