@@ -134,7 +134,7 @@ def test_a_job_that_ages_at_its_hand_out_has_its_new_band():
     ],
 )
 def test_next_follows_the_path_or_else_the_catalogue(client, name, following):
-    client.post("/progress/path", data={"path": "first"})
+    client.post("/progress/path", data={"path": "safe"})
     links = Parsed(client.get(f"/scenarios/{name}").text).all("a")
     assert [link["href"] for link in links if link.get("id") == "following"] == [following]
 
