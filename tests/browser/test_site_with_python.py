@@ -209,6 +209,31 @@ def run_cell(lab, source, expected):
     return output
 
 
+@pytest.mark.weekly
+def test_a_link_opens_the_notebook_that_a_visitor_has_saved_beside_the_lessons(visitor, top):
+    name = "ex14_charge_and_receipt.ipynb"
+    visitor.goto(f"{top}/exercises/ex14.html")
+    lab = open_notebook(visitor)
+    current_path = "() => jupyterapp.shell.currentWidget?.context?.path"
+    assert lab.evaluate(current_path) == f"exercise-notebooks/{name}"
+    listed = lab.evaluate("async () => (await jupyterapp.serviceManager.contents.get('')).content")
+    assert [file["name"] for file in listed if file["name"].startswith("ex")] == ["exercise-notebooks"]
+    run_cell(lab, "import lesson; print(lesson.workplace.folder(), 'is the folder')", "/drive is the folder")
+
+    save_beside = """async name => {
+      const { contents } = jupyterapp.serviceManager;
+      const { content } = await contents.get(`exercise-notebooks/${name}`, { content: true });
+      content.cells[0].source = "My own notes";
+      await contents.save(name, { type: "notebook", format: "json", content });
+    }"""
+    lab.evaluate(save_beside, name)
+    lab.close()
+    lab = open_notebook(visitor)
+    expect(lab.locator(".jp-Notebook:visible")).to_contain_text("My own notes", **STARTED)
+    expect(lab.locator("#jp-main-dock-panel .lm-TabBar-tabLabel")).to_have_text([name])
+    assert lab.evaluate(current_path) == name
+
+
 def as_own_work(exercise):
     """The kit's answer with one more statement, since a plain copy is refused."""
     return f"%%exercise {exercise.short}\n{exercise.text('solution.py')}\nMINE = True\n"

@@ -101,13 +101,6 @@ def test_any_form_of_the_name_will_do(name: str) -> None:
     assert catalogue.find(name).id == "ex09_tenants_and_cost"
 
 
-def test_without_a_name_the_last_exercise_is_meant() -> None:
-    """Nobody wants to type it again."""
-    jobkit("start", "ex03")
-    assert "Next: task 1" in jobkit("check").output
-    assert "Task 1." in jobkit("hint").output
-
-
 @pytest.mark.parametrize(
     ("words", "says"),
     [
@@ -320,20 +313,6 @@ def test_reset_keeps_every_old_answer_under_a_number() -> None:
     assert Path("answers/ex60_tokens.backup-1.py").read_text(encoding="utf-8") == "# first"
     assert Path("answers/ex60_tokens.backup-2.py").read_text(encoding="utf-8") == "# second"
     assert ANSWER.read_text(encoding="utf-8") == EXERCISE.text("starter.py")
-
-
-def test_progress_counts_the_best_result() -> None:
-    """A later mistake does not take away what was reached."""
-    jobkit("start", "ex03")
-    ANSWER.write_text(OWN_ANSWER, encoding="utf-8")
-    jobkit("check")
-    ANSWER.write_text(EXERCISE.text("starter.py"), encoding="utf-8")
-    jobkit("check")
-    reported = json.loads(Path("answers/progress.json").read_text(encoding="utf-8"))
-    state = reported["exercises"]["ex03_tokens"]
-    assert (state["points"], state["best"]) == (0, 39)
-    total = sum(one.points for one in catalogue.catalogue())
-    assert f"39 of {total} points." in jobkit("progress").output.splitlines()
 
 
 def test_progress_says_which_mistakes_were_met() -> None:

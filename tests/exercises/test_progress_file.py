@@ -160,13 +160,13 @@ def test_of_version_1_only_the_scores_are_read(tmp_path):
 @pytest.mark.parametrize(
     ("path", "after", "still_open", "following"),
     [
-        ("first", "ex03", ["ex02", "ex04", "ex05"], "ex04"),
-        ("first", "ex03", ["ex02"], "ex02"),
-        ("first", "ex03", ["ex03", "ex18", "ex19"], None),
-        ("first", "ex17", ["ex02"], None),  # a coding round repeats the earlier ones
-        ("first", "ex18", ["ex02"], None),
-        ("safe", "ex03", ["ex06", "ex14"], "ex14"),
-        ("safe", "ex05", ["ex06", "ex07"], "ex06"),  # neither is on that path
+        ("all", "ex09", ["ex05", "ex10", "ex11"], "ex10"),
+        ("all", "ex09", ["ex05"], "ex05"),
+        ("all", "ex09", ["ex09", "ex18", "ex19"], None),
+        ("all", "ex17", ["ex05"], None),  # a coding round repeats the earlier ones
+        ("all", "ex18", ["ex05"], None),
+        ("safe", "ex05", ["ex09", "ex14"], "ex14"),
+        ("safe", "ex05", ["ex09", "ex11"], "ex09"),  # neither is on that path
     ],
 )
 def test_the_next_exercise_is_an_open_one_and_on_the_path_if_possible(
