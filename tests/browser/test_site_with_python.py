@@ -211,8 +211,8 @@ def run_cell(lab, source, expected):
 
 @pytest.mark.weekly
 def test_a_link_opens_the_notebook_that_a_visitor_has_saved_beside_the_lessons(visitor, top):
-    name = "ex14_charge_and_receipt.ipynb"
-    visitor.goto(f"{top}/exercises/ex14.html")
+    name = "ex18_your_own_queue.ipynb"
+    visitor.goto(f"{top}/exercises/ex18.html")
     lab = open_notebook(visitor)
     current_path = "() => jupyterapp.shell.currentWidget?.context?.path"
     assert lab.evaluate(current_path) == f"exercise-notebooks/{name}"
