@@ -27,16 +27,12 @@ function fitSides(shell) {
   if (NARROW.matches) shell.collapseLeft();
 }
 
-/** Open the linked notebook in front of the others. If the visitor has saved it beside the lessons, open that copy instead. */
-async function openLinked(app) {
-  const opened = await app.commands.execute("docmanager:open", { path: linked });
+/** If the visitor has saved the linked notebook beside the lessons, load the page again with that copy. */
+async function preferSavedCopy(contents) {
   const beside = linked.replace(/^exercise-notebooks\//, "");
   if (beside === linked) return;
-  const { content } = await app.serviceManager.contents.get("");
-  if (!content.some(({ path }) => path === beside)) return;
-  await app.commands.execute("docmanager:open", { path: beside });
-  await opened.context.ready;
-  opened.dispose();
+  const { content } = await contents.get("");
+  if (content.some(({ path }) => path === beside)) location.replace(`?path=${beside}`);
 }
 
 new MutationObserver(async (_, observer) => {
@@ -48,5 +44,7 @@ new MutationObserver(async (_, observer) => {
   app.shell.layoutModified.connect(() => NARROW.matches && !app.shell.leftCollapsed && app.shell.collapseLeft());
   NARROW.addEventListener("change", () => fitSides(app.shell));
   fitSides(app.shell);
-  if (linked) openLinked(app);
+  if (!linked) return;
+  app.commands.execute("docmanager:open", { path: linked }); // in front of those that were opened from it
+  preferSavedCopy(app.serviceManager.contents);
 }).observe(document.body, { childList: true, subtree: true });
