@@ -47,7 +47,7 @@ def taken_by(monkeypatch):
             "watch": "watch.begin_exercise",
             "check": "check.AnswerFile",
             "hint": "exercises.AnswerFile",
-            "build": "play.AnswerFile",
+            "build": "build.AnswerFile",
         }[command]
         stop = Mock(side_effect=SystemExit)
         stop.of = stop
