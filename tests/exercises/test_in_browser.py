@@ -88,11 +88,12 @@ def test_seven_tasks_of_ex18_pass_and_the_notebooks_python_stays_as_it_was():
 def test_a_notebook_has_an_answers_cell_or_says_what_it_needs(tmp_path):
     lite._write_exercises(tmp_path, catalogue())
     for exercise in catalogue():
-        text = (tmp_path / f"{exercise.id}.ipynb").read_text()
+        text = (tmp_path / f"exercise-notebooks/{exercise.id}.ipynb").read_text()
         feature = missing_feature(exercise)
         assert (f"This exercise needs {feature}" if feature else f"%%exercise {exercise.short}") in text
         assert "jobkit build" not in text
-    assert "job that was submitted first" in (tmp_path / "ex18_your_own_queue.ipynb").read_text()
+    own_queue = tmp_path / "exercise-notebooks/ex18_your_own_queue.ipynb"
+    assert "job that was submitted first" in own_queue.read_text()
 
 
 @pytest.mark.parametrize(
@@ -134,7 +135,7 @@ def test_jupyterlite_leads_to_the_build_page_only_if_there_is_one(
     with pytest.raises(lite.LiteFailedError):
         lite.build_lite_site(tmp_path / "site", publishes_checks=True)
 
-    notebook = json.loads((tmp_path / "source" / "files" / f"{OWN_QUEUE_ID}.ipynb").read_text())
+    notebook = json.loads((tmp_path / "source/files/exercise-notebooks" / f"{OWN_QUEUE_ID}.ipynb").read_text())
     opening = notebook["cells"][0]["source"]
     assert ("(#build-page)" in opening) is has_page
     assert ("needs the kit" in opening) is not has_page

@@ -144,11 +144,11 @@ def in_the_lab(lessons, monkeypatch):
 
 
 def test_an_exercises_notebook_has_the_task_and_never_replaces_work_from_the_terminal(lessons, in_the_lab):
-    notebook = nbformat.read(lessons / "ex60_tokens.ipynb", 4)
+    notebook = nbformat.read(lessons / "exercise-notebooks/ex60_tokens.ipynb", 4)
     nbformat.validate(notebook)
     assert notebook.cells[0].source.endswith(tasks.read_task_text(EXERCISE, 1))
     assert (
-        nbformat.read(lessons / "ex17_coding_round.ipynb", 4).cells[0].source
+        nbformat.read(lessons / "exercise-notebooks/ex17_coding_round.ipynb", 4).cells[0].source
         == find("ex17").text("task.md").strip()
     )
     line, _, starter = next(cell for cell in notebook.cells if cell.id == "answer").source.partition("\n")
@@ -156,9 +156,9 @@ def test_an_exercises_notebook_has_the_task_and_never_replaces_work_from_the_ter
     (lessons.parent / "ex60_tokens.py").write_text(WRONG)
     assert WRONG in in_the_lab.exercise("ex60", starter).text
     assert (lessons.parent / "ex60_tokens.py").read_text() == WRONG
-    (lessons / "ex60_tokens.ipynb").write_text("mine")
+    (lessons / "exercise-notebooks/ex60_tokens.ipynb").write_text("mine")
     write_exercise_notebooks(lessons)
-    assert (lessons / "ex60_tokens.ipynb").read_text() == "mine"
+    assert (lessons / "exercise-notebooks/ex60_tokens.ipynb").read_text() == "mine"
 
 
 @pytest.mark.slow
@@ -177,7 +177,9 @@ def test_a_report_has_a_hint_button_and_then_the_next_step(lessons, in_the_lab, 
     passed = in_the_lab.exercise("ex05", redrive.text("solution.py") + "MINE = True\n")
     assert re.search(r'Next: <a href="07_\w+\.ipynb">', passed.html)
     assert Progress.read(lessons.parents[1]).exercises[redrive.id].has_passed
-    assert f'href="{redrive.id}.ipynb"' in importlib.import_module("lesson").finish("05b").html
+    assert (
+        f'href="exercise-notebooks/{redrive.id}.ipynb"' in importlib.import_module("lesson").finish("05b").html
+    )
 
 
 @pytest.mark.slow

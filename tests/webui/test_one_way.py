@@ -187,10 +187,10 @@ def test_a_task_with_an_undecided_race_is_not_done_and_holds_up_no_later_task(tm
     assert outlook(progress, after=IDEAS["07"]).step.name == "task 2 of part two"
 
 
-def test_a_story_leads_to_part_two_only_after_part_one(own):
-    assert "exercise=ex19" not in own.get("/scenarios/heartbeat", follow_redirects=True).text
+def test_a_story_leads_to_a_task_of_part_two_only_after_part_one(own):
+    assert "exercise=ex19&amp;task" not in own.get("/scenarios/heartbeat", follow_redirects=True).text
     build_up_to(8)
-    assert "exercise=ex19" in own.get("/scenarios/heartbeat", follow_redirects=True).text
+    assert "exercise=ex19&amp;task=1" in own.get("/scenarios/heartbeat", follow_redirects=True).text
 
 
 def test_a_shortcut_ticks_what_the_queue_does_and_gives_no_points(own):

@@ -126,7 +126,7 @@ def test_a_job_that_ages_at_its_hand_out_has_its_new_band():
     [
         ("late_poll", "/scenarios/zombie"),  # on the path, which leaves out the heartbeat
         ("flawed_by_id", "/scenarios/backoff"),
-        ("flawed_check_then_act", "/course"),
+        ("flawed_check_then_act", "/scenarios/noisy_neighbour"),
         ("backoff", "/scenarios/jitter"),
         ("backoff_cap_4_s", "/scenarios/jitter"),
         ("flawed_no_cap", "/scenarios/jitter"),
