@@ -237,7 +237,7 @@ def test_in_a_terminal_a_model_answer_waits_for_enter(monkeypatch: pytest.Monkey
     """One Enter shows one answer. The end of the input skips the others, and the pass stands."""
     assert "The second answer." in jobkit("check").output
     monkeypatch.setattr("webui.cli.check._is_terminal", lambda: True)
-    done = CliRunner().invoke(JOBKIT, ["check"], input="\n")
+    done = CliRunner().invoke(JOBKIT, ["check", "ex17"], input="\n")
     assert done.exit_code == 0
     assert "The first answer." in done.output
     assert "The second answer." not in done.output

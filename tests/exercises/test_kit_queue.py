@@ -236,12 +236,12 @@ def test_the_last_screen_does_not_credit_the_learner_with_the_kits_queue():
 
 
 def test_a_practice_exercise_leads_back_to_part_two():
-    assert after_pass(Case("kit 02b", "", "").on_a_board(), find("ex02")).exercise == EX19.id
+    assert after_pass(Case("kit 02b", "", "").on_a_board(), find("ex05")).exercise == EX19.id
 
 
 def test_another_path_keeps_its_lessons_from_part_one():
     progress = Case("kit 01b", "", "", path="safe").on_a_board()
-    assert after_pass(progress, find("ex01")).lesson.number == "02"
+    assert after_pass(progress, find("ex05")).lesson.number == "02"
 
 
 def test_a_class_never_grades_the_file_as_part_one():

@@ -173,7 +173,7 @@ def test_a_lite_site_leads_to_the_build_page_and_asks_for_no_install():
         assert [query for query in queries if f'href="{ROOT}/build{query}"' not in page] == [], address
 
     page = client.get("/exercises/ex18").text
-    assert f"index.html?path={OWN_QUEUE_ID}.ipynb" in page
+    assert f"index.html?path=exercise-notebooks/{OWN_QUEUE_ID}.ipynb" in page
     assert re.findall("jobkit build|install|get the kit|needs threads", page) == []
     assert "This browser keeps your progress, and runs your code." in client.get("/course").text
     assert "you need Python" not in client.get("/course").text

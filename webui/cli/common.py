@@ -157,6 +157,8 @@ def _is_finished(exercise: Exercise, progress: Progress) -> bool:
     if exercise.id == OWN_QUEUE_ID and progress.is_at_last_step() and PART_TWO_ID not in progress.exercises:
         return False
     state = progress.of(exercise.id)
+    if state.clock is not None and state.took is None:  # the clock was restarted after the pass
+        return False
     answer = AnswerFile.of(exercise, find_relative_work_folder())
     if not answer.path.is_file():
         return state.has_passed
