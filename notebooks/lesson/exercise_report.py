@@ -256,9 +256,7 @@ def exercise_link(name: str) -> Shown:
         raise LookupError(f'there is no exercise {name!r}. A name looks like "ex16"')
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
     if Path(f"{folder.name}.ipynb").exists():
-        topic = (
-            title.partition(": ")[2] or title
-        )  # the heading begins with the id, as in "ex09: tenants and cost"
+        topic = title.partition(": ")[2] or title  # the heading begins with the id
         return Shown(_render_notebook_link(capitalised(topic), folder.name), title)
     text = f"{title}. To begin, run this in an empty cell: %%exercise {shorten_exercise_id(folder.name)}"
     return Shown(escape(text), text)

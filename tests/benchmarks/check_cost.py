@@ -1,6 +1,7 @@
 """What `jobkit check` takes beside another checkout: `python tests/benchmarks/check_cost.py OTHER_CHECKOUT`.
 
-It checks right answers to ex05, ex09 and ex12 with both in turn, and counts the processor time of all their processes.
+It checks right answers to ex05, ex09 and ex12 with both in turn. It counts the processor time of all their
+processes.
 """
 
 import os

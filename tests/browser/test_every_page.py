@@ -10,7 +10,6 @@ from flask import render_template
 from playwright.sync_api import expect
 
 from exercises.course import IDEAS
-from exercises.grader.judging.catalogue import find
 from jobqueue import JobQueue, ManualClock, RetryPolicy, SystemClock, WeightedBands
 from tests.browser.conftest import list_loaded_fonts, list_page_templates
 from tests.exercises.own_queue_stages import after_task
@@ -99,9 +98,6 @@ def create_live_queue():
 def create_learners_board(work, service):
     answers = work / "answers"
     answers.mkdir()
-    (answers / "ex05_dead_letters_and_redrive.py").write_text(
-        find("ex05").text("solution.py"), encoding="utf-8"
-    )
     (answers / "ex18_your_own_queue.py").write_text(after_task(1), encoding="utf-8")
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("webui.app.read_cached_outputs", cache(run_lesson))

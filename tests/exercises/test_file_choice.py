@@ -580,3 +580,19 @@ def test_other_files_without_py_need_no_look(tmp_path, other):
 def test_work_without_py_in_a_flat_folder_is_never_dropped_silently(tmp_path):
     found = sorted_out(tmp_path, {"ada_ex18.py": EARLY, "bo_ex18.py": EARLY, "mine": PART_ONE}, only=[EX18.id])
     assert found.doubts == ["No student was found for this file: mine: its name doesn't end in .py."]
+
+
+@pytest.mark.parametrize(
+    ("name", "heading", "graded"),
+    [
+        ("ex07_whole_queue.py", "ex07", []),
+        ("mine.py", "ex07", []),
+        ("ex07.py", "ex18", ["ex18_your_own_queue"]),  # a course can number its homework itself
+        ("ex18.py", "ex07", ["ex18_your_own_queue"]),
+    ],
+)
+def test_an_answer_to_an_unknown_exercise_is_flagged_and_not_graded(tmp_path, name, heading, graded):
+    answer = f'"""{heading}: my queue."""\nclass JobQueue:\n    pass\n'
+    found = sorted_out(tmp_path, {f"ada/{name}": answer, "bo/ex18.py": "class JobQueue: ..."})
+    assert [one.exercise for one in found.submissions if one.learner == "ada"] == graded
+    assert ("it answers ex07, which isn't an available exercise" in str(found.flags)) == (not graded)

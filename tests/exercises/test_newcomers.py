@@ -1,4 +1,4 @@
-"""An answer to ex17 as a newcomer writes it, unlike the kit's own mutants. The reports on its slips are true."""
+"""An answer to ex17 as a newcomer writes it, unlike the kit's mutants. The reports on its slips are true."""
 
 from functools import cache
 from pathlib import Path
@@ -242,7 +242,8 @@ def test_an_error_where_none_is_due_is_a_crash_unless_it_may_be_a_refusal(error:
 def completes_silently(returned: str) -> str:
     """The answer with a `complete` that returns this instead of raising."""
     checked = "            j = self._check(job_id, token)\n"
-    caught = f"            try:\n    {checked}            except IllegalStateError:\n                return {returned}\n"
+    caught = f"            try:\n    {checked}            except IllegalStateError:\n"
+    caught += f"                return {returned}\n"
     return changed(ANSWER, in_method("complete", checked, caught))
 
 

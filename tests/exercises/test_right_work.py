@@ -10,7 +10,7 @@ from exercises.grader.classroom.grading.single import grade
 from exercises.grader.classroom.notebook import build_notebook, points
 from exercises.grader.judging import catalogue, runner
 from tests.exercises.classes import RIGHT, WRONG, downloaded, jobkit, table_in
-from tests.small_exercise import EXERCISE
+from tests.small_exercise import EXERCISE, SOLUTION
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
 
@@ -74,9 +74,7 @@ def test_jobkit_check_finds_a_helper_beside_the_answer(tmp_path, monkeypatch):
 
 
 def test_a_helper_module_cannot_do_what_an_answer_cannot():
-    result = runner.run(
-        EXERCISE, b"from room import *", PATH, helpers={"room.py": EXERCISE.text("solution.py")}
-    )
+    result = runner.run(EXERCISE, b"from room import *", PATH, helpers={"room.py": SOLUTION})
     assert result.points == 0
     assert result.checks[0].reason.startswith("room.py: This is jobkit's own solution")
 

@@ -98,7 +98,7 @@ class NameReader:
     def __init__(self, exercises: Iterable[str], classes: Iterable[str] = ()) -> None:
         """Create a reader from the exercises' ids and class names.
 
-        The words in those are topics, so that a file like waiting_room.py isn't mistaken for a person.
+        The words in those are topics, so that a file like job_queue.py isn't mistaken for a person.
         """
         self._ids_by_number = {int(shorten_exercise_id(id).removeprefix("ex")): id for id in exercises}
         self._folders: dict[str, ParsedName] = {}  # a cache: each file in a folder asks for its name again

@@ -171,6 +171,16 @@ class AnswerRecognizer:
         if CONFTEST.fullmatch(path.name):
             holds_work_on = tuple(self._find_exercises_by_class(source))
             return FileFinding(why_not="it configures pytest", is_generated=True, holds_work_on=holds_work_on)
+        return self._classify_own_file(path, content, source)
+
+    def _classify_own_file(self, path: PurePosixPath, content: bytes, source: str) -> FileFinding:
+        """Classify a file that the learner may have written."""
+        # An answer to an exercise that isn't here can define the same class as one that is.
+        headings = set(HEADING.findall(source))
+        is_for_other_exercise = headings and not any(headings & known for known in self._headings.values())
+        if is_for_other_exercise and not self.names.file(path.name).exercises:
+            why_not = f"it answers {min(headings)}, which isn't an available exercise"
+            return FileFinding(why_not=why_not, could_be_work=True)
 
         # A sequel that nobody has begun must not count as assigned, which would change the class's totals.
         not_begun = self._list_unstarted_follow_ups(path, content, source)
