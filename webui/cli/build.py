@@ -28,7 +28,7 @@ from webui.running_boards import with_key
 _REDIRECT_SECONDS = 10  # for the browser to read the file with a secret link, before this program removes it
 
 
-@click.command(epilog=format_examples("jobkit build", "jobkit build ex08", note=NO_SANDBOX))
+@click.command(epilog=format_examples("jobkit build", "jobkit build ex09", note=NO_SANDBOX))
 @click.argument("name", required=False)
 @PORT
 @click.option("--no-browser", is_flag=True, help="Only print the link; don't open it.")

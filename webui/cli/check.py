@@ -38,9 +38,9 @@ _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # Python's own message
 
 @click.command(
     epilog=format_examples(
-        "jobkit check ex03",
+        "jobkit check ex16",
         "jobkit check --json          the exercise in progress",
-        "jobkit check ex03 --debug    step through the call that fails",
+        "jobkit check ex16 --debug    step through the call that fails",
         note=NO_SANDBOX,
     )
 )

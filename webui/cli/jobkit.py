@@ -72,7 +72,7 @@ _UNKNOWN_COMMAND_ADVICE = {
     **dict.fromkeys(("stories", "story"), "`jobkit lab` serves the stories: choose More on the board."),
     **dict.fromkeys(
         ("exercises", "exercise", "tasks", "task"),
-        "`jobkit list` lists the exercises, and `jobkit start ex01` starts one.",
+        "`jobkit list` lists the exercises, and `jobkit start` starts the next one.",
     ),
     **dict.fromkeys(
         ("notebooks", "lessons", "lesson", "learn", "playground", "jupyter"),

@@ -97,7 +97,7 @@ def lesson_title(name: str) -> str:
 
 @course.app_template_global()
 def exercise_title(name: str) -> str:
-    """Return an exercise's title. `name` is the exercise's short name, such as "ex03"."""
+    """Return an exercise's title. `name` is the exercise's short name, such as "ex16"."""
     return load_exercises()[name].title
 
 

@@ -37,7 +37,7 @@ def export_progress(progress: Progress, to: Path) -> None:
     """
     progress.require_readable()
     if not progress.exercises and not progress.missions and progress.course == Standing():
-        raise ExerciseError(f"There is no progress to export yet. Begin with: {jobkit()} start ex01")
+        raise ExerciseError(f"There is no progress to export yet. Begin with: {jobkit()} start")
     if not create_if_missing(to, json.dumps(progress.to_json_values(), indent=2) + "\n", PRIVATE_MODE):
         raise ExerciseError(f"{to} already exists. Choose another name.")
 

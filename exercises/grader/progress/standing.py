@@ -122,7 +122,7 @@ class Standing:
         """Choose the next exercise among the unfinished ones in `left`, or return None.
 
         `after` is the exercise that was just done. The arguments and the result use short names, such as
-        "ex03".
+        "ex16".
         """
         current = find_topic_for_exercise(after)
         # Practice exercises build on each other in the order of their lessons' numbers.
