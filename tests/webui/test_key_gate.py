@@ -102,7 +102,7 @@ def test_without_the_key_the_progress_is_in_a_cookie(app):
 
 
 def test_no_cookie_has_the_key_and_each_outlives_it(app):
-    response = app.test_client().post(f"/{FOLDER}/progress/path", data={"path": "safe"})
+    response = app.test_client().post(f"/{FOLDER}/progress/finished", data={"lesson": "02"})
     (cookie,) = response.headers.getlist("Set-Cookie")
     assert FOLDER not in cookie
     assert "Path=/;" in cookie
