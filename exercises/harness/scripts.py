@@ -94,7 +94,6 @@ def _build_check(name: str, task: int, table: dict[str, Any], run: Story) -> Che
     as_check = check(
         task=task,
         promise=table["promise"],
-        hidden=table.get("hidden", ""),
         points=table.get("points", 1),
         needs=tuple(table.get("needs", ())),
     )

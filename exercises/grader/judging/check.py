@@ -52,7 +52,7 @@ class Check:
 
 
 def check(
-    *, promise: str, task: int, points: int, needs: tuple[Check | str, ...] = (), hidden: str = ""
+    *, promise: str, task: int, points: int, needs: tuple[Check | str, ...] = ()
 ) -> Callable[[Story], Check]:
     """Return a decorator that turns a function taking a `Case` into a `Check`.
 
@@ -61,7 +61,6 @@ def check(
         task: The number of the task that the check belongs to.
         points: The points for passing.
         needs: Checks that must pass first; by name if they are in another file.
-        hidden: For a check with hidden inputs, the name of its family, which is all that a report shows.
 
     Raises:
         ValueError: The promise is empty or longer than `MAX_PROMISE_CHARS`, or `points` is less than 1.
@@ -83,7 +82,6 @@ def check(
             needs=tuple(map(_get_check_name, needs)),
             about=about,
             run=function,
-            hidden=hidden,
         )
 
     return build_check
