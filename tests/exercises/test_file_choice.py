@@ -585,13 +585,17 @@ def test_work_without_py_in_a_flat_folder_is_never_dropped_silently(tmp_path):
     ("name", "heading", "graded"),
     [
         ("ex07_whole_queue.py", "ex07", []),
+        ("ex07_whole_queue.py", "Mine", []),
         ("mine.py", "ex07", []),
+        ("ex07.py", "Mine", ["ex18_your_own_queue"]),
         ("ex07.py", "ex18", ["ex18_your_own_queue"]),  # a course can number its homework itself
         ("ex18.py", "ex07", ["ex18_your_own_queue"]),
     ],
 )
 def test_an_answer_to_an_unknown_exercise_is_flagged_and_not_graded(tmp_path, name, heading, graded):
     answer = f'"""{heading}: my queue."""\nclass JobQueue:\n    pass\n'
-    found = sorted_out(tmp_path, {f"ada/{name}": answer, "bo/ex18.py": "class JobQueue: ..."})
+    found = sorted_out(
+        tmp_path, {f"ada/{name}": answer, "bo/ex18.py": "class JobQueue: ..."}, only=["ex18_your_own_queue"]
+    )
     assert [one.exercise for one in found.submissions if one.learner == "ada"] == graded
     assert ("it answers ex07, which isn't an available exercise" in str(found.flags)) == (not graded)

@@ -129,3 +129,22 @@ def test_reset_picks_no_exercise_for_the_learner():
     progress.last = None
     progress.write()
     assert jobkit("reset").output == "Error: Pass the name of an exercise. `jobkit list` shows them all.\n"
+
+
+@pytest.mark.parametrize(
+    ("name", "last_words"),
+    [("ex18", "For part two: jobkit start ex19"), ("ex05", "To see what comes next: jobkit progress")],
+)
+def test_starting_an_exercise_that_passes_leads_on_until_it_is_edited(name, last_words):
+    note_pass(name)
+    assert " ".join(jobkit("start", name).output.split()).endswith(last_words)
+    Path(f"answers/{find(name).id}.py").write_text("mine = 1", encoding="utf-8")
+    assert jobkit("start", name).output.endswith(f"then: jobkit check {name}\n")
+
+
+@pytest.mark.parametrize("name", ["ex03", "ex03_tokens", "ex03_tokens.py"])
+def test_a_removed_exercise_is_called_that(name):
+    Path("ex03_tokens.py").touch()
+    assert jobkit("check", name).output == (
+        "Error: ex03 was removed, because ex18 and ex19 teach the same. Your files and your score are kept.\n"
+    )

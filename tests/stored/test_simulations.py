@@ -84,3 +84,8 @@ def test_a_link_that_was_cut_off_gets_an_error_page(client):
         client.get(address, follow_redirects=True).status_code for address in (lab[:-3], search[:-3], "/free")
     ]
     assert statuses == [400, 404, 404]
+
+
+def test_a_link_with_the_panel_of_forks_open_still_plays(client):
+    sample = SIMULATIONS["links"]["a fork of a fork"]
+    assert read_run(client, client.get(f"{sample['address']}&drawer=branches")) == sample["shows"]

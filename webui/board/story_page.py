@@ -88,7 +88,9 @@ def render_board(board: Board, said: str = "") -> str:
     `said` is the message to show about a rejected action.
     """
     drawer_name = request.args.get("drawer", "")
-    drawer = render_drawer(board, drawer_name) if drawer_name else ""
+    # A saved link can name a panel that no longer exists, and must still play.
+    is_known = drawer_name in TITLES or drawer_name.startswith("job-")
+    drawer = render_drawer(board, drawer_name) if is_known else ""
     view = StoryView(
         board.story, build_board_base_url(board), board.position, board.at, board.stage_state, board.beside
     )

@@ -16,6 +16,7 @@ from exercises.grader import ExerciseError
 from exercises.grader.checking import is_in_no_hints_challenge, is_original_unfinished, read_epoch_seconds, save
 from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find, folders, load
+from exercises.grader.judging.removed import describe_removal
 from exercises.grader.progress import challenge
 from exercises.grader.progress.outlook import list_exercise_folders
 from exercises.grader.progress.progress_file import Progress, hash_answer
@@ -100,9 +101,10 @@ def _find_exercise_by_name_or_file(name: str) -> Exercise:
     try:
         return find(name)
     except ExerciseError as error:
-        if Path(name).suffix == ".py" and Path(name).is_file():
+        path = Path(name)
+        if path.suffix == ".py" and path.is_file() and not describe_removal(path.stem):
             raise ExerciseError(
-                f"{error}\nOnly the file that `jobkit start` wrote counts as your answer."
+                f"{error} Only the file that `jobkit start` wrote counts as your answer."
             ) from error
         raise
 

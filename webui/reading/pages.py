@@ -14,6 +14,7 @@ from flask import Blueprint, Response, abort, current_app, make_response, render
 from exercises.course import IDEAS, OWN_QUEUE_ID, find_topic_for_exercise
 from exercises.grader import BadExerciseError, shorten_exercise_id
 from exercises.grader.judging.catalogue import folders, load
+from exercises.grader.judging.removed import describe_removal
 from jobqueue.installation import jobkit, with_programs
 from jobqueue.simulation import Scenario
 from webui.course import learner
@@ -140,7 +141,7 @@ def exercise(name: str) -> str:
     """Show an exercise's page, with the learner's score, the task, the starter code and how to begin."""
     path = _list_task_files().get(name)
     if path is None:
-        abort(404, "There is no such exercise.")
+        abort(404, describe_removal(name) or "There is no such exercise.")
     title, task = split_title(path.read_text(encoding="utf-8-sig"))
     html = render_markdown(with_programs(task), resolve_link, has_anchors=True)
     try:
@@ -174,7 +175,7 @@ def starter(name: str) -> Response:
     """
     path = _list_task_files().get(name)
     if path is None or not (file := path.with_name("starter.py")).is_file():
-        abort(404, "There is no such exercise.")
+        abort(404, describe_removal(name) or "There is no such exercise.")
     return Response(file.read_bytes(), mimetype="text/plain")
 
 

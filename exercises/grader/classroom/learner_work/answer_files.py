@@ -37,6 +37,7 @@ from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.judging.answers import EncodingError, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.provenance import is_kit_queue_for_part_one
+from exercises.grader.judging.removed import REMOVED_EXERCISES
 from exercises.grader.judging.stubs import is_copy_without_new_methods
 
 UPLOADED_AGAIN = r"(?:-\d+|[ ]?\(\d+\))"  # Canvas and browsers number a file that comes a second time
@@ -176,10 +177,8 @@ class AnswerRecognizer:
     def _classify_own_file(self, path: PurePosixPath, content: bytes, source: str) -> FileFinding:
         """Classify a file that the learner may have written."""
         # An answer to an exercise that isn't here can define the same class as one that is.
-        headings = set(HEADING.findall(source))
-        is_for_other_exercise = headings and not any(headings & known for known in self._headings.values())
-        if is_for_other_exercise and not self.names.file(path.name).exercises:
-            why_not = f"it answers {min(headings)}, which isn't an available exercise"
+        if unavailable := self._find_unavailable_exercise(path, source):
+            why_not = f"it answers {unavailable}, which isn't an available exercise"
             return FileFinding(why_not=why_not, could_be_work=True)
 
         # A sequel that nobody has begun must not count as assigned, which would change the class's totals.
@@ -198,6 +197,16 @@ class AnswerRecognizer:
         if exercise_ids and (is_notebook(path.name) or path.name.lower().endswith((".py", ".txt"))):
             return self._classify_answer_file(exercise_ids, path, content, source)
         return self._classify_by_name(path, content, source)
+
+    def _find_unavailable_exercise(self, path: PurePosixPath, source: str) -> str:
+        """If a file is for an exercise that isn't available, return its short name, or else ""."""
+        if self.names.file(path.name).exercises:
+            return ""
+        if headings := set(HEADING.findall(source)):
+            is_known = any(headings & known for known in self._headings.values())
+            return "" if is_known else min(headings)
+        # A number alone proves nothing, because a course can number its homework itself.
+        return next((shorten_exercise_id(name) for name in REMOVED_EXERCISES if name in path.name), "")
 
     def _classify_answer_file(
         self, exercise_ids: list[str], path: PurePosixPath, content: bytes, source: str
