@@ -92,6 +92,13 @@ def test_every_page_has_a_story() -> None:
     assert covered == list_page_templates()
 
 
+@pytest.mark.pages("missions/list.html")
+def test_the_list_of_missions_leads_to_a_mission(page: Page, site: str) -> None:
+    page.goto(f"{site}/missions")
+    page.locator("main a[href$='/missions/zombie']").first.click()
+    expect(page).to_have_url(f"{site}/missions/zombie")
+
+
 @pytest.mark.pages("gallery.html", "board.html", "code.html", "lesson.html", "exercise.html")
 def test_a_reader_goes_from_a_story_to_its_code_lesson_and_exercise(page: Page, site: str) -> None:
     """Each page leads on to the next, and axe finds nothing on the way."""
@@ -122,7 +129,7 @@ def test_a_reader_goes_from_a_story_to_its_code_lesson_and_exercise(page: Page, 
     page.wait_for_selector("#stage.set [data-worker]")
     page.get_by_role("link", name="About this story").click()
     page.get_by_role("link", name="Exercise: Build your own queue").click()
-    expect(page.locator("main")).to_contain_text("jobkit start ex18")
+    expect(page.locator("main")).to_contain_text("jobkit build ex18")
     check_access(page)
     page.get_by_role("button", name="More").click()
     page.get_by_role("link", name="Stories").click()

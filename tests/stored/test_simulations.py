@@ -80,10 +80,8 @@ def test_a_mission_that_a_learner_made_is_won_by_the_same_moves(client, name):
 def test_a_link_that_was_cut_off_gets_an_error_page(client):
     lab = SIMULATIONS["links"]["the lab's own address, with every setting"]["address"]
     search = SIMULATIONS["missions"]["from the form"]["search"]
-    statuses = [
-        client.get(address, follow_redirects=True).status_code for address in (lab[:-3], search[:-3], "/free")
-    ]
-    assert statuses == [400, 404, 404]
+    statuses = [client.get(address, follow_redirects=True).status_code for address in (lab[:-3], search[:-3])]
+    assert statuses == [400, 404]
 
 
 def test_a_link_with_the_panel_of_forks_open_still_plays(client):

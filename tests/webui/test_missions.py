@@ -11,7 +11,7 @@ import pytest
 from flask import Flask
 from flask.testing import FlaskClient
 
-from exercises.course import IDEAS
+from exercises.course import IDEAS, list_queue_building_steps
 from jobqueue.simulation.animation.moves import KINDS
 from jobqueue.simulation.glossary import KIT
 from jobqueue.simulation.missions import MISSIONS, find_mission
@@ -87,7 +87,10 @@ def test_every_mission_has_whole_pages(client: FlaskClient, name: str) -> None:
 def test_a_mission_leads_to_the_lesson_and_an_exercise_that_the_map_gives_it(name):
     (idea,) = (idea for idea in IDEAS.values() if name in idea.missions)
     assert MISSIONS[name].lesson == idea.lesson
-    assert MISSIONS[name].exercise in idea.exercises
+    assert MISSIONS[name].exercise in {
+        *idea.exercises,
+        *(step.exercise for step in list_queue_building_steps(idea)),
+    }
 
 
 def test_the_right_queue_refuses_and_says_why(client: FlaskClient) -> None:

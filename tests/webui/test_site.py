@@ -179,7 +179,7 @@ def test_a_lite_site_leads_to_the_build_page_and_asks_for_no_install():
     assert "you need Python" not in client.get("/course").text
     assert f"{ROOT}/build/ex19?task=1" in client.get("/lessons/02b_heartbeats").text
     assert "exercise=" not in client.get("/course").text + client.get("/lessons/02b_heartbeats").text
-    assert ">Tokens and zombies</a>" in client.get("/lessons/03_zombies_and_fencing").text
+    assert ">Dead letters and redrive</a>" in client.get("/lessons/05_dead_letters").text
 
 
 @pytest.mark.parametrize(

@@ -276,12 +276,12 @@ def test_a_reply_that_the_page_has_refused_is_merged_into_the_other_tabs_files(t
     tab.edit("save", text=find("ex09").text("solution.py") + "\nMINE = True\n", replace="yes")
     tab.move(1)
     before_the_result = tab.stored["files"]
-    assert "All tasks pass" in tab.move(3)
+    assert "All tasks pass" in tab.move(4)
 
     tab.stored["files"] = before_the_result | quicker.stored["files"]
     tab.has_news = True
     tab.has_refused_reply = True
-    tab.move(3)
+    tab.move(4)
     files = tab.stored["files"]
     assert files.keys() >= {*quicker.stored["files"], "answers/.versions/ex09_tenants_and_cost/task-4.py"}
     states = json.loads(files["answers/progress.json"]["content"])["exercises"]
