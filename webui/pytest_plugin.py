@@ -19,7 +19,7 @@ from exercises.grader import ExerciseError
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, PROJECT
 from exercises.grader.judging.queues_under_test import subjects
-from exercises.grader.judging.removed import describe_removal
+from exercises.grader.judging.removed import REMOVED_EXERCISES, describe_removal
 from exercises.grader.reports import tasks
 from jobqueue.installation import jobkit
 from webui.pytest_parts.nodes import CHECKED_ANSWERS, Answer, CheckItem
@@ -100,7 +100,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     for path in sorted(unmatched):
         # Beside a checked answer, a file with any other name is probably its helper module.
         if CHECKED_ANSWERS not in config.stash or re.match(r"(?i)ex\d", path.name):
-            advice = describe_removal(path.stem) or _NAME_ADVICE
+            advice = describe_removal(path.stem) if path.stem in REMOVED_EXERCISES else _NAME_ADVICE
             terminalreporter.line(escape_and_truncate(f"{FOLDER}/{path.name} matches no exercise. {advice}"))
     if CHECKED_ANSWERS not in config.stash:
         return

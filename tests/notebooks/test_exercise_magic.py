@@ -201,7 +201,7 @@ def test_a_passed_task_3_links_to_pay_once_and_then_to_lesson_04(lessons, in_the
 @pytest.mark.slow
 def test_the_finished_own_queue_offers_pay_once_and_without_a_board_links_to_the_lesson(in_the_lab):
     report = in_the_lab.exercise("ex18", f"{after_task(8)}\nMINE = True\n")
-    assert "Next, “Pay once”: jobkit build" in report.text
+    assert "Next, “Pay once”: jobkit build ex18" in report.text
     assert re.findall(r'href="(.*?)"', report.html) == ["02b_heartbeats.ipynb"]
     assert "Compare your code" not in report.html + report.text
 

@@ -58,9 +58,12 @@ def test_every_reading_request_is_answered_alike(app: Flask, method: str) -> Non
     assert len(asked) >= 15
     for url in asked:
         answers = [board.client.open(url, method=method, query_string=board.query) for _ in range(2)]
-        # This story has no charts, and /free needs a simulation in its query.
-        is_missing = "/chart-" in url and method != "OPTIONS"
-        assert answers[0].status_code == (404 if is_missing else 200), url
+        expected = 200
+        if method != "OPTIONS" and "/chart-" in url:  # this story has no charts
+            expected = 404
+        elif method != "OPTIONS" and url == "/free":  # its query has no simulation
+            expected = 303
+        assert answers[0].status_code == expected, url
         assert answers[0].data == answers[1].data
         for answer in answers:
             answer.close()

@@ -1,6 +1,6 @@
 """The exercises that the kit no longer has. Learners' files and bookmarks can still name them."""
 
-from exercises.grader import shorten_exercise_id
+from exercises.grader import list_exercise_names, shorten_exercise_id
 
 REMOVED_EXERCISES = (
     "ex01_who_is_next",
@@ -14,10 +14,11 @@ REMOVED_EXERCISES = (
 
 
 def describe_removal(name: str) -> str:
-    """Return a message if `name` is the id or the short name of a removed exercise, or else ""."""
+    """Return a message if `name` is one of a removed exercise's names, or else ""."""
     for exercise_id in REMOVED_EXERCISES:
-        short = shorten_exercise_id(exercise_id)
-        if name in {exercise_id, short}:
-            reason = "because ex18 and ex19 teach the same"
-            return f"{short} was removed, {reason}. Your files and your score are kept."
+        if name in list_exercise_names(exercise_id):
+            return (
+                f"{shorten_exercise_id(exercise_id)} was removed, because ex18 and ex19 teach the same. "
+                "Your files and your score are kept."
+            )
     return ""
