@@ -117,7 +117,7 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     page.goto(f"{top}/manual{'.html' * is_static}")
     page.keyboard.press("/")
     page.keyboard.type("zombies")
-    for kind in ("(lesson 03)", "Story: The zombie", "Exercise ex18"):
+    for kind in ("(lesson 03)", "Story: The zombie", "Exercise ex16"):
         expect(page.get_by_role("listbox")).to_contain_text(kind)
     check_access(page, ALL_LOOKS[:2])
     page.get_by_role("combobox").fill("qqqq")
@@ -220,7 +220,7 @@ def test_the_sites_buttons_lead_past_what_is_done(new_context, publish):
     expect(page.locator("#score")).to_have_text("✓ Passed: 34 of 34 points.")
     expect(page.locator("main .primary")).to_have_text(["Continue the course →"] * 2)
     page.goto(f"{top}/exercises/ex12.html")
-    expect(page.locator("#score")).to_have_text("Worth 43 points.")
+    expect(page.locator("#score")).to_have_text("Worth 48 points.")
 
 
 @pytest.mark.weekly
