@@ -98,13 +98,13 @@ types: $(READY) ## run mypy
 notebooks-clean: $(READY) ## check that the notebooks have no outputs
 	@$(BIN)/nbstripout --keep-id --verify notebooks/*.ipynb || { echo "Notebooks are kept without outputs: run 'nbstripout --keep-id notebooks/*.ipynb'."; exit 1; }
 
-verify: $(READY) ## prove that each exercise tells right answers from wrong ones; or some: EXERCISES=ex18
+verify: $(READY) ## prove that each exercise tells right answers from wrong ones; or some: EXERCISES=your_own_queue
 	@$(FIND_KIT) $(BIN)/jobkit verify $(EXERCISES)
 
 docs: $(READY) ## write the generated parts of the manual
 	@$(BIN)/python -m tests.project.readme_blocks
 
-picture: $(READY) ## record the manual's pictures and lesson 00's; needs Chromium
+picture: $(READY) ## record the manual's pictures and the lesson “Start here”'s; needs Chromium
 	@$(BIN)/python -m tests.project.film
 	@$(BIN)/python -m tests.project.first_picture
 

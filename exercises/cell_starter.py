@@ -2,7 +2,7 @@
 
 import re
 
-# A sentence, other than the first, that names the task's file, such as ex16_newest_wins.md.
+# A sentence, other than the first, that names the task's file, such as newest_wins.md.
 _WHERE_THE_RULES_ARE = re.compile(r"(?<=\. )[A-Z][^.\n]*\bex\d\d_\w+\.md[^.\n]*\.")
 _COMMAND = re.compile(r" +jobkit check ex\d\d\.?")
 
@@ -10,7 +10,7 @@ _COMMAND = re.compile(r" +jobkit check ex\d\d\.?")
 def for_a_cell(starter: str, checking_cell: str = "this cell") -> str:
     """Reword an exercise's starter code for a notebook cell, where there is no task file or `jobkit check`.
 
-    >>> for_a_cell("Your answer. Rules: ex16_newest_wins.md, beside this file. Then: jobkit check ex16")
+    >>> for_a_cell("Your answer. Rules: newest_wins.md, beside this file. Then: jobkit check newest_wins")
     'Your answer. The rules are in the task. Then: run this cell.'
     """
     text = _WHERE_THE_RULES_ARE.sub("The rules are in the task.", starter, count=1)

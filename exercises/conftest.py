@@ -1,6 +1,6 @@
 """Tells somebody who runs pytest on an exercise's folder how to start that exercise.
 
-An exercise's folder, such as `ex16_newest_wins`, has no tests for pytest: they run on the learner's copy in
+An exercise's folder, such as `newest_wins`, has no tests for pytest: they run on the learner's copy in
 `answers/`.
 """
 

@@ -23,7 +23,7 @@ def _open_atexit_stack() -> ExitStack:
 
 
 def sqlite_connections() -> list[sqlite3.Connection]:
-    """Return two connections to a new temporary file, for ex10."""
+    """Return two connections to a new temporary file, for durable_claim."""
     stack = _open_atexit_stack()
     file = f"{stack.enter_context(tempfile.TemporaryDirectory())}/jobs.db"
     connections = [sqlite3.connect(file, isolation_level=None, check_same_thread=False) for _ in "AB"]
@@ -32,7 +32,7 @@ def sqlite_connections() -> list[sqlite3.Connection]:
 
 
 def postgres_connections(jobs: int) -> list[Any]:
-    """Return two connections to a temporary schema, whose table has this many ready jobs, for ex11."""
+    """Return two connections to a temporary schema, whose table has this many ready jobs, for skip_locked."""
     url = postgres_server.url()
     import psycopg  # noqa: PLC0415 - an extra
 
@@ -79,7 +79,7 @@ class _Mail:
 
 
 def shop() -> tuple[charging.Order, charging.Bank, sqlite3.Connection, _Mail]:
-    """Return the arguments of ex14's job. Order 17 is ada's, for 1200 cents."""
+    """Return the arguments of charge_and_receipt's job. Order 17 is ada's, for 1200 cents."""
     db = _create_memory_database(charging.SCHEMA)
     with db:
         db.execute("INSERT INTO customers VALUES ('ada', 0)")
@@ -87,7 +87,7 @@ def shop() -> tuple[charging.Order, charging.Bank, sqlite3.Connection, _Mail]:
 
 
 def sales_import(rows: int) -> tuple[SimpleNamespace, SimpleNamespace, sqlite3.Connection]:
-    """Return the arguments of ex15's job. The source's `starts` lists where each read has started."""
+    """Return the arguments of resumable_import's job. The source's `starts` lists where each read has started."""
     sales = [("tea", 100 * number) for number in range(rows)]
     starts: list[int] = []
     lease = SimpleNamespace(checkpoint=None)
@@ -107,7 +107,7 @@ def sales_import(rows: int) -> tuple[SimpleNamespace, SimpleNamespace, sqlite3.C
 
 
 class Crm(syncing.Crm):
-    """The CRM of ex16. `before_next_put` plays another worker, which acts between two calls of the job."""
+    """The CRM of newest_wins. `before_next_put` plays another worker, which acts between two calls of the job."""
 
     before_next_put: Callable[[], object] | None = None
 

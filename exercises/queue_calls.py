@@ -12,7 +12,7 @@ PARAMETERS = {
     "retry_dead": ("job_id",),
     "cancel": ("job_id",),
 }
-"""The parameters of each method that changes a learner's own queue, as ex18 and ex19 name them."""
+"""The parameters of each method that changes a learner's own queue, as part one and part two name them."""
 
 
 def named_arguments(names: Sequence[str], args: Sequence[Any], options: Mapping[str, Any]) -> dict[str, Any]:

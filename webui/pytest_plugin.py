@@ -47,7 +47,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path) -> bool | None:
-    """Exclude lesson 14's project from collection.
+    """Exclude the lesson “Your queue, for real”'s project from collection.
 
     pytest doesn't call this hook for a path that is named on its command line.
     """
@@ -120,6 +120,6 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
 
 @pytest.fixture
 def make_queue() -> Callable[..., tuple[Any, ...]]:
-    """Return ex13's `make_queue`, which makes a correct queue and its clock."""
-    correct_queues = subjects(catalogue.find("ex13").folder).rights
+    """Return break_the_queue's `make_queue`, which makes a correct queue and its clock."""
+    correct_queues = subjects(catalogue.find("break_the_queue").folder).rights
     return next(iter(correct_queues.values()))

@@ -45,7 +45,7 @@ jobs:
       - name: Start JupyterLab and the board
         run: python -m pytest tests/project/test_other_machines.py
       - name: Verify the exercise with threads
-        run: jobkit verify ex17
+        run: jobkit verify coding_round
 
   # The short run for each push. Once a week, and when started by hand, the full and the long run.
   everything:

@@ -1,6 +1,6 @@
-"""ex18, build your own queue: your answer. The tasks are in ex18_your_own_queue.md, beside this file.
+"""your_own_queue, build your own queue: your answer. The tasks are in your_own_queue.md, beside this file.
 
-Write one task at a time. To check it without the page that shows your queue:  jobkit check ex18
+Write one task at a time. To check it without the page that shows your queue:  jobkit check your_own_queue
 The types are given. Your part is the class JobQueue, at the end. Times are whole milliseconds.
 """
 
@@ -93,35 +93,35 @@ class JobQueue:
         self, type: str, payload: str | None, priority: int = 0, run_at_millis: int | None = None
     ) -> str:
         """Add a job and return its id."""
-        raise NotImplementedError("ex18, task 1: submit")
+        raise NotImplementedError("your_own_queue, task 1: submit")
 
     def view(self, job_id: str) -> JobView:
         """Return a snapshot of a job."""
-        raise NotImplementedError("ex18, task 1: view")
+        raise NotImplementedError("your_own_queue, task 1: view")
 
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Lease the next job to this worker."""
-        raise NotImplementedError("ex18, task 1: poll")
+        raise NotImplementedError("your_own_queue, task 1: poll")
 
     def complete(self, job_id: str, token: str) -> None:
         """Mark the job SUCCEEDED."""
-        raise NotImplementedError("ex18, task 1: complete")
+        raise NotImplementedError("your_own_queue, task 1: complete")
 
     def fail(self, job_id: str, token: str, error: str | None) -> None:
         """End the attempt with an error."""
-        raise NotImplementedError("ex18, task 3: fail")
+        raise NotImplementedError("your_own_queue, task 3: fail")
 
     def dead_letters(self) -> list[JobView]:
         """Return all DEAD jobs, in the order of submission."""
-        raise NotImplementedError("ex18, task 5: dead_letters")
+        raise NotImplementedError("your_own_queue, task 5: dead_letters")
 
     def retry_dead(self, job_id: str) -> None:
         """Redrive a DEAD job: ready now, with 0 attempts."""
-        raise NotImplementedError("ex18, task 5: retry_dead")
+        raise NotImplementedError("your_own_queue, task 5: retry_dead")
 
     def cancel(self, job_id: str) -> None:
         """Cancel a PENDING job."""
-        raise NotImplementedError("ex18, task 6: cancel")
+        raise NotImplementedError("your_own_queue, task 6: cancel")
 
 
 def new_queue() -> tuple[ManualClock, JobQueue]:

@@ -1,4 +1,4 @@
-"""The checks of ex19. The model judges each call, so a script only says what happens.
+"""The checks of part two. The model judges each call, so a script only says what happens.
 
 A task's first check waits for the task before, its other scripts wait for its first, and its random calls and
 races wait for its scripts.
@@ -35,7 +35,7 @@ from exercises.harness.queues.two_threads import (
     poll,
 )
 
-PART_ONE = load(EXERCISES / "ex18_your_own_queue")
+PART_ONE = load(EXERCISES / "your_own_queue")
 CYCLE = "HHHNNL"
 NO_BACKOFF = Policy(attempts=9, base=0, cap=0)
 ONE_ATTEMPT = Policy(attempts=1)

@@ -1,4 +1,4 @@
-"""ex19, your queue grows: one right answer after the last task."""
+"""your_queue_grows, your queue grows: one right answer after the last task."""
 
 import random
 import threading

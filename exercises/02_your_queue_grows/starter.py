@@ -1,7 +1,7 @@
-"""ex19, your queue grows. This text only holds the place for a copy of your answer to ex18.
+"""your_queue_grows, your queue grows. This text only holds the place for a copy of your answer to your_own_queue.
 
-Finish ex18 first. If this text is still here when you start again, paste that answer over it.
-To check it:  jobkit check ex19
+Finish your_own_queue first. If this text is still here when you start again, paste that answer over it.
+To check it:  jobkit check your_queue_grows
 """
 
 from dataclasses import dataclass
@@ -9,7 +9,7 @@ from enum import StrEnum
 
 from jobqueue import ManualClock, TimeSource
 
-PART_ONE = "your queue from ex18. Finish that, then start ex19 again, or paste it here"
+PART_ONE = "your queue from your_own_queue. Finish that, then start your_queue_grows again, or paste it here"
 
 
 class UnknownJobError(LookupError):
@@ -121,7 +121,7 @@ class JobQueue:
 
     def renew(self, job_id: str, token: str, lease_millis: int) -> Lease:
         """Extend a current lease."""
-        raise NotImplementedError("ex19, task 1: renew")
+        raise NotImplementedError("your_queue_grows, task 1: renew")
 
     def dead_letters(self) -> list[JobView]:
         """Return all DEAD jobs, in the order of submission."""

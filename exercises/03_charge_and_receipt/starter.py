@@ -1,6 +1,6 @@
-"""ex14, charge and receipt: your answer. The rules are in ex14_charge_and_receipt.md.
+"""charge_and_receipt, charge and receipt: your answer. The rules are in charge_and_receipt.md.
 
-Write the job task by task, in place of the NotImplementedError. After each task:  jobkit check ex14
+Write the job task by task, in place of the NotImplementedError. After each task:  jobkit check charge_and_receipt
 """
 
 import sqlite3
@@ -16,4 +16,4 @@ def charge_order(order: Any, bank: Any, db: sqlite3.Connection, mail: Any) -> No
         db: has the tables `payments (order_id, charge_id)` and `customers (name, spent)`.
         mail: `mail.send(customer, charge_id)` sends a receipt.
     """
-    raise NotImplementedError("ex14, task 1: charge the card")
+    raise NotImplementedError("charge_and_receipt, task 1: charge the card")

@@ -1,6 +1,6 @@
-"""ex15, a resumable import: your answer. The rules are in ex15_resumable_import.md.
+"""resumable_import, a resumable import: your answer. The rules are in resumable_import.md.
 
-Write the job task by task, in place of the NotImplementedError. After each task:  jobkit check ex15
+Write the job task by task, in place of the NotImplementedError. After each task:  jobkit check resumable_import
 """
 
 import sqlite3
@@ -17,4 +17,4 @@ def import_sales(context: Context, source: Any, db: sqlite3.Connection) -> None:
         source: `source.read(start)` returns up to 3 rows of `(product, cents)`; an empty list at the end.
         db: has the table `sales (line, product, cents)`.
     """
-    raise NotImplementedError("ex15, task 1: import the rows")
+    raise NotImplementedError("resumable_import, task 1: import the rows")

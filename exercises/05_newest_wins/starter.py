@@ -1,6 +1,6 @@
-"""ex16, the newest change wins: your answer. The rules are in ex16_newest_wins.md.
+"""newest_wins, the newest change wins: your answer. The rules are in newest_wins.md.
 
-Write the job task by task, in place of the NotImplementedError. After each task:  jobkit check ex16
+Write the job task by task, in place of the NotImplementedError. After each task:  jobkit check newest_wins
 """
 
 from typing import Any
@@ -15,4 +15,4 @@ def sync_contact(change: Any, crm: Any) -> None:
             `crm.put(contact, email, version, if_match=None)` returns whether it wrote.
             `crm.delete(contact)` forgets a contact.
     """
-    raise NotImplementedError("ex16, task 1: write the change")
+    raise NotImplementedError("newest_wins, task 1: write the change")

@@ -1,6 +1,6 @@
-"""ex05, dead letters and redrive: your answer. Rules: ex05_dead_letters_and_redrive.md, beside this file.
+"""dead_letters_and_redrive, dead letters and redrive: your answer. Rules: dead_letters_and_redrive.md, beside this file.
 
-Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check ex05
+Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check dead_letters_and_redrive
 
 Times are whole milliseconds on the queue's clock; `self._clock.now()` returns the current one.
 """
@@ -76,7 +76,7 @@ class DeadLetterQueue:
 
     def submit(self, type: str, payload: str = "", deadline: int | None = None) -> str:
         """Add a new job, PENDING and ready at once. Return its id: "J1" for the first, and so on."""
-        raise NotImplementedError("ex05, task 1: submit")
+        raise NotImplementedError("dead_letters_and_redrive, task 1: submit")
 
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Hand a ready job to this worker: RUNNING, attempts + 1, generation + 1. None if none is ready.
@@ -84,7 +84,7 @@ class DeadLetterQueue:
         Take the one with the earliest run_at, then the one submitted first. The lease is until
         now + lease_millis, but in this exercise nobody is ever late.
         """
-        raise NotImplementedError("ex05, task 1: poll")
+        raise NotImplementedError("dead_letters_and_redrive, task 1: poll")
 
     def complete(self, job_id: str, token: str) -> None:
         """Mark the job SUCCEEDED, for its holder. Its last_error stays.
@@ -92,11 +92,11 @@ class DeadLetterQueue:
         Raises:
             StaleTokenError: It isn't the token of the job's current hand-out. Nothing changes.
         """
-        raise NotImplementedError("ex05, task 1: complete")
+        raise NotImplementedError("dead_letters_and_redrive, task 1: complete")
 
     def view(self, job_id: str) -> JobView:
         """Return a job as it is now."""
-        raise NotImplementedError("ex05, task 1: view")
+        raise NotImplementedError("dead_letters_and_redrive, task 1: view")
 
     def fail(self, job_id: str, token: str, error: str, *, permanent: bool = False) -> None:
         """End the attempt, for its holder, and retry the job or make it a dead letter.
@@ -104,15 +104,15 @@ class DeadLetterQueue:
         Raises:
             StaleTokenError: It isn't the token of the job's current hand-out. Nothing changes.
         """
-        raise NotImplementedError("ex05, task 2: fail")
+        raise NotImplementedError("dead_letters_and_redrive, task 2: fail")
 
     def dead_letters(self) -> list[str]:
         """Return the ids of all dead jobs in the order of submission."""
-        raise NotImplementedError("ex05, task 2: dead_letters")
+        raise NotImplementedError("dead_letters_and_redrive, task 2: dead_letters")
 
     def history(self, job_id: str) -> list[Attempt]:
         """Return all attempts of a job, oldest first."""
-        raise NotImplementedError("ex05, task 2: history")
+        raise NotImplementedError("dead_letters_and_redrive, task 2: history")
 
     def retry_dead(self, job_id: str) -> None:
         """Retry a dead job: PENDING, ready now, attempts 0. Its history stays.
@@ -120,7 +120,7 @@ class DeadLetterQueue:
         Raises:
             NotDeadError: It isn't dead. Nothing changes.
         """
-        raise NotImplementedError("ex05, task 3: retry_dead")
+        raise NotImplementedError("dead_letters_and_redrive, task 3: retry_dead")
 
     def redrive(self, job_id: str, note: str) -> None:
         """Redrive a dead job, and store the note that says why.
@@ -128,15 +128,15 @@ class DeadLetterQueue:
         Raises:
             NotDeadError: It isn't dead. Nothing changes, and no note is stored.
         """
-        raise NotImplementedError("ex05, task 4: redrive")
+        raise NotImplementedError("dead_letters_and_redrive, task 4: redrive")
 
     def notes(self, job_id: str) -> list[str]:
         """Return the notes of a job's redrives, oldest first."""
-        raise NotImplementedError("ex05, task 4: notes")
+        raise NotImplementedError("dead_letters_and_redrive, task 4: notes")
 
     def redrive_many(self, job_ids: list[str], note: str, spread_millis: int = 0) -> list[tuple[str, str]]:
         """Redrive these jobs, each once, in the order of submission, and space them by spread_millis.
 
         Return a row for each: its id, and "done", "wrong_state" or "unknown". Unknown ones come last.
         """
-        raise NotImplementedError("ex05, task 4: redrive_many")
+        raise NotImplementedError("dead_letters_and_redrive, task 4: redrive_many")

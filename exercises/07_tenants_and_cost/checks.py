@@ -1,4 +1,4 @@
-"""Declares ex09's `TenantQueue` for the grader, and its random check. The others are in exercise.toml."""
+"""Declares tenants_and_cost's `TenantQueue` for the grader, and its random check. The others are in exercise.toml."""
 
 import random
 from collections import Counter

@@ -1,4 +1,4 @@
-"""ex09, tenants and cost: one right answer. It skips by arithmetic the rounds in which no tenant can pay."""
+"""tenants_and_cost, tenants and cost: one right answer. It skips by arithmetic the rounds in which no tenant can pay."""
 
 
 class TenantQueue:

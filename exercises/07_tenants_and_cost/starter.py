@@ -1,6 +1,6 @@
-"""ex09, tenants and cost: your answer. Story and rules are in ex09_tenants_and_cost.md, beside this file.
+"""tenants_and_cost, tenants and cost: your answer. Story and rules are in tenants_and_cost.md, beside this file.
 
-Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check ex09
+Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check tenants_and_cost
 """
 
 
@@ -14,19 +14,19 @@ class TenantQueue:
 
     def submit(self, tenant: str, cost: int = 1, band: str = "N") -> str:
         """Add a new job. Return its id: "J1" for the first, "J2" for the second, and so on."""
-        raise NotImplementedError("ex09, task 1: submit")
+        raise NotImplementedError("tenants_and_cost, task 1: submit")
 
     def poll(self, band: str = "N") -> str | None:
         """Hand out one job of this band, for the tenant whose turn it is there, and return its id.
 
         None if no tenant below its limit has a job in the band.
         """
-        raise NotImplementedError("ex09, task 1: poll")
+        raise NotImplementedError("tenants_and_cost, task 1: poll")
 
     def complete(self, job_id: str) -> None:
         """Mark a job that was handed out as done: its tenant has one less running."""
-        raise NotImplementedError("ex09, task 3: complete")
+        raise NotImplementedError("tenants_and_cost, task 3: complete")
 
     def poll_many(self, limit: int, band: str = "N") -> list[str]:
         """Poll this band that many times, and return the ids; fewer if it runs out of jobs."""
-        raise NotImplementedError("ex09, task 3: poll_many")
+        raise NotImplementedError("tenants_and_cost, task 3: poll_many")

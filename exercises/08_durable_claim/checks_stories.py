@@ -1,4 +1,4 @@
-"""Random scripts for ex10, in which several clients share one SQLite file and sometimes restart."""
+"""Random scripts for durable_claim, in which several clients share one SQLite file and sometimes restart."""
 
 from contextlib import suppress
 from dataclasses import replace

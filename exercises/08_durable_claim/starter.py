@@ -1,6 +1,6 @@
-"""ex10, a durable claim: your answer. The rules are in ex10_durable_claim.md, beside this file.
+"""durable_claim, a durable claim: your answer. The rules are in durable_claim.md, beside this file.
 
-Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check ex10
+Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check durable_claim
 
 Times are whole milliseconds on the queue's clock; `self._clock.now()` returns the current one.
 """
@@ -67,15 +67,15 @@ class DurableQueue:
 
     def submit(self, type: str, payload: str = "") -> str:
         """Add a new job, PENDING and ready now. Return its id: "J1", then "J2", and so on."""
-        raise NotImplementedError("ex10, task 1: submit")
+        raise NotImplementedError("durable_claim, task 1: submit")
 
     def claim(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Hand this worker the best ready job for `lease_millis`; None if nothing is ready."""
-        raise NotImplementedError("ex10, task 1: claim")
+        raise NotImplementedError("durable_claim, task 1: claim")
 
     def view(self, job_id: str) -> JobView:
         """Return a job as it is now."""
-        raise NotImplementedError("ex10, task 1: view")
+        raise NotImplementedError("durable_claim, task 1: view")
 
     def complete(self, job_id: str, generation: int) -> None:
         """Mark the job SUCCEEDED, for the worker that holds its current lease.
@@ -83,7 +83,7 @@ class DurableQueue:
         Raises:
             StaleLeaseError: This generation is not in force. Nothing changes, and no transaction stays open.
         """
-        raise NotImplementedError("ex10, task 3: complete")
+        raise NotImplementedError("durable_claim, task 3: complete")
 
     def fail(self, job_id: str, generation: int, error: str) -> None:
         """End the attempt, for the holder of the current lease; the job is ready again after RETRY_MILLIS.
@@ -91,8 +91,8 @@ class DurableQueue:
         Raises:
             StaleLeaseError: This generation is not in force. Nothing changes, and no transaction stays open.
         """
-        raise NotImplementedError("ex10, task 3: fail")
+        raise NotImplementedError("durable_claim, task 3: fail")
 
     def sweep(self) -> int:
         """Expire every lease that is due, and return how many there were."""
-        raise NotImplementedError("ex10, task 3: sweep")
+        raise NotImplementedError("durable_claim, task 3: sweep")

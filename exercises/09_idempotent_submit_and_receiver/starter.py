@@ -1,6 +1,6 @@
-"""ex12, idempotent submit and receiver: your answer. The rules are in ex12_idempotent_submit_and_receiver.md.
+"""idempotent_submit_and_receiver, idempotent submit and receiver: your answer. The rules are in idempotent_submit_and_receiver.md.
 
-Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check ex12
+Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check idempotent_submit_and_receiver
 """
 
 from collections.abc import Mapping
@@ -74,15 +74,15 @@ class KeyedQueue:
         Raises:
             RequestKeyConflictError: This tenant has used the key for another type or payload. Nothing changes.
         """
-        raise NotImplementedError("ex12, task 1: submit_once")
+        raise NotImplementedError("idempotent_submit_and_receiver, task 1: submit_once")
 
     def finish(self, job_id: str) -> None:
         """Mark a job as done. Its key stays in use."""
-        raise NotImplementedError("ex12, task 1: finish")
+        raise NotImplementedError("idempotent_submit_and_receiver, task 1: finish")
 
     def waiting(self) -> list[str]:
         """List the ids of the jobs that are not done, in the order of submission."""
-        raise NotImplementedError("ex12, task 1: waiting")
+        raise NotImplementedError("idempotent_submit_and_receiver, task 1: waiting")
 
 
 class Receiver:
@@ -99,8 +99,8 @@ class Receiver:
             RefusedError: The balance would be below 0. Nothing changes, and the job may come again.
             PowerCutError: The power has failed in the middle. The job may come again.
         """
-        raise NotImplementedError("ex12, task 3: handle")
+        raise NotImplementedError("idempotent_submit_and_receiver, task 3: handle")
 
     def balance(self, account: str) -> int:
         """Return the account's balance; 0 if nothing was ever paid."""
-        raise NotImplementedError("ex12, task 3: balance")
+        raise NotImplementedError("idempotent_submit_and_receiver, task 3: balance")

@@ -1,4 +1,4 @@
-"""ex11, SKIP LOCKED: one right answer. Short transactions; the lease, not the lock, protects the work."""
+"""skip_locked, SKIP LOCKED: one right answer. Short transactions; the lease, not the lock, protects the work."""
 
 from dataclasses import dataclass
 

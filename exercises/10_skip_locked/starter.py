@@ -1,6 +1,6 @@
-"""ex11, SKIP LOCKED: your answer. The table and the rules are in ex11_skip_locked.md, beside this file.
+"""skip_locked, SKIP LOCKED: your answer. The table and the rules are in skip_locked.md, beside this file.
 
-Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check ex11
+Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check skip_locked
 """
 
 from dataclasses import dataclass
@@ -35,7 +35,7 @@ class ServerQueue:
 
     def claim(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Hand this worker the best job that nobody else is taking; None if there is none."""
-        raise NotImplementedError("ex11, task 1: claim")
+        raise NotImplementedError("skip_locked, task 1: claim")
 
     def complete(self, job_id: str, generation: int) -> None:
         """Mark the job SUCCEEDED, for the worker that holds its current lease.
@@ -43,7 +43,7 @@ class ServerQueue:
         Raises:
             StaleLeaseError: This generation is not in force. Nothing changes, and no transaction stays open.
         """
-        raise NotImplementedError("ex11, task 3: complete")
+        raise NotImplementedError("skip_locked, task 3: complete")
 
     def fail(self, job_id: str, generation: int, error: str) -> None:
         """End the attempt, for the holder of the current lease; the job is ready again after RETRY_MILLIS.
@@ -51,8 +51,8 @@ class ServerQueue:
         Raises:
             StaleLeaseError: This generation is not in force. Nothing changes, and no transaction stays open.
         """
-        raise NotImplementedError("ex11, task 3: fail")
+        raise NotImplementedError("skip_locked, task 3: fail")
 
     def cancel(self, job_ids: list[str]) -> list[str]:
         """Cancel those of these jobs that are PENDING, all at once. Return their ids in numerical order."""
-        raise NotImplementedError("ex11, task 4: cancel")
+        raise NotImplementedError("skip_locked, task 4: cancel")

@@ -1,4 +1,4 @@
-"""ex13, break the queue: one right answer. Each test aims at a case that a flawed queue gets wrong."""
+"""break_the_queue, break the queue: one right answer. Each test aims at a case that a flawed queue gets wrong."""
 
 from jobqueue import IllegalStateError, StaleTokenError
 

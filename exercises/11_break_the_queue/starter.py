@@ -1,7 +1,7 @@
-"""ex13, break the queue: your tests. Rules and tasks are in ex13_break_the_queue.md, beside this file.
+"""break_the_queue, break the queue: your tests. Rules and tasks are in break_the_queue.md, beside this file.
 
 Put tests of your own in the place of those that raise NotImplementedError, as many as you like, in the order of
-the tasks. After each one:  jobkit check ex13
+the tasks. After each one:  jobkit check break_the_queue
 
 A test is a function at the top level whose name begins with test_. It is given make_queue:
 
@@ -27,24 +27,24 @@ def refuses(error, call, *args):
 
 def test_the_worked_example(make_queue):
     """A job is handed out, fails, backs off, and succeeds at the second attempt."""
-    raise NotImplementedError("ex13, task 1: a first test")
+    raise NotImplementedError("break_the_queue, task 1: a first test")
 
 
 def test_a_flaw_that_you_know(make_queue):
     """Something that one of the seven queues of task 2 gets wrong. Write more of these."""
-    raise NotImplementedError("ex13, task 2: the flaws that you know")
+    raise NotImplementedError("break_the_queue, task 2: the flaws that you know")
 
 
 def test_order_and_leases(make_queue):
     """Something about rules 1, 2, 4 or 5 that a queue can get wrong. Write more of these."""
-    raise NotImplementedError("ex13, task 3: order and leases")
+    raise NotImplementedError("break_the_queue, task 3: order and leases")
 
 
 def test_tokens(make_queue):
     """Something about rule 3 that a queue can get wrong. Write more of these."""
-    raise NotImplementedError("ex13, task 4: tokens")
+    raise NotImplementedError("break_the_queue, task 4: tokens")
 
 
 def test_retries_and_dead_letters(make_queue):
     """Something about rules 6, 7 or 8 that a queue can get wrong. Write more of these."""
-    raise NotImplementedError("ex13, task 5: retries and dead letters")
+    raise NotImplementedError("break_the_queue, task 5: retries and dead letters")

@@ -1,6 +1,6 @@
-"""ex17, the coding round: your answer. The rules are in ex17_coding_round.md, beside this file.
+"""coding_round, the coding round: your answer. The rules are in coding_round.md, beside this file.
 
-The types are given. Write JobQueue, then: jobkit check ex17
+The types are given. Write JobQueue, then: jobkit check coding_round
 """
 
 from dataclasses import dataclass
@@ -70,36 +70,36 @@ class JobQueue:
     """A queue with priorities, leases, retries and dead letters."""
 
     def __init__(self, time: TimeSource, policy: RetryPolicy) -> None:
-        raise NotImplementedError("ex17, task 1: the constructor")
+        raise NotImplementedError("coding_round, task 1: the constructor")
 
     def submit(self, type: str, payload: str | None, priority: int, run_at_millis: int | None) -> str:
         """Add a job and return its id."""
-        raise NotImplementedError("ex17, task 1: submit")
+        raise NotImplementedError("coding_round, task 1: submit")
 
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Lease the best ready job to this worker."""
-        raise NotImplementedError("ex17, task 1: poll")
+        raise NotImplementedError("coding_round, task 1: poll")
 
     def complete(self, job_id: str, token: str) -> None:
         """Mark the job SUCCEEDED, for its holder."""
-        raise NotImplementedError("ex17, task 1: complete")
+        raise NotImplementedError("coding_round, task 1: complete")
 
     def fail(self, job_id: str, token: str, error: str | None) -> None:
         """End the attempt, for its holder: retry later, or dead-letter."""
-        raise NotImplementedError("ex17, task 1: fail")
+        raise NotImplementedError("coding_round, task 1: fail")
 
     def view(self, job_id: str) -> JobView:
         """Return a snapshot of a job."""
-        raise NotImplementedError("ex17, task 1: view")
+        raise NotImplementedError("coding_round, task 1: view")
 
     def dead_letters(self) -> list[JobView]:
         """Return all DEAD jobs, in the order of submission."""
-        raise NotImplementedError("ex17, task 1: dead_letters")
+        raise NotImplementedError("coding_round, task 1: dead_letters")
 
     def retry_dead(self, job_id: str) -> None:
         """Redrive a DEAD job: ready now, with 0 attempts."""
-        raise NotImplementedError("ex17, task 1: retry_dead")
+        raise NotImplementedError("coding_round, task 1: retry_dead")
 
     def cancel(self, job_id: str) -> None:
         """Cancel a PENDING job."""
-        raise NotImplementedError("ex17, task 1: cancel")
+        raise NotImplementedError("coding_round, task 1: cancel")

@@ -42,15 +42,15 @@ class BadExerciseError(ExerciseError):
 
 
 def shorten_exercise_id(exercise_id: str) -> str:
-    """Return the short form of an exercise's id, such as "ex16" for "ex16_newest_wins"."""
+    """Return the short form of an exercise's id, such as "newest_wins" for "newest_wins"."""
     return exercise_id.partition("_")[0]
 
 
 def list_exercise_names(exercise_id: str) -> list[str]:
     """Return the names by which a user can refer to an exercise.
 
-    >>> list_exercise_names("ex09_tenants_and_cost")
-    ['ex09_tenants_and_cost', 'ex09', 'tenants_and_cost', '09', '9']
+    >>> list_exercise_names("tenants_and_cost")
+    ['tenants_and_cost', 'tenants_and_cost', 'tenants_and_cost', '09', '9']
     """
     short, _, topic = exercise_id.partition("_")
     digits = short.removeprefix("ex")

@@ -11,7 +11,7 @@ oracle.py          a simple, correct queue that answers are compared with
 interleaving.py    runs other clients' calls between two SQL statements of one client
 statement_log.py   SQL statements with their results, for a picture
 new_process.py     simulates a restart of the answer's process
-disk.py            the store of ex19, which survives a power cut
+disk.py            the store of part two, which survives a power cut
 queues/            for answers that are a queue in memory
 databases/         for answers that are a queue in a database
 jobs/              for answers that are a job, judged by the crash test

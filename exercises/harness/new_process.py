@@ -1,8 +1,8 @@
 """Simulates a restart of the answer's process, by changing string hashes and emptying globals.
 
 Python hashes strings differently in each process. An answer that stores `hash(key)`, or keeps its state in a
-global, works until it's restarted. The checks of ex12 and ex19 create a `Restart` to show that.
-This module runs in the answer's process.
+global, works until it's restarted. The checks of idempotent_submit_and_receiver and part two create a `Restart`
+to show that. This module runs in the answer's process.
 """
 
 import sys

@@ -1,7 +1,8 @@
 """Supports notebooks in JupyterLite, which run `jobkit` in the kernel and link to the course's site.
 
 `jobkit site --lite` puts JupyterLite into a folder of the course's site.
-The site has the page "Build your own queue" unless a teacher has replaced ex18. That page has its own answer.
+The site has the page "Build your own queue" unless a teacher has replaced part one. That page has its own
+answer.
 """
 
 import io
@@ -18,7 +19,7 @@ from typing import Any, TextIO
 from urllib.parse import urljoin
 
 from exercises import grader
-from exercises.course import COURSE, IDEAS, OWN_QUEUE, OWN_QUEUE_ID, CourseStep
+from exercises.course import COURSE, IDEAS, OWN_QUEUE, CourseStep
 from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.browser_answer import PAGE
@@ -128,7 +129,7 @@ def render_report_footer(exercise: Exercise, answer: Path) -> Shown:
         tag("a", download_label, href=content, download=answer.name),
         render_site_link("course", "Course map"),
     ]
-    is_own_queue = exercise.id == OWN_QUEUE_ID
+    is_own_queue = exercise.id == OWN_QUEUE
     if is_own_queue and has_build_page():
         links.append(render_site_link("build", "Build your own queue"))
     html = tag("p", raw=" · ".join(links))
@@ -150,7 +151,9 @@ def render_report_footer(exercise: Exercise, answer: Path) -> Shown:
     elif is_at_last_task:
         note = f"{needs_the_kit(f'Task {last_task}', 'threads')} Put your file in the kit's `answers` folder."
         html = card([rich(note), " ", render_site_link("get", "Get the kit")]) + html
-        lesson = tag("a", "lesson 08b", href=build_notebook_address(f"{IDEAS['08b'].lesson}.ipynb"))
+        lesson = tag(
+            "a", "lesson 08b", href=build_notebook_address(f"{IDEAS['is_your_job_safe'].notebook}.ipynb")
+        )
         html += tag(
             "p", raw=f"A zombie's invoice is still paid twice. To learn the fix, continue with {lesson}."
         )

@@ -11,7 +11,7 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from exercises.course import OWN_QUEUE_ID, PART_TWO, READ_AT_THE_END, WHOLE_COURSE, Idea, idea_for_task
+from exercises.course import OWN_QUEUE, PART_TWO, READ_AT_THE_END, WHOLE_COURSE, Idea, idea_for_task
 from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.answers import find_exercise_notebook, find_lessons_around
 from exercises.grader.judging.catalogue import Exercise, folders
@@ -90,7 +90,7 @@ class FailedCheck(CheckReport):
     Args:
         notes: messages to show above the report.
         feedback: the report.
-        short: the exercise's short name, such as "ex16".
+        short: the exercise's short name, such as "newest_wins".
         hint: reveals the next hint, and returns it together with the earlier ones.
         task: the current task's Markdown, if the exercise is shown task by task. Only a new task is expanded.
         lesson: the lesson to read before a new task.
@@ -195,7 +195,7 @@ def build_success_report(notes: str, feedback: Feedback, done: Exercise, work: P
     step = _build_next_step_message(done, progress)
     parts = [render_listing(notes, feedback.lines)]
     plain_text = notes + join_report_lines(feedback.lines)
-    if done.id != OWN_QUEUE_ID:  # that exercise's report ends with a single next step
+    if done.id != OWN_QUEUE:  # that exercise's report ends with a single next step
         parts.append(
             _render_collapsible(
                 "Compare your code with the kit's solution",
@@ -253,7 +253,7 @@ def exercise_link(name: str) -> Shown:
     """
     folder = next((path for path in folders() if name in {path.name, shorten_exercise_id(path.name)}), None)
     if folder is None:
-        raise LookupError(f'there is no exercise {name!r}. A name looks like "ex16"')
+        raise LookupError(f'there is no exercise {name!r}. A name looks like "newest_wins"')
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
     if notebook := find_exercise_notebook(find_lessons_around(Path.cwd()), folder.name):
         topic = title.partition(": ")[2] or title  # the heading begins with the id
@@ -263,7 +263,7 @@ def exercise_link(name: str) -> Shown:
 
 
 def _build_lesson_link(idea: Idea) -> Shown:
-    link = _render_notebook_link(idea.title, f"{idea.lesson}.ipynb")
+    link = _render_notebook_link(idea.title, f"{idea.notebook}.ipynb")
     return Shown(link, f"lesson {idea.number}, {idea.title}")
 
 

@@ -1,4 +1,4 @@
-"""The cell magic `%%exercise ex16`, which saves the cell as the answer file and checks it.
+"""The cell magic `%%exercise newest_wins`, which saves the cell as the answer file and checks it.
 
 The file is the one that `jobkit start` makes, and the report comes from `jobkit check`, run
 in a process of its own. So the verdict doesn't depend on the state of the notebook's kernel.
@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from exercises.cell_starter import for_a_cell
-from exercises.course import OWN_QUEUE_ID, QUEUE_IDS
+from exercises.course import OWN_QUEUE, QUEUE_IDS
 from exercises.grader import ExerciseError
 from exercises.grader.checking import about_the_copy
 from exercises.grader.judging.answer_session import needs_the_kit
@@ -63,8 +63,8 @@ def register(shell: Any) -> None:
 def _move_magic_to_first_line(lines: list[str]) -> list[str]:
     r"""Move `%%exercise` to the cell's first line, the only place where IPython recognizes a cell magic.
 
-    >>> _move_magic_to_first_line(["# Ada\n", "%%exercise ex16\n", "x = 1\n"])
-    ['%%exercise ex16\n', '# Ada\n', 'x = 1\n']
+    >>> _move_magic_to_first_line(["# Ada\n", "%%exercise newest_wins\n", "x = 1\n"])
+    ['%%exercise newest_wins\n', '# Ada\n', 'x = 1\n']
     """
     index = next((index for index, line in enumerate(lines) if line.startswith("%%exercise ")), 0)
     if index == 0:
@@ -79,8 +79,8 @@ def _move_magic_to_first_line(lines: list[str]) -> list[str]:
 def _pad_empty_exercise_cell(lines: list[str]) -> list[str]:
     r"""Add a blank line to an empty `%%exercise` cell, because IPython rejects a cell magic without a body.
 
-    >>> _pad_empty_exercise_cell(["%%exercise ex16\n"])
-    ['%%exercise ex16\n', '\n']
+    >>> _pad_empty_exercise_cell(["%%exercise newest_wins\n"])
+    ['%%exercise newest_wins\n', '\n']
     """
     is_empty = lines and lines[0].startswith("%%exercise ") and not "".join(lines[1:]).strip()
     return [lines[0].rstrip("\n") + "\n", "\n"] if is_empty else lines
@@ -157,7 +157,7 @@ def _run_check_and_build_report(answer: AnswerFile, chosen: Exercise, cell: str,
         lesson = lesson_before_task(progress, number, chosen.short)
     pay_once = None
     # In a browser, `browser.render_report_footer` says where that step runs.
-    if chosen.id == OWN_QUEUE_ID and feedback.task_done and progress.is_pay_once_due() and not IN_BROWSER:
+    if chosen.id == OWN_QUEUE and feedback.task_done and progress.is_pay_once_due() and not IN_BROWSER:
         from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - the HTTP client is slow to load
 
         pay_once = pay_once_line(chosen, answer)

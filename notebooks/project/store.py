@@ -7,7 +7,7 @@ from typing import Any
 
 
 class Store(Shelf[Any]):
-    """Pickles each value, as the store in ex19 does. A change is durable only after `store.db.commit()`.
+    """Pickles each value, as the store in part two does. A change is durable only after `store.db.commit()`.
 
     Loading a pickle can run code, so open only your own files.
     """

@@ -1,7 +1,7 @@
 """What `jobkit check` takes beside another checkout: `python tests/benchmarks/check_cost.py OTHER_CHECKOUT`.
 
-It checks right answers to ex05, ex09 and ex12 with both in turn. It counts the processor time of all their
-processes.
+It checks right answers to dead_letters_and_redrive, tenants_and_cost and idempotent_submit_and_receiver with
+both in turn. It counts the processor time of all their processes.
 """
 
 import os
@@ -33,7 +33,10 @@ def seconds(kit: Path, exercise: Path) -> float:
 if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
-    for exercise in (find(name).folder for name in ("ex05", "ex09", "ex12")):
+    for exercise in (
+        find(name).folder
+        for name in ("dead_letters_and_redrive", "tenants_and_cost", "idempotent_submit_and_receiver")
+    ):
         rounds = [[seconds(kit, exercise) for kit in (KIT, Path(sys.argv[1]).resolve())] for _ in range(ROUNDS)]
         here, other = map(min, zip(*rounds, strict=True))
         print(f"{exercise.name[:4]}: {here:.2f} s here, {other:.2f} s there: {here / other:.2f}")

@@ -1,10 +1,10 @@
 """An exercise's page: how long after Run does a task have its verdict, and what does a still page cost?
 
-    python tests/benchmarks/exercise_page.py [ex09 ...]
+    python tests/benchmarks/exercise_page.py [tenants_and_cost ...]
 
 The aim is to show a failure that a fixed script finds within 2 s of Run. For each task, this saves the
 solution, and the solution with a known mistake. A pass takes longer, because it needs the checks of all earlier
-tasks too, and the mistake's cause needs all checks. In ex18, the aim for a failure's replay is 1 s.
+tasks too, and the mistake's cause needs all checks. In part one, the aim for a failure's replay is 1 s.
 """
 
 import re
@@ -74,12 +74,16 @@ def seconds_to_verdict(exercise, task, source):
 def still_page():
     with TemporaryDirectory() as folder:
         client = new_board(folder)
-        stamp = re.search(r'name="stamp" value="(\w+)"', wait_for(client, "exercise=ex09", 'id="watcher"'))[1]
+        stamp = re.search(
+            r'name="stamp" value="(\w+)"', wait_for(client, "exercise=tenants_and_cost", 'id="watcher"')
+        )[1]
         costs = {}
         for move in "tick", "watch":
             began = time.process_time()
             for _ in range(200):
-                client.post("/build/moves?exercise=ex09&task=1", data={"move": move, "stamp": stamp})
+                client.post(
+                    "/build/moves?exercise=tenants_and_cost&task=1", data={"move": move, "stamp": stamp}
+                )
             costs[move] = time.process_time() - began
     print(f"A still page's request costs {costs['watch'] / costs['tick']:.2f} of one that gets the content.")
 

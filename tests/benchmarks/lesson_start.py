@@ -21,7 +21,7 @@ from exercises.course import IDEAS
 from tests.browser.conftest import CHROMIUM
 from tests.browser.lab import choose_plain_jupyterlab, lab_in_a_terminal
 
-LESSONS = ("01", "02", "03", "04", "05")
+LESSONS = ("life_of_a_job", "leases_and_expiry", "zombies_and_fencing", "backoff_and_jitter", "dead_letters")
 READY = {
     "course view": ".jobkit-lesson > .jobkit-pinned[data-state=live]",
     "plain JupyterLab": "text=(ipykernel) | Idle",

@@ -25,7 +25,7 @@ from tests.exercises import grown_queue_stages, own_queue_stages
 from webui.running_boards import with_key
 from webui.workbench.editing import compute_version
 
-STAGES = {"ex18": own_queue_stages.after_task, "ex19": grown_queue_stages.after_task}
+STAGES = {"your_own_queue": own_queue_stages.after_task, "your_queue_grows": grown_queue_stages.after_task}
 
 
 def seconds_to(page, source, selector):
@@ -52,7 +52,7 @@ def seconds_by_event(browser, address, part_two):
 
         for name, after_task in STAGES.items():
             exercise = find(name)
-            if name == "ex19":
+            if name == "your_queue_grows":
                 page.goto(part_two)
                 page.locator("#checks .report").wait_for()
             for task in exercise.tasks:
@@ -69,7 +69,11 @@ def seconds_by_event(browser, address, part_two):
 if __name__ == "__main__":
     with sync_playwright() as playwright, tempfile.TemporaryDirectory() as work, own_board(Path(work)) as board:
         chromium = playwright.chromium.launch(executable_path=CHROMIUM)
-        on_site = seconds_by_event(chromium, sys.argv[1], sys.argv[1].replace("build.html", "build/ex19.html"))
-        on_board = seconds_by_event(chromium, with_key(f"{board}build"), f"{board}build?exercise=ex19")
+        on_site = seconds_by_event(
+            chromium, sys.argv[1], sys.argv[1].replace("build.html", "build/your_queue_grows.html")
+        )
+        on_board = seconds_by_event(
+            chromium, with_key(f"{board}build"), f"{board}build?exercise=your_queue_grows"
+        )
     for event, seconds in on_site.items():
         print(f"{event:20} {seconds:5.1f} s on the site, {seconds / on_board[event]:4.1f} times the board's")

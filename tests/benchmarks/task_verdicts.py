@@ -1,6 +1,6 @@
 """How long each task's verdict takes beside another checkout.
 
-    python tests/benchmarks/task_verdicts.py OTHER_CHECKOUT ex18 ex19
+    python tests/benchmarks/task_verdicts.py OTHER_CHECKOUT part one part two
 
 A task passes once its checks and those of all earlier tasks have. Each round grades the solution with both
 checkouts, and a check counts with its fastest round, because a busy machine only ever adds time.

@@ -47,7 +47,7 @@ def test_the_tile_opens_a_tab_whose_editor_stores_no_key(tab, tmp_path):
         board.keyboard.insert_text(after_task(1).replace("attempts += 1", "attempts += 2  # typed"))
         board.click("#run")
         expect(board.locator("#code-state")).to_have_text("Saved")
-        assert "# typed" in (tmp_path / "lessons" / "answers" / "ex18_your_own_queue.py").read_text()
+        assert "# typed" in (tmp_path / "lessons" / "answers" / "your_own_queue.py").read_text()
         board.click("#call-0")
         expect(board.locator("#fields")).to_contain_text("attempts = 0")
         stored = f"{tab.context.storage_state()} {board.evaluate('JSON.stringify(sessionStorage)')}"

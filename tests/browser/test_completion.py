@@ -37,31 +37,35 @@ def ask_names(page, method, exercise, typed):
 @pytest.mark.parametrize(
     ("exercise", "typed", "members"),
     [
-        ("ex17", "threading.", "Lock RLock Condition"),
-        ("ex10", "self._clock.", "now"),
-        ("ex11", 'self._connection.execute(\n  "SELECT (", (1,)\n).', "fetchone fetchall rowcount execute"),
-        ("ex13", 'queue, clock = make_queue()\nfirst = queue.poll("A", 1)\nfirst.', LEASE),
-        ("ex14", "bank.charge(order.", "id customer cents"),
-        ("ex14", "bank.", "charge"),
-        ("ex14", "db.", "execute commit rollback cursor executemany in_transaction"),
-        ("ex15", "context.lease.", "checkpoint"),
-        ("ex15", "source.", "read"),
-        ("ex16", "seen = crm.get(change.contact)\nseen.", "email version etag"),
-        ("ex17", "job.", ""),  # only the solution has this class
-        ("ex18", "self.policy.", "max_attempts base_backoff_millis max_backoff_millis"),
-        ("ex18", "self.time.", "now"),
-        ("ex18", "self.jobs.", MAPPING),
-        ("ex18", "self.jobs[ids[0]].", JOB),
-        ("ex18", "best = self.jobs.get(job_id)\nbest.", JOB),
-        ("ex18", "for each in self.jobs.values():\n    each.", JOB),
-        ("ex18", "best: Lease | None = None\nbest.", LEASE),
-        ("ex18", "old_job = old_job.next\nold_job.", JOB),
-        ("ex18", "seen = {}\nseen.", MAPPING),
-        ("ex18", "ready = [job for job in jobs]\nready.", "append extend insert pop remove sort"),
-        ("ex18", "unknown.", ""),
-        ("ex18", "heapq.heappush(heap, 1)\nheapq.", "heappush"),
-        ("ex18", "1.", ""),
-        ("ex19", "self.disk = store\nself.disk.", MAPPING),
+        ("coding_round", "threading.", "Lock RLock Condition"),
+        ("durable_claim", "self._clock.", "now"),
+        (
+            "skip_locked",
+            'self._connection.execute(\n  "SELECT (", (1,)\n).',
+            "fetchone fetchall rowcount execute",
+        ),
+        ("break_the_queue", 'queue, clock = make_queue()\nfirst = queue.poll("A", 1)\nfirst.', LEASE),
+        ("charge_and_receipt", "bank.charge(order.", "id customer cents"),
+        ("charge_and_receipt", "bank.", "charge"),
+        ("charge_and_receipt", "db.", "execute commit rollback cursor executemany in_transaction"),
+        ("resumable_import", "context.lease.", "checkpoint"),
+        ("resumable_import", "source.", "read"),
+        ("newest_wins", "seen = crm.get(change.contact)\nseen.", "email version etag"),
+        ("coding_round", "job.", ""),  # only the solution has this class
+        ("your_own_queue", "self.policy.", "max_attempts base_backoff_millis max_backoff_millis"),
+        ("your_own_queue", "self.time.", "now"),
+        ("your_own_queue", "self.jobs.", MAPPING),
+        ("your_own_queue", "self.jobs[ids[0]].", JOB),
+        ("your_own_queue", "best = self.jobs.get(job_id)\nbest.", JOB),
+        ("your_own_queue", "for each in self.jobs.values():\n    each.", JOB),
+        ("your_own_queue", "best: Lease | None = None\nbest.", LEASE),
+        ("your_own_queue", "old_job = old_job.next\nold_job.", JOB),
+        ("your_own_queue", "seen = {}\nseen.", MAPPING),
+        ("your_own_queue", "ready = [job for job in jobs]\nready.", "append extend insert pop remove sort"),
+        ("your_own_queue", "unknown.", ""),
+        ("your_own_queue", "heapq.heappush(heap, 1)\nheapq.", "heappush"),
+        ("your_own_queue", "1.", ""),
+        ("your_queue_grows", "self.disk = store\nself.disk.", MAPPING),
     ],
 )
 def test_a_dot_offers_the_members_of_what_precedes_it(page, exercise, typed, members):
@@ -70,7 +74,7 @@ def test_a_dot_offers_the_members_of_what_precedes_it(page, exercise, typed, mem
 
 def test_the_variables_are_those_of_this_function_and_the_file(page):
     typed = "if job_id:\n    best = job.secret  # remark\nprint("
-    names = {variable["name"] for variable in ask_names(page, "variables", "ex18", typed)}
+    names = {variable["name"] for variable in ask_names(page, "variables", "your_own_queue", typed)}
     assert names >= {"best", "job_id", "self", "new_queue", "JobView", "ManualClock"}
     assert not names & {"worker_id", "secret", "remark", "if", "Bank"}
 
@@ -90,13 +94,13 @@ def test_the_variables_are_those_of_this_function_and_the_file(page):
     ],
 )
 def test_an_open_call_knows_its_current_parameter(page, typed, current):
-    call = ask_names(page, "call", "ex18", typed) or {}
+    call = ask_names(page, "call", "your_own_queue", typed) or {}
     assert call.get("current") == current
 
 
 @pytest.fixture
 def tab(new_context, tmp_path, monkeypatch):
-    """The page of ex18, with the cursor at the end of the starter."""
+    """The page of part one, with the cursor at the end of the starter."""
     for name, folder in own_data(tmp_path).items():
         monkeypatch.setenv(name, folder)
     page = new_context(viewport={"width": 1366, "height": 650}).new_page()
@@ -118,7 +122,7 @@ def run(tab, tmp_path):
     def run():
         with tab.expect_response("**/build/save"):
             tab.keyboard.press("Control+Enter")
-        return (tmp_path / "answers/ex18_your_own_queue.py").read_text()
+        return (tmp_path / "answers/your_own_queue.py").read_text()
 
     return run
 

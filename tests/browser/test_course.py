@@ -46,7 +46,7 @@ def test_a_learner_chooses_a_path_guesses_finishes_and_reviews(page, with_output
     page.locator("#whole").check()
     check_access(page, ALL_LOOKS[:2])
     page.get_by_role("button", name="Finish lesson").click()
-    page.wait_for_url("**/03_zombies_and_fencing")
+    page.wait_for_url("**/zombies_and_fencing")
     page.get_by_role("link", name="Course", exact=True).click()
     expect(page.locator(".idea.next")).to_contain_text("Zombies and fencing")
     story = page.get_by_role("link", name="The zombie", exact=True)
@@ -62,11 +62,11 @@ def test_a_learner_chooses_a_path_guesses_finishes_and_reviews(page, with_output
     page.get_by_role("link", name="All exercises").click()
     check_access(page)
     page.get_by_role("link", name="Dead letters and redrive").click()
-    expect(page.get_by_text("jobkit start ex05").first).to_be_visible()
+    expect(page.get_by_text("jobkit start dead_letters_and_redrive").first).to_be_visible()
 
 
 def test_arrow_keys_move_between_options_and_only_enter_guesses(page, with_outputs):
-    page.goto(f"{with_outputs}/lessons/03_zombies_and_fencing")
+    page.goto(f"{with_outputs}/lessons/zombies_and_fencing")
     question = page.locator(".guess").first
     options = question.get_by_role("radio")
     spoken = page.locator("[aria-live]")
@@ -84,7 +84,7 @@ def test_arrow_keys_move_between_options_and_only_enter_guesses(page, with_outpu
 
 
 def test_a_guess_works_without_scripts(plain, with_outputs):
-    plain.goto(f"{with_outputs}/lessons/03_zombies_and_fencing")
+    plain.goto(f"{with_outputs}/lessons/zombies_and_fencing")
     answer = plain.get_by_text("The answer is").first
     expect(answer).to_be_hidden()
     plain.locator(".guess label:has(+ .ok)").first.click()
@@ -95,7 +95,7 @@ def test_a_guess_works_without_scripts(plain, with_outputs):
 @pytest.mark.weekly
 def test_a_chosen_option_differs_from_the_others_with_forced_colors(new_context, with_outputs):
     page = new_context(forced_colors="active").new_page()
-    page.goto(f"{with_outputs}/lessons/03_zombies_and_fencing")
+    page.goto(f"{with_outputs}/lessons/zombies_and_fencing")
     options = page.locator(".guess").first.locator(".option")
     options.first.click()
     chosen, other, *_ = options.evaluate_all("all => all.map(option => getComputedStyle(option).color)")
@@ -136,7 +136,7 @@ def test_stories_that_a_release_ticked_in_the_browser_stay_ticked(page):
 
 @pytest.mark.weekly
 def test_a_search_hit_opens_its_fold_and_skips_only_the_guesses_above_it(page, with_outputs):
-    page.goto(f"{with_outputs}/lessons/06_exactly_one_worker#at-hints")
+    page.goto(f"{with_outputs}/lessons/exactly_one_worker#at-hints")
     expect(page.get_by_text("Find the place in the two columns")).to_be_in_viewport()
     expect(page.locator(".guess:has(:checked)")).to_have_count(1)
     summary = page.get_by_role("heading", name="What you know now", include_hidden=True)
@@ -146,15 +146,15 @@ def test_a_search_hit_opens_its_fold_and_skips_only_the_guesses_above_it(page, w
 
 @pytest.mark.weekly
 def test_options_that_are_numbers_have_no_keys(page, with_outputs):
-    page.goto(f"{with_outputs}/lessons/03_zombies_and_fencing")
-    expect(page.locator("[data-question='03/outside'] kbd")).to_have_count(3)
-    expect(page.locator("[data-question='03/invoices']")).to_be_attached()
-    expect(page.locator("[data-question='03/invoices'] kbd")).to_have_count(0)
+    page.goto(f"{with_outputs}/lessons/zombies_and_fencing")
+    expect(page.locator("[data-question='zombies_and_fencing/outside'] kbd")).to_have_count(3)
+    expect(page.locator("[data-question='zombies_and_fencing/invoices']")).to_be_attached()
+    expect(page.locator("[data-question='zombies_and_fencing/invoices'] kbd")).to_have_count(0)
 
 
 @pytest.mark.weekly
 def test_a_reader_chooses_an_idea_for_a_puzzle(page, with_outputs):
-    page.goto(f"{with_outputs}/lessons/00_start_here")
+    page.goto(f"{with_outputs}/lessons/start_here")
     expect(page.get_by_text("Solved!")).to_be_hidden()
     check_access(page, ALL_LOOKS[:2])
     page.get_by_role("radio", name="Submit a job", exact=True).check()
@@ -164,7 +164,7 @@ def test_a_reader_chooses_an_idea_for_a_puzzle(page, with_outputs):
 
 @pytest.mark.weekly
 def test_a_slider_chooses_its_picture(page, with_outputs):
-    page.goto(f"{with_outputs}/lessons/06_exactly_one_worker#at-drag-intro")
+    page.goto(f"{with_outputs}/lessons/exactly_one_worker#at-drag-intro")
     picture = page.locator(".frames:not(.names) > .output:visible")
     expect(picture).to_contain_text("A gets J2, B gets J1")
     page.get_by_role("slider").press("End")
@@ -173,7 +173,7 @@ def test_a_slider_chooses_its_picture(page, with_outputs):
 
 @pytest.mark.weekly
 def test_names_get_buttons_and_no_slider(page, with_outputs):
-    page.goto(f"{with_outputs}/lessons/12_the_queue_you_use_at_work#at-drag-intro")
+    page.goto(f"{with_outputs}/lessons/the_queue_you_use_at_work#at-drag-intro")
     expect(page.get_by_role("radio", name="huey")).to_be_visible()
     expect(page.get_by_role("slider")).to_have_count(0)
 

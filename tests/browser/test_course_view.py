@@ -183,7 +183,7 @@ def test_the_footer_leads_from_a_lesson_to_its_task_and_back_in_one_tab(learner)
     page.locator("#jobkit-bar").get_by_role("link", name="Jobs").click()
     expect(page.locator("#jobkit-bar h1")).to_have_text("The life of a job")
 
-    seen = learner.walk("01")
+    seen = learner.walk("life_of_a_job")
     ran = [footer["cell"] for footer in seen if footer["main"] == "▶ Run"]
     assert ran == ["queue", "one", "taken-run", "b-polls", "done", "puzzle"]
     asked = [footer["status"] for footer in seen if not footer["main"]]
@@ -191,14 +191,14 @@ def test_the_footer_leads_from_a_lesson_to_its_task_and_back_in_one_tab(learner)
         "Make your guess. A wrong one costs nothing.",
         *(f"Answer question {number} of 3." for number in (1, 2, 3)),
     ]
-    assert Progress.read(learner.folder).course.finished == ["01"]
+    assert Progress.read(learner.folder).course.finished == ["life_of_a_job"]
     expect(page.locator("#jobkit-bar [aria-current=step]")).to_contain_text("✓")
     steps = page.locator("#jobkit-bar #steps a").all_text_contents()
 
     learner.rewrite("puzzle", "# typed just before leaving")
     page.locator("#jobkit-bar").get_by_role("link", name="Task 1").click()
     page.locator("#editor .cm-content").click()
-    assert "# typed just before leaving" in learner.file("01").read_text(encoding="utf-8")
+    assert "# typed just before leaving" in learner.file("life_of_a_job").read_text(encoding="utf-8")
     assert [step.split() for step in page.locator("#steps a").all_text_contents()] == list(
         map(str.split, steps)
     )
@@ -223,8 +223,8 @@ def test_nothing_runs_by_itself_but_the_kits_unchanged_helpers(learner):
         added = nbformat.v4.new_code_cell("open('ran', 'w').close()", metadata=by_id["taken"].metadata)
         cells.insert(2, added)
 
-    learner.change_file("01", change)
-    learner.open("01")
+    learner.change_file("life_of_a_job", change)
+    learner.open("life_of_a_job")
     assert learner.list_cells_that_ran() == ["imports", "check"]
     expect(learner.cell("at-work-link").get_by_role("button", name="▶ Run")).to_be_attached()
     assert not (learner.lessons / "ran").exists()
@@ -245,7 +245,7 @@ def test_nothing_runs_by_itself_but_the_kits_unchanged_helpers(learner):
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize("number", [idea.number for idea in PATHS[WHOLE_COURSE].ideas])
+@pytest.mark.parametrize("number", [idea.lesson for idea in PATHS[WHOLE_COURSE].ideas])
 def test_the_footer_leads_to_the_end_of_each_main_lesson(learner, number):
     learner.open(number)
     seen = learner.walk(number)
@@ -258,8 +258,8 @@ def test_the_footer_leads_to_the_end_of_each_main_lesson(learner, number):
 
 @pytest.mark.weekly
 def test_a_run_brings_its_result_and_the_next_cell_into_sight(learner):
-    learner.open("03")
-    learner.walk("03", until_cell="a-polls")
+    learner.open("zombies_and_fencing")
+    learner.walk("zombies_and_fencing", until_cell="a-polls")
     learner.main.click()
     footer = learner.read()
     assert (footer["cell"], footer["main"]) == ("at-lease-end", "▶ Run")
@@ -268,7 +268,7 @@ def test_a_run_brings_its_result_and_the_next_cell_into_sight(learner):
 
 @pytest.mark.weekly
 def test_a_held_key_runs_each_cell_once_and_stops_at_the_question(learner):
-    learner.open("02")
+    learner.open("leases_and_expiry")
     learner.expect_a_live_board()
     learner.page.keyboard.down("Shift")
 
@@ -287,19 +287,19 @@ def test_a_held_key_runs_each_cell_once_and_stops_at_the_question(learner):
 
 @pytest.mark.weekly
 def test_a_file_that_stops_the_helpers_leaves_the_learner_at_their_place(learner):
-    learner.open("02")
-    learner.walk("02", until_cell="a-polls")
+    learner.open("leases_and_expiry")
+    learner.walk("leases_and_expiry", until_cell="a-polls")
     learner.page.locator("#jobkit-bar").get_by_role("link", name="Course").click()
     learner.page.wait_for_url("**/course")
     (learner.lessons / "lesson.py").write_text("")
-    assert learner.open("02")["cell"] == "a-polls"
+    assert learner.open("leases_and_expiry")["cell"] == "a-polls"
     expect(learner.status).to_contain_text("lesson.py")
 
 
 @pytest.mark.weekly
 def test_a_link_to_a_deleted_copy_says_how_to_get_a_new_one(learner):
-    learner.file("04").unlink()
-    learner.open("02")
+    learner.file("backoff_and_jitter").unlink()
+    learner.open("leases_and_expiry")
     learner.page.locator("#jobkit-bar").get_by_role("link", name="Backoff").click()
     expect(learner.page.get_by_text("Your copy of this lesson is missing.")).to_be_visible()
 
@@ -324,14 +324,14 @@ def test_the_playgrounds_pinned_board_shows_the_runs_in_a_low_window(learner):
 
 @pytest.mark.weekly
 def test_an_answer_waits_for_the_guess_and_the_experiment(learner):
-    learner.open("01")
-    learner.walk("01", until_cell="taken")
+    learner.open("life_of_a_job")
+    learner.walk("life_of_a_job", until_cell="taken")
     learner.page.keyboard.press("Shift+Enter")
     expect(learner.cell("taken").locator(".jobkit-option").first).to_be_focused()
     assert learner.read()["cell"] == "taken"
 
     learner.cell("taken-run").get_by_role("button", name="▶ Run").click()
-    assert learner.walk("01", until_cell="taken-reveal")[-1]["main"] == "Show the answer"
+    assert learner.walk("life_of_a_job", until_cell="taken-reveal")[-1]["main"] == "Show the answer"
     assert "taken-reveal" not in learner.list_cells_that_ran()
     learner.cell("taken").locator(".jobkit-option").first.click()
     expect(learner.cell("taken-reveal")).to_contain_text("You guessed")
@@ -339,17 +339,17 @@ def test_an_answer_waits_for_the_guess_and_the_experiment(learner):
 
 @pytest.mark.weekly
 def test_in_an_old_copy_an_answer_waits_for_an_experiment_that_the_kit_does_not_know(learner):
-    learner.change_file("01", lambda _, by_id: by_id["taken-run"].update(id="old-run"))
-    learner.open("01")
-    assert learner.walk("01", until_cell="old-run")[-1]["main"] == "▶ Run"
+    learner.change_file("life_of_a_job", lambda _, by_id: by_id["taken-run"].update(id="old-run"))
+    learner.open("life_of_a_job")
+    assert learner.walk("life_of_a_job", until_cell="old-run")[-1]["main"] == "▶ Run"
     assert "taken-reveal" not in learner.list_cells_that_ran()
-    learner.walk("01", until_cell="b-polls")
+    learner.walk("life_of_a_job", until_cell="b-polls")
     expect(learner.cell("taken-reveal")).to_contain_text("The answer is")
 
 
 @pytest.mark.weekly
 def test_a_late_guess_is_not_judged_by_the_variables_of_a_later_cell(learner):
-    learner.open("12")
+    learner.open("the_queue_you_use_at_work")
     for cell_id in "crash-run", "zombie-run":
         learner.cell(cell_id).get_by_role("button", name="▶ Run").click()
         learner.read()
@@ -362,7 +362,10 @@ def test_a_late_guess_is_not_judged_by_the_variables_of_a_later_cell(learner):
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize(("number", "opener"), [("09", "order"), ("10", "budget"), ("13", "follow")])
+@pytest.mark.parametrize(
+    ("number", "opener"),
+    [("skip_locked", "order"), ("capacity_and_overload", "budget"), ("the_design_round", "follow")],
+)
 def test_an_optional_section_needs_only_the_set_up(learner, number, opener):
     learner.open(number)
     assert opener not in learner.list_cells_that_ran()
@@ -374,17 +377,17 @@ def test_an_optional_section_needs_only_the_set_up(learner, number, opener):
 
 @pytest.mark.weekly
 def test_a_link_opens_a_lesson_at_its_cell(learner):
-    learner.page.goto(f"{learner.address('05')}#cell-id=puzzle-intro")
+    learner.page.goto(f"{learner.address('dead_letters')}#cell-id=puzzle-intro")
     expect(learner.page.locator(".jp-Cell.jp-mod-active", has_text="Puzzle: retry")).to_be_in_viewport()
     assert learner.read()["cell"] == "puzzle"
 
 
 @pytest.mark.weekly
 def test_a_lesson_with_skipped_parts_finishes_only_on_request(learner):
-    learner.open("01")
-    learner.walk("01", until_cell="check")
+    learner.open("life_of_a_job")
+    learner.walk("life_of_a_job", until_cell="check")
     learner.page.keyboard.press("Alt+s")
-    assert learner.walk("01", until_cell="finish")[-1]["main"] == "Finish this lesson"
+    assert learner.walk("life_of_a_job", until_cell="finish")[-1]["main"] == "Finish this lesson"
     assert Progress.read(learner.folder).course.finished == []
     learner.main.click()
     expect(learner.status).to_have_text(FINISHED)
@@ -393,14 +396,16 @@ def test_a_lesson_with_skipped_parts_finishes_only_on_request(learner):
 @pytest.mark.weekly
 @pytest.mark.parametrize("has_left", [False, True], ids=["cleared", "never saved"])
 def test_questions_come_back_if_their_output_is_gone(learner, has_left):
-    learner.open("01")
+    learner.open("life_of_a_job")
     questions = learner.cell("check").locator(".jobkit")
     expect(questions).to_have_count(3)
     if has_left:
         learner.page.locator("#jobkit-bar").get_by_role("link", name="Course").click()
         learner.page.wait_for_url("**/course")
-        learner.change_file("01", lambda _, by_id: by_id["check"].update(outputs=[], execution_count=None))
-        learner.open("01")
+        learner.change_file(
+            "life_of_a_job", lambda _, by_id: by_id["check"].update(outputs=[], execution_count=None)
+        )
+        learner.open("life_of_a_job")
     else:
         learner.page.evaluate("jupyterapp.commands.execute('notebook:clear-all-cell-outputs')")
     expect(questions).to_have_count(3)
@@ -409,7 +414,7 @@ def test_questions_come_back_if_their_output_is_gone(learner, has_left):
 
 @pytest.mark.weekly
 def test_stop_ends_an_endless_cell_even_after_a_reload(learner):
-    learner.open("01")
+    learner.open("life_of_a_job")
     learner.rewrite("queue", "print('looping', flush=True)\nwhile True: pass")
     learner.main.click()
     output = learner.cell("queue").locator(".jp-OutputArea")
@@ -431,8 +436,8 @@ def test_stop_ends_an_endless_cell_even_after_a_reload(learner):
 @pytest.mark.weekly
 def test_the_button_turns_into_stop_only_when_a_cell_takes_long(learner):
     """Otherwise it would flicker, and a second click on Run would stop the cell."""
-    learner.open("02")
-    learner.walk("02", until_cell="a-polls")  # a guess follows, which runs by itself
+    learner.open("leases_and_expiry")
+    learner.walk("leases_and_expiry", until_cell="a-polls")  # a guess follows, which runs by itself
     hang_next_cell = "get_ipython().events.register('pre_run_cell', lambda _: exec('while True: pass'))"
     learner.rewrite("a-polls", hang_next_cell)
     millis_until_stop = learner.main.evaluate(
@@ -454,8 +459,8 @@ def test_an_added_cell_stays_selected_until_it_runs_without_an_error(learner):
         cells.insert(cells.index(by_id["queue"]), nbformat.v4.new_code_cell(id="added"))
         cells.append(nbformat.v4.new_code_cell(id="last"))
 
-    learner.change_file("01", add_cells)
-    learner.open("01")
+    learner.change_file("life_of_a_job", add_cells)
+    learner.open("life_of_a_job")
     learner.rewrite("added", "1 / 0")
     learner.page.keyboard.press("Shift+Enter")
     expect(learner.status).to_contain_text("This cell ended with an error.")
@@ -473,9 +478,11 @@ def test_an_added_cell_stays_selected_until_it_runs_without_an_error(learner):
 
 @pytest.mark.weekly
 def test_a_lesson_reopens_at_its_place_and_catches_up_after_a_restart(learner):
-    learner.change_file("03", lambda _, by_id: by_id["imports"].update(source=by_id["imports"].source + " "))
-    learner.open("03")
-    learner.walk("03", until_cell="invoices")
+    learner.change_file(
+        "zombies_and_fencing", lambda _, by_id: by_id["imports"].update(source=by_id["imports"].source + " ")
+    )
+    learner.open("zombies_and_fencing")
+    learner.walk("zombies_and_fencing", until_cell="invoices")
     learner.page.locator("#jobkit-bar").get_by_role("link", name="Course").click()
     learner.page.wait_for_url("**/course")
     learner.page.go_back()
@@ -494,8 +501,8 @@ def test_a_lesson_reopens_at_its_place_and_catches_up_after_a_restart(learner):
 
 @pytest.mark.weekly
 def test_a_key_press_while_a_lesson_loads_does_not_lose_the_place(learner):
-    learner.open("03")
-    learner.walk("03", until_cell="invoices")
+    learner.open("zombies_and_fencing")
+    learner.walk("zombies_and_fencing", until_cell="invoices")
     learner.page.locator("#jobkit-bar").get_by_role("link", name="Course").click()
     learner.page.wait_for_url("**/course")
     learner.page.add_init_script("""setInterval(() => {
@@ -506,13 +513,13 @@ def test_a_key_press_while_a_lesson_loads_does_not_lose_the_place(learner):
       window.hasPressed = true;
     })""")
     learner.page.context.new_cdp_session(learner.page).send("Emulation.setCPUThrottlingRate", {"rate": 2})
-    assert learner.open("03")["other"] == "Skip this guess"
+    assert learner.open("zombies_and_fencing")["other"] == "Skip this guess"
     assert learner.page.evaluate("window.hasPressed")
 
 
 @pytest.mark.weekly
 def test_the_board_is_live_after_restart_and_run_all(learner):
-    learner.open("01")
+    learner.open("life_of_a_job")
     for _ in range(3):
         made_at = learner.page.locator(".jobkit-pinned").get_attribute("data-made-at")
         learner.restart("notebook:restart-run-all")
@@ -527,7 +534,7 @@ def test_the_board_is_live_after_restart_and_run_all(learner):
 @pytest.mark.weekly
 def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
     page = learner.page
-    learner.open("01")
+    learner.open("life_of_a_job")
     errors = []
     page.on("pageerror", lambda error: errors.append(error.message))
     toolbar = learner.find_toolbar()
@@ -549,7 +556,7 @@ def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
     page.get_by_role("button", name="Plain JupyterLab").click()
     expect(page.locator("#jobkit-bar")).to_be_hidden()
     expect(page.locator(".by-hand:visible").first).to_be_visible()
-    learner.page.goto(learner.address("02"))
+    learner.page.goto(learner.address("leases_and_expiry"))
     wait_for_kernel(page, "02_")
     assert learner.list_cells_that_ran() == []
     page.get_by_role("button", name="Course view").click()
@@ -558,8 +565,10 @@ def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
 
 @pytest.mark.weekly
 def test_a_copy_outside_the_lessons_folder_stays_plain(learner):
-    (learner.folder / "answers" / learner.file("01").name).write_bytes(learner.file("01").read_bytes())
-    learner.page.goto(learner.address("01").replace("/lessons/", "/"))
+    (learner.folder / "answers" / learner.file("life_of_a_job").name).write_bytes(
+        learner.file("life_of_a_job").read_bytes()
+    )
+    learner.page.goto(learner.address("life_of_a_job").replace("/lessons/", "/"))
     learner.page.get_by_text("(ipykernel) | Idle").wait_for()
     expect(learner.page.locator(".jobkit-switch")).to_be_hidden()
     expect(learner.page.locator("body")).to_have_css("--ink", "")
@@ -571,7 +580,7 @@ def test_the_board_and_the_lessons_share_light_or_dark(learner):
     page = learner.page
     page.get_by_role("button", name="More").click()
     page.get_by_role("button", name="Light or dark").click()
-    learner.open("01")
+    learner.open("life_of_a_job")
     expect(page.locator("body")).to_have_css("color-scheme", "dark")
     page.get_by_role("button", name="Plain JupyterLab").click()
     expect(page.locator("body")).to_have_attribute("data-jp-theme-light", "true")
@@ -586,20 +595,20 @@ def test_the_board_and_the_lessons_share_light_or_dark(learner):
 
 @pytest.mark.weekly
 def test_the_learner_is_told_of_a_second_tab_and_of_edits_that_cannot_be_saved(learner):
-    learner.open("01")
+    learner.open("life_of_a_job")
     second = learner.page.context.new_page()
-    second.goto(learner.address("01"))
+    second.goto(learner.address("life_of_a_job"))
     expect(second.locator(".jobkit-lesson > .jobkit-footer")).to_contain_text("open in another browser tab")
     second.close()
 
     until(lambda: not learner.page.evaluate("jupyterapp.shell.currentWidget.context.model.dirty"))
-    learner.change_file("01", lambda cells, _: cells.pop())
+    learner.change_file("life_of_a_job", lambda cells, _: cells.pop())
     learner.rewrite("queue", "# mine")
     expect(learner.status).to_contain_text("has been changed elsewhere")
     learner.other.click()
     learner.page.get_by_role("button", name="Overwrite").click()
     expect(learner.status).not_to_contain_text("elsewhere")
-    until(lambda: "# mine" in learner.file("01").read_text(encoding="utf-8"))
+    until(lambda: "# mine" in learner.file("life_of_a_job").read_text(encoding="utf-8"))
 
 
 @pytest.mark.weekly
@@ -622,7 +631,7 @@ def test_a_jupyterlab_that_does_not_fit_gives_a_plain_notebook(learner, file, na
     page = learner.page
     page.route(f"**/jobkit-course/static/{file}", use_a_missing_name)
     with page.expect_console_message(lambda message: "jobkit shows plain notebooks" in message.text):
-        page.goto(learner.address("01"))
+        page.goto(learner.address("life_of_a_job"))
     wait_for_kernel(page, "01_")
     expect(learner.find_toolbar()).to_be_visible()
     learner.cell("imports").locator(".cm-content").click()

@@ -32,7 +32,7 @@ def tab(new_context, tmp_path, monkeypatch):
     """Open task 2, which the learner hasn't begun."""
     for name, folder in own_data(tmp_path).items():
         monkeypatch.setenv(name, folder)
-    answer = tmp_path / "answers/ex18_your_own_queue.py"
+    answer = tmp_path / "answers/your_own_queue.py"
     answer.parent.mkdir()
     answer.write_text(after_task(1), encoding="utf-8")
     with own_board(tmp_path) as board, new_context(viewport={"width": 1366, "height": 650}).new_page() as page:

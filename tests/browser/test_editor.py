@@ -59,7 +59,7 @@ def tab(new_context):
 
 @pytest.fixture
 def answer(tmp_path):
-    file = tmp_path / "answers/ex18_your_own_queue.py"
+    file = tmp_path / "answers/your_own_queue.py"
     file.parent.mkdir()
     return file
 
@@ -181,7 +181,7 @@ def test_an_edit_survives_a_visit_to_a_lesson_and_back_shows_the_new_progress(ta
     lesson_link.click()
     expect(tab.get_by_role("heading", level=1)).to_have_text("Leases and expiry")
     progress = Progress.read(tmp_path)
-    progress.course.note_finished("02")  # as a notebook's last cell does
+    progress.course.note_finished("leases_and_expiry")  # as a notebook's last cell does
     progress.write()
 
     tab.go_back()
@@ -422,7 +422,7 @@ def test_on_a_phone_the_rules_come_first_and_the_verdict_comes_into_view(tab, bo
 
 def check_that_a_link_reaches_its_cell(context):
     with context.new_page() as page:
-        page.goto(f"{build_jupyter_lesson_url('05_dead_letters')}#cell-id=puzzle-intro")
+        page.goto(f"{build_jupyter_lesson_url('dead_letters')}#cell-id=puzzle-intro")
         goal = page.locator(".jp-Cell.jp-mod-active", has_text="Puzzle: retry")
         expect(goal).to_be_in_viewport(timeout=PATIENCE * 1000)
 
@@ -436,10 +436,10 @@ def test_with_plain_jupyterlab_the_path_uses_two_tabs_and_keeps_unsaved_text(tab
     with running_lab(board, lessons, tmp_path) as links:
         start = tab.get_by_role("link", name="Start the course")
         tab.goto(board)
-        assert start.get_attribute("href") == "/lessons/00_start_here"  # this browser isn't signed in yet
+        assert start.get_attribute("href") == "/lessons/start_here"  # this browser isn't signed in yet
         tab.goto(links.front_page)
         assert start.get_attribute("href").endswith("/lab/tree/lessons/00_start_here.ipynb")
-        tab.goto(f"{board}lessons/01_life_of_a_job")
+        tab.goto(f"{board}lessons/life_of_a_job")
         with tab.context.expect_page() as opened:
             tab.get_by_role("link", name="Run this in Jupyter").click()
         jupyter = opened.value
@@ -552,7 +552,7 @@ def test_the_list_opens_an_exercise_and_run_shows_the_fault_and_the_damage(tab, 
 @pytest.mark.weekly
 def test_a_still_page_asks_once_a_second_and_a_hidden_one_never(tab, board):
     tab.clock.install()
-    tab.goto(with_key(f"{board}build?exercise=ex09"))
+    tab.goto(with_key(f"{board}build?exercise=tenants_and_cost"))
     tab.locator("#watcher").wait_for(state="attached")
     with tab.expect_response(lambda response: response.status == 204):
         pass

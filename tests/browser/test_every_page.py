@@ -51,9 +51,9 @@ CASES = [
     Case("course/review.html", "{board}/review"),
     Case("gallery.html", "{board}/stories"),
     Case("missions/list.html", "{board}/missions"),
-    Case("lesson.html", "{board}/lessons/03_zombies_and_fencing"),
+    Case("lesson.html", "{board}/lessons/zombies_and_fencing"),
     Case("playground.html", "{board}/lessons/playground"),
-    Case("exercise.html", "{board}/exercises/ex05"),
+    Case("exercise.html", "{board}/exercises/dead_letters_and_redrive"),
     Case("manual.html", "{board}/manual/docs/rules"),
     Case("code.html", "{board}/code/jobqueue/clock.py"),
     Case("board.html", "{board}/scenarios/zombie?position=10"),
@@ -98,7 +98,7 @@ def create_live_queue():
 def create_learners_board(work, service):
     answers = work / "answers"
     answers.mkdir()
-    (answers / "ex18_your_own_queue.py").write_text(after_task(1), encoding="utf-8")
+    (answers / "your_own_queue.py").write_text(after_task(1), encoding="utf-8")
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("webui.app.read_cached_outputs", cache(run_lesson))
         app = create_app({"WORK_FOLDER": work, "HAS_KEY": True}, service)
@@ -200,7 +200,9 @@ def test_the_check_finds_each_kind_of_fault(page, damage, fault):
 
 
 def test_a_long_word_in_a_teachers_title_wraps(still_page, servers):
-    open_case(still_page, servers, Case("exercise.html", "{board}/exercises/ex05"), (320, 568))
+    open_case(
+        still_page, servers, Case("exercise.html", "{board}/exercises/dead_letters_and_redrive"), (320, 568)
+    )
     still_page.locator("h1").evaluate("title => { title.textContent = 'Warteschlangen'.repeat(4) }")
     assert still_page.evaluate(UNREADABLE_TEXT) == []
 

@@ -32,8 +32,8 @@ PAGES = {
     "stories": "/stories",
     "load lab": "/load?preset=noisy",
     "code": "/code/jobqueue/clock.py#L10",
-    "lesson": "/lessons/02_leases_and_expiry",
-    "exercise": "/exercises/ex05",
+    "lesson": "/lessons/leases_and_expiry",
+    "exercise": "/exercises/dead_letters_and_redrive",
     "missions": "/missions",
     "own mission": SIMULATIONS["missions"]["from the form"]["search"],
     "mission": "/missions/two_holders?made=a-polls.10-s-pass.b-polls",
@@ -129,7 +129,7 @@ def test_a_reader_goes_from_a_story_to_its_code_lesson_and_exercise(page: Page, 
     page.wait_for_selector("#stage.set [data-worker]")
     page.get_by_role("link", name="About this story").click()
     page.get_by_role("link", name="Exercise: Build your own queue").click()
-    expect(page.locator("main")).to_contain_text("jobkit build ex18")
+    expect(page.locator("main")).to_contain_text("jobkit build your_own_queue")
     check_access(page)
     page.get_by_role("button", name="More").click()
     page.get_by_role("link", name="Stories").click()
@@ -138,7 +138,7 @@ def test_a_reader_goes_from_a_story_to_its_code_lesson_and_exercise(page: Page, 
     page.get_by_role("link", name="Lesson: Leases and expiry").click()
     expect(page.locator("main")).to_contain_text("open it in Jupyter")
     check_access(page)
-    page.locator("main a[href$='/02b_heartbeats']").first.click()
+    page.locator("main a[href$='/heartbeats']").first.click()
     expect(page.locator("h1")).to_contain_text(re.compile("heartbeat", re.IGNORECASE))
 
 

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.slow
 
 def test_each_report_comes_into_sight_with_its_task(lab):  # noqa: F811 - the fixture
     lab.page.set_viewport_size({"width": 1366, "height": 800})
-    lab.write("import lesson", f"# Ada\n%%exercise ex18\n{after_task(1)}", "1\n" * 20)
+    lab.write("import lesson", f"# Ada\n%%exercise your_own_queue\n{after_task(1)}", "1\n" * 20)
     lab.run(0)
     report = lab.run(1).locator(".jobkit")
     expect(report.get_by_text("Task 1 of 8 done")).to_be_in_viewport(timeout=60_000)

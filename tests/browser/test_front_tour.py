@@ -58,7 +58,7 @@ def test_each_held_picture_and_its_caption_are_wholly_in_sight(new_context, site
         check_access(page, [("light", width), ("dark", width)])
         page.set_viewport_size({"width": width, "height": height})
         page.locator("#build").click()
-        page.wait_for_url("**/lessons/00_start_here")
+        page.wait_for_url("**/lessons/start_here")
 
 
 @pytest.mark.weekly

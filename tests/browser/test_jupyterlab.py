@@ -86,8 +86,8 @@ def test_the_tile_opens_a_board_that_plays(page: Page, jupyter: str, complaints:
 
 CELLS = [
     "import lesson",
-    'lesson.predict("02/held")',
-    'lesson.reveal("02/held", "nothing")',
+    'lesson.predict("leases_and_expiry/held")',
+    'lesson.reveal("leases_and_expiry/held", "nothing")',
     'lesson.drag(lambda jobs: lesson.Shown(f"Drawn: {jobs}", ""), "jobs", range(9))',
     '"The last cell ran."',
 ]
@@ -267,5 +267,5 @@ def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser,
                 expect(run_active_cell("puzzle")).to_contain_text("Solved!")
 
     course = Progress.read(tmp_path).course
-    assert course.finished == ["03"]
-    assert course.missed == ["03/invoices"]
+    assert course.finished == ["zombies_and_fencing"]
+    assert course.missed == ["zombies_and_fencing/invoices"]

@@ -28,8 +28,8 @@ def test_a_link_without_the_key_leads_to_the_learners_page_only_in_their_browser
     with own_board(tmp_path) as board:
         learner.goto(with_key(f"{board}course"))
         for page in learner, stranger:
-            page.goto(f"{board}build?exercise=ex05&task=1")
-        expect(learner).to_have_url(with_key(f"{board}build?exercise=ex05&task=1"))
+            page.goto(f"{board}build?exercise=dead_letters_and_redrive&task=1")
+        expect(learner).to_have_url(with_key(f"{board}build?exercise=dead_letters_and_redrive&task=1"))
         expect(learner.locator(".cm-content")).to_be_visible()
         expect(stranger.get_by_role("heading", name="This page needs your link")).to_be_visible()
         assert "secret-" not in str(learner.context.cookies())

@@ -18,9 +18,9 @@ pytestmark = pytest.mark.slow
 MAIN_BUTTON = ":is(.onward, .finish .primary, #go-on, #next-step):visible"
 SCENES_BUTTON = "#press.nudge"
 WAY = (
-    "00 01 ex18:1 02 ex18:2 03 ex18:3 ex18:pay 04 ex18:4 05 ex18:5 ex18:6 ex18:7 06 ex18:8 ex18:end "
-    "02b ex19:1 07 ex19:2 ex19:3 ex19:4 08 ex19:5 ex19:6 ex19:day "
-    "08b ex14:1 ex14:2 ex14:3 ex15:1 ex15:2 ex15:3 ex15:4 ex16:1 ex16:2 ex16:3 08c "
+    "00 01 your_own_queue:1 02 your_own_queue:2 03 your_own_queue:3 your_own_queue:pay 04 your_own_queue:4 05 your_own_queue:5 your_own_queue:6 your_own_queue:7 06 your_own_queue:8 your_own_queue:end "
+    "02b your_queue_grows:1 07 your_queue_grows:2 your_queue_grows:3 your_queue_grows:4 08 your_queue_grows:5 your_queue_grows:6 your_queue_grows:day "
+    "08b charge_and_receipt:1 charge_and_receipt:2 charge_and_receipt:3 resumable_import:1 resumable_import:2 resumable_import:3 resumable_import:4 newest_wins:1 newest_wins:2 newest_wins:3 08c "
     "09 10 11 14"
 )
 
@@ -30,19 +30,19 @@ def place_of(page):
     if lesson := re.search(r"/lessons/([^_]+)", page.url):
         return lesson[1]
     query = dict(parse_qsl(urlsplit(page.url).query))
-    return f"{query.get('exercise', 'ex18')}:{query.get('task', '1')}"
+    return f"{query.get('exercise', 'your_own_queue')}:{query.get('task', '1')}"
 
 
 def answer_for(name, task):
     """Return what the learner pastes at this task; None if there is nothing to write."""
     if task in {"end", "day"}:
         return None
-    if name == "ex18":
+    if name == "your_own_queue":
         if task == "pay":
             return with_pay(KEYED, own_queue_stages.after_task(3))
         queue = own_queue_stages.after_task(int(task))
         return with_pay(KEYED, queue) if int(task) > 3 else queue
-    if name == "ex19":
+    if name == "your_queue_grows":
         return grown_queue_stages.after_task(int(task))
     return find(name).text("solution.py") if task == "1" else None
 
@@ -75,7 +75,7 @@ def test_the_main_button_leads_to_the_end_and_submit_is_written_once(new_context
         page.goto(f"{board}/")
         for place in WAY.split():
             press_on(
-                page, ".second-choice" if place == "00" else MAIN_BUTTON
+                page, ".second-choice" if place == "start_here" else MAIN_BUTTON
             )  # this test has no Jupyter to open
             assert place_of(page) == place.replace(":end", ":pay")
             name, _, task = place.partition(":")
@@ -83,8 +83,8 @@ def test_the_main_button_leads_to_the_end_and_submit_is_written_once(new_context
                 page.check("#whole")
             elif source := answer_for(name, task):
                 page.wait_for_selector("#editor .cm-line >> nth=5")
-                if place == "ex19:1":
-                    copy = tmp_path / "answers/ex19_your_queue_grows.py"
+                if place == "your_queue_grows:1":
+                    copy = tmp_path / "answers/your_queue_grows.py"
                     until(copy.exists)
                     assert KEYED in copy.read_text(encoding="utf-8")
                 paste(page, source)
@@ -103,10 +103,10 @@ def test_run_is_the_filled_button_until_there_is_a_way_on(new_context, tmp_path)
         return [button.get_attribute("id") for button in buttons if button.evaluate(is_dark)]
 
     with served({"WORK_FOLDER": str(tmp_path)}) as board:
-        page.goto(f"{board}/build?exercise=ex05")
+        page.goto(f"{board}/build?exercise=dead_letters_and_redrive")
         page.wait_for_selector("#banner[data-kind=to-do]")
         assert filled() == ["run"]
-        paste(page, find("ex05").text("solution.py"))
+        paste(page, find("dead_letters_and_redrive").text("solution.py"))
         page.wait_for_selector("#next-step")
         until(lambda: filled() == ["next-step"])
         page.type("#editor .cm-content", "# An edit")
@@ -115,15 +115,15 @@ def test_run_is_the_filled_button_until_there_is_a_way_on(new_context, tmp_path)
 
 @pytest.mark.weekly
 def test_an_open_page_of_part_two_offers_a_new_copy_once_part_one_has_changed(new_context, tmp_path):
-    part_one = Page(tmp_path, "ex18")
+    part_one = Page(tmp_path, "your_own_queue")
     page = new_context().new_page()
     page.set_default_timeout(PATIENCE * 1000)
     with served({"WORK_FOLDER": str(tmp_path)}) as board:
-        page.goto(f"{board}/build?exercise=ex19")
+        page.goto(f"{board}/build?exercise=your_queue_grows")
         page.wait_for_selector("body.editing #part-one-first")
         assert page.is_visible("#no-file-yet")
         for comment in "# finished", "# changed":
-            part_one.run(right("ex18") + comment)
+            part_one.run(right("your_own_queue") + comment)
             page.get_by_role("button", name="Copy my queue").click()
             until(lambda comment=comment: comment in end_of_the_editor(page))
             page.wait_for_selector("#no-file-yet", state="hidden")

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.slow
 def test_the_page_names_the_backup_that_brings_the_code_back(page, tmp_path, monkeypatch):
     for name, folder in own_data(tmp_path).items():
         monkeypatch.setenv(name, folder)
-    answer = tmp_path / "answers/ex18_your_own_queue.py"
+    answer = tmp_path / "answers/your_own_queue.py"
     with own_board(tmp_path) as board:
         page.goto(with_key(f"{board}build"))
         page.locator(".cm-content").press("Control+Home")

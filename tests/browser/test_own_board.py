@@ -197,7 +197,7 @@ def test_a_full_board_is_accessible_and_covers_no_button(page, complaints):
 @pytest.mark.weekly
 def test_a_lessons_board_pins_itself_follows_the_steps_and_gives_way(lab):
     lab.page.set_viewport_size({"width": 1366, "height": 650})
-    zombies = code_cells("03_zombies_and_fencing")
+    zombies = code_cells("zombies_and_fencing")
     lab.write(
         f"import sys; sys.path.insert(0, {str(NOTEBOOKS)!r})\n{zombies['imports']}",
         *(zombies[cell_id] for cell_id in ("submit", "a-polls", "at-lease-end")),

@@ -29,7 +29,7 @@ def ran(source, shown):
 
 
 def finished():
-    return ran('lesson.finish("01")', "Lesson 01 is finished.")
+    return ran('lesson.finish("life_of_a_job")', "Lesson 01 is finished.")
 
 
 def solved():
@@ -48,7 +48,7 @@ class Learner:
         self.folder = folder
         self.lessons = folder / "answers" / "lessons"
         copy_lessons(self.lessons)
-        self.write("00", new_code_cell("# not finished"))
+        self.write("start_here", new_code_cell("# not finished"))
 
     @contextmanager
     def in_jupyter(self):
@@ -127,38 +127,48 @@ def learner(browser, tmp_path, monkeypatch):
 
 
 def test_an_edit_is_saved_and_a_solved_lesson_closes_with_its_kernel(learner):
-    (solution,) = re.findall(r"(?s)```python\n(.*?)```", prose(IDEAS["10"].lesson))
-    sources = ["import lesson", f'{solution}\nlesson.puzzle("recovery", next_limit)', 'lesson.finish("10")']
+    (solution,) = re.findall(r"(?s)```python\n(.*?)```", prose(IDEAS["capacity_and_overload"].lesson))
+    sources = [
+        "import lesson",
+        f'{solution}\nlesson.puzzle("recovery", next_limit)',
+        'lesson.finish("capacity_and_overload")',
+    ]
     with learner.in_jupyter() as page:
         learner.open("10", *map(new_code_cell, sources))
         learner.type("  # my note")
         learner.command("notebook:run-all-cells")
         page.get_by_text("This lesson is finished").wait_for()
-        learner.open("11", finished())
-        learner.open("12", finished())
+        learner.open("running_it", finished())
+        learner.open("the_queue_you_use_at_work", finished())
 
         learner.wait_until_closed("10")
         assert "# my note" in learner.saved("10")
-        assert learner.kernels() == [file_name(name) for name in ("00", "11", "12")]
+        assert learner.kernels() == [
+            file_name(name) for name in ("start_here", "running_it", "the_queue_you_use_at_work")
+        ]
         expect(page.locator(".jp-Dialog")).to_have_count(0)
 
 
 @pytest.mark.weekly
 def test_a_restart_opens_only_the_last_two_lessons_and_the_board(learner):
-    learner.write("00", solved(), finished())
+    learner.write("start_here", solved(), finished())
     with learner.in_jupyter() as page:
-        for name in "00", "01", "02", "03":
-            learner.open(name, *([] if name == "00" else [finished()]))
-        learner.wait_until_closed("00")
-        learner.wait_until_closed("01")
+        for name in "start_here", "life_of_a_job", "leases_and_expiry", "zombies_and_fencing":
+            learner.open(name, *([] if name == "start_here" else [finished()]))
+        learner.wait_until_closed("start_here")
+        learner.wait_until_closed("life_of_a_job")
         (workspace,) = (learner.lessons / ".workspace").iterdir()
-        until(lambda: f"notebook:lessons/{file_name('01')}" not in workspace.read_text(encoding="utf-8"))
+        until(
+            lambda: (
+                f"notebook:lessons/{file_name('life_of_a_job')}" not in workspace.read_text(encoding="utf-8")
+            )
+        )
 
     with learner.in_jupyter() as page:
-        learner.open("02")
-        learner.open("03")
+        learner.open("leases_and_expiry")
+        learner.open("zombies_and_fencing")
         expect(page.locator("#jp-main-dock-panel .lm-TabBar-tab")).to_have_count(3)
-        assert learner.kernels() == [file_name("02"), file_name("03")]
+        assert learner.kernels() == [file_name("leases_and_expiry"), file_name("zombies_and_fencing")]
 
 
 def check_that_only_a_finished_lesson_closes(learner, staying):
@@ -176,44 +186,49 @@ def check_that_only_a_finished_lesson_closes(learner, staying):
 @pytest.mark.weekly
 def test_unfinished_lessons_and_own_notebooks_stay_open(learner):
     notebooks = {
-        "01": [solved(), new_code_cell('lesson.finish("01")')],
-        "02": [solved(), ran('lesson.finish("02")', "Lesson 02 couldn't be saved in your progress")],
-        "03": [new_code_cell('lesson.puzzle("prices", work)'), finished()],
-        "04": [solved(), ran('lesson.puzzle("outages", wait)', "✗ Too slow."), finished()],
-        "14": [ran("%%worker\npass", "✗ A has quit."), finished()],
-        "01_life_of_a_job-Copy1": [solved(), finished()],
+        "life_of_a_job": [solved(), new_code_cell('lesson.finish("life_of_a_job")')],
+        "leases_and_expiry": [
+            solved(),
+            ran('lesson.finish("leases_and_expiry")', "Lesson 02 couldn't be saved in your progress"),
+        ],
+        "zombies_and_fencing": [new_code_cell('lesson.puzzle("prices", work)'), finished()],
+        "backoff_and_jitter": [solved(), ran('lesson.puzzle("outages", wait)', "✗ Too slow."), finished()],
+        "your_queue_for_real": [ran("%%worker\npass", "✗ A has quit."), finished()],
+        "life_of_a_job-Copy1": [solved(), finished()],
         "mine": [new_code_cell("1 + 1")],
     }
     with learner.in_jupyter():
         for name, cells in notebooks.items():
             learner.open(name, *cells)
-        learner.open("05", solved(), finished())
+        learner.open("dead_letters", solved(), finished())
         learner.type("  # edited after it was solved")
-        check_that_only_a_finished_lesson_closes(learner, [*notebooks, "05"])
+        check_that_only_a_finished_lesson_closes(learner, [*notebooks, "dead_letters"])
 
 
 @pytest.mark.weekly
 def test_a_lesson_that_is_in_use_stays_open(learner):
     with learner.in_jupyter() as page:
-        learner.open("02", finished())
+        learner.open("leases_and_expiry", finished())
         learner.wait_until_saved()
         other = learner.context.new_page()
-        other.goto(f"{learner.base}lab/workspaces/other/tree/lessons/{file_name('02')}")
+        other.goto(f"{learner.base}lab/workspaces/other/tree/lessons/{file_name('leases_and_expiry')}")
         other.get_by_text("(ipykernel) | Idle").wait_for()
 
-        learner.open("01", finished())
+        learner.open("life_of_a_job", finished())
         learner.command("notebook:create-console")
         page.locator(".jp-CodeConsole").wait_for()
 
-        for name in "03", "04":  # with the lesson in front, three are in sight
-            learner.open("00")
+        for name in "zombies_and_fencing", "backoff_and_jitter":  # with the lesson in front, three are in sight
+            learner.open("start_here")
             learner.open(name, finished())
             page.evaluate("jupyterapp.shell.add(jupyterapp.shell.currentWidget, 'main', {mode: 'split-left'})")
-        learner.open("00")
-        check_that_only_a_finished_lesson_closes(learner, ["01", "02", "03", "04"])
+        learner.open("start_here")
+        check_that_only_a_finished_lesson_closes(
+            learner, ["life_of_a_job", "leases_and_expiry", "zombies_and_fencing", "backoff_and_jitter"]
+        )
 
         other.close()
-        learner.wait_until_closed("02")
+        learner.wait_until_closed("leases_and_expiry")
 
 
 @pytest.mark.weekly
@@ -221,7 +236,7 @@ def test_a_lesson_that_is_in_use_stays_open(learner):
 def test_a_lesson_stays_open_until_its_running_cell_ends(learner, reloads):
     waits = "import os, time\nopen('began', 'w').close()\nwhile not os.path.exists('end'): time.sleep(0.05)"
     with learner.in_jupyter() as page:
-        learner.open("01", new_code_cell(waits), finished())
+        learner.open("life_of_a_job", new_code_cell(waits), finished())
         learner.command("notebook:run-cell")
         until((learner.lessons / "began").exists)
         # A widget has such a subshell. After each of its messages, the kernel reports that it's idle.
@@ -231,45 +246,45 @@ def test_a_lesson_stays_open_until_its_running_cell_ends(learner, reloads):
         if reloads:
             learner.wait_until_saved()
             (workspace,) = (learner.lessons / ".workspace").iterdir()
-            until(lambda: file_name("01") in workspace.read_text(encoding="utf-8"))
+            until(lambda: file_name("life_of_a_job") in workspace.read_text(encoding="utf-8"))
             learner.visit(f"{learner.base}lab")
             page.get_by_text("time.sleep").wait_for()
-        check_that_only_a_finished_lesson_closes(learner, ["01"])
+        check_that_only_a_finished_lesson_closes(learner, ["life_of_a_job"])
 
         (learner.lessons / "end").touch()
-        learner.wait_until_closed("01")
+        learner.wait_until_closed("life_of_a_job")
 
 
 @pytest.mark.weekly
 def test_the_learners_settings_win_and_an_unsaved_lesson_stays_open(learner):
     with learner.in_jupyter() as page:
-        learner.open("01", new_code_cell("# "), finished())
-        learner.open("02", finished())
+        learner.open("life_of_a_job", new_code_cell("# "), finished())
+        learner.open("leases_and_expiry", finished())
         learner.wait_until_saved()
         learner.choose(autosave=False)
-        learner.open("01")
+        learner.open("life_of_a_job")
         learner.type("my note")
         for settings in {"autosave": False}, {"autosaveInterval": 600}:
             learner.choose(**settings)
             learner.wait_for_requests(SETTINGS)
-            assert "my note" not in learner.saved("01")
+            assert "my note" not in learner.saved("life_of_a_job")
 
-        learner.open("00")
-        learner.open("03", finished())
-        learner.wait_until_closed("02")
-        expect(learner.tab("01")).to_have_class(re.compile("jp-mod-dirty"))
+        learner.open("start_here")
+        learner.open("zombies_and_fencing", finished())
+        learner.wait_until_closed("leases_and_expiry")
+        expect(learner.tab("life_of_a_job")).to_have_class(re.compile("jp-mod-dirty"))
         expect(page.locator(".jp-Dialog")).to_have_count(0)
 
         learner.choose(confirmClosingDocument=True)
         learner.wait_until_saved()
         learner.wait_for_requests(SETTINGS)
-        expect(learner.tab("01")).to_be_visible()
+        expect(learner.tab("life_of_a_job")).to_be_visible()
         learner.command("notebook:shutdown-kernel")  # of lesson 03
         learner.choose()
-        for name in "04", "05":
+        for name in "backoff_and_jitter", "dead_letters":
             learner.open(name, finished())
-        learner.wait_until_closed("01")
-        learner.wait_until_closed("03")
+        learner.wait_until_closed("life_of_a_job")
+        learner.wait_until_closed("zombies_and_fencing")
 
 
 @pytest.mark.weekly
@@ -301,7 +316,7 @@ def test_saving_loses_no_keys_and_opens_no_dialogs(learner):
 
         type_during_a_save("saved by hand")
         page.keyboard.press("ControlOrMeta+s")
-        learner.open("00")
+        learner.open("start_here")
         held[0][0].fulfill(response=held[0][1])
         learner.wait_until_saved()
         assert "saved by hand" in learner.saved("mine")
@@ -330,10 +345,10 @@ def test_a_failed_save_is_reported_once(learner):
         learner.type("x")
         page.locator(".jp-Dialog", has_text="No space left").get_by_role("button").last.click()
 
-        learner.open("00")
+        learner.open("start_here")
         for word in "one", "two":
             learner.type(word)
-            until(lambda word=word: page.evaluate("true") and word in learner.saved("00"))
+            until(lambda word=word: page.evaluate("true") and word in learner.saved("start_here"))
         expect(page.locator(".jp-Dialog")).to_have_count(0)
 
         page.unroute_all()

@@ -55,9 +55,9 @@ def lite_top(publish, host):
     writer = SiteWriter(app, site, host / "a" / "b" / "c")
     writer.copy_static_files()
     lessons = (
-        "/lessons/03_zombies_and_fencing",
-        "/lessons/04_backoff_and_jitter",
-        f"/lessons/{IDEAS['07'].lesson}",
+        "/lessons/zombies_and_fencing",
+        "/lessons/backoff_and_jitter",
+        f"/lessons/{IDEAS['priorities_and_fairness'].lesson}",
     )
     for address in (
         "/",
@@ -65,8 +65,8 @@ def lite_top(publish, host):
         "/paths/safe",
         "/paths/all",
         "/build",
-        "/build/ex09",
-        "/build/ex19",
+        "/build/tenants_and_cost",
+        "/build/your_queue_grows",
         *lessons,
     ):
         writer.write_page(address)
@@ -76,7 +76,7 @@ def lite_top(publish, host):
 def store_progress(page, top, lessons=(), tasks=(), path=""):
     """Store a visitor's progress as a release did, and open the map."""
     done = [f"lessons/{IDEAS[number].lesson}" for number in lessons]
-    done += [f"exercises/ex18#task-{task}" for task in tasks]
+    done += [f"exercises/your_own_queue#task-{task}" for task in tasks]
     page.goto(f"{top}/index.html")
     store = "progress => localStorage.setItem('progress /a/b/c/', JSON.stringify(progress))"
     page.evaluate(store, {"version": 1, "done": done, "path": path})
@@ -85,7 +85,7 @@ def store_progress(page, top, lessons=(), tasks=(), path=""):
 
 @pytest.mark.pages("site/front.html", "site/get.html", "manual.html")
 def test_a_reader_follows_a_path_and_finds_how_to_get_the_kit(page, publish):
-    lesson = ("/lessons/01b_your_first_real_job",)
+    lesson = ("/lessons/your_first_real_job",)
     pictures = ("/manual/docs/front-page.gif", "/manual/docs/front-page.webp")
     top = publish("/", "/course", "/paths/safe", *lesson, "/get", "/manual/docs/install", *pictures)
     page.goto(f"{top}/index.html")
@@ -117,7 +117,7 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     page.goto(f"{top}/manual{'.html' * is_static}")
     page.keyboard.press("/")
     page.keyboard.type("zombies")
-    for kind in ("(lesson 03)", "Story: The zombie", "Exercise ex16"):
+    for kind in ("(lesson 03)", "Story: The zombie", "Exercise newest_wins"):
         expect(page.get_by_role("listbox")).to_contain_text(kind)
     check_access(page, ALL_LOOKS[:2])
     page.get_by_role("combobox").fill("qqqq")
@@ -209,33 +209,33 @@ def test_the_site_keeps_a_visitors_progress_and_continues_from_it(new_context, p
 
 @pytest.mark.weekly
 def test_the_sites_buttons_lead_past_what_is_done(new_context, publish):
-    top = publish("/lessons", "/exercises/ex09", "/exercises/ex12")
+    top = publish("/lessons", "/exercises/tenants_and_cost", "/exercises/idempotent_submit_and_receiver")
     page = new_context().new_page()
-    done = ["exercises/ex09", f"lessons/{IDEAS['00'].lesson}"]
+    done = ["exercises/tenants_and_cost", f"lessons/{IDEAS['start_here'].lesson}"]
     page.goto(f"{top}/lessons.html")
     page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 1, done}))", done)
     page.reload()
-    expect(page.locator("#begin a")).to_have_text(f"Next: {IDEAS['01'].title} →")
-    page.goto(f"{top}/exercises/ex09.html")
+    expect(page.locator("#begin a")).to_have_text(f"Next: {IDEAS['life_of_a_job'].title} →")
+    page.goto(f"{top}/exercises/tenants_and_cost.html")
     expect(page.locator("#score")).to_have_text("✓ Passed: 34 of 34 points.")
     expect(page.locator("main .primary")).to_have_text(["Continue the course →"] * 2)
-    page.goto(f"{top}/exercises/ex12.html")
+    page.goto(f"{top}/exercises/idempotent_submit_and_receiver.html")
     expect(page.locator("#score")).to_have_text("Worth 48 points.")
 
 
 @pytest.mark.weekly
 def test_the_sites_map_ends_part_one_and_leads_to_part_two(new_context, publish):
-    top, page = publish("/course", "/lessons/02b_heartbeats"), new_context().new_page()
+    top, page = publish("/course", "/lessons/heartbeats"), new_context().new_page()
     done = [f"lessons/{idea.lesson}" for idea in PART_ONE_LESSONS]
     page.goto(f"{top}/course.html")
     page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 1, done}))", done)
     page.reload()
     expect(page.locator(".continue")).to_contain_text(PART_ONE_SKILLS[0])
     page.get_by_role("link", name="Continue to “Heartbeats”").click()
-    page.wait_for_url("**/02b_heartbeats.html")
+    page.wait_for_url("**/heartbeats.html")
 
 
-PART_ONE = [idea.number for idea in PART_ONE_LESSONS]
+PART_ONE = [idea.lesson for idea in PART_ONE_LESSONS]
 NEXT_STEP = """async ([progress, after]) => {
   const { outlook } = await import("./static/js/site/next_step.js");
   const course = JSON.parse(document.querySelector("#paths").textContent);
@@ -257,7 +257,10 @@ def test_the_sites_last_screen_lists_what_has_passed_in_this_browser(new_context
     page = new_context().new_page()
     page.goto(f"{lite_top}/course.html")
     note = "async done => (await import('./static/js/site/visitor.js')).note({done})"
-    page.evaluate(note, [*Case("..11 -ex19:6", "", "").on_a_site()["done"], "exercises/ex05"])
+    page.evaluate(
+        note,
+        [*Case("..11 -your_queue_grows:6", "", "").on_a_site()["done"], "exercises/dead_letters_and_redrive"],
+    )
     expect(page.locator(".continue .primary")).to_have_text("Continue to “Your queue, for real” →")
     page.evaluate(note, [STEPS["14"].key])
     built = ["Build your own queue8 of 8 tasks", "Your queue grows5 of 6 tasks", "Dead letters and redrive"]
@@ -271,8 +274,8 @@ def test_the_sites_last_screen_lists_what_has_passed_in_this_browser(new_context
 @pytest.mark.parametrize(
     ("lessons", "tasks", "title", "target", "skip"),
     [
-        (["00"], [], "The life of a job", "lessons/01_life_of_a_job.html", []),
-        (["01"], [], "Task 1: a queue that runs", "build.html?task=1", ["Skip to “Start here”"]),
+        (["start_here"], [], "The life of a job", "lessons/life_of_a_job.html", []),
+        (["life_of_a_job"], [], "Task 1: a queue that runs", "build.html?task=1", ["Skip to “Start here”"]),
         (PART_ONE[:4], range(1, 4), "Pay once", "build.html?task=pay", ["Skip to “Backoff and jitter”"]),
     ],
 )
@@ -307,7 +310,7 @@ def test_part_one_ends_with_paying_once_and_leads_to_part_two(new_context, lite_
     expect(page.locator(".continue .primary")).to_have_text("Continue to “Pay once” →")
     expect(page.locator(".continue footer a:visible")).to_have_text("Skip to “Heartbeats”")
     check_access(page)
-    note = "async () => (await import('./static/js/site/visitor.js')).note({done: ['exercises/ex18#task-pay']})"
+    note = "async () => (await import('./static/js/site/visitor.js')).note({done: ['exercises/your_own_queue#task-pay']})"
     page.evaluate(note)
     expect(page.locator(".continue b")).to_have_text("✓ You've finished part one.")
     expect(page.locator(".continue .primary")).to_have_text("Continue to “Heartbeats” →")
@@ -317,29 +320,35 @@ def test_part_one_ends_with_paying_once_and_leads_to_part_two(new_context, lite_
 @pytest.mark.weekly
 def test_an_undecided_race_has_no_tick_and_holds_up_no_visitor(new_context, lite_top):
     page = new_context().new_page()
-    store_progress(page, lite_top, [*PART_ONE, "02b"], [*range(1, 8), "pay"])
+    store_progress(page, lite_top, [*PART_ONE, "heartbeats"], [*range(1, 8), "pay"])
     note = "async key => (await import('./static/js/site/visitor.js')).note({done: [], undecided: [key]})"
-    page.evaluate(note, "exercises/ex18#task-8")
+    page.evaluate(note, "exercises/your_own_queue#task-8")
     expect(page.locator(".continue .primary")).to_have_text("Build →")
-    page.evaluate(note, "exercises/ex19#task-1")
+    page.evaluate(note, "exercises/your_queue_grows#task-1")
     expect(page.locator(".continue .primary")).to_have_js_property(
-        "href", f"{lite_top}/lessons/{IDEAS['07'].lesson}.html"
+        "href", f"{lite_top}/lessons/{IDEAS['priorities_and_fairness'].lesson}.html"
     )
     expect(page.locator(".idea.next")).to_be_visible()
-    expect(page.locator("a.item.done[data-key*=ex19]")).to_have_count(0)
-    page.goto(f"{lite_top}/lessons/{IDEAS['07'].lesson}.html")
-    expect(page.locator("#after-lesson")).to_have_js_property("href", f"{lite_top}/build/ex19.html?task=2")
+    expect(page.locator("a.item.done[data-key*=your_queue_grows]")).to_have_count(0)
+    page.goto(f"{lite_top}/lessons/{IDEAS['priorities_and_fairness'].lesson}.html")
+    expect(page.locator("#after-lesson")).to_have_js_property(
+        "href", f"{lite_top}/build/your_queue_grows.html?task=2"
+    )
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize(("address", "stays"), [("build.html?task=3", True), ("build/ex19.html?task=2", False)])
+@pytest.mark.parametrize(
+    ("address", "stays"), [("build.html?task=3", True), ("build/your_queue_grows.html?task=2", False)]
+)
 def test_a_lesson_opens_beside_the_page_and_its_end_returns_there(new_context, lite_top, address, stays):
     page = new_context().new_page()
     store_progress(page, lite_top, tasks=[1])
     page.goto(f"{lite_top}/{address}")
     page.evaluate("window.hasStayed = true")
     with page.expect_popup() as opened:
-        page.get_by_role("link", name=IDEAS["03" if stays else "07"].title).click()
+        page.get_by_role(
+            "link", name=IDEAS["zombies_and_fencing" if stays else "priorities_and_fairness"].title
+        ).click()
     opened.value.wait_for_load_state()
     finish_lesson(opened.value)
     expect(page.locator("#task-title")).to_have_text("Task 2: leases expire")
@@ -362,7 +371,7 @@ def test_a_download_that_is_pressed_before_the_editor_has_loaded_waits_for_it(ne
 STORE = "([key, text]) => localStorage.setItem(`${key} /a/b/c/`, text)"
 CHANGE_EX09 = """async () => {
   const record = await import("/a/b/c/static/js/site/own_files.js");
-  record.change("ex09", { files: record.read().files, step: "2", ticks: ["1"] });
+  record.change("tenants_and_cost", { files: record.read().files, step: "2", ticks: ["1"] });
 }"""
 
 
@@ -383,16 +392,16 @@ def test_a_save_outlives_the_write_of_a_tab_that_has_not_seen_it_but_not_a_later
     first, second = context.new_page(), context.new_page()
     for page in first, second:
         page.goto(f"{lite_top}/course.html")
-    first.evaluate(SAVE, ["ex18", "old"])
+    first.evaluate(SAVE, ["your_own_queue", "old"])
     until(lambda: second.evaluate(HAS_ANSWERS, "old"))
-    unaware = second.evaluate(SAVE, ["ex12", "draft"]).replace("draft", "eight")
-    first.evaluate(SAVE, ["ex18", "new"])
+    unaware = second.evaluate(SAVE, ["idempotent_submit_and_receiver", "draft"]).replace("draft", "eight")
+    first.evaluate(SAVE, ["your_own_queue", "new"])
     until(lambda: second.evaluate(HAS_ANSWERS, "new,draft"))
 
     second.evaluate(STORE, ["own queue", unaware])
     until(lambda: second.evaluate(HAS_ANSWERS, "new,eight"))
 
-    second.evaluate(SAVE, ["ex18", "newer"])
+    second.evaluate(SAVE, ["your_own_queue", "newer"])
     until(lambda: first.evaluate(HAS_ANSWERS, "newer,eight"))
 
 
@@ -413,7 +422,7 @@ def test_a_released_record_opens_whole_also_after_another_exercise_has_stored_it
     page.goto(f"{lite_top}/course.html")
     page.evaluate(STORE, ["own queue", released])
     page.evaluate(CHANGE_EX09)
-    page.goto(f"{lite_top}/build/ex09.html")
+    page.goto(f"{lite_top}/build/tenants_and_cost.html")
     expect(page.locator("#task-title")).to_contain_text("Task 2")
     page.goto(f"{lite_top}/build.html")
     expect(page.locator("#task-title")).to_contain_text("Task 3")
@@ -471,7 +480,7 @@ def test_without_room_to_set_it_aside_a_record_stays(new_context, lite_top, key)
 def test_the_first_run_asks_the_browser_to_keep_the_storage(new_context, lite_top):
     page = new_context().new_page()
     page.add_init_script("window.asked = 0; navigator.storage.persist = async () => window.asked++")
-    page.goto(f"{lite_top}/build/ex09.html")
+    page.goto(f"{lite_top}/build/tenants_and_cost.html")
     expect(page.locator("#code-state")).to_have_text("Not started")
     assert page.evaluate("asked") == 0
     page.click("#run")
@@ -518,19 +527,19 @@ def test_the_whole_course_is_done_with_its_lessons(new_context, lite_top):
             "first",
             [1, 2, 3, "pay"],
             "Finish lesson and open “Backoff and jitter” →",
-            "lessons/04_backoff_and_jitter.html",
+            "lessons/backoff_and_jitter.html",
         ),
-        ("safe", [], "Finish lesson and open “Backoff and jitter” →", "lessons/04_backoff_and_jitter.html"),
+        ("safe", [], "Finish lesson and open “Backoff and jitter” →", "lessons/backoff_and_jitter.html"),
     ],
 )
 def test_a_lessons_end_opens_the_first_open_task(new_context, lite_top, *, path, tasks, words, target):
     page = new_context().new_page()
     store_progress(page, lite_top, tasks=tasks, path=path)
-    page.goto(f"{lite_top}/lessons/03_zombies_and_fencing.html")
+    page.goto(f"{lite_top}/lessons/zombies_and_fencing.html")
     page.get_by_role("link", name=words, exact=True).click()
     page.wait_for_url(f"{lite_top}/{target}")
     page.goto(f"{lite_top}/course.html")
-    expect(page.locator(".cell.learn a.done").first).to_contain_text(IDEAS["03"].title)
+    expect(page.locator(".cell.learn a.done").first).to_contain_text(IDEAS["zombies_and_fencing"].title)
 
 
 @pytest.mark.weekly

@@ -33,8 +33,8 @@ pytestmark = [pytest.mark.slow, NEEDS_NPM]
 
 FINISHED = after_task(8) + "\nMINE = True\n"
 KEYED_PAY = "\n\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
-EX18 = find("ex18")
-EX19 = find("ex19")
+EX18 = find("your_own_queue")
+EX19 = find("your_queue_grows")
 NO_JSPI = "delete WebAssembly.Suspending; delete WebAssembly.promising;"
 
 
@@ -188,12 +188,12 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     shows(tab, ".won", "each invoice is paid once")
     expect(tab.locator("#still-open")).to_have_count(0)
     file = downloaded(tab, "#hand-in")
-    expect(tab.locator("#go-on")).to_have_js_property("href", f"{top}/lessons/02b_heartbeats.html")
+    expect(tab.locator("#go-on")).to_have_js_property("href", f"{top}/lessons/heartbeats.html")
     tab.get_by_role("link", name="Try to break it in free play").click()
     tab.get_by_role("button", name="Freeze").first.click()
     expect(tab.get_by_role("button", name="Wake")).to_be_visible()
 
-    handed_in = tmp_path / "class" / "ada" / "ex18_your_own_queue.py"
+    handed_in = tmp_path / "class" / "ada" / "your_own_queue.py"
     handed_in.parent.mkdir(parents=True)
     handed_in.write_text(file, encoding="utf-8")
     graded = CliRunner().invoke(
@@ -201,7 +201,7 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
     )
     assert graded.exit_code == 0, graded.output
     assert re.search(rf"ada,.*\b{EX18.points}\b", (tmp_path / "out" / "grades.csv").read_text("utf-8-sig"))
-    tab.goto(f"{top}/exercises/ex18.html")
+    tab.goto(f"{top}/exercises/your_own_queue.html")
     shows(tab, "#score", f"{EX18.points} of {EX18.points} points")
     tab.goto(f"{top}/course.html")
     expect(tab.locator("a.item.done[href*='build.html']")).to_have_count(9)
@@ -238,14 +238,16 @@ def test_the_main_buttons_lead_through_part_two_and_the_kit_agrees(tab, build, t
     file = downloaded(tab, "#hand-in", EX19)
     assert runner.run(EX19, file.encode(), tmp_path / "answer.py").passed
     tab.goto(build.replace("build.html", "course.html"))
-    done = tab.locator("a.item.done[data-key*=ex19]")
+    done = tab.locator("a.item.done[data-key*=your_queue_grows]")
     done.first.wait_for(state="attached")  # its part of the course is folded
-    done_steps = [link.get_attribute("data-key").removeprefix("exercises/ex19#task-") for link in done.all()]
+    done_steps = [
+        link.get_attribute("data-key").removeprefix("exercises/your_queue_grows#task-") for link in done.all()
+    ]
     assert done_steps == (["1", "2", "3", "4", "5", "6", "day"] if has_jspi else ["2", "4", "day"])
 
 
 def test_part_two_can_be_loaded_into_a_browser_that_lacks_part_one(tab, top):  # noqa: F811
-    tab.goto(f"{top}/build/ex19.html")
+    tab.goto(f"{top}/build/your_queue_grows.html")
     tab.locator("#part-one-first").wait_for()
     load(tab, grown_queue_stages.after_task(1).encode())
     shows(tab, "#verdict", "Task 1 passes")
@@ -253,7 +255,7 @@ def test_part_two_can_be_loaded_into_a_browser_that_lacks_part_one(tab, top):  #
 
 @pytest.mark.long
 def test_part_two_can_begin_as_the_kits_queue(tab, top):  # noqa: F811
-    tab.goto(f"{top}/build/ex19.html")
+    tab.goto(f"{top}/build/your_queue_grows.html")
     tab.get_by_role("button", name="Skip part one").click()
     tab.get_by_role("button", name="Start part two").click()
     shows(tab, "#verdict", "Task 1: to do")
@@ -266,7 +268,7 @@ def test_part_two_can_begin_as_the_kits_queue(tab, top):  # noqa: F811
 
 @pytest.mark.long
 def test_part_two_replays_a_power_cut(tab, top):  # noqa: F811
-    tab.goto(f"{top}/build/ex19.html")
+    tab.goto(f"{top}/build/your_queue_grows.html")
     tab.locator("#part-one-first").wait_for()
     wrong = EX19.find_mistake("success_not_written").applied_to(EX19.text("solution.py"))
     load(tab, wrong.encode())
@@ -282,7 +284,8 @@ def test_part_two_replays_a_power_cut(tab, top):  # noqa: F811
 
 @pytest.mark.long
 @pytest.mark.parametrize(
-    "name", sorted({*Site(has_lite=True).exercises_with_editor, "ex51"} - {"ex18", "ex19"})
+    "name",
+    sorted({*Site(has_lite=True).exercises_with_editor, "ex51"} - {"your_own_queue", "your_queue_grows"}),
 )
 def test_an_exercises_page_reports_a_mistake_as_the_kit_does_and_draws_a_pass(tab, top, name):  # noqa: F811
     exercise = find(name)
@@ -308,7 +311,7 @@ def test_an_exercises_page_reports_a_mistake_as_the_kit_does_and_draws_a_pass(ta
 
 @pytest.mark.long
 def test_two_exercises_that_are_checked_at_once_both_keep_their_results(tab, top):  # noqa: F811
-    tabs = {"ex09": tab, "ex12": tab.context.new_page()}
+    tabs = {"tenants_and_cost": tab, "idempotent_submit_and_receiver": tab.context.new_page()}
     for name, page in tabs.items():
         page.goto(f"{top}/build/{name}.html")
         type_in(page, find(name).text("solution.py") + "\nMINE = True\n")
@@ -394,7 +397,7 @@ def test_the_answer_and_its_versions_survive_a_reload_a_second_tab_and_a_loaded_
     tab.reload()
     assert downloaded(tab) == unsaved
 
-    load(tab, b'{"cells": []}', "ex18.ipynb")
+    load(tab, b'{"cells": []}', "your_own_queue.ipynb")
     shows(tab, "#code-problem", "Choose a .py file")
     load(tab, after_task(3).encode("utf-16"))
     shows(tab, "#code-problem", "Save it as UTF-8")
@@ -478,7 +481,7 @@ def test_the_record_of_a_newer_site_is_named_and_stays_as_it_is(tab, build):
 
 @pytest.mark.long
 def test_an_endless_call_is_stopped_and_the_page_lives_on(tab, build):
-    stub = 'raise NotImplementedError("ex18, task 1: submit")'
+    stub = 'raise NotImplementedError("your_own_queue, task 1: submit")'
     line = STARTER.partition(stub)[0].count("\n") + 1
     tab.goto(build)
     run(tab, apply_replacements(STARTER, [(stub, "while True: pass")], "the starter"))

@@ -69,7 +69,7 @@ def test_a_zombie_pays_twice_and_a_mission_is_won_with_one_start_of_python(visit
     expect(page.locator("#begin")).to_contain_text("1 of 17 won")
     assert loads_of_python() == 1
 
-    page.goto(f"{top}/lessons/01_life_of_a_job.html")
+    page.goto(f"{top}/lessons/life_of_a_job.html")
     page.goto(f"{top}/index.html")
     expect(page.locator("#world [name=returning]")).to_have_count(1)
 
@@ -180,7 +180,7 @@ def test_after_a_new_version_is_published_no_old_script_meets_its_python(visitor
         expect(editor.locator("#verdict")).to_contain_text("0 of 7 checks pass", **STARTED)
 
 
-TENANTS = find("ex09")
+TENANTS = find("tenants_and_cost")
 RIGHT_QUEUE = f"{TENANTS.text('solution.py')}MINE = True\n"
 WRONG_QUEUE = TENANTS.find_mistake("limit_stops_all").applied_to(RIGHT_QUEUE)
 STUBBORN_LOOP = "while True:\n    try:\n        print(2 ** 10**18)\n    except:\n        pass\n"
@@ -211,8 +211,8 @@ def run_cell(lab, source, expected):
 
 @pytest.mark.weekly
 def test_a_link_opens_the_notebook_that_a_visitor_has_saved_beside_the_lessons(visitor, top):
-    name = "ex18_your_own_queue.ipynb"
-    visitor.goto(f"{top}/exercises/ex18.html")
+    name = "01_your_own_queue.ipynb"
+    visitor.goto(f"{top}/exercises/your_own_queue.html")
     lab = open_notebook(visitor)
     current_path = "() => jupyterapp.shell.currentWidget?.context?.path"
     assert lab.evaluate(current_path) == f"exercise-notebooks/{name}"
@@ -241,31 +241,31 @@ def as_own_work(exercise):
 
 @pytest.mark.long
 @pytest.mark.parametrize(("width", "height"), [(1366, 768), (390, 664)])
-def test_a_student_passes_ex09_in_its_notebook(visitor, top, width, height):
+def test_a_student_passes_tenants_and_cost_in_its_notebook(visitor, top, width, height):
     page = visitor
     page.set_viewport_size({"width": width, "height": height})
-    page.goto(f"{top}/exercises/ex09.html")
+    page.goto(f"{top}/exercises/tenants_and_cost.html")
     lab = open_notebook(page)
     page.close()
     assert lab.locator(".jp-Notebook").bounding_box()["width"] > 0.7 * width
 
-    output = run_cell(lab, f"%%exercise ex09\n{WRONG_QUEUE}", "of 34 points")
+    output = run_cell(lab, f"%%exercise tenants_and_cost\n{WRONG_QUEUE}", "of 34 points")
     output.get_by_role("button", name="Hint").click()
     expect(output).to_contain_text("Hint 2", **STARTED)
-    run_cell(lab, f"%%exercise ex09\n{STUBBORN_LOOP}", " 0 of 34 points")
-    run_cell(lab, f"%%exercise ex09\n{RIGHT_QUEUE}", "34 of 34 points")
+    run_cell(lab, f"%%exercise tenants_and_cost\n{STUBBORN_LOOP}", " 0 of 34 points")
+    run_cell(lab, f"%%exercise tenants_and_cost\n{RIGHT_QUEUE}", "34 of 34 points")
     with lab.expect_download() as download:
         output.get_by_role("link", name="Download").click()
-    assert download.value.suggested_filename == "ex09_tenants_and_cost.py"
+    assert download.value.suggested_filename == "tenants_and_cost.py"
     assert download.value.path().read_text() == RIGHT_QUEUE
     with lab.expect_popup() as opened:
         output.get_by_role("link", name="Course map").click()
-    expect(opened.value.locator("a.item.done")).to_have_attribute("href", "build/ex09.html")
+    expect(opened.value.locator("a.item.done")).to_have_attribute("href", "build/tenants_and_cost.html")
 
     page = opened.value
-    page.goto(f"{top}/exercises/ex18.html")
+    page.goto(f"{top}/exercises/your_own_queue.html")
     lab = open_notebook(page)
-    expect(lab.locator("#jp-main-dock-panel .lm-TabBar-tabLabel")).to_have_text(["ex18_your_own_queue.ipynb"])
+    expect(lab.locator("#jp-main-dock-panel .lm-TabBar-tabLabel")).to_have_text(["01_your_own_queue.ipynb"])
     with lab.expect_popup() as opened:
         lab.get_by_role("link", name="Build your own queue", exact=True).click()
     opened.value.wait_for_url(f"{top}/build.html*")
@@ -274,7 +274,7 @@ def test_a_student_passes_ex09_in_its_notebook(visitor, top, width, height):
 @pytest.mark.long
 def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(visitor, top):
     page = visitor
-    page.goto(f"{top}/exercises/ex17.html")
+    page.goto(f"{top}/exercises/coding_round.html")
     expect(page.locator("main")).to_contain_text("This exercise needs threads")
     page.goto(f"{top}/exercises/ex51.html")
     lab = open_notebook(page)
@@ -282,30 +282,34 @@ def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(vi
     for exercise in catalogue():
         if feature := missing_feature(exercise):
             expected = f"{exercise.short} needs {feature}"
-        elif exercise.short == "ex18":
+        elif exercise.short == "your_own_queue":
             expected = "Task 8 runs on the page"
-        elif exercise.short == "ex19":
+        elif exercise.short == "your_queue_grows":
             expected = "Run it on the exercise's page"
         else:
             expected = re.compile(rf"{exercise.short} .* {exercise.points} of {exercise.points} points")
         run_cell(lab, as_own_work(exercise), expected)
-    expect(page.locator("a.item.done[data-key*=ex18]")).to_have_count(7)
+    expect(page.locator("a.item.done[data-key*=your_own_queue]")).to_have_count(7)
 
-    output = run_cell(lab, "!jobkit check ex18", "Run it on the exercise")
+    output = run_cell(lab, "!jobkit check your_own_queue", "Run it on the exercise")
     assert "install" not in output.inner_text()
-    run_cell(lab, "!jobkit solution ex09", "class TenantQueue")
-    run_cell(lab, "jobkit check ex09", "34 of 34 points")
-    run_cell(lab, f"%%exercise ex09\n{RIGHT_QUEUE}while __name__ == '__main__': pass", "was stopped")
-    output = run_cell(lab, "import lesson\nlesson.finish('03')\nlesson.mission('zombie')", "Play the mission")
+    run_cell(lab, "!jobkit solution tenants_and_cost", "class TenantQueue")
+    run_cell(lab, "jobkit check tenants_and_cost", "34 of 34 points")
+    run_cell(
+        lab, f"%%exercise tenants_and_cost\n{RIGHT_QUEUE}while __name__ == '__main__': pass", "was stopped"
+    )
+    output = run_cell(
+        lab, "import lesson\nlesson.finish('zombies_and_fencing')\nlesson.mission('zombie')", "Play the mission"
+    )
     expect(output.get_by_role("link")).to_have_attribute("href", f"{top}/missions/zombie.html")
     expect(page.locator("a.item.done[href*='03_zombies']")).to_have_count(1)
-    output = run_cell(lab, "lesson.finish('06')", "Open task 8")
+    output = run_cell(lab, "lesson.finish('exactly_one_worker')", "Open task 8")
     expect(output.get_by_role("link", name="Open task 8")).to_have_attribute("href", f"{top}/build.html?task=8")
 
 
 @pytest.mark.long
 def test_each_puzzle_that_needs_no_threads_can_be_lost_and_won(visitor, top):
-    visitor.goto(f"{top}/exercises/ex09.html")
+    visitor.goto(f"{top}/exercises/tenants_and_cost.html")
     lab = open_notebook(visitor)
     for puzzle, (name, starter, solution) in PLACES.items():
         if name in MISSING_FEATURES:

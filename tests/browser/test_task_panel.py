@@ -21,7 +21,7 @@ SAYS_MORE = "getComputedStyle(document.getElementById('task'), '::after').conten
 def board(tmp_path, monkeypatch):
     for name, folder in own_data(tmp_path).items():
         monkeypatch.setenv(name, folder)
-    answer = tmp_path / "answers/ex18_your_own_queue.py"
+    answer = tmp_path / "answers/your_own_queue.py"
     answer.parent.mkdir()
     answer.write_text(after_task(1), encoding="utf-8")
     with own_board(tmp_path) as address:

@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from exercises.course import IDEAS, OWN_QUEUE_ID
+from exercises.course import IDEAS, OWN_QUEUE
 from exercises.grader.progress.progress_file import Progress
 from tests.browser.conftest import ALL_LOOKS, check_access, served
 from tests.browser.lab import running_lab
@@ -27,7 +27,7 @@ def own_site(tmp_path, page):
 
 @pytest.mark.pages("workbench/page.html")
 def test_a_learner_breaks_their_queue_writes_the_rule_and_sees_it_hold(page, own_site, tmp_path):
-    answer = tmp_path / "answers/ex18_your_own_queue.py"
+    answer = tmp_path / "answers/your_own_queue.py"
     caption = page.locator("#caption")
     page.set_viewport_size({"width": 683, "height": 768})
     # As in a frame of JupyterLab, where the page has no editor.
@@ -35,7 +35,7 @@ def test_a_learner_breaks_their_queue_writes_the_rule_and_sees_it_hold(page, own
     page.goto(f"{own_site}/build")
     page.get_by_role("button", name="Create my file").click()
     expect(caption).to_contain_text("You haven't implemented submit yet")
-    expect(caption).to_contain_text("Open answers/ex18_your_own_queue.py in your editor")
+    expect(caption).to_contain_text("Open answers/your_own_queue.py in your editor")
 
     answer.write_text(after_task(1), encoding="utf-8")
     page.get_by_role("link", name="Next task").click()
@@ -90,7 +90,7 @@ def test_the_notebook_pins_the_page_and_a_run_of_the_cell_restarts_it(new_contex
     page.set_default_timeout(PATIENCE * 1000)
     with running_lab(f"{own_site}/", lessons, tmp_path) as links:
         page.goto(
-            links.lessons.replace("/lab?", "/doc/tree/lessons/exercise-notebooks/ex18_your_own_queue.ipynb?")
+            links.lessons.replace("/lab?", "/doc/tree/lessons/exercise-notebooks/01_your_own_queue.ipynb?")
         )
         page.get_by_text("(ipykernel) | Idle").wait_for()
         page.locator(".cm-content", has_text="lesson.build()").click()
@@ -98,9 +98,9 @@ def test_the_notebook_pins_the_page_and_a_run_of_the_cell_restarts_it(new_contex
         pinned = page.frame_locator(".jobkit-pinned[data-state=live] iframe")
         pinned.get_by_role("heading", name="Task 1").wait_for()
 
-        page.locator(".cm-line", has_text="%%exercise ex18").click()
+        page.locator(".cm-line", has_text="%%exercise your_own_queue").click()
         page.keyboard.press("Control+a")
-        page.keyboard.insert_text(f"%%exercise ex18\n{after_task(1)}")
+        page.keyboard.insert_text(f"%%exercise your_own_queue\n{after_task(1)}")
         page.keyboard.press("Control+Enter")
         pinned.get_by_role("button", name="Start workers").click()
         expect(pinned.locator("#caption")).to_contain_text("Your queue runs")
@@ -119,12 +119,12 @@ def test_on_a_phone_the_tasks_share_one_row_and_the_picture_has_no_shadow(page, 
 def test_all_of_part_one_fits_in_the_bar_which_looks_the_same_in_jupyter(page, tmp_path, width):
     progress = Progress.read(tmp_path)
     progress.course.finished = list(IDEAS)
-    progress.of(OWN_QUEUE_ID).has_passed = True
-    progress.of(OWN_QUEUE_ID).passed = True
-    progress.of(OWN_QUEUE_ID).has_paid_once = True
+    progress.of(OWN_QUEUE).has_passed = True
+    progress.of(OWN_QUEUE).passed = True
+    progress.of(OWN_QUEUE).has_paid_once = True
     progress.write()
     sheets = "".join(f'<link rel="stylesheet" href="/static/{name}.css">' for name in ("tokens", "course_bar"))
-    bar = render_course_bar("03_zombies_and_fencing", tmp_path, "/", str, str)
+    bar = render_course_bar("zombies_and_fencing", tmp_path, "/", str, str)
     jupyter = f'<!DOCTYPE html><meta charset="utf-8">{sheets}<body style="margin: 0">{bar}'
     page.route("**/jupyter", lambda route: route.fulfill(body=jupyter, content_type="text/html"))
     page.set_viewport_size({"width": width, "height": 650})

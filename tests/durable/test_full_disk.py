@@ -20,10 +20,12 @@ def files(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-@pytest.mark.parametrize("command", ["start ex05", "reset ex09", "progress --export mine.json"])
+@pytest.mark.parametrize(
+    "command", ["start dead_letters_and_redrive", "reset tenants_and_cost", "progress --export mine.json"]
+)
 def test_a_command_says_that_it_failed_and_changes_no_file(tmp_path, monkeypatch, command):
     monkeypatch.chdir(tmp_path)
-    assert CliRunner().invoke(main, ["start", "ex09"]).exit_code == 0
+    assert CliRunner().invoke(main, ["start", "tenants_and_cost"]).exit_code == 0
     before = files(tmp_path)
     environment = os.environ | {"PYTHONPATH": str(Path(__file__).parents[2])}
     arguments = [sys.executable, "-B", "-c", FULL, *command.split()]

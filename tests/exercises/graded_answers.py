@@ -56,7 +56,7 @@ def verdicts(result: Result) -> dict[str, Verdict]:
     return {check.name: check.verdict for check in result.checks}
 
 
-SHARED = catalogue.find("ex17")  # its queue is shared between threads
+SHARED = catalogue.find("coding_round")  # its queue is shared between threads
 SEED = 1
 
 
@@ -76,16 +76,16 @@ def grade_patiently(exercise_id: str, text: str, last: str = "") -> Result:
 
 
 def run_alone(text: str, name: str) -> CheckResult:
-    """Run one check of ex17, with patience."""
+    """Run one check of coding_round, with patience."""
     exercise = runner.restrict_to_check(patient(SHARED), name)
-    return runner.run(exercise, text.encode(), PurePosixPath("answers/ex17.py"), copies=False).checks[0]
+    return runner.run(exercise, text.encode(), PurePosixPath("answers/coding_round.py"), copies=False).checks[0]
 
 
 MEETING = "one_job_two_workers"
 
 
 def meeting(text: str) -> CheckResult:
-    """What the first race finds in an answer to ex17, without the checks that come before it."""
+    """What the first race finds in an answer to coding_round, without the checks that come before it."""
     return run_alone(text, MEETING)
 
 

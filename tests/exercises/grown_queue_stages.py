@@ -1,4 +1,4 @@
-"""The solution of ex19 as it is after each task. `after_task(0)` is that of ex18, from which it grows."""
+"""The solution of part two as it is after each task. `after_task(0)` is that of part one, from which it grows."""
 
 from tests.exercises.own_queue_stages import SOLUTION as PART_ONE
 
@@ -102,7 +102,7 @@ def after(old, new):
 
 EDITS = {
     1: [
-        ("ex18, build your own queue", "ex19, your queue grows"),
+        ("your_own_queue, build your own queue", "your_queue_grows, your queue grows"),
         before("    def dead_letters(", RENEW),
     ],
     2: [

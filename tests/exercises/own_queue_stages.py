@@ -1,4 +1,4 @@
-"""Two answers to ex18, as they are after each task.
+"""Two answers to part one, as they are after each task.
 
 `after_task` is the solution with the later tasks taken out again. `with_a_deque` grows from the starter.
 """
@@ -8,8 +8,8 @@ import textwrap
 
 from exercises.grader.judging.catalogue import EXERCISES
 
-STARTER = (EXERCISES / "ex18_your_own_queue/starter.py").read_text(encoding="utf-8")
-SOLUTION = (EXERCISES / "ex18_your_own_queue/solution.py").read_text(encoding="utf-8")
+STARTER = (EXERCISES / "your_own_queue/starter.py").read_text(encoding="utf-8")
+SOLUTION = (EXERCISES / "your_own_queue/solution.py").read_text(encoding="utf-8")
 
 # The methods that each task writes. Before it, they are the starter's stubs, or missing.
 METHODS = {

@@ -147,7 +147,7 @@ def test_a_replay_begins_with_how_its_run_ended(wrong_id, verdict, first_line):
     ids=["flat", "between", "growing", "error"],
 )
 def test_the_interviewer_says_how_a_poll_grows_and_waits_before_each_answer(monkeypatch, steps, problem, said):
-    exercise = find("ex17")
+    exercise = find("coding_round")
     monkeypatch.setattr(interview, "measure_steps_per_poll", lambda *_: (steps, problem))
     shown = []
     for line in interview.build_interview_lines(
@@ -321,7 +321,7 @@ def test_a_repair_that_adds_lines_blames_only_the_lines_that_matter():
 
 
 def test_an_opening_ticks_only_the_earlier_tasks_and_repeats_only_rules_that_were_never_shown():
-    exercise = find("ex18")
+    exercise = find("your_own_queue")
     opening = report.build_exercise_intro(
         exercise, AnswerFile.of(exercise, Path()), fresh=False, task=4, shown_before=2
     )
@@ -332,7 +332,7 @@ def test_an_opening_ticks_only_the_earlier_tasks_and_repeats_only_rules_that_wer
 
 def test_the_interviews_follow_ups_are_numbered_from_1(monkeypatch):
     monkeypatch.setattr(interview, "measure_steps_per_poll", lambda *_: ({}, "Not measured."))
-    exercise = find("ex17")
+    exercise = find("coding_round")
     text = "\n".join(
         line.text for line in interview.build_interview_lines(exercise, b"", Path("answer.py"), {})
     )
@@ -373,7 +373,9 @@ def test_a_report_on_a_time_limit_says_to_check_again(wrong_id, ending, can_be_a
     assert "run the checks again" not in report_on(wrong_id)
 
 
-@pytest.mark.parametrize(("short", "has_database"), [("ex09", False), ("ex10", True), ("ex11", True)])
+@pytest.mark.parametrize(
+    ("short", "has_database"), [("tenants_and_cost", False), ("durable_claim", True), ("skip_locked", True)]
+)
 def test_a_stopped_call_is_worth_another_check_only_with_a_database(wrong_id, short, has_database):
     stopped = with_check(wrong_id, verdict=Verdict.STOPPED, how=How.NO_ANSWER)
     assert ("run the checks again" in list_advice_after_hints(stopped, find(short))[0]) == has_database

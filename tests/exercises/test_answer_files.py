@@ -20,7 +20,7 @@ from exercises.grader.judging.answers import (
 from exercises.grader.judging.catalogue import find
 from exercises.system.files import create_if_missing, find_file_mode, write_whole
 
-EXERCISE = find("ex18")
+EXERCISE = find("your_own_queue")
 has_modes = pytest.mark.skipif(os.name == "nt", reason="Windows has no such permissions")
 
 
@@ -59,7 +59,7 @@ def test_a_reset_without_an_answer_makes_a_file_like_any_other(answer):
 
 @has_modes
 def test_a_private_part_two_stays_private_after_a_reset_from_a_public_part_one(answer):
-    part_two = find("ex19")
+    part_two = find("your_queue_grows")
     copy = answer.get_sibling_answer(part_two)
     for file, mode in (answer, 0o644), (copy, 0o600):
         write_whole(file.path, "text")
@@ -84,7 +84,7 @@ def test_a_link_that_leads_nowhere_is_named_with_what_to_do(answer):
     answer.path.parent.mkdir(parents=True)
     answer.path.symlink_to("gone.py")
     with pytest.raises(
-        ExerciseError, match=r"is a broken link\. Remove the link, then run: jobkit start ex18$"
+        ExerciseError, match=r"is a broken link\. Remove the link, then run: jobkit start your_own_queue$"
     ):
         answer.read(EXERCISE)
 
@@ -108,7 +108,7 @@ def test_the_previous_task_is_the_furthest_unless_the_learner_has_gone_back(answ
         ([], "a/b", "a/b"),
         ([], "a/answers/b", "a"),
         (["a/answers/progress.json"], "a/b/c", "a"),
-        (["a/answers/ex09_tenants_and_cost.py"], "a/b", "a"),
+        (["a/answers/tenants_and_cost.py"], "a/b", "a"),
         (["a/answers/survey.csv"], "a/b", "a/b"),
         (["a/answers/progress.json", "a/b/answers/survey.csv"], "a/b", "a/b"),
         (["a/answers/progress.json", "a/b/answers/survey.csv"], "a/b/c", "a"),

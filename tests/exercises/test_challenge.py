@@ -23,8 +23,8 @@ from webui.cli import main
 pytestmark = pytest.mark.slow
 
 JOBKIT = main
-EX17 = find("ex17")
-ANSWER = Path("answers/ex17_coding_round.py")
+EX17 = find("coding_round")
+ANSWER = Path("answers/coding_round.py")
 MINE = EX17.text("solution.py").replace("class JobQueue", "class Mine:\n    x = 1\n\n\nclass JobQueue")
 BEGAN = 1_000_000
 
@@ -77,49 +77,54 @@ def answer(text: str) -> None:
 
 def test_each_check_says_how_the_time_stands(clock: Clock) -> None:
     """A pass stops the clock, and a later check does not begin it anew."""
-    assert last("start", "ex17", "--clock") == "Timer: 0 of 45 minutes used."
+    assert last("start", "coding_round", "--clock") == "Timer: 0 of 45 minutes used."
     clock.set_minutes(12.9)
-    assert last("check", "ex17") == "Timer: 12 of 45 minutes used."
+    assert last("check", "coding_round") == "Timer: 12 of 45 minutes used."
     answer(MINE)
     clock.set_minutes(44.5)
     done = "Timer: you finished in 44 of 45 minutes."
-    assert done in jobkit("check", "ex17").output
+    assert done in jobkit("check", "coding_round").output
     clock.set_minutes(500)
-    assert done in jobkit("check", "ex17").output
+    assert done in jobkit("check", "coding_round").output
 
 
 def test_after_the_time_one_may_go_on(clock: Clock) -> None:
     """What was reached in time is kept apart from what comes later; a reset does not stop the clock."""
-    jobkit("start", "ex17", "--clock")
+    jobkit("start", "coding_round", "--clock")
     clock.set_minutes(46)
     over = f"Timer: the 45 minutes are up, and you earned 0 of {EX17.points} points in that time."
-    assert last("check", "ex17") == f"{over} You can keep working."
-    jobkit("reset", "ex17")
+    assert last("check", "coding_round") == f"{over} You can keep working."
+    jobkit("reset", "coding_round")
     answer(MINE)
-    said = jobkit("check", "ex17")
+    said = jobkit("check", "coding_round")
     assert said.exit_code == 0
     assert (
         f"Timer: you finished in 46 minutes, and earned 0 of {EX17.points} points in the first 45 minutes."
         in said.output
     )
-    assert last("start", "ex17", "--clock") == "Timer: 0 of 45 minutes used."
+    assert last("start", "coding_round", "--clock") == "Timer: 0 of 45 minutes used."
 
 
 def test_without_the_wish_there_is_no_clock(clock: Clock) -> None:
     """Neither a word of it, nor one where an exercise has no time."""
     del clock
-    assert "Timer" not in jobkit("start", "ex17").output
-    assert "Timer" not in jobkit("check", "ex17").output
-    said = jobkit("start", "ex09", "--clock")
-    assert (said.exit_code, said.output) == (2, "Error: ex09 has no time limit, so take as long as you like.\n")
-    assert not Path("answers/ex09_tenants_and_cost.py").exists()
+    assert "Timer" not in jobkit("start", "coding_round").output
+    assert "Timer" not in jobkit("check", "coding_round").output
+    said = jobkit("start", "tenants_and_cost", "--clock")
+    assert (said.exit_code, said.output) == (
+        2,
+        "Error: tenants_and_cost has no time limit, so take as long as you like.\n",
+    )
+    assert not Path("answers/tenants_and_cost.py").exists()
 
 
 def test_minutes_set_the_clock_of_any_exercise(clock: Clock) -> None:
-    assert last("start", "ex09", "--minutes", "20", "--no-hints").startswith("Timer: 0 of 20 minutes used.")
+    assert last("start", "tenants_and_cost", "--minutes", "20", "--no-hints").startswith(
+        "Timer: 0 of 20 minutes used."
+    )
     jobkit("reset")
     clock.set_minutes(19)
-    assert "jobkit start ex09 --minutes 20" in jobkit("hint").output
+    assert "jobkit start tenants_and_cost --minutes 20" in jobkit("hint").output
     clock.set_minutes(20)
     assert last("check").startswith("Timer: the 20 minutes are up")
     assert jobkit("hint").exit_code == 0
@@ -127,27 +132,27 @@ def test_minutes_set_the_clock_of_any_exercise(clock: Clock) -> None:
 
 @pytest.mark.usefixtures("clock")
 def test_the_clock_alone_runs_45_minutes_also_after_another_length() -> None:
-    assert last("start", "ex17", "--minutes", "60") == "Timer: 0 of 60 minutes used."
-    assert last("start", "ex17", "--clock") == "Timer: 0 of 45 minutes used."
-    assert jobkit("start", "ex17", "--minutes", "0").exit_code == 2
+    assert last("start", "coding_round", "--minutes", "60") == "Timer: 0 of 60 minutes used."
+    assert last("start", "coding_round", "--clock") == "Timer: 0 of 45 minutes used."
+    assert jobkit("start", "coding_round", "--minutes", "0").exit_code == 2
 
 
 @pytest.mark.parametrize("wrong", [-1, "noon", 2**60, 1.5])
 def test_a_clock_that_cannot_be_is_ignored(clock: Clock, wrong: object) -> None:
     """And a file that knows none is whole."""
-    jobkit("start", "ex17")
+    jobkit("start", "coding_round")
     file = Path("answers/progress.json")
     saved = json.loads(file.read_text(encoding="utf-8"))
-    del saved["exercises"]["ex17_coding_round"]["clock"]
+    del saved["exercises"]["coding_round"]["clock"]
     file.write_text(json.dumps(saved), encoding="utf-8")
     assert Progress.read(Path()).warning is None
-    saved["exercises"]["ex17_coding_round"]["clock"] = wrong
+    saved["exercises"]["coding_round"]["clock"] = wrong
     file.write_text(json.dumps(saved), encoding="utf-8")
-    assert "clock of ex17_coding_round" in str(Progress.read(Path()).warning)
+    assert "clock of coding_round" in str(Progress.read(Path()).warning)
     clock.set_minutes(-10)
-    assert jobkit("start", "ex17", "--clock").exit_code == 0
+    assert jobkit("start", "coding_round", "--clock").exit_code == 0
     clock.set_minutes(-20)
-    assert last("check", "ex17") == "Timer: 0 of 45 minutes used."
+    assert last("check", "coding_round") == "Timer: 0 of 45 minutes used."
 
 
 MISTAKE = EX17.misconceptions[0]
@@ -167,7 +172,7 @@ def mistaken(exercise, text, path, **_more):
 @pytest.mark.parametrize("command", ["check", "check --all", "check --json", "hint", "progress"])
 def test_a_rehearsal_withholds_the_mistake_until_its_time_is_over(clock, monkeypatch, command):
     monkeypatch.setattr(runner, "run", mistaken)
-    jobkit("start", "ex17", "--clock", "--no-hints")
+    jobkit("start", "coding_round", "--clock", "--no-hints")
     assert "poll -> J2" in jobkit("check").output
     clock.set_minutes(44.9)
     said = jobkit(*command.split()).output
@@ -179,25 +184,25 @@ def test_a_rehearsal_withholds_the_mistake_until_its_time_is_over(clock, monkeyp
 @pytest.mark.usefixtures("clock")
 def test_a_rehearsal_outlasts_a_reset_and_ends_with_a_pass_or_a_new_clock():
     assert (
-        last("start", "ex17", "--no-hints")
+        last("start", "coding_round", "--no-hints")
         == "Timer: 0 of 45 minutes used. You get no hints until the time is up."
     )
     jobkit("reset")
     assert "A first step" not in jobkit("check").output
-    assert "jobkit start ex17 --clock" in jobkit("hint").output
-    jobkit("start", "ex17", "--clock")
+    assert "jobkit start coding_round --clock" in jobkit("hint").output
+    jobkit("start", "coding_round", "--clock")
     assert "A first step" in jobkit("check").output
 
     answer(MINE)
     jobkit("check")
-    assert "jobkit reset ex17" in jobkit("start", "ex17", "--no-hints").output
+    assert "jobkit reset coding_round" in jobkit("start", "coding_round", "--no-hints").output
     assert jobkit("solution").exit_code == 2
     jobkit("check")
     assert jobkit("solution").exit_code == 0
 
 
 @pytest.fixture
-def passing_ex17(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
+def passing_coding_round(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
     """An answer that passes. Counting its work would need the real grader, so the interviewer only asks."""
     del clock
 
@@ -207,11 +212,11 @@ def passing_ex17(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
             yield Line(model_answer)
 
     monkeypatch.setattr(interview, "build_interview_lines", two_answers)
-    jobkit("start", "ex17")
+    jobkit("start", "coding_round")
     answer(MINE)
 
 
-@pytest.mark.usefixtures("passing_ex17")
+@pytest.mark.usefixtures("passing_coding_round")
 def test_the_coding_round_doesnt_lead_back_to_the_first_exercises() -> None:
     assert last("check") == "That was the last exercise. To see what comes next: jobkit progress"
 
@@ -232,12 +237,12 @@ def test_the_best_score_in_time_is_kept_and_not_the_latest() -> None:
     assert in_time_after(45 * 60 + 1, points=7) == 6
 
 
-@pytest.mark.usefixtures("passing_ex17")
+@pytest.mark.usefixtures("passing_coding_round")
 def test_in_a_terminal_a_model_answer_waits_for_enter(monkeypatch: pytest.MonkeyPatch) -> None:
     """One Enter shows one answer. The end of the input skips the others, and the pass stands."""
     assert "The second answer." in jobkit("check").output
     monkeypatch.setattr("webui.cli.check._is_terminal", lambda: True)
-    done = CliRunner().invoke(JOBKIT, ["check", "ex17"], input="\n")
+    done = CliRunner().invoke(JOBKIT, ["check", "coding_round"], input="\n")
     assert done.exit_code == 0
     assert "The first answer." in done.output
     assert "The second answer." not in done.output

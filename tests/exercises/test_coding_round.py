@@ -1,4 +1,4 @@
-"""ex17 passes every right reading of its task, and shows the interviewer's part after a pass."""
+"""coding_round passes every right reading of its task, and shows the interviewer's part after a pass."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -18,10 +18,10 @@ from webui.cli import main
 
 pytestmark = pytest.mark.slow
 
-EX17 = patient(find("ex17"))
+EX17 = patient(find("coding_round"))
 SOLUTION = EX17.text("solution.py")
-HEAPS = find("ex18").text("alternatives/three_heaps.py")
-PATH = Path("answers/ex17_coding_round.py")
+HEAPS = find("your_own_queue").text("alternatives/three_heaps.py")
+PATH = Path("answers/coding_round.py")
 FIRST_LINES = {
     "submit": "job = _Job(len(self._jobs) + 1",
     "view": "return self._find(job_id).view()",
@@ -157,7 +157,7 @@ def test_the_interviewer_waits_between_each_question_and_its_model_answer():
 @pytest.mark.weekly
 def test_the_interviewers_part_comes_after_a_pass_and_not_before(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    CliRunner().invoke(main, ["start", "ex17"])
+    CliRunner().invoke(main, ["start", "coding_round"])
     assert "interviewer" not in CliRunner().invoke(main, ["check"]).output
     PATH.write_text(HEAPS.replace("the type is blank", "no type"), encoding="utf-8")
     checked = CliRunner().invoke(main, ["check", "--in-cell"])

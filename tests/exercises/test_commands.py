@@ -87,26 +87,26 @@ def test_check_is_green_only_for_a_right_answer() -> None:
 @pytest.mark.parametrize(
     "name",
     [
-        "ex09",
-        "09",
+        "tenants_and_cost",
+        "skip_locked",
         "9",
-        "ex09_tenants_and_cost",
+        "tenants_and_cost",
         "tenants_and_cost",
         "EX09",
-        "answers/ex09_tenants_and_cost.py",
+        "answers/tenants_and_cost.py",
     ],
 )
 def test_any_form_of_the_name_will_do(name: str) -> None:
     """All of them mean the same exercise."""
-    assert catalogue.find(name).id == "ex09_tenants_and_cost"
+    assert catalogue.find(name).id == "tenants_and_cost"
 
 
 @pytest.mark.parametrize(
     ("words", "says"),
     [
         (
-            ("start", "ex11_skip_lock"),
-            "Error: There is no exercise 'ex11_skip_lock'. Did you mean ex11_skip_locked?\n",
+            ("start", "skip_locked_skip_lock"),
+            "Error: There is no exercise 'skip_locked_skip_lock'. Did you mean skip_locked?\n",
         ),
         (
             ("check", "ex51"),
@@ -116,7 +116,7 @@ def test_any_form_of_the_name_will_do(name: str) -> None:
             ("start", "ex99"),
             (
                 "Error: There is no exercise 'ex99'. The exercises are "
-                "ex05, ex09, ex10, ex11, ex12, ex13, ex14, ex15, ex16, ex17, ex18, ex19.\n"
+                "dead_letters_and_redrive, tenants_and_cost, durable_claim, skip_locked, idempotent_submit_and_receiver, break_the_queue, charge_and_receipt, resumable_import, newest_wins, coding_round, your_own_queue, your_queue_grows.\n"
             ),
         ),
         (("start", "zebra"), "Error: There is no exercise 'zebra'. `jobkit list` shows all exercises.\n"),
@@ -133,9 +133,9 @@ def test_a_mistake_is_answered_in_one_line(
 
 def test_check_before_start_says_how_to_begin() -> None:
     """No file yet is no failure."""
-    said = jobkit("check", "ex09")
+    said = jobkit("check", "tenants_and_cost")
     assert said.exit_code == 2
-    assert said.output.endswith("To create it, run: jobkit start ex09\n")
+    assert said.output.endswith("To create it, run: jobkit start tenants_and_cost\n")
 
 
 def test_hints_come_one_by_one_and_end() -> None:
@@ -289,7 +289,7 @@ def test_progress_of_another_version_keeps_its_scores() -> None:
     scores = {"points": 3, "best": 9, "possible": 24, "passed": False}
     old = {"version": 1, "last": "ex60_tokens", "exercises": {"ex60_tokens": {**scores, "hints": 2}}}
     file.write_text(json.dumps(old), encoding="utf-8")
-    assert row().split()[-4:] == ["3", "9", "12", "begun"]
+    assert row().split()[-4:] == ["3", "9", "the_queue_you_use_at_work", "begun"]
 
 
 @pytest.mark.parametrize("kind", ["file", pytest.param("dangling link", marks=needs_symlinks)])

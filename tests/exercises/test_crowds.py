@@ -16,8 +16,8 @@ from tests.exercises.graded_answers import patient, report_text, up_to
 pytestmark = pytest.mark.slow
 
 HEAPS = {
-    "ex05": "alternatives/heap_and_sorted_list.py",
-    "ex17": "../ex18_your_own_queue/alternatives/three_heaps.py",
+    "dead_letters_and_redrive": "alternatives/heap_and_sorted_list.py",
+    "coding_round": "../your_own_queue/alternatives/three_heaps.py",
 }
 WALKS = {"any_story", "many_jobs"}
 
@@ -44,9 +44,13 @@ def passes_the_walks(short, answer):
 @pytest.mark.parametrize(
     ("short", "old", "new"),
     [
-        ("ex05", "heapq.heappush(self._waiting, (now, number))", "self._waiting.append((now, number))"),
-        ("ex17", "heapq.heappop(self._leases)", "self._leases.pop(0)"),
-        ("ex17", "heapq.heappop(self._delayed)", "self._delayed.pop(0)"),
+        (
+            "dead_letters_and_redrive",
+            "heapq.heappush(self._waiting, (now, number))",
+            "self._waiting.append((now, number))",
+        ),
+        ("coding_round", "heapq.heappop(self._leases)", "self._leases.pop(0)"),
+        ("coding_round", "heapq.heappop(self._delayed)", "self._delayed.pop(0)"),
     ],
 )
 def test_a_broken_heap_fails_and_is_named_with_a_script_that_fits_the_report(short, old, new):
@@ -91,8 +95,8 @@ RISE = "heapq._siftdown(heap, 0, place)"
 )
 @pytest.mark.parametrize("heap", ["self._leases", "self._delayed", "self._ready"])
 def test_the_entry_that_fills_a_gap_in_a_heap_must_move_both_ways(heap, sifts, is_right):
-    answer = find("ex17").text(HEAPS["ex17"]) + REMOVE_BY_SWAP.format(heap=heap, sifts=sifts)
-    assert passes_the_walks("ex17", answer) is is_right
+    answer = find("coding_round").text(HEAPS["coding_round"]) + REMOVE_BY_SWAP.format(heap=heap, sifts=sifts)
+    assert passes_the_walks("coding_round", answer) is is_right
 
 
 OWN_HEAPPUSH = """
@@ -136,19 +140,23 @@ class JobQueue(JobQueue):
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("forgotten", ["self._leases", "self._delayed", "self._ready", "None"])
 def test_each_heap_is_compacted_even_if_that_takes_more_than_64_outdated_entries(forgotten):
-    answer = find("ex17").text(HEAPS["ex17"]) + COMPACTS_AT_A_LIMIT.format(limit=64, forgotten=forgotten)
-    assert passes_the_walks("ex17", answer) is (forgotten == "None")
+    answer = find("coding_round").text(HEAPS["coding_round"]) + COMPACTS_AT_A_LIMIT.format(
+        limit=64, forgotten=forgotten
+    )
+    assert passes_the_walks("coding_round", answer) is (forgotten == "None")
 
 
 def test_a_failure_among_many_jobs_is_reported_with_few():
-    answer = find("ex17").text(HEAPS["ex17"]) + COMPACTS_AT_A_LIMIT.format(limit=4, forgotten="self._ready")
-    (result,) = graded(only_the_walks("ex17"), answer).checks
+    answer = find("coding_round").text(HEAPS["coding_round"]) + COMPACTS_AT_A_LIMIT.format(
+        limit=4, forgotten="self._ready"
+    )
+    (result,) = graded(only_the_walks("coding_round"), answer).checks
     assert result.verdict is Verdict.FAIL
     assert sum("submit" in step for step in result.trace) <= 12
 
 
-def named_in_ex17(last_check, *edits, file=HEAPS["ex17"]):
-    result = graded(up_to(patient(find("ex17")), last_check), changed("ex17", file, *edits))
+def named_in_coding_round(last_check, *edits, file=HEAPS["coding_round"]):
+    result = graded(up_to(patient(find("coding_round")), last_check), changed("coding_round", file, *edits))
     assert not result.passed
     return result.diagnosis and result.diagnosis.misconception
 
@@ -165,18 +173,24 @@ def named_in_ex17(last_check, *edits, file=HEAPS["ex17"]):
     ],
 )
 def test_a_slip_among_heaps_is_named_for_what_it_is(old, new, mistake):
-    assert named_in_ex17("many_jobs", (old, new)) == mistake
+    assert named_in_coding_round("many_jobs", (old, new)) == mistake
 
 
 def test_dead_letters_are_called_alphabetical_only_if_they_are():
     in_order = "for job in self._jobs.values() if job.status is JobStatus.DEAD]"
     by_key = "for job in sorted(self._jobs.values(), key=lambda job: {}) if job.status is JobStatus.DEAD]"
-    assert named_in_ex17("any_dead_letters", (in_order, by_key.format("str(job.number)"))) == "dead_by_text"
-    assert named_in_ex17("any_dead_letters", (in_order, by_key.format("job.number % 11"))) != "dead_by_text"
+    assert (
+        named_in_coding_round("any_dead_letters", (in_order, by_key.format("str(job.number)")))
+        == "dead_by_text"
+    )
+    assert (
+        named_in_coding_round("any_dead_letters", (in_order, by_key.format("job.number % 11")))
+        != "dead_by_text"
+    )
 
 
 def test_one_method_without_the_decorator_that_locks_is_named():
-    solution = find("ex17").text("solution.py").replace("with self.lock:", "if True:")
+    solution = find("coding_round").text("solution.py").replace("with self.lock:", "if True:")
     for method in ("submit", "poll", "complete", "fail", "cancel", "dead_letters"):
         solution = solution.replace(f"    def {method}(", f"    @locked\n    def {method}(")
     solution = solution.replace("    def view(self, job_id", "    @locked\n    def view(self, job_id")
@@ -187,7 +201,7 @@ def test_one_method_without_the_decorator_that_locks_is_named():
         "            return method(self, *args)\n"
         "    return call\n\n\n"
     )
-    exercise = patient(find("ex17"))
+    exercise = patient(find("coding_round"))
     races = {"one_report", "back_once"}
     checks = tuple(replace(check, needs=()) for check in exercise.checks if check.name in races)
     result = graded(replace(exercise, checks=checks), decorator + solution)
@@ -196,7 +210,7 @@ def test_one_method_without_the_decorator_that_locks_is_named():
 
 def test_a_backoff_must_double_more_than_thirty_times():
     edit = ("2 ** (job.attempts - 1)", "2 ** min(job.attempts - 1, 32)")
-    assert named_in_ex17("many_jobs", edit, file="solution.py") == "doublings_limited"
+    assert named_in_coding_round("many_jobs", edit, file="solution.py") == "doublings_limited"
 
 
 @pytest.mark.parametrize(("seconds_left", "kept"), [(SPARE_SECONDS, [3]), (SPARE_SECONDS - 0.01, [1, 2, 3])])

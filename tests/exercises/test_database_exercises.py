@@ -21,8 +21,8 @@ from webui.cli.verify import verify_
 
 pytestmark = pytest.mark.slow
 
-SQLITE = catalogue.find("ex10")
-POSTGRES = catalogue.find("ex11")
+SQLITE = catalogue.find("durable_claim")
+POSTGRES = catalogue.find("skip_locked")
 NONE = "This exercise needs PostgreSQL: install it."
 
 
@@ -192,7 +192,7 @@ def test_without_a_server_nothing_is_red(monkeypatch: pytest.MonkeyPatch) -> Non
     """The report says what to install, and no check has failed."""
     monkeypatch.setattr(postgres_server, "describe_server_problem", lambda: NONE)
     text = POSTGRES.text("solution.py").encode()
-    result = runner.run(POSTGRES, text, PurePosixPath("answers/ex11_skip_locked.py"), copies=False)
+    result = runner.run(POSTGRES, text, PurePosixPath("answers/skip_locked.py"), copies=False)
     assert {check.verdict for check in result.checks} == {Verdict.INCONCLUSIVE}
     assert report_text(result, POSTGRES).splitlines()[2] == NONE
 
@@ -202,13 +202,13 @@ def test_verify_leaves_out_what_needs_a_server(monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr(postgres_server, "describe_server_problem", lambda: NONE)
     monkeypatch.delenv("CI", raising=False)
     assert describe_skip_reason(POSTGRES) == NONE
-    reported = CliRunner().invoke(verify_, ["ex11"])
-    assert reported.output.splitlines() == [f"ex11_skip_locked: skipped. {NONE}", "Verified: 0. Problems: 0."]
+    reported = CliRunner().invoke(verify_, ["skip_locked"])
+    assert reported.output.splitlines() == [f"skip_locked: skipped. {NONE}", "Verified: 0. Problems: 0."]
     assert reported.exit_code == 0
     monkeypatch.setenv("CI", "1")
     assert describe_skip_reason(POSTGRES) == ""
-    assert verify(POSTGRES) == [f"ex11_skip_locked: {NONE}"]
-    assert CliRunner().invoke(verify_, ["ex11"]).exit_code == 1
+    assert verify(POSTGRES) == [f"skip_locked: {NONE}"]
+    assert CliRunner().invoke(verify_, ["skip_locked"]).exit_code == 1
 
 
 @pytest.mark.parametrize(
@@ -234,8 +234,10 @@ def test_the_server_stops_with_the_program_that_started_it(end: str) -> None:
 
 
 def with_added(lines: str) -> Result:
-    """Grade the solution of ex10 with some more lines at its end."""
-    return runner.run(SQLITE, f"{SQLITE.text('solution.py')}\n{lines}".encode(), Path("ex10.py"), copies=False)
+    """Grade the solution of durable_claim with some more lines at its end."""
+    return runner.run(
+        SQLITE, f"{SQLITE.text('solution.py')}\n{lines}".encode(), Path("durable_claim.py"), copies=False
+    )
 
 
 def test_a_queue_that_cannot_be_created_spoils_no_other_step() -> None:

@@ -98,7 +98,9 @@ def test_it_steps_into_a_helper_module():
 
 
 def test_a_job_stops_in_each_attempt_of_the_failing_run():
-    said = debug("ex14", built(catalogue.find("ex14"), "no_key"), "continue", "continue")
+    said = debug(
+        "charge_and_receipt", built(catalogue.find("charge_and_receipt"), "no_key"), "continue", "continue"
+    )
     assert said.count(")charge_order()\n") == 2
     assert "The check fails" in said
 
@@ -106,14 +108,14 @@ def test_a_job_stops_in_each_attempt_of_the_failing_run():
 @pytest.mark.weekly
 def test_a_job_with_an_endless_loop_stops_at_its_start():
     answer = "def charge_order(order, bank, db, mail):\n    while order:\n        pass\n"
-    assert ")charge_order()\n" in debug("ex14", answer, "quit")
+    assert ")charge_order()\n" in debug("charge_and_receipt", answer, "quit")
 
 
 @pytest.mark.parametrize(
     ("short", "mistake", "advice"),
     [
-        ("ex17", "no_lock_anywhere", "jobkit check ex17 --replay one_job_two_workers/"),
-        ("ex13", "always_true", "ex13_break_the_queue.py -k test_ --trace"),
+        ("coding_round", "no_lock_anywhere", "jobkit check coding_round --replay one_job_two_workers/"),
+        ("break_the_queue", "always_true", "break_the_queue.py -k test_ --trace"),
     ],
 )
 def test_a_check_that_cant_be_debugged_says_what_to_do(short: str, mistake: str, advice: str):
@@ -144,7 +146,8 @@ def test_what_is_left_after_debugging_costs_nothing(line: str):
 
 
 @pytest.mark.parametrize(
-    ("short", "last_check"), [("ex17", MEETING), ("ex13", "one_sound_test"), ("ex14", None)]
+    ("short", "last_check"),
+    [("coding_round", MEETING), ("break_the_queue", "one_sound_test"), ("charge_and_receipt", None)],
 )
 def test_nor_with_threads_or_in_a_test_or_a_job(short: str, last_check: str | None):
     exercise = patient(catalogue.find(short))
@@ -162,10 +165,10 @@ def test_display_prints():
 
 
 def test_a_check_mentions_the_flag_if_there_is_a_breakpoint():
-    jobkit("start", "ex09")
+    jobkit("start", "tenants_and_cost")
     assert "--debug" not in jobkit("check")
-    Path("answers/ex09_tenants_and_cost.py").write_text("# breakpoint()\nbreakpoint()\n", encoding="utf-8")
-    assert "Line 2 has a breakpoint. To stop there: jobkit check ex09 --debug\n" in jobkit("check")
+    Path("answers/tenants_and_cost.py").write_text("# breakpoint()\nbreakpoint()\n", encoding="utf-8")
+    assert "Line 2 has a breakpoint. To stop there: jobkit check tenants_and_cost --debug\n" in jobkit("check")
     assert "Line 3 has a breakpoint." in jobkit("check", "--in-cell")
 
 
@@ -182,14 +185,14 @@ def test_your_line_is_in_the_method_and_not_in_its_decorator():
 def test_the_debugger_sees_the_real_process_id_in_a_job():
     """Jupyter drops a request for input that seems to come from another process."""
     answer = "import os\ndef charge_order(order, bank, db, mail):\n    pass\n"
-    assert f"('pid', {os.getpid()})" in debug("ex14", answer, "p 'pid', os.getpid()", "continue")
+    assert f"('pid', {os.getpid()})" in debug("charge_and_receipt", answer, "p 'pid', os.getpid()", "continue")
 
 
 @pytest.mark.weekly
 def test_if_a_look_at_the_table_is_marked_it_stops_in_the_call_before():
-    exercise = catalogue.find("ex11")
+    exercise = catalogue.find("skip_locked")
     need_server_for(exercise)
     answer = built(exercise, "fail_without_the_number")
-    said = debug("ex11", answer, "continue")
+    said = debug("skip_locked", answer, "continue")
     assert "The debugger stops at the start of the last call to your code." in said
     assert ")fail()\n" in said

@@ -173,16 +173,19 @@ def test_the_trace_shown_is_of_a_check_that_failed() -> None:
 UNKNOWN = "for name in dict.fromkeys(job_ids) if"
 RETURN = "        job.run_at = run_at\n        job.attempts = 0\n"
 PLAUSIBLE = {
-    "ex05 unknown, last first": (
+    "dead_letters_and_redrive unknown, last first": (
         (UNKNOWN, UNKNOWN.replace("dict", "list(dict").replace(") if", "))[::-1] if")),
         "unknown_in_another_order",
     ),
-    "ex05 unknown, sorted": ((UNKNOWN, "for name in sorted(set(job_ids)) if"), "unknown_in_another_order"),
-    "ex05 moved to the end": (
+    "dead_letters_and_redrive unknown, sorted": (
+        (UNKNOWN, "for name in sorted(set(job_ids)) if"),
+        "unknown_in_another_order",
+    ),
+    "dead_letters_and_redrive moved to the end": (
         (RETURN, f"{RETURN}        self._jobs[job_id] = self._jobs.pop(job_id)\n"),
         "back_of_the_line",
     ),
-    "ex05 run_at as it was": ((RETURN, "        job.attempts = 0\n"), "run_at_of_before"),
+    "dead_letters_and_redrive run_at as it was": ((RETURN, "        job.attempts = 0\n"), "run_at_of_before"),
 }
 
 
@@ -203,9 +206,9 @@ def test_a_plausible_wrong_turn_is_named_without_doubt(name: str) -> None:
 
 def test_a_double_payment_is_reported_before_an_earlier_tasks_mistake() -> None:
     """It does harm, so it also costs more than a fifth of the points."""
-    shop = catalogue.find("ex12")
+    shop = catalogue.find("idempotent_submit_and_receiver")
     careless = built(shop, "effect_then_mark").replace("(tenant, request_key)", "(tenant, request_key.strip())")
-    result = runner.run(shop, careless.encode(), Path("ex12.py"), copies=False)
+    result = runner.run(shop, careless.encode(), Path("idempotent_submit_and_receiver.py"), copies=False)
     assert result.list_checks_with_verdict(Verdict.FAIL)[0] == "keys_as_they_are"
     assert result.reported_check is not None
     assert result.reported_check.how == "paid twice"

@@ -93,7 +93,7 @@ def test_methods_that_return_none_earn_little_and_are_told_what_was_expected(exe
 def test_the_task_has_a_story_an_example_and_its_limits(exercise: Exercise) -> None:
     """And the answer's own words name the exercise."""
     task = exercise.text("task.md")
-    assert exercise.task_by_task == (exercise.short not in {"ex13", "ex17"})
+    assert exercise.task_by_task == (exercise.short not in {"break_the_queue", "coding_round"})
     middle = ["## Task 1: "] if exercise.task_by_task else ["## A worked example", "## Tasks"]
     for part in (f"# {exercise.short}: ", *middle, "## Out of scope"):
         assert part in task
@@ -123,7 +123,10 @@ def test_what_looks_like_doing_nothing_is_no_mistake(exercise: Exercise, task: i
     if later := [method for number, method in stubs if int(number) >= task]:
         assert grade(exercise, text).diagnosis.misconception == name, "with these written, it's a slip"
         text = re.sub(rf"(?<=def )({'|'.join(later)})\(|(?<=self\.)({'|'.join(later)})\(", r"own_\g<0>", text)
-    if (exercise.short, task) in {("ex14", 2), ("ex15", 3)}:  # these still have the last task's code
+    if (exercise.short, task) in {
+        ("charge_and_receipt", 2),
+        ("resumable_import", 3),
+    }:  # these still have the last task's code
         assert grade(exercise, text).diagnosis.misconception == name, "with that written, it's a slip"
         text = text.partition("    mail.send")[0]
         text = re.sub(r"context\.(lease\.checkpoint|cancelled)", "False", text)
@@ -157,8 +160,8 @@ def test_a_task_states_the_limits_that_an_answer_can_meet(exercise):
         f"{limits.memory_megabytes} MB",
     ]
     wanted += {
-        "ex13": [f"{MAX_CALLS:,} calls", f"{MAX_TESTS} tests"],
-        "ex15": [f"{MAX_READS} pages", f"{DEFAULT_MAX_ATTEMPTS} attempts"],
+        "break_the_queue": [f"{MAX_CALLS:,} calls", f"{MAX_TESTS} tests"],
+        "resumable_import": [f"{MAX_READS} pages", f"{DEFAULT_MAX_ATTEMPTS} attempts"],
     }.get(exercise.short, [])
     assert [words for words in wanted if words not in stated] == []
 
@@ -172,7 +175,7 @@ def test_a_status_can_be_any_enum_with_the_right_names(values):
 
 @every
 def test_no_script_passes_a_blank_type_or_worker(exercise):
-    """The kit's own queue refuses them, so an answer can, too. ex17 asks for that, in steps of their own."""
+    """The kit's own queue refuses them, so an answer can, too. coding_round asks for that, in steps of their own."""
     scripts = [
         entry.get("story", "")
         for task in read_check_tables(exercise.folder).values()
@@ -181,5 +184,7 @@ def test_no_script_passes_a_blank_type_or_worker(exercise):
     calls = [
         step for script in scripts for step in steps_of(script) if step.method in {"submit", "poll", "claim"}
     ]
-    place = 1 if exercise.short == "ex12" else 0  # there the first is a request key, which can be empty
+    place = (
+        1 if exercise.short == "idempotent_submit_and_receiver" else 0
+    )  # there the first is a request key, which can be empty
     assert [step for step in calls if step.args[place:] and not str(step.args[place]).strip()] == []

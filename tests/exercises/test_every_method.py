@@ -31,24 +31,66 @@ def with_slip(source, method, old, new):
 @pytest.mark.parametrize(
     ("name", "check", "methods", "old", "new"),
     [
-        ("ex05", "any_story", REDRIVES, "job.failed_at = None", "job.failed_at = job.deadline = None"),
-        ("ex05", "any_story", REDRIVES, "job.attempts = 0", "job.attempts = 0; job.notes.clear()"),
-        ("ex05", "any_story", "redrive", "job.run_at = run_at", "pass"),
-        ("ex05", "any_story", "redrive", "is not Status.DEAD", "is Status.PENDING"),
-        ("ex05", "any_story", "redrive", "raise NotDead", "job.attempts = 0; raise NotDead"),
-        ("ex17", "any_order", "complete fail view", "(job, job.lease_until", "(job, now"),
-        ("ex17", "any_arguments", "fail", "job_id not in self.jobs", "int(job_id[1:]) > len(self.jobs)"),
-        ("ex10", "any_story", "complete fail", "ended_at +", "now +"),
         (
-            "ex17",
+            "dead_letters_and_redrive",
+            "any_story",
+            REDRIVES,
+            "job.failed_at = None",
+            "job.failed_at = job.deadline = None",
+        ),
+        (
+            "dead_letters_and_redrive",
+            "any_story",
+            REDRIVES,
+            "job.attempts = 0",
+            "job.attempts = 0; job.notes.clear()",
+        ),
+        ("dead_letters_and_redrive", "any_story", "redrive", "job.run_at = run_at", "pass"),
+        ("dead_letters_and_redrive", "any_story", "redrive", "is not Status.DEAD", "is Status.PENDING"),
+        (
+            "dead_letters_and_redrive",
+            "any_story",
+            "redrive",
+            "raise NotDead",
+            "job.attempts = 0; raise NotDead",
+        ),
+        ("coding_round", "any_order", "complete fail view", "(job, job.lease_until", "(job, now"),
+        (
+            "coding_round",
+            "any_arguments",
+            "fail",
+            "job_id not in self.jobs",
+            "int(job_id[1:]) > len(self.jobs)",
+        ),
+        ("durable_claim", "any_story", "complete fail", "ended_at +", "now +"),
+        (
+            "coding_round",
             "report_after_waiting",
             "fail",
             "with self.lock:\n        job, now =",
             "now = self.time.now()\n    with self.lock:\n        job, _ =",
         ),
-        ("ex17", "any_order", "complete fail", "!= JobStatus.RUNNING", "not in ('RUNNING', 'CANCELLED')"),
-        ("ex10", "broken_and_closed", SIX, "except BaseException", "except (StaleLeaseError, UnicodeError)"),
-        ("ex10", "broken_and_closed", SIX, "except BaseException", "except (StaleLeaseError, sqlite3.Error)"),
+        (
+            "coding_round",
+            "any_order",
+            "complete fail",
+            "!= JobStatus.RUNNING",
+            "not in ('RUNNING', 'CANCELLED')",
+        ),
+        (
+            "durable_claim",
+            "broken_and_closed",
+            SIX,
+            "except BaseException",
+            "except (StaleLeaseError, UnicodeError)",
+        ),
+        (
+            "durable_claim",
+            "broken_and_closed",
+            SIX,
+            "except BaseException",
+            "except (StaleLeaseError, sqlite3.Error)",
+        ),
     ],
 )
 def test_a_slip_in_one_method_fails_a_check_that_the_solution_passes(name, check, methods, old, new):
@@ -64,7 +106,7 @@ def test_a_slip_in_one_method_fails_a_check_that_the_solution_passes(name, check
 
 
 def test_a_method_that_is_not_written_yet_has_nothing_to_roll_back():
-    exercise = restrict_to_check(find("ex10"), "broken_and_closed")
+    exercise = restrict_to_check(find("durable_claim"), "broken_and_closed")
     answer = exercise.text("solution.py").replace("return self._expire_due(now)", "raise NotImplementedError")
     with grading_pool(exercise, hosts=1) as pool:
         ((result,),) = pool.grade([AnswerSource(answer)])

@@ -44,14 +44,16 @@ def test_a_likeness_is_only_a_common_cause():
 
 def test_a_shared_default_is_proved_at_its_function():
     report = report_on(
-        ("rest_millis: int)", "rest_millis, jobs={})"), (JOBS, "self._jobs = jobs"), exercise=find("ex05")
+        ("rest_millis: int)", "rest_millis, jobs={})"),
+        (JOBS, "self._jobs = jobs"),
+        exercise=find("dead_letters_and_redrive"),
     )
     assert "rest_millis, jobs={}) -> None:" in report
 
 
 def test_a_trace_says_that_a_global_survives_from_other_runs():
     edits = [("class DeadLetterQueue:", "JOBS = {}\nclass DeadLetterQueue:"), (JOBS, "self._jobs = JOBS")]
-    assert "keeps state from earlier runs" in report_on(*edits, exercise=find("ex05"))
+    assert "keeps state from earlier runs" in report_on(*edits, exercise=find("dead_letters_and_redrive"))
 
 
 def test_a_returned_error_is_shown_as_the_learner_wrote_it():
@@ -85,7 +87,7 @@ def test_a_copy_can_rename_its_own_names_but_not_pythons(old, new, is_same):
 
 
 def test_a_cut_script_is_described_by_its_rule_and_not_by_jobs_that_it_has_lost():
-    exercise = runner.restrict_to_check(patient(find("ex17")), "best_first")
+    exercise = runner.restrict_to_check(patient(find("coding_round")), "best_first")
     source = exercise.text("solution.py").replace("(-job.priority, job.run_at, job.number)", "job.number")
     (check,) = runner.run(exercise, source.encode(), Path("answer.py"), copies=False).checks
     assert "J7" not in " ".join(check.trace)
@@ -121,7 +123,7 @@ def test_an_example_that_raises_on_import_is_named(error):
 
 
 def test_a_with_that_closes_the_connection_is_told_how_to_begin_a_transaction():
-    exercise = patient(find("ex11"))
+    exercise = patient(find("skip_locked"))
     need_server_for(exercise)
     source = exercise.text("solution.py").replace("_connection.transaction():", "_connection:")
     result = runner.run(exercise, source.encode(), Path("answer.py"), copies=False)

@@ -19,7 +19,7 @@ from tests.exercises.own_queue_stages import after_task
 from tests.exercises.sample_answers import changed
 from tests.small_exercise import EXERCISE
 
-OWN_QUEUE = find("ex18")
+OWN_QUEUE = find("your_own_queue")
 
 
 def grade(exercise, source, **options):
@@ -116,11 +116,17 @@ def test_a_mistake_of_a_later_task_is_named_only_once_that_task_is_reached():
 
 # By exercise and task, the words that this task introduces.
 NEW_WORDS = {
-    "ex14": {2: "commit|database", 3: "mail|receipt"},
-    "ex15": {3: "checkpoint", 4: "cancel"},
-    "ex16": {2: "etag|zombie|if_match", 3: "delete|deletion|tombstone"},
-    "ex18": {2: "expir", 3: "token|zombie", 4: "backoff|back\\w* off", 5: "dead|redriv", 6: "priorit|cancel"},
-    "ex19": {2: "band|cycle", 3: "tenant", 4: "jitter", 5: "key", 6: "store|power cut"},
+    "charge_and_receipt": {2: "commit|database", 3: "mail|receipt"},
+    "resumable_import": {3: "checkpoint", 4: "cancel"},
+    "newest_wins": {2: "etag|zombie|if_match", 3: "delete|deletion|tombstone"},
+    "your_own_queue": {
+        2: "expir",
+        3: "token|zombie",
+        4: "backoff|back\\w* off",
+        5: "dead|redriv",
+        6: "priorit|cancel",
+    },
+    "your_queue_grows": {2: "band|cycle", 3: "tenant", 4: "jitter", 5: "key", 6: "store|power cut"},
 }
 
 
@@ -157,8 +163,20 @@ def test_a_repeated_token_counts_only_if_the_failure_is_about_it(failed, is_repe
 @pytest.mark.parametrize(
     ("short", "check", "source", "right", "wrong"),
     [
-        ("ex18", "dies_again", after_task(5), 'f"T{self.hand_outs}"', 'f"{job.id}-{job.attempts}-{now}"'),
-        ("ex19", "tokens_stay_new", grown_queue_stages.after_task(6), "uuid.uuid4().hex", "str(now)"),
+        (
+            "your_own_queue",
+            "dies_again",
+            after_task(5),
+            'f"T{self.hand_outs}"',
+            'f"{job.id}-{job.attempts}-{now}"',
+        ),
+        (
+            "your_queue_grows",
+            "tokens_stay_new",
+            grown_queue_stages.after_task(6),
+            "uuid.uuid4().hex",
+            "str(now)",
+        ),
     ],
     ids=["after a redrive", "after a restart"],
 )

@@ -23,8 +23,8 @@ from webui.jupyter import copies
 from webui.jupyter.workspace import write_workspace
 from webui.workbench.editing import STARTER, ChangedElsewhereError, OpenAnswer
 
-PART_ONE = find("ex18")
-PART_TWO = find("ex19")
+PART_ONE = find("your_own_queue")
+PART_TWO = find("your_queue_grows")
 ANSWER = AnswerFile.of(PART_ONE, Path())
 PROGRESS = Path("answers/progress.json")
 
@@ -158,7 +158,7 @@ def test_a_reset_does_not_take_an_unreadable_part_one_for_empty(other):
     part_two = ANSWER.get_sibling_answer(PART_TWO)
     write_whole(part_two.path, "mine = 2\n")
     other.hold(ANSWER.path, OPENING, FOREVER)
-    result = jobkit("reset", "ex19")
+    result = jobkit("reset", "your_queue_grows")
     assert result.exit_code != 0
     assert "Permission denied" in result.output
     assert part_two.path.read_text() == "mine = 2\n"
@@ -167,7 +167,7 @@ def test_a_reset_does_not_take_an_unreadable_part_one_for_empty(other):
 def test_an_unreadable_part_one_does_not_block_a_part_two_that_is_begun(other):
     write_whole(ANSWER.get_sibling_answer(PART_TWO).path, "mine = 2\n")
     other.hold(ANSWER.path, OPENING, FOREVER)
-    assert jobkit("start", "ex19").exit_code == 0
+    assert jobkit("start", "your_queue_grows").exit_code == 0
 
 
 def test_the_editor_does_not_go_back_to_an_unreadable_part_one(other):

@@ -33,7 +33,7 @@ def note_pass(name):
 
 def note_paid_once():
     progress = Progress.read(Path())
-    progress.of(find("ex18").id).has_paid_once = True
+    progress.of(find("your_own_queue").id).has_paid_once = True
     progress.write()
 
 
@@ -62,21 +62,27 @@ def taken_by(monkeypatch):
 @pytest.mark.parametrize(
     ("history", "expected"),
     [
-        ("", "ex18"),
-        ("start:ex05", "ex05"),
-        ("start:ex18 start:ex05", "ex05"),
-        ("pass:ex05", "ex18"),
-        ("pass:ex05 edit:ex05", "ex05"),
-        ("start:ex12 pass:ex05", "ex12"),
-        ("start:ex12 start:ex18 pass:ex05", "ex18"),
-        ("pass:ex18", "ex18"),  # "Pay once" is left
-        ("pass:ex18 pay:", "ex19"),
-        ("pass:ex18 pay: pass:ex19 pass:ex15", "ex14"),
-        ("start:ex19", "ex18"),  # there is no queue to copy yet
-        ("kit: pass:ex19", "ex14"),
-        ("path:safe", "ex14"),
-        ("path:interview pass:ex14 pass:ex15 pass:ex16", "ex17"),
-        ("path:safe pass:ex14 pass:ex15 pass:ex16", "ex18"),
+        ("", "your_own_queue"),
+        ("start:dead_letters_and_redrive", "dead_letters_and_redrive"),
+        ("start:your_own_queue start:dead_letters_and_redrive", "dead_letters_and_redrive"),
+        ("pass:dead_letters_and_redrive", "your_own_queue"),
+        ("pass:dead_letters_and_redrive edit:dead_letters_and_redrive", "dead_letters_and_redrive"),
+        (
+            "start:idempotent_submit_and_receiver pass:dead_letters_and_redrive",
+            "idempotent_submit_and_receiver",
+        ),
+        (
+            "start:idempotent_submit_and_receiver start:your_own_queue pass:dead_letters_and_redrive",
+            "your_own_queue",
+        ),
+        ("pass:your_own_queue", "your_own_queue"),  # "Pay once" is left
+        ("pass:your_own_queue pay:", "your_queue_grows"),
+        ("pass:your_own_queue pay: pass:your_queue_grows pass:resumable_import", "charge_and_receipt"),
+        ("start:your_queue_grows", "your_own_queue"),  # there is no queue to copy yet
+        ("kit: pass:your_queue_grows", "charge_and_receipt"),
+        ("path:safe", "charge_and_receipt"),
+        ("path:interview pass:charge_and_receipt pass:resumable_import pass:newest_wins", "coding_round"),
+        ("path:safe pass:charge_and_receipt pass:resumable_import pass:newest_wins", "your_own_queue"),
     ],
 )
 def test_the_commands_agree_on_the_exercise_in_progress_or_else_the_next(taken_by, history, expected):
@@ -98,18 +104,18 @@ def test_the_commands_agree_on_the_exercise_in_progress_or_else_the_next(taken_b
 def test_a_beginner_is_sent_to_the_first_exercise_of_the_course(command):
     said = jobkit(command)
     assert said.exit_code == 2
-    assert said.output.endswith("yet. To create it, run: jobkit start ex18\n")
+    assert said.output.endswith("yet. To create it, run: jobkit start your_own_queue\n")
 
 
 def test_a_bare_start_begins_part_one_and_check_follows_it():
     assert "jobkit build" in jobkit("start").output
-    assert Path("answers/ex18_your_own_queue.py").is_file()
-    assert "ex18" in jobkit("check").output
+    assert Path("answers/your_own_queue.py").is_file()
+    assert "your_own_queue" in jobkit("check").output
 
 
 @pytest.mark.parametrize("command", ["start", "build", "check", "watch"])
 def test_after_the_courses_exercises_a_command_asks_for_a_name(command):
-    for name in "ex18", "ex19", "ex14", "ex15", "ex16":
+    for name in "your_own_queue", "your_queue_grows", "charge_and_receipt", "resumable_import", "newest_wins":
         note_pass(name)
     said = jobkit(command)
     assert said.exit_code == 2
@@ -117,14 +123,14 @@ def test_after_the_courses_exercises_a_command_asks_for_a_name(command):
 
 
 def test_solution_and_reset_stay_with_the_exercise_that_has_just_passed():
-    jobkit("start", "ex18")
-    note_pass("ex05")
-    assert find("ex05").text("solution.py").strip() in jobkit("solution").stdout
-    assert "ex05" in jobkit("reset").output
+    jobkit("start", "your_own_queue")
+    note_pass("dead_letters_and_redrive")
+    assert find("dead_letters_and_redrive").text("solution.py").strip() in jobkit("solution").stdout
+    assert "dead_letters_and_redrive" in jobkit("reset").output
 
 
 def test_reset_picks_no_exercise_for_the_learner():
-    jobkit("start", "ex05")
+    jobkit("start", "dead_letters_and_redrive")
     progress = Progress.read(Path())
     progress.last = None
     progress.write()
@@ -133,7 +139,10 @@ def test_reset_picks_no_exercise_for_the_learner():
 
 @pytest.mark.parametrize(
     ("name", "last_words"),
-    [("ex18", "For part two: jobkit start ex19"), ("ex05", "To see what comes next: jobkit progress")],
+    [
+        ("your_own_queue", "For part two: jobkit start your_queue_grows"),
+        ("dead_letters_and_redrive", "To see what comes next: jobkit progress"),
+    ],
 )
 def test_starting_an_exercise_that_passes_leads_on_until_it_is_edited(name, last_words):
     note_pass(name)
@@ -146,5 +155,5 @@ def test_starting_an_exercise_that_passes_leads_on_until_it_is_edited(name, last
 def test_a_removed_exercise_is_called_that(name):
     Path("ex03_tokens.py").touch()
     assert jobkit("check", name).output == (
-        "Error: ex03 was removed, because ex18 and ex19 teach the same. Your files and your score are kept.\n"
+        "Error: ex03 was removed, because your_own_queue and your_queue_grows teach the same. Your files and your score are kept.\n"
     )

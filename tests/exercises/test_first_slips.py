@@ -13,13 +13,13 @@ from tests.exercises.graded_answers import report_text, up_to
 from tests.exercises.own_queue_stages import STARTER, after_task
 from tests.exercises.sample_answers import changed
 
-EXERCISE = up_to(find("ex18"), "zombie_completes")
+EXERCISE = up_to(find("your_own_queue"), "zombie_completes")
 RIGHT = after_task(3)
 LOOP = "for job in self.jobs.values():"
 RUNNING = "job.status = JobStatus.RUNNING"
 HOLDER_TEST = "if job.status != JobStatus.RUNNING or token != job.token:"
 IS_DUE = "if job.status == JobStatus.RUNNING and now >= job.lease_until:"
-SUBMIT = 'raise NotImplementedError("ex18, task 1: submit")'
+SUBMIT = 'raise NotImplementedError("your_own_queue, task 1: submit")'
 
 
 def grade(source):
@@ -170,7 +170,9 @@ def test_an_uncalled_strip_is_repaired_but_no_field_or_property_beside_it():
             "    items = ()\n    @property\n    def is_new(self): return True\n    def view(",
         ),
     )
-    diagnosis = runner.run(find("ex18"), source.encode(), PurePosixPath("answer.py"), seed=1).diagnosis
+    diagnosis = runner.run(
+        find("your_own_queue"), source.encode(), PurePosixPath("answer.py"), seed=1
+    ).diagnosis
     assert diagnosis.misconception == "missing_call"
     assert "not type.strip()" in diagnosis.repaired[0].repaired
 
@@ -234,7 +236,7 @@ def test_a_class_without_an_object_to_use_instead_gets_advice():
     ids=["a crash in the caller", "the wrong error too", "an ignored result"],
 )
 def test_an_error_that_a_helper_returns_is_shown_at_its_own_line(check, edits, error):
-    exercise = runner.restrict_to_check(find("ex18"), check)
+    exercise = runner.restrict_to_check(find("your_own_queue"), check)
     source = changed(after_task(7), *edits).replace(f"raise {error}", f"return {error}")
     result = runner.run(exercise, source.encode(), PurePosixPath("answer.py"), seed=1)
     (repair,) = result.diagnosis.repaired

@@ -59,7 +59,7 @@ def test_an_independent_check_does_not_vouch_for_the_checks_that_it_needs(tmp_pa
         load_rate_limit(tmp_path, before='independent = ["keeps_the_limit"]')
 
 
-PART_ONE = find("ex18")
+PART_ONE = find("your_own_queue")
 FINISHED = after_task(8)
 TYPO_IN_VIEW = ("job.run_at, job.last_error)", "job.runat, job.last_error)")
 ONE_JOB_FOR_EVERYBODY = ("job.status = JobStatus.RUNNING", "pass")
@@ -136,8 +136,10 @@ def test_the_list_of_all_checks_shows_which_have_points():
 
 @pytest.mark.slow
 def test_a_pass_without_points_does_not_hide_that_the_assigned_task_is_not_begun(tmp_path):
-    download = downloaded(tmp_path, {"ada/ex18_your_own_queue.py": after_task(1), "bo/ex18.py": after_task(2)})
-    said = jobkit("grade", download, "--only", "ex18", "--tasks", "2", "--out", tmp_path / "out")
+    download = downloaded(
+        tmp_path, {"ada/your_own_queue.py": after_task(1), "bo/your_own_queue.py": after_task(2)}
+    )
+    said = jobkit("grade", download, "--only", "your_own_queue", "--tasks", "2", "--out", tmp_path / "out")
     assert said.exit_code == 0
     assert [row["points"] for row in table_in(tmp_path / "out/grades.csv")] == ["0", "13"]
     assert "The code doesn't implement task 2 yet." in said.output
@@ -145,7 +147,7 @@ def test_a_pass_without_points_does_not_hide_that_the_assigned_task_is_not_begun
 
 def test_an_undecided_check_without_points_is_not_called_zero_undecided_points():
     undecided = CheckMark("no_deadlock", 8, "", Verdict.INCONCLUSIVE, 0, 0, ("The time ran out.",))
-    graded = Grade(PART_ONE.id, PART_ONE.title, "ex18.py", 79, 81, passed=False, checks=(undecided,))
+    graded = Grade(PART_ONE.id, PART_ONE.title, "your_own_queue.py", 79, 81, passed=False, checks=(undecided,))
     assert graded.undecided_message == (
         "The points of skipped checks are undecided (they wait for no_deadlock): The time ran out."
     )

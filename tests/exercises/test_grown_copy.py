@@ -1,4 +1,4 @@
-"""ex19 begins as a copy of the learner's ex18: in a terminal, and in what a class hands in."""
+"""your_queue_grows begins as a copy of the learner's part one: in a terminal, and in what a class hands in."""
 
 import json
 import re
@@ -25,8 +25,8 @@ from webui.jupyter.lite_python import _belongs_in_wheel
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("known_passes")]
 
-PART_ONE = find("ex18")
-PART_TWO = find("ex19")
+PART_ONE = find("your_own_queue")
+PART_TWO = find("your_queue_grows")
 ORIGINAL = AnswerFile.of(PART_ONE, Path())
 COPY = AnswerFile.of(PART_TWO, Path())
 UNFINISHED = own_queue_stages.after_task(1)
@@ -44,41 +44,41 @@ def said(*words):
 
 def test_a_finished_queue_is_copied_and_keeps_its_points():
     ORIGINAL.path.write_text(after_task(0))
-    assert "doesn't pass" not in said("reset", "ex19")
-    said("check", "ex18")
+    assert "doesn't pass" not in said("reset", "your_queue_grows")
+    said("check", "your_own_queue")
     before = Progress.read(Path()).of(PART_ONE.id)
-    assert said("reset", "ex19").startswith(f"Your code starts as a copy of {ORIGINAL.path.name}")
-    assert f" 0 of {PART_TWO.points} points" in said("check", "ex19")
+    assert said("reset", "your_queue_grows").startswith(f"Your code starts as a copy of {ORIGINAL.path.name}")
+    assert f" 0 of {PART_TWO.points} points" in said("check", "your_queue_grows")
     assert before.passed
     assert Progress.read(Path()).of(PART_ONE.id) == before
     assert ORIGINAL.path.read_text() == after_task(0)
 
     ORIGINAL.path.write_text(UNFINISHED)
-    assert "doesn't pass ex18 yet" in said("reset", "ex19")
+    assert "doesn't pass your_own_queue yet" in said("reset", "your_queue_grows")
 
 
 @pytest.mark.parametrize("has_begun", [False, True])
 def test_a_wrong_idea_is_named_even_if_it_comes_with_the_task_before(has_begun):
     wrong = PART_TWO.find_mistake("one_step_when_borrowing").applied_to(after_task(2))
     COPY.path.write_text(wrong if has_begun else after_task(1))
-    assert ("advanced the cycle by only one letter" in said("check", "ex19")) == has_begun
+    assert ("advanced the cycle by only one letter" in said("check", "your_queue_grows")) == has_begun
     assert Progress.read(Path()).of(PART_TWO.id).verdict == ("fail" if has_begun else "not attempted")
 
 
 def test_an_early_start_freezes_nothing_and_a_later_one_gives_what_there_is():
-    assert "has none of your code" in said("start", "ex19")
+    assert "has none of your code" in said("start", "your_queue_grows")
     assert COPY.path.read_text() == PART_TWO.text("starter.py")
 
     Path("answers/mine.py").write_text("")
     ORIGINAL.path.write_text(UNFINISHED + "import mine\n")
-    output = said("start", "ex19")
-    assert "doesn't pass ex18 yet" in output
+    output = said("start", "your_queue_grows")
+    assert "doesn't pass your_own_queue yet" in output
     assert "Both files import mine.py" in output
-    assert COPY.path.read_text().startswith('"""ex19, ')
+    assert COPY.path.read_text().startswith('"""your_queue_grows, ')
 
-    assert "copy it again" not in said("start", "ex19")
+    assert "copy it again" not in said("start", "your_queue_grows")
     ORIGINAL.path.write_text(after_task(0))
-    assert "To copy it again: jobkit reset ex19" in said("start", "ex19")
+    assert "To copy it again: jobkit reset your_queue_grows" in said("start", "your_queue_grows")
     assert COPY.path.read_text().endswith("import mine\n")
 
 
@@ -109,26 +109,28 @@ def test_the_copy_of_a_private_answer_is_private():
 def test_the_page_opens_part_one_until_there_is_something_to_grow(monkeypatch):
     pages = []
     monkeypatch.setattr(build, "_open_board_page", lambda exercise, *_, **__: pages.append(exercise.short))
-    said("build", "ex19")
+    said("build", "your_queue_grows")
     assert not COPY.path.exists()
     COPY.path.write_text(after_task(1))
-    said("build", "ex19")
-    assert pages == ["ex18", "ex19"]
+    said("build", "your_queue_grows")
+    assert pages == ["your_own_queue", "your_queue_grows"]
 
 
-@pytest.mark.parametrize("name", ["ex18_mine", "ex19_mine"])
+@pytest.mark.parametrize("name", ["your_own_queue_mine", "your_queue_grows_mine"])
 def test_a_teachers_exercise_keeps_its_number_and_a_browser_gets_no_part_two(name, monkeypatch):
     assert _belongs_in_wheel(Path("exercises", PART_TWO.id, "checks.py"))
     shutil.copytree(EXERCISE.folder, Path("own", name))
     monkeypatch.setenv(OWN_EXERCISES, "own")
     assert find(name[:4]).id == name
     assert not _belongs_in_wheel(Path("exercises", PART_TWO.id, "checks.py"))
-    assert bool(missing_feature(PART_TWO)) == (name == "ex18_mine")
+    assert bool(missing_feature(PART_TWO)) == (name == "your_own_queue_mine")
 
 
 def test_a_failure_leads_to_its_own_scene():
     COPY.path.write_text(after_task(1).replace("max(job.lease_until, ", "("))
-    assert re.search(r"Watch your queue: .*/build\?exercise=ex19&task=1 ", said("check", "ex19"))
+    assert re.search(
+        r"Watch your queue: .*/build\?exercise=your_queue_grows&task=1 ", said("check", "your_queue_grows")
+    )
 
 
 @pytest.mark.parametrize(
@@ -137,7 +139,7 @@ def test_a_failure_leads_to_its_own_scene():
         (COPY.path.name, after_task(0), False),
         (COPY.path.name, PART_TWO.text("starter.py"), False),
         (f"{PART_TWO.id}.ipynb", json.dumps(build_exercise_notebook(PART_TWO.folder)), False),
-        ("mine.py", after_task(0) + "# next: ex19", False),
+        ("mine.py", after_task(0) + "# next: your_queue_grows", False),
         (COPY.path.name, after_task(1), True),
         (COPY.path.name, after_task(1) + "(", True),
         (COPY.path.name, "from mine import JobQueue\ndef pay(bank, lease): ...", True),
@@ -145,12 +147,12 @@ def test_a_failure_leads_to_its_own_scene():
     ids=["copy", "placeholder", "notebook", "mention", "begun", "unreadable", "in a helper"],
 )
 def test_part_two_counts_for_a_class_once_somebody_has_begun_it(tmp_path, name, text, counts):
-    files = {"ada/ex18.py": after_task(0), "bo/ex18.py": UNFINISHED, f"ada/{name}": text}
+    files = {"ada/your_own_queue.py": after_task(0), "bo/your_own_queue.py": UNFINISHED, f"ada/{name}": text}
     assert sorted_out(tmp_path, files).assigned == ([PART_ONE.id, PART_TWO.id] if counts else [PART_ONE.id])
 
 
 def test_a_grown_answer_can_mention_part_one(tmp_path):
-    files = {f"{name}/mine.py": after_task(1) + "# from ex18" for name in ("ada", "bo")}
+    files = {f"{name}/mine.py": after_task(1) + "# from your_own_queue" for name in ("ada", "bo")}
     assert sorted_out(tmp_path, files).assigned == [PART_TWO.id]
 
 

@@ -1,4 +1,4 @@
-"""ex19's checks: each stage passes just its tasks, unusual right designs pass, and wrong ones don't."""
+"""your_queue_grows's checks: each stage passes just its tasks, unusual right designs pass, and wrong ones don't."""
 
 import re
 import sys
@@ -20,11 +20,13 @@ from webui.workbench.scenes.part_two.herd import RetryWave
 
 pytestmark = pytest.mark.slow
 
-EXERCISE = find("ex19")
+EXERCISE = find("your_queue_grows")
 
 
 def grade(source, exercise=EXERCISE):
-    return runner.run(patient(exercise), source.encode(), PurePosixPath("answers/ex19.py"), seed=SEED)
+    return runner.run(
+        patient(exercise), source.encode(), PurePosixPath("answers/your_queue_grows.py"), seed=SEED
+    )
 
 
 def only(wanted):

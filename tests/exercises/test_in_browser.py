@@ -17,7 +17,7 @@ import pytest
 from click.testing import CliRunner
 
 from exercises import OWN_EXERCISES
-from exercises.course import OWN_QUEUE_ID
+from exercises.course import OWN_QUEUE
 from exercises.grader.judging import answer_session, runner
 from exercises.grader.judging.catalogue import EXERCISES, catalogue, find, load
 from exercises.grader.judging.in_browser import missing_feature, read_publishable_files
@@ -38,7 +38,9 @@ def creating(statement):
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize("name", ["ex05", "ex09", "ex10", "ex13"])
+@pytest.mark.parametrize(
+    "name", ["dead_letters_and_redrive", "tenants_and_cost", "durable_claim", "break_the_queue"]
+)
 def test_a_known_mistake_gets_the_result_that_a_process_gives(name):
     exercise = find(name)
     source = exercise.misconceptions[0].applied_to(exercise.text("solution.py"))
@@ -71,11 +73,11 @@ def test_a_changed_helper_module_is_read_again():
 
 
 @pytest.mark.weekly
-def test_seven_tasks_of_ex18_pass_and_the_notebooks_python_stays_as_it_was():
+def test_seven_tasks_of_your_own_queue_pass_and_the_notebooks_python_stays_as_it_was():
     def state():
         return Path.cwd(), sys.stdout, list(sys.path), builtins.input, time.sleep, time.time, threading.Lock
 
-    exercise = find("ex18")
+    exercise = find("your_own_queue")
     before = state()
     graded_in_browser(exercise, exercise.text("starter.py"))
     result = graded_in_browser(exercise, exercise.text("solution.py"))
@@ -92,20 +94,25 @@ def test_a_notebook_has_an_answers_cell_or_says_what_it_needs(tmp_path):
         feature = missing_feature(exercise)
         assert (f"This exercise needs {feature}" if feature else f"%%exercise {exercise.short}") in text
         assert "jobkit build" not in text
-    own_queue = tmp_path / "exercise-notebooks/ex18_your_own_queue.ipynb"
+    own_queue = tmp_path / "exercise-notebooks/01_your_own_queue.ipynb"
     assert "job that was submitted first" in own_queue.read_text()
 
 
 @pytest.mark.parametrize(
     ("name", "missing"),
-    [("ex05", ""), ("ex17", "threads"), ("ex11", "a PostgreSQL server"), ("ex14", "threads")],
+    [
+        ("dead_letters_and_redrive", ""),
+        ("coding_round", "threads"),
+        ("skip_locked", "a PostgreSQL server"),
+        ("charge_and_receipt", "threads"),
+    ],
 )
 def test_a_site_knows_what_an_exercise_needs_that_a_browser_lacks(name, missing):
     assert missing_feature(find(name)) == missing
 
 
 def test_a_site_publishes_no_line_of_the_solution_with_the_known_mistakes():
-    exercise = find("ex17")
+    exercise = find("coding_round")
     quoted = "generation: int = 0"  # in an equivalent change
     assert quoted in exercise.text("solution.py")
     assert quoted in exercise.text("mutants.toml")
@@ -116,12 +123,12 @@ def test_a_site_publishes_no_line_of_the_solution_with_the_known_mistakes():
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize(("has_own_ex18", "has_page"), [(False, True), (True, False)])
+@pytest.mark.parametrize(("has_own_your_own_queue", "has_page"), [(False, True), (True, False)])
 def test_jupyterlite_leads_to_the_build_page_only_if_there_is_one(
-    tmp_path, monkeypatch, has_own_ex18, has_page
+    tmp_path, monkeypatch, has_own_your_own_queue, has_page
 ):
-    if has_own_ex18:
-        shutil.copytree(EXERCISES / OWN_QUEUE_ID, tmp_path / "own" / OWN_QUEUE_ID)
+    if has_own_your_own_queue:
+        shutil.copytree(EXERCISES / OWN_QUEUE, tmp_path / "own" / OWN_QUEUE)
         monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
 
     def keep_the_source(_command, source):
@@ -135,7 +142,7 @@ def test_jupyterlite_leads_to_the_build_page_only_if_there_is_one(
     with pytest.raises(lite.LiteFailedError):
         lite.build_lite_site(tmp_path / "site", publishes_checks=True)
 
-    notebook = json.loads((tmp_path / "source/files/exercise-notebooks" / f"{OWN_QUEUE_ID}.ipynb").read_text())
+    notebook = json.loads((tmp_path / "source/files/exercise-notebooks" / f"{OWN_QUEUE}.ipynb").read_text())
     opening = notebook["cells"][0]["source"]
     assert ("(#build-page)" in opening) is has_page
     assert ("needs the kit" in opening) is not has_page
@@ -187,7 +194,7 @@ def test_a_teachers_checks_are_published_only_on_request(tmp_path, monkeypatch, 
 def test_two_answers_take_turns_and_each_draws_the_values_that_it_draws_alone(monkeypatch):
     monkeypatch.setattr(browser_answer, "IN_BROWSER", True)
     monkeypatch.setattr(watchdog, "_call_periodically", timer_ticks)
-    exercise = find("ex18")
+    exercise = find("your_own_queue")
     source = "import os, random, sys\nNAME = {!r}\n"
     draw = "print(sys.modules['answer'].NAME, random.random(), os.urandom(8).hex(), os.getcwd() == HERE)"
 

@@ -23,7 +23,7 @@ pytestmark = pytest.mark.slow
 _, *_PARTS = Path(__file__).with_name("job_answers.txt").read_text(encoding="utf-8").split("\n=== ")
 HEADS = [tuple(part.partition("\n")[0].split()) for part in _PARTS]
 ANSWERS = {head[1]: part.partition("\n")[2] for head, part in zip(HEADS, _PARTS, strict=True)}
-JOBS = {"ex14": "charge_order", "ex15": "import_sales", "ex16": "sync_contact"}
+JOBS = {"charge_and_receipt": "charge_order", "resumable_import": "import_sales", "newest_wins": "sync_contact"}
 
 
 def grade(short, text):
@@ -69,7 +69,7 @@ def test_a_job_that_knows_the_shown_inputs_earns_nothing_and_learns_no_others(he
 
 def test_a_failure_shows_the_shortest_story_with_its_line_and_only_its_own_output():
     text = "def charge_order(order, bank, db, mail):\n    print(bank.charge(order.customer, order.cents))\n"
-    check = grade("ex14", text).reported_check
+    check = grade("charge_and_receipt", text).reported_check
     assert check.trace == (
         "A  bank.charge('ada', 1200) -> 'ch_51'",
         "A  crashes before it reports",
@@ -83,13 +83,17 @@ def test_a_failure_shows_the_shortest_story_with_its_line_and_only_its_own_outpu
 
 def test_a_job_that_writes_a_file_is_told_where(tmp_path):
     text = f"def sync_contact(change, crm):\n    open({str(tmp_path / 'seen')!r}, 'w')\n"
-    assert re.fullmatch(r"the job changes \S+seen at \S+:2", grade("ex16", text).reported_check.got)
+    assert re.fullmatch(r"the job changes \S+seen at \S+:2", grade("newest_wins", text).reported_check.got)
     assert not (tmp_path / "seen").exists()
 
 
 def test_a_missing_step_is_not_blamed_on_the_last_call():
-    text = find("ex15").text("solution.py").replace("position += len(page)", "position += len(page) + 1")
-    assert "only when the job ends" in grade("ex15", text).reported_check.note
+    text = (
+        find("resumable_import")
+        .text("solution.py")
+        .replace("position += len(page)", "position += len(page) + 1")
+    )
+    assert "only when the job ends" in grade("resumable_import", text).reported_check.note
 
 
 @pytest.mark.weekly
@@ -103,7 +107,7 @@ def test_a_missing_step_is_not_blamed_on_the_last_call():
     ],
 )
 def test_a_job_that_never_completes_is_told_where(body, verdict, words):
-    result = grade("ex16", f"def sync_contact(change, crm):\n    {body}\n")
+    result = grade("newest_wins", f"def sync_contact(change, crm):\n    {body}\n")
     check = result.reported_check
     assert (result.points, check.verdict, check.line.number) == (0, verdict, 2)
     assert words in check.reason + check.got
@@ -114,7 +118,7 @@ def test_a_class_is_graded_by_the_functions_that_its_files_define(tmp_path):
     for learner, name in {"ada": "right_by_recursion", "bo": "one_try"}.items():
         (tmp_path / "class" / learner).mkdir()
         (tmp_path / "class" / learner / "homework.py").write_text(ANSWERS[name], encoding="utf-8")
-    jobkit("grade", tmp_path / "class", "--only", "ex16", "--out", tmp_path / "out")
+    jobkit("grade", tmp_path / "class", "--only", "newest_wins", "--out", tmp_path / "out")
     assert [row["points"] for row in table_in(tmp_path / "out" / "grades.csv")] == ["20", "12"]
 
 
@@ -128,7 +132,8 @@ def test_the_obvious_first_try_is_like_nobodys_work():
 """
     assert (
         find_similar_answers(
-            find("ex15"), [SubmittedAnswer(("ada",), first_try), SubmittedAnswer(("bo",), first_try)]
+            find("resumable_import"),
+            [SubmittedAnswer(("ada",), first_try), SubmittedAnswer(("bo",), first_try)],
         ).whose
         == {}
     )
@@ -138,10 +143,10 @@ def test_the_obvious_first_try_is_like_nobodys_work():
 @pytest.mark.parametrize(
     ("name", "old", "new", "passes"),
     [
-        ("ex14", 'f"order-{order.id}"', "hash((order.id, order.customer))", False),
-        ("ex14", 'f"order-{order.id}"', "id(order)", False),
-        ("ex14", 'f"order-{order.id}"', "hash((order.id, order.cents))", True),
-        ("ex12", 'f"done {job_id}"', 'f"done {hash(job_id)}"', False),
+        ("charge_and_receipt", 'f"order-{order.id}"', "hash((order.id, order.customer))", False),
+        ("charge_and_receipt", 'f"order-{order.id}"', "id(order)", False),
+        ("charge_and_receipt", 'f"order-{order.id}"', "hash((order.id, order.cents))", True),
+        ("idempotent_submit_and_receiver", 'f"done {job_id}"', 'f"done {hash(job_id)}"', False),
     ],
 )
 def test_a_new_process_has_another_hash_of_text_and_other_ids(name, old, new, passes):
@@ -158,23 +163,28 @@ _PUT = "return crm.put(change.contact, email, change.version, if_match=record.et
 @pytest.mark.parametrize(
     ("name", "old", "new", "broken"),
     [
-        ("ex14", "order-{", "{__import__('os').getpid()}-{", "charged_after_a_crash"),
-        ("ex14", "order-{", "{__import__('datetime').datetime.now().year}-{", "charged_after_a_crash"),
+        ("charge_and_receipt", "order-{", "{__import__('os').getpid()}-{", "charged_after_a_crash"),
         (
-            "ex14",
+            "charge_and_receipt",
+            "order-{",
+            "{__import__('datetime').datetime.now().year}-{",
+            "charged_after_a_crash",
+        ),
+        (
+            "charge_and_receipt",
             "mail.send(order.customer, charge_id)",
             f"{_GIVES_UP}        except OSError:\n            pass",
             "receipt_after_an_error",
         ),
-        ("ex16", _PUT, f"{_PUT} or crm.get(change.contact).email == email", "many_writers"),
+        ("newest_wins", _PUT, f"{_PUT} or crm.get(change.contact).email == email", "many_writers"),
         (
-            "ex16",
+            "newest_wins",
             _PUT,
             f"{_PUT} or crm.get(change.contact).version >= change.version or {_BLIND}",
             "a_writer_after_an_error",
         ),
         (
-            "ex16",
+            "newest_wins",
             _PUT,
             (
                 f"try:\n        {_PUT}\n    except ConnectionError:\n"
@@ -197,17 +207,17 @@ _SEND = "mail.send(order.customer, charge_id)"
 @pytest.mark.parametrize(
     ("name", "old", "new", "job", "step"),
     [
-        ("ex14", "spent = spent + ?", "spent = ?", "J2", "(500, 'ada')"),
-        ("ex14", "if is_new:", "if is_new and order.cents > 500:", "J2", "completes"),
-        ("ex14", "order-{order.id}", "{order.customer}", "J2", "bank.charge('ada'"),
-        ("ex14", "(order.id, charge_id)", "(order.id, order.cents)", "J1", "(17, 1200)"),
-        ("ex14", _SEND, "mail.send(order.customer, order.id)", "J1", "mail.send('ada', 17)"),
-        ("ex14", _SEND, f"{_SEND}; {_SEND}", "J1", "mail.send('ada', 'ch_51')"),
-        ("ex14", _SEND, "pass", "J1", "completes"),
-        ("ex15", "if context.cancelled:", "if False:", "J1", "source.read(9)"),
-        ("ex15", "[(line, product, cents)", "[(line, cents, product)", "J1", "-> 3 rows"),
-        ("ex16", "else change.email", "else change.contact", "J1", "crm.put('ada', 'ada'"),
-        ("ex16", "None if change.deleted else ", "", "J2", "crm.put('ada', 'ada@old', 11"),
+        ("charge_and_receipt", "spent = spent + ?", "spent = ?", "J2", "(500, 'ada')"),
+        ("charge_and_receipt", "if is_new:", "if is_new and order.cents > 500:", "J2", "completes"),
+        ("charge_and_receipt", "order-{order.id}", "{order.customer}", "J2", "bank.charge('ada'"),
+        ("charge_and_receipt", "(order.id, charge_id)", "(order.id, order.cents)", "J1", "(17, 1200)"),
+        ("charge_and_receipt", _SEND, "mail.send(order.customer, order.id)", "J1", "mail.send('ada', 17)"),
+        ("charge_and_receipt", _SEND, f"{_SEND}; {_SEND}", "J1", "mail.send('ada', 'ch_51')"),
+        ("charge_and_receipt", _SEND, "pass", "J1", "completes"),
+        ("resumable_import", "if context.cancelled:", "if False:", "J1", "source.read(9)"),
+        ("resumable_import", "[(line, product, cents)", "[(line, cents, product)", "J1", "-> 3 rows"),
+        ("newest_wins", "else change.email", "else change.contact", "J1", "crm.put('ada', 'ada'"),
+        ("newest_wins", "None if change.deleted else ", "", "J2", "crm.put('ada', 'ada@old', 11"),
     ],
 )
 def test_the_marked_step_belongs_to_the_stated_failure(name, old, new, job, step):
@@ -221,13 +231,21 @@ def test_the_marked_step_belongs_to_the_stated_failure(name, old, new, job, step
 @pytest.mark.parametrize(
     ("short", "mistake", "steps"),
     [
-        ("ex14", "checks_then_books", ["A  db.execute('SELECT 1", "A  freezes", "B  db.execute('UPDATE"]),
-        ("ex14", "receipt_only_when_new", ["A  db.commit", "B  db.execute('SELECT 1"]),
-        ("ex14", "key_too_wide", ["A  takes J2"]),
-        ("ex15", "steps_by_three", ["source.read(0)", "source.read(3)"]),
-        ("ex15", "checks_then_inserts", ["A  db.execute('SELECT COUNT", "B  db.executemany"]),
-        ("ex15", "checkpoint_counts_this_attempt", ["A  context.checkpoint", "B  context.checkpoint"]),
-        ("ex16", "checks_then_writes", ["A  crm.get", "B  crm.put"]),
+        (
+            "charge_and_receipt",
+            "checks_then_books",
+            ["A  db.execute('SELECT 1", "A  freezes", "B  db.execute('UPDATE"],
+        ),
+        ("charge_and_receipt", "receipt_only_when_new", ["A  db.commit", "B  db.execute('SELECT 1"]),
+        ("charge_and_receipt", "key_too_wide", ["A  takes J2"]),
+        ("resumable_import", "steps_by_three", ["source.read(0)", "source.read(3)"]),
+        ("resumable_import", "checks_then_inserts", ["A  db.execute('SELECT COUNT", "B  db.executemany"]),
+        (
+            "resumable_import",
+            "checkpoint_counts_this_attempt",
+            ["A  context.checkpoint", "B  context.checkpoint"],
+        ),
+        ("newest_wins", "checks_then_writes", ["A  crm.get", "B  crm.put"]),
     ],
 )
 def test_the_shortest_report_keeps_the_steps_that_decide(short, mistake, steps):

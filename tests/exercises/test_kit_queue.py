@@ -23,12 +23,12 @@ from webui.cli import build, main
 
 pytestmark = pytest.mark.slow
 
-EX18 = find("ex18")
-EX19 = find("ex19")
+EX18 = find("your_own_queue")
+EX19 = find("your_queue_grows")
 PART_ONE = AnswerFile.of(EX18, Path())
 PART_TWO = AnswerFile.of(EX19, Path())
 HALF_A_QUEUE = "class JobQueue: HALF = True\n"
-OFFER = "start ex19 --from-kit"
+OFFER = "start your_queue_grows --from-kit"
 BUTTON = "Skip part one"
 QUESTION = "shows you the solution to part one"
 
@@ -52,7 +52,7 @@ def jobkit(command, *, typed=None, exit_code=0):
 
 
 def start_from_kit():
-    jobkit("start ex19 --from-kit --yes")
+    jobkit("start your_queue_grows --from-kit --yes")
     return PART_TWO.path.read_text()
 
 
@@ -68,10 +68,10 @@ def read_all_files():
 
 
 def test_the_command_asks_first_and_changes_nothing_without_a_yes():
-    assert "add --yes" in jobkit("start ex19 --from-kit", exit_code=2)
-    assert QUESTION in jobkit("start ex19 --from-kit", typed="\n")
-    assert "needs --from-kit" in jobkit("start ex19 --yes", exit_code=2)
-    assert "only for the kit's ex19" in jobkit("start ex18 --from-kit --yes", exit_code=2)
+    assert "add --yes" in jobkit("start your_queue_grows --from-kit", exit_code=2)
+    assert QUESTION in jobkit("start your_queue_grows --from-kit", typed="\n")
+    assert "needs --from-kit" in jobkit("start your_queue_grows --yes", exit_code=2)
+    assert "only for the kit's your_queue_grows" in jobkit("start your_own_queue --from-kit --yes", exit_code=2)
     assert not read_all_files()
 
     assert "starts as the kit's finished queue" in jobkit("start --from-kit", typed="y\n")
@@ -81,7 +81,9 @@ def test_the_command_asks_first_and_changes_nothing_without_a_yes():
 
 def test_a_teachers_copy_of_part_two_reveals_no_solution():
     shutil.copytree(EX19.folder, "mine/ex51_grows")
-    assert "only for the kit's ex19" in jobkit("start ex51 --exercises mine --from-kit --yes", exit_code=2)
+    assert "only for the kit's your_queue_grows" in jobkit(
+        "start ex51 --exercises mine --from-kit --yes", exit_code=2
+    )
     assert OFFER not in jobkit("start ex51 --exercises mine")
 
 
@@ -89,7 +91,7 @@ def test_work_on_the_kits_queue_earns_points_only_for_part_two():
     edited = with_task_one(start_from_kit())
     PART_TWO.path.write_text(edited)
     assert "8 of 52 points" in jobkit("check", exit_code=1)
-    assert "The file wasn't changed" in jobkit("start ex19 --from-kit")
+    assert "The file wasn't changed" in jobkit("start your_queue_grows --from-kit")
     assert PART_TWO.path.read_text() == edited
     assert EX18.id not in Progress.read(Path()).exercises
 
@@ -100,48 +102,48 @@ def test_work_on_the_kits_queue_earns_points_only_for_part_two():
 
 def test_an_edited_file_is_kept_and_an_untouched_copy_becomes_a_backup():
     PART_ONE.path.write_text(HALF_A_QUEUE)
-    assert OFFER in jobkit("start ex19")
+    assert OFFER in jobkit("start your_queue_grows")
     PART_TWO.path.write_text(f"{HALF_A_QUEUE}# my note\n")
-    assert OFFER not in jobkit("start ex19")
+    assert OFFER not in jobkit("start your_queue_grows")
     before = read_all_files()
-    assert "has your own work" in jobkit("start ex19 --from-kit", exit_code=2)
+    assert "has your own work" in jobkit("start your_queue_grows --from-kit", exit_code=2)
     assert read_all_files() == before
 
     PART_TWO.path.write_text(HALF_A_QUEUE)
-    assert "backup-1.py" in jobkit("start ex19 --from-kit --yes")
+    assert "backup-1.py" in jobkit("start your_queue_grows --from-kit --yes")
     assert PART_TWO.list_backups()[1].read_text() == PART_ONE.path.read_text() == HALF_A_QUEUE
 
 
 def test_the_commands_name_the_way_while_part_one_is_unfinished(monkeypatch):
     monkeypatch.setattr(build, "_open_board_page", lambda *_, **__: None)
-    for command in "build ex19", "start ex19", "reset ex19":
+    for command in "build your_queue_grows", "start your_queue_grows", "reset your_queue_grows":
         assert OFFER in jobkit(command)
-    assert "finish that exercise first" in jobkit("build ex19")
+    assert "finish that exercise first" in jobkit("build your_queue_grows")
     assert KIT_QUEUE_MARK in start_from_kit()
-    assert "finish that exercise first" not in jobkit("build ex19")
+    assert "finish that exercise first" not in jobkit("build your_queue_grows")
 
 
 def test_only_a_reset_after_finishing_part_one_replaces_the_kits_queue():
     kit_queue = start_from_kit()
     PART_ONE.path.write_text(HALF_A_QUEUE)
-    assert "kit's finished queue" in jobkit("reset ex19")
+    assert "kit's finished queue" in jobkit("reset your_queue_grows")
     assert Progress.read(Path()).has_skipped_part_one()
 
-    PART_ONE.path.write_text(right("ex18"))
-    jobkit("check ex18")
-    assert "reset ex19" not in jobkit("start ex19").partition("pytest")[2]
-    assert Page(Path.cwd(), "ex19").edit("open")["text"] == kit_queue
+    PART_ONE.path.write_text(right("your_own_queue"))
+    jobkit("check your_own_queue")
+    assert "reset your_queue_grows" not in jobkit("start your_queue_grows").partition("pytest")[2]
+    assert Page(Path.cwd(), "your_queue_grows").edit("open")["text"] == kit_queue
     assert not Progress.read(Path()).has_skipped_part_one()
 
-    assert OFFER not in jobkit("reset ex19")
+    assert OFFER not in jobkit("reset your_queue_grows")
     assert "MINE" in PART_TWO.path.read_text()
 
 
 def test_nothing_is_offered_until_any_rehearsal_is_over(monkeypatch):
-    jobkit("start ex17 --no-hints")
-    assert "You're rehearsing ex17" in jobkit("start ex19 --from-kit --yes", exit_code=2)
-    assert OFFER not in jobkit("start ex19")
-    page = Page(Path.cwd(), "ex19")
+    jobkit("start coding_round --no-hints")
+    assert "You're rehearsing coding_round" in jobkit("start your_queue_grows --from-kit --yes", exit_code=2)
+    assert OFFER not in jobkit("start your_queue_grows")
+    page = Page(Path.cwd(), "your_queue_grows")
     page.post("start-from-kit")
     assert BUTTON not in page.result()
     assert KIT_QUEUE_MARK not in PART_TWO.path.read_text()
@@ -151,7 +153,7 @@ def test_nothing_is_offered_until_any_rehearsal_is_over(monkeypatch):
     assert "ask-kit" in page.post("watch")
 
 
-@pytest.mark.parametrize(("name", "has_offer"), [("ex18", True), ("ex09", False)])
+@pytest.mark.parametrize(("name", "has_offer"), [("your_own_queue", True), ("tenants_and_cost", False)])
 def test_check_says_that_the_zero_is_for_copying(name, has_offer):
     jobkit(f"start {name}")
     assert "for copying" not in jobkit("check", exit_code=1)
@@ -164,9 +166,9 @@ def test_check_says_that_the_zero_is_for_copying(name, has_offer):
 
 
 def test_check_does_not_name_the_way_if_a_teacher_has_replaced_part_two():
-    shutil.copytree(EXERCISE.folder, "mine/ex19_other")
+    shutil.copytree(EXERCISE.folder, "mine/your_queue_grows_other")
     PART_ONE.path.write_text(EX18.text("solution.py"))
-    assert OFFER not in jobkit("check ex18 --exercises mine", exit_code=1)
+    assert OFFER not in jobkit("check your_own_queue --exercises mine", exit_code=1)
 
 
 @pytest.mark.parametrize("moved", ["answer", "progress"])
@@ -174,7 +176,7 @@ def test_the_skip_moves_to_another_computer(moved):
     kit_queue = start_from_kit()
     jobkit("progress --export saved.json")
     shutil.rmtree("answers")
-    jobkit("start ex19")
+    jobkit("start your_queue_grows")
     if moved == "answer":
         PART_TWO.path.write_text(kit_queue)
         jobkit("check", exit_code=1)
@@ -187,13 +189,13 @@ def test_the_skip_moves_to_another_computer(moved):
 
 
 def test_the_page_asks_first_and_changes_nothing_without_a_yes():
-    page = Page(Path.cwd(), "ex19")
+    page = Page(Path.cwd(), "your_queue_grows")
     assert "you can use the kit's finished queue" in page.result()
     page.post("ask-kit")
     assert QUESTION in page.result()
     page.post("decline-kit")
     assert BUTTON in page.result()
-    page.client.get("/build?exercise=ex19&move=start-from-kit")
+    page.client.get("/build?exercise=your_queue_grows&move=start-from-kit")
     assert not read_all_files()
 
     page.post("ask-kit")
@@ -213,7 +215,7 @@ def test_the_page_asks_first_and_changes_nothing_without_a_yes():
 def test_the_finale_finds_pay_in_an_unfinished_part_one():
     start_from_kit()
     PART_ONE.path.write_text("def pay(bank, lease): ...\n")
-    page = Page(Path.cwd(), "ex19")
+    page = Page(Path.cwd(), "your_queue_grows")
     page.result()
     bench = page.client.application.extensions["workbenches"].get_or_create(EX19, Path.cwd())
     assert "def pay" in bench.load_revision().content.part_one
@@ -224,24 +226,26 @@ def test_the_finale_finds_pay_in_an_unfinished_part_one():
 
 def test_a_story_of_part_two_links_to_its_task():
     start_from_kit()
-    story = Page(Path.cwd(), "ex19").client.get("/scenarios/heartbeat").text
-    assert "exercise=ex19" in story
+    story = Page(Path.cwd(), "your_queue_grows").client.get("/scenarios/heartbeat").text
+    assert "exercise=your_queue_grows" in story
 
 
 def test_the_last_screen_does_not_credit_the_learner_with_the_kits_queue():
     added = "You added heartbeats to the kit's queue."
-    assert describe_passed_work(Case("kit ex19:1", "", "").on_a_board()) == [added]
-    stuck = Case("kit ..ex18:2 ex19:1", "", "").on_a_board()
+    assert describe_passed_work(Case("kit your_queue_grows:1", "", "").on_a_board()) == [added]
+    stuck = Case("kit ..your_own_queue:2 your_queue_grows:1", "", "").on_a_board()
     assert describe_passed_work(stuck) == ["You built a job queue with leases.", added]
 
 
 def test_a_practice_exercise_leads_back_to_part_two():
-    assert after_pass(Case("kit 02b", "", "").on_a_board(), find("ex05")).exercise == EX19.id
+    assert (
+        after_pass(Case("kit 02b", "", "").on_a_board(), find("dead_letters_and_redrive")).exercise == EX19.id
+    )
 
 
 def test_another_path_keeps_its_lessons_from_part_one():
     progress = Case("kit 01b", "", "", path="safe").on_a_board()
-    assert after_pass(progress, find("ex05")).lesson.number == "02"
+    assert after_pass(progress, find("dead_letters_and_redrive")).lesson.lesson == "leases_and_expiry"
 
 
 def test_a_class_never_grades_the_file_as_part_one():

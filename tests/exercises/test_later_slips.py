@@ -1,4 +1,4 @@
-"""Small slips in ex09 to ex16 fail a check, other readings pass, and reports blame the right thing."""
+"""Small slips in tenants_and_cost to newest_wins fail a check, other readings pass, and reports blame the right thing."""
 
 from dataclasses import replace
 from pathlib import PurePosixPath
@@ -37,46 +37,56 @@ ROW_LOCK = 'number = %s FOR UPDATE"'
 CANCELS = "%s AND status = 'PENDING'"
 SYNCS = "return crm.put(change.contact, email, change.version, if_match=record.etag)"
 SLIPS = [
-    ("ex09", "credit_at_the_limit", NO_TENANT, "@\n            self._credit[band, self._turn.get(band)] = 0"),
-    ("ex09", "any_story", "self._waiting.get(band, {})", "@ if band in 'HNL' else {}"),
-    ("ex09", "any_story", "[self._tenants[job_id]] -= 1", "[self._tenants[job_id]] = 0"),
-    ("ex09", "many", "< limit", "< min(limit, 10)"),
-    ("ex10", "any_story", "SET status = 'SUCCEEDED'", "@, last_error = upper(last_error)"),
-    ("ex10", "any_text", "payload TEXT", "payload STRING"),
-    ("ex11", "in_every_state", "status = 'RUNNING' AND lease_until <=", "lease_until <="),
-    ("ex11", "in_every_state", "ORDER BY run_at", "ORDER BY status, run_at"),
-    ("ex11", "in_every_state", "ORDER BY run_at", "ORDER BY run_at, attempts"),
-    ("ex11", "in_every_state", "generation = %s AND status", "generation <= %s AND status"),
-    ("ex11", "whole_lease", "lease_millis, best", "lease_millis % 86_400_000, best"),
-    ("ex11", "earliest_of_many", "run_at, number", "run_at"),
-    ("ex11", "whole_lease", "(worker_id, lease_millis,", "(worker_id, max(lease_millis, 5_000),"),
-    ("ex11", "report_waits", ROW_LOCK, 'number = %s FOR UPDATE NOWAIT"'),
-    ("ex11", "report_waits", "run_at = clock_timestamp()", "run_at = now()"),
-    ("ex11", "report_waits", "%s AND lease_until > clock_timestamp()", "%s AND lease_until > now()"),
-    ("ex11", "cancelled_in_every_state", CANCELS, "@ AND attempts = 0"),
-    ("ex11", "cancelled_in_every_state", CANCELS, "%s AND status IN ('PENDING', 'SUCCEEDED')"),
-    ("ex11", "locked_row_cancelled", CANCELS, "(SELECT number FROM jobs WHERE number = @)"),
-    ("ex12", "seams", "(tenant, request_key)", "'%s<~>%s' % (request_key, tenant)"),
     (
-        "ex12",
+        "tenants_and_cost",
+        "credit_at_the_limit",
+        NO_TENANT,
+        "@\n            self._credit[band, self._turn.get(band)] = 0",
+    ),
+    ("tenants_and_cost", "any_story", "self._waiting.get(band, {})", "@ if band in 'HNL' else {}"),
+    ("tenants_and_cost", "any_story", "[self._tenants[job_id]] -= 1", "[self._tenants[job_id]] = 0"),
+    ("tenants_and_cost", "many", "< limit", "< min(limit, 10)"),
+    ("durable_claim", "any_story", "SET status = 'SUCCEEDED'", "@, last_error = upper(last_error)"),
+    ("durable_claim", "any_text", "payload TEXT", "payload STRING"),
+    ("skip_locked", "in_every_state", "status = 'RUNNING' AND lease_until <=", "lease_until <="),
+    ("skip_locked", "in_every_state", "ORDER BY run_at", "ORDER BY status, run_at"),
+    ("skip_locked", "in_every_state", "ORDER BY run_at", "ORDER BY run_at, attempts"),
+    ("skip_locked", "in_every_state", "generation = %s AND status", "generation <= %s AND status"),
+    ("skip_locked", "whole_lease", "lease_millis, best", "lease_millis % 86_400_000, best"),
+    ("skip_locked", "earliest_of_many", "run_at, number", "run_at"),
+    ("skip_locked", "whole_lease", "(worker_id, lease_millis,", "(worker_id, max(lease_millis, 5_000),"),
+    ("skip_locked", "report_waits", ROW_LOCK, 'number = %s FOR UPDATE NOWAIT"'),
+    ("skip_locked", "report_waits", "run_at = clock_timestamp()", "run_at = now()"),
+    ("skip_locked", "report_waits", "%s AND lease_until > clock_timestamp()", "%s AND lease_until > now()"),
+    ("skip_locked", "cancelled_in_every_state", CANCELS, "@ AND attempts = 0"),
+    ("skip_locked", "cancelled_in_every_state", CANCELS, "%s AND status IN ('PENDING', 'SUCCEEDED')"),
+    ("skip_locked", "locked_row_cancelled", CANCELS, "(SELECT number FROM jobs WHERE number = @)"),
+    ("idempotent_submit_and_receiver", "seams", "(tenant, request_key)", "'%s<~>%s' % (request_key, tenant)"),
+    (
+        "idempotent_submit_and_receiver",
         "another_content",
         '(done["account"], done["amount"]) != ',
         'hash((done["account"], done["amount"])) != (lambda *pair: hash(pair))',
     ),
-    ("ex12", "any_deliveries", "done {job_id}", "balance #{job_id}"),
-    ("ex14", "equal_orders", "order-{order.id}", "{order.customer}{order.id}"),
-    ("ex14", "booked", "name = ?", "name LIKE ?"),
-    ("ex14", "booked_after_an_error", "_book(db, order, charge_id)", gives_up(1)),
-    ("ex14", "receipt_after_an_error", "mail.send(order.customer, charge_id)", gives_up(1)),
-    ("ex15", "short_pages", "enumerate(page, start)", "@ if cents"),
-    ("ex15", "after_an_error", "_write(db, page, position)", gives_up(2)),
-    ("ex15", "resumes", "str(position)", "str(position // 3 * 3)"),
-    ("ex15", "stops_at_a_shutdown", "str(position)", "str(position)[0]"),
-    ("ex16", "in_order", "else change.email", "@.lower()"),
-    ("ex16", "after_a_fault", SYNCS, gives_up(1, "pass") + "\n    return True"),
-    ("ex16", "stays_deleted", SYNCS, "@ or change.deleted"),
-    ("ex16", "a_late_deletion", SYNCS, "@ or crm.get(change.contact).email is None"),
-    ("ex16", "a_late_deletion", "if_match=record.etag", "@ if record.email or not record.version else None"),
+    ("idempotent_submit_and_receiver", "any_deliveries", "done {job_id}", "balance #{job_id}"),
+    ("charge_and_receipt", "equal_orders", "order-{order.id}", "{order.customer}{order.id}"),
+    ("charge_and_receipt", "booked", "name = ?", "name LIKE ?"),
+    ("charge_and_receipt", "booked_after_an_error", "_book(db, order, charge_id)", gives_up(1)),
+    ("charge_and_receipt", "receipt_after_an_error", "mail.send(order.customer, charge_id)", gives_up(1)),
+    ("resumable_import", "short_pages", "enumerate(page, start)", "@ if cents"),
+    ("resumable_import", "after_an_error", "_write(db, page, position)", gives_up(2)),
+    ("resumable_import", "resumes", "str(position)", "str(position // 3 * 3)"),
+    ("resumable_import", "stops_at_a_shutdown", "str(position)", "str(position)[0]"),
+    ("newest_wins", "in_order", "else change.email", "@.lower()"),
+    ("newest_wins", "after_a_fault", SYNCS, gives_up(1, "pass") + "\n    return True"),
+    ("newest_wins", "stays_deleted", SYNCS, "@ or change.deleted"),
+    ("newest_wins", "a_late_deletion", SYNCS, "@ or crm.get(change.contact).email is None"),
+    (
+        "newest_wins",
+        "a_late_deletion",
+        "if_match=record.etag",
+        "@ if record.email or not record.version else None",
+    ),
 ]
 
 
@@ -96,7 +106,10 @@ ENDS_THE_TURN = """@
 
 @pytest.mark.parametrize(
     ("short", "old", "new"),
-    [("ex09", NO_TENANT, ENDS_THE_TURN), ("ex10", "SET status = 'SUCCEEDED'", "@, last_error = NULL")],
+    [
+        ("tenants_and_cost", NO_TENANT, ENDS_THE_TURN),
+        ("durable_claim", "SET status = 'SUCCEEDED'", "@, last_error = NULL"),
+    ],
     ids=["an empty poll ends the turn", "complete clears the error"],
 )
 def test_what_a_task_leaves_open_passes(short, old, new):
@@ -107,9 +120,14 @@ def test_what_a_task_leaves_open_passes(short, old, new):
 @pytest.mark.parametrize(
     ("short", "old", "new", "mistake"),
     [
-        ("ex09", NO_TENANT, "@\n            self._credit.clear()", None),
-        ("ex10", "(now)\n            changed", "(now - 1)\n            changed", "not_swept_before_reports"),
-        ("ex10", "(now)\n            failed", "(now - 1)\n            failed", None),
+        ("tenants_and_cost", NO_TENANT, "@\n            self._credit.clear()", None),
+        (
+            "durable_claim",
+            "(now)\n            changed",
+            "(now - 1)\n            changed",
+            "not_swept_before_reports",
+        ),
+        ("durable_claim", "(now)\n            failed", "(now - 1)\n            failed", None),
     ],
 )
 def test_a_mistake_is_named_only_if_the_trace_ends_as_its_own_does(short, old, new, mistake):
@@ -126,4 +144,4 @@ def test_a_mistake_is_named_only_if_the_trace_ends_as_its_own_does(short, old, n
     ],
 )
 def test_an_error_of_sqlite_is_the_headline(old, new, cause):
-    assert cause in grade("ex10", old, new, only="handed_out").reported_check.cause
+    assert cause in grade("durable_claim", old, new, only="handed_out").reported_check.cause

@@ -19,7 +19,7 @@ from exercises.grader.wire import pack
 from tests.cases import one_in
 from tests.exercises.graded_answers import named, report_text, verdicts
 
-EXERCISE = catalogue.find("ex13")
+EXERCISE = catalogue.find("break_the_queue")
 SUBJECTS = subjects(EXERCISE.folder)
 HIDDEN = [flaw for flaw in SUBJECTS.flaws if flaw.hidden]
 LONGEST_SECONDS = 60.0  # on a busy machine; what an answer may compute is counted apart from it
@@ -44,7 +44,7 @@ def test_a_zombie(make_queue):
 
 def graded(text: str, seed: int | None = None) -> Result:
     """Check a text as if a learner had written it."""
-    path = PurePosixPath("answers/ex13_break_the_queue.py")
+    path = PurePosixPath("answers/break_the_queue.py")
     return runner.run(EXERCISE, text.encode(), path, copies=False, seed=seed)
 
 
@@ -72,7 +72,7 @@ def test_one_good_test_catches_what_it_is_about_and_nothing_else() -> None:
 
 
 def test_a_stub_excuses_only_the_flaws_of_its_own_task() -> None:
-    result = graded(with_test('raise NotImplementedError("ex13, task 5: retries and dead letters")'))
+    result = graded(with_test('raise NotImplementedError("break_the_queue, task 5: retries and dead letters")'))
     assert {check.task for check in result.checks if check.verdict is Verdict.NOT_ATTEMPTED} == {5}
     assert {check.verdict for check in result.checks if check.task == 3} == {Verdict.FAIL}
 
@@ -265,7 +265,7 @@ def test_the_solution_passes_and_the_seed_is_logged(caplog: pytest.LogCaptureFix
 @pytest.mark.weekly
 def test_a_hole_of_one_task_does_not_hide_the_flaws_of_another() -> None:
     """The learner writes task by task and wants to know how far the first ones are."""
-    hole = 'def test_tokens(make_queue):\n    raise NotImplementedError("ex13, task 4: tokens")\n'
+    hole = 'def test_tokens(make_queue):\n    raise NotImplementedError("break_the_queue, task 4: tokens")\n'
     found = verdicts(graded(ZOMBIE + hole))
     assert found["late_by_one"] is Verdict.FAIL
     assert found["tokens_1"] is Verdict.NOT_ATTEMPTED
@@ -335,7 +335,9 @@ def test_tests_that_take_too_long_leave_time_for_the_flaws() -> None:
     )
     hurried = replace(EXERCISE, limits=replace(EXERCISE.limits, total_seconds=4.0))
     began = time.monotonic()
-    result = runner.run(hurried, (ZOMBIE + heavy).encode(), PurePosixPath("answers/ex13.py"), copies=False)
+    result = runner.run(
+        hurried, (ZOMBIE + heavy).encode(), PurePosixPath("answers/break_the_queue.py"), copies=False
+    )
     assert time.monotonic() - began < LONGEST_SECONDS
     assert {"one_sound_test", "by_id_and_running"} <= set(result.list_checks_with_verdict(Verdict.PASS))
     assert set(verdicts(result).values()) == {Verdict.PASS, Verdict.INCONCLUSIVE}

@@ -14,7 +14,7 @@ from exercises.grader.judging.records import Verdict
 from exercises.grader.process.browser_answer import PAGE
 from tests.exercises.own_queue_stages import after_task
 
-EX18 = find("ex18")
+EX18 = find("your_own_queue")
 PATH = Path("answer.py")
 
 

@@ -69,7 +69,7 @@ def test_after_passing_the_way_goes_on() -> None:
     """To the first exercise that is not done, and after the last one nowhere."""
     ANSWER.parent.mkdir()
     ANSWER.write_text(OWN_ANSWER, encoding="utf-8")
-    assert jobkit("check", "ex60").stdout.endswith("Next: jobkit start ex05\n")
+    assert jobkit("check", "ex60").stdout.endswith("Next: jobkit start dead_letters_and_redrive\n")
     progress = Progress.read(Path())
     for one in catalogue():
         progress.of(one.id).best = progress.of(one.id).possible = one.points
@@ -79,8 +79,10 @@ def test_after_passing_the_way_goes_on() -> None:
 
 def test_who_begins_again_is_told_to_go_on() -> None:
     """The first task may be written long since."""
-    assert "Implement task 1, then: jobkit check ex09" in jobkit("start", "ex09").output
-    assert jobkit("start", "ex09").output.endswith("Continue your work, then: jobkit check ex09\n")
+    assert "Implement task 1, then: jobkit check tenants_and_cost" in jobkit("start", "tenants_and_cost").output
+    assert jobkit("start", "tenants_and_cost").output.endswith(
+        "Continue your work, then: jobkit check tenants_and_cost\n"
+    )
 
 
 def test_a_result_is_kept_although_nobody_reads_it() -> None:
@@ -127,9 +129,9 @@ def test_the_answers_are_found_from_any_folder_below(below, own_folder, monkeypa
     Path(below).mkdir(parents=True, exist_ok=True)
     monkeypatch.chdir(below)
     assert "How to begin" in jobkit("hint").output
-    assert jobkit("start", "ex09").exit_code == 0
+    assert jobkit("start", "tenants_and_cost").exit_code == 0
     assert list(own_folder.rglob("answers")) == [own_folder / "answers"]
-    assert (own_folder / "answers/ex09_tenants_and_cost.py").exists()
+    assert (own_folder / "answers/tenants_and_cost.py").exists()
 
 
 def test_answers_of_a_folders_own_win_and_a_strangers_are_left_alone(own_folder, monkeypatch):
@@ -140,9 +142,9 @@ def test_answers_of_a_folders_own_win_and_a_strangers_are_left_alone(own_folder,
     jobkit("start", "ex60")
     Path("ada/answers").mkdir(parents=True)
     monkeypatch.chdir("ada")
-    jobkit("start", "ex09")
+    jobkit("start", "tenants_and_cost")
     found = sorted(path.relative_to(own_folder).as_posix() for path in own_folder.rglob("ex*.py"))
-    assert found == ["queues/ada/answers/ex09_tenants_and_cost.py", "queues/answers/ex60_tokens.py"]
+    assert found == ["queues/ada/answers/tenants_and_cost.py", "queues/answers/ex60_tokens.py"]
 
 
 def test_a_changed_view_is_named():

@@ -10,8 +10,8 @@ from random import Random
 from typing import TypeVar
 
 import pytest
+from exercises.durable_claim.checks_stories import DRAWN, WIDTHS
 
-from exercises.ex10_durable_claim.checks_stories import DRAWN, WIDTHS
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.misconceptions import Misconception
@@ -25,7 +25,7 @@ from tests.exercises.graded_answers import built, patient
 
 pytestmark = pytest.mark.slow
 
-DURABLE = find("ex10")
+DURABLE = find("durable_claim")
 WALK = runner.restrict_to_check(DURABLE, "any_story")
 
 
@@ -115,7 +115,7 @@ def test_the_model_accepts_only_the_current_lease() -> None:
 Found = TypeVar("Found")
 RUNS = 20  # of a right answer: one to six seconds each
 RUNS_OF_A_MISTAKE = 40  # of which there are many; all of this takes some five minutes on two free processors
-THREADED = (find("ex17"), find("ex18"))
+THREADED = (find("coding_round"), find("your_own_queue"))
 
 
 def list_races(exercise: Exercise) -> set[str]:

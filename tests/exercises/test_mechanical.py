@@ -81,7 +81,7 @@ def test_an_alternative_with_a_heap_gets_the_small_changes_and_the_slips(
 ) -> None:
     """The solutions have no heap, so only there can a check be seen to miss a broken one."""
     monkeypatch.setattr(verify, "detect_failing_answers", lambda _, texts: [False] * len(texts))
-    exercise = find("ex18")
+    exercise = find("your_own_queue")
     said = "\n".join(verify.list_mutant_problems(exercise))
     push = "heapq.heappush(self._leases, (now + lease_millis, job_id, job.token))"
     assert f"three_heaps.py: JobQueue.poll: {push} -> dropped" in said
@@ -117,7 +117,7 @@ def test_every_small_change_to_a_solution_is_noticed(exercise: Exercise) -> None
 
 
 HARMLESS = {
-    "ex10": {
+    "durable_claim": {
         "complete: self._demand_one": "a refused report has written nothing",
         "fail: self._demand_one": "a refused report has written nothing",
     },
@@ -194,7 +194,9 @@ def with_constant_fields(source: str) -> Iterator[str]:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("short", ["ex05", "ex10", "ex11", "ex12"])
+@pytest.mark.parametrize(
+    "short", ["dead_letters_and_redrive", "durable_claim", "skip_locked", "idempotent_submit_and_receiver"]
+)
 def test_no_field_of_a_record_can_be_a_constant(short: str) -> None:
     """Some check compares each field of each record at a moment when it isn't the usual value."""
     exercise = find(short)
@@ -224,7 +226,9 @@ def with_tidied_arguments(source: str) -> Iterator[tuple[str, str]]:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("short", ["ex05", "ex10", "ex11", "ex12"])
+@pytest.mark.parametrize(
+    "short", ["dead_letters_and_redrive", "durable_claim", "skip_locked", "idempotent_submit_and_receiver"]
+)
 def test_every_character_of_an_argument_counts(short: str) -> None:
     """Some check has a long text, one with capitals and spaces, and a tenth job, for each method."""
     exercise = find(short)

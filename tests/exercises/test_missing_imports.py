@@ -15,7 +15,7 @@ from tests.exercises.graded_answers import up_to
 from tests.exercises.own_queue_stages import after_task
 from tests.exercises.sample_answers import changed
 
-EXERCISE = up_to(find("ex18"), "zombie_completes")
+EXERCISE = up_to(find("your_own_queue"), "zombie_completes")
 
 
 def advice_for(name, code, *other_lines):

@@ -1,4 +1,4 @@
-"""An answer to ex17 as a newcomer writes it, unlike the kit's mutants. The reports on its slips are true."""
+"""An answer to coding_round as a newcomer writes it, unlike the kit's mutants. The reports on its slips are true."""
 
 from functools import cache
 from pathlib import Path
@@ -13,7 +13,7 @@ from tests.exercises.graded_answers import report_text, run_alone
 
 pytestmark = pytest.mark.slow
 
-EXERCISE = catalogue.find("ex17")
+EXERCISE = catalogue.find("coding_round")
 ANSWER = Path(__file__).with_name("newcomers_queue.txt").read_text(encoding="utf-8")
 Edit = tuple[str, str]
 

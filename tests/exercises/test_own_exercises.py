@@ -102,7 +102,7 @@ def test_it_is_started_checked_and_graded_like_the_kits(own, tmp_path, monkeypat
     ("name", "says"),
     [
         ("rate_limit", "already exists"),
-        ("ex05_mine", "ex05_dead_letters_and_redrive already exists"),
+        ("dead_letters_and_redrive_mine", "dead_letters_and_redrive already exists"),
         ("../x", "isn't a valid name"),
     ],
 )
@@ -116,16 +116,16 @@ def test_a_folder_without_exercises_or_with_one_of_the_kits_numbers_is_named(tmp
     assert (
         "contains no exercise folder, such as ex51_rate_limit" in jobkit("--exercises", tmp_path, "list").output
     )
-    (tmp_path / "ex05_mine").mkdir()
+    (tmp_path / "dead_letters_and_redrive_mine").mkdir()
     assert "have the same number" in jobkit("list", "--exercises", tmp_path).output
 
 
 @pytest.mark.weekly
-def test_a_teachers_ex18_takes_the_place_of_the_kits(own, tmp_path):
-    shutil.copytree(own / "ex51_rate_limit", tmp_path / "ex18_rate_limit")
+def test_a_teachers_your_own_queue_takes_the_place_of_the_kits(own, tmp_path):
+    shutil.copytree(own / "ex51_rate_limit", tmp_path / "your_own_queue_rate_limit")
     listed = jobkit("list", "--exercises", tmp_path)
     assert listed.exit_code == 0
-    assert "ex18" in listed.output
+    assert "your_own_queue" in listed.output
     assert "Build your own queue" not in listed.output
 
 
@@ -145,7 +145,10 @@ def image(own, tmp_path_factory):
     if sys.platform == "win32":
         pytest.skip("the scripts are for Gradescope's Linux")
     root, programs = tmp_path_factory.mktemp("autograder"), tmp_path_factory.mktemp("bin")
-    assert jobkit("autograder", "ex09", "ex51", "--exercises", own, "--out", root / "a.zip").exit_code == 0
+    assert (
+        jobkit("autograder", "tenants_and_cost", "ex51", "--exercises", own, "--out", root / "a.zip").exit_code
+        == 0
+    )
     with zipfile.ZipFile(root / "a.zip") as archive:
         assert archive.getinfo("run_autograder").external_attr >> 16 & 0o111
         archive.extractall(root / "source")
@@ -173,10 +176,14 @@ def submitted(image, files):
 @pytest.mark.parametrize(
     ("files", "score", "says"),
     [
-        ({"ex09_tenants_and_cost.py": RIGHT, "ex51.py": OWN}, 38, "ex51 A rate limit: 4 of 4 points"),
-        ({"solution.py": RIGHT}, 34, "Expected a file named ex09_tenants_and_cost.py; graded solution.py"),
-        ({"ex09.py": ANSWER[:17]}, 0, "Python cannot read the file"),
-        ({"homework.pdf": ""}, 0, "ex09: no answer found. Hand in a file named ex09_tenants_and_cost.py."),
+        ({"tenants_and_cost.py": RIGHT, "ex51.py": OWN}, 38, "ex51 A rate limit: 4 of 4 points"),
+        ({"solution.py": RIGHT}, 34, "Expected a file named tenants_and_cost.py; graded solution.py"),
+        ({"tenants_and_cost.py": ANSWER[:17]}, 0, "Python cannot read the file"),
+        (
+            {"homework.pdf": ""},
+            0,
+            "tenants_and_cost: no answer found. Hand in a file named tenants_and_cost.py.",
+        ),
         ({}, 0, "Hand in a file named ex51_rate_limit.py."),
     ],
     ids=["right", "other name", "broken", "no answer", "nothing"],
@@ -192,7 +199,7 @@ def test_there_are_results_even_if_the_grader_fails(image):
     assigned = image[0] / "source/assigned.txt"
     hidden = assigned.rename(assigned.with_suffix(".gone"))
     try:
-        assert "The autograder gave no result" in submitted(image, {"ex09.py": RIGHT})["output"]
+        assert "The autograder gave no result" in submitted(image, {"tenants_and_cost.py": RIGHT})["output"]
     finally:
         hidden.rename(assigned)
 
@@ -374,7 +381,7 @@ def test_the_other_exercises_work_until_a_typo_is_repaired(settings, tmp_path):
     client = create_app({"WORK_FOLDER": str(tmp_path)}).test_client()
     for text in (client.get("/course").text, client.get("/exercises").text, jobkit("list").output):
         assert "ex51_rate_limit: exercise.toml: TOMLDecodeError" in text
-        assert "ex05" in text
+        assert "dead_letters_and_redrive" in text
     assert jobkit("progress").exit_code == 0
 
     settings.write_bytes(BOM_UTF8 + original)
@@ -386,9 +393,9 @@ def test_an_exercise_that_does_not_load_is_not_offered_after_a_pass(settings, tm
     monkeypatch.setattr(Progress, "has_passed", lambda _self, name: not name.startswith("ex51"))
     monkeypatch.setattr(Progress, "has_built", lambda *_: False)
     progress = Progress.read(tmp_path)
-    assert after_pass(progress, find("ex05")).exercise == "ex51_rate_limit"
+    assert after_pass(progress, find("dead_letters_and_redrive")).exercise == "ex51_rate_limit"
     settings.write_text("title = oops")
-    assert after_pass(progress, find("ex05")).exercise == ""
+    assert after_pass(progress, find("dead_letters_and_redrive")).exercise == ""
 
 
 def test_a_page_names_two_exercises_with_one_number(settings, tmp_path):
@@ -402,13 +409,13 @@ def test_a_page_names_two_exercises_with_one_number(settings, tmp_path):
     ("words", "exit_code"),
     [
         ("grade class.zip --dry-run", 2),
-        ("grade class.zip --dry-run --only ex09 --only ex51", 2),
-        ("grade class.zip --dry-run --only ex09", 0),
+        ("grade class.zip --dry-run --only tenants_and_cost --only ex51", 2),
+        ("grade class.zip --dry-run --only tenants_and_cost", 0),
         ("site out", 1),
     ],
 )
 def test_a_command_stops_if_it_would_leave_out_a_broken_exercise(settings, tmp_path, words, exit_code):
     settings.write_text("title = oops")
-    downloaded(tmp_path, {"ada/ex09.py": ANSWER, "bo/ex09.py": OTHER})
+    downloaded(tmp_path, {"ada/tenants_and_cost.py": ANSWER, "bo/tenants_and_cost.py": OTHER})
     said = jobkit(*words.split())
     assert (said.exit_code, "ex51_rate_limit: exercise.toml" in said.output) == (exit_code, True)

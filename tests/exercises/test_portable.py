@@ -81,26 +81,26 @@ def test_each_exercise_mission_and_lesson_is_called_new_better_or_the_same():
     progress = Progress.read(Path())
     progress.exercises = {"ex60_tokens": replace(THEIRS)}
     progress.missions = {"shorter": 5, "equal": 5}
-    progress.course.finished = ["00"]
+    progress.course.finished = ["start_here"]
     missions = {"shorter": 4, "equal": 5, "unwon": 9}
-    course = {"finished": ["00", "01"]}
+    course = {"finished": ["start_here", "life_of_a_job"]}
     elsewhere(saved(ex59_other=MINE, ex60_tokens=THEIRS) | {"missions": missions, "course": course})
 
     assert import_progress(progress, FILE) == MergeResult(
         new=("ex59_other", "unwon", "lesson 01"), better=("shorter",), same=("ex60_tokens", "equal")
     )
-    assert (progress.missions, progress.course.finished) == (missions, ["00", "01"])
+    assert (progress.missions, progress.course.finished) == (missions, ["start_here", "life_of_a_job"])
 
 
 @pytest.mark.parametrize("is_done_here", [True, False])
 def test_a_pass_and_paying_once_count_on_whichever_machine_they_happened(is_done_here):
     done = ExerciseProgress(best=30, possible=39, has_passed=True, has_paid_once=True)
     here, there = (done, ExerciseProgress()) if is_done_here else (ExerciseProgress(), done)
-    elsewhere(saved(ex18_your_own_queue=there))
+    elsewhere(saved(your_own_queue=there))
     progress = Progress.read(Path())
-    progress.exercises["ex18_your_own_queue"] = replace(here)
+    progress.exercises["your_own_queue"] = replace(here)
     import_progress(progress, FILE)
-    assert progress.of("ex18_your_own_queue") == done
+    assert progress.of("your_own_queue") == done
 
 
 def test_an_import_adds_no_more_hints_than_the_file_can_hold():

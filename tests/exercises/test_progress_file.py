@@ -12,7 +12,7 @@ from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import MAX_ID_CHARS, MAX_VERSION, VERSION, Progress
 from tests.small_exercise import EXERCISE
 
-OWN_QUEUE = find("ex18")
+OWN_QUEUE = find("your_own_queue")
 IDS = [exercise.id for exercise in catalogue()]
 PASS, FAIL = Verdict.PASS, Verdict.FAIL
 
@@ -160,13 +160,23 @@ def test_of_version_1_only_the_scores_are_read(tmp_path):
 @pytest.mark.parametrize(
     ("path", "after", "still_open", "following"),
     [
-        ("all", "ex09", ["ex05", "ex10", "ex11"], "ex10"),
-        ("all", "ex09", ["ex05"], "ex05"),
-        ("all", "ex09", ["ex09", "ex18", "ex19"], None),
-        ("all", "ex17", ["ex05"], None),  # a coding round repeats the earlier ones
-        ("all", "ex18", ["ex05"], None),
-        ("safe", "ex05", ["ex09", "ex14"], "ex14"),
-        ("safe", "ex05", ["ex09", "ex11"], "ex09"),  # neither is on that path
+        (
+            "all",
+            "tenants_and_cost",
+            ["dead_letters_and_redrive", "durable_claim", "skip_locked"],
+            "durable_claim",
+        ),
+        ("all", "tenants_and_cost", ["dead_letters_and_redrive"], "dead_letters_and_redrive"),
+        ("all", "tenants_and_cost", ["tenants_and_cost", "your_own_queue", "your_queue_grows"], None),
+        ("all", "coding_round", ["dead_letters_and_redrive"], None),  # a coding round repeats the earlier ones
+        ("all", "your_own_queue", ["dead_letters_and_redrive"], None),
+        ("safe", "dead_letters_and_redrive", ["tenants_and_cost", "charge_and_receipt"], "charge_and_receipt"),
+        (
+            "safe",
+            "dead_letters_and_redrive",
+            ["tenants_and_cost", "skip_locked"],
+            "tenants_and_cost",
+        ),  # neither is on that path
     ],
 )
 def test_the_next_exercise_is_an_open_one_and_on_the_path_if_possible(

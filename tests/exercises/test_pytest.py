@@ -122,9 +122,9 @@ def test_a_rehearsal_shows_no_diagnosis():
 def test_an_unchanged_answer_doesnt_become_the_one_worked_on_last():
     start(TRUSTS_ZOMBIES)
     jobkit("check")
-    jobkit("start", "ex09")
+    jobkit("start", "tenants_and_cost")
     run_pytest("answers")
-    assert Progress.read(Path()).last == "ex09_tenants_and_cost"
+    assert Progress.read(Path()).last == "tenants_and_cost"
 
 
 @pytest.mark.weekly
@@ -141,8 +141,8 @@ def test_a_syntax_error_fails_only_the_first_chosen_check():
 
 @pytest.mark.weekly
 def test_a_flaw_that_ex13s_tests_miss_doesnt_read_as_caught():
-    jobkit("start", "ex13")
-    Path("answers/ex13_break_the_queue.py").write_text(
+    jobkit("start", "break_the_queue")
+    Path("answers/break_the_queue.py").write_text(
         "def test_id(make_queue): assert make_queue()[0].submit('mail') == 'J1'\n", encoding="utf-8"
     )
     said = run_pytest("answers", "-k", "tokens_1 or never_doubles").stdout
@@ -163,8 +163,8 @@ def test_the_learners_own_tests_run(settings: list[str]):
         "def test_beside(): assert TokenQueue(ManualClock()).submit('mail') == 'J1'\n",
         encoding="utf-8",
     )
-    jobkit("start", "ex13")
-    Path("answers/ex13_break_the_queue.py").write_text(
+    jobkit("start", "break_the_queue")
+    Path("answers/break_the_queue.py").write_text(
         "def test_right(make_queue): assert make_queue()[0].submit('mail') == 'J1'\n"
         "def test_wrong(make_queue): assert make_queue()[0].submit('mail') == 'J2'\n",
         encoding="utf-8",
@@ -216,8 +216,8 @@ def test_a_pytest_without_jobkit_says_what_to_do():
 
 @pytest.mark.weekly
 def test_an_exercises_own_folder_says_how_to_start():
-    said = run_pytest(str(catalogue.find("ex09").folder), cwd=ROOT).stdout
-    assert "jobkit start ex09\n    pytest answers/ex09_tenants_and_cost.py" in said
+    said = run_pytest(str(catalogue.find("tenants_and_cost").folder), cwd=ROOT).stdout
+    assert "jobkit start tenants_and_cost\n    pytest answers/tenants_and_cost.py" in said
 
 
 @pytest.mark.weekly
@@ -273,7 +273,7 @@ def test_x_stops_at_the_report_of_jobkit_check_if_that_check_is_chosen():
     ("short", "answer"),
     [
         ("ex60", OWN_ANSWER.replace("return job_id", "return print(6 * 7, 'ms') or job_id")),
-        ("ex16", "def sync_contact(new, crm): print(6 * 7, 'ms'); crm.put(new.contact, new.email, 1)"),
+        ("newest_wins", "def sync_contact(new, crm): print(6 * 7, 'ms'); crm.put(new.contact, new.email, 1)"),
     ],
     ids=["class", "job"],
 )

@@ -40,7 +40,7 @@ def test_a_run_is_replayed_by_its_id() -> None:
 
 def test_an_id_that_fits_nothing_is_explained() -> None:
     """A line to which no thread comes, and a name that no check has."""
-    text, path = SHARED.text("solution.py").encode(), Path("answers/ex17_coding_round.py")
+    text, path = SHARED.text("solution.py").encode(), Path("answers/coding_round.py")
     lost = runner.replay(SHARED, text, path, "one_job_two_workers/AB-A9999").checks[0]
     assert (lost.verdict, "A9999" in lost.reason) == (Verdict.INCONCLUSIVE, True)
     assert lost.trace == ()
@@ -52,7 +52,7 @@ def test_an_id_that_fits_nothing_is_explained() -> None:
         Verdict.INCONCLUSIVE,
         True,
     )
-    with pytest.raises(ExerciseError, match="isn't the id of a run in ex17"):
+    with pytest.raises(ExerciseError, match="isn't the id of a run in coding_round"):
         runner.replay(SHARED, text, path, "nobody/AB")
 
 

@@ -16,7 +16,7 @@ from tests.exercises.own_queue_stages import after_task, with_a_deque
 
 pytestmark = pytest.mark.slow
 
-CODING_ROUND, PART_ONE, PART_TWO = find("ex17"), find("ex18"), find("ex19")
+CODING_ROUND, PART_ONE, PART_TWO = find("coding_round"), find("your_own_queue"), find("your_queue_grows")
 MAX_STEPS = 25
 
 

@@ -40,22 +40,26 @@ def named(short, *edits, file="solution.py"):
     ("short", "edits", "mistake"),
     [
         ("ex60", [BY_IDENTITY], "compared_with_is"),
-        ("ex17", [BY_IDENTITY], "compared_with_is"),
-        ("ex18", [(POLLS_LOCK, POLLS_LOCK.replace("self.lock", "threading.Lock()"))], "new_lock_in_a_with"),
-        ("ex05", ON_THE_CLASS, "shared_by_the_class"),
+        ("coding_round", [BY_IDENTITY], "compared_with_is"),
         (
-            "ex17",
+            "your_own_queue",
+            [(POLLS_LOCK, POLLS_LOCK.replace("self.lock", "threading.Lock()"))],
+            "new_lock_in_a_with",
+        ),
+        ("dead_letters_and_redrive", ON_THE_CLASS, "shared_by_the_class"),
+        (
+            "coding_round",
             [(old.replace("_jobs", "jobs"), new.replace("_jobs", "jobs")) for old, new in ON_THE_CLASS],
             "shared_by_the_class",
         ),
-        ("ex17", [(LEASE, "lease_until = (now + lease_millis) // 1000 * 1000")], "cut_to_seconds"),
+        ("coding_round", [(LEASE, "lease_until = (now + lease_millis) // 1000 * 1000")], "cut_to_seconds"),
         (
-            "ex18",
+            "your_own_queue",
             [(f"job.{LEASE}", "job.lease_until = now + int(lease_millis / 1000) * 1000")],
             "cut_to_seconds",
         ),
         (
-            "ex11",
+            "skip_locked",
             [("(worker_id, lease_millis, ", "(worker_id, lease_millis // 1000 * 1000, ")],
             "cut_to_seconds",
         ),
@@ -83,7 +87,7 @@ def test_a_retry_appended_to_a_sorted_list_is_named(keeps_order):
         ("max_backoff_millis)\n", "max_backoff_millis)\n        self._line.append(job)\n"),
         ("job.run_at = self.time.now()\n", f"job.run_at = self.time.now()\n            {keeps_order}\n"),
     ]
-    assert named("ex17", *edits) == "appended_out_of_order"
+    assert named("coding_round", *edits) == "appended_out_of_order"
 
 
 def test_harmless_code_of_the_same_look_is_not_blamed_for_another_mistake():
@@ -113,7 +117,7 @@ def test_such_a_mistake_has_hints_and_is_remembered(tmp_path, monkeypatch):
     ],
 )
 def test_a_file_without_now_is_never_told_about_now(code, is_told):
-    exercise = find("ex11")
+    exercise = find("skip_locked")
     failures = as_written(exercise, dict(exercise.find_mistake("dated_from_the_beginning").forms[0].fails))
     assert (diagnose(failures, exercise.misconceptions, code) is not None) == is_told
 
@@ -135,5 +139,5 @@ def test_pending(make_queue):
     queue, clock = make_queue()
     assert queue.view(queue.submit("mail")).status is "PENDING"
 """
-    result = runner.run(patient(find("ex13")), source, Path("answer.py"), seed=1)
+    result = runner.run(patient(find("break_the_queue")), source, Path("answer.py"), seed=1)
     assert result.diagnosis.repaired[0].repaired.endswith("== 'PENDING'")

@@ -1,4 +1,4 @@
-"""The replay of a failed check in ex19, in the practice exercises, and in teachers' copies."""
+"""The replay of a failed check in part two, in the practice exercises, and in teachers' copies."""
 
 import re
 import shutil
@@ -25,8 +25,8 @@ from exercises.replay.stored_jobs import JobFinder
 pytestmark = pytest.mark.slow
 
 PATH = Path("answer.py")
-EXERCISES = {name: find(name) for name in ("ex05", "ex17", "ex19")}
-EX19 = EXERCISES["ex19"]
+EXERCISES = {name: find(name) for name in ("dead_letters_and_redrive", "coding_round", "your_queue_grows")}
+EX19 = EXERCISES["your_queue_grows"]
 
 
 def edited(source, *edits):
@@ -57,9 +57,9 @@ def replay_mistake(exercise, mistake_id):
 
 # These have hidden inputs, hundreds of calls, or a loop that runs inside the answer's process.
 NOT_REPLAYED = {
-    "ex05": {"its_own_list", "attempts_compared_with_is"},
-    "ex17": {"backoff_overflows"},
-    "ex19": {
+    "dead_letters_and_redrive": {"its_own_list", "attempts_compared_with_is"},
+    "coding_round": {"backoff_overflows"},
+    "your_queue_grows": {
         "same_jitter_for_all",
         "jitter_too_narrow",
         "capped_after_the_draw",
@@ -159,57 +159,129 @@ def test_an_expiry_that_isnt_saved_is_no_lost_change():
 
 # By exercise and known mistake: the method of the first wrong call, and parts of the sentence and the hint.
 FINDINGS = {
-    "ex05 permanent_is_ignored": ("fail", "it should be `DEAD`: the failure is permanent.", "dead letter?"),
-    "ex05 late_by_one": ("fail", "would start at 4,000 ms, and the deadline is 4,000 ms.", "tests `deadline`"),
-    "ex05 all_at_once": ("redrive_many", "J2's `run_at` is 7,000 ms, but it should be 9,000 ms.", "value"),
-    "ex05 first_refusal_ends_it": ("redrive_many", "J3's `status` is `DEAD`", "didn't change J3's `status`"),
-    "ex05 clears_history": ("history", "the number of attempts is `0`, but it should be `2`.", "watch J1"),
-    "ex05 ids_as_text": (
+    "dead_letters_and_redrive permanent_is_ignored": (
+        "fail",
+        "it should be `DEAD`: the failure is permanent.",
+        "dead letter?",
+    ),
+    "dead_letters_and_redrive late_by_one": (
+        "fail",
+        "would start at 4,000 ms, and the deadline is 4,000 ms.",
+        "tests `deadline`",
+    ),
+    "dead_letters_and_redrive all_at_once": (
+        "redrive_many",
+        "J2's `run_at` is 7,000 ms, but it should be 9,000 ms.",
+        "value",
+    ),
+    "dead_letters_and_redrive first_refusal_ends_it": (
+        "redrive_many",
+        "J3's `status` is `DEAD`",
+        "didn't change J3's `status`",
+    ),
+    "dead_letters_and_redrive clears_history": (
+        "history",
+        "the number of attempts is `0`, but it should be `2`.",
+        "watch J1",
+    ),
+    "dead_letters_and_redrive ids_as_text": (
         "dead_letters",
         "`['J10', 'J2']`, but the check expected `['J2', 'J10']`.",
         "the order of its items",
     ),
-    "ex17 dated_when_noticed": (
+    "coding_round dated_when_noticed": (
         "view",
         "its lease expired at 5,000 ms, and the backoff is 1,000 ms.",
         "didn't change",
     ),
-    "ex17 poll_looks_away": (
+    "coding_round poll_looks_away": (
         "poll",
         "its retry is due, but `poll` at 5,000 ms returned `None`",
         "never reached",
     ),
-    "ex05 failed_but_not_dead": ("fail", "`failed_at` is 1,000 ms, but it should be `None`.", "sets"),
-    "ex05 retried_at_once": ("fail", "failed at 1,000 ms, and `rest_millis` is 3,000 ms.", "sets `run_at`"),
-    "ex17 dead_by_priority": ("dead_letters", "but the check expected `[views of J1, J2]`.", "returned"),
-    "ex19 order_of_the_store": ("poll", "J2 must go first", "and `keys ['J1', 'J10', 'J11', 'J2'"),
-    "ex17 empty_lease_accepted": ("poll", "`lease_millis` is 0, so `poll` should raise", "`lease_millis`"),
-    "ex19 renewals_pile_up": (
+    "dead_letters_and_redrive failed_but_not_dead": (
+        "fail",
+        "`failed_at` is 1,000 ms, but it should be `None`.",
+        "sets",
+    ),
+    "dead_letters_and_redrive retried_at_once": (
+        "fail",
+        "failed at 1,000 ms, and `rest_millis` is 3,000 ms.",
+        "sets `run_at`",
+    ),
+    "coding_round dead_by_priority": (
+        "dead_letters",
+        "but the check expected `[views of J1, J2]`.",
+        "returned",
+    ),
+    "your_queue_grows order_of_the_store": ("poll", "J2 must go first", "and `keys ['J1', 'J10', 'J11', 'J2'"),
+    "coding_round empty_lease_accepted": (
+        "poll",
+        "`lease_millis` is 0, so `poll` should raise",
+        "`lease_millis`",
+    ),
+    "your_queue_grows renewals_pile_up": (
         "renew",
         "at 1,000 ms, J1's `lease_until` is 10,000 ms, but",
         "sets `lease_until`",
     ),
-    "ex19 renews_too_late": ("renew", "A's lease on J1 expired at 5,000 ms, so `renew` should", "reached"),
-    "ex19 cycle_ignored": ("poll", "J8, of band H, but the check expected a ready job of band N.", "HHHNNL"),
-    "ex19 idles_on_an_empty_band": ("poll", "`None`, but the check expected a ready job of band L.", "HHHNNL"),
-    "ex19 no_turns": (
+    "your_queue_grows renews_too_late": (
+        "renew",
+        "A's lease on J1 expired at 5,000 ms, so `renew` should",
+        "reached",
+    ),
+    "your_queue_grows cycle_ignored": (
+        "poll",
+        "J8, of band H, but the check expected a ready job of band N.",
+        "HHHNNL",
+    ),
+    "your_queue_grows idles_on_an_empty_band": (
+        "poll",
+        "`None`, but the check expected a ready job of band L.",
+        "HHHNNL",
+    ),
+    "your_queue_grows no_turns": (
         "poll",
         "J4, which is Ann's job, but the check expected a turn for Bo",
         "the tenants' turns",
     ),
-    "ex19 jitter_without_a_cap": ("view", "`view` returned `next_run_at=", "the same wrong `run_at`"),
-    "ex19 keys_of_all_tenants": ("submit", "No earlier request has this tenant and this key", "with J1's"),
-    "ex19 key_ends_with_its_job": ("submit", "the same tenant and key as J1's", "with J1's fields"),
-    "ex19 other_content_accepted": ("submit", "but a different type or payload, so `submit`", "raise"),
-    "ex19 empty_store_is_false": (
+    "your_queue_grows jitter_without_a_cap": (
+        "view",
+        "`view` returned `next_run_at=",
+        "the same wrong `run_at`",
+    ),
+    "your_queue_grows keys_of_all_tenants": (
+        "submit",
+        "No earlier request has this tenant and this key",
+        "with J1's",
+    ),
+    "your_queue_grows key_ends_with_its_job": ("submit", "the same tenant and key as J1's", "with J1's fields"),
+    "your_queue_grows other_content_accepted": (
+        "submit",
+        "but a different type or payload, so `submit`",
+        "raise",
+    ),
+    "your_queue_grows empty_store_is_false": (
         "submit",
         "the store is still empty, so the power cut loses J1",
         "same store",
     ),
-    "ex19 renewal_not_written": ("renew", "is 9,000 ms, but the store has 5,000 ms", "save the job"),
-    "ex19 expiry_not_written": ("complete", "is `PENDING`, but the store has `RUNNING`", "save the job"),
-    "ex19 keys_not_read_back": ("__init__", '`request_key` is `None`, but it was `"k1"`', "the right value"),
-    "ex19 ids_start_over": (
+    "your_queue_grows renewal_not_written": (
+        "renew",
+        "is 9,000 ms, but the store has 5,000 ms",
+        "save the job",
+    ),
+    "your_queue_grows expiry_not_written": (
+        "complete",
+        "is `PENDING`, but the store has `RUNNING`",
+        "save the job",
+    ),
+    "your_queue_grows keys_not_read_back": (
+        "__init__",
+        '`request_key` is `None`, but it was `"k1"`',
+        "the right value",
+    ),
+    "your_queue_grows ids_start_over": (
         "submit",
         'but the check expected `"J3"`.',
         "`self.count`, which held `2` before the power cut in call 5, and `0`",
@@ -231,13 +303,13 @@ SAVES_RENEWAL = "now + lease_millis)\n            self._save(job)"
 # By name: the exercise, the check, the edits of the solution, and the start of the sentence.
 OWN_MISTAKES = {
     "a job that dies early isn't blamed for its run_at": (
-        "ex17",
+        "coding_round",
         "late_poll",
         ("job.attempts >= self.policy.max_attempts", "True"),
         "After `view`, J1's `status` is `DEAD`, but it should be `PENDING`.",
     ),
     "a renewal that is lost in a field with another name": (
-        "ex19",
+        "your_queue_grows",
         "renewed",
         (
             *("    lease_until: int = 0", "    ends: int = 0"),
@@ -251,7 +323,7 @@ OWN_MISTAKES = {
         "After `renew`, the lease on J1 must last until 9,000 ms, but `poll` at 8,999 ms treated",
     ),
     "an unsaved renewal, in a queue that expires leases as it starts": (
-        "ex19",
+        "your_queue_grows",
         "leases_survive",
         (
             *(SAVES_RENEWAL, "now + lease_millis)"),
@@ -260,13 +332,13 @@ OWN_MISTAKES = {
         "After `renew`, J1's `lease_until` is 9,000 ms, but the store has 5,000 ms",
     ),
     "a token of the wrong type isn't blamed on the cycle": (
-        "ex19",
+        "your_queue_grows",
         "full_cycle",
         ("uuid.uuid4().hex", "7"),
         '`poll` returned `Lease("J5", 7, …)`, but the check expected a token that is a non-empty string.',
     ),
     "a lost field that no call reads is no cause": (
-        "ex19",
+        "your_queue_grows",
         "keys_survive",
         (
             *(
@@ -297,9 +369,11 @@ def test_a_mistake_in_another_design_gets_a_true_sentence(case):
     ],
 )
 def test_wrong_dead_letters_point_to_the_job_that_differs(result, job_id, question):
-    ex05 = EXERCISES["ex05"]
-    source = edited(ex05.text("solution.py"), 'all dead jobs."""', f'"""\n        return {result}')
-    finding = find_mistake(replay_check(ex05, source, "two_before_ten"))
+    dead_letters_and_redrive = EXERCISES["dead_letters_and_redrive"]
+    source = edited(
+        dead_letters_and_redrive.text("solution.py"), 'all dead jobs."""', f'"""\n        return {result}'
+    )
+    finding = find_mistake(replay_check(dead_letters_and_redrive, source, "two_before_ten"))
     assert (finding.job_id, finding.hint.partition(". ")[2]) == (job_id, question)
 
 
@@ -315,12 +389,14 @@ def test_a_history_shows_its_length_and_its_last_entry():
 
 def test_a_rule_of_a_later_task_isnt_blamed_for_the_failure():
     """A later task adds `failed_at`, and the check fails because of `last_error`."""
-    ex05 = EXERCISES["ex05"]
-    mistake = ex05.find_mistake("clears_last_error")
+    dead_letters_and_redrive = EXERCISES["dead_letters_and_redrive"]
+    mistake = dead_letters_and_redrive.find_mistake("clears_last_error")
     source = edited(
-        mistake.applied_to(ex05.text("solution.py")), "failed_at: int | None = None", "failed_at: int = 0"
+        mistake.applied_to(dead_letters_and_redrive.text("solution.py")),
+        "failed_at: int | None = None",
+        "failed_at: int = 0",
     )
-    replay = replay_check(ex05, source, mistake.killed_by)
+    replay = replay_check(dead_letters_and_redrive, source, mistake.killed_by)
     assert {wrong.name for moment in replay.moments for wrong in moment.differences} == {"last_error"}
 
 
@@ -340,7 +416,7 @@ def test_no_text_of_these_exercises_mentions_a_trace_which_their_pages_dont_show
 
 
 def test_a_queue_without_a_clock_has_no_tape():
-    exercise = find("ex09")
+    exercise = find("tenants_and_cost")
     mistake = exercise.misconceptions[0]
     assert run_check(exercise, mistake.applied_to(exercise.text("solution.py")), mistake.killed_by).tape is None
 
@@ -349,7 +425,7 @@ def test_a_queue_without_a_clock_has_no_tape():
 
 
 def copy_exercise(tmp_path):
-    return shutil.copytree(EXERCISES["ex05"].folder, tmp_path / "ex60_mine")
+    return shutil.copytree(EXERCISES["dead_letters_and_redrive"].folder, tmp_path / "ex60_mine")
 
 
 def copy_with_first_script(steps, tmp_path):
@@ -364,7 +440,7 @@ def copy_with_first_script(steps, tmp_path):
 
 def test_a_teachers_copy_gets_the_same_finding(tmp_path):
     copy = load(copy_exercise(tmp_path))
-    original = find_mistake(replay_mistake(EXERCISES["ex05"], "rests_after_return"))
+    original = find_mistake(replay_mistake(EXERCISES["dead_letters_and_redrive"], "rests_after_return"))
     assert find_mistake(replay_mistake(copy, "rests_after_return")).sentence == original.sentence
 
 
@@ -388,7 +464,7 @@ def test_a_teachers_own_rule_gets_no_explanation_from_the_kits_rules(steps, sent
     assert not any(moment.required.is_known or moment.differences for moment in replay.moments)
 
 
-def test_a_lease_of_ex05_never_expires_in_the_replays_rules(tmp_path):
+def test_a_lease_of_dead_letters_and_redrive_never_expires_in_the_replays_rules(tmp_path):
     copy = copy_with_first_script(
         "99_000: view J1 -> status=RUNNING; complete A; view J1 -> status=SUCCEEDED", tmp_path
     )

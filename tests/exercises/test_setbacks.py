@@ -21,7 +21,7 @@ from webui.cli import main
 
 pytestmark = pytest.mark.usefixtures("known_passes")
 
-EXERCISE = find("ex18")
+EXERCISE = find("your_own_queue")
 FILE = AnswerFile.of(EXERCISE, Path())
 MAX_FOR_MIN = ("at + min(backoff", "at + max(backoff")
 SLIP = "job.run_at = at + max(backoff, self.policy.max_backoff_millis)"
@@ -33,7 +33,7 @@ GUESSES = ("common cause", "Common causes", "Hint 1", "any single known mistake"
 @pytest.fixture(autouse=True)
 def own_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    jobkit("start", "ex18")
+    jobkit("start", "your_own_queue")
 
 
 def jobkit(*words):
@@ -44,7 +44,7 @@ def check(*sources, options=()):
     """Save and check each source in turn, and return the last report."""
     for source in sources:
         FILE.path.write_text(source, encoding="utf-8")
-        report = jobkit("check", "ex18", *options)
+        report = jobkit("check", "your_own_queue", *options)
     return report
 
 
@@ -79,7 +79,7 @@ def test_a_slip_that_breaks_an_earlier_task_is_shown_with_the_step_and_the_view(
     assert BROKEN_RULE in jobkit("hint")
     assert first_steps_in(report + jobkit("hint")) == []
     assert f", {number_of(SLIP, slipped)}" in jobkit("hint")
-    assert "Task 4 of 8: backoff" in jobkit("start", "ex18")
+    assert "Task 4 of 8: backoff" in jobkit("start", "your_own_queue")
     assert Progress.read(Path()).has_built(3)
 
 
@@ -105,7 +105,7 @@ def test_a_known_mistake_of_the_broken_task_is_not_offered():
     report = check(after_task(3), changed(after_task(4), ("now >= job.lease_until", "now > job.lease_until")))
     assert "now > job.lease_until" in report.partition("Changed lines")[2]
     assert [guess for guess in GUESSES if guess in report] == []
-    assert json.loads(jobkit("check", "ex18", "--json"))["diagnosis"] is None
+    assert json.loads(jobkit("check", "your_own_queue", "--json"))["diagnosis"] is None
 
 
 @pytest.mark.slow
@@ -133,8 +133,8 @@ def test_a_checkpoint_before_the_commit_gets_its_cause_and_its_deciding_steps():
         ("db.commit()", "context.checkpoint(str(start))\n        db.commit()"),
     )
     for source in (IMPORT, early):
-        AnswerFile.of(find("ex15"), Path()).path.write_text(source, encoding="utf-8")
-        report = jobkit("check", "ex15")
+        AnswerFile.of(find("resumable_import"), Path()).path.write_text(source, encoding="utf-8")
+        report = jobkit("check", "resumable_import")
 
     assert "Task 2 has passed before" in report
     assert "A  context.checkpoint('3') -> True\n  A  crashes before db.commit" in report
@@ -175,7 +175,7 @@ def test_without_a_terminal_check_before_no_task_is_announced_as_done():
     """With --json, as under pytest, the progress doesn't note that a task was shown."""
     check(after_task(3), options=["--json"])
     report = check(changed(after_task(4), MAX_FOR_MIN))
-    assert report.startswith("ex18 Build your own queue, task 4 of 8")
+    assert report.startswith("your_own_queue Build your own queue, task 4 of 8")
 
 
 @pytest.mark.slow
@@ -285,7 +285,7 @@ def test_an_emptied_answer_is_told_how_to_go_back_and_nothing_about_a_task(rest)
 
 @pytest.mark.slow
 def test_an_emptied_answer_is_told_its_latest_copy_that_has_code():
-    assert "jobkit reset ex18" in check("")
+    assert "jobkit reset your_own_queue" in check("")
     assert "Go back" not in check("import time")
 
     check(after_task(1))
@@ -324,7 +324,7 @@ def test_a_race_after_the_last_task_shows_the_line_that_lost_its_lock():
 @pytest.mark.slow
 def test_a_rehearsal_shows_no_edit():
     check(after_task(3))
-    jobkit("start", "ex18", "--clock", "--minutes", "30", "--no-hints")
+    jobkit("start", "your_own_queue", "--clock", "--minutes", "30", "--no-hints")
     report = check(changed(after_task(4), MAX_FOR_MIN))
     assert "<-- here" in report
     assert "Changed lines" not in report
@@ -429,7 +429,7 @@ def test_a_long_statement_is_quoted_to_its_end(slip, gap):
 @pytest.mark.parametrize(("gap", "ending"), [(" ", "x)"), ("\n", "x" * 81 + " ...")], ids=["one", "two"])
 def test_a_long_statement_is_recorded_as_in_earlier_releases(gap, ending):
     line = source_line((1, "poll"), f"f(1,{gap}{'x' * 100})".splitlines())
-    result = Result("ex18", "", (CheckResult("a", 1, 1, "", Verdict.FAIL, line=line),))
+    result = Result("your_own_queue", "", (CheckResult("a", 1, 1, "", Verdict.FAIL, line=line),))
     assert format_report_for_verdicts_file(result).endswith(ending)
     assert list(result.as_json()["checks"][0]["line"]) == ["number", "function", "text"]
 

@@ -1,4 +1,4 @@
-"""ex18's starter ends with two helpers for task 7. A file that was started without them works as well."""
+"""your_own_queue's starter ends with two helpers for task 7. A file that was started without them works as well."""
 
 from pathlib import PurePosixPath
 
@@ -15,7 +15,7 @@ from tests.exercises.classes import downloaded, jobkit, table_in
 from tests.exercises.graded_answers import SEED, patient
 from tests.exercises.own_queue_stages import STARTER, after_task
 
-EXERCISE = find("ex18")
+EXERCISE = find("your_own_queue")
 WITHOUT_HELPERS, _, HELPERS = STARTER.partition("\n\n# Helpers for task 7\n")
 TASK_7 = {
     '        """Add a job and return its id."""\n': '        reject_blank("type", type)\n',
@@ -72,11 +72,11 @@ def test_a_starter_is_no_work_with_or_without_the_helpers(text, tmp_path):
 @pytest.mark.slow
 def test_a_class_is_graded_alike_with_or_without_the_helpers(tmp_path):
     files = {
-        "ada/ex18_your_own_queue.py": STARTER,
-        "bo/ex18_your_own_queue.py": WITHOUT_HELPERS,
-        "cy/ex18_your_own_queue.py": WITHOUT_HELPERS,
-        "cy/ex18_mine.py": after_task(1),
+        "ada/your_own_queue.py": STARTER,
+        "bo/your_own_queue.py": WITHOUT_HELPERS,
+        "cy/your_own_queue.py": WITHOUT_HELPERS,
+        "cy/your_own_queue_mine.py": after_task(1),
     }
-    said = jobkit("grade", downloaded(tmp_path, files), "--only", "ex18", "--out", tmp_path / "out")
+    said = jobkit("grade", downloaded(tmp_path, files), "--only", "your_own_queue", "--out", tmp_path / "out")
     assert [row["points"] for row in table_in(tmp_path / "out/grades.csv")] == ["0", "0", "8"]
     assert said.output.count(UNCHANGED_STARTER_NOTE) == 2

@@ -52,10 +52,10 @@ def test_a_mistake_in_each_exercise_does_what_is_written(exercise: Exercise) -> 
 @pytest.mark.parametrize(
     ("short", "written", "found", "is_a_problem"),
     [
-        ("ex05", "KeyError: 'J404'", "KeyError: J404", False),
-        ("ex05", "got KeyError: 'J404'", "got IndexError: 'J404'", True),
-        ("ex05", "J404 unknown; got KeyError", "J404 done; got KeyError", True),
-        ("ex18", "IllegalStateError: J3 rests", "IllegalStateError: J2 rests", True),
+        ("dead_letters_and_redrive", "KeyError: 'J404'", "KeyError: J404", False),
+        ("dead_letters_and_redrive", "got KeyError: 'J404'", "got IndexError: 'J404'", True),
+        ("dead_letters_and_redrive", "J404 unknown; got KeyError", "J404 done; got KeyError", True),
+        ("your_own_queue", "IllegalStateError: J3 rests", "IllegalStateError: J2 rests", True),
     ],
 )
 def test_only_the_message_of_a_builtin_error_may_differ(monkeypatch, short, written, found, is_a_problem):
@@ -107,11 +107,13 @@ def test_only_the_further_races_of_a_gap_may_differ(monkeypatch, tmp_path, key_l
         "script": {"verdict": Verdict.FAIL, "how": "accepted"},
     }
     checks = [CheckResult(name, 1, 1, "", **fields) for name, fields in (outcomes | changes).items() if fields]
-    monkeypatch.setattr(verify_mistakes, "grade_answers", lambda *_: [Result("ex17", "", tuple(checks))])
+    monkeypatch.setattr(
+        verify_mistakes, "grade_answers", lambda *_: [Result("coding_round", "", tuple(checks))]
+    )
     monkeypatch.setattr(report, "format_report_for_verdicts_file", lambda _: "")
 
     flag = Misconception("flag", "", "", (), (Form((), "key", RecordedVerdicts(recorded)),))
-    exercise = replace(find("ex17"), folder=tmp_path, misconceptions=(flag,))
+    exercise = replace(find("coding_round"), folder=tmp_path, misconceptions=(flag,))
     written = format_verdicts_file(exercise.short, {"flag": [RecordedVerdicts(recorded)]})
     (tmp_path / "solution.py").touch()
     (tmp_path / "verdicts.toml").write_text(written, encoding="utf-8")

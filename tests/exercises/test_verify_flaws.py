@@ -15,7 +15,7 @@ from exercises.grader.verify.verify import PARTS
 
 pytestmark = pytest.mark.slow
 
-EXERCISE = find("ex13")
+EXERCISE = find("break_the_queue")
 
 
 @pytest.fixture

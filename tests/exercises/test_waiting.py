@@ -30,7 +30,7 @@ def with_body(exercise, body, *names):
 
 @pytest.mark.parametrize(
     ("short", "broken", "task", "points"),
-    [("ex05", "retry_dead", 4, 12), ("ex60", "complete", 3, 4)],
+    [("dead_letters_and_redrive", "retry_dead", 4, 12), ("ex60", "complete", 3, 4)],
 )
 @pytest.mark.usefixtures("small_exercise")
 def test_a_task_earns_points_although_a_method_that_it_never_calls_is_broken(short, broken, task, points):

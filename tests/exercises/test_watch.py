@@ -166,8 +166,8 @@ def test_the_next_exercise_does_not_begin_unasked(watched: Callable[..., Result]
         yield
 
     said = watched(scene, typed=typed)
-    assert "Continue with ex05, " in said.output
-    assert said.output.endswith("Later: jobkit start ex05\n")
+    assert "Continue with dead_letters_and_redrive, " in said.output
+    assert said.output.endswith("Later: jobkit start dead_letters_and_redrive\n")
     assert [path.name for path in Path("answers").glob("ex*.py")] == ["ex60_tokens.py"]
 
 

@@ -2,7 +2,7 @@
 
 import tomllib
 
-from lesson.props.l13_design import WORKED
+from lesson.props.the_design_round.design import WORKED
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 

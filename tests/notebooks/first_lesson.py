@@ -6,7 +6,7 @@ from nbformat.v4 import new_code_cell, new_notebook
 
 from tests.notebooks.conftest import NOTEBOOKS, code_cells
 
-NAME = "00_start_here"
+NAME = "start_here"
 CELLS = code_cells(NAME)
 
 

@@ -3,16 +3,16 @@
 import re
 
 import pytest
-from lesson.props import l14_project
-from lesson.puzzles import l14_worker
+from lesson.props.your_queue_for_real import project as for_real_project
 from lesson.puzzles.judging import load_sample_solutions
+from lesson.puzzles.your_queue_for_real import worker as worker_puzzle
 
 from exercises.grader.judging.catalogue import EXERCISES
 from tests.notebooks.conftest import code_cells, read
 
-NAME = "14_your_queue_for_real"
+NAME = "your_queue_for_real"
 CELLS = code_cells(NAME)
-EX19 = EXERCISES / "ex19_your_queue_grows"
+EX19 = EXERCISES / "your_queue_grows"
 QUEUE = (EX19 / "solution.py").read_text(encoding="utf-8")
 
 STARTER = CELLS["worker"].removeprefix("%%worker\n") + "\n"
@@ -27,18 +27,18 @@ def answers(tmp_path, monkeypatch):
     """The empty folder `answers` of a new learner, in a new kernel."""
     (tmp_path / "answers").mkdir()
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(l14_project, "_saved_by_this_kernel", set())
-    monkeypatch.setattr(l14_worker, "_first_round", {})
+    monkeypatch.setattr(for_real_project, "_saved_by_this_kernel", set())
+    monkeypatch.setattr(worker_puzzle, "_first_round", {})
     return tmp_path / "answers"
 
 
 @pytest.fixture
 def answer(answers, monkeypatch):
-    """The learner's ex19. In place of the slow checks, it passes unless it has the word "unfinished"."""
+    """The learner's part two. In place of the slow checks, it passes unless it has the word "unfinished"."""
     path = answers / f"{EX19.name}.py"
     path.write_text(QUEUE, encoding="utf-8")
     monkeypatch.setattr(
-        l14_project, "_does_answer_pass", lambda _: "unfinished" not in path.read_text(encoding="utf-8")
+        for_real_project, "_does_answer_pass", lambda _: "unfinished" not in path.read_text(encoding="utf-8")
     )
     return path
 

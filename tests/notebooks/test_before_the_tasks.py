@@ -12,18 +12,18 @@ BEFORE_A_TASK = [idea.lesson for idea in PART_ONE_LESSONS if idea.tasks]
 
 # By lesson and cell: what the kit's queue prints there. Each line is a rule that the lesson's task checks.
 RULES = {
-    "01_life_of_a_job": {
+    "life_of_a_job": {
         "one": ["J1 is PENDING and ready from 1000 ms"],
         "taken-run": ["J1 is RUNNING with attempts = 1", "A has J1 until 13000 ms, with the token J1:1"],
         "b-polls": ["B gets None"],
         "done": ["J1 is SUCCEEDED"],
     },
-    "02_leases_and_expiry": {
+    "leases_and_expiry": {
         "expiry": ["status: PENDING | attempts: 1 | last_error: lease expired"],
         "retry": ["status: SUCCEEDED | attempts: 2 | last_error: lease expired"],
         "instant-run": ["A's lease expires at 13500 ms", "A's report at 13500 ms is rejected"],
     },
-    "03_zombies_and_fencing": {
+    "zombies_and_fencing": {
         "b-polls": ["A has the token J1:1 and B has J1:2"],
         "other-token": ["J3:1 is rejected. The email is RUNNING, last_error: None"],
         "reports": [
@@ -32,7 +32,7 @@ RULES = {
         ],
         "retry": ["A's first generation was 1 and its retry has 2"],
     },
-    "04_backoff_and_jitter": {
+    "backoff_and_jitter": {
         "fails": ["Failed at 500 ms. Ready again at 1500 ms"],
         "too-early": ["At 1100 ms, A gets None"],
         "until-through": [
@@ -49,14 +49,14 @@ RULES = {
         ],
         "behind-run": ["At 31500 ms, B gets the email"],
     },
-    "05_dead_letters": {
+    "dead_letters": {
         "waits": ["Dead letters: 1", "J1 | attempts: 3 | last_error: lease expired"],
         "redrive": ["PENDING | attempts: 0 | run_at: 15000"],
     },
-    "07_priorities_and_fairness": {
+    "priorities_and_fairness": {
         "order": ["A gets: login code", "A gets: overdue", "A gets: receipt", "A gets: news"]
     },
-    "08b_is_your_job_safe": {
+    "is_your_job_safe": {
         "checkpoint": [
             "Attempt 1 saves page 1",
             "Attempt 1 saves page 2",
@@ -76,7 +76,7 @@ def test_the_rules_of_a_task_run_before_its_lesson_finishes(name):
 
 @pytest.mark.slow
 def test_a_lock_taken_twice_hangs_and_an_rlock_does_not():
-    session = run_to("06_exactly_one_worker", "finish")
+    session = run_to("exactly_one_worker", "finish")
     assert "A waits in line 7 for a lock that A took in line 11" in session.text("nested-run")
     assert session.text("rlock").startswith("✓ No race")
 
@@ -99,7 +99,7 @@ def test_no_lesson_advises_to_run_all_cells_which_would_finish_it(name):
 
 
 def test_a_story_that_ends_early_does_not_advise_to_run_all_cells():
-    cells = code_cells("11_running_it")
+    cells = code_cells("running_it")
     cells["story"] = cells["story"].replace("clock.advance(30_000)", "clock.advance_to(0)")
     advice = run_all(cells)["story"]
     assert "Run All Above Selected Cell" in advice

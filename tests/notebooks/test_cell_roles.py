@@ -45,10 +45,20 @@ def test_the_learner_runs_the_experiment_that_answers_a_guess(name):
         (["%%worker\nwork()"], "puzzle"),
         (["lesson.fresh_folder()"], "code"),
         (["lesson.drag(lesson.real_run, 'system', ['celery'])"], "code"),
-        (["lesson.step(3)\nlesson.reveal('02/held', b)"], "code"),  # it would replay the learner's steps
+        (
+            ["lesson.step(3)\nlesson.reveal('leases_and_expiry/held', b)"],
+            "code",
+        ),  # it would replay the learner's steps
         (["!echo hello"], "code"),
-        (["lesson.predict('02/held')", "experiment()"], "code"),
-        (["lesson.predict('02/held')", "lesson.reveal('02/held', 1)", "draw()"], "draw"),
+        (["lesson.predict('leases_and_expiry/held')", "experiment()"], "code"),
+        (
+            [
+                "lesson.predict('leases_and_expiry/held')",
+                "lesson.reveal('leases_and_expiry/held', 1)",
+                "draw()",
+            ],
+            "draw",
+        ),
     ],
 )
 def test_a_folded_cell_is_a_helper_only_if_nothing_speaks_against_it(sources, role, tmp_path):

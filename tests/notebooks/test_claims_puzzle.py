@@ -2,13 +2,13 @@
 
 import lesson
 import pytest
-from lesson.props.l09_server import PostgresSessions
+from lesson.props.skip_locked.server import PostgresSessions
 from lesson.puzzles.judging import load_sample_solutions
 
 from tests.databases import need_postgres
 from tests.notebooks.puzzling import PLACES, SOLVED, edited, verdict
 
-FIND_SERVER = "lesson.props.l09_sessions._find_server_url"
+FIND_SERVER = "lesson.props.skip_locked.sessions._find_server_url"
 
 LOCK = " FOR UPDATE SKIP LOCKED"
 COUNT = "generation = generation + 1"
@@ -286,7 +286,7 @@ def test_a_try_leaves_no_connection_open(name, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.usefixtures("live")
 def test_a_statement_that_never_ends_is_stopped(monkeypatch):
-    monkeypatch.setattr("lesson.props.l09_server._TIMEOUT_SECONDS", 1)
+    monkeypatch.setattr("lesson.props.skip_locked.server._TIMEOUT_SECONDS", 1)
     endless = "WITH RECURSIVE loop AS (SELECT 1 UNION ALL SELECT * FROM loop) SELECT count(*) FROM loop"
     assert "statement timeout" in verdict("claims", with_statement("claim", endless))
 

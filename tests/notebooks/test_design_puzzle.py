@@ -10,7 +10,7 @@ from tests.notebooks.puzzling import PLACES, SOLVED, session_after, verdict
 from webui import create_app
 from webui.jupyter.cell_roles import describe_code_cells
 
-NAME = "13_the_design_round"
+NAME = "the_design_round"
 CRC32 = "zlib.crc32(str(key).encode())"
 MD5 = "int(hashlib.md5(str(key).encode()).hexdigest(), 16)"
 ONLY_SHOP_0 = "(key if shop == 0 else shop) % databases"

@@ -108,17 +108,21 @@ def check_outputs(name: str, first) -> None:
     assert kinds <= {"stream", "display_data", "execute_result"}
     streams = {o.name for outputs in first.values() for o in outputs if o.output_type == "stream"}
     assert streams <= {"stdout"}
-    if name == "03_zombies_and_fencing":
+    if name == "zombies_and_fencing":
         assert "jk-scene" in first["b-reports"][-1]["data"]["text/html"]
         assert "“2”. You didn't guess this time." in first["invoices-reveal"][-1]["data"]["text/plain"]
 
 
-IN_PLACE = [name for name in LESSONS if not name.startswith("14")]
+IN_PLACE = [name for name in LESSONS if not name.startswith("your_queue_for_real")]
 """Lesson 14's puzzle writes into the learner's folder, so it runs only in a copy."""
 
 
 @pytest.mark.parametrize(
-    "name", [name if name[:2] in {"02", "03", "04"} else slow(name) for name in [*NAMES, "playground"]]
+    "name",
+    [
+        name if name[:2] in {"leases_and_expiry", "zombies_and_fencing", "backoff_and_jitter"} else slow(name)
+        for name in [*NAMES, "playground"]
+    ],
 )
 def test_a_notebook_runs_from_top_to_bottom(name: str, kernel: NotebookClient, copies: Path, tmp_path) -> None:
     """No cell fails or warns, and none needs a name that another notebook has left.
@@ -175,7 +179,11 @@ REVEALED = re.compile(r'lesson\.reveal\("([^"]+)"')
 
 OUT_OF_ORDER = "in the lesson as written"
 
-IN_MEMORY = [name for name in LESSONS if name[:2] not in {"06", "08", "09"}]
+IN_MEMORY = [
+    name
+    for name in LESSONS
+    if name[:2] not in {"exactly_one_worker", "durability_and_idempotency", "skip_locked"}
+]
 
 """The others start processes or a server, or search schedules: they are run in order only."""
 
@@ -187,7 +195,7 @@ def top_to_bottom() -> Iterator[Any]:
         patch.setenv("JOBKIT_BOARD", "http://127.0.0.1:8000")
         patch.setenv("JOBKIT_WIDGETS", "0")
         patch.setattr(
-            import_module("lesson.props.l09_sessions"), "_find_server_url", lambda: ""
+            import_module("lesson.props.skip_locked.sessions"), "_find_server_url", lambda: ""
         )  # test_sessions asks a real one
         yield cache(run)
 

@@ -148,8 +148,8 @@ def test_an_exercises_notebook_has_the_task_and_never_replaces_work_from_the_ter
     nbformat.validate(notebook)
     assert notebook.cells[0].source.endswith(tasks.read_task_text(EXERCISE, 1))
     assert (
-        nbformat.read(lessons / "exercise-notebooks/ex17_coding_round.ipynb", 4).cells[0].source
-        == find("ex17").text("task.md").strip()
+        nbformat.read(lessons / "exercise-notebooks/12_coding_round.ipynb", 4).cells[0].source
+        == find("coding_round").text("task.md").strip()
     )
     line, _, starter = next(cell for cell in notebook.cells if cell.id == "answer").source.partition("\n")
     assert (line, starter) == ("%%exercise ex60", for_a_cell(STARTER).strip())
@@ -173,51 +173,58 @@ def test_a_report_has_a_hint_button_and_then_the_next_step(lessons, in_the_lab, 
     button.click()
     assert "Hint 2 of 3" in hints.value
 
-    redrive = find("ex05")
-    passed = in_the_lab.exercise("ex05", redrive.text("solution.py") + "MINE = True\n")
+    redrive = find("dead_letters_and_redrive")
+    passed = in_the_lab.exercise("dead_letters_and_redrive", redrive.text("solution.py") + "MINE = True\n")
     assert re.search(r'Next: <a href="07_\w+\.ipynb">', passed.html)
     assert Progress.read(lessons.parents[1]).exercises[redrive.id].has_passed
     assert (
-        f'href="exercise-notebooks/{redrive.id}.ipynb"' in importlib.import_module("lesson").finish("05b").html
+        f'href="exercise-notebooks/{redrive.id}.ipynb"'
+        in importlib.import_module("lesson").finish("redrive").html
     )
 
 
 @pytest.mark.slow
 def test_a_passed_task_of_the_own_queue_links_to_the_next_lesson(lessons, in_the_lab):
-    Progress(lessons.parent / "progress.json", course=Standing(finished=["00", "01"])).write()
-    assert 'href="02_leases_and_expiry.ipynb"' in in_the_lab.exercise("ex18", after_task(1)).html
+    Progress(
+        lessons.parent / "progress.json", course=Standing(finished=["start_here", "life_of_a_job"])
+    ).write()
+    assert 'href="02_leases_and_expiry.ipynb"' in in_the_lab.exercise("your_own_queue", after_task(1)).html
 
 
 @pytest.mark.slow
 def test_a_passed_task_3_links_to_pay_once_and_then_to_lesson_04(lessons, in_the_lab, monkeypatch):
     monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "/board")
-    Progress(lessons.parent / "progress.json", course=Standing(finished=["02", "03"])).write()
-    assert "Pay once”:" not in in_the_lab.exercise("ex18", after_task(2)).text
-    report = in_the_lab.exercise("ex18", after_task(3))
+    Progress(
+        lessons.parent / "progress.json", course=Standing(finished=["leases_and_expiry", "zombies_and_fencing"])
+    ).write()
+    assert "Pay once”:" not in in_the_lab.exercise("your_own_queue", after_task(2)).text
+    report = in_the_lab.exercise("your_own_queue", after_task(3))
     assert re.findall(r'href="(.*?)"', report.html) == ["/board/build?task=pay", "04_backoff_and_jitter.ipynb"]
     assert "After that: lesson 04" in report.text
 
 
 @pytest.mark.slow
 def test_the_finished_own_queue_offers_pay_once_and_without_a_board_links_to_the_lesson(in_the_lab):
-    report = in_the_lab.exercise("ex18", f"{after_task(8)}\nMINE = True\n")
-    assert "Next, “Pay once”: jobkit build ex18" in report.text
-    assert re.findall(r'href="(.*?)"', report.html) == ["02b_heartbeats.ipynb"]
+    report = in_the_lab.exercise("your_own_queue", f"{after_task(8)}\nMINE = True\n")
+    assert "Next, “Pay once”: jobkit build your_own_queue" in report.text
+    assert re.findall(r'href="(.*?)"', report.html) == ["07_heartbeats.ipynb"]
     assert "Compare your code" not in report.html + report.text
 
 
 @pytest.mark.slow
 def test_the_cell_of_part_two_gets_a_copy_of_part_one_once_there_is_one(lessons, in_the_lab, monkeypatch):
-    assert "has none of your code" in in_the_lab.exercise("ex19", "").text
-    assert not list(lessons.parent.glob("ex19*"))
+    assert "has none of your code" in in_the_lab.exercise("your_queue_grows", "").text
+    assert not list(lessons.parent.glob("your_queue_grows*"))
 
-    in_the_lab.exercise("ex18", f"{after_task(1)}# mine\n")
-    assert in_the_lab.exercise("ex19", find("ex19").text("starter.py")).text.endswith("# mine\n")
+    in_the_lab.exercise("your_own_queue", f"{after_task(1)}# mine\n")
+    assert in_the_lab.exercise("your_queue_grows", find("your_queue_grows").text("starter.py")).text.endswith(
+        "# mine\n"
+    )
 
     shell = Mock()
     monkeypatch.setattr("lesson.kernel.find_ipython_shell", lambda: shell)
-    assert "doesn't pass ex18 yet" in in_the_lab.exercise("ex19", "").text
-    assert re.fullmatch(r"(?s)%%exercise ex19\n.*# mine\n", shell.set_next_input.call_args.args[0])
+    assert "doesn't pass your_own_queue yet" in in_the_lab.exercise("your_queue_grows", "").text
+    assert re.fullmatch(r"(?s)%%exercise your_queue_grows\n.*# mine\n", shell.set_next_input.call_args.args[0])
 
 
 def test_an_empty_cell_gets_an_answer_in_its_declared_encoding(lessons, in_the_lab):

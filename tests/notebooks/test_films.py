@@ -9,7 +9,7 @@ from itertools import product
 import lesson
 import pytest
 from lesson.films import Frame, draw_still, render_ticks
-from lesson.props.l07_bands import film_bands
+from lesson.props.priorities_and_fairness import film_bands
 
 from jobqueue import EventLog, IllegalStateError, JobQueue, Limits, ManualClock, StrictPriority, WeightedBands
 from tests.notebooks.conftest import code_cells, prose
@@ -298,7 +298,7 @@ def test_the_invited_experiments_leave_the_later_explanations_alone(learner):
         assert "You didn't guess this time.\n" in learner.run(reveal)
         assert "differs" not in learner.run(reveal)
 
-    learner.open("08b_is_your_job_safe").run("first", "mugs=3", "mugs=8")
+    learner.open("is_your_job_safe").run("first", "mugs=3", "mugs=8")
     learner.run("keys")
     learner.run("two-commits-run")
     assert "differs" not in learner.run("two-commits-reveal")

@@ -13,7 +13,7 @@ from pathlib import Path
 import lesson
 import nbformat
 import pytest
-from lesson.props import l00_recording
+from lesson.props.start_here import recording as start_here_recording
 from PIL import Image
 
 from tests.notebooks.conftest import read, run
@@ -69,8 +69,8 @@ def test_the_recording_is_what_a_real_worker_does(learner, rewrite):
     learner.run("imports")
     fresh = {cell: recording_of(learner, cell) for cell in LIVE}
     if rewrite:
-        l00_recording.RECORDED.write_text(json.dumps(fresh, indent=1) + "\n", encoding="utf-8")
-    assert outcomes(fresh) == outcomes(json.loads(l00_recording.RECORDED.read_text(encoding="utf-8")))
+        start_here_recording.RECORDED.write_text(json.dumps(fresh, indent=1) + "\n", encoding="utf-8")
+    assert outcomes(fresh) == outcomes(json.loads(start_here_recording.RECORDED.read_text(encoding="utf-8")))
     assert [path.name for path in learner.folder.iterdir()] == ["answers"]
 
 
@@ -134,7 +134,7 @@ def test_a_copy_and_the_page_begin_with_the_same_picture(tmp_path):
 
 def test_a_missing_package_is_reported_at_the_top(monkeypatch):
     assert run(NAME, ["imports", "installed"]).shown["installed"] == [None, ""]
-    monkeypatch.setattr("lesson.props.l00_setup._MIN_PYTHON", (4, 0))
+    monkeypatch.setattr("lesson.props.start_here.setup._MIN_PYTHON", (4, 0))
     assert "MISSING  Python" in run(NAME, ["imports", "installed"]).text("installed")
     assert [cell.id for cell in read(NAME).cells[1:3]] == ["imports", "installed"]
 
@@ -149,7 +149,7 @@ def test_a_worker_is_drawn_at_work_only_on_its_own_present_attempt(learner):
     learner.run(
         "import time, lesson, pathlib",
         "from jobqueue import open_queue",
-        "from lesson.props.l00_follow import _build_worker_row",
+        "from lesson.props.start_here.follow import _build_worker_row",
         "lesson.fresh_folder()",
         f"pathlib.Path('tasks.py').write_text({ENDLESS_HANDLER!r})",
         "queue = open_queue('sqlite:///jobs.db'); queue.submit('report'); queue.submit('other')",

@@ -13,12 +13,13 @@ from pathlib import Path
 import lesson
 import psutil
 import pytest
-from lesson.props import l14_recording, l14_run
-from lesson.props.l14_relay import Relay
-from lesson.props.l14_run import ProjectRun
-from lesson.puzzles import l14_worker
+from lesson.props.your_queue_for_real import recording as for_real_recording
+from lesson.props.your_queue_for_real import run as for_real_run
+from lesson.props.your_queue_for_real.relay import Relay
+from lesson.props.your_queue_for_real.run import ProjectRun
 from lesson.puzzles.judging import load_sample_solutions
-from lesson.puzzles.l14_worker import ROUNDS, Played, build_verdict, play, play_round
+from lesson.puzzles.your_queue_for_real import worker as worker_puzzle
+from lesson.puzzles.your_queue_for_real.worker import ROUNDS, Played, build_verdict, play, play_round
 from lesson.runner import NotebookSession, run_notebook
 from nbclient import NotebookClient
 
@@ -125,11 +126,11 @@ def as_recorded(trace):
 
 
 def record(cell, outputs):
-    recording = json.loads(l14_recording.RECORDED.read_text(encoding="utf-8"))
+    recording = json.loads(for_real_recording.RECORDED.read_text(encoding="utf-8"))
     recording[cell] = {"source": CELLS[cell], "outputs": outputs}
     lines = [f"{json.dumps(name)}: {json.dumps(recording[name])}" for name in CELLS if name in recording]
-    l14_recording.RECORDED.write_text("{\n" + ",\n".join(lines) + "\n}\n", encoding="utf-8")
-    l14_recording._load_recorded_cells.cache_clear()
+    for_real_recording.RECORDED.write_text("{\n" + ",\n".join(lines) + "\n}\n", encoding="utf-8")
+    for_real_recording._load_recorded_cells.cache_clear()
 
 
 @pytest.mark.slow
@@ -148,10 +149,10 @@ def test_the_walk_shows_what_its_text_and_its_recording_say(rewrite):
         run = until(lambda cell=cell: run_without_a_stall(cell))  # the simple worker crashes at any stall
         if rewrite:
             record(cell, [["run", as_recorded(run.trace)]])
-        (recorded,) = l14_recording.load_recorded_outputs(cell)
+        (recorded,) = for_real_recording.load_recorded_outputs(cell)
         assert [phrase for phrase in phrases if phrase not in run.text or phrase not in recorded.text] == []
     if rewrite:
-        record("restart-reveal", [["reveal", ["14/restart", len(run.paid)]]])
+        record("restart-reveal", [["reveal", ["your_queue_for_real/restart", len(run.paid)]]])
         record("new-project", [["project", ""]])
         record("server-file", [["file", "server.py"]])
         record("yours", [])
@@ -171,7 +172,7 @@ def test_each_prepared_worker_gets_its_recorded_verdict(rewrite):
     if rewrite:
         record("worker", [["ideas", fresh]])
 
-    ((_kind, recorded),) = l14_recording._load_recorded_cells()["worker"]["outputs"]
+    ((_kind, recorded),) = for_real_recording._load_recorded_cells()["worker"]["outputs"]
     for label, (numbers, phrase) in DECIDING_ROUNDS.items():
         assert [number for number, _trace, _faults in recorded[label]] == list(numbers)
         assert phrase in " ".join(recorded[label][-1][-1])
@@ -204,7 +205,7 @@ def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
     assert [f"{HEAD}{code}\n" for _label, code, html in workers if "Solved!" in html] == [SOLUTION]
     assert all(("jobkit-solved" in html) == ("Solved!" in html) for _label, _code, html in workers)
     assert f"{HEAD}{workers[0][1]}\n" == STARTER
-    assert not l14_recording.has_recorded_output("worker", "%%worker\npass")
+    assert not for_real_recording.has_recorded_output("worker", "%%worker\npass")
     assert "recorded runs" in outputs["new-project"][0][1]
     assert list(answers.iterdir()) == []
 
@@ -311,7 +312,7 @@ def test_only_a_worker_that_fails_broken_jobs_wins_the_last_round(edits, words):
 
 
 def test_a_thread_that_died_is_mentioned():
-    trace = l14_run.Trace(printed={"A": "Exception in thread Thread-1 (beat):"})
+    trace = for_real_run.Trace(printed={"A": "Exception in thread Thread-1 (beat):"})
     assert "one of your threads died" in Played(5, trace, []).to_puzzle_round().success
 
 
@@ -319,7 +320,7 @@ def test_a_thread_that_died_is_mentioned():
 @pytest.mark.usefixtures("answer")
 def test_a_stalled_worker_is_replayed_and_then_undecided(monkeypatch):
     """The worker is correct, but stands still for longer than its lease, which a busy computer can cause."""
-    monkeypatch.setattr(l14_worker, "_MAX_ROUND_TRIES", 2)
+    monkeypatch.setattr(worker_puzzle, "_MAX_ROUND_TRIES", 2)
     project = project_with(edited(SOLUTION, RENEW, f"time.sleep(1); {RENEW}"))
     played = play_round(project, 2)
     assert played.is_undecided
@@ -349,9 +350,9 @@ def test_a_stall_of_the_run_isnt_blamed_on_a_heartbeat_thread(monkeypatch):
 def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatch):
     failing = {4}
     monkeypatch.setattr(
-        l14_worker,
+        worker_puzzle,
         "play_round",
-        lambda _, number: Played(number, l14_run.Trace(), ["no"] * (number in failing)),
+        lambda _, number: Played(number, for_real_run.Trace(), ["no"] * (number in failing)),
     )
     project = project_with(SOLUTION)
     assert [played.number for played in play(project)] == [1, 2, 3, 4]
@@ -359,11 +360,11 @@ def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatc
     assert [played.number for played in play(project)] == [4, 5, 6, 7, 8, 1, 2]
     assert "hasn't passed every round" in project.summary().text
     (project.folder / "shop.py").write_text("")
-    text = l14_worker.worker("", SOLUTION).text
+    text = worker_puzzle.worker("", SOLUTION).text
     assert "This run started with round 2, because that round failed last time." in text
     assert "You've edited `shop.py`, so the bug may be there" in text
     failing = set()
-    text = l14_worker.worker("", SOLUTION).text
+    text = worker_puzzle.worker("", SOLUTION).text
     assert [line[:9] for line in text.splitlines() if "Round" in line][:2] == ["✓ Round 1", "✓ Round 2"]
     assert text.count("Round") == 8
     assert "Solved!" in text
@@ -373,7 +374,7 @@ def test_a_try_begins_with_the_round_that_failed_and_solved_takes_all(monkeypatc
 
 
 def win(_project, number):
-    return Played(number, l14_run.Trace(), [])
+    return Played(number, for_real_run.Trace(), [])
 
 
 @pytest.mark.usefixtures("answer")
@@ -387,14 +388,14 @@ def test_a_worker_that_changes_during_a_round_does_not_pass(monkeypatch, change)
             os.utime(worker, (1e9, 1e9))  # a file's clock may not have ticked yet
         return win(project, number)
 
-    monkeypatch.setattr(l14_worker, "play_round", change_and_win)
-    assert "Undecided: worker.py was saved or deleted" in l14_worker.worker("", SOLUTION).text
+    monkeypatch.setattr(worker_puzzle, "play_round", change_and_win)
+    assert "Undecided: worker.py was saved or deleted" in worker_puzzle.worker("", SOLUTION).text
     assert count_puzzle_rounds_won(lesson.Project().folder) == 0
 
 
 @pytest.mark.usefixtures("answer")
 def test_a_worker_from_another_notebook_does_not_inherit_the_pass(monkeypatch):
-    monkeypatch.setattr(l14_worker, "play_round", win)
+    monkeypatch.setattr(worker_puzzle, "play_round", win)
     project = project_with(SOLUTION)
     for played in play(project):
         if played.number == ROUNDS[-1]:
@@ -505,7 +506,7 @@ def test_a_frozen_process_does_not_respond(monkeypatch):
     with lesson.Project().run() as run:
         run.start("server")
         run.freeze("server")
-        monkeypatch.setattr("lesson.props.l14_relay.MAX_WAIT_MILLIS", 1000)
+        monkeypatch.setattr("lesson.props.your_queue_for_real.relay.MAX_WAIT_MILLIS", 1000)
         run.submit("Ann")
     assert "waited 1 s for the server's submit to return" in run.text
 
@@ -523,5 +524,5 @@ def test_a_run_does_not_depend_on_a_servers_greeting():
 @pytest.mark.parametrize(("pause_millis", "has_paused"), [(1, False), (10, True), (100, True)])
 def test_a_pause_is_recognized_on_a_clock_that_ticks_every_16_ms(pause_millis, has_paused):
     instants = [number * pause_millis // 16 * 16 for number in range(25)]
-    calls = [l14_run.TraceNote(at, "A", "poll", ended_at=at) for at in instants]
-    assert l14_worker._has_paused_between_calls(calls) == has_paused
+    calls = [for_real_run.TraceNote(at, "A", "poll", ended_at=at) for at in instants]
+    assert worker_puzzle._has_paused_between_calls(calls) == has_paused

@@ -6,7 +6,7 @@ from xml.etree import ElementTree as ET
 
 import lesson  # type: ignore[import-not-found]
 import pytest
-from lesson.props import l00_setup  # type: ignore[import-not-found]
+from lesson.props.start_here import setup as start_here_setup
 from lesson.views import story
 
 from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy, lifecycle
@@ -115,7 +115,7 @@ def test_everything_shown_has_words() -> None:
 def test_everything_is_found_here() -> None:
     """With all extras installed nothing is missing, and each line says what it is for."""
     assert lesson.problems() is None
-    assert [f.what for f in l00_setup.look() if not f.needed_for] == []
+    assert [f.what for f in start_here_setup.look() if not f.needed_for] == []
 
 
 @pytest.mark.parametrize("package", ["jobkit", "jupyterlab", "ipywidgets"])
@@ -127,7 +127,7 @@ def test_a_missing_package_comes_with_advice(package, monkeypatch: pytest.Monkey
             raise PackageNotFoundError(name)
         return version(name)
 
-    monkeypatch.setattr(l00_setup, "version", without)
+    monkeypatch.setattr(start_here_setup, "version", without)
     (line,) = [line for line in lesson.problems().text.splitlines() if line.startswith("MISSING")]
     assert package in line
     assert "needed for" in line
@@ -141,7 +141,7 @@ def test_a_broken_board_is_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
     def broken(name) -> None:
         raise ImportError(f"no <{name}> today")
 
-    monkeypatch.setattr(l00_setup, "import_module", broken)
+    monkeypatch.setattr(start_here_setup, "import_module", broken)
     shown = lesson.problems()
     assert "(ImportError: no <webui> today)" in shown.text
     assert shown.text.endswith("2 of 6 missing: see above.")
@@ -150,5 +150,5 @@ def test_a_broken_board_is_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_an_old_python_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     """Before 3.11 the kit says which Python to install."""
-    monkeypatch.setattr(l00_setup, "_MIN_PYTHON", (99, 0))
+    monkeypatch.setattr(start_here_setup, "_MIN_PYTHON", (99, 0))
     assert "MISSING  Python      needed for everything. Install Python 3.11" in lesson.problems().text

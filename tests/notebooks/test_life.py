@@ -1,6 +1,6 @@
 """Lesson 01 tells the truth: in its pictures, and in its quiz."""
 
-NAME = "01_life_of_a_job"
+NAME = "life_of_a_job"
 
 
 def test_the_pictures_have_the_facts_and_not_the_answer(in_order) -> None:

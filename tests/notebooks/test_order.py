@@ -14,7 +14,7 @@ from tests.notebooks.conftest import IDEAS, NAMES, NOTEBOOKS, WITH_STEPS, Sessio
 CELLS = {
     "imports": "import lesson\nfrom jobqueue import JobQueue, ManualClock, RetryPolicy",
     "submit": 'policy = RetryPolicy(3, 0, 0)\nqueue = JobQueue(ManualClock(), policy)\njob = queue.submit("a")',
-    "guess": '# Guess: what happens?\nlesson.predict("01/taken")',
+    "guess": '# Guess: what happens?\nlesson.predict("life_of_a_job/taken")',
     "poll": 'lease = queue.poll("A", lease_millis=10_000)',
     "complete": "queue.complete(job, lease.token)",
     "picture": "lesson.timeline(queue)",
@@ -23,7 +23,13 @@ CELLS = {
     "task": 'desk = JobQueue(ManualClock(), policy)\ndesk.submit("login code", deadline_millis=6000)',
 }
 """A lesson without numbered steps."""
-IN_MEMORY = [name for name in IDEAS if name not in WITH_STEPS and name[:2] not in {"06", "08", "09", "10"}]
+IN_MEMORY = [
+    name
+    for name in IDEAS
+    if name not in WITH_STEPS
+    and name[:2]
+    not in {"exactly_one_worker", "durability_and_idempotency", "skip_locked", "capacity_and_overload"}
+]
 
 
 def reasons(*sources):

@@ -5,7 +5,7 @@ import re
 import lesson
 import pytest
 from lesson.cell_errors import LessonError
-from lesson.props.l12_other_queues import RealRun
+from lesson.props.the_queue_you_use_at_work import RealRun
 
 from tests.notebooks.conftest import NAMES, code_cells, prose, read
 from tests.recipes.blocks import printed
@@ -13,7 +13,7 @@ from webui.compare.outcome import FAILED, LOST, ONCE, OUTCOMES, REPEATED, STUCK
 from webui.compare.recorded import recorded_runs, table
 from webui.compare.systems import SYSTEMS
 
-TEXT = prose("12_the_queue_you_use_at_work")
+TEXT = prose("the_queue_you_use_at_work")
 ROWS = {title: {run.story: run.outcome for run in runs} for title, runs in table().items()}
 
 

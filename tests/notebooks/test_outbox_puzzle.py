@@ -94,8 +94,8 @@ def test_a_restart_erases_a_set_of_submitted_rows():
 @pytest.mark.sampled(1)
 def test_a_relay_can_read_the_clock_but_not_for_its_keys(new, words, monkeypatch):
     waited = []
-    monkeypatch.setattr("lesson.puzzles.l08c_outbox.time", SimpleNamespace(sleep=waited.append))
-    session = run("08c_submitting_safely", ["imports"])
+    monkeypatch.setattr("lesson.puzzles.submitting_safely.time", SimpleNamespace(sleep=waited.append))
+    session = run("submitting_safely", ["imports"])
     session.names["time"] = SimpleNamespace(time=lambda: sum(waited))
     session.run("puzzle", f'{edited("outbox", SUBMIT, new)}\nlesson.puzzle("outbox", relay)')
     assert words in session.text("puzzle")

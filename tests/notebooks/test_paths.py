@@ -6,7 +6,7 @@ import tomllib
 from pathlib import Path
 
 import pytest
-from lesson.props.l13_design import WORKED
+from lesson.props.the_design_round.design import WORKED
 from lesson.questions import written
 
 import exercises.course
@@ -33,7 +33,7 @@ def all_needs(number):
 
 @pytest.mark.parametrize("path", PATHS)
 def test_a_path_has_every_lesson_that_its_lessons_need(path):
-    numbers = [idea.number for idea in PATHS[path].ideas]
+    numbers = [idea.lesson for idea in PATHS[path].ideas]
     assert len(numbers) == len(set(numbers))
     for place, number in enumerate(numbers):
         assert all_needs(number) <= set(numbers[:place]), number
@@ -67,9 +67,9 @@ def test_a_newcomer_gets_the_course_and_a_chosen_shortcut_stays():
 @pytest.mark.parametrize("number", IDEAS)
 def test_the_minutes_are_computed(number, rewrite):
     """With --rewrite, they are written into the lesson and into course.toml."""
-    idea, file = IDEAS[number], NOTEBOOKS / f"{IDEAS[number].lesson}.ipynb"
+    idea, file = IDEAS[number], NOTEBOOKS / f"{IDEAS[number].notebook}.ipynb"
     minutes, optional = estimate_lesson_minutes(file)
-    if number == "13":  # its stages run against the clock, and their worked answers are read too
+    if number == "the_design_round":  # its stages run against the clock, and their worked answers are read too
         optional += 45 + worked_minutes()
     line = header(idea, minutes, optional)
     if rewrite:
@@ -85,10 +85,10 @@ def test_the_minutes_are_computed(number, rewrite):
 
 def header(idea, minutes, optional):
     """Return the line below a lesson's title. The lesson's page has the part above the title."""
-    links = "; ".join(f"[{IDEAS[need].title}]({IDEAS[need].lesson}.ipynb)" for need in idea.needs)
+    links = "; ".join(f"[{IDEAS[need].title}]({IDEAS[need].notebook}.ipynb)" for need in idea.needs)
     after = f" Builds on: {links}." if idea.needs else ""
     more = format_optional_minutes(optional)
-    if idea.number == "13":
+    if idea.lesson == "the_design_round":
         more = more.replace("tasks", "tasks and the rehearsal")
     part = f"This is lesson {idea.number}. Section: “{get_part_title(idea)}”."
     return f'*{minutes} minutes.{more}{after} <span class="jupyter by-hand">{part}</span>*'
@@ -101,23 +101,25 @@ def worked_minutes():
 
 
 def test_the_course_has_every_lesson():
-    assert sorted(idea.number for idea in [*COURSE.ideas, *COURSE.optional]) == list(IDEAS)
+    assert sorted(idea.lesson for idea in [*COURSE.ideas, *COURSE.optional]) == list(IDEAS)
 
 
 def test_the_interviews_shortcut_has_heartbeats_and_redrive():
     parts = PATHS["interview"].parts
-    assert IDEAS["05b"] in parts["Part one: build a queue"]
-    assert IDEAS["02b"] in parts["Part two: your queue grows"]
+    assert IDEAS["redrive"] in parts["Part one: build a queue"]
+    assert IDEAS["heartbeats"] in parts["Part two: your queue grows"]
 
 
 def test_a_paths_time_includes_its_exercises_and_no_practice():
     minutes = sum(idea.minutes for idea in PATHS["safe"].ideas)
     minutes += sum(
-        estimate_exercise_minutes(folder) for folder in folders() if folder.name[2:4] in {"14", "15", "16"}
+        estimate_exercise_minutes(folder)
+        for folder in folders()
+        if folder.name[2:4] in {"your_queue_for_real", "15", "16"}
     )
     assert float(format_path_duration(PATHS["safe"]).split()[0]) * 60 == pytest.approx(minutes, abs=15)
 
 
 def test_a_whole_queue_takes_longer_than_one_job():
     minutes = {folder.name[:4]: estimate_exercise_minutes(folder) for folder in folders()}
-    assert 5 <= minutes["ex14"] < minutes["ex18"]
+    assert 5 <= minutes["charge_and_receipt"] < minutes["your_own_queue"]

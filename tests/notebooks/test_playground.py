@@ -10,7 +10,7 @@ from webui import create_app
 from webui.jupyter.proxy import LESSONS_VARIABLE
 from webui.own.watch import Watch
 
-LEASES, ZOMBIES, BACKOFF = LESSONS = "02_leases_and_expiry", "03_zombies_and_fencing", "04_backoff_and_jitter"
+LEASES, ZOMBIES, BACKOFF = LESSONS = "leases_and_expiry", "zombies_and_fencing", "backoff_and_jitter"
 ZOMBIE = ["step", "freeze A", *["step"] * 10, "wake A", *["step"] * 3]
 CRASH = ["step", "step", "crash A", "skip"]
 

@@ -4,7 +4,7 @@ import subprocess
 import sys
 
 import pytest
-from lesson.props import l00_worker
+from lesson.props.start_here import worker as start_here_worker
 
 from exercises.system import postgres_server
 from tests.children import Child
@@ -49,7 +49,7 @@ class StartedError(Exception):
     [
         (lambda folder: postgres_server._start_watchdog(str(folder)), NO_WINDOW),
         (lambda folder: lab._run_child_process([], folder, {}, folder / "log").__enter__(), NO_WINDOW),
-        (lambda _: l00_worker._spawn_jobkit([]), NEW_PROCESS_GROUP),
+        (lambda _: start_here_worker._spawn_jobkit([]), NEW_PROCESS_GROUP),
     ],
     ids=["watchdog", "jupyter", "worker"],
 )

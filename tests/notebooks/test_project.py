@@ -13,8 +13,8 @@ from contextlib import closing
 import lesson
 import pytest
 from lesson.cell_errors import LessonError
-from lesson.props import l14_project
-from lesson.puzzles import l14_worker
+from lesson.props.your_queue_for_real import project as for_real_project
+from lesson.puzzles.your_queue_for_real import worker as worker_puzzle
 from lesson.runner import NotebookSession
 
 from exercises.grader.progress.built import count_puzzle_rounds_won, digest
@@ -31,7 +31,7 @@ def text_of(name):
 
 
 def test_a_commit_waits_for_the_disk_on_macos_too(tmp_path):
-    store = runpy.run_path(str(l14_project.GIVEN / "store.py"))["Store"](str(tmp_path / "queue.db"))
+    store = runpy.run_path(str(for_real_project.GIVEN / "store.py"))["Store"](str(tmp_path / "queue.db"))
     with closing(store.db) as db:
         assert db.execute("PRAGMA fullfsync").fetchone() == (1,)
 
@@ -135,7 +135,7 @@ def test_a_pass_claims_only_the_rounds_that_this_worker_played(tmp_path, record,
 
 
 def test_the_puzzles_cell_is_the_starter():
-    assert l14_project.build_starter_code() == STARTER
+    assert for_real_project.build_starter_code() == STARTER
 
 
 def save(cell):
@@ -166,7 +166,7 @@ def test_a_worker_that_was_edited_outside_stays():
 @pytest.mark.usefixtures("answer")
 def test_a_fresh_copy_of_the_lesson_loses_no_earlier_worker():
     save(SOLUTION)
-    l14_project._saved_by_this_kernel.clear()
+    for_real_project._saved_by_this_kernel.clear()
     assert "so the rounds run that file" in save(STARTER)
     assert text_of("worker.py") == SOLUTION
     assert "was saved as `worker.backup-1.py`" in save(BETTER)
@@ -175,7 +175,7 @@ def test_a_fresh_copy_of_the_lesson_loses_no_earlier_worker():
 
 @pytest.mark.parametrize(("place", "words"), [("browser", "jobkit lab"), ("no folder", "can't be written")])
 def test_where_it_cant_run_it_says_so_once_and_no_cell_fails(answers, monkeypatch, place, words):
-    monkeypatch.setattr(l14_project, "IN_BROWSER", place == "browser")
+    monkeypatch.setattr(for_real_project, "IN_BROWSER", place == "browser")
     if place == "no folder":
         (answers / "my-queue").write_text("")
     session = NotebookSession()
@@ -185,7 +185,7 @@ def test_where_it_cant_run_it_says_so_once_and_no_cell_fails(answers, monkeypatc
     assert session.failed == {}
     assert [cell for cell in session.shown if words in session.text(cell)] == ["real new-project"]
     assert "Your run" not in session.text("real restart-reveal")
-    assert l14_worker.worker("", STARTER).text.startswith("Skipped.")
+    assert worker_puzzle.worker("", STARTER).text.startswith("Skipped.")
     assert not (answers / "my-queue").is_dir()
 
 
@@ -207,8 +207,8 @@ def test_pytest_leaves_the_project_out_unless_it_is_named(answers, monkeypatch):
 def test_a_file_waits_only_for_an_edit_of_an_older_version(monkeypatch):
     folder = lesson.Project().folder
     (folder / "serving.py").write_text("# mine")
-    given = l14_project.read_project_template_files()
-    monkeypatch.setattr(l14_project, "read_project_template_files", lambda: given)
+    given = for_real_project.read_project_template_files()
+    monkeypatch.setattr(for_real_project, "read_project_template_files", lambda: given)
     given["server.py"] = "# second"
     assert text_of("server.py") == "# second"
     given["server.py"] = given["serving.py"] = "# third"

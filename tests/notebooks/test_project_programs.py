@@ -19,7 +19,7 @@ from pathlib import Path
 import lesson
 import psutil
 import pytest
-from lesson.props.l14_relay import GIVEN
+from lesson.props.your_queue_for_real.relay import GIVEN
 
 from exercises.harness.disk import Disk
 from tests.cases import weekly

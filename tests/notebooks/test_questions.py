@@ -8,7 +8,7 @@ import lesson  # type: ignore[import-not-found]
 import pytest
 from lesson.questions import FEEDBACK, Quiz  # type: ignore[import-not-found]
 
-NAME = "02/held"
+NAME = "leases_and_expiry/held"
 
 
 @pytest.mark.parametrize("guess", ["nothing", "NOTHING", " Nothing "])
@@ -54,7 +54,7 @@ def test_a_question_that_is_asked_again_knows_what_was_said() -> None:
     """Running its cell once more keeps the guess."""
     lesson.predict(NAME).guess("the invoice")
     assert "You guessed “the invoice”" in repr(lesson.predict(NAME))
-    assert lesson.predict("03/invoices").said is None
+    assert lesson.predict("zombies_and_fencing/invoices").said is None
 
 
 def test_a_guess_outlives_a_restart_and_is_not_missed_again(tmp_path, monkeypatch):
@@ -74,7 +74,7 @@ def test_a_question_says_how_to_answer_without_buttons() -> None:
     assert repr(lesson.predict(NAME)) == (
         "Worker A gets the only job, an invoice, and crashes while working on it. "
         "Right after the crash, worker B polls. What does B get? (“the invoice”, “nothing”)\n"
-        'No guess yet. To answer: lesson.predict("02/held").guess("the invoice")'
+        'No guess yet. To answer: lesson.predict("leases_and_expiry/held").guess("the invoice")'
     )
 
 

@@ -10,12 +10,12 @@ from pathlib import Path
 
 import lesson
 import pytest
-from lesson.props import l01b_shop
+from lesson.props.your_first_real_job import shop as celery_shop
 
 from tests.notebooks.conftest import code_cells, prose, run
 from tests.recipes.outage import RECIPE, during_an_outage
 
-NAME = "01b_your_first_real_job"
+NAME = "your_first_real_job"
 CELLS = code_cells(NAME)
 FILES = ["imports", "shop", "models", "app", "task", "fast-view"]
 
@@ -42,8 +42,8 @@ def test_the_recorded_run_is_what_django_and_celery_do(rewrite):
     for cell in ("retry-task", "retry-run", "test", "bug-run", "change-this", "fixed-run"):
         session.run(f"older {cell}", CELLS[cell].replace("=60, max_retries=25", "=True, max_retries=5"))
     if rewrite:
-        l01b_shop.RECORDED.write_text(json.dumps(results, indent=0) + "\n", encoding="utf-8")
-    recorded = json.loads(l01b_shop.RECORDED.read_text(encoding="utf-8"))
+        celery_shop.RECORDED.write_text(json.dumps(results, indent=0) + "\n", encoding="utf-8")
+    recorded = json.loads(celery_shop.RECORDED.read_text(encoding="utf-8"))
     assert {key: told(one) for key, one in results.items()} == {key: told(one) for key, one in recorded.items()}
     assert "This ran just now" in session.text("on-run")
     assert session.shown["shop"][0] is None
@@ -84,7 +84,7 @@ def test_the_retries_as_printed_outlast_an_outage_of_an_hour(cell, monkeypatch):
 
 def test_changed_code_without_the_extra_says_how_to_install_it(monkeypatch):
     monkeypatch.delenv("JOBKIT_COMPARE", raising=False)
-    monkeypatch.setattr(l01b_shop, "find_spec", lambda _: None)
+    monkeypatch.setattr(celery_shop, "find_spec", lambda _: None)
     session = run(NAME, FILES)
     session.run("task", CELLS["task"].replace("Thank you", "Thanks"))
     said = session.names["shop"].place_order()
@@ -100,7 +100,7 @@ def test_a_mistake_is_shown_with_the_learners_own_line():
     said = session.names["shop"].place_order().text
     assert "tasks.py" in said
     assert "SyntaxError" in said
-    assert Path(find_spec("lesson.props.l01b_process").origin).stem not in said
+    assert Path(find_spec("lesson.props.your_first_real_job.process").origin).stem not in said
 
 
 @pytest.mark.slow

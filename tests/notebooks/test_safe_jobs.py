@@ -13,7 +13,7 @@ from tests.recipes.blocks import printed
 
 pytestmark = pytest.mark.slow
 
-NAME = "08b_is_your_job_safe"
+NAME = "is_your_job_safe"
 FIRST_COMMIT = ".rowcount\n    db.commit()\n"
 
 

@@ -33,7 +33,7 @@ def test_lesson_00_names_a_typo_in_the_handlers(learner):
 
 def test_lesson_01b_names_a_typo_and_its_file(learner):
     need_library("django")
-    cells = code_cells("01b_your_first_real_job")
+    cells = code_cells("your_first_real_job")
     learner.run("import os; os.environ.pop('JOBKIT_COMPARE', None)", cells["imports"], cells["shop"])
     learner.run(cells["models"] + "\nprint(misspelled)", cells["slow-view"])
     shown = shown_by(learner, cells["slow-run"])
@@ -42,7 +42,7 @@ def test_lesson_01b_names_a_typo_and_its_file(learner):
 
 
 def test_lesson_14_names_a_typo_in_the_worker(learner):
-    cells = code_cells("14_your_queue_for_real")
+    cells = code_cells("your_queue_for_real")
     learner.run(cells["imports"], cells["new-project"])
     shown = shown_by(learner, cells["worker"].replace("queue.poll(name,", "queue.poll(misspelled,"))
     assert "NameError: name 'misspelled' is not defined" in shown

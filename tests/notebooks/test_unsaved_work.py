@@ -25,43 +25,46 @@ def other(tmp_path, monkeypatch):
 
 def test_guesses_that_could_not_be_saved_are_reported_once_and_saved_later(other, capsys):
     other.hold(PROGRESS, OPENING, FOREVER)
-    note_guess("01/a", is_right=False)
-    note_guess("01/b", is_right=False)
+    note_guess("life_of_a_job/a", is_right=False)
+    note_guess("life_of_a_job/b", is_right=False)
     assert capsys.readouterr().err.count("isn't saved") == 1
     other.release()
-    note_guess("01/c", is_right=False)
+    note_guess("life_of_a_job/c", is_right=False)
     progress = Progress.read(Path())
-    assert (sorted(progress.course.missed), progress.missions) == (["01/a", "01/b", "01/c"], {"first": 3})
+    assert (sorted(progress.course.missed), progress.missions) == (
+        ["life_of_a_job/a", "life_of_a_job/b", "life_of_a_job/c"],
+        {"first": 3},
+    )
 
     progress.course.missed.clear()  # as `jobkit review` does
     progress.write()
-    note_guess("01/d", is_right=False)
-    assert Progress.read(Path()).course.missed == ["01/d"]
+    note_guess("life_of_a_job/d", is_right=False)
+    assert Progress.read(Path()).course.missed == ["life_of_a_job/d"]
 
 
 def test_unreadable_guesses_are_not_overwritten(other):
-    save_chosen_option("01/a", "DEAD")
+    save_chosen_option("life_of_a_job/a", "DEAD")
     other.hold(Path(".guesses.json"), OPENING, FOREVER)
-    save_chosen_option("01/b", "DONE")
+    save_chosen_option("life_of_a_job/b", "DONE")
     assert load_chosen_options() == {}
     other.release()
-    assert load_chosen_options() == {"01/a": "DEAD"}
+    assert load_chosen_options() == {"life_of_a_job/a": "DEAD"}
 
 
-PART_ONE = Path("answers/ex18_your_own_queue.py")
-PART_TWO = Path("answers/ex19_your_queue_grows.py")
+PART_ONE = Path("answers/your_own_queue.py")
+PART_TWO = Path("answers/your_queue_grows.py")
 
 
 def test_an_unreadable_answer_does_not_get_its_cell_filled_with_a_fresh_copy(other):
     PART_ONE.write_text("part_one = 1\n")
     PART_TWO.write_text("part_two = 2\n")
     other.hold(PART_TWO, OPENING, tries=1, error=errno.EIO)
-    shown = magic.exercise("ex19", "").text
+    shown = magic.exercise("your_queue_grows", "").text
     assert shown.startswith("[Errno 5]")
 
 
 def test_a_failed_save_names_the_backup_that_it_has_made(other):
     PART_ONE.write_text("from_an_editor = 1\n")
     other.hold(PART_ONE, ["replace"], error=errno.EIO)
-    shown = magic.exercise("ex18", "from_a_cell = 2\n").text
-    assert shown.endswith("was saved as ex18_your_own_queue.backup-1.py.")
+    shown = magic.exercise("your_own_queue", "from_a_cell = 2\n").text
+    assert shown.endswith("was saved as your_own_queue.backup-1.py.")

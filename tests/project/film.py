@@ -1,4 +1,4 @@
-"""Records the manual's pictures in Chromium: the front page, notebooks and ex18. `make picture` runs this."""
+"""Records the manual's pictures in Chromium: the front page, notebooks and part one. `make picture` runs this."""
 
 import re
 from contextlib import contextmanager
@@ -30,9 +30,9 @@ MOVE = "move => htmx.ajax('POST', '/play/moves', { source: '#world', values: { m
 ANIMATE = """millis => document.getAnimations().forEach((one) => { one.currentTime += millis; })"""
 SETTLE = "() => document.getAnimations().forEach((animation) => animation.cancel())"
 
-STARTER = DOCS.parent / "exercises/ex18_your_own_queue/starter.py"
+STARTER = DOCS.parent / "exercises/01_your_own_queue/starter.py"
 POLL = "    def poll("
-POLL_STUB = 'raise NotImplementedError("ex18, task 1: poll")\n'
+POLL_STUB = 'raise NotImplementedError("your_own_queue, task 1: poll")\n'
 WRONG_POLL = '''\
     def poll(self, worker_id: str, lease_millis: int) -> Lease | None:
         """Lease the next job to this worker."""
@@ -189,9 +189,9 @@ def photograph_lesson(page, file):
 
 
 def photograph_real_run(page, file):
-    """Run lesson 14's zombie on an answer to ex19, and save the cell with its picture."""
-    with in_jupyter(page, "14_your_queue_for_real.ipynb") as answers:
-        (answers / "ex19_your_queue_grows.py").write_text(grown_queue_stages.after_task(6), encoding="utf-8")
+    """Run lesson 14's zombie on an answer to part two, and save the cell with its picture."""
+    with in_jupyter(page, "15_your_queue_for_real.ipynb") as answers:
+        (answers / "your_queue_grows.py").write_text(grown_queue_stages.after_task(6), encoding="utf-8")
         project = run_cell(page, "lesson.Project()")
         zombie = run_cell(page, 'run.freeze("A")')
         project.get_by_text("is your queue from part two").wait_for()
@@ -201,13 +201,13 @@ def photograph_real_run(page, file):
 
 
 def photograph_build(page, file):
-    """Run a wrong `poll` in task 1 of ex18, and save the screen, scrolled past the correct methods."""
+    """Run a wrong `poll` in task 1 of part one, and save the screen, scrolled past the correct methods."""
     before_poll = after_task(1).partition(POLL)[0]
     # The solution's helper `_find` comes after `poll`, where this answer has the starter's stubs.
     before_poll = before_poll.replace("self._find(job_id)", "self.jobs[job_id]")
     after_poll = STARTER.read_text(encoding="utf-8").partition(POLL_STUB)[2]
     with TemporaryDirectory() as name, served({"WORK_FOLDER": name}) as site:
-        answer = Path(name, "answers/ex18_your_own_queue.py")
+        answer = Path(name, "answers/your_own_queue.py")
         answer.parent.mkdir()
         answer.write_text(before_poll + WRONG_POLL + after_poll, encoding="utf-8")
         page.goto(f"{site}/build?task=1")

@@ -137,7 +137,7 @@ def _course() -> str:
     rows = []
     for idea in chain(*path.parts.values()):
         work = dict.fromkeys(step.exercise for step in path.steps if step.idea == idea and step.exercise)
-        lesson = f"[{idea.title}](../../notebooks/{idea.lesson}.ipynb) ({idea.number})"
+        lesson = f"[{idea.title}](../../notebooks/{idea.notebook}.ipynb) ({idea.number})"
         tasks = idea.tasks or idea.part_two
         then = ", ".join([*work, task_words(tasks)] if tasks else work)
         if PAY_ONCE_FOLLOWS in idea.tasks:
@@ -150,7 +150,7 @@ def _notebooks() -> str:
     """Return the lessons, for the README in their folder."""
     parts = []
     for title, ideas in PATHS["all"].parts.items():
-        lessons = "".join(f"- [{idea.title}]({idea.lesson}.ipynb): {idea.question}\n" for idea in ideas)
+        lessons = "".join(f"- [{idea.title}]({idea.notebook}.ipynb): {idea.question}\n" for idea in ideas)
         parts.append(f"**{title}**\n\n{lessons}")
     return "\n".join(parts)
 
@@ -160,7 +160,7 @@ def _exercises() -> str:
     rows = {}
     for exercise in catalogue():
         idea = find_topic_for_exercise(exercise.short)
-        lesson = f"[{idea.number} {idea.title}](../notebooks/{idea.lesson}.ipynb)" if idea else ""
+        lesson = f"[{idea.number} {idea.title}](../notebooks/{idea.notebook}.ipynb)" if idea else ""
         rows[exercise.short] = (f"[{exercise.short} {exercise.title}]({exercise.id}/task.md)", lesson)
 
     in_course = dict.fromkeys(step.exercise for step in PATHS["all"].steps if step.exercise)
@@ -172,7 +172,7 @@ def _exercises() -> str:
 def _glossary() -> str:
     """Return the terms, each under a heading that a lesson can link to."""
     lessons = {
-        idea.number: f" [Lesson {idea.number}](../notebooks/{idea.lesson}.ipynb)" for idea in IDEAS.values()
+        idea.lesson: f" [Lesson {idea.number}](../notebooks/{idea.notebook}.ipynb)" for idea in IDEAS.values()
     }
     parts = []
     for title, terms in {"The field's terms": glossary.FIELD, "The kit's own terms": glossary.KIT}.items():

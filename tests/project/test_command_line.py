@@ -121,7 +121,7 @@ def test_a_command_that_a_message_prints_has_its_flags():
         (["notebooks"], "`jobkit lab` opens the notebooks"),
         (["course"], "`jobkit progress`"),
         (["manual"], "`jobkit lab` serves the manual"),
-        (["test", "ex18"], "`jobkit check` tests your code"),
+        (["test", "your_own_queue"], "`jobkit check` tests your code"),
         (["help", "test"], "`jobkit check` tests your code"),
         (["submit", "--db", "memory:"], "Submit a job from Python"),
     ],
@@ -324,7 +324,7 @@ CASES = [
     ),
     ["grade", "handed_in", "--dry-run"],
     ["notebook", HOSTILE, "x.ipynb"],
-    ["notebook", "ex18", HOSTILE],
+    ["notebook", "your_own_queue", HOSTILE],
     ["compare", HOSTILE],
     ["compare", "crash", "--on", "rq", "--set", HOSTILE],
     ["progress", "--import", HOSTILE],
@@ -352,7 +352,7 @@ def test_no_argument_reaches_the_terminal_as_it_is(
     if os.name != "nt":  # Windows has no such file names
         (tmp_path / "file\x1b[2J").write_text("no folder")
         (tmp_path / "handed_in" / HOSTILE).mkdir(parents=True)
-        for name in ("ex18.py", f"{HOSTILE}.txt"):
+        for name in ("your_own_queue.py", f"{HOSTILE}.txt"):
             (tmp_path / "handed_in" / HOSTILE / name).write_text("")
     result = CliRunner().invoke(main, arguments)
     assert result.exception is None or isinstance(result.exception, SystemExit), result.exception

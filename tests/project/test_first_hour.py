@@ -80,7 +80,7 @@ def lab(tmp_path_factory):
 def test_lesson_00_runs_a_real_worker(learner):
     shown = {cell: learner.run(cell) for cell in CELLS}
     assert "Report for Ada" in shown["run-worker"]
-    assert "00" in Progress.read(learner.folder).course.finished
+    assert "start_here" in Progress.read(learner.folder).course.finished
 
 
 def test_a_learner_gets_from_task_1_to_paid_once(lab):

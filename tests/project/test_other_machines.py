@@ -127,7 +127,7 @@ import sys
 import lesson
 from jobqueue import JobQueue
 sys.stdout.reconfigure(encoding="utf-8")
-print(lesson.magic.exercise("ex09", "raise ValueError('zu sp\\xe4t')").text)
+print(lesson.magic.exercise("tenants_and_cost", "raise ValueError('zu sp\\xe4t')").text)
 """
 OWN_FILES = ("queue.py", "exercises.py", "webui.py", "jobqueue.py")
 

@@ -126,7 +126,9 @@ def test_make_is_named_only_to_somebody_who_uses_it(monkeypatch, system, has, la
 
 @pytest.mark.usefixtures("windows")
 def test_help_and_errors_name_the_program():
-    assert "  .venv/Scripts/jobkit check ex09" in format_examples("jobkit check ex09").replace("\\", "/")
+    assert "  .venv/Scripts/jobkit check tenants_and_cost" in format_examples(
+        "jobkit check tenants_and_cost"
+    ).replace("\\", "/")
     error = jobkit("test")
     assert "Try '.venv/Scripts/jobkit --help'" in error
     assert "`.venv/Scripts/jobkit check` tests" in error
@@ -134,39 +136,44 @@ def test_help_and_errors_name_the_program():
 
 
 def test_a_report_names_the_program_and_leaves_the_learners_text_and_files_alone(windows):
-    said = jobkit("start", "ex09")
-    answer = next(windows.glob("answers/ex09_*.py"))
+    said = jobkit("start", "tenants_and_cost")
+    answer = next(windows.glob("answers/tenants_and_cost_*.py"))
     code = answer.read_text(encoding="utf-8")
     own_error = 'raise ValueError("then: jobkit check")'
     answer.write_text(re.sub(r"raise NotImplementedError.*", own_error, code), encoding="utf-8")
-    report = jobkit("check", "ex09")
+    report = jobkit("check", "tenants_and_cost")
     assert "ValueError: then: jobkit check" in report
 
-    hints = jobkit("hint", "ex09")
-    assert "terminal: .venv/Scripts/jobkit check ex09 --debug" in " ".join(hints.split())
+    hints = jobkit("hint", "tenants_and_cost")
+    assert "terminal: .venv/Scripts/jobkit check tenants_and_cost --debug" in " ".join(hints.split())
     said += report + hints + jobkit("progress") + jobkit("list")
     assert BARE_COMMAND.findall(re.sub(r"(?m)^.*ValueError.*$", "", said)) == []
-    assert "Scripts" not in jobkit("check", "ex09", "--json")
+    assert "Scripts" not in jobkit("check", "tenants_and_cost", "--json")
     for file in windows.glob("answers/*.*"):
         assert "Scripts" not in file.read_text(encoding="utf-8")
 
 
 def test_only_the_learners_own_board_names_the_program(windows):
     def page(work):
-        return create_app({"WORK_FOLDER": work}).test_client().get("/exercises/ex17").text.replace("\\", "/")
+        return (
+            create_app({"WORK_FOLDER": work})
+            .test_client()
+            .get("/exercises/coding_round")
+            .text.replace("\\", "/")
+        )
 
     own = page(str(windows))
-    assert "<code>.venv/Scripts/jobkit start ex17 <span" in own  # from task.md
+    assert "<code>.venv/Scripts/jobkit start coding_round <span" in own  # from task.md
     assert "<code>jobkit" not in own
     assert ".venv" not in page(None)
 
 
 @pytest.mark.usefixtures("windows")
 def test_a_students_feedback_has_no_path_of_the_teachers():
-    exercise = find("ex09")
+    exercise = find("tenants_and_cost")
     wrong = re.sub(r"raise NotImplementedError.*", "raise ValueError", exercise.text("starter.py"))
     grade = build_grade(run(exercise, wrong.encode(), Path("ada.py")), exercise)
-    assert ": jobkit check ex09" in str(grade.report)
+    assert ": jobkit check tenants_and_cost" in str(grade.report)
 
 
 def test_jupyters_terminal_on_windows_opens_where_those_paths_begin(tmp_path, monkeypatch):
@@ -182,15 +189,15 @@ SPELLED_OUT = {
     # They choose the form, or `with_programs` is applied when the text is printed.
     "jobqueue/installation.py": 3,
     "exercises/grader/verify/verify_mistakes.py": 1,
-    "notebooks/lesson/props/l00_setup.py": 1,
+    "notebooks/lesson/props/start_here/setup.py": 1,
     "webui/cli/jobkit.py": 12,
     "webui/cli/verify_missions.py": 1,
     # The reader is in a browser, on another computer, or in a Python without the kit.
     "notebooks/lesson/embedding.py": 2,
     "notebooks/lesson/imports.py": 1,
     "notebooks/lesson/kernel.py": 1,
-    "notebooks/lesson/props/l00_recording.py": 1,
-    "notebooks/lesson/props/l14_project.py": 1,
+    "notebooks/lesson/props/start_here/recording.py": 1,
+    "notebooks/lesson/props/your_queue_for_real/project.py": 1,
     "webui/jupyter/lite.py": 1,
     "webui/templates/site/get.html": 6,
     "webui/templates/workbench/elsewhere.html": 2,
@@ -205,8 +212,8 @@ SPELLED_OUT = {
     "webui/cli/pytest_setup.py": 1,
     "webui/jupyter/copies.py": 1,
     # A sentence only mentions the command, as in "the file that `jobkit start` wrote".
-    "notebooks/lesson/props/l00_worker.py": 1,
-    "notebooks/lesson/props/l12_other_queues.py": 1,
+    "notebooks/lesson/props/start_here/worker.py": 1,
+    "notebooks/lesson/props/the_queue_you_use_at_work.py": 1,
     "webui/cli/common.py": 1,
     "webui/cli/postgres.py": 1,
     "webui/cli/serve.py": 1,

@@ -102,15 +102,15 @@ def test_the_installed_command_runs_from_an_empty_folder(installed, tmp_path: Pa
     newest = re.search(r"(?m)^## (\d\S+)$", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"))[1]
     assert jobkit("--version") == (0, f"jobkit, version {newest}\n")
     assert "zombie" in jobkit("mission")[1]
-    assert jobkit("start", "ex09")[0] == 0
-    code, output = jobkit("check", "ex09")
+    assert jobkit("start", "tenants_and_cost")[0] == 0
+    code, output = jobkit("check", "tenants_and_cost")
     assert (code, "Task 1" in output) == (1, True)
     board = [installed / "jobkit", "board"]
     with Child(board, stdout=subprocess.PIPE, **more) as process:  # type: ignore[call-overload]
         try:
             lines = said_at_start(process)
             url = lines[0].split()[-1]
-            pages = ("", "live/", "scenarios/zombie", "exercises/ex09", "static/vendor/htmx.min.js")
+            pages = ("", "live/", "scenarios/zombie", "exercises/tenants_and_cost", "static/vendor/htmx.min.js")
             for page in (*pages, "manual", "manual/docs/reference/limits", "manual/docs/front-page.gif"):
                 with urllib.request.urlopen(url + page, timeout=PATIENCE) as answer:
                     assert answer.status == 200

@@ -150,7 +150,7 @@ def test_an_exercise_goes_from_start_to_solution(shell):
 def test_the_readmes_build_serves_a_board_or_finds_it_and_pytest_checks_the_answer(shell):
     _activate, build, check = printed(page("README.md"), "pytest answers").splitlines()
     shell.start(f"jobkit build --port {shell.port}", "Ctrl-C stops it.")
-    answer = shell.folder / "answers/ex18_your_own_queue.py"
+    answer = shell.folder / "answers/your_own_queue.py"
     assert answer.read_text() == after_task(0)
 
     answer.write_text(after_task(3).replace(" or token != job.token", ""))
@@ -178,7 +178,7 @@ def test_each_lessons_last_command_starts_its_exercise(shell):
 
 def test_the_first_week_is_graded(shell):
     [file_name] = re.findall(r"(?m)^> .*`(\w+\.py)`", TEACHING)
-    assert file_name == f"{find('ex18').id}.py"
+    assert file_name == f"{find('your_own_queue').id}.py"
     (shell.folder / "week1.zip").write_bytes(packed({f"quillada_4711_90001_{file_name}": after_task(1)}))
     rows = [
         "Student,ID,SIS User ID,SIS Login ID,Section,Week 1 (77)",

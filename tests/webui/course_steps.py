@@ -9,13 +9,13 @@ from pathlib import Path
 from click.testing import CliRunner
 
 import tests.notebooks.conftest  # noqa: F401 - it puts `lesson` on the path
-from exercises.course import IDEAS, OWN_QUEUE, OWN_QUEUE_ID, PART_ONE_LESSONS
+from exercises.course import IDEAS, OWN_QUEUE, PART_ONE_LESSONS
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.progress_file import Progress
 from webui.cli import main
 
 lesson = import_module("lesson")
-PART_ONE = [idea.number for idea in PART_ONE_LESSONS]
+PART_ONE = [idea.lesson for idea in PART_ONE_LESSONS]
 
 
 def jobkit(*arguments, typed=None):
@@ -37,12 +37,12 @@ def build_up_to(task, name=OWN_QUEUE):
 
 def note_in_own_queue(**fields):
     progress = Progress.read(Path())
-    progress.exercises[OWN_QUEUE_ID] = replace(progress.of(OWN_QUEUE_ID), **fields)
+    progress.exercises[OWN_QUEUE] = replace(progress.of(OWN_QUEUE), **fields)
     progress.write()
 
 
 def add_teachers_exercise(monkeypatch, name):
-    shutil.copytree(find("ex05").folder, Path("mine", name))
+    shutil.copytree(find("dead_letters_and_redrive").folder, Path("mine", name))
     monkeypatch.setenv("JOBKIT_EXERCISES", str(Path("mine").resolve()))
 
 

@@ -9,10 +9,10 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 
 STEPS = {
-    f"{step.exercise}:{step.task}" if step.task else step.exercise or step.idea.number: step
+    f"{step.exercise}:{step.task}" if step.task else step.exercise or step.idea.lesson: step
     for step in [*PATHS["all"].steps, *map(CourseStep, IDEAS.values())]
 }
-"""Each step by a short name, such as "02b", "ex18:3" or "ex14". The course's come first, in order."""
+"""Each step by a short name, such as "heartbeats", "your_own_queue:3" or "charge_and_receipt". The course's come first, in order."""
 FROM_KIT = "kit"
 """At the start of a case's `done`: part two began as the kit's queue."""
 
@@ -47,10 +47,10 @@ class Case(NamedTuple):
     def on_a_board(self):
         progress = Progress(Path(), course=Standing(self.path))
         if self.done.startswith(FROM_KIT):
-            progress.of(QUEUE_IDS["ex19"]).has_used_kit_queue = True
+            progress.of(QUEUE_IDS["your_queue_grows"]).has_used_kit_queue = True
         for step in (STEPS[name] for name in self.names):
             if not step.exercise:
-                progress.course.note_finished(step.idea.number)
+                progress.course.note_finished(step.idea.lesson)
                 continue
             state = progress.of(QUEUE_IDS.get(step.exercise) or find(step.exercise).id)
             if step.task == PAY_ONCE:
@@ -64,82 +64,84 @@ class Case(NamedTuple):
     def on_a_site(self):
         done = [STEPS[name].key for name in self.names]
         if self.done.startswith(FROM_KIT):
-            done.append("exercises/ex19#from-kit")
+            done.append("exercises/your_queue_grows#from-kit")
         return {"path": self.path, "done": done, "undecided": []}
 
 
 SAFE = "01b 02 03 04 05 08 08b 08c 12"
-LESSONS_OF_0_9_0 = " ".join(number for number in IDEAS if number != "14")
-AFTER_PART_ONE = " ".join(list(STEPS)[list(STEPS).index("02b") : list(STEPS).index("14") + 1])
+LESSONS_OF_0_9_0 = " ".join(number for number in IDEAS if number != "your_queue_for_real")
+AFTER_PART_ONE = " ".join(
+    list(STEPS)[list(STEPS).index("heartbeats") : list(STEPS).index("your_queue_for_real") + 1]
+)
 
 CASES = [
     # The map's button
-    Case("", "", "00"),
-    Case("00", "", "01"),
-    Case("01", "", "ex18:1"),
-    Case("..ex18:1", "", "02"),
-    Case("..ex18:3", "", "ex18:pay"),
-    Case("..ex18:pay", "", "04"),
-    Case("..04 -ex18:pay", "", "ex18:4"),
-    Case("..ex18:3 ex18:4", "", "04"),
-    Case("..ex18:5", "", "ex18:6"),
-    Case("..06 -ex18:pay", "", "ex18:8"),
-    Case("..ex18:8 -ex18:pay", "", "ex18:pay", ends_part_one=True),
-    Case("..ex18:8", "", "02b", ends_part_one=True),
-    Case("..02b", "", "ex19:1"),
-    Case("..ex19:1 -ex18:pay", "", "07"),
-    Case("..ex19:6", "", "08b"),
-    Case("..ex16", "", "08c"),
-    Case("..08c", "", "09"),
+    Case("", "", "start_here"),
+    Case("start_here", "", "life_of_a_job"),
+    Case("life_of_a_job", "", "your_own_queue:1"),
+    Case("..your_own_queue:1", "", "leases_and_expiry"),
+    Case("..your_own_queue:3", "", "your_own_queue:pay"),
+    Case("..your_own_queue:pay", "", "backoff_and_jitter"),
+    Case("..04 -your_own_queue:pay", "", "your_own_queue:4"),
+    Case("..your_own_queue:3 your_own_queue:4", "", "backoff_and_jitter"),
+    Case("..your_own_queue:5", "", "your_own_queue:6"),
+    Case("..06 -your_own_queue:pay", "", "your_own_queue:8"),
+    Case("..your_own_queue:8 -your_own_queue:pay", "", "your_own_queue:pay", ends_part_one=True),
+    Case("..your_own_queue:8", "", "heartbeats", ends_part_one=True),
+    Case("..02b", "", "your_queue_grows:1"),
+    Case("..your_queue_grows:1 -your_own_queue:pay", "", "priorities_and_fairness"),
+    Case("..your_queue_grows:6", "", "is_your_job_safe"),
+    Case("..newest_wins", "", "submitting_safely"),
+    Case("..08c", "", "skip_locked"),
     Case("..09", "", "10"),
     Case("..10", "", "11"),
     Case("..11", "", "14", is_done=True),
     Case("..14", "", "", is_done=True),
-    Case("..14 -07", "", "07"),
-    Case("..14 -ex19:6", "", "", is_done=True),
-    Case(LESSONS_OF_0_9_0, "", "14", is_done=True),
-    Case(f"..ex19:6 {LESSONS_OF_0_9_0}", "", "14", is_done=True),
+    Case("..14 -07", "", "priorities_and_fairness"),
+    Case("..14 -your_queue_grows:6", "", "", is_done=True),
+    Case(LESSONS_OF_0_9_0, "", "your_queue_for_real", is_done=True),
+    Case(f"..your_queue_grows:6 {LESSONS_OF_0_9_0}", "", "your_queue_for_real", is_done=True),
     Case(f"{LESSONS_OF_0_9_0} 14", "", "", is_done=True),
-    Case("", "", "01b", path="safe"),
-    Case("01b 02", "", "03", path="safe"),
-    Case("01 02 03 04 05", "", "05b", path="interview"),
-    Case("..ex18:8 05b", "", "02b", path="interview"),
-    Case(SAFE + " ex14 ex15 ex16", "", "", path="safe", is_done=True),
+    Case("", "", "your_first_real_job", path="safe"),
+    Case("01b 02", "", "zombies_and_fencing", path="safe"),
+    Case("01 02 03 04 05", "", "redrive", path="interview"),
+    Case("..your_own_queue:8 05b", "", "heartbeats", path="interview"),
+    Case(SAFE + " charge_and_receipt resumable_import newest_wins", "", "", path="safe", is_done=True),
     # A lesson's last button
-    Case("", "00", "01"),
-    Case("00", "01", "ex18:1"),
-    Case("", "08", "ex18:1"),
-    Case("..ex18:2", "05", "ex18:3"),
-    Case("..ex18:3", "03", "ex18:pay"),
-    Case("..ex18:3", "04", "ex18:4"),
-    Case("..ex18:8 -ex18:pay", "06", "02b", ends_part_one=True),
-    Case("..ex19:4", "08", "ex19:5"),
-    Case("..ex16", "08c", "09"),
-    Case("..08c", "09", "10"),
+    Case("", "start_here", "life_of_a_job"),
+    Case("start_here", "life_of_a_job", "your_own_queue:1"),
+    Case("", "durability_and_idempotency", "your_own_queue:1"),
+    Case("..your_own_queue:2", "dead_letters", "your_own_queue:3"),
+    Case("..your_own_queue:3", "zombies_and_fencing", "your_own_queue:pay"),
+    Case("..your_own_queue:3", "backoff_and_jitter", "your_own_queue:4"),
+    Case("..your_own_queue:8 -your_own_queue:pay", "exactly_one_worker", "heartbeats", ends_part_one=True),
+    Case("..your_queue_grows:4", "durability_and_idempotency", "your_queue_grows:5"),
+    Case("..newest_wins", "submitting_safely", "skip_locked"),
+    Case("..08c", "skip_locked", "capacity_and_overload"),
     Case("..09", "10", "11"),
     Case("..10", "11", "14"),
     Case("..11", "14", "", is_done=True),
-    Case("..14", "03", "", is_done=True),
-    Case("..ex19:6", "14", "08b"),  # the finale's shortcut
+    Case("..14", "zombies_and_fencing", "", is_done=True),
+    Case("..your_queue_grows:6", "your_queue_for_real", "is_your_job_safe"),  # the finale's shortcut
     Case("..10 14", "11", "", is_done=True),
-    Case("00", "01b", "01"),
-    Case("..05", "05b", "ex18:5"),
+    Case("start_here", "your_first_real_job", "life_of_a_job"),
+    Case("..05", "redrive", "your_own_queue:5"),
     Case("..14", "13", "", is_done=True),
-    Case("", "01b", "02", path="safe"),
-    Case("", "01", "02", path="safe"),
-    Case("ex18:1", "02", "ex18:2", path="safe"),
-    Case("01b", "12", "02", path="safe"),
+    Case("", "your_first_real_job", "leases_and_expiry", path="safe"),
+    Case("", "life_of_a_job", "leases_and_expiry", path="safe"),
+    Case("your_own_queue:1", "leases_and_expiry", "your_own_queue:2", path="safe"),
+    Case("your_first_real_job", "the_queue_you_use_at_work", "leases_and_expiry", path="safe"),
     # Part two from the kit's queue
-    Case("kit", "", "02b"),
-    Case("kit 02b", "", "ex19:1"),
-    Case("kit ..03 02b ex19:1", "", "07"),
-    Case("kit ..ex18:3 02b ex19:1 07", "", "ex19:2"),
-    Case("kit", "02b", "ex19:1"),
-    Case("kit", "08", "ex19:1"),
-    Case("kit", "00", "01"),
-    Case("kit 00", "02", "ex18:1"),
+    Case("kit", "", "heartbeats"),
+    Case("kit 02b", "", "your_queue_grows:1"),
+    Case("kit ..03 02b your_queue_grows:1", "", "priorities_and_fairness"),
+    Case("kit ..your_own_queue:3 02b your_queue_grows:1 07", "", "your_queue_grows:2"),
+    Case("kit", "heartbeats", "your_queue_grows:1"),
+    Case("kit", "durability_and_idempotency", "your_queue_grows:1"),
+    Case("kit", "start_here", "life_of_a_job"),
+    Case("kit 00", "leases_and_expiry", "your_own_queue:1"),
     Case(f"kit {AFTER_PART_ONE}", "", "", is_done=True),
     Case(f"kit {AFTER_PART_ONE} -14", "14", "", is_done=True),
-    Case("kit ..ex18:8 -06", "", "06"),
-    Case("kit 01b", "", "02", path="safe"),
+    Case("kit ..your_own_queue:8 -06", "", "exactly_one_worker"),
+    Case("kit 01b", "", "leases_and_expiry", path="safe"),
 ]

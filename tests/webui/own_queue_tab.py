@@ -1,4 +1,4 @@
-"""The page of ex18 and its scenes, used without a browser."""
+"""The page of part one and its scenes, used without a browser."""
 
 import re
 from pathlib import Path
@@ -14,8 +14,8 @@ from webui.workbench.scenes.part_one import MANY_ATTEMPTS_POLICY, record_scene
 from webui.workbench.scenes.pay_once import pay_once
 from webui.workbench.scenes.paying import PayingWorld
 
-EXERCISE = find("ex18")
-FILE = Path("answers/ex18_your_own_queue.py")
+EXERCISE = find("your_own_queue")
+FILE = Path("answers/your_own_queue.py")
 FINISHED = after_task(8) + "\nMINE = True\n"  # an exact copy of the solution is refused
 
 

@@ -101,7 +101,7 @@ def stranger(jupyter):
 def test_the_learner_saves_with_the_key_and_not_without(learner, key, home):
     assert learner.save("") == 403
     assert learner.save(key) == 200
-    assert (home / "answers" / "ex18_your_own_queue.py").read_text() == "# typed\n"
+    assert (home / "answers" / "your_own_queue.py").read_text() == "# typed\n"
 
 
 def test_a_log_of_the_headers_does_not_get_the_key(learner, key, home):
@@ -135,7 +135,7 @@ def test_an_old_proxy_leaves_the_shared_board(version, serves, warns):
 
 def test_no_get_has_the_key_or_a_token(learner, key):
     assert learner.get(proxy.KEY_PATH).status_code == 405
-    for page in "", "build", "course", "build?exercise=ex19", f"build?token={TOKEN}", "nothing":
+    for page in "", "build", "course", "build?exercise=your_queue_grows", f"build?token={TOKEN}", "nothing":
         reply = learner.get(f"jobkit/{page}")
         assert f'href="{BASE_URL}jobkit/' in reply.text
         for secret in key, TOKEN, learner.cookies["_xsrf"]:
@@ -202,7 +202,7 @@ def test_the_manuals_command_for_one_port_serves_the_answers_of_make_lab(tmp_pat
     log = tmp_path / "log"
     with log.open("wb") as output, Child(command, cwd=tmp_path, env=environment, stderr=output) as process:
         address = wait_for(f"http://localhost:{port}/course/", process, log)
-        assert str(tmp_path / "answers" / "ex18_your_own_queue.py") in ask(f"{address}jobkit/build")[2]
+        assert str(tmp_path / "answers" / "your_own_queue.py") in ask(f"{address}jobkit/build")[2]
 
 
 def test_only_a_person_keeps_the_server_alive(learner):
@@ -226,7 +226,7 @@ def board(tmp_path, monkeypatch):
 def test_progress_in_the_cookies_of_a_shared_board_is_carried_over_once(board, tmp_path):
     prefix = "/user/ada/jobkit/"
     shared = create_app({"PREFIX": prefix}).test_client()
-    shared.post(f"{prefix}progress/finished", data={"lesson": "00"})
+    shared.post(f"{prefix}progress/finished", data={"lesson": "start_here"})
     shared.post(f"{prefix}progress/path", data={"path": "safe"})
     before = board.get(f"{prefix}course").text
     board.set_cookie("course", shared.get_cookie("course", path=prefix).value, path=prefix)
@@ -235,11 +235,15 @@ def test_progress_in_the_cookies_of_a_shared_board_is_carried_over_once(board, t
     assert list(tmp_path.iterdir()) == []
 
     (tmp_path / "answers").touch()  # so that nothing can be saved
-    board.post(f"{prefix}progress/finished", data={"lesson": "01"})
+    board.post(f"{prefix}progress/finished", data={"lesson": "life_of_a_job"})
     (tmp_path / "answers").unlink()
-    board.post(f"{prefix}progress/finished", data={"lesson": "01"})
+    board.post(f"{prefix}progress/finished", data={"lesson": "life_of_a_job"})
     saved = Progress.read(tmp_path)
-    assert (saved.course.finished, saved.course.path, saved.missions) == (["00", "01"], "safe", {"zombie": 4})
+    assert (saved.course.finished, saved.course.path, saved.missions) == (
+        ["start_here", "life_of_a_job"],
+        "safe",
+        {"zombie": 4},
+    )
     assert board.get_cookie("course", path=prefix) is None
 
 
@@ -252,7 +256,7 @@ def test_lessons_that_arrive_later_share_their_work_folder_with_the_board(board,
     assert "/user/ada/lab/tree/our%20class/lessons/01_" in page
     assert str(lessons / "answers") in page
     assert "work in Jupyter" not in page
-    (lessons / "ex18_your_own_queue.ipynb").touch()
+    (lessons / "01_your_own_queue.ipynb").touch()
     assert "work in Jupyter" in board.get("/build").text
 
     monkeypatch.delenv(proxy.ADDRESS_VARIABLE, raising=False)
@@ -264,7 +268,7 @@ def test_lessons_that_arrive_later_share_their_work_folder_with_the_board(board,
     lesson = import_module("lesson")
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.chdir(lessons)
-    assert 'href="/user/ada/jobkit/build?task=1"' in lesson.finish("01").html
+    assert 'href="/user/ada/jobkit/build?task=1"' in lesson.finish("life_of_a_job").html
     (tmp_path / "elsewhere").mkdir()
     monkeypatch.chdir(tmp_path / "elsewhere")
-    assert "/jobkit/" not in lesson.finish("01").html
+    assert "/jobkit/" not in lesson.finish("life_of_a_job").html

@@ -24,11 +24,11 @@ from webui.server import listen, serve_in_background
 
 pytestmark = pytest.mark.slow
 
-EX05 = find("ex05")
+EX05 = find("dead_letters_and_redrive")
 CHECK = EX05.checks[0].name
 LAST_STEP = attach_step_fields("A polls", Act("polls", tape=sentinel.tape))
 FAILED = Result(EX05.id, "x.py", (CheckResult(CHECK, 1, 1, "", Verdict.FAIL, trace=(LAST_STEP,)),))
-NO_LINK = "Watch it: jobkit build ex05"
+NO_LINK = "Watch it: jobkit build dead_letters_and_redrive"
 
 
 @pytest.fixture(autouse=True)
@@ -59,7 +59,7 @@ def test_of_the_users_boards_the_one_for_this_folder_is_linked(tmp_path):
         assert board_link.format_failure_link(EX05, FAILED, tmp_path) == NO_LINK
         running.enter_context(noted(mine))
         line = board_link.format_failure_link(EX05, FAILED, tmp_path)
-    assert line == f"Watch it: {mine}build?exercise=ex05&task=1"
+    assert line == f"Watch it: {mine}build?exercise=dead_letters_and_redrive&task=1"
     assert noted_addresses() == []
 
 
@@ -118,6 +118,6 @@ def test_a_killed_boards_port_is_not_linked_when_another_board_takes_it(tmp_path
             running = board_link.format_failure_link(EX05, FAILED, tmp_path)
         finally:
             ours.kill()
-    assert running.startswith(f"Watch it: http://127.0.0.1:{port}/build?exercise=ex05")
+    assert running.startswith(f"Watch it: http://127.0.0.1:{port}/build?exercise=dead_letters_and_redrive")
     with board(tmp_path, port):
         assert board_link.format_failure_link(EX05, FAILED, tmp_path) == NO_LINK

@@ -72,36 +72,42 @@ def save_course(**fields):
 def test_a_lesson_and_a_task_show_the_same_steps_and_places(own):
     page = own.get("/build?task=3").text
     assert steps_in(page) == PART_ONE.replace("Task 3", "[Task 3]")
-    assert steps_in(lesson_bar("03")) == PART_ONE.replace("Zombies", "[Zombies]")
-    assert list_addresses(lesson_bar("03")) == list_addresses(page)
-    assert list_addresses(lesson_bar("03"), "places") == list_addresses(page, "places")
-    assert list_addresses(lesson_bar("07")) == list_addresses(own.get("/build?exercise=ex19").text)
+    assert steps_in(lesson_bar("zombies_and_fencing")) == PART_ONE.replace("Zombies", "[Zombies]")
+    assert list_addresses(lesson_bar("zombies_and_fencing")) == list_addresses(page)
+    assert list_addresses(lesson_bar("zombies_and_fencing"), "places") == list_addresses(page, "places")
+    assert list_addresses(lesson_bar("priorities_and_fairness")) == list_addresses(
+        own.get("/build?exercise=your_queue_grows").text
+    )
 
 
 def test_tasks_6_and_7_have_a_heading_of_their_own(own):
-    for bar in own.get("/build").text, lesson_bar("05"):
+    for bar in own.get("/build").text, lesson_bar("dead_letters"):
         columns = [words_of(column) for column in bar.split('<div class="bar-topic">')]
         assert columns[6:8] == ["Dead letters Task 5", "Order and input Task 6 Task 7"]
 
 
 def test_the_bar_ticks_what_is_done(own):
-    save_course(finished=["00", "01", "03"])
+    save_course(finished=["start_here", "life_of_a_job", "zombies_and_fencing"])
     build_up_to(3)
     note_in_own_queue(has_paid_once=True)
     ticked = "✓ Start|✓ Jobs|✓ Task 1|[Leases]|✓ Task 2|✓ Zombies|✓ Task 3|✓ Pay once|Backoff|Task 4|"
-    assert steps_in(lesson_bar("02")).startswith(ticked)
+    assert steps_in(lesson_bar("leases_and_expiry")).startswith(ticked)
     assert steps_in(own.get("/build?task=4").text).startswith(re.sub(r"[][]", "", ticked[:-7]))
 
 
 @pytest.mark.parametrize(
     ("path", "number", "steps"),
     [
-        ("all", "07", "Heartbeats|Task 1|[Fairness]|Task 2|Task 3|Task 4|Durability|Task 5|Task 6|Finale"),
-        ("all", "05b", "Celery and Django|[Redrive]|Queues at work|Design round"),
+        (
+            "all",
+            "priorities_and_fairness",
+            "Heartbeats|Task 1|[Fairness]|Task 2|Task 3|Task 4|Durability|Task 5|Task 6|Finale",
+        ),
+        ("all", "redrive", "Celery and Django|[Redrive]|Queues at work|Design round"),
         ("all", "playground", PART_ONE),
-        ("safe", "03", "Celery and Django|Leases|[Zombies]|Backoff|Dead letters"),
-        ("safe", "01", PART_ONE.replace("Jobs", "[Jobs]")),
-        ("interview", "13", "SKIP LOCKED|Capacity|Running it|[Design round]|The coding round"),
+        ("safe", "zombies_and_fencing", "Celery and Django|Leases|[Zombies]|Backoff|Dead letters"),
+        ("safe", "life_of_a_job", PART_ONE.replace("Jobs", "[Jobs]")),
+        ("interview", "the_design_round", "SKIP LOCKED|Capacity|Running it|[Design round]|The coding round"),
     ],
 )
 def test_a_lessons_bar_shows_its_part_of_the_learners_path(path, number, steps):
@@ -118,13 +124,13 @@ def test_after_the_course_the_playground_shows_its_last_part():
     ("query", "steps"),
     [
         (
-            "exercise=ex14",
+            "exercise=charge_and_receipt",
             (
                 "Is your job safe?|[Charge and receipt]|[Task 1]|Task 2|Task 3|"
                 "A resumable import|The newest change wins|Submitting safely"
             ),
         ),
-        ("exercise=ex05", "[Task 1]|Task 2|Task 3|Task 4"),
+        ("exercise=dead_letters_and_redrive", "[Task 1]|Task 2|Task 3|Task 4"),
         ("bare=1", "[Task 1]|Task 2|Task 3|Pay once|Task 4|Task 5|Task 6|Task 7|Task 8|Free play"),
     ],
 )
@@ -138,13 +144,13 @@ def test_the_learners_queue_has_its_bar_on_a_path_without_tasks(own):
 
 
 def test_a_teachers_exercise_has_only_its_tasks_even_with_the_number_of_the_kits(own, monkeypatch):
-    add_teachers_exercise(monkeypatch, "ex18_mine")
-    assert re.fullmatch(r"\[Task 1](\|Task \d)+", steps_in(own.get("/build?exercise=ex18").text))
+    add_teachers_exercise(monkeypatch, "your_own_queue_mine")
+    assert re.fullmatch(r"\[Task 1](\|Task \d)+", steps_in(own.get("/build?exercise=your_own_queue").text))
 
 
 def test_a_damaged_progress_file_leaves_a_bar_without_ticks():
     Path("answers/progress.json").write_text('{"version": 2, "cour')
-    assert steps_in(lesson_bar("00")) == PART_ONE.replace("Start", "[Start]")
+    assert steps_in(lesson_bar("start_here")) == PART_ONE.replace("Start", "[Start]")
 
 
 def test_a_lessons_bar_escapes_its_addresses_and_needs_no_flask():
@@ -176,10 +182,16 @@ def test_no_page_of_the_main_path_names_an_id(own):
 @pytest.mark.parametrize("has_built", [False, True])
 def test_each_last_card_has_one_button_and_names_no_id(has_built):
     if has_built:
-        for name in "ex18", "ex19", "ex14", "ex15", "ex16":
+        for name in (
+            "your_own_queue",
+            "your_queue_grows",
+            "charge_and_receipt",
+            "resumable_import",
+            "newest_wins",
+        ):
             build_up_to(None, name)
     for idea in MAIN_PATH.ideas[:-1]:
-        card = lesson.finish(idea.number)
+        card = lesson.finish(idea.lesson)
         assert card.text.startswith(f"Lesson {idea.number} is finished")
         assert card.html.count('class="jobkit-next"') == 1
         assert AN_ID.findall(words_of(card.html)) == []
@@ -188,30 +200,30 @@ def test_each_last_card_has_one_button_and_names_no_id(has_built):
 @pytest.mark.usefixtures("in_the_lab")
 @pytest.mark.parametrize(("path", "button"), [("all", "README"), ("safe", "Start here")])
 def test_the_last_lessons_card_has_one_button(path, button):
-    save_course(path=path, finished=[idea.number for idea in PATHS[path].ideas])
-    for name in "ex18", "ex19", "ex14", "ex15", "ex16":
+    save_course(path=path, finished=[idea.lesson for idea in PATHS[path].ideas])
+    for name in "your_own_queue", "your_queue_grows", "charge_and_receipt", "resumable_import", "newest_wins":
         build_up_to(None, name)
     Path("answers/my-queue").mkdir()
     Path("answers/my-queue/README.md").touch()
-    (main_button,) = re.findall(r'class="jobkit-next".*?</a>', lesson.finish("14").html)
+    (main_button,) = re.findall(r'class="jobkit-next".*?</a>', lesson.finish("your_queue_for_real").html)
     assert button in main_button
 
 
 @pytest.mark.usefixtures("in_the_lab")
 def test_a_finished_lesson_offers_the_next_open_step_and_saves_nothing(monkeypatch):
-    assert lesson.finish("00").html.count("<a ") == 1
-    save_course(finished=["00", "01", "02"])
+    assert lesson.finish("start_here").html.count("<a ") == 1
+    save_course(finished=["start_here", "life_of_a_job", "leases_and_expiry"])
     build_up_to(1)
     monkeypatch.setattr(Progress, "write", lambda _: pytest.fail("the progress was saved"))
-    for number in "00", "01", "02":
+    for number in "start_here", "life_of_a_job", "leases_and_expiry":
         assert re.search(r'class="jobkit-next"[^>]*href="BOARD/build\?task=2"', lesson.finish(number).html)
 
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("in_the_lab")
 def test_a_lesson_of_part_two_offers_to_skip_part_one_until_that_is_built():
-    offer = '<a href="BOARD/build?exercise=ex19" target="jobkit-board">skip to part two</a>'
-    assert offer in lesson.finish("02b").html
-    assert offer not in lesson.finish("03").html
-    build_up_to(None, "ex18")
-    assert offer not in lesson.finish("02b").html
+    offer = '<a href="BOARD/build?exercise=your_queue_grows" target="jobkit-board">skip to part two</a>'
+    assert offer in lesson.finish("heartbeats").html
+    assert offer not in lesson.finish("zombies_and_fencing").html
+    build_up_to(None, "your_own_queue")
+    assert offer not in lesson.finish("heartbeats").html

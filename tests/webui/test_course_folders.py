@@ -14,7 +14,7 @@ from tests.exercises.own_queue_stages import STARTER
 from tests.patience import until
 from webui.jupyter.course_folders import FIRST_LESSON, choose_work_folder, find_lessons_folder
 
-ANSWER = "answers/ex18_your_own_queue.py"
+ANSWER = "answers/your_own_queue.py"
 
 
 def clone(folder, *, answer=None, file=ANSWER, points=0, finished=()):
@@ -24,8 +24,8 @@ def clone(folder, *, answer=None, file=ANSWER, points=0, finished=()):
         write_whole(folder / file, answer)
     if points or finished:
         progress = Progress.read(folder)
-        progress.of("ex18_your_own_queue").best = points
-        progress.of("ex18_your_own_queue").possible = 81
+        progress.of("your_own_queue").best = points
+        progress.of("your_own_queue").possible = 81
         progress.course.finished = list(finished)
         progress.write()
 
@@ -39,11 +39,11 @@ def chosen(home):
     ("mine", "other"),
     [
         ({"answer": "mine"}, {}),
-        ({"answer": "mine"}, {"answer": STARTER, "finished": ["00", "01"]}),
-        ({"answer": "mine", "file": "answers/ex18_your_own_queue.backup-1.py"}, {"answer": STARTER}),
+        ({"answer": "mine"}, {"answer": STARTER, "finished": ["start_here", "life_of_a_job"]}),
+        ({"answer": "mine", "file": "answers/your_own_queue.backup-1.py"}, {"answer": STARTER}),
         ({"answer": "mine", "file": "answers/ex51_from_a_teacher.py"}, {"answer": STARTER}),
-        ({"answer": "mine", "points": 5}, {"answer": "a try", "points": 4, "finished": ["00"]}),
-        ({"finished": ["00"]}, {"answer": STARTER}),
+        ({"answer": "mine", "points": 5}, {"answer": "a try", "points": 4, "finished": ["start_here"]}),
+        ({"finished": ["start_here"]}, {"answer": STARTER}),
         ({"answer": STARTER}, {}),
     ],
 )
@@ -65,7 +65,7 @@ def test_a_stray_lesson_loses_to_a_course_even_before_any_work(tmp_path, stray):
 @pytest.mark.parametrize("copy", ["a", "z"])
 def test_a_backup_takes_over_only_when_the_original_answers_are_gone(tmp_path, copy):
     clone(tmp_path / "kit", answer="mine")
-    task = tmp_path / "kit" / "answers" / "ex18_your_own_queue.md"
+    task = tmp_path / "kit" / "answers" / "your_own_queue.md"
     task.touch()
 
     def file_clock_has_moved():
@@ -79,7 +79,7 @@ def test_a_backup_takes_over_only_when_the_original_answers_are_gone(tmp_path, c
         and (tmp_path / copy / "answers" / task.name).stat().st_ctime == task.stat().st_ctime
     ):
         pytest.skip("Wine reports the modification time, which a copy keeps, as the creation time")
-    clone(tmp_path / copy, finished=["00"])
+    clone(tmp_path / copy, finished=["start_here"])
     write_whole(tmp_path / "kit" / ANSWER, "mine, and more")
     assert chosen(tmp_path) == ("kit", "kit/notebooks/")
     shutil.rmtree(tmp_path / "kit" / "answers")

@@ -20,7 +20,7 @@ from webui.cli import main
 from webui.workbench import editing
 from webui.workbench.bench import Workbench
 
-EXERCISE = find("ex18")
+EXERCISE = find("your_own_queue")
 KEY = "the-learners-key"
 
 
@@ -89,7 +89,7 @@ def test_another_user_or_another_origin_can_neither_read_nor_write(editor, actio
 
 
 def test_no_page_has_the_key_and_a_pinned_one_has_no_editor(editor):
-    for address in "/", "/build", "/build?bare=1", "/course", "/exercises/ex18":
+    for address in "/", "/build", "/build?bare=1", "/course", "/exercises/your_own_queue":
         page = editor.client.get(address, follow_redirects=True).text
         assert KEY not in page
         assert ('id="editor"' in page) == (address == "/build")
@@ -197,7 +197,7 @@ def test_an_edit_from_elsewhere_during_the_save_is_not_overwritten(editor, monke
 
 def test_a_tab_of_another_work_folder_saves_nothing(editor):
     base = editor.open(b"first\n")["version"]
-    response = editor.ask("save", text="mine\n", base=base, path="/elsewhere/answers/ex18.py")
+    response = editor.ask("save", text="mine\n", base=base, path="/elsewhere/answers/your_own_queue.py")
     assert "a different folder" in response.json["problem"]
     assert editor.file.read_bytes() == b"first\n"
 
@@ -344,9 +344,9 @@ def test_a_check_keeps_the_answer_as_it_first_passed_each_task_until_a_reset(edi
     editor.check(after_task(3) + "# later\n")
     assert editor.first_passes == {1: after_task(1), 2: after_task(3), 3: after_task(3)}
 
-    CliRunner().invoke(main, ["start", "ex18"])
+    CliRunner().invoke(main, ["start", "your_own_queue"])
     assert len(editor.first_passes) == 3
-    CliRunner().invoke(main, ["reset", "ex18"])
+    CliRunner().invoke(main, ["reset", "your_own_queue"])
     assert editor.first_passes == {}
     editor.check(after_task(2))
     assert editor.first_passes == {1: after_task(2), 2: after_task(2)}
@@ -367,7 +367,7 @@ def test_a_check_that_cannot_keep_a_pass_warns_and_still_judges(editor):
 
 @pytest.mark.slow
 def test_pytest_keeps_a_pass_and_neither_it_nor_grade_takes_that_for_an_answer(editor, tmp_path):
-    CliRunner().invoke(main, ["start", "ex18"])
+    CliRunner().invoke(main, ["start", "your_own_queue"])
     editor.file.write_text(after_task(1), encoding="utf-8")
     command = [sys.executable, "-m", "pytest", "answers", "-q"]
     subprocess.run(command, capture_output=True, check=False)
@@ -378,7 +378,7 @@ def test_pytest_keeps_a_pass_and_neither_it_nor_grade_takes_that_for_an_answer(e
     ada.mkdir(parents=True)
     editor.file.write_text(after_task(2), encoding="utf-8")
     editor.file.parent.rename(ada / "answers")
-    said = CliRunner().invoke(main, ["grade", "class", "--only", "ex18", "--no-isolation"]).output
+    said = CliRunner().invoke(main, ["grade", "class", "--only", "your_own_queue", "--no-isolation"]).output
     assert "task-1" not in said
     assert "ada" in said
     assert [path.name for path in tmp_path.rglob("task-*.py")] == ["task-1.py"]

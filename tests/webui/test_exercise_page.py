@@ -30,8 +30,16 @@ from webui.workbench import revisions
 from webui.workbench.given_types import list_types_and_tables
 from webui.workbench.trials import run_example
 
-WITHOUT_SCENES = [exercise.short for exercise in catalogue() if exercise.short not in {"ex18", "ex19"}]
-ONE_OF_EACH_SORT = ["ex09", "ex17", "ex11", "ex13", "ex16"]  # a class, threads, a server, tests and a job
+WITHOUT_SCENES = [
+    exercise.short for exercise in catalogue() if exercise.short not in {"your_own_queue", "your_queue_grows"}
+]
+ONE_OF_EACH_SORT = [
+    "tenants_and_cost",
+    "coding_round",
+    "skip_locked",
+    "break_the_queue",
+    "newest_wins",
+]  # a class, threads, a server, tests and a job
 
 
 @pytest.fixture(autouse=True)
@@ -77,7 +85,7 @@ def test_each_example_prints_its_comments(work, name):
 
 @pytest.mark.slow
 def test_an_example_that_fails_drops_its_schema(work):
-    exercise = find("ex11")
+    exercise = find("skip_locked")
     need_server_for(exercise)
     import psycopg  # noqa: PLC0415 - an extra
 
@@ -97,7 +105,7 @@ def test_the_editor_opens_at_a_function_of_the_starter():
     for exercise in catalogue():
         for task in exercise.tasks:
             assert f"def {find_first_method_to_write(exercise, task)}(" in exercise.text("starter.py")
-    assert [find_first_method_to_write(find("ex11"), task) for task in find("ex11").tasks] == [
+    assert [find_first_method_to_write(find("skip_locked"), task) for task in find("skip_locked").tasks] == [
         "claim",
         "claim",
         "complete",
@@ -107,7 +115,7 @@ def test_the_editor_opens_at_a_function_of_the_starter():
 
 @pytest.mark.slow
 def test_the_given_types_have_a_tables_columns():
-    lease, table = list_types_and_tables(find("ex11"))
+    lease, table = list_types_and_tables(find("skip_locked"))
     assert (lease.name, table.name) == ("Lease", "table jobs")
     assert " ".join(table.fields) == (
         "number type payload status attempts generation run_at lease_until worker_id last_error"
@@ -115,7 +123,7 @@ def test_the_given_types_have_a_tables_columns():
 
 
 def test_a_look_at_a_new_exercise_leaves_nothing_and_run_begins_it(work):
-    page = Page(work, "ex09")
+    page = Page(work, "tenants_and_cost")
     assert "You haven't implemented poll yet" in page.result()
     assert list(work.iterdir()) == []
 
@@ -127,10 +135,12 @@ def test_a_look_at_a_new_exercise_leaves_nothing_and_run_begins_it(work):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["ex09", "ex18"], ids=["a checked answer", "the own queue's starter"])
+@pytest.mark.parametrize(
+    "name", ["tenants_and_cost", "your_own_queue"], ids=["a checked answer", "the own queue's starter"]
+)
 def test_a_look_changes_no_progress(work, name):
-    Page(work, "ex09").run(right("ex09"))
-    jobkit("start", "ex05")
+    Page(work, "tenants_and_cost").run(right("tenants_and_cost"))
+    jobkit("start", "dead_letters_and_redrive")
     before = Progress.read(work)
     Page(work, name).result()
     assert Progress.read(work) == before
@@ -138,8 +148,8 @@ def test_a_look_changes_no_progress(work, name):
 
 @pytest.mark.slow
 def test_a_look_keeps_a_pass_that_a_repaired_module_has_earned(work):
-    page = Page(work, "ex09")
-    page.run(f"{right('ex09')}import mine\n")
+    page = Page(work, "tenants_and_cost")
+    page.run(f"{right('tenants_and_cost')}import mine\n")
     assert not Progress.read(work).has_passed(page.exercise.id)
     page.file.with_name("mine.py").write_text("")
     page.result()
@@ -148,7 +158,7 @@ def test_a_look_keeps_a_pass_that_a_repaired_module_has_earned(work):
 
 @pytest.mark.slow
 def test_going_back_before_the_first_run_writes_the_text_too(work):
-    page = Page(work, "ex12")
+    page = Page(work, "idempotent_submit_and_receiver")
     page.edit("go-back", name="starter", draft="# mine")
     page.result()
     assert page.file.with_suffix(".md").exists()
@@ -156,8 +166,8 @@ def test_going_back_before_the_first_run_writes_the_text_too(work):
 
 @pytest.mark.slow
 def test_going_back_to_the_starter_reaches_the_progress(work):
-    page = Page(work, "ex09")
-    page.run(right("ex09"))
+    page = Page(work, "tenants_and_cost")
+    page.run(right("tenants_and_cost"))
     page.edit("go-back", name="starter")
     page.result()
     assert Progress.read(work).of(page.exercise.id).points == 0
@@ -173,7 +183,7 @@ def test_a_run_shows_the_tabs_failure_first_and_keeps_it_when_an_earlier_task_fa
         if result.verdict == "fail":
             may_go_on.wait(PATIENCE)
 
-    page = Page(work, "ex18", task=4)
+    page = Page(work, "your_own_queue", task=4)
     page.run(after_task(3))
     monkeypatch.setattr(revisions.Revision, "_record_check_result", pause_after_a_failure)
     too_long = after_task(4).replace("(job.attempts - 1)", "job.attempts")
@@ -189,10 +199,10 @@ def test_a_run_shows_the_tabs_failure_first_and_keeps_it_when_an_earlier_task_fa
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["ex09", "ex18"])
+@pytest.mark.parametrize("name", ["tenants_and_cost", "your_own_queue"])
 def test_an_emptied_answer_gets_the_way_back_and_no_hint(work, name):
     page = Page(work, name, task=1)
-    page.run(after_task(1) if name == "ex18" else right(name))
+    page.run(after_task(1) if name == "your_own_queue" else right(name))
     result = page.run("")
     assert re.search(r"Your file contains no code\..* press Go back below the editor", result)
     assert "Your file can't be checked" in result
@@ -202,7 +212,7 @@ def test_an_emptied_answer_gets_the_way_back_and_no_hint(work, name):
 @pytest.mark.slow
 @pytest.mark.parametrize(("step", "is_an_attempt"), [(3, False), ("pay", False), (4, True)])
 def test_only_an_edit_on_a_tasks_own_page_is_an_attempt_at_it(work, step, is_an_attempt):
-    page = Page(work, "ex18", task=step)
+    page = Page(work, "your_own_queue", task=step)
     page.run(after_task(3))
     page.run(after_task(3).replace("hand_outs", "tokens_made"))
     page.visit(task=4)
@@ -210,11 +220,11 @@ def test_only_an_edit_on_a_tasks_own_page_is_an_attempt_at_it(work, step, is_an_
 
 
 def test_a_still_page_gets_content_only_after_a_change(work):
-    page = Page(work, "ex09")
-    page.run(right("ex09"))
+    page = Page(work, "tenants_and_cost")
+    page.run(right("tenants_and_cost"))
     page.post("watch")
     assert page.post("watch") == ""
-    page.client.post("/progress/finished", data={"lesson": "02"})
+    page.client.post("/progress/finished", data={"lesson": "leases_and_expiry"})
     assert "Task 1 passes" in page.post("watch")
 
     page.file.write_text("def (")
@@ -230,10 +240,10 @@ def test_the_verdict_is_there_before_the_picture(work, monkeypatch):
     monkeypatch.setattr(
         revisions, "record_figure", lambda *args: may_draw.wait(PATIENCE) and record_figure(*args)
     )
-    page = Page(work, "ex09", task=2)
+    page = Page(work, "tenants_and_cost", task=2)
     page.edit(
         "save",
-        text=page.exercise.find_mistake("always_from_the_first").applied_to(right("ex09")),
+        text=page.exercise.find_mistake("always_from_the_first").applied_to(right("tenants_and_cost")),
         replace="yes",
     )
     until(lambda: "checks pass" in page.post())
@@ -249,7 +259,7 @@ def test_the_verdict_is_there_before_the_picture(work, monkeypatch):
 
 @pytest.mark.slow
 def test_a_task_that_is_just_reached_says_what_fails_and_is_not_red(work):
-    page = Page(work, "ex15", task=2)
+    page = Page(work, "resumable_import", task=2)
     source = """def import_sales(context, source, db):
     start = 0
     while page := source.read(start):
@@ -265,28 +275,28 @@ def test_a_task_that_is_just_reached_says_what_fails_and_is_not_red(work):
 
 @pytest.mark.slow
 def test_a_line_that_has_merely_run_is_not_blamed(work):
-    page = Page(work, "ex15")
-    result = page.run(right("ex15").replace("enumerate(page, start)", "enumerate(page)"))
+    page = Page(work, "resumable_import")
+    result = page.run(right("resumable_import").replace("enumerate(page, start)", "enumerate(page)"))
     assert "only when the job ends" in result
     assert "Line " not in result
 
 
 @pytest.mark.slow
 def test_prints_show_after_a_pass_and_stay_text(work):
-    page = Page(work, "ex09")
+    page = Page(work, "tenants_and_cost")
     page.run(
-        f"{right('ex09')}old = TenantQueue.poll\nTenantQueue.poll = lambda *a: print('<blink>') or old(*a)"
+        f"{right('tenants_and_cost')}old = TenantQueue.poll\nTenantQueue.poll = lambda *a: print('<blink>') or old(*a)"
     )
     assert "&lt;blink&gt;" in page.html.partition("Your code printed this")[2]
 
 
 @pytest.mark.slow
 def test_a_rehearsal_that_begins_later_takes_the_hints_away(work):
-    page = Page(work, "ex17")
+    page = Page(work, "coding_round")
     assert "Hint" in page.result()
-    jobkit("start", "ex17")
+    jobkit("start", "coding_round")
     assert "Hint" in page.result()
-    jobkit("start", "ex17", "--clock", "--no-hints")
+    jobkit("start", "coding_round", "--clock", "--no-hints")
     assert "Hint" not in page.result()
     assert "Timer: 0 of 45 minutes used." in page.html
 
@@ -308,18 +318,21 @@ def test_a_teachers_exercise_opens_and_follows_an_edit(work, tmp_path, monkeypat
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("address", ["/course", "/exercises", "/exercises/ex05"])
+@pytest.mark.parametrize("address", ["/course", "/exercises", "/exercises/dead_letters_and_redrive"])
 def test_only_a_learners_own_board_leads_to_the_page(work, address):
-    link = 'href="/build?exercise=ex05"'
+    link = 'href="/build?exercise=dead_letters_and_redrive"'
     assert link in create_app({"WORK_FOLDER": str(work)}).test_client().get(address).text
     assert link not in create_app().test_client().get(address).text
 
 
 def test_a_shared_board_has_only_the_text():
     client = create_app().test_client()
-    assert client.get("/build?exercise=ex09").location == "/exercises/ex09"
-    assert client.post("/build/moves?exercise=ex09").status_code == 404
-    assert client.post("/build/save?exercise=ex09", json={"text": "", "replace": "yes"}).status_code == 404
+    assert client.get("/build?exercise=tenants_and_cost").location == "/exercises/tenants_and_cost"
+    assert client.post("/build/moves?exercise=tenants_and_cost").status_code == 404
+    assert (
+        client.post("/build/save?exercise=tenants_and_cost", json={"text": "", "replace": "yes"}).status_code
+        == 404
+    )
 
 
 @pytest.mark.slow
@@ -327,7 +340,7 @@ def test_a_shared_board_has_only_the_text():
     ("query", "said"),
     [
         ("exercise=ex49", "There is no exercise"),
-        ("exercise=ex09&task=pay", "The steps of ex09 are 1, 2, 3, 4."),
+        ("exercise=tenants_and_cost&task=pay", "The steps of tenants_and_cost are 1, 2, 3, 4."),
     ],
 )
 def test_a_wrong_address_says_what_there_is(work, query, said):
@@ -344,7 +357,7 @@ def test_the_workbench_needs_no_flask():
 
 @pytest.mark.slow
 def test_the_command_and_a_lessons_end_lead_to_the_running_board(work, monkeypatch):
-    monkeypatch.syspath_prepend(find("ex09").folder.parents[1] / "notebooks")
+    monkeypatch.syspath_prepend(find("tenants_and_cost").folder.parents[1] / "notebooks")
     from lesson import progress  # noqa: PLC0415 - it's beside the notebooks
 
     monkeypatch.setattr(progress, "has_reader", lambda: True)
@@ -355,15 +368,17 @@ def test_the_command_and_a_lessons_end_lead_to_the_running_board(work, monkeypat
     ):
         board = f"http://127.0.0.1:{sock.getsockname()[1]}"
         monkeypatch.setenv("JOBKIT_BOARD", board)
-        assert f'href="{board}/build?exercise=ex09"' in progress.finish("07").html
-        assert f"{board}/build?exercise=ex09" in jobkit("build", "9", "--no-browser")
-    assert Progress.read(work).last == find("ex09").id
-    assert "%%exercise ex09" in progress.finish("07").html
+        assert (
+            f'href="{board}/build?exercise=tenants_and_cost"' in progress.finish("priorities_and_fairness").html
+        )
+        assert f"{board}/build?exercise=tenants_and_cost" in jobkit("build", "9", "--no-browser")
+    assert Progress.read(work).last == find("tenants_and_cost").id
+    assert "%%exercise tenants_and_cost" in progress.finish("priorities_and_fairness").html
 
 
 @pytest.mark.slow
 def test_a_learners_only_test_that_never_ends_is_shown_with_its_line(work):
-    result = Page(work, "ex13").run("def test_mine(make_queue):\n    while True: pass\n")
+    result = Page(work, "break_the_queue").run("def test_mine(make_queue):\n    while True: pass\n")
     assert "Line 2: while True" in result
     assert "no call" not in result
 
@@ -371,7 +386,7 @@ def test_a_learners_only_test_that_never_ends_is_shown_with_its_line(work):
 @pytest.mark.slow
 def test_a_tasks_block_of_sql_stays_among_its_rules(tmp_path):
     (tmp_path / "task.md").write_text("## Task 1: a table\n\n```sql\nSELECT a FROM b\n```\n")
-    exercise = replace(find("ex09"), folder=tmp_path)
+    exercise = replace(find("tenants_and_cost"), folder=tmp_path)
     assert tasks.read_runnable_example(exercise, 1) == ""
     assert "SELECT a FROM b" in tasks.read_rules(exercise, 1)
 
@@ -388,7 +403,7 @@ def ticks_on_the_map(page):
 @pytest.mark.slow
 @pytest.mark.usefixtures("known_passes")
 def test_the_tabs_and_the_map_tell_a_pass_from_an_earlier_one(work):
-    page = Page(work, "ex18", task=4)
+    page = Page(work, "your_own_queue", task=4)
     late_expiry = after_task(4).replace("now >= job.lease_until", "now > job.lease_until")
     for source, verdict, ticks in [
         (late_expiry, "Task 2 must pass first", "passes"),
@@ -409,8 +424,8 @@ def test_the_tabs_and_the_map_tell_a_pass_from_an_earlier_one(work):
 
 @pytest.mark.slow
 def test_a_whole_exercise_keeps_its_pass_after_a_setback(work):
-    page = Page(work, "ex09")
-    page.run(right("ex09"))
+    page = Page(work, "tenants_and_cost")
+    page.run(right("tenants_and_cost"))
     assert ticks_on_the_map(page) == ["passes"]
     page.run("def x(:")
     assert ticks_on_the_map(page) == ["passed"]
@@ -418,19 +433,19 @@ def test_a_whole_exercise_keeps_its_pass_after_a_setback(work):
 
 @pytest.mark.slow
 def test_a_line_is_highlighted_for_its_harm_but_not_for_a_crash_before_it(work):
-    page = Page(work, "ex14")
+    page = Page(work, "charge_and_receipt")
     page.run("def charge_order(order, bank, db, mail):\n    bank.charge(order.customer, order.cents)\n")
     assert 'class="blamed"' in page.html
     too_early = next(mistake for mistake in page.exercise.misconceptions if "done too early" in mistake.title)
-    assert "crashes before bank.charge" in page.run(too_early.applied_to(right("ex14")))
+    assert "crashes before bank.charge" in page.run(too_early.applied_to(right("charge_and_receipt")))
     assert 'class="blamed"' not in page.html
 
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("known_passes")
 def test_a_slip_in_part_twos_first_task_gets_the_broken_rule_of_part_one(work):
-    Page(work, "ex18").run(right("ex18"))
-    page = Page(work, "ex19", task=1)
+    Page(work, "your_own_queue").run(right("your_own_queue"))
+    page = Page(work, "your_queue_grows", task=1)
     source = grown_queue_stages.after_task(1)
     result = page.run(re.sub(r".*job.attempts = 0\n", "", source))
     assert re.search("Hint: the broken rule.*After retry_dead", result)
@@ -440,7 +455,7 @@ def test_a_slip_in_part_twos_first_task_gets_the_broken_rule_of_part_one(work):
 @pytest.mark.slow
 @pytest.mark.usefixtures("known_passes")
 def test_after_a_repair_the_next_task_is_red_only_if_it_has_code(work):
-    page = Page(work, "ex18", task=4)
+    page = Page(work, "your_own_queue", task=4)
     setback = after_task(3).replace("now >= job.lease_until", "now > job.lease_until")
     assert "Task 4: to do" in page.run(after_task(3))
     assert "Task 2 now fails" in page.run(setback)

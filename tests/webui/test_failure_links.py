@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 pytestmark = pytest.mark.slow
 
-EX05 = find("ex05")
+EX05 = find("dead_letters_and_redrive")
 CHECK = EX05.checks[0].name
 
 
@@ -41,32 +41,32 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def run_check(*options: str) -> str:
-    return CliRunner().invoke(cli.main, ["check", "ex05", *options]).output
+    return CliRunner().invoke(cli.main, ["check", "dead_letters_and_redrive", *options]).output
 
 
 @pytest.mark.usefixtures("no_board")
 def test_the_terminal_says_where_to_watch(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """With a board for this folder running, the link alone; without one, how to start it."""
-    assert f"Watch it: {STARTED}/build?exercise=ex05&task=" in run_check()
+    assert f"Watch it: {STARTED}/build?exercise=dead_letters_and_redrive&task=" in run_check()
     for work, has_answer in (folder, True), (folder / "somewhere else", False):
         sock = listen("127.0.0.1", 0)
         address = f"http://127.0.0.1:{sock.getsockname()[1]}"
         with serve_in_background(create_app({"WORK_FOLDER": str(work)}), sock):
             monkeypatch.setenv("JOBKIT_BOARD", address)
             before = "" if has_answer else "`jobkit board`, then "
-            assert f"Watch it: {before}{address}/build?exercise=ex05&task=" in run_check()
+            assert f"Watch it: {before}{address}/build?exercise=dead_letters_and_redrive&task=" in run_check()
 
 
 def test_one_command_opens_the_answer_on_a_new_board_or_on_the_running_one(folder, monkeypatch):
     monkeypatch.delenv("JOBKIT_BOARD", raising=False)
     monkeypatch.setenv("XDG_DATA_HOME", str(folder / "data"))
-    assert "Watch it: jobkit build ex05" in run_check()
-    arguments = ["build", "ex05", "--no-browser"]
+    assert "Watch it: jobkit build dead_letters_and_redrive" in run_check()
+    arguments = ["build", "dead_letters_and_redrive", "--no-browser"]
     with Child([sys.executable, "-m", "webui", *arguments], stdout=subprocess.PIPE, text=True) as board:
         try:
             printed = board.stdout.readline() + board.stdout.readline()
             address = printed.split()[-1]
-            assert address.endswith("/build?exercise=ex05")
+            assert address.endswith("/build?exercise=dead_letters_and_redrive")
             with urlopen(address) as page:
                 assert EX05.title in page.read().decode()
             assert CliRunner().invoke(cli.main, arguments).output == printed
@@ -112,8 +112,8 @@ def failed(
 def test_every_failure_leads_to_a_page_that_is_there(exercise: Exercise, visitor: FlaskClient) -> None:
     """Without calls to replay, the link leads to the exercise's scenario, or to the learner's own queue."""
     own_queues = {  # `failed` puts each check in task 1
-        "ex18": f"Watch your queue: {STARTED}/build?task=1",
-        "ex19": f"Watch your queue: {STARTED}/build?exercise=ex19&task=1",
+        "your_own_queue": f"Watch your queue: {STARTED}/build?task=1",
+        "your_queue_grows": f"Watch your queue: {STARTED}/build?exercise=your_queue_grows&task=1",
     }
     for check in exercise.checks:
         line = format_failure_link(exercise, failed(exercise, check.name, None))
@@ -160,7 +160,10 @@ def test_what_was_stopped_or_not_begun_leads_nowhere() -> None:
 @pytest.mark.usefixtures("no_board")
 def test_a_check_with_calls_to_replay_leads_to_the_exercises_page_and_not_to_a_story() -> None:
     result = failed(EX05, CHECK, "flawed_by_id", tape=sentinel.tape)
-    assert format_failure_link(EX05, result) == f"Watch it: {STARTED}/build?exercise=ex05&task=1"
+    assert (
+        format_failure_link(EX05, result)
+        == f"Watch it: {STARTED}/build?exercise=dead_letters_and_redrive&task=1"
+    )
 
 
 @pytest.mark.usefixtures("no_board")

@@ -29,7 +29,15 @@ from webui.workbench.step_table import (
 )
 
 PATH = PurePath("answer.py")
-DRAWN = ["ex09", "ex10", "ex11", "ex14", "ex15", "ex16", "ex17"]
+DRAWN = [
+    "tenants_and_cost",
+    "durable_claim",
+    "skip_locked",
+    "charge_and_receipt",
+    "resumable_import",
+    "newest_wins",
+    "coding_round",
+]
 COUNTS_THE_ROWS = """def import_sales(context, source, db):
     start = db.execute("SELECT count(*) FROM sales").fetchone()[0]
     while page := source.read(start):
@@ -113,47 +121,80 @@ def test_a_starter_has_no_picture(short, tmp_path):
 
 
 MISTAKES = {
-    "ex17 no_lock_anywhere": ("Two workers get the same job", "! A: A is interrupted | B:  > J1 | x A:  > J1"),
-    "ex10 claim_without_transaction": (
+    "coding_round no_lock_anywhere": (
+        "Two workers get the same job",
+        "! A: A is interrupted | B:  > J1 | x A:  > J1",
+    ),
+    "durable_claim claim_without_transaction": (
         "the same job",
         "A: SELECT | > 1 | B: SELECT | > 1 | B:  > J1 | x A:  > J1",
     ),
-    "ex10 submit_with_an_old_clock": (
+    "durable_claim submit_with_an_old_clock": (
         "",
         "A: reads the clock > 0.0 s | it is 5.0 s | ! A: has waited | INSERT | x A: view",
     ),
-    "ex10 by_id_and_running": ("can still report", "WHERE number = 1 | > 1 row | COMMIT > \nx A:  > accepted"),
-    "ex10 taken_in_two_commits": ("Only part of", "! : the power fails > \n: the power comes back | x A: view"),
-    "ex10 error_leaves_it_open": ("stays open", "BEGIN | ! A: INSERT | raises | x A"),
-    "ex10 text_in_the_statement": ("", "raises OperationalError | ROLLBACK | x A"),
-    "ex11 no_row_lock": ("the same job", "A: SELECT | WHERE | LIMIT 1 > 1 | B: SELECT | LIMIT 1 > 1 | x A"),
-    "ex11 waits_for_others": ("waits", "FOR UPDATE > 1 | B: SELECT | FOR UPDATE > \nx B: waits for A's lock"),
-    "ex11 clock_before_the_row": (
+    "durable_claim by_id_and_running": (
+        "can still report",
+        "WHERE number = 1 | > 1 row | COMMIT > \nx A:  > accepted",
+    ),
+    "durable_claim taken_in_two_commits": (
+        "Only part of",
+        "! : the power fails > \n: the power comes back | x A: view",
+    ),
+    "durable_claim error_leaves_it_open": ("stays open", "BEGIN | ! A: INSERT | raises | x A"),
+    "durable_claim text_in_the_statement": ("", "raises OperationalError | ROLLBACK | x A"),
+    "skip_locked no_row_lock": (
+        "the same job",
+        "A: SELECT | WHERE | LIMIT 1 > 1 | B: SELECT | LIMIT 1 > 1 | x A",
+    ),
+    "skip_locked waits_for_others": (
+        "waits",
+        "FOR UPDATE > 1 | B: SELECT | FOR UPDATE > \nx B: waits for A's lock",
+    ),
+    "skip_locked clock_before_the_row": (
         "can still report",
         "! : Z locks | UPDATE | ! A: that statement has waited 60 | x A",
     ),
-    "ex11 dated_from_the_beginning": ("is shorter", "! : a moment passes | now() | x : J1's lease expires"),
-    "ex11 locks_the_whole_line": ("gets no job", "> 1, 2 | x B:  > nothing | \nA:  > J1"),
-    "ex11 generation_stays": ("same generation", "x B:  > J1, generation 1"),
-    "ex11 lock_without_a_transaction": ("the same job", "A: SELECT | A: no transaction | B: SELECT | x A"),
-    "ex11 locks_in_the_callers_order": ("each needs", "x B: waits | aborts B's | frees its locks | A: UPDATE"),
-    "ex11 locks_in_no_fixed_order": (
+    "skip_locked dated_from_the_beginning": (
+        "is shorter",
+        "! : a moment passes | now() | x : J1's lease expires",
+    ),
+    "skip_locked locks_the_whole_line": ("gets no job", "> 1, 2 | x B:  > nothing | \nA:  > J1"),
+    "skip_locked generation_stays": ("same generation", "x B:  > J1, generation 1"),
+    "skip_locked lock_without_a_transaction": (
+        "the same job",
+        "A: SELECT | A: no transaction | B: SELECT | x A",
+    ),
+    "skip_locked locks_in_the_callers_order": (
+        "each needs",
+        "x B: waits | aborts B's | frees its locks | A: UPDATE",
+    ),
+    "skip_locked locks_in_no_fixed_order": (
         "different orders",
         "two other workers | A: UPDATE | J1, J2, and waits for B | J3, J4, and waits for A | x : deadlock",
     ),
-    "ex10 clock_before_the_lock": ("", "x A:  > J1, generation 1, lease_until 10.0 s"),
-    "ex10 complete_looks_first": ("contradict", "B:  > J1 | x A:  > accepted"),
-    "ex10 still_pending_is_not_ready": ("aren't atomic", "B:  > J1 | x A:  > J1"),
-    "ex14 no_key": ("After a crash, the bank has 2 charges for 1 order", "A: bank | ! A: crashes | x B: bank"),
-    "ex14 no_commit": ("No payment is committed", "INSERT | rolled back | x A: completes"),
-    "ex14 swallows_the_database_error": ("no payment", "! A: INSERT | raises; no effect"),
-    "ex14 fails_on_its_own_row": ("never completes", "! A | B: INSERT | raises | rolled back | x B: fails"),
-    "ex15 never_stops": ("keeps reading", "read(0) | ! A: is asked to stop: context.cancelled | x A: source"),
-    "ex16 checks_then_writes": (
+    "durable_claim clock_before_the_lock": ("", "x A:  > J1, generation 1, lease_until 10.0 s"),
+    "durable_claim complete_looks_first": ("contradict", "B:  > J1 | x A:  > accepted"),
+    "durable_claim still_pending_is_not_ready": ("aren't atomic", "B:  > J1 | x A:  > J1"),
+    "charge_and_receipt no_key": (
+        "After a crash, the bank has 2 charges for 1 order",
+        "A: bank | ! A: crashes | x B: bank",
+    ),
+    "charge_and_receipt no_commit": ("No payment is committed", "INSERT | rolled back | x A: completes"),
+    "charge_and_receipt swallows_the_database_error": ("no payment", "! A: INSERT | raises; no effect"),
+    "charge_and_receipt fails_on_its_own_row": (
+        "never completes",
+        "! A | B: INSERT | raises | rolled back | x B: fails",
+    ),
+    "resumable_import never_stops": (
+        "keeps reading",
+        "read(0) | ! A: is asked to stop: context.cancelled | x A: source",
+    ),
+    "newest_wins checks_then_writes": (
         "version 9 overwrites",
         "A: crm.get | ! A: freezes | (version 12 | A: wakes | x A: crm.put",
     ),
-    "ex16 gives_up": ("is lost", "another worker writes | x A"),
+    "newest_wins gives_up": ("is lost", "another worker writes | x A"),
 }
 
 
@@ -169,30 +210,35 @@ def test_a_mistake_shows_its_cause_and_its_damage(mistake):
 
 
 DANGERS = {
-    "ex10 1": "> J1 | claims again | > nothing",
-    "ex10 2": "A:  > J1 | ! : the power fails | B: claims",
-    "ex10 3": "B: claims | A: completes | WHERE | A:  > rejected",
-    "ex10 4": "A: BEGIN | B: claims | ! B: waits for A's lock | aborts B's | A:  > J1 | > nothing",
-    "ex11 1": "A: claims | it is 11.0 s | B:  > J1",
-    "ex11 2": "SKIP LOCKED | > J2",
-    "ex11 3": "B: claims | A: completes | WHERE | A:  > rejected",
-    "ex11 4": "A: cancels | wait | A:  > ['J1', 'J2']",
-    "ex14 1": "A: bank.charge | ! A: crashes | B: bank.charge",
-    "ex14 2": "A: db.commit | ! A: crashes | B: completes",
-    "ex14 3": "A: db.commit | ! A: crashes | B: mail.send",
-    "ex15 1": "read(0) | A: completes",
-    "ex15 2": "INTO sales | ! A: crashes before | B: source.read",
-    "ex15 3": "INTO sales | ! A: crashes | B: source.read",
-    "ex15 4": "! A: is asked to stop | attempt 2",
-    "ex16 1": "(version 12 | (version 9",
-    "ex16 2": "A: crm.get | ! A: freezes | B: crm.put | A: crm.put | > False",
-    "ex16 3": "A: crm.get | ! A: freezes | deleted | B: crm.put | A: crm.put | > False",
-    "ex17 3": "! A: A is interrupted | ! B: B waits",
+    "durable_claim 1": "> J1 | claims again | > nothing",
+    "durable_claim 2": "A:  > J1 | ! : the power fails | B: claims",
+    "durable_claim 3": "B: claims | A: completes | WHERE | A:  > rejected",
+    "durable_claim 4": "A: BEGIN | B: claims | ! B: waits for A's lock | aborts B's | A:  > J1 | > nothing",
+    "skip_locked 1": "A: claims | it is 11.0 s | B:  > J1",
+    "skip_locked 2": "SKIP LOCKED | > J2",
+    "skip_locked 3": "B: claims | A: completes | WHERE | A:  > rejected",
+    "skip_locked 4": "A: cancels | wait | A:  > ['J1', 'J2']",
+    "charge_and_receipt 1": "A: bank.charge | ! A: crashes | B: bank.charge",
+    "charge_and_receipt 2": "A: db.commit | ! A: crashes | B: completes",
+    "charge_and_receipt 3": "A: db.commit | ! A: crashes | B: mail.send",
+    "resumable_import 1": "read(0) | A: completes",
+    "resumable_import 2": "INTO sales | ! A: crashes before | B: source.read",
+    "resumable_import 3": "INTO sales | ! A: crashes | B: source.read",
+    "resumable_import 4": "! A: is asked to stop | attempt 2",
+    "newest_wins 1": "(version 12 | (version 9",
+    "newest_wins 2": "A: crm.get | ! A: freezes | B: crm.put | A: crm.put | > False",
+    "newest_wins 3": "A: crm.get | ! A: freezes | deleted | B: crm.put | A: crm.put | > False",
+    "coding_round 3": "! A: A is interrupted | ! B: B waits",
 }
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("task", weekly_except(["ex17 3", "ex10 4", "ex11 2", "ex14 1", "ex16 2"], DANGERS))
+@pytest.mark.parametrize(
+    "task",
+    weekly_except(
+        ["coding_round 3", "durable_claim 4", "skip_locked 2", "charge_and_receipt 1", "newest_wins 2"], DANGERS
+    ),
+)
 def test_each_right_answer_meets_the_danger(task):
     short, number = task.split()
     for file in ["solution.py", *find(short).list_alternative_solutions()]:
@@ -204,7 +250,7 @@ def test_each_right_answer_meets_the_danger(task):
 
 @pytest.mark.slow
 def test_a_zombie_doubles_the_rows_that_it_had_counted():
-    figure = drawn(find("ex15"), COUNTS_THE_ROWS, "with_a_zombie")
+    figure = drawn(find("resumable_import"), COUNTS_THE_ROWS, "with_a_zombie")
     assert figure.headline == "After a freeze, the table has 8 rows, not 4"
     assert [held.flaw for held in figure.holdings] == [""] * 4 + ["extra"] * 4
     assert_in_order(figure, "A: SELECT count(*) FROM sales > 0 | ! A: freezes | B: INSERT | x A: INSERT")
@@ -212,19 +258,23 @@ def test_a_zombie_doubles_the_rows_that_it_had_counted():
 
 @pytest.mark.slow
 def test_a_passing_import_crashes_after_a_commit():
-    assert_in_order(of_pass("ex15", 2), "A: db.commit | ! A: crashes | B: source.read(0) | > 0 rows")
-    assert_in_order(of_pass("ex15", 3), "A: context.checkpoint | ! A: crashes | B: source.read(3)")
+    assert_in_order(
+        of_pass("resumable_import", 2), "A: db.commit | ! A: crashes | B: source.read(0) | > 0 rows"
+    )
+    assert_in_order(of_pass("resumable_import", 3), "A: context.checkpoint | ! A: crashes | B: source.read(3)")
 
 
 @pytest.mark.slow
 def test_a_cancel_that_has_waited_gets_its_result():
-    assert_in_order(of_pass("ex11", 4), "! B: waits | aborts B's | A:  > ['J1', 'J2'] | B: cancels J2, J1 > []")
+    assert_in_order(
+        of_pass("skip_locked", 4), "! B: waits | aborts B's | A:  > ['J1', 'J2'] | B: cancels J2, J1 > []"
+    )
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["waits_for_others", "locks_in_the_callers_order", "cancelled_one_by_one"])
 def test_an_interrupted_call_is_not_blamed_for_its_return(name):
-    exercise = find("ex11")
+    exercise = find("skip_locked")
     need_server_for(exercise)
     one_check = runner.restrict_to_check(patient(exercise), exercise.find_mistake(name).killed_by)
     with runner.open_host() as host:
@@ -236,8 +286,8 @@ def test_an_interrupted_call_is_not_blamed_for_its_return(name):
 @pytest.mark.parametrize(
     ("short", "old", "new", "title"),
     [
-        ("ex09", "< self._max_running", "<= self._max_running", "more jobs than its limit"),
-        ("ex11", "ORDER BY run_at, number", "ORDER BY number", "ready first doesn't go first"),
+        ("tenants_and_cost", "< self._max_running", "<= self._max_running", "more jobs than its limit"),
+        ("skip_locked", "ORDER BY run_at, number", "ORDER BY number", "ready first doesn't go first"),
     ],
 )
 def test_a_common_cause_is_true_of_a_near_miss(short, old, new, title, tmp_path):
@@ -251,13 +301,13 @@ def test_a_common_cause_is_true_of_a_near_miss(short, old, new, title, tmp_path)
 
 @pytest.mark.slow
 def test_a_step_is_shown_with_the_job_that_it_belongs_to(tmp_path):
-    figure = of_file("ex14", LOOKS_FIRST, 2, tmp_path)
+    figure = of_file("charge_and_receipt", LOOKS_FIRST, 2, tmp_path)
     assert_in_order(figure, "A: takes J1 | ! A: freezes | B: takes J1 | spent+1200 | x A: UPDATE")
 
 
 @pytest.mark.slow
 def test_lanes_say_when_a_job_came_and_keep_its_whole_id():
-    html = html_of(of_mistake("ex09", "idle_keeps_credit"))
+    html = html_of(of_mistake("tenants_and_cost", "idle_keeps_credit"))
     assert "Submitted at the start: J1 for A" in html
     assert "Submitted after poll 4: J11 to J16 for A" in html
     assert ">J14<small>" in html
@@ -265,7 +315,7 @@ def test_lanes_say_when_a_job_came_and_keep_its_whole_id():
 
 @pytest.mark.slow
 def test_the_books_mark_only_what_is_wrong():
-    holdings = of_mistake("ex14", "counts_again").holdings
+    holdings = of_mistake("charge_and_receipt", "counts_again").holdings
     assert [held.text for held in holdings if held.flaw] == ["ada has spent 2400, not 1200"]
 
 
@@ -273,16 +323,24 @@ def test_the_books_mark_only_what_is_wrong():
 @pytest.mark.parametrize(
     ("mistake", "headline", "wrong"),
     [
-        ("ex09 always_from_the_first", "Poll 2 serves A, but it's B's turn", [2]),
-        ("ex09 tenants_ignored many", "B has jobs waiting, but none of the 4 polls returns one", [2]),
-        ("ex09 limit_stops_all", "Poll 5 returns no job, although J5 is waiting", [5]),
-        ("ex09 limit_once_per_batch", "Poll 3 serves A, which is at its limit of 1 running job", [3]),
+        ("tenants_and_cost always_from_the_first", "Poll 2 serves A, but it's B's turn", [2]),
         (
-            "ex09 counted_not_weighed",
+            "tenants_and_cost tenants_ignored many",
+            "B has jobs waiting, but none of the 4 polls returns one",
+            [2],
+        ),
+        ("tenants_and_cost limit_stops_all", "Poll 5 returns no job, although J5 is waiting", [5]),
+        (
+            "tenants_and_cost limit_once_per_batch",
+            "Poll 3 serves A, which is at its limit of 1 running job",
+            [3],
+        ),
+        (
+            "tenants_and_cost counted_not_weighed",
             "Poll 2 serves B, whose credit of 10 doesn't cover the job's cost of 30",
             [2],
         ),
-        ("ex09 dear_jobs_starve forty_turns", "Poll 41 serves A, but it's B's turn", [41]),
+        ("tenants_and_cost dear_jobs_starve forty_turns", "Poll 41 serves A, but it's B's turn", [41]),
     ],
 )
 def test_lanes_mark_the_first_wrong_poll(mistake, headline, wrong):
@@ -296,24 +354,37 @@ def test_lanes_mark_the_first_wrong_poll(mistake, headline, wrong):
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("number", [1, 2, 3, 4])
 def test_lanes_find_no_mistake_in_a_right_answer(number):
-    for file in ["solution.py", *find("ex09").list_alternative_solutions()]:
-        assert "data-mark" not in html_of(of_pass("ex09", number, file))
+    for file in ["solution.py", *find("tenants_and_cost").list_alternative_solutions()]:
+        assert "data-mark" not in html_of(of_pass("tenants_and_cost", number, file))
 
 
 def test_lanes_show_bands_limits_and_credit():
-    assert [bool(poll.waiting) for poll in of_pass("ex09", 1).lanes.poll_columns[:3]] == [False, True, False]
-    assert [poll.at_limit for poll in of_pass("ex09", 3).lanes.poll_columns[3:5]] == [{"A", "B"}, {"A"}]
-    assert [poll.credit["B"] for poll in of_pass("ex09", 4).lanes.poll_columns[:5]] == [0, 10, 20, 30, 0]
+    assert [bool(poll.waiting) for poll in of_pass("tenants_and_cost", 1).lanes.poll_columns[:3]] == [
+        False,
+        True,
+        False,
+    ]
+    assert [poll.at_limit for poll in of_pass("tenants_and_cost", 3).lanes.poll_columns[3:5]] == [
+        {"A", "B"},
+        {"A"},
+    ]
+    assert [poll.credit["B"] for poll in of_pass("tenants_and_cost", 4).lanes.poll_columns[:5]] == [
+        0,
+        10,
+        20,
+        30,
+        0,
+    ]
 
 
 @pytest.mark.slow
 def test_a_task_that_is_not_begun_has_nothing_red(tmp_path):
     source = (
-        built(find("ex09"), "tenants_ignored")
+        built(find("tenants_and_cost"), "tenants_ignored")
         .replace("def complete", "def later")
         .replace("def poll_many", "def last")
     )
-    html = html_of(of_file("ex09", source, 2, tmp_path))
+    html = html_of(of_file("tenants_and_cost", source, 2, tmp_path))
     assert 'data-mark="to-do"' in html
     assert 'data-mark="dead"' not in html
 
@@ -325,7 +396,7 @@ def teachers_figure(*, hides=False, task=None):
         case.retell(("A new job arrives", "B: <b>crashes before</b> lunch"))
         case.broken("this", "that", "wrong")
 
-    exercise = find("ex12")
+    exercise = find("idempotent_submit_and_receiver")
     check = replace(exercise.checks[0], run=run, task=2)
     return drawn(replace(exercise, checks=(check,)), "", check.name, task=task)
 
@@ -339,14 +410,14 @@ def test_plain_steps_make_a_plain_list():
 
 @pytest.mark.slow
 def test_a_plain_list_has_the_time_of_each_step():
-    figure = of_mistake("ex17", "good_at_its_end")
+    figure = of_mistake("coding_round", "good_at_its_end")
     assert_in_order(figure, "0.0 s  A polls | x : | 1.0 s  A completes J1")
     assert TIME_PASSES not in in_view(figure)
 
 
 @pytest.mark.slow
 def test_an_answer_that_exits_only_after_the_failing_poll_still_gets_its_calls():
-    exercise = find("ex09")
+    exercise = find("tenants_and_cost")
     mistake = exercise.find_mistake("always_from_the_first")
     exits = "if self._running.get('A', 0) > 1: raise SystemExit\n        order = self._in_order(band)"
     source = built(exercise, mistake.id).replace("order = self._in_order(band)", exits)

@@ -106,7 +106,7 @@ def test_somebody_who_only_obeys_sees_each_harm_and_fixes_it_without_a_long_wait
         {"dead": [1, 0], "heartbeats": [0, 17]},
     ]
     assert visitor.green == set(TROUBLES)
-    assert re.search(r'id="build"[^>]*href="/lessons/00_start_here"', visitor.html)
+    assert re.search(r'id="build"[^>]*href="/lessons/start_here"', visitor.html)
     assert max(len(list(ticks)) for _, ticks in groupby(captions)) * TICK <= 6000
 
     # The surprise comes after ten presses and 22 s of watching, and no earlier caption gives it away.
@@ -412,7 +412,7 @@ def main_links(page):
 
 def come_back(visitor, address="/"):
     """Finish a lesson, and open the front page again."""
-    visitor.client.post("/progress/finished", data={"lesson": "00"})
+    visitor.client.post("/progress/finished", data={"lesson": "start_here"})
     visitor.html = visitor.client.get(address).text
 
 
@@ -489,10 +489,23 @@ def list_card_links(page):
 
 @pytest.mark.slow
 def test_each_card_leads_to_its_lesson_and_task_and_has_a_tick_once_that_task_has_passed(tmp_path):
-    page = Page(tmp_path, "ex18", task=2)
+    page = Page(tmp_path, "your_own_queue", task=2)
     client = page.client
-    lessons = [f"/lessons/{IDEAS[number].lesson}" for number in ("02", "03", "03", "04", "05", "02b")]
-    tasks = [*(f"/build?task={task}" for task in (2, 3, "pay", 4, 5)), "/build?exercise=ex19&amp;task=1"]
+    lessons = [
+        f"/lessons/{IDEAS[number].lesson}"
+        for number in (
+            "leases_and_expiry",
+            "zombies_and_fencing",
+            "zombies_and_fencing",
+            "backoff_and_jitter",
+            "dead_letters",
+            "heartbeats",
+        )
+    ]
+    tasks = [
+        *(f"/build?task={task}" for task in (2, 3, "pay", 4, 5)),
+        "/build?exercise=your_queue_grows&amp;task=1",
+    ]
     assert list_card_links(client.get("/").text) == list(zip(lessons, tasks, [False] * 6, strict=True))
     page.run(after_task(2))
     assert [has_tick for *_, has_tick in list_card_links(client.get("/").text)] == [True, *[False] * 5]

@@ -8,9 +8,9 @@ import sqlite3
 import threading
 
 import pytest
+from exercises.break_the_queue import right_queue
 
 from exercises import examples
-from exercises.ex13_break_the_queue import right_queue
 from exercises.grader.judging.catalogue import find
 from exercises.harness.disk import Disk
 from exercises.harness.jobs import syncing
@@ -55,23 +55,41 @@ def given():
     order, bank, _, mail = examples.shop()
     _, source, _ = examples.sales_import(1)
     return {
-        "ex13": {"Queue": right_queue.Queue, "Lease": right_queue.Lease, "JobView": right_queue.JobView},
-        "ex14": {"Order": order, "Bank": bank, "Mail": mail},
-        "ex15": {"Context": Context, "Lease": Lease, "Source": source},
-        "ex16": {"Change": syncing.Change, "Crm": examples.Crm, "Record": syncing.Record},
-        "ex18": {"Bank": payers.Bank},
-        "ex19": {"Bank": payers.Bank},
+        "break_the_queue": {
+            "Queue": right_queue.Queue,
+            "Lease": right_queue.Lease,
+            "JobView": right_queue.JobView,
+        },
+        "charge_and_receipt": {"Order": order, "Bank": bank, "Mail": mail},
+        "resumable_import": {"Context": Context, "Lease": Lease, "Source": source},
+        "newest_wins": {"Change": syncing.Change, "Crm": examples.Crm, "Record": syncing.Record},
+        "your_own_queue": {"Bank": payers.Bank},
+        "your_queue_grows": {"Bank": payers.Bank},
     }
 
 
-@pytest.mark.parametrize("exercise", ["ex09", "ex10", "ex13", "ex14", "ex15", "ex16", "ex18", "ex19"])
+@pytest.mark.parametrize(
+    "exercise",
+    [
+        "tenants_and_cost",
+        "durable_claim",
+        "break_the_queue",
+        "charge_and_receipt",
+        "resumable_import",
+        "newest_wins",
+        "your_own_queue",
+        "your_queue_grows",
+    ],
+)
 def test_every_declared_member_exists(given, exercise):
     real = LIBRARIES | given.get(exercise, {})
     for name, members in declared(exercise).items():
         assert set(members) <= names_of(real[name])
 
 
-@pytest.mark.parametrize("exercise", ["ex13", "ex14", "ex15", "ex16", "ex18"])
+@pytest.mark.parametrize(
+    "exercise", ["break_the_queue", "charge_and_receipt", "resumable_import", "newest_wins", "your_own_queue"]
+)
 def test_a_given_member_is_named_in_the_task_and_has_its_real_parameters(given, exercise):
     text = find(exercise).text("task.md") + find(exercise).text("starter.py")
     for name, real in given[exercise].items():
@@ -84,7 +102,7 @@ def test_a_given_member_is_named_in_the_task_and_has_its_real_parameters(given, 
 
 def test_a_connection_is_that_of_the_database_which_the_starter_imports():
     psycopg = pytest.importorskip("psycopg")
-    assert "Connection" not in declared("ex09")
-    assert "executemany" in declared("ex10")["Connection"]
+    assert "Connection" not in declared("tenants_and_cost")
+    assert "executemany" in declared("durable_claim")["Connection"]
     for name in "Connection", "Cursor":
-        assert set(declared("ex11")[name]) <= names_of(getattr(psycopg, name))
+        assert set(declared("skip_locked")[name]) <= names_of(getattr(psycopg, name))

@@ -18,7 +18,7 @@ from typing import Any
 
 import pytest
 
-from exercises.course import OWN_QUEUE_ID
+from exercises.course import OWN_QUEUE
 from exercises.grader.judging.catalogue import find
 from exercises.grader.process.browser_answer import PAGE
 from exercises.grader.progress.progress_file import Progress
@@ -112,7 +112,7 @@ def test_a_workspace_that_was_reset_stays_empty(tmp_path):
 
 
 def test_a_learners_notebook_beside_the_kits_is_no_lesson(tmp_path):
-    for name in "01_life_of_a_job", "ex18_your_own_queue":
+    for name in "life_of_a_job", "your_own_queue":
         (tmp_path / f"{name}.ipynb").touch()
     assert list_original_lessons(tmp_path) == [tmp_path / "01_life_of_a_job.ipynb"]
 
@@ -142,9 +142,9 @@ def test_a_board_that_jupyter_starts_knows_where_the_lessons_are(
     (tmp_path / "notebooks").mkdir()
     (tmp_path / "notebooks" / "00_start_here.ipynb").touch()
     assert server()["environment"] == {LESSONS_VARIABLE: "{base_url}lab/tree/notebooks/"}
-    assert build_jupyter_lesson_url("01_life_of_a_job") == ""
+    assert build_jupyter_lesson_url("life_of_a_job") == ""
     monkeypatch.setenv(LESSONS_VARIABLE, "/user/ada/lab/tree/notebooks/")
-    assert build_jupyter_lesson_url("01_life_of_a_job") == "/user/ada/lab/tree/notebooks/01_life_of_a_job.ipynb"
+    assert build_jupyter_lesson_url("life_of_a_job") == "/user/ada/lab/tree/notebooks/01_life_of_a_job.ipynb"
 
 
 def notebook(*sources, outputs: tuple[str, ...] = ()) -> str:
@@ -327,23 +327,23 @@ def in_a_site(tmp_path, monkeypatch):
 
 def reach_task(number):
     progress = Progress.read(Path())
-    progress.of(OWN_QUEUE_ID).open_task = number
+    progress.of(OWN_QUEUE).open_task = number
     progress.write()
 
 
 def test_in_a_site_a_lesson_leads_to_its_own_task_on_the_build_page(in_a_site):
     assert f'href="{BUILD_PAGE}"' in in_a_site.build().html
-    ending = in_a_site.finish("05").html
+    ending = in_a_site.finish("dead_letters").html
     assert f'href="{BUILD_PAGE}?task=5"' in ending
     assert "code in your exercise notebook" not in ending
 
     reach_task(6)
-    ending = in_a_site.finish("05").html
+    ending = in_a_site.finish("dead_letters").html
     assert f'href="{BUILD_PAGE}?task=6"' in ending
     assert "code in your exercise notebook" in ending
 
     in_a_site.course("safe")
-    assert BUILD_PAGE not in in_a_site.finish("06").html
+    assert BUILD_PAGE not in in_a_site.finish("exactly_one_worker").html
 
 
 @pytest.mark.parametrize("has_page", [True, False])
@@ -352,11 +352,15 @@ def test_task_8_in_a_notebook_leads_to_the_build_page_or_else_to_the_kit(in_a_si
         monkeypatch.delenv("JOBKIT_BUILD_PAGE")
     answer = Path("answer.py")
     answer.touch()
-    assert (BUILD_PAGE in in_a_site.browser.render_report_footer(find("ex18"), answer).html) is has_page
-    assert BUILD_PAGE not in in_a_site.browser.render_report_footer(find("ex05"), answer).html
+    assert (
+        BUILD_PAGE in in_a_site.browser.render_report_footer(find("your_own_queue"), answer).html
+    ) is has_page
+    assert (
+        BUILD_PAGE not in in_a_site.browser.render_report_footer(find("dead_letters_and_redrive"), answer).html
+    )
 
     reach_task(8)
-    note = in_a_site.browser.render_report_footer(find("ex18"), answer).html
+    note = in_a_site.browser.render_report_footer(find("your_own_queue"), answer).html
     in_a_site.browser.run_jobkit_in_kernel(["hint", "--help"])
     assert ("Load a file…" in note) is has_page
     assert ("install jobkit" in note) is not has_page
@@ -370,7 +374,7 @@ def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:
         ours, theirs = json.loads(path.read_text()), json.loads((tmp_path / "files" / path.name).read_text())
         if path.stem in lite.MISSING_FEATURES:
             assert f"needs {lite.MISSING_FEATURES[path.stem]}" in theirs["cells"].pop(1)["source"]
-        if path.stem == "00_start_here":
+        if path.stem == "start_here":
             assert "lesson.start(" in path.read_text()
             session = Session()
             for cell in (cell for cell in theirs["cells"] if cell["cell_type"] == "code"):
@@ -395,7 +399,7 @@ def test_the_kit_is_a_wheel_with_what_lessons_import_on_top(tmp_path: Path) -> N
     lite_python._write_jobkit_wheel(tmp_path)
     (wheel,) = tmp_path.iterdir()
     names = set(zipfile.ZipFile(wheel).namelist())
-    assert {"lesson/views.py", "jobqueue/__init__.py", "feedback/00_start_here.toml"} <= names
+    assert {"lesson/views.py", "jobqueue/__init__.py", "feedback/start_here.toml"} <= names
     assert [name for name in names if name.endswith((".ipynb", ".pyc"))] == []
 
 
@@ -411,7 +415,13 @@ def test_the_builders_own_work_stays_out_of_the_site(tmp_path: Path, monkeypatch
     """Lessons can be run in the clone itself, which leaves answers and outputs among them."""
     kit = tmp_path / "kit"
     wanted = {"lesson/views.py", "feedback/01.toml", "recorded/09.json"}
-    for name in (*wanted, "answers/progress.json", "answers/ex05.py", ".ipynb_checkpoints/a.py", "jobs.db"):
+    for name in (
+        *wanted,
+        "answers/progress.json",
+        "answers/dead_letters_and_redrive.py",
+        ".ipynb_checkpoints/a.py",
+        "jobs.db",
+    ):
         (kit / "notebooks" / name).parent.mkdir(parents=True, exist_ok=True)
         (kit / "notebooks" / name).touch()
     cell = {"cell_type": "code", "source": "", "outputs": ["private"]}
@@ -437,9 +447,9 @@ def test_the_python_of_browsers_runs_the_lessons(tmp_path: Path) -> None:
     failed: dict[str, Any] = json.loads(done.stdout)
     assert len(failed) == len(list(NOTEBOOKS.glob("*.ipynb")))
     assert {name for name, errors in failed.items() if errors} == set(lite.MISSING_FEATURES) - {
-        "14_your_queue_for_real"
+        "your_queue_for_real"
     }
-    assert "which Python in a browser doesn't have" in failed["06_exactly_one_worker"][0]
+    assert "which Python in a browser doesn't have" in failed["exactly_one_worker"][0]
 
 
 @pytest.mark.parametrize(("status", "cause"), [(None, "no response within 0 seconds"), (1, "its last words")])

@@ -17,8 +17,15 @@ from webui.own.server import OwnBoards
 from webui.workbench.revisions import Revision
 
 FOLDER, EARLIER, JUPYTER = (f"secret-{digit * 32}" for digit in "abc")
-OWN_PAGES = ["/build", "/build?exercise=ex05", "/build?bare=1"]
-OPEN_PAGES = ["/", "/course", "/lessons", "/exercises", "/exercises/ex18", "/lessons/03_zombies_and_fencing"]
+OWN_PAGES = ["/build", "/build?exercise=dead_letters_and_redrive", "/build?bare=1"]
+OPEN_PAGES = [
+    "/",
+    "/course",
+    "/lessons",
+    "/exercises",
+    "/exercises/your_own_queue",
+    "/lessons/zombies_and_fencing",
+]
 OPEN_PAGES += [
     "/lessons/playground",
     "/stories",
@@ -39,7 +46,7 @@ def queue():
 @pytest.fixture
 def app(tmp_path, queue, monkeypatch):
     monkeypatch.setenv(LESSONS_VARIABLE, f"http://127.0.0.1:8888/{JUPYTER}/lab/tree/lessons/")
-    for name in ("ex05", "ex18"):
+    for name in ("dead_letters_and_redrive", "your_own_queue"):
         answer = AnswerFile.of(find(name), tmp_path)
         answer.start(find(name))
         answer.path.write_text("my_own_idea = 1\n")
@@ -60,7 +67,7 @@ def test_no_route_reads_runs_or_changes_anything_without_the_key(app, root, queu
     client = app.test_client()
     fields = {"move": "check", "path": "safe", "story": "life_of_a_job", "text": "theirs", "replace": "yes"}
     for rule in app.url_map.iter_rules():
-        path = re.sub("<.*?>", "J1" if "/jobs/" in rule.rule else "ex05", rule.rule)
+        path = re.sub("<.*?>", "J1" if "/jobs/" in rule.rule else "dead_letters_and_redrive", rule.rule)
         for response in client.get(root + path), client.post(root + path, data=fields):
             assert not re.search(
                 f"my_own_idea|private payload|{FOLDER}|{re.escape(str(tmp_path))}", response.text
@@ -92,7 +99,7 @@ def test_the_other_pages_work_without_the_key_and_have_no_secret_even_after_the_
         response = app.test_client().get(page, follow_redirects=True)
         assert response.status_code == 200, page
         assert "secret-" not in response.text + str(response.headers), page
-    assert JUPYTER in app.test_client().get(f"/{FOLDER}/lessons/03_zombies_and_fencing").text
+    assert JUPYTER in app.test_client().get(f"/{FOLDER}/lessons/zombies_and_fencing").text
 
 
 def test_without_the_key_the_progress_is_in_a_cookie(app):
@@ -102,7 +109,7 @@ def test_without_the_key_the_progress_is_in_a_cookie(app):
 
 
 def test_no_cookie_has_the_key_and_each_outlives_it(app):
-    response = app.test_client().post(f"/{FOLDER}/progress/finished", data={"lesson": "02"})
+    response = app.test_client().post(f"/{FOLDER}/progress/finished", data={"lesson": "leases_and_expiry"})
     (cookie,) = response.headers.getlist("Set-Cookie")
     assert FOLDER not in cookie
     assert "Path=/;" in cookie

@@ -73,8 +73,8 @@ def test_an_exponent_is_raised(client):
 @pytest.mark.parametrize(
     "name",
     [
-        "exercises/ex16_newest_wins/task",
-        "docs/../exercises/ex16_newest_wins/task",
+        "exercises/05_newest_wins/task",
+        "docs/../exercises/05_newest_wins/task",
         "..%2FREADME",
         "docs",
         "a.gif",

@@ -27,7 +27,7 @@ def buttons(client, path):
 
 def save_score(folder, best):
     progress = Progress.read(folder)
-    record = progress.of("ex14_charge_and_receipt")
+    record = progress.of("charge_and_receipt")
     record.best = best
     record.possible = 20
     progress.write()
@@ -43,16 +43,16 @@ def test_a_page_has_the_name_that_the_navigation_gives_it(own):
 
 
 def test_a_list_has_one_button_which_follows_the_progress(own, tmp_path):
-    assert buttons(own, "/lessons") == ["/lessons/00_start_here"]
+    assert buttons(own, "/lessons") == ["/lessons/start_here"]
     assert buttons(own, "/stories") == ["/scenarios/life_of_a_job"]
     assert buttons(own, "/exercises") == ["/build"]
 
-    own.post("/progress/finished", data={"lesson": "00"})
+    own.post("/progress/finished", data={"lesson": "start_here"})
     own.post("/progress/watched", data={"story": "life_of_a_job"})
     save_score(tmp_path, 5)
-    assert buttons(own, "/lessons") == ["/lessons/01_life_of_a_job"]
+    assert buttons(own, "/lessons") == ["/lessons/life_of_a_job"]
     assert buttons(own, "/stories") == ["/scenarios/late_poll"]
-    assert buttons(own, "/exercises") == ["/build?exercise=ex14"]
+    assert buttons(own, "/exercises") == ["/build?exercise=charge_and_receipt"]
 
     for number in IDEAS:
         own.post("/progress/finished", data={"lesson": number})
@@ -72,17 +72,17 @@ def test_each_exercise_shows_its_starter_and_offers_it_as_a_file_unless_it_begin
         (link,) = downloads
         assert starter.strip() in page.text
         assert (link["download"], shared.get(link["href"]).text) == (f"{folder.name}.py", starter)
-    assert without_a_starter == ["ex19_your_queue_grows"]
+    assert without_a_starter == ["your_queue_grows"]
 
 
 def test_an_exercise_shows_the_score_and_leads_on_after_a_pass(own, tmp_path):
-    assert "Not started: 0 of" in words(own.get("/exercises/ex14").text)
+    assert "Not started: 0 of" in words(own.get("/exercises/charge_and_receipt").text)
     save_score(tmp_path, 5)
-    assert "Your best: 5 of" in words(own.get("/exercises/ex14").text)
+    assert "Your best: 5 of" in words(own.get("/exercises/charge_and_receipt").text)
     save_score(tmp_path, 20)
-    assert "Passed: 20 of" in words(own.get("/exercises/ex14").text)
-    assert set(buttons(own, "/exercises/ex14")) == {"/lessons/00_start_here"}
-    assert set(buttons(own, "/exercises/ex18")) == {"/build"}
+    assert "Passed: 20 of" in words(own.get("/exercises/charge_and_receipt").text)
+    assert set(buttons(own, "/exercises/charge_and_receipt")) == {"/lessons/start_here"}
+    assert set(buttons(own, "/exercises/your_own_queue")) == {"/build"}
 
 
 def test_a_teachers_draft_shows_its_task(own, tmp_path, monkeypatch):

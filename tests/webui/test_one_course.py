@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from exercises.course import IDEAS, OWN_QUEUE_ID
+from exercises.course import IDEAS, OWN_QUEUE
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.built import DIGESTS, SOLVED_EIGHT, SOLVED_SEVEN, digest
 from exercises.grader.progress.outlook import outlook
@@ -69,22 +69,22 @@ def test_lesson_09_leads_to_lesson_10_and_offers_its_exercise_beside_that(own, m
     offer = "Optional: the exercise “SKIP LOCKED”"
     save("..08c")
     assert offer not in own.get("/course").text
-    assert re.search(r"Optional practice: .*ex11.*\nNext: Lesson 10", lesson.finish("09").text)
-    assert continues_with(own) == "/lessons/10_capacity_and_overload"
+    assert re.search(r"Optional practice: .*skip_locked.*\nNext: Lesson 10", lesson.finish("skip_locked").text)
+    assert continues_with(own) == "/lessons/capacity_and_overload"
     assert offer in own.get("/course").text
     assert offer in jobkit("progress")
-    build_up_to(None, "ex11")
+    build_up_to(None, "skip_locked")
     assert offer not in own.get("/course").text
     save("..09 05b", path="interview")
-    assert continues_with(own) == "/lessons/10_capacity_and_overload"
+    assert continues_with(own) == "/lessons/capacity_and_overload"
 
 
 @pytest.mark.slow
 def test_without_postgresql_the_exercises_main_button_skips_it(tmp_path, monkeypatch):
     monkeypatch.setenv("JOBKIT_PG_DSN", f"postgresql:///none?host={tmp_path}")
     save("..09")
-    page = Page(tmp_path, "ex11")
-    page.run(find("ex11").text("starter.py"))
+    page = Page(tmp_path, "skip_locked")
+    page.run(find("skip_locked").text("starter.py"))
     assert re.search(r'id="next-step"[^>]*/lessons/10_[^>]*>Skip to “Capacity and overload”', page.html)
 
 
@@ -101,7 +101,7 @@ WITH_LINKS_TO_LESSONS = [
     "/",
     "/course",
     "/lessons",
-    "/exercises/ex05",
+    "/exercises/dead_letters_and_redrive",
     "/build?task=1",
     "/load",
     "/manual/docs/reference/course",
@@ -121,17 +121,17 @@ def test_every_link_to_a_lesson_follows_the_learners_choice(signed_in, address):
 @pytest.mark.parametrize("address", ["/", "/course"])
 def test_the_course_begins_in_a_notebook_and_offers_the_page_second(signed_in, address):
     assert lesson_links(signed_in, address)[0] == f"{JUPYTER}00_start_here.ipynb"
-    assert re.search(r'href="/lessons/00_start_here"\s+data-opens="page"', signed_in.get(address).text)
+    assert re.search(r'href="/lessons/start_here"\s+data-opens="page"', signed_in.get(address).text)
 
 
 def test_the_choice_of_pages_lasts_until_a_lesson_is_finished_in_a_notebook(signed_in):
     signed_in.post("/progress/lessons", data={"as": "page"})
-    assert continues_with(signed_in) == "/lessons/00_start_here"
-    finish_in_a_notebook("00")
+    assert continues_with(signed_in) == "/lessons/start_here"
+    finish_in_a_notebook("start_here")
     assert continues_with(signed_in) == f"{JUPYTER}01_life_of_a_job.ipynb"
-    finish_in_a_notebook("01b")
-    signed_in.post("/progress/finished", data={"lesson": "00"})  # again, on its page
-    assert continues_with(signed_in) == "/lessons/01_life_of_a_job"
+    finish_in_a_notebook("your_first_real_job")
+    signed_in.post("/progress/finished", data={"lesson": "start_here"})  # again, on its page
+    assert continues_with(signed_in) == "/lessons/life_of_a_job"
     assert signed_in.post("/progress/lessons", data={"as": "video"}).status_code == 422
 
 
@@ -141,7 +141,7 @@ def test_the_page_comes_first_where_a_notebook_wouldnt_do(signed_in, monkeypatch
     client.set_cookie("jobkit_signed_in_8000", "yesterday" if lacks == "today's sign-in" else "today")
     if lacks == "Jupyter":
         monkeypatch.delenv("JOBKIT_LESSONS")
-    assert continues_with(client) == "/lessons/00_start_here"
+    assert continues_with(client) == "/lessons/start_here"
     assert "second-choice" not in client.get("/course").text
 
 
@@ -153,9 +153,9 @@ def test_a_puzzle_on_a_page_opens_in_jupyter(monkeypatch):
     button = (
         rf'class="b primary"\s+href="{JUPYTER}00_start_here.ipynb#cell-id=puzzle-intro"[^>]*>Solve this puzzle'
     )
-    assert not re.search(button, client.get("/lessons/00_start_here").text)
+    assert not re.search(button, client.get("/lessons/start_here").text)
     client.set_cookie("jobkit_signed_in_8000", "today")
-    assert re.search(button, client.get("/lessons/00_start_here").text)
+    assert re.search(button, client.get("/lessons/start_here").text)
 
 
 # -- titles, in one order ---------------------------------------------------------------------------------
@@ -176,7 +176,16 @@ def test_each_list_of_lessons_has_the_same_parts_and_order(own):
 
 
 def test_each_list_of_exercises_has_the_same_parts_and_order(own):
-    expected = [PARTS[0], "ex18", PARTS[1], "ex19", PARTS[2], "ex14", "ex15", "ex16"]
+    expected = [
+        PARTS[0],
+        "your_own_queue",
+        PARTS[1],
+        "your_queue_grows",
+        PARTS[2],
+        "charge_and_receipt",
+        "resumable_import",
+        "newest_wins",
+    ]
     lists = [
         own.get("/exercises").text,
         jobkit("list"),
@@ -184,12 +193,16 @@ def test_each_list_of_exercises_has_the_same_parts_and_order(own):
     ]
     for text in lists:
         found = re.findall("|".join([*PARTS, "Optional practice", r"ex\d\d(?=[ <])"]), text)
-        assert found[:10] == [*expected, "Optional practice", "ex05"]
+        assert found[:10] == [*expected, "Optional practice", "dead_letters_and_redrive"]
 
 
 @pytest.mark.parametrize(
     ("path", "number", "part"),
-    [("all", "02b", PARTS[1]), ("all", "13", "Optional lessons"), ("interview", "13", PARTS[3])],
+    [
+        ("all", "heartbeats", PARTS[1]),
+        ("all", "the_design_round", "Optional lessons"),
+        ("interview", "the_design_round", PARTS[3]),
+    ],
 )
 def test_a_lessons_heading_names_its_part_on_the_learners_map(own, path, number, part):
     own.post("/progress/path", data={"path": path})
@@ -197,20 +210,20 @@ def test_a_lessons_heading_names_its_part_on_the_learners_map(own, path, number,
 
 
 def test_the_terminals_list_marks_what_has_passed():
-    build_up_to(None, "ex14")
+    build_up_to(None, "charge_and_receipt")
     build_up_to(3)
     assert [line for line in jobkit("list").splitlines() if "done" in line] == [
-        "ex14  Charge and receipt, 20 points (done)"
+        "charge_and_receipt  Charge and receipt, 20 points (done)"
     ]
 
 
 def test_the_map_has_a_row_for_tasks_6_and_7_and_one_for_the_finale(own):
-    save("..ex18:5")
+    save("..your_own_queue:5")
     rows = own.get("/course").text.split('<div class="idea')
     assert [re.findall(r"/build\?task=(\d)", row) for row in rows[6:8]] == [["5"], ["6", "7"]]
     assert [row.startswith(" next") for row in rows[6:8]] == [False, True]
     (finale,) = (row for row in rows if "task=day" in row)
-    assert 'Or skip to <a href="/lessons/14_your_queue_for_real">' in finale
+    assert 'Or skip to <a href="/lessons/your_queue_for_real">' in finale
 
 
 # -- the last screen --------------------------------------------------------------------------------------
@@ -219,22 +232,26 @@ def test_the_map_has_a_row_for_tasks_6_and_7_and_one_for_the_finale(own):
 def last_screens(own, monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     card = own.get("/course").text.partition('class="continue')[2].partition("<footer")[0]
-    return [unescape(card), jobkit("progress").partition("finished the course")[2], lesson.finish("14").text]
+    return [
+        unescape(card),
+        jobkit("progress").partition("finished the course")[2],
+        lesson.finish("your_queue_for_real").text,
+    ]
 
 
 def test_the_last_screen_lists_only_what_has_passed_and_where_it_is(own, monkeypatch, tmp_path):
-    save("..14 -ex19:5 -ex19:6 -ex15 -ex16")
-    build_up_to(1, "ex15")
-    Path(f"answers/{OWN_QUEUE_ID}.py").touch()
+    save("..14 -your_queue_grows:5 -your_queue_grows:6 -resumable_import -newest_wins")
+    build_up_to(1, "resumable_import")
+    Path(f"answers/{OWN_QUEUE}.py").touch()
     Path("answers/my-queue").mkdir()
     for screen in last_screens(own, monkeypatch):
         assert "Build your own queue: all 8 tasks, and “Pay once”" in screen
         assert "Your queue grows: tasks 1 to 4 of 6" in screen
         assert "Charge and receipt" in screen
         assert "A resumable import" not in screen
-        assert re.findall(r"ex\d\d\w+\.py|my-queue/", screen) == [f"{OWN_QUEUE_ID}.py", "my-queue/"]
+        assert re.findall(r"ex\d\d\w+\.py|my-queue/", screen) == [f"{OWN_QUEUE}.py", "my-queue/"]
         assert str(tmp_path / "answers") in screen
-        assert not re.search("interview|coding round|ex17", screen)
+        assert not re.search("interview|coding round|coding_round", screen)
 
 
 @pytest.mark.parametrize(("worker", "has_passed"), [("solved", True), ("edited since", False), (None, False)])
@@ -250,13 +267,13 @@ def test_the_last_screen_says_whether_the_worker_as_it_is_has_passed(worker, has
 
 
 def test_the_last_screen_sums_up_only_what_has_passed(own, monkeypatch):
-    save("..14 -ex19:5 -ex19:6 -ex15")
+    save("..14 -your_queue_grows:5 -your_queue_grows:6 -resumable_import")
     for screen in last_screens(own, monkeypatch):
         assert "a lock, heartbeats, fair shares, tenants and jitter." in screen
         assert "You wrote a payment and a data sync that passed the crash test." in screen
         assert "a herd of retries" in screen
         assert not re.search("a lost reply|a power cut|rounds|README", screen)
-    assert continues_with(own) == "/lessons/14_your_queue_for_real"
+    assert continues_with(own) == "/lessons/your_queue_for_real"
 
 
 @pytest.mark.parametrize(("record", "rounds"), [(SOLVED_SEVEN, 7), (SOLVED_EIGHT, 8)])
@@ -273,13 +290,13 @@ def test_the_last_screen_leads_to_the_learners_own_readme(own, monkeypatch, reco
         assert "README" in screen
     assert continues_with(own) == "#readme"
     assert re.search(r'(?s)id="readme".*<h2>Mine</h2>\s*<p>&lt;script&gt;', own.get("/course").text)
-    assert 'href="answers/my-queue/README.md"' in lesson.finish("14").html
+    assert 'href="answers/my-queue/README.md"' in lesson.finish("your_queue_for_real").html
     (project / "worker.py").write_text("edited", encoding="utf-8")
     assert f"An earlier version of your worker passed {rounds} rounds" in jobkit("progress")
 
-    save("..ex19:6")  # by the finale's shortcut
-    assert "README" in lesson.finish("14").text
-    assert "README" not in lesson.finish("08").text
+    save("..your_queue_grows:6")  # by the finale's shortcut
+    assert "README" in lesson.finish("your_queue_for_real").text
+    assert "README" not in lesson.finish("durability_and_idempotency").text
 
 
 def test_the_last_screen_of_a_reader_claims_no_work(own, monkeypatch):
@@ -299,7 +316,7 @@ def test_a_shared_board_ends_the_course_too():
 
 def test_whoever_finished_0_9_0_stays_finished_and_is_offered_lesson_14(own):
     shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
-    build_up_to(None, "ex19")
+    build_up_to(None, "your_queue_grows")
     assert "You've finished the course." in own.get("/course").text
-    assert continues_with(own) == "/lessons/14_your_queue_for_real"
+    assert continues_with(own) == "/lessons/your_queue_for_real"
     assert "One lesson is left, “Your queue, for real” (14): jobkit lab" in jobkit("progress")

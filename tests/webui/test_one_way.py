@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from exercises.course import IDEAS, OWN_QUEUE_ID, PART_TWO_ID, PATHS
+from exercises.course import IDEAS, OWN_QUEUE, PART_TWO, PATHS
 from exercises.course.pace import estimate_exercise_minutes
 from exercises.grader.judging.answers import LESSON_PACKAGE, find_relative_work_folder
 from exercises.grader.judging.catalogue import find, folders
@@ -46,14 +46,14 @@ def finish(client, *numbers):
 
 
 def test_a_lesson_opens_the_first_open_task_of_either_part(own):
-    assert finish(own, "08") == "/build?task=1"
+    assert finish(own, "durability_and_idempotency") == "/build?task=1"
     build_up_to(8)
-    assert finish(own, "08") == "/build?exercise=ex19&task=1"
-    build_up_to(4, "ex19")
-    assert finish(own, "08") == "/build?exercise=ex19&task=5"
-    build_up_to(6, "ex19")
-    assert finish(own, "08") == "/lessons/08b_is_your_job_safe"
-    assert finish(own, "08b") == "/build?exercise=ex14"
+    assert finish(own, "durability_and_idempotency") == "/build?exercise=your_queue_grows&task=1"
+    build_up_to(4, "your_queue_grows")
+    assert finish(own, "durability_and_idempotency") == "/build?exercise=your_queue_grows&task=5"
+    build_up_to(6, "your_queue_grows")
+    assert finish(own, "durability_and_idempotency") == "/lessons/is_your_job_safe"
+    assert finish(own, "is_your_job_safe") == "/build?exercise=charge_and_receipt"
 
 
 @pytest.mark.parametrize(
@@ -80,37 +80,44 @@ def test_pay_once_follows_task_3_and_if_it_is_skipped_task_8(lessons, state, ste
 
 def test_after_task_3_the_board_leads_to_pay_once_and_shows_a_way_past_it(own):
     build_up_to(3)
-    assert finish(own, "00", "01", "02", "03") == continues_with(own) == "/build?task=pay"
-    assert "Finish lesson and open “Pay once” →" in ending(own, "03")
+    assert (
+        finish(own, "start_here", "life_of_a_job", "leases_and_expiry", "zombies_and_fencing")
+        == continues_with(own)
+        == "/build?task=pay"
+    )
+    assert "Finish lesson and open “Pay once” →" in ending(own, "zombies_and_fencing")
     assert re.search(r'onward"\s+href="/build\?task=pay"', own.get("/").text)
     course = own.get("/course").text
     assert re.findall(r'class="item \w+" href="/build\?task=(\w+)"', course) == [*"123", "pay", *"45678"]
     assert "Skip to “Backoff and jitter”" in course
 
-    assert finish(own, "04") == continues_with(own) == "/build?task=4"
-    assert finish(own, "03") == "/build?task=4"
+    assert finish(own, "backoff_and_jitter") == continues_with(own) == "/build?task=4"
+    assert finish(own, "zombies_and_fencing") == "/build?task=4"
 
 
 def test_after_task_3_the_terminal_offers_pay_once_until_the_learner_goes_on(own):
     build_up_to(3)
-    assert jobkit("progress").endswith("Your own queue is ready for “Pay once”: jobkit build ex18\n")
-    finish(own, "00", "01", "02")
-    offer = after_pass(Progress.read(Path()), find("ex05"))
-    assert (offer.lesson, offer.exercise) == (IDEAS["03"], "")
-    finish(own, "03")
+    assert jobkit("progress").endswith("Your own queue is ready for “Pay once”: jobkit build your_own_queue\n")
+    finish(own, "start_here", "life_of_a_job", "leases_and_expiry")
+    offer = after_pass(Progress.read(Path()), find("dead_letters_and_redrive"))
+    assert (offer.lesson, offer.exercise) == (IDEAS["zombies_and_fencing"], "")
+    finish(own, "zombies_and_fencing")
     assert jobkit("progress").endswith(
-        "Continue with “Pay once”: jobkit build ex18\nOr skip to lesson 04, Backoff and jitter: jobkit lab\n"
+        "Continue with “Pay once”: jobkit build your_own_queue\nOr skip to lesson 04, Backoff and jitter: jobkit lab\n"
     )
-    finish(own, "04")
+    finish(own, "backoff_and_jitter")
     assert "Pay once" not in jobkit("progress")
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("lessons", "is_offered"), [(["03"], True), (["03", "04"], False)])
+@pytest.mark.parametrize(
+    ("lessons", "is_offered"),
+    [(["zombies_and_fencing"], True), (["zombies_and_fencing", "backoff_and_jitter"], False)],
+)
 def test_the_check_that_passes_task_3_offers_pay_once_before_lesson_04(own, lessons, is_offered):
     finish(own, *lessons)
-    Path("answers/ex18_your_own_queue.py").write_text(own_queue_stages.after_task(3), encoding="utf-8")
-    said = jobkit("check", "ex18")
+    Path("answers/your_own_queue.py").write_text(own_queue_stages.after_task(3), encoding="utf-8")
+    said = jobkit("check", "your_own_queue")
     assert ("Next, “Pay once”" in said) is is_offered
     assert (
         bool(re.search("“Pay once”: jobkit build.*\nYour next lesson is 04.*\nImplement task 4", said))
@@ -121,22 +128,24 @@ def test_the_check_that_passes_task_3_offers_pay_once_before_lesson_04(own, less
 def test_lesson_03_in_a_notebook_leads_to_pay_once_only_with_a_board(own, monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     build_up_to(3)
-    finish(own, "00", "01", "02")
+    finish(own, "start_here", "life_of_a_job", "leases_and_expiry")
     monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: None)
-    assert "Pay once" not in lesson.finish("03").html
+    assert "Pay once" not in lesson.finish("zombies_and_fencing").html
 
     monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "BOARD")
-    assert re.search(r'href="BOARD/build\?task=pay".*Open “Pay once” →', lesson.finish("03").html)
-    assert "Pay once" not in lesson.finish("04").html
+    assert re.search(
+        r'href="BOARD/build\?task=pay".*Open “Pay once” →', lesson.finish("zombies_and_fencing").html
+    )
+    assert "Pay once" not in lesson.finish("backoff_and_jitter").html
 
 
 def test_a_notebook_in_a_site_says_where_pay_once_runs(monkeypatch):
     monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
-    answer = Path("answers/ex18_your_own_queue.py")
+    answer = Path("answers/your_own_queue.py")
     answer.touch()
     for task in 2, 3, 4:
         build_up_to(task)
-        html = lesson.browser.render_report_footer(find("ex18"), answer).html
+        html = lesson.browser.render_report_footer(find("your_own_queue"), answer).html
         assert ("“Pay once” runs on the page" in html) is (task == 3)
 
 
@@ -144,16 +153,16 @@ def test_a_task_opens_a_lesson_where_the_learner_finished_the_last_one(own, tmp_
     monkeypatch.setenv("JOBKIT_LESSONS", "/lab/tree/")
 
     def link():
-        (address,) = set(re.findall(r'href="([^"]*01_life_of_a_job[^"]*)"', own.get("/build?task=1").text))
+        (address,) = set(re.findall(r'href="([^"]*life_of_a_job[^"]*)"', own.get("/build?task=1").text))
         return address
 
     build_up_to(1)
     assert link() == "/lab/tree/01_life_of_a_job.ipynb"
-    finish(own, "00")
-    assert link() == "/lessons/01_life_of_a_job"
+    finish(own, "start_here")
+    assert link() == "/lessons/life_of_a_job"
 
     progress = Progress.read(tmp_path)
-    progress.course.note_finished("01")  # as a notebook's last cell does
+    progress.course.note_finished("life_of_a_job")  # as a notebook's last cell does
     progress.write()
     assert link() == "/lab/tree/01_life_of_a_job.ipynb"
 
@@ -162,7 +171,7 @@ def test_a_notebooks_button_opens_part_two_on_the_board(monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "BOARD")
     build_up_to(8)
-    assert 'href="BOARD/build?exercise=ex19&amp;task=1"' in lesson.finish("02b").html
+    assert 'href="BOARD/build?exercise=your_queue_grows&amp;task=1"' in lesson.finish("heartbeats").html
 
 
 @pytest.mark.slow
@@ -170,27 +179,29 @@ def test_in_a_browser_part_two_doesnt_wait_for_task_8(monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.setattr("lesson.progress.IN_BROWSER", True)
     build_up_to(7)
-    assert "Next: task 1 of part two, in ex19" in lesson.finish("02b").text
+    assert "Next: task 1 of part two, in your_queue_grows" in lesson.finish("heartbeats").text
     monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
-    assert '/build/ex19.html?task=1"' in lesson.finish("02b").html
+    assert '/build/your_queue_grows.html?task=1"' in lesson.finish("heartbeats").html
 
 
 def test_a_task_with_an_undecided_race_is_not_done_and_holds_up_no_later_task(tmp_path):
     progress = Progress.read(tmp_path)
-    progress.course.finished = [*PART_ONE, "02b"]
-    progress.of(OWN_QUEUE_ID).open_task = 8
-    progress.of(OWN_QUEUE_ID).undecided_tasks = [8]
-    progress.of(PART_TWO_ID).open_task = 2
-    progress.of(PART_TWO_ID).undecided_tasks = [1]
-    assert not progress.has_built(1, "ex19")
+    progress.course.finished = [*PART_ONE, "heartbeats"]
+    progress.of(OWN_QUEUE).open_task = 8
+    progress.of(OWN_QUEUE).undecided_tasks = [8]
+    progress.of(PART_TWO).open_task = 2
+    progress.of(PART_TWO).undecided_tasks = [1]
+    assert not progress.has_built(1, "your_queue_grows")
     assert outlook(progress).step.name == "lesson 07"
-    assert outlook(progress, after=IDEAS["07"]).step.name == "task 2 of part two"
+    assert outlook(progress, after=IDEAS["priorities_and_fairness"]).step.name == "task 2 of part two"
 
 
 def test_a_story_leads_to_a_task_of_part_two_only_after_part_one(own):
-    assert "exercise=ex19&amp;task" not in own.get("/scenarios/heartbeat", follow_redirects=True).text
+    assert (
+        "exercise=your_queue_grows&amp;task" not in own.get("/scenarios/heartbeat", follow_redirects=True).text
+    )
     build_up_to(8)
-    assert "exercise=ex19&amp;task=1" in own.get("/scenarios/heartbeat", follow_redirects=True).text
+    assert "exercise=your_queue_grows&amp;task=1" in own.get("/scenarios/heartbeat", follow_redirects=True).text
 
 
 def test_a_shortcut_ticks_what_the_queue_does_and_gives_no_points(own):
@@ -198,24 +209,24 @@ def test_a_shortcut_ticks_what_the_queue_does_and_gives_no_points(own):
     build_up_to(3)
     tasks = re.findall(r'class="item (\w+)" href="/build\?task=(\d)"', own.get("/course").text)
     assert tasks == [("done", "2"), ("done", "3")]
-    assert re.search(r"(?s)\n0 of \d+ points.*ex18 task 3 +done\n", jobkit("progress"))
+    assert re.search(r"(?s)\n0 of \d+ points.*your_own_queue task 3 +done\n", jobkit("progress"))
 
 
 def test_after_its_last_lesson_a_path_leads_to_its_closing_exercise(own):
     own.post("/progress/path", data={"path": "interview"})
-    finish(own, *(idea.number for idea in PATHS["interview"].ideas))
-    assert continues_with(own) == "/build?exercise=ex17"
+    finish(own, *(idea.lesson for idea in PATHS["interview"].ideas))
+    assert continues_with(own) == "/build?exercise=coding_round"
 
 
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("done", "number", "exercise"),
     [
-        ("ex18", "02b", "ex19"),
-        ("ex05", "02b", "ex19"),
-        ("ex19", "08b", "ex14"),
-        ("ex14", None, "ex15"),
-        ("ex16", "08c", ""),
+        ("your_own_queue", "heartbeats", "your_queue_grows"),
+        ("dead_letters_and_redrive", "heartbeats", "your_queue_grows"),
+        ("your_queue_grows", "is_your_job_safe", "charge_and_receipt"),
+        ("charge_and_receipt", None, "resumable_import"),
+        ("newest_wins", "submitting_safely", ""),
     ],
 )
 def test_a_report_leads_a_learner_with_a_queue_along_the_way(own, done, number, exercise):
@@ -226,7 +237,9 @@ def test_a_report_leads_a_learner_with_a_queue_along_the_way(own, done, number, 
     assert (offer.lesson, offer.exercise[:4]) == (IDEAS.get(number), exercise)
 
 
-@pytest.mark.parametrize(("done", "number"), [("ex18", "02b"), ("ex19", "08b")])
+@pytest.mark.parametrize(
+    ("done", "number"), [("your_own_queue", "heartbeats"), ("your_queue_grows", "is_your_job_safe")]
+)
 def test_a_part_of_the_queue_leads_on_the_same_on_any_path(own, done, number):
     own.post("/progress/path", data={"path": "safe"})
     build_up_to(None, done)
@@ -234,29 +247,36 @@ def test_a_part_of_the_queue_leads_on_the_same_on_any_path(own, done, number):
 
 
 @pytest.mark.slow
-def test_with_a_teachers_ex19_part_two_has_only_its_lessons(own, monkeypatch):
-    add_teachers_exercise(monkeypatch, "ex19_mine")
+def test_with_a_teachers_your_queue_grows_part_two_has_only_its_lessons(own, monkeypatch):
+    add_teachers_exercise(monkeypatch, "your_queue_grows_mine")
     build_up_to(8)
-    assert finish(own, *PART_ONE, "02b") == "/lessons/07_priorities_and_fairness"
-    assert "ex19" not in own.get("/course").text
-    assert "From your teacher:\nex19" in jobkit("list")
-    assert after_pass(Progress.read(Path()), find("ex19")).exercise.startswith("ex0")  # not ex14, as the kit's
+    assert finish(own, *PART_ONE, "heartbeats") == "/lessons/priorities_and_fairness"
+    assert "your_queue_grows" not in own.get("/course").text
+    assert "From your teacher:\nyour_queue_grows" in jobkit("list")
+    assert after_pass(Progress.read(Path()), find("your_queue_grows")).exercise.startswith(
+        "ex0"
+    )  # not charge_and_receipt, as the kit's
 
 
 @pytest.mark.slow
-def test_practice_doesnt_lead_back_to_a_teachers_ex18(own, monkeypatch):
+def test_practice_doesnt_lead_back_to_a_teachers_your_own_queue(own, monkeypatch):
     build_up_to(1)
-    add_teachers_exercise(monkeypatch, "ex18_mine")
-    assert finish(own, "00", "01", "02") == "/build?task=2"
-    offer = after_pass(Progress.read(Path()), find("ex05"))
+    add_teachers_exercise(monkeypatch, "your_own_queue_mine")
+    assert finish(own, "start_here", "life_of_a_job", "leases_and_expiry") == "/build?task=2"
+    offer = after_pass(Progress.read(Path()), find("dead_letters_and_redrive"))
     assert (offer.exercise, offer.closing_words) == ("", "Continue with task 2 of your own queue: jobkit build")
 
 
 def test_a_shared_board_leads_through_the_lessons_and_links_to_texts():
     shared = create_app().test_client()
-    assert finish(shared, *PART_ONE) == continues_with(shared) == "/lessons/02b_heartbeats"
-    assert 'href="/exercises/ex19"' in ending(shared, "02b")
-    assert finish(shared, "02b", "07", "08", "08b") == "/lessons/08c_submitting_safely"
+    assert finish(shared, *PART_ONE) == continues_with(shared) == "/lessons/heartbeats"
+    assert 'href="/exercises/your_queue_grows"' in ending(shared, "heartbeats")
+    assert (
+        finish(
+            shared, "heartbeats", "priorities_and_fairness", "durability_and_idempotency", "is_your_job_safe"
+        )
+        == "/lessons/submitting_safely"
+    )
 
 
 def test_part_one_that_was_finished_with_0_8_0_stays_done_and_goes_on(own):
@@ -264,12 +284,12 @@ def test_part_one_that_was_finished_with_0_8_0_stays_done_and_goes_on(own):
     assert "You've finished part one." in own.get("/course").text
     assert "You've finished part one." in jobkit("progress")
     assert continues_with(own) == "/build?task=pay"
-    assert after_pass(Progress.read(Path()), find("ex05")).closing_words.endswith(
-        "“Pay once”: jobkit build ex18"
+    assert after_pass(Progress.read(Path()), find("dead_letters_and_redrive")).closing_words.endswith(
+        "“Pay once”: jobkit build your_own_queue"
     )
-    assert finish(own, "06") == "/lessons/02b_heartbeats"
-    build_up_to(0, "ex19")
-    assert continues_with(own) == "/lessons/02b_heartbeats"
+    assert finish(own, "exactly_one_worker") == "/lessons/heartbeats"
+    build_up_to(0, "your_queue_grows")
+    assert continues_with(own) == "/lessons/heartbeats"
     assert "The course. 7 of 16" in jobkit("progress")
 
 
@@ -281,21 +301,24 @@ def test_everything_that_was_finished_with_0_8_0_stays_done(own, path):
     assert f"You've finished {PATHS[path].name}." in own.get("/course").text
     assert "Back to the course" in own.get("/exercises").text
     assert "Continue with" not in jobkit("progress")
-    assert after_pass(Progress.read(Path()), find("ex05")).closing_words == "All exercises are done."
-    build_up_to(0, "ex19")
+    assert (
+        after_pass(Progress.read(Path()), find("dead_letters_and_redrive")).closing_words
+        == "All exercises are done."
+    )
+    build_up_to(0, "your_queue_grows")
     assert "Back to the course" not in own.get("/exercises").text
 
 
 def test_lesson_14_follows_11_but_keeps_no_path_from_being_done(own):
     shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
     assert "You've finished the course." in jobkit("progress")
-    assert finish(own, "11") == continues_with(own) == "/lessons/14_your_queue_for_real"
+    assert finish(own, "running_it") == continues_with(own) == "/lessons/your_queue_for_real"
 
 
 @pytest.mark.slow
 def test_part_twos_time_leaves_out_what_part_one_has_written():
-    alone = shutil.copytree(find("ex19").folder, Path("alone").resolve())
-    assert estimate_exercise_minutes(find("ex19").folder) < estimate_exercise_minutes(alone)
+    alone = shutil.copytree(find("your_queue_grows").folder, Path("alone").resolve())
+    assert estimate_exercise_minutes(find("your_queue_grows").folder) < estimate_exercise_minutes(alone)
 
 
 def test_the_lessons_folder_lists_only_lessons_and_the_playground(own, tmp_path, monkeypatch):
@@ -306,9 +329,9 @@ def test_the_lessons_folder_lists_only_lessons_and_the_playground(own, tmp_path,
     assert sorted(path.stem for path in tmp_path.glob("*/*.ipynb")) == [folder.name for folder in folders()]
 
     monkeypatch.setenv("JOBKIT_LESSONS", "/lab/tree/")
-    notebook = "exercise-notebooks/ex14_charge_and_receipt.ipynb"
-    assert f'href="/lab/tree/{notebook}"' in own.get("/exercises/ex14").text
-    assert f'href="{notebook}"' in lesson.finish("08b").html
+    notebook = "exercise-notebooks/03_charge_and_receipt.ipynb"
+    assert f'href="/lab/tree/{notebook}"' in own.get("/exercises/charge_and_receipt").text
+    assert f'href="{notebook}"' in lesson.finish("is_your_job_safe").html
 
 
 @pytest.mark.parametrize("kind", ["copies", "a browser's", "handed out"])
@@ -325,18 +348,19 @@ def test_an_exercises_notebook_shares_the_lessons_answers_and_links_to_the_lesso
     assert lesson.workplace.folder() == find_relative_work_folder().resolve() == tmp_path
     assert 'href="../00_start_here.ipynb"' in lesson.course().html
 
-    assert 'href="../exercise-notebooks/ex11_skip_locked.ipynb"' in lesson.finish("09").html
-    (lessons / "ex11_skip_locked.ipynb").touch()  # as a browser has saved it before there was a subfolder
-    assert 'href="../ex11_skip_locked.ipynb"' in lesson.finish("09").html
+    assert 'href="../exercise-notebooks/10_skip_locked.ipynb"' in lesson.finish("skip_locked").html
+    (lessons / "10_skip_locked.ipynb").touch()  # as a browser has saved it before there was a subfolder
+    assert 'href="../10_skip_locked.ipynb"' in lesson.finish("skip_locked").html
 
 
 @pytest.mark.slow
 def test_the_terminal_leads_through_part_two(own):
-    finish(own, "02b")
-    answer = Path("answers/ex19_your_queue_grows.py")
+    finish(own, "heartbeats")
+    answer = Path("answers/your_queue_grows.py")
     answer.write_text(after_task(1), encoding="utf-8")
-    assert "Your next lesson is 07" in jobkit("check", "ex19")
+    assert "Your next lesson is 07" in jobkit("check", "your_queue_grows")
     answer.write_text(after_task(6), encoding="utf-8")
     assert re.search(
-        r"(?s)bad day: jobkit build ex19.*lesson 08b.*jobkit start ex14\n$", jobkit("check", "ex19")
+        r"(?s)bad day: jobkit build your_queue_grows.*lesson 08b.*jobkit start charge_and_receipt\n$",
+        jobkit("check", "your_queue_grows"),
     )

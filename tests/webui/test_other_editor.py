@@ -15,7 +15,7 @@ SECOND = FIRST + "\ndef count_terns():\n    terns = 3\n    return terns\n"
 def page(tmp_path, monkeypatch):
     """Return a page that has saved `FIRST`, and then `SECOND`."""
     monkeypatch.setattr(Workbench, "load_revision", lambda *_, **__: None)  # these tests need no verdict
-    page = Page(tmp_path, "ex18")
+    page = Page(tmp_path, "your_own_queue")
     save(page, FIRST)
     save(page, SECOND)
     return page
@@ -46,7 +46,7 @@ def test_an_older_text_makes_one_backup_and_a_notice_until_the_code_is_back(page
 
 def test_a_save_is_recovered_after_the_board_has_restarted(page, tmp_path):
     page.file.write_text(FIRST, encoding="utf-8")
-    assert "choose Backup 1" in Page(tmp_path, "ex18").edit("open")["notice"]
+    assert "choose Backup 1" in Page(tmp_path, "your_own_queue").edit("open")["notice"]
     assert read_backups(page) == [SECOND]
 
 

@@ -18,7 +18,9 @@ from webui.own.mirror import MAX_MIRRORED_JOBS, get_or_create_mirror
 lesson = pytest.importorskip("lesson")  # the import of the lessons' conftest has put it on the path
 
 ZOMBIE = ["step", "freeze A", *["step"] * 6, "wake A", "step", "step"]
-GROWN = [path.read_text(encoding="utf-8") for path in sorted(EXERCISES.glob("ex19*/alternatives/*.py"))]
+GROWN = [
+    path.read_text(encoding="utf-8") for path in sorted(EXERCISES.glob("your_queue_grows*/alternatives/*.py"))
+]
 
 
 @pytest.fixture(scope="module")
@@ -139,7 +141,7 @@ def raising(error):
 @pytest.mark.parametrize(
     ("task", "function", "words"),
     [
-        (1, raising(OSError()), "You haven't implemented fail yet (ex18, task 3: fail)."),
+        (1, raising(OSError()), "You haven't implemented fail yet (your_own_queue, task 3: fail)."),
         (8, raising(PermanentError("no")), "asked for permanent, but your fail() has no such parameter"),
         (8, lambda context: context.checkpoint("half"), "your queue can't store checkpoints"),
         (8, handler("email")(lambda _context: None), "Your poll() has no `types` parameter"),
@@ -164,7 +166,9 @@ def test_other_helpers_name_what_the_queue_lacks(new_queue):
     with pytest.raises(TypeError, match="your JobQueue lacks complete, which task 1 asks for"):
         board(new_queue(edited(SOLUTION, "def complete", "def finish"))[1])
     with pytest.raises(TypeError, match="view method, which you haven't implemented yet"):
-        board(new_queue(edited(STARTER, 'raise NotImplementedError("ex18, task 1: submit")', "pass"))[1])
+        board(
+            new_queue(edited(STARTER, 'raise NotImplementedError("your_own_queue, task 1: submit")', "pass"))[1]
+        )
 
 
 def test_watching_adds_no_attribute_and_only_one_mirror(new_queue):
@@ -189,18 +193,16 @@ def answers(tmp_path, monkeypatch):
 
 def test_my_queue_prefers_part_two_and_reads_each_edit(answers, monkeypatch):
     monkeypatch.setattr(sys, "dont_write_bytecode", True)
-    (answers / "ex18_your_own_queue.py").write_text(
-        SOLUTION + "from my_numbers import PART\n", encoding="utf-8"
-    )
+    (answers / "your_own_queue.py").write_text(SOLUTION + "from my_numbers import PART\n", encoding="utf-8")
     for part in (1, 10):
         (answers / "my_numbers.py").write_text(f"PART = {part}")
         assert part == lesson.my_queue().PART
-    (answers / "ex19_your_queue_grows.py").write_text(QUEUE + "PART = 2\n", encoding="utf-8")
-    assert (lesson.my_queue().PART, lesson.my_queue("ex18").PART) == (2, 10)
+    (answers / "your_queue_grows.py").write_text(QUEUE + "PART = 2\n", encoding="utf-8")
+    assert (lesson.my_queue().PART, lesson.my_queue("your_own_queue").PART) == (2, 10)
 
 
 def test_the_manuals_example_runs_as_printed(answers):
-    (answers / "ex18_your_own_queue.py").write_text(SOLUTION, encoding="utf-8")
+    (answers / "your_own_queue.py").write_text(SOLUTION, encoding="utf-8")
     manual = (ROOT / "docs/reference/course.md").read_text(encoding="utf-8")
     session = Session({"lesson": lesson})
     session.run("example", re.search(r"(?s)```python\n(mine = .*?)```", manual)[1])
@@ -210,13 +212,13 @@ def test_the_manuals_example_runs_as_printed(answers):
 
 @pytest.mark.parametrize(("source", "words"), [(STARTER, "uses the kit's JobQueue"), (SOLUTION, "your queue")])
 def test_the_playground_shows_the_answer_or_says_that_there_is_none(answers, source, words):
-    (answers / "ex18_your_own_queue.py").write_text(source, encoding="utf-8")
+    (answers / "your_own_queue.py").write_text(source, encoding="utf-8")
     cell = list(code_cells("playground"))[-1]
     session = run("playground", [cell])
     assert session.failed == {}
     assert words in session.text(cell)
-    with pytest.raises(RuntimeError, match="You haven't started ex19 yet"):
-        lesson.my_queue("ex19")
+    with pytest.raises(RuntimeError, match="You haven't started your_queue_grows yet"):
+        lesson.my_queue("your_queue_grows")
 
 
 def test_a_worker_shows_the_token_that_the_learners_queue_made(notebook, new_queue):

@@ -24,7 +24,7 @@ from webui.workbench.scenes.part_two.picture import build_part_two_context
 from webui.workbench.scenes.part_two.recording import SCENES, record_part_two_scene
 from webui.workbench.scenes.pay_once import STUB, find_answer_defining_pay
 
-EXERCISE = find("ex19")
+EXERCISE = find("your_queue_grows")
 KEYED_PAY = "\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
 
 
@@ -44,7 +44,7 @@ def ending(source, step):
 
 def overriding(method, *lines):
     """Return a right answer whose `method` has this body. `inherited()` passes `args` and `options` on."""
-    return f"""{right("ex19")}
+    return f"""{right("your_queue_grows")}
 import dataclasses
 class JobQueue(JobQueue):
     def {method}(self, *args, **options):
@@ -61,7 +61,7 @@ def ignoring(method, option):
 def drawing(wait):
     """Return a right answer with another jitter, from its `backoff`."""
     stand_in = f"types.SimpleNamespace(randint=lambda _, backoff: {wait})"
-    return f"{right('ex19')}\nimport random as real, types\nrandom = {stand_in}\n"
+    return f"{right('your_queue_grows')}\nimport random as real, types\nrandom = {stand_in}\n"
 
 
 def bars(frames, title):
@@ -83,7 +83,7 @@ TROUBLES = {
 @pytest.mark.slow
 @pytest.mark.parametrize("step", SCENES)
 def test_part_ones_queue_meets_each_trouble(step):
-    assert ending(right("ex18"), step).startswith(f"dead: {TROUBLES[step]}")
+    assert ending(right("your_own_queue"), step).startswith(f"dead: {TROUBLES[step]}")
 
 
 @pytest.mark.slow
@@ -121,7 +121,7 @@ WRONG_IDEAS = {
 @pytest.mark.parametrize("idea", WRONG_IDEAS)
 def test_a_tempting_wrong_idea_fails_in_the_scene(idea):
     step, mistake = idea.split()
-    assert ending(EXERCISE.find_mistake(mistake).applied_to(right("ex19")), step).startswith(
+    assert ending(EXERCISE.find_mistake(mistake).applied_to(right("your_queue_grows")), step).startswith(
         f"dead: {WRONG_IDEAS[idea]}"
     )
 
@@ -158,7 +158,7 @@ def test_an_odd_answer_gets_a_true_caption(headline):
 
 
 def test_the_lanes_show_heartbeats_and_end_without_red():
-    frames = frames_of(right("ex19"), "1")
+    frames = frames_of(right("your_queue_grows"), "1")
     assert [bar.words for bar in bars(frames, "Before")] == ["✕ J1"] * 3
     slow, _, frozen, taken_over = bars(frames, "Now")
     assert slow == (0, 200, 3000, "J1", "ok", (600, 1000, 1400, 1800, 2200, 2600, 3000))
@@ -175,14 +175,14 @@ def test_the_cycle_shows_what_each_poll_served_and_what_it_skipped():
         signs = {"skipped": "-", "dead": "!", "": "."}
         return " ".join("".join(signs.get(hue, served) for _, served, hue in turns) for turns in cells)
 
-    frames = frames_of(right("ex19"), "2")
+    frames = frames_of(right("your_queue_grows"), "2")
     assert rounds(frames, 0) == "......"
     assert rounds(frames, -1) == "HHHNNL HHHNNL HHHNNL ---NNL ---N.."
-    assert rounds(frames_of(right("ex18"), "2"), -1) == "HHH!!! HHH..."
+    assert rounds(frames_of(right("your_own_queue"), "2"), -1) == "HHH!!! HHH..."
 
 
 def test_the_album_waits_only_once_both_mails_have_bars_and_marks_their_arrival():
-    frames = frames_of(right("ex19"), "3")
+    frames = frames_of(right("your_queue_grows"), "3")
     pause = next(position for position, frame in enumerate(frames) if frame.button == "Send more emails")
     now = picture_at(frames, pause)["runs"][-1]
     assert {bar.words for bar in now.bars if bar.end - bar.start >= 800} == {"Ann", "Bo", "Cy"}
@@ -191,16 +191,18 @@ def test_the_album_waits_only_once_both_mails_have_bars_and_marks_their_arrival(
 
 @pytest.mark.slow
 def test_the_finale_has_a_color_for_each_tenant_and_band_and_marks_when_bo_arrived():
-    now = picture_at(frames_of(right("ex19"), "day"), -1)["runs"][-1]
+    now = picture_at(frames_of(right("your_queue_grows"), "day"), -1)["runs"][-1]
     hues = {bar.words: bar.hue for bar in now.bars if bar.hue != "ghost"}
     assert len({hues[mark] for mark in ("Ann", "Bo", "H", "N", "L")}) == 5
     assert list(now.arrivals.values()) == [["Bo"], ["L"]]
 
 
 def test_the_lanes_show_each_call_to_the_bank_a_second_payment_and_a_cut():
-    assert [bar.dots for bar in bars(frames_of(right("ex18"), "4"), "Now")[:4]] == [(800,)] * 3 + [(2400,)]
-    assert [bar.words for bar in bars(frames_of(right("ex18"), "5"), "Now")] == ["J1", "again"]
-    assert [bar.end for bar in bars(frames_of(right("ex18"), "6"), "Now")] == [1600] * 3
+    assert [bar.dots for bar in bars(frames_of(right("your_own_queue"), "4"), "Now")[:4]] == [(800,)] * 3 + [
+        (2400,)
+    ]
+    assert [bar.words for bar in bars(frames_of(right("your_own_queue"), "5"), "Now")] == ["J1", "again"]
+    assert [bar.end for bar in bars(frames_of(right("your_own_queue"), "6"), "Now")] == [1600] * 3
 
 
 @pytest.mark.slow
@@ -238,7 +240,7 @@ def test_a_tiny_jitter_loses_its_scene_and_the_day():
 
 @pytest.mark.slow
 def test_jitter_on_top_that_is_then_capped_spreads_only_the_first_retry():
-    source = right("ex19").replace(
+    source = right("your_queue_grows").replace(
         "random.randint(0, wait)", "min(wait + random.randint(0, wait), self.policy.max_backoff_millis)"
     )
     assert ending(source, "4").startswith(
@@ -297,12 +299,12 @@ def test_the_finale_loses_a_job_that_only_submit_could_have_saved():
 
 @pytest.mark.slow
 def test_the_finale_pays_with_the_learners_function():
-    assert ending(right("ex19") + STUB, "day").startswith(
+    assert ending(right("your_queue_grows") + STUB, "day").startswith(
         "dead: Your queue worked, but the payments are wrong: 1 paid twice"
     )
     by_amount = KEYED_PAY.replace("job_id", "payload")
-    assert "0 paid twice, 4 unpaid" in ending(right("ex19") + by_amount, "day")
-    assert ending(right("ex19") + KEYED_PAY, "day").startswith("ok: ")
+    assert "0 paid twice, 4 unpaid" in ending(right("your_queue_grows") + by_amount, "day")
+    assert ending(right("your_queue_grows") + KEYED_PAY, "day").startswith("ok: ")
 
 
 @pytest.mark.slow
@@ -312,11 +314,11 @@ def test_the_last_screens_names_are_the_kits():
 
 @pytest.mark.slow
 def test_the_exercises_text_offers_no_placeholder_as_a_starter(tmp_path):
-    client = Page(tmp_path, "ex19").client
-    text = words(client.get("/exercises/ex19").text)
-    assert "jobkit start ex19 copies your code from ex18" in text
+    client = Page(tmp_path, "your_queue_grows").client
+    text = words(client.get("/exercises/your_queue_grows").text)
+    assert "jobkit start your_queue_grows copies your code from your_own_queue" in text
     assert "starter" not in text
-    assert "Download the starter" in client.get("/exercises/ex18").text
+    assert "Download the starter" in client.get("/exercises/your_own_queue").text
 
 
 def play_to_the_end(page):
@@ -327,42 +329,42 @@ def play_to_the_end(page):
 
 @pytest.mark.slow
 def test_part_two_waits_for_part_one_and_then_begins_as_its_copy(tmp_path):
-    page = Page(tmp_path, "ex19")
-    part_one = Page(tmp_path, "ex18")
-    part_one.run(right("ex18").replace("now >= job.lease_until", "now > job.lease_until"))
+    page = Page(tmp_path, "your_queue_grows")
+    part_one = Page(tmp_path, "your_own_queue")
+    part_one.run(right("your_own_queue").replace("now >= job.lease_until", "now > job.lease_until"))
     page.post("start")
     assert "Part one must pass its checks first." in page.result()
     assert not page.file.exists()
 
-    part_one.run(right("ex18"))
+    part_one.run(right("your_own_queue"))
     finished = Progress.read(tmp_path).of(part_one.exercise.id)
     assert "Copy my queue" in page.result()
     part_one.file.write_text("An edit that no check has seen")
     assert "Part one must pass" in page.result()
 
-    part_one.file.write_text(right("ex18"))
+    part_one.file.write_text(right("your_own_queue"))
     copy = page.edit("open", creates="yes")["text"]
-    assert copy.partition("\n")[2] == right("ex18").partition("\n")[2]
+    assert copy.partition("\n")[2] == right("your_own_queue").partition("\n")[2]
     assert "Implement the task" in play_to_the_end(page)
 
     page.run("broken = ")
     assert page.edit("go-back", name="starter")["text"] == copy
-    assert part_one.file.read_text() == right("ex18")
+    assert part_one.file.read_text() == right("your_own_queue")
     assert Progress.read(tmp_path).of(part_one.exercise.id) == finished
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("own_work", ["", "# my note"])
 def test_only_an_untouched_copy_of_half_a_queue_waits_and_is_made_again(tmp_path, own_work):
-    part_one = Page(tmp_path, "ex18")
+    part_one = Page(tmp_path, "your_own_queue")
     part_one.run("class JobQueue: HALF = True\n")
     answer = AnswerFile.of(EXERCISE, tmp_path)
     answer.start(EXERCISE)
     answer.path.write_text(answer.path.read_text() + own_work)
-    page = Page(tmp_path, "ex19")
+    page = Page(tmp_path, "your_queue_grows")
     assert ("Part one must pass" in page.result()) == (not own_work)
 
-    part_one.run(right("ex18"))
+    part_one.run(right("your_own_queue"))
     assert ("HALF" in page.edit("open", creates="yes")["text"]) == bool(own_work)
     assert "Copy my queue" not in page.result()
     assert "Copy my queue" in page.run("")
@@ -370,11 +372,11 @@ def test_only_an_untouched_copy_of_half_a_queue_waits_and_is_made_again(tmp_path
 
 @pytest.mark.slow
 def test_an_early_start_in_a_terminal_leaves_nothing_in_the_way(tmp_path):
-    page = Page(tmp_path, "ex19")
+    page = Page(tmp_path, "your_queue_grows")
     AnswerFile.of(page.exercise, tmp_path).start(page.exercise)
     assert "Part one must pass its checks first." in page.result()
 
-    Page(tmp_path, "ex18").run(right("ex18"))
+    Page(tmp_path, "your_own_queue").run(right("your_own_queue"))
     assert "MINE" in page.edit("open", creates="yes")["text"]
 
     edited = page.exercise.text("starter.py") + "# my note"
@@ -387,12 +389,12 @@ def test_an_early_start_in_a_terminal_leaves_nothing_in_the_way(tmp_path):
     ("task", "verdict", "waits"), [(8, "inconclusive", False), (8, "fail", True), (7, "inconclusive", True)]
 )
 def test_only_an_undecided_race_lets_an_unfinished_queue_through(tmp_path, task, verdict, waits):
-    part_one = Page(tmp_path, "ex18")
+    part_one = Page(tmp_path, "your_own_queue")
     progress = Progress.read(tmp_path)
     state = progress.of(part_one.exercise.id)
     state.answer, state.open_task, state.verdict = hash_answer(part_one.file.read_bytes()), task, verdict
     save(progress)
-    assert Page(tmp_path, "ex19").file.exists() is not waits
+    assert Page(tmp_path, "your_queue_grows").file.exists() is not waits
 
 
 @pytest.fixture
@@ -411,7 +413,7 @@ def checked_texts(monkeypatch):
 
 def passed_part_one(folder, source):
     """Write part one, save a pass for it, and return its path."""
-    exercise = find("ex18")
+    exercise = find("your_own_queue")
     file = AnswerFile.of(exercise, folder)
     file.start(exercise)
     file.path.write_bytes(source.encode())
@@ -422,7 +424,7 @@ def passed_part_one(folder, source):
     return file.path
 
 
-@pytest.mark.parametrize("edited", ["ex18_your_own_queue.py", "mine.py"])
+@pytest.mark.parametrize("edited", ["your_own_queue.py", "mine.py"])
 @pytest.mark.parametrize(
     ("result", "passes"),
     [("8 pass", True), ("8 inconclusive", True), ("8 fail", False), ("7 inconclusive", False)],
@@ -432,12 +434,12 @@ def test_the_page_and_the_terminal_agree_on_an_edited_part_one(tmp_path, edited,
     passed_part_one(tmp_path, "import mine\n").with_name(edited).write_text(f"# {result}")
     before = Progress.read(tmp_path)
     assert is_original_unfinished(EXERCISE, AnswerFile.of(EXERCISE, tmp_path)) is not passes
-    assert Page(tmp_path, "ex19").file.exists() is passes
+    assert Page(tmp_path, "your_queue_grows").file.exists() is passes
     assert Progress.read(tmp_path) == before
 
 
 def test_an_open_page_checks_each_edit_of_part_one_once_and_a_visit_checks_nothing(tmp_path, checked_texts):
-    page = Page(tmp_path, "ex19")
+    page = Page(tmp_path, "your_queue_grows")
     part_one = passed_part_one(tmp_path, "import mine\n")
     assert "Copy my queue" in page.result()
 
@@ -459,14 +461,14 @@ def test_an_open_page_checks_each_edit_of_part_one_once_and_a_visit_checks_nothi
 
 @pytest.mark.slow
 def test_a_pay_that_part_one_got_later_serves_the_finale(tmp_path):
-    page = Page(tmp_path, "ex19", task="day")
-    page.run(right("ex19") + STUB)
+    page = Page(tmp_path, "your_queue_grows", task="day")
+    page.run(right("your_queue_grows") + STUB)
     assert "The bank ✕ 1 paid twice, 0 unpaid ✕ 1 paid twice, 0 unpaid" in play_to_the_end(page)
     assert "fair and durable." not in page.html
-    is_ticked = 'class="item done" href="/build?exercise=ex19&amp;task=day"'
+    is_ticked = 'class="item done" href="/build?exercise=your_queue_grows&amp;task=day"'
     assert is_ticked not in page.client.get("/course").text
 
-    page.file.with_name("ex18_your_own_queue.py").write_text(right("ex18") + KEYED_PAY)
+    page.file.with_name("your_own_queue.py").write_text(right("your_own_queue") + KEYED_PAY)
     assert "Your queue survived the day." in play_to_the_end(page)
     assert "Finale: a bad day, done" in page.html
     assert is_ticked in page.client.get("/course").text

@@ -361,7 +361,15 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     tab = Tab(tmp_path, "/build?task=8")
     tab.save(with_pay(KEYED))
     tab.wait_for(">Pay once</a>")
-    for lesson in "00", "01", "02", "03", "04", "05", "06":
+    for lesson in (
+        "start_here",
+        "life_of_a_job",
+        "leases_and_expiry",
+        "zombies_and_fencing",
+        "backoff_and_jitter",
+        "dead_letters",
+        "exactly_one_worker",
+    ):
         tab.client.post("/progress/finished", data={"lesson": lesson})
     course = tab.client.get("/course").text
     assert "You've finished part one." in course
@@ -377,7 +385,7 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     assert "Continue to part two → Try to break it" in words(tab.html)
     assert "Continue to “Heartbeats”" in tab.client.get("/course").text
     assert "Pay once" not in CliRunner().invoke(main, ["progress"]).output
-    tab.client.post("/progress/finished", data={"lesson": "02b"})
+    tab.client.post("/progress/finished", data={"lesson": "heartbeats"})
     tab = Tab(tmp_path, "/build?task=8")
     tab.wait_for(">Finish<")
     until(
@@ -393,7 +401,7 @@ def test_a_learner_who_has_read_no_lesson_begins_with_a_notebook(tmp_path, monke
     tab.save(with_pay(KEYED))
     play_to_the_end(tab)
     tab.wait_for("Continue to part two")
-    assert 'href="/lab/tree/02b_heartbeats.ipynb"' in tab.html
+    assert 'href="/lab/tree/07_heartbeats.ipynb"' in tab.html
 
 
 @pytest.mark.slow
@@ -401,16 +409,16 @@ def test_the_terminal_ends_with_pay_once_alone(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(board_link, "board_with", lambda *_: "http://127.0.0.1:8000")
     Tab(tmp_path).save(FINISHED)
-    said = CliRunner().invoke(main, ["check", "ex18"]).output
+    said = CliRunner().invoke(main, ["check", "your_own_queue"]).output
     assert "81 of 81 points" in said
     assert said.endswith("\nNext, “Pay once”: http://127.0.0.1:8000/build?task=pay\n")
-    assert not re.search("jobkit|Task 1:|ex17", said)
+    assert not re.search("jobkit|Task 1:|coding_round", said)
 
 
 @pytest.mark.slow
 def test_a_board_that_runs_no_answers_leads_to_lesson_08b():
     client = create_app().test_client()
-    assert "/lessons/08b_is_your_job_safe" in client.get("/build?task=pay").text
+    assert "/lessons/is_your_job_safe" in client.get("/build?task=pay").text
     assert re.search(r'href="/lessons/08b\w+">\s*(<.*\s*)*Pay once', client.get("/course").text)
 
 

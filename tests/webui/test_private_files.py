@@ -21,11 +21,11 @@ from webui.user_folder import get_user_data_folder
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no such modes")
 
 WAYS_TO_BEGIN = {
-    "start": lambda: jobkit("start", "ex09"),
-    "page": lambda: Page(Path.cwd(), "ex18"),
+    "start": lambda: jobkit("start", "tenants_and_cost"),
+    "page": lambda: Page(Path.cwd(), "your_own_queue"),
     "lab": lambda: copy_lessons(Path("answers/lessons")),
     "any file": lambda: write_whole(Path("answers/my-queue/worker.py"), ""),
-    "draft": lambda: AnswerFile.of(find("ex09"), Path()).back_up(b"draft"),
+    "draft": lambda: AnswerFile.of(find("tenants_and_cost"), Path()).back_up(b"draft"),
 }
 
 
@@ -69,8 +69,8 @@ def test_lessons_in_an_open_folder_are_private():
 
 
 def test_exported_progress_is_private_and_so_is_the_folder_of_its_import():
-    jobkit("start", "ex09")
-    jobkit("check", "ex09")
+    jobkit("start", "tenants_and_cost")
+    jobkit("check", "tenants_and_cost")
     jobkit("progress", "--export", "progress.json")
     assert find_file_mode(Path("progress.json")) == 0o600
 

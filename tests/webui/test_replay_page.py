@@ -18,7 +18,7 @@ LATE_EXPIRY = after_task(2).replace("now >= job.lease_until", "now > job.lease_u
 
 
 def open_task(work, task):
-    page = Page(work, "ex18", task=task)
+    page = Page(work, "your_own_queue", task=task)
     page.run(after_task(task - 1))
     return page
 
@@ -111,9 +111,9 @@ def test_the_replay_of_an_earlier_tasks_check_has_its_rule_and_its_prints_and_th
 
 
 def test_a_correct_submit_gets_credit_and_no_points(tmp_path):
-    page = Page(tmp_path, "ex18", task=1)
+    page = Page(tmp_path, "your_own_queue", task=1)
     submit = 'self.jobs["J1"] = Job("J1", type, payload, priority, self.time.now()); return "J1"'
-    result = page.run(STARTER.replace('raise NotImplementedError("ex18, task 1: submit")', submit))
+    result = page.run(STARTER.replace('raise NotImplementedError("your_own_queue, task 1: submit")', submit))
     assert "Next, write view ✓ submit works so far" in result
     assert "1 pending J1" in part(page, "replay-queue")
     assert bench.Progress.read(tmp_path).of(page.exercise.id).points == 0
@@ -172,7 +172,7 @@ def run_mistake(work, name, mistake_id, task):
 
 
 def test_a_practice_exercise_shows_the_replay_and_its_rule_instead_of_the_figure(tmp_path):
-    page = run_mistake(tmp_path, "ex17", "dated_when_noticed", task=1)
+    page = run_mistake(tmp_path, "coding_round", "dated_when_noticed", task=1)
     assert '0 ms submit("mail", "", 0, None) → "J1" poll("A", 5_000)' in part(page, "script")
     assert "J1" in part(page, "replay-pending")
     assert part(page, "checked-rule").startswith("In the check: ")
@@ -180,12 +180,12 @@ def test_a_practice_exercise_shows_the_replay_and_its_rule_instead_of_the_figure
 
 
 def test_a_lease_that_cant_expire_has_no_expiry_in_the_picture(tmp_path):
-    page = run_mistake(tmp_path, "ex05", "resets_tokens", task=3)
+    page = run_mistake(tmp_path, "dead_letters_and_redrive", "resets_tokens", task=3)
     assert 'J1 wrong worker B "J1:1" again' in part(page, "replay-running")
 
 
 def test_a_practice_exercise_gives_no_credit_for_submit_alone(tmp_path):
-    page = Page(tmp_path, "ex05", task=1)
+    page = Page(tmp_path, "dead_letters_and_redrive", task=1)
     source = page.exercise.text("solution.py").replace(
         'as it is now."""', '"""\n        raise NotImplementedError'
     )
@@ -194,7 +194,7 @@ def test_a_practice_exercise_gives_no_credit_for_submit_alone(tmp_path):
 
 
 def test_part_two_shows_what_the_store_holds_before_and_after_a_power_cut(tmp_path):
-    page = run_mistake(tmp_path, "ex19", "success_not_written", task=6)
+    page = run_mistake(tmp_path, "your_queue_grows", "success_not_written", task=6)
     assert "→ None ✕ doesn't save status # power cut → JobQueue(…, store=store)" in part(page, "script")
     assert 'store["J1"] = <RUNNING job> differs from the queue' in part(page, "store")
     assert "self.last_turn" in page.exercise.text("solution.py")
@@ -207,14 +207,14 @@ def test_part_two_shows_what_the_store_holds_before_and_after_a_power_cut(tmp_pa
 
 
 def test_part_two_shows_each_jobs_band_and_tenant(tmp_path):
-    page = run_mistake(tmp_path, "ex19", "no_turns", task=3)
+    page = run_mistake(tmp_path, "your_queue_grows", "no_turns", task=3)
     assert part(page, "script").startswith('# cycle="HHHNNL" 0 ms submit("mail", "Hi", tenant="Bo")')
     assert '→ Lease("J4", …) # N Ann ✕ expected a turn for Bo' in part(page, "script")
     assert part(page, "replay-pending").startswith("4 pending N Bo J1 N Bo J2 N Cy J5")
 
 
 def test_a_renewal_that_returns_no_time_is_drawn_with_the_jobs_own_expiry(tmp_path):
-    page = Page(tmp_path, "ex19", task=1)
+    page = Page(tmp_path, "your_queue_grows", task=1)
     renewal = "job.lease_until = max(job.lease_until, now + lease_millis)\n"
     page.run(page.exercise.text("solution.py").replace(renewal, f"{renewal}            return None\n"))
     expiry = re.search(r"lease_until = (\S+) was", part(page, "fields"))[1]
@@ -222,7 +222,7 @@ def test_a_renewal_that_returns_no_time_is_drawn_with_the_jobs_own_expiry(tmp_pa
 
 
 def test_a_submit_without_default_arguments_is_listed_with_all_of_them(tmp_path):
-    page = run_mistake(tmp_path, "ex17", "no_wait_after_failure", task=1)
+    page = run_mistake(tmp_path, "coding_round", "no_wait_after_failure", task=1)
     assert re.search(r'submit\("\w+", "\w*", 0, None\)', part(page, "script"))
 
 
@@ -230,7 +230,7 @@ def test_a_task_that_passed_with_looser_checks_keeps_its_history_and_gets_the_re
     is_stale = "all(other.token != token or other.status != 'RUNNING' for other in self.jobs.values())"
     wrong = after_task(3).replace("token != job.token", is_stale)
     page = open_task(tmp_path, 4)
-    passing_version = tmp_path / "answers/.versions/ex18_your_own_queue/task-3.py"
+    passing_version = tmp_path / "answers/.versions/your_own_queue/task-3.py"
     passing_version.write_text(wrong)
 
     result = page.run(wrong)

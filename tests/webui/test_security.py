@@ -28,9 +28,9 @@ FILL = {
 }
 OF_PAGE = {
     "pages.code": "core.py",
-    "texts.lesson": "03_zombies_and_fencing",
-    "texts.exercise": "ex05",
-    "texts.starter": "ex05",
+    "texts.lesson": "zombies_and_fencing",
+    "texts.exercise": "dead_letters_and_redrive",
+    "texts.starter": "dead_letters_and_redrive",
     "manual.page": "docs/reference/limits",
     "drawers.drawer": "log",
     "drawers.worker_card": "A",

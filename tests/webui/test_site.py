@@ -13,7 +13,7 @@ import pytest
 from click.testing import CliRunner
 
 from exercises import OWN_EXERCISES
-from exercises.course import IDEAS, OWN_QUEUE_ID, PATHS
+from exercises.course import IDEAS, OWN_QUEUE, PATHS
 from exercises.grader.judging.catalogue import EXERCISES, catalogue
 from jobqueue.simulation import SCENARIOS
 from webui.cli import main
@@ -135,7 +135,7 @@ def test_a_lesson_links_to_lite_only_if_it_runs_there(tmp_path, monkeypatch):
     monkeypatch.setattr("webui.site.preview.is_pillow_installed", lambda: False)
     site = Site(has_lite=True)
     writer = SiteWriter(create_static_board(site, NO_OUTPUTS), site, tmp_path)
-    for name, runs in {"02_leases_and_expiry": True, "06_exactly_one_worker": False}.items():
+    for name, runs in {"leases_and_expiry": True, "exactly_one_worker": False}.items():
         writer.write_page(f"/lessons/{name}")
         page = (tmp_path / f"lessons/{name}.html").read_text(encoding="utf-8")
         assert (f'"../lite/lab/index.html?path={name}.ipynb"' in page) == runs
@@ -158,10 +158,10 @@ def test_the_site_links_to_the_playground_which_needs_the_kit(tmp_path, monkeypa
 
 LEAD_TO_THE_BUILD_PAGE = {
     "/course": ["?task=1", "?task=8", "?task=pay"],
-    "/lessons/05_dead_letters": ["?task=5"],
+    "/lessons/dead_letters": ["?task=5"],
     "/lessons/playground": [""],
     "/scenarios/zombie": ["?task=3"],
-    "/exercises/ex18": [""],
+    "/exercises/your_own_queue": [""],
     "/get": [""],
 }
 
@@ -172,37 +172,37 @@ def test_a_lite_site_leads_to_the_build_page_and_asks_for_no_install():
         page = client.get(address).text
         assert [query for query in queries if f'href="{ROOT}/build{query}"' not in page] == [], address
 
-    page = client.get("/exercises/ex18").text
-    assert f"index.html?path=exercise-notebooks/{OWN_QUEUE_ID}.ipynb" in page
+    page = client.get("/exercises/your_own_queue").text
+    assert f"index.html?path=exercise-notebooks/{OWN_QUEUE}.ipynb" in page
     assert re.findall("jobkit build|install|get the kit|needs threads", page) == []
     assert "This browser keeps your progress, and runs your code." in client.get("/course").text
     assert "you need Python" not in client.get("/course").text
-    assert f"{ROOT}/build/ex19?task=1" in client.get("/lessons/02b_heartbeats").text
-    assert "exercise=" not in client.get("/course").text + client.get("/lessons/02b_heartbeats").text
-    assert ">Dead letters and redrive</a>" in client.get("/lessons/05_dead_letters").text
+    assert f"{ROOT}/build/your_queue_grows?task=1" in client.get("/lessons/heartbeats").text
+    assert "exercise=" not in client.get("/course").text + client.get("/lessons/heartbeats").text
+    assert ">Dead letters and redrive</a>" in client.get("/lessons/dead_letters").text
 
 
 @pytest.mark.parametrize(
-    ("site", "has_own_ex18"),
+    ("site", "has_own_your_own_queue"),
     [(Site(), False), (Site(has_lite=True), True), (Site(has_lite=True, publishes_checks=True), True)],
 )
-def test_no_page_leads_to_a_build_page_that_the_site_lacks(tmp_path, monkeypatch, site, has_own_ex18):
-    if has_own_ex18:
-        shutil.copytree(EXERCISES / OWN_QUEUE_ID, tmp_path / OWN_QUEUE_ID)
+def test_no_page_leads_to_a_build_page_that_the_site_lacks(tmp_path, monkeypatch, site, has_own_your_own_queue):
+    if has_own_your_own_queue:
+        shutil.copytree(EXERCISES / OWN_QUEUE, tmp_path / OWN_QUEUE)
         monkeypatch.setenv(OWN_EXERCISES, str(tmp_path))
     client = create_static_board(site, NO_OUTPUTS).test_client()
     for address in ("/", *LEAD_TO_THE_BUILD_PAGE):
         response = client.get(address)
         assert (response.status_code, f"{ROOT}/build" in response.text) == (200, False), address
     assert "in a later lesson" in client.get("/course").text
-    assert ("/exercises/ex18" in client.get("/course").text) is not has_own_ex18
+    assert ("/exercises/your_own_queue" in client.get("/course").text) is not has_own_your_own_queue
 
 
 def test_a_recorded_lesson_names_no_folder_of_this_machine(tmp_path, monkeypatch):
     """Without PostgreSQL, lesson 09 shows an install command."""
     (tmp_path / "psycopg.py").write_text("raise ImportError")
     monkeypatch.setenv("PYTHONPATH", str(tmp_path))
-    outputs = json.dumps(run_lesson("09_skip_locked"))
+    outputs = json.dumps(run_lesson("skip_locked"))
     assert "install the kit with its postgres extra" in outputs
     assert json.dumps(sys.executable)[1:-1] not in outputs
 
@@ -296,13 +296,20 @@ def test_the_build_page_brings_every_step_and_nothing_of_the_machine_that_wrote_
 def test_each_exercises_card_opens_its_page_or_says_that_it_needs_the_kit():
     page = create_static_board(Site(has_lite=True), NO_OUTPUTS).test_client().get("/exercises").text
     cards = dict(re.findall(rf'(?s)class="item new"\s+href="{ROOT}(.*?)"(.*?)</a>', page))
-    assert cards.keys() >= {"/build", "/build/ex19", "/build/ex09", "/exercises/ex14"}
+    assert cards.keys() >= {
+        "/build",
+        "/build/your_queue_grows",
+        "/build/tenants_and_cost",
+        "/exercises/charge_and_receipt",
+    }
     for address, card in cards.items():
         assert ("needs the kit" in card) is not address.startswith("/build")
 
 
 def test_part_twos_page_shows_no_placeholder_before_python_has_started():
-    page = create_static_board(Site(has_lite=True), outputs={}).test_client().get("/build/ex19").text
+    page = (
+        create_static_board(Site(has_lite=True), outputs={}).test_client().get("/build/your_queue_grows").text
+    )
     assert '"file": null' in page
     assert "Part one must pass" not in page
 
@@ -325,9 +332,9 @@ def pack(monkeypatch, tmp_path):
 @pytest.mark.parametrize("can_build", [True, False])
 def test_only_a_site_with_the_build_page_packs_its_checks(pack, monkeypatch, tmp_path, can_build):
     if not can_build:
-        shutil.copytree(EXERCISES / OWN_QUEUE_ID, tmp_path / "own" / OWN_QUEUE_ID)
+        shutil.copytree(EXERCISES / OWN_QUEUE, tmp_path / "own" / OWN_QUEUE)
         monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
-    folder = pack(Site(has_lite=True)) / "exercises" / OWN_QUEUE_ID
+    folder = pack(Site(has_lite=True)) / "exercises" / OWN_QUEUE
     assert folder.exists() is can_build
     assert (folder / "checks.py").exists() is can_build
     assert (tmp_path / "static" / "own_queue.js").exists() is can_build
@@ -361,10 +368,13 @@ def test_pages_workers_and_the_packed_python_name_only_their_versions_folder(pac
     monkeypatch.setattr(bridge, "_UNPACKED", pack(site))
     monkeypatch.setattr(bridge, "load_site_options", bridge.load_site_options.__wrapped__)
     monkeypatch.setattr(bridge, "application", bridge.application.__wrapped__)
-    SiteWriter(create_static_board(site, NO_OUTPUTS), site, tmp_path).write_page("/build/ex05")
+    SiteWriter(create_static_board(site, NO_OUTPUTS), site, tmp_path).write_page(
+        "/build/dead_letters_and_redrive"
+    )
 
     texts = [
-        (tmp_path / name).read_bytes() for name in ("build/ex05.html", "python.js", "static-1/own_queue.js")
+        (tmp_path / name).read_bytes()
+        for name in ("build/dead_letters_and_redrive.html", "python.js", "static-1/own_queue.js")
     ]
     _, _, mission = answer(BASE, "GET", f"{BASE}missions/zombie.html", {}, b"")
     for text in [*texts, mission]:

@@ -25,7 +25,7 @@ from webui.site.pages import Site
 pytestmark = NEEDS_A_TIMER
 
 TOP = "http://site.invalid/a/"
-ANSWER = "answers/ex18_your_own_queue.py"
+ANSWER = "answers/your_own_queue.py"
 KEYED_PAY = "\n\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
 
 
@@ -40,7 +40,11 @@ def as_in_a_browser(monkeypatch):
     for field in fields(PAGE):  # a board changes these
         monkeypatch.setattr(PAGE, field.name, getattr(PAGE, field.name))
     monkeypatch.setattr(watchdog.awake_seconds, "longest_gap", watchdog.awake_seconds.longest_gap)
-    site = Site(has_lite=True, is_running=True, packed_exercises=("ex05", "ex09", "ex18", "ex19"))
+    site = Site(
+        has_lite=True,
+        is_running=True,
+        packed_exercises=("dead_letters_and_redrive", "tenants_and_cost", "your_own_queue", "your_queue_grows"),
+    )
     monkeypatch.setattr(bridge, "load_site_options", lambda: site)
     bridge.application.cache_clear()
     yield
@@ -51,7 +55,7 @@ def as_in_a_browser(monkeypatch):
 class Tab:
     """Plays the page and its worker. `at_a_pause` can send requests during a check."""
 
-    def __init__(self, folder, source=None, *, has_jspi=False, trouble="", exercise="ex18"):
+    def __init__(self, folder, source=None, *, has_jspi=False, trouble="", exercise="your_own_queue"):
         self.has_jspi = has_jspi
         self.at_a_pause = lambda: None
         self.course = {"path": "", "done": []}
@@ -118,11 +122,11 @@ def test_a_saved_answer_is_checked_and_a_new_python_gets_its_versions_from_the_p
     assert "Task 1 passes" in tab.move(1)
     assert (tab.stored["step"], tab.stored["ticks"]) == ("2", ["1"])
     assert [earlier["name"] for earlier in tab.stored["opened"]["earlier"]] == ["task-1"]
-    assert tab.stored["done"] == ["exercises/ex18#task-1"]
+    assert tab.stored["done"] == ["exercises/your_own_queue#task-1"]
     assert set(tab.stored["files"]) == {
         ANSWER,
         "answers/progress.json",
-        "answers/.versions/ex18_your_own_queue/task-1.py",
+        "answers/.versions/your_own_queue/task-1.py",
     }
     assert (tab.signs[0], tab.signs[-1]) == ("runs", "left")
 
@@ -142,7 +146,7 @@ def test_a_record_that_a_release_stored_in_the_browser_opens_whole(tmp_path, kep
     tab.stored = dict(record)
 
     _, file = tab.edit("open")
-    page = record["pages"]["ex18"] if "pages" in record else record
+    page = record["pages"]["your_own_queue"] if "pages" in record else record
     assert file["text"] == page["opened"]["text"]
     assert [earlier["name"] for earlier in file["earlier"]] == ["task-2", "task-1", "backup-1"]
     assert "Task 2 passes" in tab.settled(2)
@@ -161,7 +165,7 @@ def test_a_save_is_refused_after_another_tab_has_saved(tmp_path):
 def test_a_visitor_who_reads_the_lessons_is_led_to_the_next_one(tmp_path):
     tab = Tab(tmp_path, after_task(1))
     assert "Next task" in tab.settled(1)
-    tab.course["done"].append("lessons/01_life_of_a_job")
+    tab.course["done"].append("lessons/life_of_a_job")
     assert 'href="/a/lessons/0' in tab.move(1).partition('id="next-step"')[2].partition("Next lesson")[0]
 
 
@@ -196,12 +200,12 @@ def test_without_jspi_task_8_stays_open_and_the_last_screen_says_so(tmp_path):
     assert "each invoice is paid once" in page
     assert "test your code for race conditions" in page
     assert tab.stored["ticks"] == [*"1234567", "pay"]
-    assert "exercises/ex18" not in tab.stored["done"]
+    assert "exercises/your_own_queue" not in tab.stored["done"]
 
 
 @pytest.mark.slow
 def test_without_jspi_part_two_begins_as_a_copy_and_an_undecided_task_leads_on_without_a_tick(tmp_path):
-    tab = Tab(tmp_path / "two", exercise="ex19")
+    tab = Tab(tmp_path / "two", exercise="your_queue_grows")
     assert "Part one must pass" in tab.settled(1)
     assert tab.stored["files"] == {}
 
@@ -212,31 +216,31 @@ def test_without_jspi_part_two_begins_as_a_copy_and_an_undecided_task_leads_on_w
     tab.stored["files"] = part_one.stored["files"]
     tab.has_news = True
     tab.edit("open")
-    assert tab.stored["files"]["answers/ex19_your_queue_grows.py"]["content"].endswith(KEYED_PAY)
+    assert tab.stored["files"]["answers/your_queue_grows.py"]["content"].endswith(KEYED_PAY)
 
     tab.edit("save", text=grown_queue_stages.after_task(2), replace="yes")
     page = tab.settled(1)
     assert "Task 1 is undecided" in page
-    assert 'href="/a/build/ex19.html?task=2">Next task' in page
+    assert 'href="/a/build/your_queue_grows.html?task=2">Next task' in page
     assert "✓ <span>Task</span> 2" in page
     assert [
         claim for claim in ("Task 1 passes", "✓ <span>Task</span> 1", "watch your code") if claim in page
     ] == []
-    assert (tab.stored["step"], tab.stored["done"]) == ("3", ["exercises/ex19#task-2"])
-    assert tab.stored["undecided"] == ["exercises/ex19#task-1"]
+    assert (tab.stored["step"], tab.stored["done"]) == ("3", ["exercises/your_queue_grows#task-2"])
+    assert tab.stored["undecided"] == ["exercises/your_queue_grows#task-1"]
     assert tab.stored["opened"]["earlier"][-1]["title"] == "First version that finished task 1"
     assert "watch your code" in tab.settled(2)
 
 
 @pytest.mark.slow
 def test_part_two_checks_a_part_one_whose_tab_was_closed_before_its_check(tmp_path):
-    tab = Tab(tmp_path, after_task(7) + KEYED_PAY, exercise="ex19")
+    tab = Tab(tmp_path, after_task(7) + KEYED_PAY, exercise="your_queue_grows")
     _status, opened = tab.edit("open", creates="yes")
     assert opened["text"].endswith(KEYED_PAY)
 
 
 def test_part_two_does_not_check_a_part_one_that_has_ended_the_last_python(tmp_path):
-    tab = Tab(tmp_path, after_task(1), exercise="ex19", trouble="hang")
+    tab = Tab(tmp_path, after_task(1), exercise="your_queue_grows", trouble="hang")
     assert "Go to part one, and press Run." in tab.settled(1)
     assert tab.signs == []
 
@@ -252,28 +256,28 @@ def test_a_look_records_an_undecided_race_that_a_release_left_open(tmp_path):
     progress.write_text(progress.read_text().replace("undecided_tasks", "unknown"))
     later = Tab(tmp_path)
     later.settled(8)
-    assert later.stored["undecided"] == ["exercises/ex18#task-8"]
+    assert later.stored["undecided"] == ["exercises/your_own_queue#task-8"]
 
 
 def test_a_task_stays_undecided_until_it_passes(tmp_path):
     race = CheckResult("race", 1, 1, "", Verdict.INCONCLUSIVE, how=How.UNDECIDED_RACE)
     later = CheckResult("later", 2, 1, "", Verdict.PASS)
-    result = TaskByTaskResult("ex19", "", (race, later))
+    result = TaskByTaskResult("your_queue_grows", "", (race, later))
     assert (result.open_task, result.reported_check) == (2, race)
 
     progress = Progress.read(tmp_path)
     progress.record_result(result, b"")
     for verdict, undecided in (Verdict.SKIPPED, [1]), (Verdict.PASS, []):
         progress.record_result(replace(result, checks=(replace(race, verdict=verdict, how=""), later)), b"")
-        assert progress.of("ex19").undecided_tasks == undecided
+        assert progress.of("your_queue_grows").undecided_tasks == undecided
 
 
 @pytest.mark.slow
 def test_a_reply_that_the_page_has_refused_is_merged_into_the_other_tabs_files(tmp_path):
     quicker = Tab(tmp_path / "quicker", after_task(1))
     quicker.settled(1)
-    tab = Tab(tmp_path / "slower", exercise="ex09")
-    tab.edit("save", text=find("ex09").text("solution.py") + "\nMINE = True\n", replace="yes")
+    tab = Tab(tmp_path / "slower", exercise="tenants_and_cost")
+    tab.edit("save", text=find("tenants_and_cost").text("solution.py") + "\nMINE = True\n", replace="yes")
     tab.move(1)
     before_the_result = tab.stored["files"]
     assert "All tasks pass" in tab.move(4)
@@ -283,9 +287,9 @@ def test_a_reply_that_the_page_has_refused_is_merged_into_the_other_tabs_files(t
     tab.has_refused_reply = True
     tab.move(4)
     files = tab.stored["files"]
-    assert files.keys() >= {*quicker.stored["files"], "answers/.versions/ex09_tenants_and_cost/task-4.py"}
+    assert files.keys() >= {*quicker.stored["files"], "answers/.versions/tenants_and_cost/task-4.py"}
     states = json.loads(files["answers/progress.json"]["content"])["exercises"]
-    assert (states["ex09_tenants_and_cost"]["passed"], states["ex18_your_own_queue"]["open_task"]) == (True, 2)
+    assert (states["tenants_and_cost"]["passed"], states["your_own_queue"]["open_task"]) == (True, 2)
 
 
 @pytest.mark.slow
@@ -360,7 +364,7 @@ def test_only_the_first_endless_call_of_a_check_gets_a_browsers_longer_limit(tmp
     monkeypatch.setattr(watchdog, "monotonic", lambda: sys.seconds_looped)
     monkeypatch.setattr(watchdog.awake_seconds, "_read_at", sys.seconds_looped)
     loop = "while True: __import__('sys').seconds_looped += 1"
-    tab = Tab(tmp_path, STARTER.replace('raise NotImplementedError("ex18, task 1: submit")', loop))
+    tab = Tab(tmp_path, STARTER.replace('raise NotImplementedError("your_own_queue, task 1: submit")', loop))
     for _version in range(2):
         limits.clear()
         tab.move(1)
@@ -370,10 +374,10 @@ def test_only_the_first_endless_call_of_a_check_gets_a_browsers_longer_limit(tmp
 
 @pytest.mark.slow
 def test_a_visitor_whose_part_one_hangs_can_start_from_the_kits_queue(tmp_path):
-    tab = Tab(tmp_path, f"{STARTER}\nMINE = True\n", trouble="hang", exercise="ex19")
+    tab = Tab(tmp_path, f"{STARTER}\nMINE = True\n", trouble="hang", exercise="your_queue_grows")
     assert "ask-kit" in tab.move(1)
     assert "shows you the solution" in tab.move(1, "move=ask-kit")
     tab.move(1, "move=start-from-kit")
     assert "Python had to restart" not in tab.settled(1)
     assert "def retry_dead" in tab.stored["opened"]["text"]
-    assert tab.stored["done"] == ["exercises/ex19#from-kit"]
+    assert tab.stored["done"] == ["exercises/your_queue_grows#from-kit"]

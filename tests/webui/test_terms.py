@@ -14,7 +14,7 @@ from webui.jupyter.terms import mark_glossary_terms
 pytestmark = pytest.mark.slow
 
 
-def marked(*texts, lesson="02", task_at=None):
+def marked(*texts, lesson="leases_and_expiry", task_at=None):
     cells = [
         {"cell_type": "markdown", "metadata": {"task": "try it"} if index == task_at else {}, "source": text}
         for index, text in enumerate(texts)
@@ -75,7 +75,7 @@ def test_the_glossary_has_each_terms_anchor(client):
 
 def test_a_copy_differs_from_its_lesson_only_by_tooltips(tmp_path):
     copy_lessons(tmp_path)
-    name = f"{IDEAS['03'].lesson}.ipynb"
+    name = f"{IDEAS['zombies_and_fencing'].notebook}.ipynb"
     copy, original = (json.loads((folder / name).read_bytes())["cells"] for folder in (tmp_path, NOTEBOOKS))
     tooltip = f'<abbr title="{TERMS["zombie"].meaning}">'
     assert sum("".join(cell["source"]).count(tooltip) for cell in copy) == 1

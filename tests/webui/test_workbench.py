@@ -250,7 +250,13 @@ def test_an_example_prints_what_its_comments_say(task):
 @pytest.mark.parametrize(
     ("source", "task", "printed", "problem", "line"),
     [
-        slow(after_task(0), 1, "", "Not implemented yet: ex18, task 1: submit", "raise NotImplementedError"),
+        slow(
+            after_task(0),
+            1,
+            "",
+            "Not implemented yet: your_own_queue, task 1: submit",
+            "raise NotImplementedError",
+        ),
         (after_task(2), 3, "True\nqueue.complete(job, a) raised nothing\n", "", ""),
         slow(
             changed(1, "= JobStatus.SUCCEEDED", "= done"), 1, "J1 1\n", "NameError: name 'done'", "job.status"
@@ -315,7 +321,7 @@ def test_the_next_lesson_is_offered_only_once_the_progress_has_the_pass(tmp_path
         "exercises.grader.checking.list_advice_after_hints", lambda *_: may_save.wait(PATIENCE) and []
     )
     tab = Tab(tmp_path)
-    tab.client.post("/progress/finished", data={"lesson": "01"})
+    tab.client.post("/progress/finished", data={"lesson": "life_of_a_job"})
     tab.save(after_task(1))
     tab.wait_for("Task 1 passes")
     meanwhile = tab.html
@@ -328,7 +334,7 @@ def test_the_next_lesson_is_offered_only_once_the_progress_has_the_pass(tmp_path
 @pytest.mark.slow
 def test_the_front_page_continues_with_the_task_of_a_finished_lesson(tmp_path):
     client = Tab(tmp_path).client
-    for lesson in "00", "01":
+    for lesson in "start_here", "life_of_a_job":
         assert 'href="/build?task=1"' not in client.get("/").text
         client.post("/progress/finished", data={"lesson": lesson})
     assert 'href="/build?task=1"' in client.get("/").text

@@ -5,7 +5,7 @@ from contextlib import ExitStack
 
 import click
 
-from exercises.course import OWN_QUEUE_ID, PART_TWO_ID
+from exercises.course import OWN_QUEUE, PART_TWO
 from exercises.grader.checking import describe_kit_queue_offer, is_original_unfinished
 from exercises.grader.judging.answers import AnswerFile, can_start_from_kit, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find
@@ -28,7 +28,7 @@ from webui.running_boards import with_key
 _REDIRECT_SECONDS = 10  # for the browser to read the file with a secret link, before this program removes it
 
 
-@click.command(epilog=format_examples("jobkit build", "jobkit build ex09", note=NO_SANDBOX))
+@click.command(epilog=format_examples("jobkit build", "jobkit build tenants_and_cost", note=NO_SANDBOX))
 @click.argument("name", required=False)
 @PORT
 @click.option("--no-browser", is_flag=True, help="Only print the link; don't open it.")
@@ -77,7 +77,7 @@ def _open_board_page(exercise: Exercise, answer: AnswerFile, port: int | None, *
         board = board_with(exercise, answer, FIRST_PAGE_SECONDS) if port is None else None
         url = f"{board}/" if board else running.enter_context(serve_board("127.0.0.1", port)).public
         link = url + page if is_in_a_notebook() else with_key(url + page)  # a notebook would save the key
-        is_a_queue = exercise.id in {OWN_QUEUE_ID, PART_TWO_ID}
+        is_a_queue = exercise.id in {OWN_QUEUE, PART_TWO}
         say(f"Your queue:   {link}" if is_a_queue else f"Your page:    {link}")
         if not is_in_a_notebook() and (path := own_board_path(find_relative_work_folder())):
             say(

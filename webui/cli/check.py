@@ -12,7 +12,7 @@ from contextlib import suppress
 
 import click
 
-from exercises.course import OWN_QUEUE_ID, PART_TWO_ID, QUEUE_IDS
+from exercises.course import OWN_QUEUE, PART_TWO, QUEUE_IDS
 from exercises.grader import IN_BROWSER, shorten_exercise_id
 from exercises.grader.checking import CheckedAnswer, check_answer, describe_kit_queue_offer
 from exercises.grader.judging import runner
@@ -38,9 +38,9 @@ _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # Python's own message
 
 @click.command(
     epilog=format_examples(
-        "jobkit check ex16",
+        "jobkit check newest_wins",
         "jobkit check --json          the exercise in progress",
-        "jobkit check ex16 --debug    step through the call that fails",
+        "jobkit check newest_wins --debug    step through the call that fails",
         note=NO_SANDBOX,
     )
 )
@@ -212,7 +212,7 @@ def _suggest_steps_before_task(checked: CheckedAnswer, number: int) -> Iterator[
     """
     from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - it's slow to load
 
-    if checked.exercise.id == OWN_QUEUE_ID and checked.progress.is_pay_once_due():
+    if checked.exercise.id == OWN_QUEUE and checked.progress.is_pay_once_due():
         yield Line("Your queue rejects a zombie's report, but the invoice is still paid twice.")
         yield pay_once_line(checked.exercise, checked.answer)
     if lesson := lesson_before_task(checked.progress, number, checked.exercise.short):
@@ -232,12 +232,12 @@ def _suggest_steps_after_pass(checked: CheckedAnswer, *, commands: bool) -> Iter
     from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - it's slow to load
 
     yield Line()
-    if checked.exercise.id == OWN_QUEUE_ID:
+    if checked.exercise.id == OWN_QUEUE:
         if checked.progress.is_at_last_step():
             yield pay_once_line(checked.exercise, checked.answer)
         return
-    if checked.exercise.id == PART_TWO_ID and not IN_BROWSER:
-        yield Line(f"For the finale, run your queue through one bad day: {jobkit()} build ex19")
+    if checked.exercise.id == PART_TWO and not IN_BROWSER:
+        yield Line(f"For the finale, run your queue through one bad day: {jobkit()} build your_queue_grows")
     if commands:
         yield Line(
             f"Compare your code with the kit's solution: {jobkit()} solution {checked.exercise.as_argument}"

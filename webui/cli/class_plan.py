@@ -158,7 +158,8 @@ def _flag_if_several_students(
     This is for --learner, which treats all files as one student's work. The guess is based on the file names.
     """
     by_names = sort_download_by_learner(listing, list(exercises.values()), only=download.assigned)
-    # Outside a course system, a learner's own heap/ex14.py and list/ex15.py look like two people's too.
+    # Outside a course system, a learner's own heap/charge_and_receipt.py and list/resumable_import.py look like
+    # two people's too.
     is_answered_twice = any(count > 1 for count in by_names.counts.values())
     if len(by_names.learners) < 2 or (by_names.layout == PLAIN and not is_answered_twice):  # noqa: PLR2004
         return
@@ -174,7 +175,7 @@ def _build_no_submissions_error(folder: Path, download: SortedDownload) -> Exerc
     if advice := class_report.suggest_other_exercise(download):
         assigned = " or ".join(map(shorten_exercise_id, download.assigned))
         return ExerciseError(f"No submission in {folder} is for {assigned}. {advice}")
-    names = "ada/ex16_newest_wins.py or ada_ex16.py"
+    names = "ada/newest_wins.py or ada_newest_wins.py"
     return ExerciseError(f"No submission in {folder} was recognized. Use file names like {names}.")
 
 

@@ -202,7 +202,7 @@ def summarize_grades(run: ClassRun) -> Iterator[Line]:
 
 
 def _format_points(record: Record) -> str:
-    """Return a learner's total and grades, such as "  14 of 20    ex14 10/10  ex16 4/10"."""
+    """Return a learner's total and grades, such as "  14 of 20    charge_and_receipt 10/10  newest_wins 4/10"."""
     if record.grades:
         return f"{record.points:>4} of {record.possible:<4}  {'  '.join(map(_format_grade, record.grades))}"
     if record.not_graded:
@@ -211,7 +211,7 @@ def _format_points(record: Record) -> str:
 
 
 def _format_grade(grade: Grade) -> str:
-    """Return a grade as text with the exercise and its points, such as "ex16 4/10".
+    """Return a grade as text with the exercise and its points, such as "newest_wins 4/10".
 
     The points read "4?" if a check reached no verdict, and "-" if the grading failed.
     """
@@ -221,7 +221,7 @@ def _format_grade(grade: Grade) -> str:
 
 
 def _format_similar_groups(run: ClassRun) -> Iterator[str]:
-    """Yield the learners of each group of similar answers, such as "ex16: ada, bo"."""
+    """Yield the learners of each group of similar answers, such as "newest_wins: ada, bo"."""
     for exercise_id, groups in run.groups.items():
         for group in groups:
             separator = "; " if any("," in label for label in group.learners) else ", "

@@ -70,7 +70,7 @@ def _reject_nan(_context: click.Context, _option: click.Parameter, number: float
 @click.command(
     epilog=format_examples(
         "jobkit grade submissions.zip --dry-run     list the students and their files",
-        "jobkit grade submissions.zip --only ex18 --tasks 2-3 --gradebook export.csv",
+        "jobkit grade submissions.zip --only your_own_queue --tasks 2-3 --gradebook export.csv",
         'jobkit grade handed_in --roster class.xlsx --due "2026-03-02 18:00"',
         "jobkit grade handed_in --learner ada       grade one student's folder",
         note="Students' code runs in a sandbox, which needs Linux with bubblewrap. Without a sandbox, the "
@@ -82,7 +82,7 @@ def _reject_nan(_context: click.Context, _option: click.Parameter, number: float
     "--out",
     type=click.Path(path_type=Path),
     help="The folder for the results. Defaults to FOLDER-grades. With --tasks, the default is like "
-    "FOLDER-grades-ex18-task-1.",
+    "FOLDER-grades-your_own_queue-task-1.",
 )
 @click.option(
     "--only",
@@ -189,7 +189,9 @@ def _load_exercises(options: GradeOptions) -> dict[str, Exercise]:
     if options.tasks:
         assigned = {find(name).id for name in options.only}
         if len(assigned) != 1:
-            raise ExerciseError("--tasks needs exactly one exercise in --only, as in --only ex18 --tasks 1-3.")
+            raise ExerciseError(
+                "--tasks needs exactly one exercise in --only, as in --only your_own_queue --tasks 1-3."
+            )
         [name] = assigned
         exercises[name] = narrow_to_tasks(exercises[name], options.tasks)
     return exercises

@@ -10,7 +10,7 @@ from typing import ParamSpec, TypeVar
 
 import click
 
-from exercises.course import COURSE, OWN_QUEUE_ID, PART_TWO_ID
+from exercises.course import COURSE, OWN_QUEUE, PART_TWO
 from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.checking import is_in_no_hints_challenge, is_original_unfinished, read_epoch_seconds, save
@@ -146,7 +146,7 @@ def _find_unpassed_exercise(progress: Progress) -> Exercise:
     steps = [*list_exercise_folders(progress.course.chosen), *list_exercise_folders(COURSE)]
     begun = [folder for folder in (*steps, *folders()) if folder.name in progress.exercises]
     for folder in (*begun, *steps):
-        is_skipped = folder.name == OWN_QUEUE_ID and progress.has_skipped_part_one()
+        is_skipped = folder.name == OWN_QUEUE and progress.has_skipped_part_one()
         if not progress.has_passed(folder.name) and not is_skipped:
             return load(folder)
     raise ExerciseError(
@@ -156,7 +156,7 @@ def _find_unpassed_exercise(progress: Progress) -> Exercise:
 
 def _is_finished(exercise: Exercise, progress: Progress) -> bool:
     """Return whether an answer passed its last check, hasn't been edited since, and has no step left."""
-    if exercise.id == OWN_QUEUE_ID and progress.is_at_last_step() and PART_TWO_ID not in progress.exercises:
+    if exercise.id == OWN_QUEUE and progress.is_at_last_step() and PART_TWO not in progress.exercises:
         return False
     state = progress.of(exercise.id)
     if state.clock is not None and state.took is None:  # the clock was restarted after the pass

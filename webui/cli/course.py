@@ -117,13 +117,13 @@ def _list_path_lessons(saved: Progress) -> Iterator[Line]:
 
 
 def _build_lesson_line(lesson: Idea, saved: Progress) -> Line:
-    if lesson.number in saved.course.finished:
+    if lesson.lesson in saved.course.finished:
         state = "done"
-    elif lesson.number in saved.course.begun:
+    elif lesson.lesson in saved.course.begun:
         state = "begun"
     else:
         state = "-"
-    row = f"  {lesson.title:<28}{lesson.number:<5}{state:<7}{_format_lesson_exercises(lesson, saved)}".rstrip()
+    row = f"  {lesson.title:<28}{lesson.lesson:<5}{state:<7}{_format_lesson_exercises(lesson, saved)}".rstrip()
     return Line(row, "good" if state == "done" else "plain")
 
 

@@ -21,9 +21,9 @@ from webui.cli.terminal import format_examples, say
 
 @click.command(
     epilog=format_examples(
-        "jobkit notebook ex16 ex16.ipynb            for students",
+        "jobkit notebook newest_wins newest_wins.ipynb            for students",
         "jobkit notebook --all FOLDER               every exercise",
-        "jobkit notebook ex16 source/ex16.ipynb --source    for `nbgrader generate_assignment`",
+        "jobkit notebook newest_wins source/newest_wins.ipynb --source    for `nbgrader generate_assignment`",
     )
 )
 @click.argument("names", nargs=-1, required=True, metavar="[NAME] FILE")
@@ -40,7 +40,7 @@ def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace:
     """
     if len(names) != (1 if everything else 2):
         raise ExerciseError(
-            f"Pass an exercise and a file ({jobkit()} notebook ex16 ex16.ipynb), or --all and a folder."
+            f"Pass an exercise and a file ({jobkit()} notebook newest_wins newest_wins.ipynb), or --all and a folder."
         )
     target = Path(names[-1])
     if everything:
@@ -53,14 +53,17 @@ def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace:
 
 
 @click.command(
-    epilog=format_examples("jobkit autograder ex18 --tasks 2-3", "jobkit autograder ex14 ex15 --out week7.zip")
+    epilog=format_examples(
+        "jobkit autograder your_own_queue --tasks 2-3",
+        "jobkit autograder charge_and_receipt resumable_import --out week7.zip",
+    )
 )
 @click.argument("names", nargs=-1, required=True, metavar="NAME...")
 @click.option("--tasks", metavar="NUMBERS", help="Grade only these tasks of one exercise, like 2, 1-3 or 1,3.")
 @click.option(
     "--out",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="The zip file to write. Defaults to a name like ex16-autograder.zip.",
+    help="The zip file to write. Defaults to a name like newest_wins-autograder.zip.",
 )
 @click.option("--replace", is_flag=True, help="Overwrite an existing file.")
 @own_exercises

@@ -16,8 +16,8 @@ from webui.cli.terminal import format_examples, print_to_stderr, say_lines, show
 
 @click.command(
     epilog=format_examples(
-        "jobkit solution ex16",
-        "jobkit solution ex16 --other 1    a solution with a different design",
+        "jobkit solution newest_wins",
+        "jobkit solution newest_wins --other 1    a solution with a different design",
     )
 )
 @click.argument("name", required=False)

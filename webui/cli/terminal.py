@@ -127,8 +127,8 @@ class EscapingFormatter(logging.Formatter):
 def format_examples(*lines: str, note: str = "") -> str:
     r"""Return the epilog for a command's help, with example lines that click doesn't rewrap and a note.
 
-    >>> format_examples("jobkit check ex16")
-    '\x08\nExamples:\n  jobkit check ex16'
+    >>> format_examples("jobkit check newest_wins")
+    '\x08\nExamples:\n  jobkit check newest_wins'
     """
     indented = ["  " + line.replace("jobkit ", f"{jobkit()} ", 1) for line in lines]
     block = "\n".join(["\b", "Examples:", *indented])

@@ -55,8 +55,8 @@ class _VerifyOptions:
     epilog=format_examples(
         "jobkit verify                 all exercises and missions",
         "jobkit verify --quick         in less than half the time, but less thorough",
-        "jobkit verify ex16            one exercise",
-        "jobkit verify ex16 --write    record which checks its known mistakes fail",
+        "jobkit verify newest_wins            one exercise",
+        "jobkit verify newest_wins --write    record which checks its known mistakes fail",
         "jobkit verify missions        confirm each mission's minimum number of moves",
     ),
 )

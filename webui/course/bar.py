@@ -74,7 +74,7 @@ def build_lesson_bar(progress: Progress, lesson: Idea, *, is_open: bool = True) 
 
 
 def build_exercise_bar(progress: Progress, exercise: str, tabs: Sequence[BarLink]) -> CourseBar:
-    """Return the bar for the page of an exercise, such as "ex14", whose own steps are `tabs`.
+    """Return the bar for the page of an exercise, such as "charge_and_receipt", whose own steps are `tabs`.
 
     If the exercise isn't a step of the course, the bar has only those.
     """

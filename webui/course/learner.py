@@ -136,7 +136,7 @@ def choose_path(name: str) -> None:
 def finish_lesson(idea: Idea) -> None:
     """Save that the current learner has finished a lesson on its page."""
     with edit_progress(f"Lesson {idea.number}") as current:
-        current.course.note_finished(idea.number)
+        current.course.note_finished(idea.lesson)
     save_lesson_format_preference(prefers_pages=True)
 
 
@@ -177,7 +177,7 @@ def prefers_notebooks() -> bool:
 def lesson_address(name: str) -> str:
     """Return the URL of a lesson's notebook or page, whichever the learner prefers.
 
-    `name` is the lesson's full name, such as "03_zombies_and_fencing".
+    `name` is the lesson's full name, such as "zombies_and_fencing".
     """
     return (notebook_address(name) if prefers_notebooks() else "") or url_for("texts.lesson", name=name)
 

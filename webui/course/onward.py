@@ -37,16 +37,17 @@ def _find_next_on_path(
 
     own_number = _get_lesson_number(name, lesson, names_in)
     for idea in path.ideas:
-        # Lesson numbers have two digits, so they sort as text: "02" < "02b" < "03" < "10".
-        if idea.number > own_number and names_in(idea):
+        # Lesson numbers have two digits, so they sort as text: "leases_and_expiry" < "heartbeats" <
+        # "zombies_and_fencing" < "capacity_and_overload".
+        if idea.lesson > own_number and names_in(idea):
             return names_in(idea)[0]
     return None
 
 
 def _get_lesson_number(name: str, lesson: str, names_in: Callable[[Idea], Sequence[str]]) -> str:
-    """Return the number of the lesson that a story or a mission belongs to, such as "02b"."""
+    """Return the number of the lesson that a story or a mission belongs to, such as "heartbeats"."""
     for idea in IDEAS.values():
         if name in names_in(idea):
-            return idea.number
-    # No idea lists most flawed queues' stories, but each names its lesson, such as "05_dead_letters".
+            return idea.lesson
+    # No idea lists most flawed queues' stories, but each names its lesson, such as "dead_letters".
     return lesson.partition("_")[0]

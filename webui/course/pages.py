@@ -91,13 +91,13 @@ def list_exercise_load_errors() -> list[str]:
 
 @course.app_template_global()
 def lesson_title(name: str) -> str:
-    """Return a lesson's title. `name` is the lesson's full name, such as "03_zombies_and_fencing"."""
+    """Return a lesson's title. `name` is the lesson's full name, such as "zombies_and_fencing"."""
     return IDEAS[name.partition("_")[0]].title
 
 
 @course.app_template_global()
 def exercise_title(name: str) -> str:
-    """Return an exercise's title. `name` is the exercise's short name, such as "ex16"."""
+    """Return an exercise's title. `name` is the exercise's short name, such as "newest_wins"."""
     return load_exercises()[name].title
 
 
@@ -281,7 +281,7 @@ def _render_review_page(answered: Question | None, option: str) -> str:
         asked=asked,
         few=MAX_OFFERED_GUESSES,
         place=_get_question_address(question) if question else "",
-        lesson=idea.number if idea else None,
+        lesson=idea.lesson if idea else None,
         prose=render_markdown,
     )
 

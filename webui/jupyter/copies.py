@@ -11,7 +11,7 @@ from collections.abc import Callable
 from hashlib import sha256
 from pathlib import Path
 
-from exercises.course import OWN_QUEUE_ID
+from exercises.course import OWN_QUEUE
 from exercises.grader.judging.answers import LESSON_COPIES_MARKER, LESSON_PACKAGE
 from exercises.system.files import (
     PRIVATE_MODE,
@@ -64,10 +64,10 @@ _IMPORT_SHIM_FIRST_LINE = IMPORT_SHIM.partition("\n")[0]
 def list_original_lessons(folder: Path) -> list[Path]:
     """Return the paths of the notebooks in `folder` that come with jobkit.
 
-    Exercise ex18's notebook is skipped, because on a JupyterHub a learner's own copy of it can be in the same
-    folder.
+    Exercise part one's notebook is skipped, because on a JupyterHub a learner's own copy of it can be in the
+    same folder.
     """
-    return sorted(path for path in folder.glob("*.ipynb") if path.stem != OWN_QUEUE_ID)
+    return sorted(path for path in folder.glob("*.ipynb") if path.stem != OWN_QUEUE)
 
 
 def copy_lessons(folder: Path, on_move: Callable[[Path], object] = lambda _: None) -> None:

@@ -36,7 +36,7 @@ def render_course_bar(
     """Return the bar's HTML.
 
     Args:
-        lesson: A notebook's name, such as "03_zombies_and_fencing". For "playground", the bar shows the part
+        lesson: A notebook's name, such as "zombies_and_fencing". For "playground", the bar shows the part
             of the course that has the learner's next step.
         work: The learner's work folder.
         base_url: Jupyter's base URL.

@@ -26,7 +26,7 @@ _SPELLINGS = {
 """Patterns for the terms that need more than the endings -s, -d, -ed and -ing. Their groups mustn't capture."""
 
 _ONLY_IN_ITS_LESSON = {"release"}
-"""Terms that other lessons use with another meaning: lesson 06 releases a lock."""
+"""Terms that other lessons use with another meaning: the lesson “Exactly one worker” releases a lock."""
 
 JUPYTER_ONLY = r'<span class="jupyter(?: by-hand)?">.*?</span>'
 """Matches a sentence that only a notebook shows. `by-hand` also hides it where helpers run by themselves."""
@@ -48,7 +48,7 @@ _TOOLTIP = re.compile(r'<abbr title="[^"]*">(.*?)</abbr>', re.DOTALL)
 def mark_glossary_terms(cells: list[Cell], lesson: str, mark: TermFormatter) -> list[Cell]:
     """Return a lesson's cells with `mark` applied to the first use of each glossary term.
 
-    `lesson` is the lesson's number, such as "02b".
+    `lesson` is the lesson's number, such as "heartbeats".
 
     Terms that no lesson teaches, such as "run" and "check", are everyday words too, and stay unmarked. A use in
     an optional task counts only if the main text has none.

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, url_for
 
-from exercises.course import IDEAS, OWN_QUEUE_ID, find_topic_for_exercise
+from exercises.course import IDEAS, OWN_QUEUE, find_topic_for_exercise
 from exercises.grader import BadExerciseError, shorten_exercise_id
 from exercises.grader.judging.catalogue import folders, load
 from exercises.grader.judging.removed import describe_removal
@@ -64,7 +64,7 @@ def find_further_reading(scenario: Scenario) -> FurtherReading:
 
 
 def _list_task_files() -> dict[str, Path]:
-    """Return each exercise's task.md by its short name, such as "ex16"."""
+    """Return each exercise's task.md by its short name, such as "newest_wins"."""
     return {shorten_exercise_id(folder.name): folder / "task.md" for folder in folders()}
 
 
@@ -78,7 +78,7 @@ def lesson(name: str) -> Response:
     run = _start_or_get_lesson_run(name)
 
     cells = json.loads((NOTEBOOKS / f"{name}.ipynb").read_text(encoding="utf-8"))["cells"]
-    title_cell, *body = mark_glossary_terms(cells, idea.number, format_glossary_link)
+    title_cell, *body = mark_glossary_terms(cells, idea.lesson, format_glossary_link)
     # A lesson's first cell has its title, then a paragraph of facts about it, then its opening.
     title, below_title = split_title(strip_jupyter_only_text("".join(title_cell["source"])))
     facts, _, opening = below_title.strip().partition("\n\n")
@@ -92,7 +92,7 @@ def lesson(name: str) -> Response:
         is_running=run.is_running,
         failure=run.failure,
         jupyter=learner.jupyter_address(name),
-        is_finished=idea.number in standing.finished,
+        is_finished=idea.lesson in standing.finished,
         path=standing.path,
         ahead=learner.build_next_steps(after=idea),
         is_shared=learner.is_shared_board(),
@@ -162,7 +162,7 @@ def exercise(name: str) -> str:
         task=html,
         about=extract_description(html),
         idea=None if loaded_exercise.is_teacher_made else find_topic_for_exercise(name),
-        is_own_queue=path.parent.name == OWN_QUEUE_ID,
+        is_own_queue=path.parent.name == OWN_QUEUE,
         is_shared=learner.is_shared_board(),
     )
 

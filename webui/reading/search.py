@@ -78,7 +78,7 @@ def _list_lesson_passages(idea: Idea) -> Iterator[Passage]:
 
     Each passage links to its place on the lesson's page.
     """
-    notebook = json.loads((NOTEBOOKS / f"{idea.lesson}.ipynb").read_text(encoding="utf-8"))
+    notebook = json.loads((NOTEBOOKS / f"{idea.notebook}.ipynb").read_text(encoding="utf-8"))
     page = f"{idea.title} (lesson {idea.number})"
     heading = ""
     for cell in notebook["cells"]:

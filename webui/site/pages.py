@@ -18,7 +18,6 @@ from flask import Blueprint, Flask, render_template, request, url_for
 
 from exercises.course import (
     OWN_QUEUE,
-    OWN_QUEUE_ID,
     PART_ONE_LESSONS,
     PART_TWO,
     PATHS,
@@ -106,9 +105,9 @@ class Site:
     def can_build(self) -> bool:
         """Whether the site has the page "Build your own queue".
 
-        The page is missing without `--lite`, or if a teacher's own ex18 replaces the kit's.
+        The page is missing without `--lite`, or if a teacher's own part one replaces the kit's.
         """
-        return self.has_lite and EXERCISES / OWN_QUEUE_ID in folders()
+        return self.has_lite and EXERCISES / OWN_QUEUE in folders()
 
     @cached_property
     def exercises_with_editor(self) -> tuple[str, ...]:
@@ -163,7 +162,7 @@ class Site:
         """Return the JupyterLite URL of a lesson, or "" if the lesson can't run in the browser."""
         if not self.has_lite or idea.lesson in MISSING_FEATURES:
             return ""
-        return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={idea.lesson}.ipynb"
+        return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={idea.notebook}.ipynb"
 
     def build_notebook_url(self, exercise: Exercise) -> str:
         """Return the JupyterLite URL of an exercise's notebook, or "" if a browser can't check the exercise."""

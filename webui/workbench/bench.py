@@ -83,7 +83,7 @@ class Workbench:
         return not os.path.lexists(self.file.path) or self.file.is_starter_instead_of_copy(self.exercise)
 
     def waits_for_part_one(self) -> bool:
-        """Return whether ex19 can't begin yet, because the learner's ex18, which it copies, hasn't passed."""
+        """Return whether part two can't begin yet, because the learner's part one, which it copies, hasn't passed."""
         return self.part_one is not None and self.is_unstarted() and not self.part_one.has_passed()
 
     def read_file_state(self) -> FileState:
@@ -97,7 +97,7 @@ class Workbench:
         return FileState.PRESENT if self.file.path.exists() and not is_unbegun else FileState.MISSING
 
     def check_part_one(self) -> None:
-        """Run the checks of the learner's ex18, if ex19 needs their result before it can start.
+        """Run the checks of the learner's part one, if part two needs their result before it can start.
 
         This runs the learner's code, and waits for it.
         """

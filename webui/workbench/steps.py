@@ -6,7 +6,7 @@ from functools import partial
 
 from markupsafe import Markup
 
-from exercises.course import FINALE, FINALE_STORY, FREE_PLAY, OWN_QUEUE_ID, PAY_ONCE, PAY_ONCE_FOLLOWS
+from exercises.course import FINALE, FINALE_STORY, FREE_PLAY, OWN_QUEUE, PAY_ONCE, PAY_ONCE_FOLLOWS
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import Task, find
 from exercises.grader.judging.stubs import find_first_method_to_write
@@ -39,7 +39,7 @@ from webui.workbench.status import TaskState, TaskStatus
 
 
 class TaskStep(PageStep):
-    """A numbered task. Outside ex18 and ex19, it has a still figure instead of a scene."""
+    """A numbered task. Outside part one and part two, it has a still figure instead of a scene."""
 
     def __init__(self, part: ExercisePart, task: Task) -> None:
         super().__init__(part, task.number)
@@ -98,7 +98,7 @@ class TaskStep(PageStep):
 
 
 class PartOneTask(TaskStep):
-    """A task of ex18."""
+    """A task of part one."""
 
     replays_presses = False  # its scene has only one button
 
@@ -117,7 +117,7 @@ class PartOneTask(TaskStep):
 
 
 class RaceTask(PartOneTask):
-    """The last task of ex18, whose scene shows a race condition that the checks have to find first."""
+    """The last task of part one, whose scene shows a race condition that the checks have to find first."""
 
     waiting_frame = RaceFrame(Caption("Looking for a race condition…"))
 
@@ -130,7 +130,7 @@ class RaceTask(PartOneTask):
 
 
 class PartTwoTask(TaskStep):
-    """A task of ex19."""
+    """A task of part two."""
 
     def request_frames(self, revision: Revision, answer: Answer) -> list[Frame] | None:
         return revision.compute_once(
@@ -144,7 +144,7 @@ class PartTwoTask(TaskStep):
 
 
 class PayOnce(PageStep):
-    """The step of ex18 in which the learner writes the function `pay`.
+    """The step of part one in which the learner writes the function `pay`.
 
     No check tests that function. The step's scene does.
     """
@@ -198,7 +198,7 @@ class PayOnce(PageStep):
 
 
 class FreePlay(PageStep):
-    """The step of ex18 in which the learner uses the front page's buttons on their own queue.
+    """The step of part one in which the learner uses the front page's buttons on their own queue.
 
     It runs live instead of being recorded. See `scenes/plays.py`.
     """
@@ -214,7 +214,7 @@ class FreePlay(PageStep):
 
 
 class Finale(PageStep):
-    """The last step of ex19.
+    """The last step of part two.
 
     Its workers use the learner's `pay` function, from part one or part two.
     """
@@ -227,7 +227,7 @@ class Finale(PageStep):
 
     def request_frames(self, revision: Revision, answer: Answer) -> list[Frame] | None:
         def record_frames() -> list[Frame]:
-            part_one = Answer(revision.content.part_one, answer.path.with_name(f"{OWN_QUEUE_ID}.py"))
+            part_one = Answer(revision.content.part_one, answer.path.with_name(f"{OWN_QUEUE}.py"))
             return record_part_two_scene(
                 self.part.exercise, answer, self.name, pay_once.find_answer_defining_pay(answer, part_one)
             )

@@ -1,4 +1,4 @@
-"""ex18 with frozen records. Reads apply an expiry without storing it, and cancel and retry_dead ignore it."""
+"""your_own_queue with frozen records. Reads apply an expiry without storing it, and cancel and retry_dead ignore it."""
 
 import threading
 from dataclasses import dataclass, replace

@@ -1,4 +1,4 @@
-"""ex10, another right answer: a lease is a row of its own, and a job without one is not being worked on."""
+"""durable_claim, another right answer: a lease is a row of its own, and a job without one is not being worked on."""
 
 import sqlite3
 from collections.abc import Callable

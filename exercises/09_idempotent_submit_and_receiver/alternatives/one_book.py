@@ -1,4 +1,4 @@
-"""ex12, idempotent submit and receiver: another right answer: a book of payments."""
+"""idempotent_submit_and_receiver, idempotent submit and receiver: another right answer: a book of payments."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""ex11, another right answer: lock the row, decide in Python, write what was decided."""
+"""skip_locked, another right answer: lock the row, decide in Python, write what was decided."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,4 +1,4 @@
-"""ex13, another right answer: a few long tests; each flawed queue fails at least one."""
+"""break_the_queue, another right answer: a few long tests; each flawed queue fails at least one."""
 
 from jobqueue import IllegalStateError, StaleTokenError
 

@@ -1,4 +1,4 @@
-"""Offers the kit's own `JobQueue` as one of the correct queues that ex13's tests must pass on."""
+"""Offers the kit's own `JobQueue` as one of the correct queues that break_the_queue's tests must pass on."""
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 

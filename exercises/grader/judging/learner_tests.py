@@ -3,8 +3,9 @@
 A test is sound, and counts, only if it passes on every correct queue. A flaw is caught if a sound test fails on
 it, and fails again on a rerun. A failure that depends on chance or on other tests proves nothing.
 
-A check creates `Trials`, and calls one of its `demands_` methods; see ex13's checks.py. Those return if all is
-well, and otherwise end the check with the most helpful explanation. `learner_test_runs.py` runs the tests.
+A check creates `Trials`, and calls one of its `demands_` methods; see break_the_queue's checks.py. Those return
+if all is well, and otherwise end the check with the most helpful explanation. `learner_test_runs.py` runs the
+tests.
 """
 
 from collections.abc import Container, Iterator, Sequence
@@ -131,7 +132,7 @@ class Trials:
         for stub in self._list_runs_by_ending({End.HOLE}):
             if (
                 task is None or f"task {task}:" in stub.message
-            ):  # as in "Not implemented yet: ex13, task 2: ..."
+            ):  # as in "Not implemented yet: break_the_queue, task 2: ..."
                 raise Hole(stub.message, stub.line)
         if not self._tests.run_on_correct_queues():
             raise Hole("There's no test in the file yet. A test is a function whose name starts with test_.")

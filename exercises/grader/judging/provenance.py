@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import NamedTuple
 
-from exercises.course import OWN_QUEUE_ID
+from exercises.course import OWN_QUEUE
 from exercises.grader.judging.answers import KIT_QUEUE_MARK
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.copies import is_copy
@@ -67,13 +67,15 @@ def find_borrowed_code(exercise: Exercise, source: str, *, copies: bool = True) 
     if copies and is_copy(source, (path.read_text(encoding="utf-8") for path in kits_answers)):
         return Objection(COPIED)
     if is_kit_queue_for_part_one(exercise, source):
-        return Objection("This file began as jobkit's finished queue, so it counts only for part two (ex19).")
+        return Objection(
+            "This file began as jobkit's finished queue, so it counts only for part two (your_queue_grows)."
+        )
     return None
 
 
 def is_kit_queue_for_part_one(exercise: Exercise, source: str) -> bool:
     """Return whether the exercise is part one, and the source began as the kit's solution to it."""
-    return exercise.id == OWN_QUEUE_ID and KIT_QUEUE_MARK in source
+    return exercise.id == OWN_QUEUE and KIT_QUEUE_MARK in source
 
 
 def _describe_forbidden_import(found: _Import, allowed_names: set[str]) -> str | None:

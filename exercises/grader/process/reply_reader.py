@@ -3,7 +3,7 @@
 It carries three kinds of lines:
 
     3f9c... {"number": 7, "kind": "value", "value": "J1"}   a reply, which starts with the process's nonce
-      File "ex16_newest_wins.py", line 12 in poll           a line of a stack dump, from Python's faulthandler
+      File "newest_wins.py", line 12 in poll           a line of a stack dump, from Python's faulthandler
     anything else                                           junk that the answer has written there
 
 `answer_process.py` has one `ReplyReader` for each process.

@@ -41,9 +41,9 @@ QUEUE_FEATURES = (
     QueueFeature(PART_TWO, 6, "a store", "a power cut"),
 )
 SAFE_JOBS = {
-    "ex14_charge_and_receipt": "a payment",
-    "ex15_resumable_import": "an import",
-    "ex16_newest_wins": "a data sync",
+    "charge_and_receipt": "a payment",
+    "resumable_import": "an import",
+    "newest_wins": "a data sync",
 }
 
 
@@ -86,6 +86,6 @@ def summarize_course(progress: Progress) -> list[str]:
 
 
 def find_readme(progress: Progress) -> Path | None:
-    """Return the path of the README in lesson 14's project, or None if there is none."""
+    """Return the path of the README in the lesson “Your queue, for real”'s project, or None if there is none."""
     readme = progress.path.parent / PROJECT / "README.md"
     return readme if readme.is_file() else None

@@ -1,9 +1,9 @@
 """Tracks a learner's lessons, watched stories and missed questions, and picks the next lesson or exercise.
 
 `Progress` keeps a `Standing` as its `course`. An `Idea` is one topic of the course: a lesson with a `number`
-such as "02b", its exercises, and its stories, which are simulations that end with a question. A `CoursePath` is
-a selection of ideas, and `PATHS` has each by its name. A `Standing` is saved as JSON, so its fields can't be
-renamed.
+such as "heartbeats", its exercises, and its stories, which are simulations that end with a question. A
+`CoursePath` is a selection of ideas, and `PATHS` has each by its name. A `Standing` is saved as JSON, so its
+fields can't be renamed.
 """
 
 import re
@@ -14,7 +14,7 @@ from typing import Any, Self
 from exercises.course import IDEAS, PATHS, WHOLE_COURSE, CoursePath, Idea, find_topic_for_exercise
 
 STORY = "story"
-"""The prefix in the names of a story's questions, as in "story/zombie". A lesson's look like "03/invoices"."""
+"""The prefix in the names of a story's questions, as in "story/zombie". A lesson's look like "zombies_and_fencing/invoices"."""
 
 _MAX_NAMES = 1000
 _NAME = re.compile(r"\w{1,50}(/\w{1,50})?")  # a lesson's number, a story's name, or a question's
@@ -45,8 +45,9 @@ class Standing:
 
         Also return the names of the invalid fields. A path that the kit no longer has is read as the course.
 
-        >>> Standing.read({"finished": ["00"], "missed": 3})
-        (Standing(path='all', begun=[], finished=['00'], watched=[], missed=[]), ['missed of the course'])
+        >>> Standing.read({"finished": ["start_here"], "missed": 3})
+        (Standing(path='all', begun=[], finished=['start_here'], watched=[], missed=[]), ['missed of the
+        course'])
         """
         if not isinstance(saved, dict):
             return cls(), ["the course"]
@@ -101,7 +102,7 @@ class Standing:
 
     def done_of(self, path: CoursePath) -> int:
         """Return how many lessons of a course path the learner has finished."""
-        return sum(idea.number in self.finished for idea in path.ideas)
+        return sum(idea.lesson in self.finished for idea in path.ideas)
 
     def next_idea(self, after: Idea | None = None) -> Idea | None:
         """Return the next unfinished lesson on the chosen path, or None.
@@ -112,7 +113,7 @@ class Standing:
         unfinished = [
             idea
             for idea in _order_lessons_starting_after(self.chosen.ideas, after)
-            if idea.number not in self.finished
+            if idea.lesson not in self.finished
         ]
         if after is None:
             unfinished = [idea for idea in unfinished if idea.is_required]
@@ -122,11 +123,11 @@ class Standing:
         """Choose the next exercise among the unfinished ones in `left`, or return None.
 
         `after` is the exercise that was just done. The arguments and the result use short names, such as
-        "ex16".
+        "newest_wins".
         """
         current = find_topic_for_exercise(after)
         # Practice exercises build on each other in the order of their lessons' numbers.
-        by_number = sorted([*self.chosen.ideas, *self.chosen.optional], key=lambda idea: idea.number)
+        by_number = sorted([*self.chosen.ideas, *self.chosen.optional], key=lambda idea: idea.lesson)
         ideas = _order_lessons_starting_after(by_number, current)
         if current is not None:
             ideas.insert(0, current)
@@ -142,7 +143,7 @@ class Standing:
         Return None if both belong to the same lesson, or if that lesson is finished.
         """
         idea = find_topic_for_exercise(following)
-        if idea is None or idea == find_topic_for_exercise(done) or idea.number in self.finished:
+        if idea is None or idea == find_topic_for_exercise(done) or idea.lesson in self.finished:
             return None
         return idea
 
@@ -152,9 +153,10 @@ def _order_lessons_starting_after(ideas: Sequence[Idea], after: Idea | None) -> 
     if after in ideas:
         position = ideas.index(after)
         return [*ideas[position + 1 :], *ideas[:position]]
-    # Lesson numbers sort as text: "02" < "02b" < "03", and "" comes before all.
+    # Lesson numbers sort as text: "leases_and_expiry" < "heartbeats" < "zombies_and_fencing", and "" comes
+    # before all.
     number = after.number if after else ""
-    return sorted(ideas, key=lambda idea: idea.number < number)
+    return sorted(ideas, key=lambda idea: idea.lesson < number)
 
 
 def _append_without_duplicates(names: list[str], *more: str) -> None:

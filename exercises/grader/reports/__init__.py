@@ -6,7 +6,7 @@ problem.py         its middle: the problem to work on next
 explanation.py     what is said about that problem, in a terminal, a notebook or the page
 feedback.py        the record that a notebook gets
 trace.py           the steps of a failed check, and the learner's own line
-interview.py       the interviewer's part, after a pass of ex17
+interview.py       the interviewer's part, after a pass of coding_round
 hints.py           what `jobkit hint` prints
 progress_table.py  what `jobkit progress` prints
 """

@@ -43,7 +43,7 @@ def _choose_folder_name(name: str, existing: list[str]) -> str:
     """Return the full name for a new exercise, with the first free number unless `name` has one."""
     wanted = re.sub(r"[ -]+", "_", name.strip().lower())
     if not re.match(r"ex\d", wanted):
-        # Each existing name starts with a number of two digits, as in "ex16_newest_wins".
+        # Each existing name starts with a number of two digits, as in "newest_wins".
         free = set(range(FIRST_TEACHER_NUMBER, LAST_TEACHER_NUMBER + 1)) - {
             int(taken[2:4]) for taken in existing
         }

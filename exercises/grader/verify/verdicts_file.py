@@ -27,7 +27,8 @@ HEADING = "# Written by `jobkit verify {short} --write`. Read the difference bef
 def format_verdicts_file(short: str, verdicts: Mapping[str, Sequence[RecordedVerdicts]]) -> str:
     """Return the text of an exercise's verdicts.toml for these verdicts.
 
-    `short` is the exercise's short name, such as "ex16". `verdicts` has each mistake's variants, by its id.
+    `short` is the exercise's short name, such as "newest_wins". `verdicts` has each mistake's variants, by its
+    id.
     """
     lines = [HEADING.format(short=short)]
     for mistake, variants in verdicts.items():

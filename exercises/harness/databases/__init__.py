@@ -1,4 +1,4 @@
-"""Drives answers that are a queue in a database (ex10, ex11).
+"""Drives answers that are a queue in a database (durable_claim, skip_locked).
 
 database_driver.py    several connections, power cuts, and other clients' calls between two statements
 database_steps.py     those calls, and a loop that tries them before each statement

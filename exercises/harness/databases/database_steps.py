@@ -1,9 +1,9 @@
 """Helpers for checks in which other database clients act between two SQL statements of one call.
 
-The checks of ex10 and ex11 use them to provoke a race without threads. A check calls `each_place` with a
-script. For each place, the script sets up a new queue and calls `DatabaseDriver.meets` with the other clients'
-actions. A place is the number of one SQL statement within the call, from 1. The actions run just before that
-statement.
+The checks of durable_claim and skip_locked use them to provoke a race without threads. A check calls
+`each_place` with a script. For each place, the script sets up a new queue and calls `DatabaseDriver.meets` with
+the other clients' actions. A place is the number of one SQL statement within the call, from 1. The actions run
+just before that statement.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -2,7 +2,7 @@
 
 A job's state is read from the table itself. Time passes by moving the table's timestamps back.
 
-The checks of ex11 use it. A method name in a string, such as "let_pass", belongs to
+The checks of skip_locked use it. A method name in a string, such as "let_pass", belongs to
 `postgres_database.Database`. In the trace, Z is a worker that the kit plays itself, to hold a row lock.
 """
 

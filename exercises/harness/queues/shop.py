@@ -1,11 +1,12 @@
-"""Drives the answer to ex12: a queue with request keys, and a payment receiver whose store can lose power.
+"""Drives the answer to idempotent_submit_and_receiver: a queue with request keys, and a payment receiver whose store can lose power.
 
 The answer is the learner's code. Its `KeyedQueue` must recognize a repeated submit, and its `Receiver` must
 book each payment once, although a job can be delivered twice. The receiver keeps its state in a `Store`, which
 the exercise gives, and whose next commit can be made to raise.
 
-Each public method of `Shop` is a step of the scripts in ex12's exercise.toml. `gives` is the result that the
-step must have, or else the check fails. A token such as "J1:2" is a job's id and the number of its delivery.
+Each public method of `Shop` is a step of the scripts in idempotent_submit_and_receiver's exercise.toml. `gives`
+is the result that the step must have, or else the check fails. A token such as "J1:2" is a job's id and the
+number of its delivery.
 
 A `Driver` creates one object of the answer and calls it. Each call adds its `words` to the trace that a report
 shows:

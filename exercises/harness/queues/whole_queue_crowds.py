@@ -1,4 +1,4 @@
-"""The scripts with many jobs, for the check "many_jobs" of ex17 and ex18.
+"""The scripts with many jobs, for the check "many_jobs" of coding_round and part one.
 
 crowds.py explains a `Crowd`. A policy is the maximum number of attempts, the base of the backoff, and its cap.
 """

@@ -1,4 +1,4 @@
-"""The checks of ex17 and ex18 in which two threads call the queue at the same time.
+"""The checks of coding_round and part one in which two threads call the queue at the same time.
 
 Each check describes one or more races, and two_threads.py runs them. A function that takes a `Seen` judges one
 interleaving, and returns what is wrong with it, or None. Each check's docstring is shown to the learner.

@@ -12,8 +12,8 @@ from jobqueue.simulation.missions.mission import ForgetfulReceiver, Mission, Mov
 from jobqueue.simulation.scenario import Flaw, ScenarioOptions, Task
 
 _TEN_SECONDS = Move("passes", millis=10_000)
-_FAIRNESS = "07_priorities_and_fairness"
-_DURABILITY = "08_durability_and_idempotency"
+_FAIRNESS = "priorities_and_fairness"
+_DURABILITY = "durability_and_idempotency"
 
 
 def _build_submit_move(tenant: str, type: str) -> Move:
@@ -43,7 +43,7 @@ NOISY_NEIGHBOUR = Mission(
         "don't arrive until Monday."
     ),
     lesson=_FAIRNESS,
-    exercise="ex09",
+    exercise="tenants_and_cost",
     options=ScenarioOptions(scheduler=WeightedBands("N")),
     bound=5,
 )
@@ -77,7 +77,7 @@ WRONG_TURN = Mission(
         "when you use both, and then it starves the same customer every time."
     ),
     lesson=_FAIRNESS,
-    exercise="ex09",
+    exercise="tenants_and_cost",
     options=ScenarioOptions(scheduler=WeightedBands("HN")),
     bound=5,
 )
@@ -113,7 +113,7 @@ BATCH = Mission(
         "Rate limits, quotas and permissions can all be bypassed that way."
     ),
     lesson=_FAIRNESS,
-    exercise="ex09",
+    exercise="tenants_and_cost",
     options=ScenarioOptions(limits=Limits(max_running_per_tenant=3)),
     bound=5,
 )
@@ -141,7 +141,7 @@ LOST_ORDER = Mission(
         "a power failure can lose the most recent writes."
     ),
     lesson=_DURABILITY,
-    exercise="ex10",
+    exercise="durable_claim",
 )
 
 FRESH_START = Mission(
@@ -170,7 +170,7 @@ FRESH_START = Mission(
         "queue run in one process, but wrong if they run separately."
     ),
     lesson=_DURABILITY,
-    exercise="ex10",
+    exercise="durable_claim",
 )
 
 TWO_MAILS = Mission(
@@ -206,7 +206,7 @@ TWO_MAILS = Mission(
         "and ignore a second request with the same key. An ordinary mail server doesn't accept such a key, so "
         "this fix works for an inbox in your own app, but not for regular email."
     ),
-    lesson="08b_is_your_job_safe",
-    exercise="ex14",
+    lesson="is_your_job_safe",
+    exercise="charge_and_receipt",
     part="receiver",
 )

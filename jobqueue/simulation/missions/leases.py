@@ -45,8 +45,8 @@ ZOMBIE = Mission(
         "stalls, for example during a long garbage collection, and reports after another worker has taken over "
         "the job."
     ),
-    lesson="03_zombies_and_fencing",
-    exercise="ex18",
+    lesson="zombies_and_fencing",
+    exercise="your_own_queue",
 )
 
 AT_ONCE = Mission(
@@ -75,8 +75,8 @@ AT_ONCE = Mission(
         "You get this race condition if you SELECT the next job and then UPDATE it, without a lock around both "
         "statements. Tests rarely catch it, but with a hundred workers, it can happen every hour."
     ),
-    lesson="06_exactly_one_worker",
-    exercise="ex18",
+    lesson="exactly_one_worker",
+    exercise="your_own_queue",
 )
 
 TWO_HOLDERS = Mission(
@@ -101,8 +101,8 @@ TWO_HOLDERS = Mission(
         "Workers have this bug if they run UPDATE jobs SET done = true WHERE id = ? AND status = 'running'. "
         "That condition is true no matter which worker runs the statement."
     ),
-    lesson="03_zombies_and_fencing",
-    exercise="ex18",
+    lesson="zombies_and_fencing",
+    exercise="your_own_queue",
 )
 
 SAME_TOKEN = Mission(
@@ -137,8 +137,8 @@ SAME_TOKEN = Mission(
         "If you build fencing tokens from a retry counter, a process id or a time in whole seconds, they will "
         "repeat sooner or later. A repeated token can't keep a zombie out."
     ),
-    lesson="03_zombies_and_fencing",
-    exercise="ex18",
+    lesson="zombies_and_fencing",
+    exercise="your_own_queue",
 )
 
 LAST_INSTANT = Mission(
@@ -171,8 +171,8 @@ LAST_INSTANT = Mission(
         "Writing <= instead of < is a common mistake with time intervals. It's hard to spot, because it only "
         "matters when two things happen in the same millisecond. In a busy system, that happens every day."
     ),
-    lesson="02_leases_and_expiry",
-    exercise="ex18",
+    lesson="leases_and_expiry",
+    exercise="your_own_queue",
 )
 
 UNDEAD = Mission(
@@ -200,6 +200,6 @@ UNDEAD = Mission(
         "A heartbeat has this bug if it writes lease_until = now + 10 s without checking whether the lease has "
         "expired. Reports, retries and statistics then count one attempt as both a failure and a success."
     ),
-    lesson="02b_heartbeats",
-    exercise="ex19",
+    lesson="heartbeats",
+    exercise="your_queue_grows",
 )

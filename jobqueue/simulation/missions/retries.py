@@ -38,8 +38,8 @@ CRASH_LOOP = Mission(
         "One malformed file can take down all your workers. Each worker picks it up, runs out of memory, and "
         "leaves it for the next worker. Such a job is called a poison message."
     ),
-    lesson="05_dead_letters",
-    exercise="ex05",
+    lesson="dead_letters",
+    exercise="dead_letters_and_redrive",
 )
 
 NO_CAP = Mission(
@@ -73,8 +73,8 @@ NO_CAP = Mission(
         "With a base of one second and no cap, the tenth backoff lasts over eight minutes, and the twentieth "
         "lasts six days."
     ),
-    lesson="04_backoff_and_jitter",
-    exercise="ex18",
+    lesson="backoff_and_jitter",
+    exercise="your_own_queue",
     policy=RetryPolicy(5, 3000, 4000),
 )
 
@@ -100,8 +100,8 @@ FOREVER = Mission(
         "Production databases often contain jobs that have been stuck in 'processing' for weeks. Usually, the "
         "code is missing one rarely tested transition out of that state."
     ),
-    lesson="05_dead_letters",
-    exercise="ex05",
+    lesson="dead_letters",
+    exercise="dead_letters_and_redrive",
     policy=_TWO_ATTEMPTS,
 )
 
@@ -136,8 +136,8 @@ DEAD_ON_ARRIVAL = Mission(
         "An operator fixes the cause, redrives 10,000 jobs, sees no error, and goes home. In the morning, all "
         "the jobs are dead letters again."
     ),
-    lesson="05b_redrive",
-    exercise="ex05",
+    lesson="redrive",
+    exercise="dead_letters_and_redrive",
     policy=_TWO_ATTEMPTS,
 )
 
@@ -179,8 +179,8 @@ FIRST_LIFE = Mission(
         "Code that resets a record often resets too much. A counter that is used for fencing must survive "
         "every reset, restore and migration."
     ),
-    lesson="05b_redrive",
-    exercise="ex05",
+    lesson="redrive",
+    exercise="dead_letters_and_redrive",
     policy=_TWO_ATTEMPTS,
     bound=8,
 )

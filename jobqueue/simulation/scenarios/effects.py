@@ -37,8 +37,8 @@ EFFECT_THEN_CRASH = story(
     ),
     tasks=(Task(at=0, type="mail", payload="your order 1071"),),
     teaser_at=6000,
-    lesson="08b_is_your_job_safe",
-    exercise="ex14",
+    lesson="is_your_job_safe",
+    exercise="charge_and_receipt",
     watch=(
         (
             "there's always a gap between the work and the report, and a crash in that gap causes the work to "
@@ -145,8 +145,8 @@ LOST_ACKNOWLEDGEMENT = story(
     ),
     tasks=(Task(at=0, type="charge", payload="order 1071"), Task(at=2000, type="charge", payload="order 1072")),
     teaser_at=4000,
-    lesson="08_durability_and_idempotency",
-    exercise="ex10",
+    lesson="durability_and_idempotency",
+    exercise="durable_claim",
     watch=(
         "the worker thinks that the job is done, while the queue thinks that it's still running",
         "the lease expires, and the card is charged a second time",
@@ -261,8 +261,8 @@ UNCERTAIN_REDRIVE = story(
     tasks=(Task(at=0, type="parcel", payload="order 1071"),),
     pokes=(Poke(at=20_000, verb="redrive", target="J1"),),
     teaser_at=11_000,
-    lesson="05b_redrive",
-    exercise="ex05",
+    lesson="redrive",
+    exercise="dead_letters_and_redrive",
     watch=(
         "'lease expired' only means that no report arrived, so the work may still have been done",
         "the redrive ships a second parcel",

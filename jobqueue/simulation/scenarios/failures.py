@@ -47,8 +47,8 @@ BACKOFF = story(
     ),
     outages=(Outage("invoice", 0, 20_000, "the bank does not answer"),),
     teaser_at=6_000,
-    lesson="04_backoff_and_jitter",
-    exercise="ex18",
+    lesson="backoff_and_jitter",
+    exercise="your_own_queue",
     watch=(
         "the job backs off for 1, 2, 4, 8 and 8 seconds, because the cap is 8 s",
         "a job doesn't block other jobs while it backs off, so the emails are sent",
@@ -188,8 +188,8 @@ REDRIVE = story(
     outages=(Outage("resize", 0, 18_000, "the archive is down"),),
     pokes=(Poke(20_000, "redrive", "J1"),),
     teaser_at=5000,
-    lesson="05b_redrive",
-    exercise="ex05",
+    lesson="redrive",
+    exercise="dead_letters_and_redrive",
     watch=(
         "a dead letter isn't retried until an operator redrives it",
         "after the redrive, the job has a new set of attempts, starting with attempt 1 of 3",
@@ -317,8 +317,8 @@ DEADLINE = story(
     ),
     outages=(Outage("code", 0, 3000, "mail server says: try later"),),
     teaser_at=4500,
-    lesson="05_dead_letters",
-    exercise="ex05",
+    lesson="dead_letters",
+    exercise="dead_letters_and_redrive",
     watch=(
         (
             "a job that is still waiting at its deadline becomes a dead letter at that moment, even if nobody "
@@ -434,8 +434,8 @@ JITTER = story(
     outages=(Outage("payment", 0, 2500, "connection reset"),),
     options=ScenarioOptions(jitter=Jitter.full(seed=4)),
     teaser_at=3500,
-    lesson="04_backoff_and_jitter",
-    exercise="ex19",
+    lesson="backoff_and_jitter",
+    exercise="your_queue_grows",
     watch=(
         "the delays are spread out: the shortest is below 1 s, and the longest is above 6 s",
         (
@@ -585,8 +585,8 @@ RETRY_STORM = story(
     outages=_STORM_OUTAGE,
     work_millis=_STORM_LENGTHS,
     teaser_at=9000,
-    lesson="10_capacity_and_overload",
-    exercise="ex19",
+    lesson="capacity_and_overload",
+    exercise="your_queue_grows",
     watch=(
         "retries get in line ahead of newer payments, so each new payment waits longer for its first attempt",
         "the first new payment waits 4.5 s for its first attempt, and the last one waits 7.5 s",
@@ -725,8 +725,8 @@ RETRY_STORM_BUDGET = story(
     work_millis=_STORM_LENGTHS,
     options=ScenarioOptions(retry_budget=RetryBudget(percent=20, floor=1)),
     teaser_at=9000,
-    lesson="10_capacity_and_overload",
-    exercise="ex19",
+    lesson="capacity_and_overload",
+    exercise="your_queue_grows",
     watch=(
         (
             "one worker is always free for first attempts, so the last new payment waits 3.5 s, just like the "

@@ -23,7 +23,7 @@ from jobqueue.simulation.scenario import Habits, Scenario, ScenarioOptions, Task
 from jobqueue.simulation.scenarios.knobs import of_options, of_task
 from jobqueue.simulation.scenarios.story import story
 
-_LESSON = "07_priorities_and_fairness"
+_LESSON = "priorities_and_fairness"
 _QUICK = (Habits("A", work_millis=1000, poll_millis=500),)
 
 HHHNNL = story(
@@ -38,7 +38,7 @@ HHHNNL = story(
     options=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
     teaser_at=4500,
     lesson=_LESSON,
-    exercise="ex19",
+    exercise="your_queue_grows",
     watch=(
         (
             "low-priority jobs get a turn in every round; with strict priority, they would wait for all the "
@@ -169,7 +169,7 @@ BORROWING = story(
     options=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
     teaser_at=5500,
     lesson=_LESSON,
-    exercise="ex19",
+    exercise="your_queue_grows",
     watch=(
         "the order is H H N N L N N L N N L, with two normal jobs for each low-priority job, as in the cycle",
         (
@@ -252,7 +252,7 @@ NOISY_NEIGHBOUR = story(
     tasks=_NEIGHBOURS,
     teaser_at=6000,
     lesson=_LESSON,
-    exercise="ex09",
+    exercise="tenants_and_cost",
     watch=(
         "the totals look fine: one job is done every second, and the worker is never idle",
         (
@@ -380,7 +380,7 @@ FAIR_NEIGHBOURS = story(
     options=ScenarioOptions(scheduler=WeightedBands()),
     teaser_at=2500,
     lesson=_LESSON,
-    exercise="ex09",
+    exercise="tenants_and_cost",
     watch=(
         (
             "bo's picture is next, however many jobs acme has waiting, so it waits only half a second for the "
@@ -472,7 +472,7 @@ STARVATION = story(
     tasks=_FLOOD,
     teaser_at=8000,
     lesson=_LESSON,
-    exercise="ex09",
+    exercise="tenants_and_cost",
     watch=(
         "the low-priority job is ready the whole time, but doesn't run until the payments stop",
         "the queue breaks no rule, because strict priority doesn't promise that a low-priority job will run",
@@ -579,7 +579,7 @@ AGING = story(
     options=ScenarioOptions(scheduler=WeightedBands("H", aging_millis=6000)),
     teaser_at=11_000,
     lesson=_LESSON,
-    exercise="ex09",
+    exercise="tenants_and_cost",
     watch=(
         "the low-priority job moves to the normal band at exactly 6 s, and to the high band at exactly 12 s",
         "in the high band, it's ahead of the newer jobs, so the next poll returns it",
@@ -665,7 +665,7 @@ LONG_JOBS = story(
     work_millis=_LONG_WORK,
     teaser_at=20_000,
     lesson=_LESSON,
-    exercise="ex09",
+    exercise="tenants_and_cost",
     watch=(
         "each tenant gets the same number of jobs: one thumbnail, one film, one thumbnail, one film",
         "but bo has used the worker for a minute before acme's third thumbnail is made",
@@ -784,7 +784,7 @@ LONG_JOBS_BY_COST = story(
     work_millis=_LONG_WORK,
     teaser_at=10_000,
     lesson=_LESSON,
-    exercise="ex09",
+    exercise="tenants_and_cost",
     watch=(
         "one turn pays for ten thumbnails, so thirty are made in acme's first three turns",
         "bo can afford its film on its third turn, so the film starts before acme's last ten thumbnails",
@@ -865,7 +865,7 @@ BAND_LIMIT = story(
     work_millis={"report": 20_000, "payment": 2000},
     teaser_at=4500,
     lesson=_LESSON,
-    exercise="ex19",
+    exercise="your_queue_grows",
     watch=(
         "the trade-off: two workers stay idle although low-priority jobs are ready",
         "both payments start at the next poll",

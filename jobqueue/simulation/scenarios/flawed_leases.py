@@ -12,7 +12,7 @@ from jobqueue.simulation.scenario import Flaw, Habits, Mishap, MishapKind, Task
 from jobqueue.simulation.scenarios import leases
 from jobqueue.simulation.scenarios.story import story
 
-_LESSON = "02_leases_and_expiry"
+_LESSON = "leases_and_expiry"
 
 LATE_BY_ONE = story(
     "flawed_late_by_one",
@@ -24,7 +24,7 @@ LATE_BY_ONE = story(
     tasks=(Task(0, "invoice", "order 1071"), Task(7000, "mail", "order 1071 is on its way")),
     teaser_at=4000,
     lesson=_LESSON,
-    exercise="ex18",
+    exercise="your_own_queue",
     flaw=Flaw(
         queues.LateByOne,
         queues.LateByOne.lifecycle,
@@ -93,7 +93,7 @@ SWEEPS_ONLY_IN_POLL = story(
     work_millis={"film": 39_500},
     teaser_at=8000,
     lesson=_LESSON,
-    exercise="ex18",
+    exercise="your_own_queue",
     flaw=Flaw(
         queues.SweepsOnlyInPoll,
         queues.SweepsOnlyInPoll,
@@ -294,8 +294,8 @@ COUNTS_AT_THE_END = story(
     ),
     tasks=(Task(0, "resize", "broken.png"),),
     teaser_at=5200,
-    lesson="05_dead_letters",
-    exercise="ex05",
+    lesson="dead_letters",
+    exercise="dead_letters_and_redrive",
     flaw=Flaw(
         queues.CountsAtTheEnd,
         queues.CountsAtTheEnd.lifecycle,
@@ -442,8 +442,8 @@ RENEWS_AFTER_THE_END = story(
     ),
     tasks=(Task(0, "film", "holiday"),),
     teaser_at=3500,
-    lesson="02b_heartbeats",
-    exercise="ex19",
+    lesson="heartbeats",
+    exercise="your_queue_grows",
     flaw=Flaw(
         queues.RenewsAfterTheEnd,
         queues.RenewsAfterTheEnd.lifecycle,

@@ -565,8 +565,8 @@ CHECKS_THEN_ACTS = story(
         Task(at=0, type="mail", payload="welcome to Ada"),
     ),
     teaser_at=1000,
-    lesson="06_exactly_one_worker",
-    exercise="ex18",
+    lesson="exactly_one_worker",
+    exercise="your_own_queue",
     flaw=Flaw(
         queue=queues.ChecksThenActs,
         changed=queues.ChecksThenActs,

@@ -104,8 +104,8 @@ MOVES_WHILE_IDLE = story(
     ),
     options=ScenarioOptions(scheduler=WeightedBands("HHHNNL")),
     teaser_at=5400,
-    lesson="07_priorities_and_fairness",
-    exercise="ex19",
+    lesson="priorities_and_fairness",
+    exercise="your_queue_grows",
     flaw=Flaw(
         queues.MovesWhileIdle,
         turns.RestlessTurns,
@@ -255,8 +255,8 @@ KEEPS_CREDIT = story(
     work_millis={"thumb": 50},
     options=ScenarioOptions(scheduler=WeightedBands("N", tenants=DeficitRoundRobin(quantum=10))),
     teaser_at=3900,
-    lesson="07_priorities_and_fairness",
-    exercise="ex09",
+    lesson="priorities_and_fairness",
+    exercise="tenants_and_cost",
     flaw=Flaw(
         queues.KeepsCredit,
         turns.SavingTurns,
@@ -344,8 +344,8 @@ ONE_TURN_FOR_ALL_BANDS = story(
     ),
     options=ScenarioOptions(scheduler=WeightedBands("HN")),
     teaser_at=2500,
-    lesson="07_priorities_and_fairness",
-    exercise="ex09",
+    lesson="priorities_and_fairness",
+    exercise="tenants_and_cost",
     flaw=Flaw(
         queues.OneTurnForAllBands,
         turns.OneTurn,
@@ -417,8 +417,8 @@ LIMIT_ONCE_PER_BATCH = story(
     tasks=(Task(0, "mail", tenant="acme", times=6),),
     options=ScenarioOptions(limits=Limits(max_running_per_tenant=2)),
     teaser_at=500,
-    lesson="07_priorities_and_fairness",
-    exercise="ex09",
+    lesson="priorities_and_fairness",
+    exercise="tenants_and_cost",
     flaw=Flaw(
         queues.LimitOncePerBatch,
         queues.LimitOncePerBatch,

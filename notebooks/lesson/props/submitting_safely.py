@@ -1,4 +1,4 @@
-"""Lesson 08c's shop: a database of orders, and a queue beside it or in it."""
+"""The lesson “Submitting safely”'s shop: a database of orders, and a queue beside it or in it."""
 
 import tempfile
 from contextlib import ExitStack

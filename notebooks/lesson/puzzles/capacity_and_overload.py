@@ -1,4 +1,4 @@
-"""Lesson 10's puzzle, in which `next_limit(limit, paid, failed)` limits the payments started each second."""
+"""The lesson “Capacity and overload”'s puzzle, in which `next_limit(limit, paid, failed)` limits the payments started each second."""
 
 import math
 from collections.abc import Callable, Iterator

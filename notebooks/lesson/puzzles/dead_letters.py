@@ -1,4 +1,4 @@
-"""Lesson 05's puzzle, in which `work(queue, lease, resize)` decides which failed photos to retry."""
+"""The lesson “Dead letters”'s puzzle, in which `work(queue, lease, resize)` decides which failed photos to retry."""
 
 from collections import Counter
 from collections.abc import Callable, Iterator

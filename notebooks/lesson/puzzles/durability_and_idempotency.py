@@ -1,4 +1,4 @@
-"""Lesson 08's puzzle, in which a small queue's replies must stay true, after whichever line the power fails.
+"""The lesson “Durability and idempotency”'s puzzle, in which a small queue's replies must stay true, after whichever line the power fails.
 
 No line is interrupted. Each call runs to its end, while the disk and the reply are noted after every line.
 A power cut is a new queue that starts from one of those disks.
@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown
 from lesson.films import draw_panel
-from lesson.props.l08_plug import Computer, Entries, describe_entries
+from lesson.props.durability_and_idempotency.plug import Computer, Entries, describe_entries
 from lesson.puzzles.guard import Stop, call_learner_code
 from lesson.puzzles.rounds import Round
 from lesson.puzzles.variables import remember_variables

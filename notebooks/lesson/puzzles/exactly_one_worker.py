@@ -1,9 +1,9 @@
-"""Lesson 06's puzzle, in which a class's `poll(worker)` must never give the same job to two threads."""
+"""The lesson “Exactly one worker”'s puzzle, in which a class's `poll(worker)` must never give the same job to two threads."""
 
 from collections.abc import Iterator
 from typing import Any
 
-from lesson.props.l06_threads import Race
+from lesson.props.exactly_one_worker.threads import Race
 from lesson.puzzles.guard import WAITS_FOREVER, Stop, call_learner_code
 from lesson.puzzles.rounds import Round
 

@@ -1,4 +1,4 @@
-"""Lesson 08b's puzzle, in which `send_gift(db, gift)` must move loyalty points once, under the crash test."""
+"""The lesson “Is your job safe?”'s puzzle, in which `send_gift(db, gift)` must move loyalty points once, under the crash test."""
 
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
@@ -7,7 +7,7 @@ from jobqueue.simulation.drawing.svg import tag
 from jobqueue.wording import plural
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label
-from lesson.props.l08b_runs import KEYS_TABLE, DatabaseJob, draw_run
+from lesson.props.is_your_job_safe.runs import KEYS_TABLE, DatabaseJob, draw_run
 from lesson.puzzles.rounds import Round
 
 if TYPE_CHECKING:

@@ -1,4 +1,4 @@
-"""Lesson 08c's puzzle, in which `relay(db, queue)` must turn each row of an outbox into exactly one job."""
+"""The lesson “Submitting safely”'s puzzle, in which `relay(db, queue)` must turn each row of an outbox into exactly one job."""
 
 import linecache
 import re
@@ -18,7 +18,14 @@ from jobqueue.wording import plural
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label
 from lesson.kernel import not_in_browser
-from lesson.props.l08b_runs import Result, Run, connect_with_notes, draw_run, open_database, search_runs
+from lesson.props.is_your_job_safe.runs import (
+    Result,
+    Run,
+    connect_with_notes,
+    draw_run,
+    open_database,
+    search_runs,
+)
 from lesson.puzzles.guard import Stop, call_learner_code
 from lesson.puzzles.rounds import Round, format_count
 from lesson.puzzles.variables import remember_variables, use_hash_of_new_process

@@ -1,10 +1,10 @@
-"""The moving pictures of ex18 and ex19.
+"""The moving pictures of part one and part two.
 
-Each task of ex18 has a *scene*, in which the front page's workers use the learner's class. After a save, the
-scene runs to its end in the answer's process, and the page plays its *frames*. Only in free play does the
+Each task of part one has a *scene*, in which the front page's workers use the learner's class. After a save,
+the scene runs to its end in the answer's process, and the page plays its *frames*. Only in free play does the
 answer stay loaded between requests.
 
-    part_one.py      what happens in each scene of ex18, and its captions
+    part_one.py      what happens in each scene of part one, and its captions
     world.py         the workers, the bank and the clock; records the frames
     answer_calls.py  calls the learner's class, and keeps what it returned
     remote_queue.py  sends those calls to the answer's process
@@ -17,5 +17,5 @@ answer stay loaded between requests.
     free_play.py     one minute with the front page's buttons: the presses, the captions and the goals
     plays.py         keeps each tab's free play, with its process, and replays its presses after a save
     playback.py      a browser tab's position in a scene
-    part_two/        the scenes of ex19, and its finale
+    part_two/        the scenes of part two, and its finale
 """

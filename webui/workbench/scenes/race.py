@@ -43,7 +43,7 @@ class ShownRow(NamedTuple):
 class RaceFrame(Frame):
     """One instant of the animated race between two threads. `rows` has the threads' steps up to then."""
 
-    threads: tuple[str, ...] = ("A", "B")  # every race of ex18 has these
+    threads: tuple[str, ...] = ("A", "B")  # every race of part one has these
     rows: tuple[ShownRow, ...] = ()
 
     @property

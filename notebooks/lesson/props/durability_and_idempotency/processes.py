@@ -1,4 +1,4 @@
-"""Runs and kills lesson 08's real producer process, whose jobs are kept in an SQLite file.
+"""Runs and kills the lesson “Durability and idempotency”'s real producer process, whose jobs are kept in an SQLite file.
 
 Its clock stays at 0, as the lesson's does at first, so nothing here waits for time to pass.
 
@@ -18,7 +18,7 @@ from typing import NoReturn
 from jobqueue import JobQueue, ManualClock, RetryPolicy, StrictPriority, TimeSource, open_queue
 
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
-ROOT = Path(__file__).resolve().parents[3]
+ROOT = Path(__file__).resolve().parents[4]
 
 
 class PostOffice:

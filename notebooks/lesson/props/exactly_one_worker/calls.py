@@ -1,6 +1,6 @@
 """Sets up threads that call a learner's class for the grader's race finder, and reads their results.
 
-`l06_threads.py` runs the schedules. Each has an `Outcome`, whose `calls` has each thread's replies, and whose
+`threads.py` runs the schedules. Each has an `Outcome`, whose `calls` has each thread's replies, and whose
 `end` is None unless the threads couldn't finish. A reply is a dict from `_encode_return_value` or
 `_encode_raised_error`.
 

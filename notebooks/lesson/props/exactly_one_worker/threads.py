@@ -1,8 +1,8 @@
-"""Runs lesson 06's threads on a learner's own class, in one chosen interleaving or in all of them.
+"""Runs the lesson “Exactly one worker”'s threads on a learner's own class, in one chosen interleaving or in all of them.
 
 The search is the grader's (`exercises/grader/races`), and is deterministic: the same class gives the same
 finding each time. A *schedule* says in which order the threads start, and after how many steps each is
-interrupted (its *switches*). `l06_calls.py` sets the threads up, and `l06_trace.py` draws what they did.
+interrupted (its *switches*). `calls.py` sets the threads up, and `trace.py` draws what they did.
 """
 
 from collections.abc import Sequence
@@ -15,15 +15,15 @@ from exercises.grader.races.schedules import Step as ThreadStep
 from exercises.grader.races.search import Exploration
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown, build_message_card, card
-from lesson.props.l06_calls import (
+from lesson.props.exactly_one_worker.calls import (
     ThreadCalls,
     describe_results,
     has_hang_error_or_duplicate,
     has_only_none_results,
     is_undecided,
 )
-from lesson.props.l06_trace import show_trace
-from lesson.props.l06_values import Moments, make_watched, show_values
+from lesson.props.exactly_one_worker.trace import show_trace
+from lesson.props.exactly_one_worker.values import Moments, make_watched, show_values
 from lesson.scene_parts import setup
 
 _NOTHING_TO_RACE_FOR = "But every call returned None, so the test couldn't check who got which job."

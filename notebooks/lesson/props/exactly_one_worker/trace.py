@@ -1,4 +1,4 @@
-"""Draws the lines that lesson 06's threads ran in one interleaving, with a column for each thread.
+"""Draws the lines that the lesson “Exactly one worker”'s threads ran in one interleaving, with a column for each thread.
 
 The HTML table is made from the grader's rows. The output's text form is what the grader prints for them.
 """
@@ -12,7 +12,7 @@ from exercises.grader.races.two_column_trace import printed, race_rows
 from jobqueue.simulation.drawing.columns import Step, worker_columns
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import PRE, Shown, card, coloured
-from lesson.props.l06_calls import ThreadCalls, parse_thread_results
+from lesson.props.exactly_one_worker.calls import ThreadCalls, parse_thread_results
 
 _TINTS = ("rgba(36,86,199,.11)", "rgba(168,31,114,.11)", "rgba(11,95,107,.14)")
 """The background of each thread's column."""

@@ -1,4 +1,4 @@
-"""Lesson 08b's shop, whose job takes mugs from the stock, and crashes where the learner chooses."""
+"""The lesson “Is your job safe?”'s shop, whose job takes mugs from the stock, and crashes where the learner chooses."""
 
 from collections.abc import Callable
 from functools import partial
@@ -11,7 +11,7 @@ from lesson.cell_errors import LessonError
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label
 from lesson.kernel import not_in_browser
-from lesson.props.l08b_runs import KEYS_TABLE, DatabaseJob, Result, draw_run, open_database
+from lesson.props.is_your_job_safe.runs import KEYS_TABLE, DatabaseJob, Result, draw_run, open_database
 from lesson.puzzles.guard import Stop
 from lesson.slider import Drag
 

@@ -1,4 +1,4 @@
-"""Lesson 08b's fake bank."""
+"""The lesson “Is your job safe?”'s fake bank."""
 
 
 class Bank:

@@ -1,4 +1,4 @@
-"""Draws lesson 09's SQL statements on the left, and the table with its row locks on the right.
+"""Draws the lesson “SKIP LOCKED”'s SQL statements on the left, and the table with its row locks on the right.
 
 `Sessions.table` calls `locks`, and the puzzle calls `draw_round`. Numbers are pixels from the top left;
 `shapes.py` has the shapes.
@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown
-from lesson.props.l09_server import DONE, NO_ROW
+from lesson.props.skip_locked.server import DONE, NO_ROW
 from lesson.shapes import build_drawing, build_narrow_drawing, draw_box, draw_centered_text, draw_text
 
 _LINE_HEIGHT = 24

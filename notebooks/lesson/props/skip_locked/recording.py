@@ -1,4 +1,4 @@
-"""Supplies recorded results for lesson 09's SQL statements where there is no PostgreSQL server.
+"""Supplies recorded results for the lesson “SKIP LOCKED”'s SQL statements where there is no PostgreSQL server.
 
 The recording is the `steps` of each `Sessions` in a run on a real server. A test compares it with a fresh run,
 and can rewrite it. Each step is three strings:
@@ -13,7 +13,7 @@ import json
 from collections.abc import Sequence
 from pathlib import Path
 
-RECORDED = Path(__file__).parents[2] / "recorded" / "09_skip_locked.json"
+RECORDED = Path(__file__).parents[3] / "recorded" / "skip_locked.json"
 
 Step = list[str]
 

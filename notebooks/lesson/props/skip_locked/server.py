@@ -1,4 +1,4 @@
-"""Connects lesson 09's sessions to a real PostgreSQL server, for `l09_sessions.py` and the lesson's puzzle.
+"""Connects the lesson “SKIP LOCKED”'s sessions to a real PostgreSQL server, for `sessions.py` and the lesson's puzzle.
 
 Each session is a connection with a name, such as "A", and is opened on first use. One more session, `_ADMIN`,
 makes the table, inspects it and ends the others.
@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from exercises.system.postgres_server import schema
 
-# Words in the results, which `l09_locks.py` reads. The recorded run has them too.
+# Words in the results, which `locks.py` reads. The recorded run has them too.
 DONE = "done"
 NO_ROW = "no row"
 WAITS = "waits"
@@ -47,7 +47,8 @@ class PostgresSessions:
 
     def __init__(self, url: str, suffix: str) -> None:
         self._url = url
-        # Not the checks' own schema: a session that stays open would block a check of ex11 in this kernel.
+        # Not the checks' own schema: a session that stays open would block a check of skip_locked in this
+        # kernel.
         self._schema = f"{schema()}_{suffix}"
         self._connections: dict[str, Any] = {}  # psycopg's, by the session's name
 

@@ -5,7 +5,7 @@
     sessions.say("A", "SELECT number FROM jobs LIMIT 1 FOR UPDATE")  # returns "1"
     sessions.table()  # draws the rows and their locks
 
-Each method asks a real server (`l09_server.py`) if there is one, and else a recorded run (`l09_recording.py`).
+Each method asks a real server (`server.py`) if there is one, and else a recorded run (`recording.py`).
 """
 
 import atexit
@@ -16,9 +16,9 @@ from exercises.system.postgres_server import INSTALL, NoServerError, url
 from jobqueue.installation import install_command
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown, card
-from lesson.props.l09_locks import find_double_claims, locks
-from lesson.props.l09_recording import BEGIN, TABLE, Step, find_recorded_result
-from lesson.props.l09_server import PostgresSessions
+from lesson.props.skip_locked.locks import find_double_claims, locks
+from lesson.props.skip_locked.recording import BEGIN, TABLE, Step, find_recorded_result
+from lesson.props.skip_locked.server import PostgresSessions
 
 _INSTALL = f"To use a real server, run: {install_command('postgres')}"
 _NOT_RECORDED = "not in the recorded run, so it needs a PostgreSQL server"

@@ -1,7 +1,7 @@
-"""Implements `lesson.follow`, which shows a live picture of one job in lesson 00's real queue.
+"""Implements `lesson.follow`, which shows a live picture of one job in the lesson “Start here”'s real queue.
 
-Twenty times a second it reads the job from the queue and the workers' logs (`l00_worker.py`) into a `Moment`,
-which `l00_moment.py` draws. It returns when the job has ended, and raises if the job can't end.
+Twenty times a second it reads the job from the queue and the workers' logs (`worker.py`) into a `Moment`,
+which `moment.py` draws. It returns when the job has ended, and raises if the job can't end.
 """
 
 import time
@@ -12,8 +12,8 @@ from jobqueue.simulation.units import brief
 from jobqueue.wording import NO_HANDLER_FOR
 from lesson.cell_errors import LessonError
 from lesson.kernel import find_ipython_shell
-from lesson.props.l00_moment import Moment, draw_job_snapshot
-from lesson.props.l00_worker import WORKERS, WorkerProcess
+from lesson.props.start_here.moment import Moment, draw_job_snapshot
+from lesson.props.start_here.worker import WORKERS, WorkerProcess
 
 _POLL_SECONDS = 0.05
 _MAX_WAIT_SECONDS = 300

@@ -1,6 +1,6 @@
-"""Draws one frame of lesson 00's live picture: a job's state beside its worker.
+"""Draws one frame of the lesson “Start here”'s live picture: a job's state beside its worker.
 
-`l00_follow.py` makes the frames from a real worker, and `l00_recording.py` from a recorded run.
+`follow.py` makes the frames from a real worker, and `recording.py` from a recorded run.
 """
 
 from typing import NamedTuple
@@ -21,7 +21,7 @@ _STATUS_STYLES = {
 
 
 class Moment(NamedTuple):
-    """One frame of lesson 00's live picture of a job and its worker.
+    """One frame of the lesson “Start here”'s live picture of a job and its worker.
 
     It's plain data, so it can be recorded.
 

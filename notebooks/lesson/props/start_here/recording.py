@@ -1,4 +1,4 @@
-"""Replays lesson 00's recorded outputs on its web page and in a browser's Python, where no worker can start.
+"""Replays the lesson “Start here”'s recorded outputs on its web page and in a browser's Python, where no worker can start.
 
 The recording has each cell's `source` and its `outputs`, by the cell's id. An output is a kind and a content:
 
@@ -18,10 +18,10 @@ from typing import Any
 
 from lesson.display import Shown, card, rich
 from lesson.kernel import IN_BROWSER, find_ipython_shell
-from lesson.props.l00_moment import Moment, draw_job_snapshot
+from lesson.props.start_here.moment import Moment, draw_job_snapshot
 from lesson.questions import reveal
 
-RECORDED = Path(__file__).parents[2] / "recorded" / "00_cells.json"
+RECORDED = Path(__file__).parents[3] / "recorded" / "start_here.json"
 """The recording of the cells that need the worker or its folder."""
 
 _NOTICE = "**The results below are a recorded run** of a real worker. To run this code yourself and change it,"

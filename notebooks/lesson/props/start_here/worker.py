@@ -1,10 +1,10 @@
-"""Runs the real `jobkit worker` in a separate process for lesson 00, and prepares its folder.
+"""Runs the real `jobkit worker` in a separate process for the lesson “Start here”, and prepares its folder.
 
     lesson.fresh_folder()
     worker = lesson.start("jobkit worker ...")
     worker.kill()
 
-A thread collects each process's output, which `l00_follow.py` shows and searches.
+A thread collects each process's output, which `follow.py` shows and searches.
 """
 
 import atexit
@@ -229,7 +229,7 @@ def _close_open_queues() -> None:
 
 @cache
 def _choose_lesson_folder() -> Path:
-    """Return lesson 00's working folder inside `answers/`, or a temporary folder in an automated run."""
+    """Return the lesson “Start here”'s working folder inside `answers/`, or a temporary folder in an automated run."""
     if has_reader():
         return folder() / FOLDER / "first_job"
     scratch = tempfile.TemporaryDirectory(prefix="jobkit-first-job-", ignore_cleanup_errors=True)

@@ -1,12 +1,12 @@
-"""Draws a learner's design for lesson 13, small enough to fit beside the code. A part with a fault is red."""
+"""Draws a learner's design for the lesson “The design round”, small enough to fit beside the code. A part with a fault is red."""
 
 from collections.abc import Collection
 
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label
-from lesson.props.l13_architecture import Arrow, DiagramBox, draw_diagram
-from lesson.props.l13_parts import CONNECTIONS, DOLLARS, MAX_BUSIEST_PERCENT, Job, Trial
+from lesson.props.the_design_round.architecture import Arrow, DiagramBox, draw_diagram
+from lesson.props.the_design_round.parts import CONNECTIONS, DOLLARS, MAX_BUSIEST_PERCENT, Job, Trial
 from lesson.puzzles.rounds import format_count, stack_outputs
 
 # All sizes are pixels. Shops and workers are on the left, the API in the middle, and databases on the right.

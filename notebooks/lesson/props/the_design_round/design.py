@@ -1,4 +1,4 @@
-"""Runs lesson 13's mock design interview, which times each stage, checks estimates and shows worked answers.
+"""Runs the lesson “The design round”'s mock design interview, which times each stage, checks estimates and shows worked answers.
 
     interview = lesson.DesignRound()
     interview.begin(1)  # starts a countdown
@@ -6,7 +6,7 @@
     interview.score()
 
 Stages, numbers and answers are data in `feedback/worked/`, so that nobody reads them before answering.
-`l13_stages.py` has their types, and judges an estimate.
+`stages.py` has their types, and judges an estimate.
 """
 
 import time
@@ -19,12 +19,12 @@ from jobqueue.simulation.drawing.svg import tag
 from lesson.cell_errors import LessonError, WrongNameError
 from lesson.display import Shown, card, rich
 from lesson.kernel import widgets_work
-from lesson.props.l13_architecture import architecture
-from lesson.props.l13_stages import Estimate, StageText
+from lesson.props.the_design_round.architecture import architecture
+from lesson.props.the_design_round.stages import Estimate, StageText
 from lesson.questions import find_feedback_files
 from lesson.widgets import show_widget
 
-WORKED = find_feedback_files("worked/13_the_design_round.toml")[0]
+WORKED = find_feedback_files("worked/the_design_round.toml")[0]
 DEPTHS = ("foundation", "senior", "staff")
 
 _LISTING = (

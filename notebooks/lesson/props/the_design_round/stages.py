@@ -1,6 +1,6 @@
-"""Defines the stages of lesson 13's interview, which `l13_design.py` runs, and judges estimates.
+"""Defines the stages of the lesson “The design round”'s interview, which `design.py` runs, and judges estimates.
 
-These classes mirror the tables of `feedback/worked/13_the_design_round.toml`.
+These classes mirror the tables of `feedback/worked/the_design_round.toml`.
 """
 
 import math

@@ -1,6 +1,6 @@
 """Runs the learner's Django app, `shop` in the current folder, with real Celery.
 
-`l01b_shop.py` starts this program.
+`shop.py` starts this program.
 
 
 The argument says what to do, as JSON: `{"do": "test"}`, or `{"do": "order", "worker": "fast",

@@ -1,6 +1,6 @@
-"""Implements `lesson.DjangoShop`, lesson 01b's Django app, whose files the learner writes with `%%shop`.
+"""Implements `lesson.DjangoShop`, the lesson “Celery and Django”'s Django app, whose files the learner writes with `%%shop`.
 
-Each run writes the files into a temporary folder, and starts `l01b_process.py` there. Its result is a dict,
+Each run writes the files into a temporary folder, and starts `process.py` there. Its result is a dict,
 which this module draws. Without Django and Celery, the result of a run with the lesson's own files comes from
 `recorded/` instead. `notice` says so once.
 """
@@ -21,7 +21,7 @@ from lesson.display import PRE, Shown, card
 from lesson.kernel import IN_BROWSER, status_line
 from lesson.scene_parts import setup
 
-RECORDED = Path(__file__).parents[2] / "recorded" / "01b_shop.json"
+RECORDED = Path(__file__).parents[3] / "recorded" / "your_first_real_job.json"
 FILES = ("models.py", "views.py", "celery.py", "tasks.py", "tests.py")
 _WORKERS = ("later", "fast", "off")
 _MAX_RUN_SECONDS = 120
@@ -138,7 +138,7 @@ class DjangoShop:
         return ShopRun(shown.html, shown.text, outcome)
 
     def _run_or_replay(self, request: dict[str, Any]) -> dict[str, Any]:
-        """Return the result of `l01b_process.py` for a request, from a live or a recorded run.
+        """Return the result of `process.py` for a request, from a live or a recorded run.
 
         Raise `NoRunError` if there is no result.
         """
@@ -184,7 +184,7 @@ def _run_shop_process(request: dict[str, Any], folder: Path) -> dict[str, Any]:
 
     Raise `NoRunError` if the process writes no result.
     """
-    command = [sys.executable, "-P", str(Path(__file__).with_name("l01b_process.py")), json.dumps(request)]
+    command = [sys.executable, "-P", str(Path(__file__).with_name("process.py")), json.dumps(request)]
     # Celery prefers these variables to its settings, and they could name the learner's real broker.
     environment = {
         name: value for name, value in os.environ.items() if not name.startswith(("CELERY_", "DJANGO_"))

@@ -1,4 +1,4 @@
-"""Starts lesson 14's programs in a private folder, and removes both when the kernel ends."""
+"""Starts the lesson “Your queue, for real”'s programs in a private folder, and removes both when the kernel ends."""
 
 import os
 import re
@@ -8,12 +8,12 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from jobqueue.installation import NO_COLORS
-from lesson.props.l14_trace import SERVERS, RunEndedError, Trace, TraceNote, read_clock_millis
+from lesson.props.your_queue_for_real.trace import SERVERS, RunEndedError, Trace, TraceNote, read_clock_millis
 
 if sys.platform == "win32":
-    from lesson.props.l14_windows import ProcessGroup
+    from lesson.props.your_queue_for_real.windows import ProcessGroup
 else:
-    from lesson.props.l14_unix import ProcessGroup
+    from lesson.props.your_queue_for_real.unix import ProcessGroup
 
 MAX_OUTPUT_BYTES = 1_000_000
 

@@ -1,4 +1,4 @@
-"""Writes lesson 14's project: the files of `notebooks/project/`, the learner's queue, and their worker.
+"""Writes the lesson “Your queue, for real”'s project: the files of `notebooks/project/`, the learner's queue, and their worker.
 
 A hidden file has the digest of each file as the lesson last wrote it. A file that differs from its digest was
 edited by the learner, and is never replaced. A new given file needs a name that no module of the learner's
@@ -11,7 +11,7 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
-from exercises.course import PART_TWO_ID
+from exercises.course import PART_TWO
 from exercises.grader.checking import Original
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import FOLDER, PROJECT, AnswerFile
@@ -32,15 +32,15 @@ from lesson.cell_errors import LessonError
 from lesson.display import PRE, Shown, card, coloured, rich
 from lesson.kernel import IN_BROWSER, status_line
 from lesson.own_answer import read_own_code
-from lesson.props.l14_relay import GIVEN
-from lesson.props.l14_run import ProjectRun, SkippedRun
+from lesson.props.your_queue_for_real.relay import GIVEN
+from lesson.props.your_queue_for_real.run import ProjectRun, SkippedRun
 from lesson.workplace import folder
 
 QUEUE = "my_queue.py"
 _STAND_IN = '''\
-"""A stand-in, which needs jobkit. Finish ex19 and run lesson 14 again: your queue replaces it."""
+"""A stand-in, which needs jobkit. Finish your_queue_grows and run the lesson “Your queue, for real” again: your queue replaces it."""
 
-from exercises.ex19_your_queue_grows.solution import *
+from exercises.your_queue_grows.solution import *
 '''
 _RETRY_POLICY = '''
 
@@ -49,7 +49,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True)
 class RetryPolicy:
-    """Added by lesson 14. Your file had no such class, so the checks passed in jobkit's."""
+    """Added by the lesson “Your queue, for real”. Your file had no such class, so the checks passed in jobkit's."""
 
     max_attempts: int
     base_backoff_millis: int
@@ -96,7 +96,7 @@ class Project(Shown):
     Attributes:
         obstacle: why the lesson can't run here; empty if it can.
         edited: the given files that the learner has edited.
-        warning: why the project doesn't run the learner's current answer to ex19; empty if it does.
+        warning: why the project doesn't run the learner's current answer to part two; empty if it does.
     """
 
     def __init__(self) -> None:
@@ -238,11 +238,11 @@ class Project(Shown):
         self._save_digest(SOLVED_EIGHT, text)
 
     def _copy_learner_queue(self, taken: set[str]) -> str:
-        """Copy the learner's ex19 answer and its modules into the project, if it passes its checks.
+        """Copy the learner's part two answer and its modules into the project, if it passes its checks.
 
         Return the text for `warning`.
         """
-        exercise = load(EXERCISES / PART_TWO_ID)
+        exercise = load(EXERCISES / PART_TWO)
         answer = AnswerFile.of(exercise, folder())
         source = read_own_code(answer, exercise)
         helpers = answer.helpers(source)
@@ -275,7 +275,7 @@ class Project(Shown):
         self._write_unless_edited(QUEUE, _STAND_IN)
         return (
             "Your queue hasn't passed part two yet, so the project uses a stand-in, which needs jobkit. "
-            f"To use your own queue, finish part two (`{jobkit()} build ex19`), and then run this cell again."
+            f"To use your own queue, finish part two (`{jobkit()} build your_queue_grows`), and then run this cell again."
         )
 
     def _write_unless_edited(self, name: str, text: str) -> None:
@@ -340,28 +340,28 @@ def build_file_listing(name: str, text: str) -> Shown:
 
 
 def _does_answer_pass(answer: AnswerFile) -> bool:
-    """Return whether the answer passes ex19.
+    """Return whether the answer passes part two.
 
     The checks run only if the saved progress doesn't have the result.
     """
-    exercise = load(EXERCISES / PART_TWO_ID)
+    exercise = load(EXERCISES / PART_TWO)
     saved = Original(exercise, answer).has_passed()
     if saved is not None:
         return saved
     text = answer.read(exercise)
-    return _passes_ex19_checks(answer.path, text, tuple(answer.helpers(text).items()))
+    return _passes_your_queue_grows_checks(answer.path, text, tuple(answer.helpers(text).items()))
 
 
 @cache
-def _passes_ex19_checks(path: Path, text: bytes, helpers: tuple[tuple[str, str], ...]) -> bool:
-    """Return whether a learner's queue passes exercise ex19's checks, so that the project can use it.
+def _passes_your_queue_grows_checks(path: Path, text: bytes, helpers: tuple[tuple[str, str], ...]) -> bool:
+    """Return whether a learner's queue passes exercise part two's checks, so that the project can use it.
 
     `text` is its source, and `helpers` has the learner's other modules. Race checks are inconclusive for code
     with its own modules. That is accepted, because the project's server makes only one call at a time.
     """
     with status_line() as say:
         say("Checking your queue from part two ...")
-        result = runner.run(load(EXERCISES / PART_TWO_ID), text, path, helpers=dict(helpers))
+        result = runner.run(load(EXERCISES / PART_TWO), text, path, helpers=dict(helpers))
     # A check is skipped only if it waits for one of the others.
     obstacles = [check for check in result.checks if check.verdict not in {Verdict.PASS, Verdict.SKIPPED}]
     return all(MADE_CODE in check.reason for check in obstacles)
@@ -370,7 +370,7 @@ def _passes_ex19_checks(path: Path, text: bytes, helpers: tuple[tuple[str, str],
 def _defines_retry_policy(source: str) -> bool:
     """Return whether the source defines `RetryPolicy`.
 
-    The project's server needs this class, although ex19's checks don't.
+    The project's server needs this class, although part two's checks don't.
     """
     return bool(re.search(r"^( *class RetryPolicy\b|RetryPolicy *[:=])", source, re.MULTILINE))
 

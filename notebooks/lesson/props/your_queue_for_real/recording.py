@@ -1,4 +1,4 @@
-"""Replays lesson 14's recorded runs on its page, which starts no process and writes no project.
+"""Replays the lesson “Your queue, for real”'s recorded runs on its page, which starts no process and writes no project.
 
 The recording has each cell's `source` and its `outputs`, by the cell's id. An output is a kind and a content:
 
@@ -17,13 +17,17 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from lesson.props.l14_project import build_file_listing, build_overview_card, read_project_template_files
-from lesson.props.l14_trace import Trace, TraceNote, story
+from lesson.props.your_queue_for_real.project import (
+    build_file_listing,
+    build_overview_card,
+    read_project_template_files,
+)
+from lesson.props.your_queue_for_real.trace import Trace, TraceNote, story
 from lesson.puzzles.judging import load_sample_solutions
-from lesson.puzzles.l14_worker import Played, build_verdict
+from lesson.puzzles.your_queue_for_real.worker import Played, build_verdict
 from lesson.questions import reveal
 
-RECORDED = Path(__file__).parents[2] / "recorded" / "14_cells.json"
+RECORDED = Path(__file__).parents[3] / "recorded" / "your_queue_for_real.json"
 _NOTICE = (
     "**The results below are recorded runs** of real processes. To run your own queue and keep the project, "
     "open the lesson in Jupyter on your computer. Besides your own code, the project has these files:"

@@ -1,4 +1,4 @@
-"""Relays the calls of lesson 14's workers to the server and the bank, and notes each call in the trace.
+"""Relays the calls of the lesson “Your queue, for real”'s workers to the server and the bank, and notes each call in the trace.
 
 Each worker has a folder whose sockets lead to the `Relay`. So the relay can hold a call back, and a run can
 stop the worker at exactly that point. The project's files know nothing of this.
@@ -14,10 +14,16 @@ from pathlib import Path
 from typing import Any, NamedTuple, cast
 
 from exercises.queue_calls import PARAMETERS, named_arguments
-from lesson.props.l14_processes import Processes
-from lesson.props.l14_trace import RunEndedError, RunTimedOutError, Trace, TraceNote, read_clock_millis
+from lesson.props.your_queue_for_real.processes import Processes
+from lesson.props.your_queue_for_real.trace import (
+    RunEndedError,
+    RunTimedOutError,
+    Trace,
+    TraceNote,
+    read_clock_millis,
+)
 
-GIVEN = Path(__file__).parents[2] / "project"
+GIVEN = Path(__file__).parents[3] / "project"
 """The files that come with the project."""
 MAX_WAIT_MILLIS = 8000
 """How long a run waits for one event, not counting the time in which the run itself is stalled."""

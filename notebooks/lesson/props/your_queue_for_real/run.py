@@ -1,4 +1,4 @@
-"""The steps of an experiment with lesson 14's project, such as "start A, and kill it before it pays".
+"""The steps of an experiment with the lesson “Your queue, for real”'s project, such as "start A, and kill it before it pays".
 
 `Processes` supervises the programs, `Relay` carries their calls, and `story` draws the result. Calls are
 relayed only while the run waits for something.
@@ -13,9 +13,9 @@ from typing import Self
 
 from lesson.cell_errors import LessonError
 from lesson.display import Shown
-from lesson.props.l14_processes import Processes
-from lesson.props.l14_relay import MAX_WAIT_MILLIS, SELECT_TIMEOUT_MILLIS, SOCKETS, Relay
-from lesson.props.l14_trace import (
+from lesson.props.your_queue_for_real.processes import Processes
+from lesson.props.your_queue_for_real.relay import MAX_WAIT_MILLIS, SELECT_TIMEOUT_MILLIS, SOCKETS, Relay
+from lesson.props.your_queue_for_real.trace import (
     SERVERS,
     RunEndedError,
     RunTimedOutError,

@@ -1,6 +1,6 @@
-"""Keeps lesson 14's programs in a process group, on Linux and macOS.
+"""Keeps the lesson “Your queue, for real”'s programs in a process group, on Linux and macOS.
 
-`l14_windows.py` has the same class for Windows.
+`windows.py` has the same class for Windows.
 """
 
 import signal

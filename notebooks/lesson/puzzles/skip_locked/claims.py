@@ -1,4 +1,4 @@
-"""Lesson 09's puzzle, in which two SQL statements must claim and complete jobs on PostgreSQL.
+"""The lesson “SKIP LOCKED”'s puzzle, in which two SQL statements must claim and complete jobs on PostgreSQL.
 
 Without a server, it replays the outcomes of the likely answers, which a test records on a real server.
 """
@@ -9,16 +9,16 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from lesson.display import build_message_card
-from lesson.props.l09_locks import Statement, draw_round
-from lesson.props.l09_recording import RECORDED
-from lesson.props.l09_server import PostgresSessions, ServerError
-from lesson.props.l09_sessions import find_server, get_server_advice
+from lesson.props.skip_locked.locks import Statement, draw_round
+from lesson.props.skip_locked.recording import RECORDED
+from lesson.props.skip_locked.server import PostgresSessions, ServerError
+from lesson.props.skip_locked.sessions import find_server, get_server_advice
 from lesson.puzzles.guard import Stop
-from lesson.puzzles.l09_sql import find_qualified_names, normalize, read_statement
-from lesson.puzzles.l09_workers import BlockedError, RoundLostError, Workers
 from lesson.puzzles.rounds import Round
+from lesson.puzzles.skip_locked.sql import find_qualified_names, normalize, read_statement
+from lesson.puzzles.skip_locked.workers import BlockedError, RoundLostError, Workers
 
-RECORDED_OUTCOMES = RECORDED.with_name("09_claims.json")
+RECORDED_OUTCOMES = RECORDED.with_name("skip_locked_claims.json")
 """Has a list of "outcomes", and under "answers", by claim and then by completion, each round's index in it.
 
 Under the completion "" are the rounds that use only the claim.

@@ -1,9 +1,9 @@
-"""Reads the SQL of lesson 09's puzzle: checks its form, fills in placeholders and normalizes its spelling."""
+"""Reads the SQL of the lesson “SKIP LOCKED”'s puzzle: checks its form, fills in placeholders and normalizes its spelling."""
 
 import re
 from collections.abc import Sequence
 
-from lesson.props.l09_sessions import join_sql_lines
+from lesson.props.skip_locked.sessions import join_sql_lines
 from lesson.puzzles.guard import Stop
 
 _TOKEN = re.compile(

@@ -1,10 +1,10 @@
-"""The workers of lesson 09's puzzle, which send the learner's SQL to PostgreSQL and judge each result."""
+"""The workers of the lesson “SKIP LOCKED”'s puzzle, which send the learner's SQL to PostgreSQL and judge each result."""
 
 from typing import NoReturn
 
-from lesson.props.l09_locks import Statement
-from lesson.props.l09_server import WAITS, PostgresSessions, Result
-from lesson.puzzles.l09_sql import fill_in
+from lesson.props.skip_locked.locks import Statement
+from lesson.props.skip_locked.server import WAITS, PostgresSessions, Result
+from lesson.puzzles.skip_locked.sql import fill_in
 
 _SETUP = (
     """CREATE TABLE jobs (number int PRIMARY KEY, status text DEFAULT 'PENDING', worker text,

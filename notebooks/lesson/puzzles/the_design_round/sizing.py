@@ -1,4 +1,4 @@
-"""Lesson 13's puzzles in which `design()` chooses a queue's parts, for a small shop and then for a platform.
+"""The lesson “The design round”'s puzzles in which `design()` chooses a queue's parts, for a small shop and then for a platform.
 
 Only the learner's `route` really runs, on one second's jobs. The rest is arithmetic on invented numbers.
 """
@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any
 
-from lesson.props.l13_blueprint import draw_design, draw_repeated_submit
-from lesson.props.l13_parts import (
+from lesson.props.the_design_round.blueprint import draw_design, draw_repeated_submit
+from lesson.props.the_design_round.parts import (
     CONNECTIONS,
     DATABASE_JOBS_PER_SECOND,
     MAX_BUSIEST_PERCENT,

@@ -1,4 +1,4 @@
-"""Reads a run of lesson 14's puzzle, and says what the queue or the worker did wrong.
+"""Reads a run of the lesson “Your queue, for real”'s puzzle, and says what the queue or the worker did wrong.
 
 A run's `Trace` has a *note* for each call and each process event. A *stall* is a pause caused by a busy
 computer. The server handled each call between its note's `at` and `ended_at`. A sentence about time uses
@@ -8,7 +8,7 @@ whichever of the two favors the learner, so a stall in between can't make the se
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from lesson.props.l14_trace import Trace, TraceNote
+from lesson.props.your_queue_for_real.trace import Trace, TraceNote
 from lesson.puzzles.rounds import format_count, format_duration
 
 MAX_LEASE_MILLIS = 1000

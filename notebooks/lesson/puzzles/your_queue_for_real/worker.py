@@ -1,4 +1,4 @@
-"""Lesson 14's puzzle, `%%worker`, which saves the cell as worker.py and runs it as real processes.
+"""The lesson “Your queue, for real”'s puzzle, `%%worker`, which saves the cell as worker.py and runs it as real processes.
 
 Each round injects its failure at a particular call, and not at a particular time, so the computer's speed
 doesn't change what happens. The workers are called A and B. A *stall* is a pause caused by a busy computer.
@@ -13,12 +13,12 @@ from typing import NamedTuple
 from exercises.grader.progress.built import WORKER
 from lesson.display import Shown
 from lesson.kernel import status_line
-from lesson.props.l14_project import SKIPPED, Project, build_overview_card
-from lesson.props.l14_run import ProjectRun
-from lesson.props.l14_trace import RunEndedError, RunTimedOutError, Trace, TraceNote, picture
-from lesson.puzzles import l14_faults
+from lesson.props.your_queue_for_real.project import SKIPPED, Project, build_overview_card
+from lesson.props.your_queue_for_real.run import ProjectRun
+from lesson.props.your_queue_for_real.trace import RunEndedError, RunTimedOutError, Trace, TraceNote, picture
 from lesson.puzzles.judging import judge_rounds
 from lesson.puzzles.rounds import Round, stack_outputs
+from lesson.puzzles.your_queue_for_real import faults as worker_faults
 
 _MAX_ROUND_TRIES = 3  # a round is repeated if a stall may have affected it
 _HARMLESS_STALL_MILLIS = 1000  # after a longer stall, a timeout isn't blamed on the learner
@@ -106,7 +106,7 @@ def _freeze_before_payment(run: ProjectRun) -> None:
 
 def _submit_broken_invoices(run: ProjectRun) -> None:
     def have_broken_jobs_failed() -> bool:
-        if mistake := l14_faults.describe_mishandled_job(run.trace):
+        if mistake := worker_faults.describe_mishandled_job(run.trace):
             raise RunEndedError(mistake)
         return all(map(run.trace.has_failed, run.trace.broken))
 
@@ -120,7 +120,7 @@ def _submit_broken_invoices(run: ProjectRun) -> None:
 
 
 def _start_worker_b(run: ProjectRun) -> None:
-    if too_long := l14_faults.describe_too_long_lease(run.trace):  # or B would have to wait for it
+    if too_long := worker_faults.describe_too_long_lease(run.trace):  # or B would have to wait for it
         raise RunEndedError(too_long)
     run.start("B")
 
@@ -304,16 +304,20 @@ def play_round(project: Project, number: int) -> Played:
 def _list_mistakes_in_run(run: ProjectRun) -> list[str] | None:
     """Return a sentence for each mistake in a run, or None if a busy computer could explain the failure."""
     trace = run.trace
-    if queue_fault := next(l14_faults.iter_queue_faults(trace), ""):  # the worker's trouble may follow from it
+    if queue_fault := next(
+        worker_faults.iter_queue_faults(trace), ""
+    ):  # the worker's trouble may follow from it
         return [queue_fault]
-    faults = list(l14_faults.iter_worker_faults(trace))
+    faults = list(worker_faults.iter_worker_faults(trace))
     if not isinstance(run.error, _SpoiledError | RunTimedOutError):
-        return list(dict.fromkeys([*faults, l14_faults.explain_early_end(trace)] if trace.problem else faults))
+        return list(
+            dict.fromkeys([*faults, worker_faults.explain_early_end(trace)] if trace.problem else faults)
+        )
 
-    if outlasted := l14_faults.describe_missed_renewal(trace, run.stalled_millis):
+    if outlasted := worker_faults.describe_missed_renewal(trace, run.stalled_millis):
         faults.append(outlasted)
     if faults:
         return list(dict.fromkeys(faults))
     if isinstance(run.error, _SpoiledError) or run.stalled_millis > _HARMLESS_STALL_MILLIS:
         return None
-    return [f"{trace.problem} {l14_faults.explain_timeout(trace)}".strip()]
+    return [f"{trace.problem} {worker_faults.explain_timeout(trace)}".strip()]

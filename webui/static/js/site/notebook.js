@@ -13,7 +13,7 @@ if (linked && !address.searchParams.has("workspace")) {
   history.replaceState(null, "", address);
 }
 
-// JupyterLab takes a relative link for one of the learner's files, so ex18's text has a placeholder (exercise_notebooks.py).
+// JupyterLab takes a relative link for one of the learner's files, so part one's text has a placeholder (exercise_notebooks.py).
 function linkToBuildPage({ target }) {
   const link = target.closest?.('a[href="#build-page"]');
   if (link) Object.assign(link, { href: `${TOP}build.html`, target: "_blank", rel: "noopener" });

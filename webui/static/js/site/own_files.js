@@ -20,9 +20,9 @@ let ownExercise = ""; // once this tab has changed it
 const isFile = (file) => typeof file?.content === "string" && !/[\u0100-\uffff]/.test(file.content) && Number.isFinite(file.seconds);
 const isReadable = (stored) => stored?.version === VERSION && stored.files instanceof Object && Object.values(stored.files).every(isFile);
 
-/** Release 0.8.0 had only the page of ex18, and kept its fields beside `files`. */
+/** Release 0.8.0 had only the page of part one, and kept its fields beside `files`. */
 function withPages({ opened, step, ticks, pages, ...rest }) {
-  return { ...rest, pages: opened ? { ...pages, ex18: { ...pages?.ex18, opened, step, ticks } } : { ...pages } };
+  return { ...rest, pages: opened ? { ...pages, your_own_queue: { ...pages?.your_own_queue, opened, step, ticks } } : { ...pages } };
 }
 
 const savesOf = ({ pages }) => pages[ownExercise]?.saves ?? 0;

@@ -1,4 +1,4 @@
-"""The scenes of ex19, on the world of part one.
+"""The scenes of part two, on the world of part one.
 
     scenes.py     each task's problem, followed by a test for a tempting but wrong fix
     bad_day.py    the finale, with all problems in one day

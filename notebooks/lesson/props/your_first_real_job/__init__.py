@@ -1,0 +1,1 @@
+"""The helpers of one lesson. The map is in the package above."""
