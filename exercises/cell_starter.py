@@ -3,8 +3,8 @@
 import re
 
 # A sentence, other than the first, that names the task's file, such as newest_wins.md.
-_WHERE_THE_RULES_ARE = re.compile(r"(?<=\. )[A-Z][^.\n]*\bex\d\d_\w+\.md[^.\n]*\.")
-_COMMAND = re.compile(r" +jobkit check ex\d\d\.?")
+_WHERE_THE_RULES_ARE = re.compile(r"(?<=\. )[A-Z][^.\n]*\b\w+\.md[^.\n]*\.")
+_COMMAND = re.compile(r" +jobkit check \w+\.?")
 
 
 def for_a_cell(starter: str, checking_cell: str = "this cell") -> str:

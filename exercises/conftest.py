@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from exercises.grader.judging.catalogue import EXERCISES, folders
+from exercises.grader.judging.catalogue import EXERCISES, folders, get_exercise_id
 from jobqueue.installation import jobkit, program
 
 
@@ -38,4 +38,4 @@ def _find_exercise_id(path: Path) -> str | None:
     """
     if path == EXERCISES:
         return folders(EXERCISES)[0].name
-    return next((folder.name for folder in folders(EXERCISES) if path.is_relative_to(folder)), None)
+    return next((get_exercise_id(folder) for folder in folders(EXERCISES) if path.is_relative_to(folder)), None)

@@ -18,9 +18,10 @@ from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, PROJECT
+from exercises.grader.judging.catalogue import get_exercise_id
 from exercises.grader.judging.queues_under_test import subjects
-from exercises.grader.judging.removed import REMOVED_EXERCISES, describe_removal
 from exercises.grader.reports import tasks
+from exercises.migration import REMOVED_EXERCISES, describe_change
 from jobqueue.installation import jobkit
 from webui.pytest_parts.nodes import CHECKED_ANSWERS, Answer, CheckItem
 
@@ -74,7 +75,7 @@ def pytest_collect_file(
     if own_folder := parent.config.getoption(OWN_EXERCISES, default=None):
         os.environ[OWN_EXERCISES] = str(Path(own_folder).expanduser().resolve())
     try:
-        exercise_names = [folder.name for folder in catalogue.folders()]
+        exercise_names = [get_exercise_id(folder) for folder in catalogue.folders()]
     except ExerciseError as problem:
         raise pytest.UsageError(str(problem)) from None
     if file_path.stem in exercise_names:
@@ -100,7 +101,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     for path in sorted(unmatched):
         # Beside a checked answer, a file with any other name is probably its helper module.
         if CHECKED_ANSWERS not in config.stash or re.match(r"(?i)ex\d", path.name):
-            advice = describe_removal(path.stem) if path.stem in REMOVED_EXERCISES else _NAME_ADVICE
+            advice = describe_change(path.stem) if path.stem in REMOVED_EXERCISES else _NAME_ADVICE
             terminalreporter.line(escape_and_truncate(f"{FOLDER}/{path.name} matches no exercise. {advice}"))
     if CHECKED_ANSWERS not in config.stash:
         return

@@ -10,7 +10,7 @@ from dataclasses import replace
 from itertools import permutations, product
 
 from exercises.grader.judging.case import Broken, Case
-from exercises.grader.judging.catalogue import EXERCISES, load
+from exercises.grader.judging.catalogue import get_kit_folder, load
 from exercises.grader.judging.check import Check, Story, check
 from exercises.grader.judging.race_checks import holds
 from exercises.grader.judging.records import PART_ONE_RULE
@@ -35,7 +35,7 @@ from exercises.harness.queues.two_threads import (
     poll,
 )
 
-PART_ONE = load(EXERCISES / "your_own_queue")
+PART_ONE = load(get_kit_folder("your_own_queue"))
 CYCLE = "HHHNNL"
 NO_BACKOFF = Policy(attempts=9, base=0, cap=0)
 ONE_ATTEMPT = Policy(attempts=1)

@@ -42,16 +42,10 @@ class BadExerciseError(ExerciseError):
 
 
 def shorten_exercise_id(exercise_id: str) -> str:
-    """Return the short form of an exercise's id, such as "newest_wins" for "newest_wins"."""
-    return exercise_id.partition("_")[0]
+    """Return what commands and reports call an exercise: its name, or the number of a teacher's exercise.
 
-
-def list_exercise_names(exercise_id: str) -> list[str]:
-    """Return the names by which a user can refer to an exercise.
-
-    >>> list_exercise_names("tenants_and_cost")
-    ['tenants_and_cost', 'tenants_and_cost', 'tenants_and_cost', '09', '9']
+    >>> shorten_exercise_id("newest_wins"), shorten_exercise_id("ex51_rate_limit")
+    ('newest_wins', 'ex51')
     """
-    short, _, topic = exercise_id.partition("_")
-    digits = short.removeprefix("ex")
-    return [exercise_id, short, topic, digits, str(int(digits))]
+    start = exercise_id.partition("_")[0]
+    return start if start.removeprefix("ex").isdecimal() else exercise_id

@@ -14,7 +14,7 @@ from typing import Any
 from exercises.course import OWN_QUEUE, PART_TWO, READ_AT_THE_END, WHOLE_COURSE, Idea, idea_for_task
 from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.answers import find_exercise_notebook, find_lessons_around
-from exercises.grader.judging.catalogue import Exercise, folders
+from exercises.grader.judging.catalogue import Exercise, folders, get_exercise_id
 from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import Outlook, after_pass
 from exercises.grader.progress.progress_file import Progress
@@ -255,10 +255,10 @@ def exercise_link(name: str) -> Shown:
     if folder is None:
         raise LookupError(f'there is no exercise {name!r}. A name looks like "newest_wins"')
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
-    if notebook := find_exercise_notebook(find_lessons_around(Path.cwd()), folder.name):
+    if notebook := find_exercise_notebook(find_lessons_around(Path.cwd()), get_exercise_id(folder)):
         topic = title.partition(": ")[2] or title  # the heading begins with the id
         return Shown(_render_notebook_link(capitalised(topic), notebook), title)
-    text = f"{title}. To begin, run this in an empty cell: %%exercise {shorten_exercise_id(folder.name)}"
+    text = f"{title}. To begin, run this in an empty cell: %%exercise {shorten_exercise_id(get_exercise_id(folder))}"
     return Shown(escape(text), text)
 
 

@@ -153,7 +153,7 @@ def _run_check_and_build_report(answer: AnswerFile, chosen: Exercise, cell: str,
     if chosen.id in PINNED_EXERCISES:
         return build_collapsed_report(notes, feedback, task)
     lesson = None
-    if chosen.id in QUEUE_IDS.values() and feedback.task_done:
+    if chosen.id in QUEUE_IDS and feedback.task_done:
         lesson = lesson_before_task(progress, number, chosen.short)
     pay_once = None
     # In a browser, `browser.render_report_footer` says where that step runs.

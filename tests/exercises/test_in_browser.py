@@ -19,7 +19,7 @@ from click.testing import CliRunner
 from exercises import OWN_EXERCISES
 from exercises.course import OWN_QUEUE
 from exercises.grader.judging import answer_session, runner
-from exercises.grader.judging.catalogue import EXERCISES, catalogue, find, load
+from exercises.grader.judging.catalogue import catalogue, find, get_kit_folder, load
 from exercises.grader.judging.in_browser import missing_feature, read_publishable_files
 from exercises.grader.judging.records import Verdict
 from exercises.grader.process import browser_answer, watchdog
@@ -128,7 +128,7 @@ def test_jupyterlite_leads_to_the_build_page_only_if_there_is_one(
     tmp_path, monkeypatch, has_own_your_own_queue, has_page
 ):
     if has_own_your_own_queue:
-        shutil.copytree(EXERCISES / OWN_QUEUE, tmp_path / "own" / OWN_QUEUE)
+        shutil.copytree(get_kit_folder(OWN_QUEUE), tmp_path / "own" / OWN_QUEUE)
         monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
 
     def keep_the_source(_command, source):

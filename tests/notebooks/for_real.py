@@ -7,12 +7,12 @@ from lesson.props.your_queue_for_real import project as for_real_project
 from lesson.puzzles.judging import load_sample_solutions
 from lesson.puzzles.your_queue_for_real import worker as worker_puzzle
 
-from exercises.grader.judging.catalogue import EXERCISES
+from exercises.grader.judging.catalogue import get_kit_folder
 from tests.notebooks.conftest import code_cells, read
 
 NAME = "your_queue_for_real"
 CELLS = code_cells(NAME)
-EX19 = EXERCISES / "your_queue_grows"
+EX19 = get_kit_folder("your_queue_grows")
 QUEUE = (EX19 / "solution.py").read_text(encoding="utf-8")
 
 STARTER = CELLS["worker"].removeprefix("%%worker\n") + "\n"

@@ -14,7 +14,7 @@ from click.testing import CliRunner
 
 from exercises import OWN_EXERCISES
 from exercises.course import IDEAS, OWN_QUEUE, PATHS
-from exercises.grader.judging.catalogue import EXERCISES, catalogue
+from exercises.grader.judging.catalogue import catalogue, get_kit_folder
 from jobqueue.simulation import SCENARIOS
 from webui.cli import main
 from webui.jupyter.proxy import LESSONS_VARIABLE
@@ -188,7 +188,7 @@ def test_a_lite_site_leads_to_the_build_page_and_asks_for_no_install():
 )
 def test_no_page_leads_to_a_build_page_that_the_site_lacks(tmp_path, monkeypatch, site, has_own_your_own_queue):
     if has_own_your_own_queue:
-        shutil.copytree(EXERCISES / OWN_QUEUE, tmp_path / OWN_QUEUE)
+        shutil.copytree(get_kit_folder(OWN_QUEUE), tmp_path / OWN_QUEUE)
         monkeypatch.setenv(OWN_EXERCISES, str(tmp_path))
     client = create_static_board(site, NO_OUTPUTS).test_client()
     for address in ("/", *LEAD_TO_THE_BUILD_PAGE):
@@ -332,7 +332,7 @@ def pack(monkeypatch, tmp_path):
 @pytest.mark.parametrize("can_build", [True, False])
 def test_only_a_site_with_the_build_page_packs_its_checks(pack, monkeypatch, tmp_path, can_build):
     if not can_build:
-        shutil.copytree(EXERCISES / OWN_QUEUE, tmp_path / "own" / OWN_QUEUE)
+        shutil.copytree(get_kit_folder(OWN_QUEUE), tmp_path / "own" / OWN_QUEUE)
         monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
     folder = pack(Site(has_lite=True)) / "exercises" / OWN_QUEUE
     assert folder.exists() is can_build

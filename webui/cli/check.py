@@ -172,7 +172,7 @@ def _explain_zero_for_copy(checked: CheckedAnswer, *, commands: bool) -> Iterato
     yield Line("The 0 points are for copying, not for a bug: no check has run.", "strong")
     if not commands:
         return
-    if exercise.id in QUEUE_IDS.values() and (offer := describe_kit_queue_offer(checked.progress)):
+    if exercise.id in QUEUE_IDS and (offer := describe_kit_queue_offer(checked.progress)):
         yield Line(offer)
     yield Line(f"To test the kit's own solution: {jobkit()} verify {exercise.as_argument}")
 
@@ -198,7 +198,7 @@ def _build_next_task_lines(checked: CheckedAnswer, *, commands: bool) -> Iterato
             yield Line(
                 f"If you've already written task {number}, run the check again to see what fails.", "quiet"
             )
-        if exercise.id in QUEUE_IDS.values():
+        if exercise.id in QUEUE_IDS:
             yield from _suggest_steps_before_task(checked, number)
         yield Line(f"Implement task {number}, then: {jobkit()} check {exercise.as_argument}", "strong")
         if checked.hints:

@@ -15,11 +15,11 @@ from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.checking import is_in_no_hints_challenge, is_original_unfinished, read_epoch_seconds, save
 from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
-from exercises.grader.judging.catalogue import Exercise, find, folders, load
-from exercises.grader.judging.removed import describe_removal
+from exercises.grader.judging.catalogue import Exercise, find, folders, get_exercise_id, load
 from exercises.grader.progress import challenge
 from exercises.grader.progress.outlook import list_exercise_folders
 from exercises.grader.progress.progress_file import Progress, hash_answer
+from exercises.migration import describe_change
 from jobqueue.installation import jobkit
 from webui.cli.terminal import print_to_stderr, say
 
@@ -88,7 +88,7 @@ def find_named_or_last_exercise(name: str | None) -> Exercise:
 
 def _find_last_exercise(progress: Progress) -> Exercise | None:
     """Return the exercise that the learner worked on last, or None if there is none or it's gone."""
-    return next((load(folder) for folder in folders() if folder.name == progress.last), None)
+    return next((load(folder) for folder in folders() if get_exercise_id(folder) == progress.last), None)
 
 
 def _find_named_exercise(name: str) -> Exercise:
@@ -102,7 +102,7 @@ def _find_exercise_by_name_or_file(name: str) -> Exercise:
         return find(name)
     except ExerciseError as error:
         path = Path(name)
-        if path.suffix == ".py" and path.is_file() and not describe_removal(path.stem):
+        if path.suffix == ".py" and path.is_file() and not describe_change(path.stem):
             raise ExerciseError(
                 f"{error} Only the file that `jobkit start` wrote counts as your answer."
             ) from error
@@ -144,10 +144,10 @@ def find_current_exercise() -> Exercise:
 def _find_unpassed_exercise(progress: Progress) -> Exercise:
     """Return an exercise that the learner has begun, or else the next one of their shortcut or the course."""
     steps = [*list_exercise_folders(progress.course.chosen), *list_exercise_folders(COURSE)]
-    begun = [folder for folder in (*steps, *folders()) if folder.name in progress.exercises]
+    begun = [folder for folder in (*steps, *folders()) if get_exercise_id(folder) in progress.exercises]
     for folder in (*begun, *steps):
-        is_skipped = folder.name == OWN_QUEUE and progress.has_skipped_part_one()
-        if not progress.has_passed(folder.name) and not is_skipped:
+        is_skipped = get_exercise_id(folder) == OWN_QUEUE and progress.has_skipped_part_one()
+        if not progress.has_passed(get_exercise_id(folder)) and not is_skipped:
             return load(folder)
     raise ExerciseError(
         f"You've passed the course's exercises. Pass the name of an exercise. `{jobkit()} list` shows them all."

@@ -2,7 +2,7 @@
 
 import click
 
-from exercises.grader.judging.catalogue import find_teacher_folder
+from exercises import find_teacher_folder
 from exercises.grader.verify.new_exercise import new_exercise
 from jobqueue.installation import argument, is_for_powershell, jobkit
 from webui.cli.common import with_one_line_errors

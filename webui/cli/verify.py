@@ -11,7 +11,8 @@ from dataclasses import asdict, dataclass
 
 import click
 
-from exercises.grader.judging.catalogue import Exercise, catalogue, find, find_teacher_folder
+from exercises import find_teacher_folder
+from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.lines import Line
 from exercises.grader.verify.verify import describe_skip_reason, verify
 from jobqueue.installation import with_programs

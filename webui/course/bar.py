@@ -20,7 +20,6 @@ from exercises.course import (
     Idea,
     get_part_title,
 )
-from exercises.grader.progress.outlook import steps_of
 from exercises.grader.progress.progress_file import Progress
 
 _CLOSING_STEPS = {OWN_QUEUE: FREE_PLAY, PART_TWO: FINALE}  # they follow the last task, and no path needs them
@@ -79,7 +78,7 @@ def build_exercise_bar(progress: Progress, exercise: str, tabs: Sequence[BarLink
     If the exercise isn't a step of the course, the bar has only those.
     """
     for path in progress.course.chosen, COURSE:
-        if step := next((step for step in steps_of(path) if step.exercise == exercise), None):
+        if step := next((step for step in path.steps if step.exercise == exercise), None):
             return _build_bar(progress, path, step.idea, step, tabs)
     return build_task_bar(tabs)
 
@@ -98,7 +97,7 @@ def _build_bar(
     replace its tasks.
     """
     part = get_part_title(idea, path)
-    steps = _add_closing_steps(steps_of(path))
+    steps = _add_closing_steps(path.steps)
     tabs_by_name = {tab.name: tab for tab in tabs}
 
     topics = []

@@ -10,6 +10,7 @@ from glob import glob
 from pathlib import Path
 from typing import NamedTuple
 
+from exercises import find_teacher_folder
 from exercises.grader.judging.answers import (
     FOLDER,
     LESSON_COPIES_MARKER,
@@ -21,7 +22,7 @@ from exercises.grader.judging.answers import (
     source_of,
     work_folder_of_lessons,
 )
-from exercises.grader.judging.catalogue import EXERCISES, find_teacher_folder
+from exercises.grader.judging.catalogue import EXERCISES
 from exercises.grader.progress.progress_file import Progress
 
 _USUAL_FOLDERS = ("", "lessons/", "answers/lessons/", "notebooks/")

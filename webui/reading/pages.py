@@ -13,8 +13,8 @@ from flask import Blueprint, Response, abort, current_app, make_response, render
 
 from exercises.course import IDEAS, OWN_QUEUE, find_topic_for_exercise
 from exercises.grader import BadExerciseError, shorten_exercise_id
-from exercises.grader.judging.catalogue import folders, load
-from exercises.grader.judging.removed import describe_removal
+from exercises.grader.judging.catalogue import folders, get_exercise_id, load
+from exercises.migration import describe_change
 from jobqueue.installation import jobkit, with_programs
 from jobqueue.simulation import Scenario
 from webui.course import learner
@@ -65,7 +65,7 @@ def find_further_reading(scenario: Scenario) -> FurtherReading:
 
 def _list_task_files() -> dict[str, Path]:
     """Return each exercise's task.md by its short name, such as "newest_wins"."""
-    return {shorten_exercise_id(folder.name): folder / "task.md" for folder in folders()}
+    return {shorten_exercise_id(get_exercise_id(folder)): folder / "task.md" for folder in folders()}
 
 
 @texts.get("/lessons/<name>")
@@ -141,7 +141,7 @@ def exercise(name: str) -> str:
     """Show an exercise's page, with the learner's score, the task, the starter code and how to begin."""
     path = _list_task_files().get(name)
     if path is None:
-        abort(404, describe_removal(name) or "There is no such exercise.")
+        abort(404, describe_change(name) or "There is no such exercise.")
     title, task = split_title(path.read_text(encoding="utf-8-sig"))
     html = render_markdown(with_programs(task), resolve_link, has_anchors=True)
     try:
@@ -175,7 +175,7 @@ def starter(name: str) -> Response:
     """
     path = _list_task_files().get(name)
     if path is None or not (file := path.with_name("starter.py")).is_file():
-        abort(404, describe_removal(name) or "There is no such exercise.")
+        abort(404, describe_change(name) or "There is no such exercise.")
     return Response(file.read_bytes(), mimetype="text/plain")
 
 

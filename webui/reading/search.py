@@ -13,7 +13,7 @@ from flask import url_for
 
 from exercises.course import IDEAS, Idea
 from exercises.grader import shorten_exercise_id
-from exercises.grader.judging.catalogue import folders
+from exercises.grader.judging.catalogue import folders, get_exercise_id
 from jobqueue.simulation import SCENARIOS
 from webui.jupyter.copies import NOTEBOOKS
 from webui.reading.contents import Entry
@@ -64,7 +64,7 @@ def _list_manual_passages(entry: Entry, markdown: str) -> Iterator[Passage]:
 
 
 def _list_exercise_passages(folder: Path) -> Iterator[Passage]:
-    short_name = shorten_exercise_id(folder.name)
+    short_name = shorten_exercise_id(get_exercise_id(folder))
     title, task = split_title((folder / "task.md").read_text(encoding="utf-8-sig"))
     for section in sections(task):
         href = url_for("texts.exercise", name=short_name, _anchor=section.anchor or None)

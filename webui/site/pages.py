@@ -29,9 +29,9 @@ from exercises.course import (
 )
 from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS
-from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue, find, folders
+from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue, find, folders, get_exercise_id
 from exercises.grader.judging.in_browser import missing_feature
-from exercises.grader.progress.outlook import group_exercise_folders, steps_of, titled
+from exercises.grader.progress.outlook import group_exercise_folders, titled
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
 from jobqueue.simulation.missions import MISSIONS
@@ -137,7 +137,7 @@ class Site:
         """Return each learning path as JSON values, from which next_step.js picks the next lesson or task."""
         paths = {}
         for name, path in PATHS.items():
-            steps = [step for step in steps_of(path) if can_take(step)]
+            steps = [step for step in path.steps if can_take(step)]
             paths[name] = {
                 "title": path.title,
                 "href": url_for("site.path", name=name),
@@ -155,7 +155,9 @@ class Site:
 
     def list_exercise_titles(self) -> dict[str, str]:
         """Return the titles of the exercises that the site can check, by short name, in the course's order."""
-        names = [shorten_exercise_id(folder.name) for folder in chain(*group_exercise_folders().values())]
+        names = [
+            shorten_exercise_id(get_exercise_id(folder)) for folder in chain(*group_exercise_folders().values())
+        ]
         return {name: load_exercises()[name].title for name in names if name in self.exercises_with_editor}
 
     def build_lesson_url(self, idea: Idea) -> str:

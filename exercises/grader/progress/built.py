@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from exercises.course import COURSE, PAY_ONCE, QUEUE_IDS, task_words
 from exercises.grader.judging.answers import PROJECT
-from exercises.grader.judging.catalogue import Exercise, load_valid_exercises
-from exercises.grader.progress.outlook import format_build_command, group_exercise_folders, steps_of
+from exercises.grader.judging.catalogue import Exercise, get_exercise_id, load_valid_exercises
+from exercises.grader.progress.outlook import format_build_command, group_exercise_folders
 from exercises.grader.progress.progress_file import Progress
 
 WORKER = "worker.py"
@@ -96,7 +96,7 @@ def _read_saved_file_hashes(project: Path) -> dict[str, str]:
 def _load_begun_exercises(progress: Progress) -> Iterator[Exercise]:
     for folders in group_exercise_folders().values():
         working, _problems = load_valid_exercises(
-            folder for folder in folders if folder.name in progress.exercises
+            folder for folder in folders if get_exercise_id(folder) in progress.exercises
         )
         yield from working
 
@@ -107,9 +107,9 @@ def _describe_passed_work(exercise: Exercise, progress: Progress) -> str:
     The exercises in which learners build their own queue can pass in part, so their titles also list the passed
     tasks.
     """
-    if exercise.id not in QUEUE_IDS.values():
+    if exercise.id not in QUEUE_IDS:
         return exercise.title if progress.has_passed(exercise.id) else ""
-    steps = [step for step in steps_of(COURSE) if step.exercise == exercise.short]
+    steps = [step for step in COURSE.steps if step.exercise == exercise.short]
     done = [step.task for step in steps if progress.has_done(step)]
     numbers = [task for task in done if isinstance(task, int)]
     if not numbers:

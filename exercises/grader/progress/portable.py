@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from exercises.grader import ExerciseError
-from exercises.grader.judging.catalogue import FOLDER_NAME
+from exercises.grader.judging.catalogue import EXERCISES, TEACHER_FOLDER, folders, get_exercise_id
 from exercises.grader.progress.exercise_progress import MAX_HINT_COUNTS, ExerciseProgress
 from exercises.grader.progress.mission_wins import record_win
 from exercises.grader.progress.progress_file import Progress
@@ -74,7 +74,7 @@ def import_progress(progress: Progress, source: Path) -> MergeResult:
         else:
             same.append(name)
 
-    new += [f"lesson {number}" for number in other.course.finished if number not in progress.course.finished]
+    new += [f"lesson {lesson}" for lesson in other.course.finished if lesson not in progress.course.finished]
     progress.course.merge(other.course)
     progress.last = progress.last or other.last
     return MergeResult(tuple(new), tuple(better), tuple(same))
@@ -119,7 +119,9 @@ def _list_impossible_values(other: Progress) -> list[str]:
     names = list(other.exercises)
     if other.last:
         names.append(other.last)
-    found = [f"the name {name!r}" for name in names if not FOLDER_NAME.fullmatch(name)]
+    of_the_kit = set(map(get_exercise_id, folders(EXERCISES)))
+    unknown = [name for name in names if name not in of_the_kit and not TEACHER_FOLDER.fullmatch(name)]
+    found = [f"the name {name!r}" for name in unknown]
     for name, state in other.exercises.items():
         if max(state.points, state.best) > state.possible and state.best > 0:
             found.append(f"{state.best} of {state.possible} points of {name}")

@@ -1,6 +1,6 @@
 """Tracks a learner's lessons, watched stories and missed questions, and picks the next lesson or exercise.
 
-`Progress` keeps a `Standing` as its `course`. An `Idea` is one topic of the course: a lesson with a `number`
+`Progress` keeps a `Standing` as its `course`. An `Idea` is one topic of the course: a lesson with a name
 such as "heartbeats", its exercises, and its stories, which are simulations that end with a question. A
 `CoursePath` is a selection of ideas, and `PATHS` has each by its name. A `Standing` is saved as JSON, so its
 fields can't be renamed.
@@ -12,12 +12,13 @@ from dataclasses import dataclass, field
 from typing import Any, Self
 
 from exercises.course import IDEAS, PATHS, WHOLE_COURSE, CoursePath, Idea, find_topic_for_exercise
+from exercises.migration import translate_lesson
 
 STORY = "story"
 """The prefix in the names of a story's questions, as in "story/zombie". A lesson's look like "zombies_and_fencing/invoices"."""
 
 _MAX_NAMES = 1000
-_NAME = re.compile(r"\w{1,50}(/\w{1,50})?")  # a lesson's number, a story's name, or a question's
+_NAME = re.compile(r"\w{1,50}(/\w{1,50})?")  # the name of a lesson, a story or a question
 _LIST_FIELDS = ("begun", "finished", "watched", "missed")
 
 
@@ -27,8 +28,8 @@ class Standing:
 
     Attributes:
         path: the name of the chosen path.
-        begun: the numbers of the lessons in which a question was answered.
-        finished: the numbers of the finished lessons.
+        begun: the names of the lessons in which a question was answered.
+        finished: the names of the finished lessons.
         watched: the animated stories that were watched until their question was answered.
         missed: the questions that the learner last answered wrongly, oldest first.
     """
@@ -54,6 +55,8 @@ class Standing:
         given = {name: saved[name] for name in ("path", *_LIST_FIELDS) if name in saved}
         valid = {name: value for name, value in given.items() if _is_valid_field(name, value)}
         standing = cls(**valid)
+        for names in standing.begun, standing.finished, standing.missed:
+            names[:] = dict.fromkeys(map(translate_lesson, names))
         if standing.path not in PATHS:
             standing.path = WHOLE_COURSE
         return standing, [f"{name} of the course" for name in given if name not in valid]
@@ -76,7 +79,7 @@ class Standing:
             _append_without_duplicates(self.begun, lesson)
 
     def note_finished(self, lesson: str) -> None:
-        """Record that the lesson with this number is finished."""
+        """Record that the lesson with this name is finished."""
         _append_without_duplicates(self.finished, lesson)
 
     def note_story_watched(self, story: str) -> None:
@@ -98,7 +101,7 @@ class Standing:
     def list_missed_questions(self, idea: Idea) -> list[str]:
         """Return the questions that the learner got wrong in one course topic's lesson and stories."""
         stories = {f"{STORY}/{name}" for name in idea.stories}
-        return [name for name in self.missed if name in stories or name.startswith(f"{idea.number}/")]
+        return [name for name in self.missed if name in stories or name.startswith(f"{idea.lesson}/")]
 
     def done_of(self, path: CoursePath) -> int:
         """Return how many lessons of a course path the learner has finished."""

@@ -3,13 +3,21 @@
 import re
 from pathlib import Path
 
-from exercises.grader import ExerciseError
-from exercises.grader.judging.catalogue import EXERCISES, FOLDER_NAME, Exercise, folders, load
+from exercises.grader import ExerciseError, shorten_exercise_id
+from exercises.grader.judging.catalogue import (
+    EXERCISES,
+    TEACHER_FOLDER,
+    Exercise,
+    folders,
+    get_exercise_id,
+    load,
+)
 from exercises.grader.judging.misconceptions import FILE as VERDICTS_FILE
 from exercises.grader.verify.verify_mistakes import generate_verdicts_text
+from exercises.migration import EXERCISE_NAMES
 
 TEMPLATE = Path(__file__).parent / "template"
-FIRST_TEACHER_NUMBER = 51  # the lower numbers are left for the kit
+FIRST_TEACHER_NUMBER = 51  # in stored work, lower numbers can mean the kit's exercises
 LAST_TEACHER_NUMBER = 99
 
 
@@ -26,7 +34,7 @@ def new_exercise(name: str, root: Path) -> Exercise:
     existing = folders(EXERCISES)
     if root.is_dir():
         existing += folders(root)
-    folder = root.resolve() / _choose_folder_name(name, [taken.name for taken in existing])
+    folder = root.resolve() / _choose_folder_name(name, list(map(get_exercise_id, existing)))
     short, _, topic = folder.name.partition("_")
     class_name = topic.title().replace("_", "")
 
@@ -43,20 +51,19 @@ def _choose_folder_name(name: str, existing: list[str]) -> str:
     """Return the full name for a new exercise, with the first free number unless `name` has one."""
     wanted = re.sub(r"[ -]+", "_", name.strip().lower())
     if not re.match(r"ex\d", wanted):
-        # Each existing name starts with a number of two digits, as in "newest_wins".
-        free = set(range(FIRST_TEACHER_NUMBER, LAST_TEACHER_NUMBER + 1)) - {
-            int(taken[2:4]) for taken in existing
-        }
+        numbers = [f"ex{number}" for number in range(FIRST_TEACHER_NUMBER, LAST_TEACHER_NUMBER + 1)]
+        free = set(numbers).difference(map(shorten_exercise_id, existing))
         # If no number is free, the last one is tried, and rejected below as taken.
-        wanted = f"ex{min(free, default=LAST_TEACHER_NUMBER)}_{wanted}"
-    if not FOLDER_NAME.fullmatch(wanted):
+        wanted = f"{min(free, default=numbers[-1])}_{wanted}"
+    if not TEACHER_FOLDER.fullmatch(wanted):
         raise ExerciseError(
             f"{name!r} isn't a valid name for an exercise. Use a name like rate_limit or ex60_rate_limit."
         )
 
     short, _, topic = wanted.partition("_")
     for taken in existing:
-        taken_short, _, taken_topic = taken.partition("_")
-        if taken_short == short or taken_topic == topic:
+        taken_short = shorten_exercise_id(taken)
+        has_the_number = taken_short == EXERCISE_NAMES.get(short, short)
+        if has_the_number or taken.removeprefix(f"{taken_short}_") == topic:
             raise ExerciseError(f"{taken} already exists. Choose a different name or number.")
     return wanted

@@ -37,8 +37,8 @@ from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.judging.answers import EncodingError, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.provenance import is_kit_queue_for_part_one
-from exercises.grader.judging.removed import REMOVED_EXERCISES
 from exercises.grader.judging.stubs import is_copy_without_new_methods
+from exercises.migration import REMOVED_EXERCISES
 
 UPLOADED_AGAIN = r"(?:-\d+|[ ]?\(\d+\))"  # Canvas and browsers number a file that comes a second time
 # The files that jobkit itself writes: progress, task texts and backups.

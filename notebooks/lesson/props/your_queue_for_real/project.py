@@ -15,7 +15,7 @@ from exercises.course import PART_TWO
 from exercises.grader.checking import Original
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import FOLDER, PROJECT, AnswerFile
-from exercises.grader.judging.catalogue import EXERCISES, load
+from exercises.grader.judging.catalogue import get_kit_folder, load
 from exercises.grader.judging.records import Verdict
 from exercises.grader.progress.built import (
     DIGESTS,
@@ -242,7 +242,7 @@ class Project(Shown):
 
         Return the text for `warning`.
         """
-        exercise = load(EXERCISES / PART_TWO)
+        exercise = load(get_kit_folder(PART_TWO))
         answer = AnswerFile.of(exercise, folder())
         source = read_own_code(answer, exercise)
         helpers = answer.helpers(source)
@@ -344,7 +344,7 @@ def _does_answer_pass(answer: AnswerFile) -> bool:
 
     The checks run only if the saved progress doesn't have the result.
     """
-    exercise = load(EXERCISES / PART_TWO)
+    exercise = load(get_kit_folder(PART_TWO))
     saved = Original(exercise, answer).has_passed()
     if saved is not None:
         return saved
@@ -361,7 +361,7 @@ def _passes_your_queue_grows_checks(path: Path, text: bytes, helpers: tuple[tupl
     """
     with status_line() as say:
         say("Checking your queue from part two ...")
-        result = runner.run(load(EXERCISES / PART_TWO), text, path, helpers=dict(helpers))
+        result = runner.run(load(get_kit_folder(PART_TWO)), text, path, helpers=dict(helpers))
     # A check is skipped only if it waits for one of the others.
     obstacles = [check for check in result.checks if check.verdict not in {Verdict.PASS, Verdict.SKIPPED}]
     return all(MADE_CODE in check.reason for check in obstacles)
