@@ -3,7 +3,7 @@
 import re
 
 # A sentence, other than the first, that names the task's file, such as newest_wins.md.
-_WHERE_THE_RULES_ARE = re.compile(r"(?<=\. )[A-Z][^.\n]*\b\w+\.md[^.\n]*\.")
+_WHERE_THE_RULES_ARE = re.compile(r"(?:(?<=\. )|(?<=\.\n\n))[A-Z][^.\n]*\b\w+_\w+\.md[^.\n]*\.")
 _COMMAND = re.compile(r" +jobkit check \w+\.?")
 
 

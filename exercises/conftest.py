@@ -1,6 +1,6 @@
 """Tells somebody who runs pytest on an exercise's folder how to start that exercise.
 
-An exercise's folder, such as `newest_wins`, has no tests for pytest: they run on the learner's copy in
+An exercise's folder has no tests for pytest: they run on the learner's copy in
 `answers/`.
 """
 
@@ -26,7 +26,7 @@ def pytest_collection(session: pytest.Session) -> None:
         if (exercise := _find_exercise_id(path)) is not None:
             raise pytest.UsageError(
                 "These tests run on your own code, in answers/. To get started, run:\n\n"
-                f"    {jobkit()} start {exercise.partition('_')[0]}\n"
+                f"    {jobkit()} start {exercise}\n"
                 f"    {program('pytest')} answers/{exercise}.py"
             )
 
@@ -37,5 +37,5 @@ def _find_exercise_id(path: Path) -> str | None:
     For the folder of all exercises, return the first exercise's id.
     """
     if path == EXERCISES:
-        return folders(EXERCISES)[0].name
+        return get_exercise_id(folders(EXERCISES)[0])
     return next((get_exercise_id(folder) for folder in folders(EXERCISES) if path.is_relative_to(folder)), None)

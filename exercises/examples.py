@@ -87,7 +87,7 @@ def shop() -> tuple[charging.Order, charging.Bank, sqlite3.Connection, _Mail]:
 
 
 def sales_import(rows: int) -> tuple[SimpleNamespace, SimpleNamespace, sqlite3.Connection]:
-    """Return the arguments of resumable_import's job. The source's `starts` lists where each read has started."""
+    """Return the arguments of the import's job. The source's `starts` lists where each read has started."""
     sales = [("tea", 100 * number) for number in range(rows)]
     starts: list[int] = []
     lease = SimpleNamespace(checkpoint=None)
@@ -107,7 +107,7 @@ def sales_import(rows: int) -> tuple[SimpleNamespace, SimpleNamespace, sqlite3.C
 
 
 class Crm(syncing.Crm):
-    """The CRM of newest_wins. `before_next_put` plays another worker, which acts between two calls of the job."""
+    """A CRM. `before_next_put` plays another worker, which acts between two calls of the job."""
 
     before_next_put: Callable[[], object] | None = None
 

@@ -6,10 +6,16 @@ that number today. No name looks like such a number, so translating twice change
 Progress, cookies and grade records are translated when they're read. A learner's files are renamed.
 """
 
+import os
 import re
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
+from hashlib import sha256
 from pathlib import Path
 
 from exercises import find_teacher_folder
+from exercises.system.files import make_private_folder, read_bytes_with_retry, remove, rename, write_whole
 
 LESSON_NAMES = {
     "00": "start_here",
@@ -56,7 +62,10 @@ REMOVED_EXERCISES = (  # their files and scores keep these ids
     "ex07_whole_queue",
     "ex08_hhhnnl_and_borrowing",
 )
+OLD_STAND_IN_MODULE = "exercises.ex19_your_queue_grows.solution"
 
+_BACKUPS = ".versions/before-renaming"  # hidden, so that pytest doesn't run an old test
+_UNFINISHED = ".versions/renaming.txt"
 _LESSONS = LESSON_NAMES | {f"{number}_{name}": name for number, name in LESSON_NAMES.items()}
 _OLD_IDS = {f"{number}_{name}": name for number, name in EXERCISE_NAMES.items()}
 _EXERCISES = EXERCISE_NAMES | _OLD_IDS
@@ -73,7 +82,7 @@ def translate_lesson(stored: str) -> str:
 
 
 def translate_exercise(stored: str) -> str:
-    """Return the name of an exercise such as "ex16" or "ex16_newest_wins". Return anything else unchanged.
+    """Return the name of an exercise such as ex16 or ex16_newest_wins. Return anything else unchanged.
 
     A teacher's exercise can have the same number, and then keeps it.
     """
@@ -93,7 +102,7 @@ def translate_text(text: str) -> str:
 
 
 def describe_change(stored: str) -> str:
-    """Return a sentence on what has become of an exercise such as "ex16", or "" if it isn't one of the kit's."""
+    """Return a sentence on what has become of an exercise such as ex16, or "" if it wasn't the kit's."""
     if stored in _EXERCISES:
         return f"{stored} is now called {_EXERCISES[stored]}."
     for exercise_id in REMOVED_EXERCISES:
@@ -105,11 +114,143 @@ def describe_change(stored: str) -> str:
     return ""
 
 
+# -- a learner's files -----------------------------------------------------------------------------------
+
+
 def migrate_answers(answers: Path) -> list[str]:
-    """Rename a learner's answers in the folder `answers`, and return a sentence on each change or obstacle."""
-    return []
+    """Rename a learner's answers in the folder `answers`, and return a sentence on each change or obstacle.
+
+    Each step is atomic and can be repeated, so it needs no lock, and the next call finishes an interrupted one.
+    """
+    sentences: list[str] = []
+    unfinished = answers / _UNFINISHED
+    with _report_errors(sentences):
+        moves = _plan_moves(answers, sentences)
+        if moves:
+            write_whole(unfinished, "jobkit is renaming your answers, and has yet to update their imports.\n")
+        for old, new in moves:
+            sentences += _move(old, new)
+        if moves or os.path.lexists(unfinished):
+            _update_imports(answers, sentences)
+            remove(unfinished)
+        sentences += _rewrite(answers / "my-queue" / "my_queue.py", _translate_stand_in, answers)
+    return sentences
 
 
 def migrate_notebook(old: Path, new: Path) -> list[str]:
     """Give an exercise's notebook its new path and names, and return a sentence on each change or obstacle."""
-    return []
+    sentences: list[str] = []
+    with _report_errors(sentences):
+        if _are_both_there(old, new):
+            return [_describe_clash(old, new)]
+        make_private_folder(new.parent)
+        sentences += _move(old, new)
+        _rewrite(new, _translate_magic, old.parent)
+    return sentences
+
+
+@contextmanager
+def _report_errors(sentences: list[str]) -> Iterator[None]:
+    try:
+        yield
+    except OSError as error:
+        sentences.append(
+            f"jobkit has to rename your files, but can't use {error.filename}: {error.strerror}. "
+            "Nothing is lost. Fix that, and try again."
+        )
+
+
+def _plan_moves(answers: Path, sentences: list[str]) -> list[tuple[Path, Path]]:
+    """Return the old and the new path of each answer, and of its task, its backups and its earlier versions."""
+    moves = []
+    for old_id, name in _OLD_IDS.items():
+        old_paths = [*answers.glob(f"{old_id}.*"), *answers.glob(f".versions/{old_id}*")]
+        old_paths = [path for path in old_paths if path.name.partition(".")[0] == old_id]
+        if not old_paths or translate_exercise(old_id) == old_id:
+            continue
+        old_answer, new_answer = answers / f"{old_id}.py", answers / f"{name}.py"
+        if _are_both_there(old_answer, new_answer):  # then the versions stay with the answer that they're of
+            sentences.append(_describe_clash(old_answer, new_answer))
+        else:
+            moves += [(path, path.with_name(path.name.replace(old_id, name))) for path in sorted(old_paths)]
+    return moves
+
+
+def _are_both_there(old: Path, new: Path) -> bool:
+    # In this order, a rename by another process can't make it seem so.
+    return os.path.lexists(new) and os.path.lexists(old)
+
+
+def _describe_clash(old: Path, new: Path) -> str:
+    return (
+        f"{old} wasn't renamed, because {new} exists already. jobkit uses only the second. "
+        "Move the one that you don't want out of its folder."
+    )
+
+
+def _move(old: Path, new: Path) -> list[str]:
+    if _are_both_there(old, new):
+        return [_describe_clash(old, new)]
+    try:
+        rename(old, new)
+    except FileNotFoundError:  # another process was quicker
+        return []
+    return [f"Renamed {old} to {new.name if new.parent == old.parent else new}."]
+
+
+def _update_imports(answers: Path, sentences: list[str]) -> None:
+    """Put the renamed answers' names into their tasks' texts, and into the code that uses those answers.
+
+    That code can be anywhere in `answers`, beside that folder, or directly in a neighboring folder.
+    """
+    renamed = {
+        old_id: name
+        for old_id, name in _OLD_IDS.items()
+        if os.path.lexists(answers / f"{name}.py") and not os.path.lexists(answers / f"{old_id}.py")
+    }
+    for name in renamed.values():
+        _rewrite(answers / f"{name}.md", translate_text, answers)
+
+    work = answers.parent
+    for path in sorted({*answers.rglob("*"), *work.glob("*"), *work.glob("[!.]*/*")}):
+        if path.suffix in {".py", ".ipynb"} and not path.is_relative_to(answers / _BACKUPS):
+            sentences += _rewrite(path, partial(_translate_imports, path=path, renamed=renamed), answers)
+
+
+def _translate_imports(code: str, path: Path, renamed: dict[str, str]) -> str:
+    for old_id, name in renamed.items():
+        module = rf"(?<!\w){old_id}(?!\w|\.md|\.ipynb|\.solution)"
+        is_used = re.search(rf"""(?:(?:from|import) [\w\s,.(]*?|["'][\w./\\]*){module}""", code)
+        if is_used and not _has_own_copy(path.parent, old_id):
+            code = re.sub(module, name, code)
+    return code
+
+
+def _has_own_copy(folder: Path, old_id: str) -> bool:
+    """Return whether a folder, such as one with submissions, has another answer under the old name."""
+    copies = [*folder.glob(f"*{old_id}.py"), *folder.glob(f"answers/{old_id}.py")]
+    return any(not copy.name.startswith("test_") for copy in copies)
+
+
+def _translate_magic(notebook: str) -> str:
+    return re.sub(r"%%exercise +ex\d\d\w*", lambda found: translate_text(found[0]), notebook)
+
+
+def _translate_stand_in(code: str) -> str:
+    return code.replace(OLD_STAND_IN_MODULE, "exercises.finished_queue")
+
+
+def _rewrite(path: Path, translate: Callable[[str], str], top: Path) -> list[str]:
+    """Replace a file's text with its translation, and keep the old text in a hidden folder in `top`."""
+    try:
+        before = read_bytes_with_retry(path) if path.is_file() else b""
+    except OSError:  # such as another user's file, which then can't be the learner's code
+        return []
+    # The names are ASCII, and Latin-1 keeps all other bytes as they are.
+    after = translate(before.decode("latin-1")).encode("latin-1")
+    if after == before:
+        return []
+    backup = top / _BACKUPS / f"{path.stem}.{sha256(before).hexdigest()[:8]}{path.suffix}"
+    write_whole(backup, before)
+    write_whole(path.resolve(), after)
+    return [f"Updated the names in {path}. Its old text is in {backup}."]

@@ -8,6 +8,7 @@ import re
 import sys
 from collections.abc import Callable, Generator
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -18,10 +19,9 @@ from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, PROJECT
-from exercises.grader.judging.catalogue import get_exercise_id
 from exercises.grader.judging.queues_under_test import subjects
 from exercises.grader.reports import tasks
-from exercises.migration import REMOVED_EXERCISES, describe_change
+from exercises.migration import describe_change, migrate_answers
 from jobqueue.installation import jobkit
 from webui.pytest_parts.nodes import CHECKED_ANSWERS, Answer, CheckItem
 
@@ -30,6 +30,7 @@ __all__ = [
     "make_queue",
     "pytest_addoption",
     "pytest_collect_file",
+    "pytest_configure",
     "pytest_ignore_collect",
     "pytest_runtest_setup",
     "pytest_terminal_summary",
@@ -47,8 +48,19 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         )
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    """Apply `--exercises`, and give the answers today's names before pytest lists their folder."""
+    if own_folder := config.getoption(OWN_EXERCISES, default=None):
+        os.environ[OWN_EXERCISES] = str(Path(own_folder).expanduser().resolve())
+    for plugin in config.pluginmanager.get_plugins():
+        folder = Path(getattr(plugin, "__file__", "")).parent
+        if folder.name == FOLDER and (sentences := migrate_answers(folder)):
+            # At the end, because pytest may capture the output now, or stop at an answer's old path.
+            config.add_cleanup(partial(print, "\n".join(map(escape_and_truncate, sentences))))
+
+
 def pytest_ignore_collect(collection_path: Path) -> bool | None:
-    """Exclude the lesson “Your queue, for real”'s project from collection.
+    """Exclude the last lesson's project from collection.
 
     pytest doesn't call this hook for a path that is named on its command line.
     """
@@ -72,10 +84,8 @@ def pytest_collect_file(
         sys.path.append(str(file_path.parent))
     if file_path.suffix != ".py" or file_path.stem.startswith(("conftest", "test_", "_")):
         return default_collectors
-    if own_folder := parent.config.getoption(OWN_EXERCISES, default=None):
-        os.environ[OWN_EXERCISES] = str(Path(own_folder).expanduser().resolve())
     try:
-        exercise_names = [get_exercise_id(folder) for folder in catalogue.folders()]
+        exercise_names = [catalogue.get_exercise_id(folder) for folder in catalogue.folders()]
     except ExerciseError as problem:
         raise pytest.UsageError(str(problem)) from None
     if file_path.stem in exercise_names:
@@ -101,7 +111,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     for path in sorted(unmatched):
         # Beside a checked answer, a file with any other name is probably its helper module.
         if CHECKED_ANSWERS not in config.stash or re.match(r"(?i)ex\d", path.name):
-            advice = describe_change(path.stem) if path.stem in REMOVED_EXERCISES else _NAME_ADVICE
+            advice = describe_change(path.stem) or _NAME_ADVICE
             terminalreporter.line(escape_and_truncate(f"{FOLDER}/{path.name} matches no exercise. {advice}"))
     if CHECKED_ANSWERS not in config.stash:
         return
@@ -109,7 +119,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     for checked in config.stash[CHECKED_ANSWERS]:
         exercise = checked.exercise
         result = checked.result
-        score = f"{exercise.short} {exercise.title}: {result.points} of {result.possible} points."
+        score = f"{exercise.title}: {result.points} of {result.possible} points."
         if result.passed:
             score += f" To see why it works, and what comes next: {jobkit()} check {exercise.as_argument}"
         elif checked.has_finished_a_task:
@@ -121,6 +131,6 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
 
 @pytest.fixture
 def make_queue() -> Callable[..., tuple[Any, ...]]:
-    """Return break_the_queue's `make_queue`, which makes a correct queue and its clock."""
+    """Return the `make_queue` of “Break the queue”, which makes a correct queue and its clock."""
     correct_queues = subjects(catalogue.find("break_the_queue").folder).rights
     return next(iter(correct_queues.values()))

@@ -1,4 +1,4 @@
-"""The checks of part one. Each task has the scripts in exercise.toml, and then random calls. The last has races."""
+"""Each task's checks are the scripts in exercise.toml, and then random calls. The last has races."""
 
 from collections.abc import Iterator
 from dataclasses import replace

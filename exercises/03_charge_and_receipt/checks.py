@@ -1,4 +1,4 @@
-"""What an answer to charge_and_receipt must promise. `exercises/harness/jobs/charging.py` has the fakes and the judges."""
+"""What an answer must promise. `exercises/harness/jobs/charging.py` has the fakes and the judges."""
 
 import random
 

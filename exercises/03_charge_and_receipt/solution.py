@@ -1,4 +1,4 @@
-"""One right answer to charge_and_receipt: a stable key for the bank, one transaction for the books, and the mail last."""
+"""One right answer: a stable key for the bank, one transaction for the books, and the mail last."""
 
 import sqlite3
 from typing import Any

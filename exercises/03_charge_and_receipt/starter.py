@@ -1,6 +1,7 @@
 """charge_and_receipt, charge and receipt: your answer. The rules are in charge_and_receipt.md.
 
-Write the job task by task, in place of the NotImplementedError. After each task:  jobkit check charge_and_receipt
+Write the job task by task, in place of the NotImplementedError.
+After each task:  jobkit check charge_and_receipt
 """
 
 import sqlite3

@@ -1,4 +1,4 @@
-"""What an answer to resumable_import must promise. `exercises/harness/jobs/importing.py` has the fakes and the judges."""
+"""What an answer must promise. `exercises/harness/jobs/importing.py` has the fakes and the judges."""
 
 import random
 

@@ -1,4 +1,4 @@
-"""One right answer to resumable_import: each page can be written twice, and its checkpoint follows its commit."""
+"""One right answer: each page can be written twice, and its checkpoint follows its commit."""
 
 import sqlite3
 from typing import Any

@@ -1,4 +1,4 @@
-"""What an answer to newest_wins must promise. `exercises/harness/jobs/syncing.py` has the fakes and the judge."""
+"""What an answer must promise. `exercises/harness/jobs/syncing.py` has the fakes and the judge."""
 
 import random
 from functools import partial

@@ -1,4 +1,4 @@
-"""One right answer to newest_wins: compare the versions, and write only if the record is still the one compared."""
+"""One right answer: compare the versions, and write only if the record is still the one compared."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""Declares dead_letters_and_redrive's queue for the grader, and the checks that need code. The others are in exercise.toml."""
+"""Declares the queue for the grader, and the checks that need code. The others are in exercise.toml."""
 
 import random
 from collections.abc import Iterator, Sequence

@@ -1,4 +1,4 @@
-"""dead_letters_and_redrive, dead letters and redrive: one right answer. Failures and redrives are each decided in one place."""
+"""One right answer. Failures and redrives are each decided in one place."""
 
 from dataclasses import dataclass, field, replace
 from enum import StrEnum

@@ -1,6 +1,9 @@
-"""dead_letters_and_redrive, dead letters and redrive: your answer. Rules: dead_letters_and_redrive.md, beside this file.
+"""dead_letters_and_redrive, dead letters and redrive: your answer.
 
-Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check dead_letters_and_redrive
+Rules: dead_letters_and_redrive.md, beside this file.
+
+Write the parts that raise NotImplementedError, in the order of the tasks.
+After each one:  jobkit check dead_letters_and_redrive
 
 Times are whole milliseconds on the queue's clock; `self._clock.now()` returns the current one.
 """

@@ -1,4 +1,4 @@
-"""Declares tenants_and_cost's `TenantQueue` for the grader, and its random check. The others are in exercise.toml."""
+"""Declares the `TenantQueue` for the grader, and its random check. The others are in exercise.toml."""
 
 import random
 from collections import Counter

@@ -1,4 +1,4 @@
-"""tenants_and_cost, tenants and cost: one right answer. It skips by arithmetic the rounds in which no tenant can pay."""
+"""One right answer. It skips by arithmetic the rounds in which no tenant can pay."""
 
 
 class TenantQueue:

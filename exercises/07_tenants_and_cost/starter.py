@@ -1,6 +1,9 @@
-"""tenants_and_cost, tenants and cost: your answer. Story and rules are in tenants_and_cost.md, beside this file.
+"""tenants_and_cost, tenants and cost: your answer.
 
-Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check tenants_and_cost
+Story and rules are in tenants_and_cost.md, beside this file.
+
+Write the parts that raise NotImplementedError, in the order of the tasks.
+After each one:  jobkit check tenants_and_cost
 """
 
 

@@ -1,4 +1,4 @@
-"""The checks of durable_claim for power cuts and concurrent clients. The plain scripts are in exercise.toml."""
+"""The checks for power cuts and concurrent clients. The plain scripts are in exercise.toml."""
 
 from collections.abc import Callable
 from functools import partial

@@ -1,4 +1,4 @@
-"""Checks of durable_claim in which B acts between two SQL statements of A's call. Results must match a serial order."""
+"""Checks in which B acts between two SQL statements of A's call. Results must match a serial order."""
 
 import re
 from functools import partial

@@ -1,4 +1,4 @@
-"""durable_claim, a durable claim: one right answer. Each call is a short transaction that has the file to itself."""
+"""One right answer. Each call is a short transaction that has the file to itself."""
 
 import sqlite3
 from collections.abc import Iterator

@@ -1,6 +1,7 @@
 """durable_claim, a durable claim: your answer. The rules are in durable_claim.md, beside this file.
 
-Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check durable_claim
+Write the parts that raise NotImplementedError, in the order of the tasks.
+After each one:  jobkit check durable_claim
 
 Times are whole milliseconds on the queue's clock; `self._clock.now()` returns the current one.
 """

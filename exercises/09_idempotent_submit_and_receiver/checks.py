@@ -1,4 +1,4 @@
-"""The checks of idempotent_submit_and_receiver that need code: colliding joined strings, and random scripts. See also exercise.toml."""
+"""The checks that need code: colliding joined strings, and random scripts. See also exercise.toml."""
 
 import ast
 import random

@@ -1,4 +1,4 @@
-"""idempotent_submit_and_receiver, idempotent submit and receiver: one right answer. One commit both pays a job and marks it as paid."""
+"""One right answer. One commit both pays a job and marks it as paid."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,6 +1,9 @@
-"""idempotent_submit_and_receiver, idempotent submit and receiver: your answer. The rules are in idempotent_submit_and_receiver.md.
+"""idempotent_submit_and_receiver, idempotent submit and receiver: your answer.
 
-Write the parts that raise NotImplementedError, in the order of the tasks. After each one:  jobkit check idempotent_submit_and_receiver
+The rules are in idempotent_submit_and_receiver.md.
+
+Write the parts that raise NotImplementedError, in the order of the tasks.
+After each one:  jobkit check idempotent_submit_and_receiver
 """
 
 from collections.abc import Mapping

@@ -1,4 +1,4 @@
-"""The checks of skip_locked that need code, mostly concurrent claims and cancels. The others are in exercise.toml."""
+"""The checks that need code, mostly concurrent claims and cancels. The others are in exercise.toml."""
 
 from collections.abc import Callable
 from functools import partial

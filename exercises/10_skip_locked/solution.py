@@ -1,4 +1,4 @@
-"""skip_locked, SKIP LOCKED: one right answer. Short transactions; the lease, not the lock, protects the work."""
+"""One right answer. Short transactions; the lease, not the lock, protects the work."""
 
 from dataclasses import dataclass
 

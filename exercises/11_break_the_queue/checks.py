@@ -1,4 +1,4 @@
-"""What the tests of break_the_queue must do to its queues: pass on the right ones, fail on each flawed one."""
+"""What the tests must do to its queues: pass on the right ones, fail on each flawed one."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""The right queue that the tests of break_the_queue are about. Each flawed one is this text with one place changed.
+"""The right queue that the tests are about. Each flawed one is this text with one place changed.
 
 It keeps every rule of task.md, in the plainest way: a list of jobs, gone through from the beginning.
 """

@@ -1,4 +1,4 @@
-"""break_the_queue, break the queue: one right answer. Each test aims at a case that a flawed queue gets wrong."""
+"""One right answer. Each test aims at a case that a flawed queue gets wrong."""
 
 from jobqueue import IllegalStateError, StaleTokenError
 

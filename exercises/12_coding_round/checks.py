@@ -1,4 +1,4 @@
-"""The checks of coding_round: examples, most of them part one's, then random calls and races."""
+"""The checks: examples, most of them part one's, then random calls and races."""
 
 from collections.abc import Iterator
 from dataclasses import replace

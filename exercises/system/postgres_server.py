@@ -1,4 +1,4 @@
-"""Starts and stops a PostgreSQL server: for exercises, the lesson “SKIP LOCKED”, `jobkit postgres`, benchmarks and tests.
+"""Starts and stops a PostgreSQL server: for exercises, a lesson, `jobkit postgres`, benchmarks and tests.
 
 `url` returns the server that `JOBKIT_PG_DSN` names, or starts one that stops when the program ends. It uses the
 server programs of this machine, from Debian, Homebrew or conda-forge (see installed_postgres.py), or else

@@ -94,7 +94,8 @@ def check_queue(queue: object) -> None:
         missing = [name for name in vars(LeasingQueue) if not name.startswith("_") and not hasattr(queue, name)]
         raise TypeError(
             f"queue: this {type(queue).__name__} lacks {', '.join(missing)}, which a Worker calls. "
-            "To run workers on the queue that you built, use lesson.board(queue, workers=2), or the lesson “Your queue, for real”."
+            "To run workers on the queue that you built, use lesson.board(queue, workers=2), "
+            "or the lesson “Your queue, for real”."
         )
 
 

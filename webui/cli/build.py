@@ -16,6 +16,7 @@ from webui.cli.common import (
     NO_SANDBOX,
     find_current_exercise,
     save_progress_or_warn,
+    with_migrated_answers,
     with_one_line_errors,
 )
 from webui.cli.own_exercises import own_exercises
@@ -34,6 +35,7 @@ _REDIRECT_SECONDS = 10  # for the browser to read the file with a secret link, b
 @click.option("--no-browser", is_flag=True, help="Only print the link; don't open it.")
 @own_exercises
 @with_one_line_errors
+@with_migrated_answers
 def build(*, name: str | None = None, port: int | None, no_browser: bool) -> None:
     """Build your own queue, or solve any exercise, in the browser.
 
@@ -48,9 +50,7 @@ def build(*, name: str | None = None, port: int | None, no_browser: bool) -> Non
     progress = Progress.read(find_relative_work_folder())
     origin = exercise.origin
     if origin and not answer.read_learner_code(exercise) and is_original_unfinished(exercise, answer):
-        say(
-            f"{exercise.short} starts as a copy of your code for {origin.short}, so finish that exercise first."
-        )
+        say(f"“{exercise.title}” starts as a copy of your code for {origin.short}, so finish that first.")
         if can_start_from_kit(exercise) and (offer := describe_kit_queue_offer(progress)):
             say(offer)
         exercise = origin

@@ -26,7 +26,13 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview, report, tasks
 from exercises.grader.reports.feedback import Feedback
 from jobqueue.installation import jobkit
-from webui.cli.common import NO_SANDBOX, find_named_or_current_exercise, warn, with_one_line_errors
+from webui.cli.common import (
+    NO_SANDBOX,
+    find_named_or_current_exercise,
+    warn,
+    with_migrated_answers,
+    with_one_line_errors,
+)
 from webui.cli.own_exercises import own_exercises
 from webui.cli.pytest_setup import write_conftest
 from webui.cli.terminal import format_examples, say, say_lines, show
@@ -58,6 +64,7 @@ _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # Python's own message
 @own_exercises
 @click.pass_context
 @with_one_line_errors
+@with_migrated_answers
 def check(
     context: click.Context,
     *,
@@ -216,7 +223,7 @@ def _suggest_steps_before_task(checked: CheckedAnswer, number: int) -> Iterator[
         yield Line("Your queue rejects a zombie's report, but the invoice is still paid twice.")
         yield pay_once_line(checked.exercise, checked.answer)
     if lesson := lesson_before_task(checked.progress, number, checked.exercise.short):
-        yield Line(f"Your next lesson is {lesson.number}, “{lesson.title}”: {jobkit()} lab")
+        yield Line(f"Your next lesson is “{lesson.title}”: {jobkit()} lab")
 
 
 def _format_board_link(checked: CheckedAnswer) -> str | None:
@@ -277,5 +284,5 @@ def _describe_next_step(progress: Progress, done: Exercise) -> str:
     short = shorten_exercise_id(next_up.exercise)
     next_step = f"Next: {jobkit()} start {short}{format_exercises_option(next_up.exercise)}"
     if lesson := next_up.lesson:
-        return f"First read lesson {lesson.number}, “{lesson.title}” ({jobkit()} lab). {next_step}"
+        return f"First read the lesson “{lesson.title}” ({jobkit()} lab). {next_step}"
     return next_step

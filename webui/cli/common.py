@@ -14,12 +14,12 @@ from exercises.course import COURSE, OWN_QUEUE, PART_TWO
 from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.checking import is_in_no_hints_challenge, is_original_unfinished, read_epoch_seconds, save
-from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
+from exercises.grader.judging.answers import FOLDER, AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find, folders, get_exercise_id, load
 from exercises.grader.progress import challenge
 from exercises.grader.progress.outlook import list_exercise_folders
 from exercises.grader.progress.progress_file import Progress, hash_answer
-from exercises.migration import describe_change
+from exercises.migration import describe_change, migrate_answers
 from jobqueue.installation import jobkit
 from webui.cli.terminal import print_to_stderr, say
 
@@ -65,6 +65,23 @@ def warn(text: str | None) -> None:
     """Print a warning to standard error, unless `text` is empty or None."""
     if text:
         print_to_stderr(f"Warning: {text}")
+
+
+def with_migrated_answers(command: Callable[P, R]) -> Callable[P, R]:
+    """Wrap a learner's command, so that it finds their answers under today's names."""
+
+    @wraps(command)
+    def migrate_and_run(*args: P.args, **kwargs: P.kwargs) -> R:
+        print_migration(find_relative_work_folder())
+        return command(*args, **kwargs)
+
+    return migrate_and_run
+
+
+def print_migration(work: Path) -> None:
+    """Rename the answers in a work folder if they need it, and say so on standard error."""
+    for sentence in migrate_answers(work / FOLDER):
+        print_to_stderr(sentence)
 
 
 def find_named_or_current_exercise(name: str | None) -> Exercise:

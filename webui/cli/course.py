@@ -39,7 +39,7 @@ from exercises.grader.progress.outlook import (
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.progress_table import build_progress_table
 from jobqueue.installation import jobkit
-from webui.cli.common import warn, with_one_line_errors
+from webui.cli.common import warn, with_migrated_answers, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import format_examples, say, show
 from webui.course.questions import list_missed_questions
@@ -70,6 +70,7 @@ from webui.course.questions import list_missed_questions
 )
 @own_exercises
 @with_one_line_errors
+@with_migrated_answers
 def progress(target: Path | None, source: Path | None, path: str | None = None) -> None:
     """Show your progress and your next step."""
     saved = Progress.read(find_relative_work_folder())
@@ -160,13 +161,11 @@ def _describe_next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
             yield Line(f"To start your project, read {readme.resolve()}", "strong")
 
     if ahead.ends_course and ahead.lesson:
-        yield Line(
-            f"One lesson is left, “{ahead.lesson.title}” ({ahead.lesson.number}): {jobkit()} lab", "strong"
-        )
+        yield Line(f"One lesson is left, “{ahead.lesson.title}”: {jobkit()} lab", "strong")
     elif ahead.step:
         yield Line(describe_next_step_for_terminal(ahead.work or [ahead.step]), "strong")
         if ahead.step.task == PAY_ONCE and ahead.lesson:  # not everybody can run that step
-            yield Line(f"Or skip to lesson {ahead.lesson.number}, {ahead.lesson.title}: {jobkit()} lab")
+            yield Line(f"Or skip to the lesson “{ahead.lesson.title}”: {jobkit()} lab")
         if optional_step := find_optional_exercise(saved, ahead.step):
             yield Line(
                 f"Optional: {titled(optional_step)}. To try it: {jobkit()} start {optional_step.exercise}"

@@ -5,6 +5,7 @@ The sentences about the queue come from `jobqueue/simulation/missions/`; this mo
 
 from collections.abc import Iterator
 
+from exercises.course import IDEAS
 from exercises.grader.lines import Line, Tone, wrap_lines
 from jobqueue.installation import jobkit
 from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Mission, Move, Play, played
@@ -97,7 +98,7 @@ def summarize_win(mission: Mission, winning_moves: tuple[Move, ...]) -> Iterator
         yield from wrap_lines(mission.elsewhere, indent="  ")
         yield Line()
     yield Line(
-        f"Lesson {mission.lesson.partition('_')[0]} explains this rule, and you can implement it in "
+        f"The lesson “{IDEAS[mission.lesson].title}” explains this rule, and you can implement it in "
         f"{mission.exercise}."
     )
     yield from _describe_first_difference(mission, winning_moves)

@@ -9,7 +9,13 @@ from exercises.grader.lines import Line, wrap_lines
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.installation import jobkit
-from webui.cli.common import find_named_or_last_exercise, reject_during_rehearsal, warn, with_one_line_errors
+from webui.cli.common import (
+    find_named_or_last_exercise,
+    reject_during_rehearsal,
+    warn,
+    with_migrated_answers,
+    with_one_line_errors,
+)
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import format_examples, print_to_stderr, say_lines, show
 
@@ -25,6 +31,7 @@ from webui.cli.terminal import format_examples, print_to_stderr, say_lines, show
 @own_exercises
 @click.pass_context
 @with_one_line_errors
+@with_migrated_answers
 def solution(context: click.Context, name: str | None, other: int | None) -> None:
     """Show the kit's solution, once your code has passed all checks.
 

@@ -1,4 +1,4 @@
-"""your_own_queue with frozen records. Reads apply an expiry without storing it, and cancel and retry_dead ignore it."""
+"""Frozen records. Reads apply an expiry without storing it, and cancel and retry_dead ignore it."""
 
 import threading
 from dataclasses import dataclass, replace

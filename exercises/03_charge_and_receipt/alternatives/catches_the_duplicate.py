@@ -1,4 +1,4 @@
-"""A right answer to charge_and_receipt in which the primary key refuses a second booking, and that rolls it all back."""
+"""A right answer in which the primary key refuses a second booking, and that rolls it all back."""
 
 import sqlite3
 from typing import Any

@@ -1,4 +1,4 @@
-"""A right answer to charge_and_receipt that checks first, which is safe while it holds the database's write lock."""
+"""A right answer that checks first, which is safe while it holds the database's write lock."""
 
 import sqlite3
 from typing import Any

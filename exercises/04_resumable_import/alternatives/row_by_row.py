@@ -1,4 +1,4 @@
-"""A right answer to resumable_import that commits each row by itself, and gives up if a checkpoint isn't stored."""
+"""A right answer that commits each row by itself, and gives up if a checkpoint isn't stored."""
 
 import json
 import sqlite3

@@ -1,4 +1,4 @@
-"""A right answer to resumable_import that asks the table how far it got, so the rows and the progress commit together."""
+"""A right answer that asks the table how far it got, so the rows and the progress commit together."""
 
 import sqlite3
 from typing import Any

@@ -1,4 +1,4 @@
-"""A right answer to newest_wins without a loop: after a conflict it raises, and the queue runs it again."""
+"""A right answer without a loop: after a conflict it raises, and the queue runs it again."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""A right answer to newest_wins that ignores what a write returns, and reads until the CRM is up to date."""
+"""A right answer that ignores what a write returns, and reads until the CRM is up to date."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""durable_claim, another right answer: a lease is a row of its own, and a job without one is not being worked on."""
+"""Another right answer: a lease is a row of its own, and a job without one is not being worked on."""
 
 import sqlite3
 from collections.abc import Callable

@@ -1,4 +1,4 @@
-"""durable_claim, another right answer: one statement decides and writes, and Python sees the outcome."""
+"""Another right answer: one statement decides and writes, and Python sees the outcome."""
 
 import sqlite3
 from dataclasses import dataclass

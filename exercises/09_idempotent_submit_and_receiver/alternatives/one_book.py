@@ -1,4 +1,4 @@
-"""idempotent_submit_and_receiver, idempotent submit and receiver: another right answer: a book of payments."""
+"""Another right answer: a book of payments."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""idempotent_submit_and_receiver, idempotent submit and receiver: another right answer: one value for each account."""
+"""Another right answer: one value for each account."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

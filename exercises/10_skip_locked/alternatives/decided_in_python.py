@@ -1,4 +1,4 @@
-"""skip_locked, another right answer: lock the row, decide in Python, write what was decided."""
+"""Another right answer: lock the row, decide in Python, write what was decided."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager

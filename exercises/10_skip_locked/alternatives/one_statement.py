@@ -1,4 +1,4 @@
-"""skip_locked, another right answer: each call is one statement, so there is no transaction to leave open."""
+"""Another right answer: each call is one statement, so there is no transaction to leave open."""
 
 from dataclasses import dataclass
 

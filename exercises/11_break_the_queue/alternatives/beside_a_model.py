@@ -1,4 +1,4 @@
-"""break_the_queue, another right answer: it makes random calls on the queue and a small model, and the two must agree.
+"""Another right answer: it makes random calls on the queue and a small model, and the two must agree.
 
 The seeds are fixed, so each run is the same. Tokens are passed back to the queue, never parsed.
 """

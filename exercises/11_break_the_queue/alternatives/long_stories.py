@@ -1,4 +1,4 @@
-"""break_the_queue, another right answer: a few long tests; each flawed queue fails at least one."""
+"""Another right answer: a few long tests; each flawed queue fails at least one."""
 
 from jobqueue import IllegalStateError, StaleTokenError
 

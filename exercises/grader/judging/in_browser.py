@@ -4,7 +4,7 @@ import json
 import tomllib
 from typing import Any
 
-from exercises.grader.judging.catalogue import Exercise, folders, list_check_files
+from exercises.grader.judging.catalogue import Exercise, list_check_files
 
 _NO_SOLUTION = "# Your teacher's solution isn't published on this site.\n"
 _BLANKED_SOLUTION_KEYS: dict[str, object] = {
@@ -21,8 +21,6 @@ def missing_feature(exercise: Exercise) -> str:
     """Return the name of a feature that the exercise needs and a browser lacks, or "" if there is none."""
     if exercise.server:
         return "a PostgreSQL server"
-    if (origin := exercise.origin) and origin.folder not in folders():  # a teacher's has taken its place there
-        return f"the kit's own {origin.short}"
     if exercise.races_last or exercise.waives_races:
         return ""
     checks = "".join(exercise.text(path.name) for path in list_check_files(exercise.folder))

@@ -14,7 +14,7 @@ from exercises.grader.progress.progress_file import Progress
 
 WORKER = "worker.py"
 DIGESTS = ".written.json"
-"""The file in the lesson “Your queue, for real”'s project that has the digest of each file as the lesson last wrote it."""
+"""The file in the last lesson's project that has the digest of each file as the lesson last wrote it."""
 SOLVED_EIGHT = "solved_eight"
 """The key in that file for the digest of the worker that last passed all eight rounds of the puzzle."""
 SOLVED_SEVEN = "solved"
@@ -32,7 +32,7 @@ class BuiltWork(NamedTuple):
 
 
 def list_passed_work(progress: Progress) -> list[BuiltWork]:
-    """Return the exercises and tasks that have passed, in the course's order, and then the lesson “Your queue, for real”'s project."""
+    """Return the exercises and tasks that have passed, in the course's order, and then the last lesson's project."""
     answers = progress.path.parent
     built = []
     for exercise in _load_begun_exercises(progress):
@@ -51,17 +51,17 @@ def list_passed_work(progress: Progress) -> list[BuiltWork]:
 
 
 def digest(text: str) -> str:
-    """Return the SHA-256 digest of a project file's text, for the lesson “Your queue, for real”."""
+    """Return the SHA-256 digest of a project file's text, for the last lesson."""
     return sha256(text.encode()).hexdigest()
 
 
 def has_solved_worker(project: Path) -> bool:
-    """Return whether the project's current worker.py has solved the lesson “Your queue, for real”'s puzzle."""
+    """Return whether the project's current worker.py has solved the last lesson's puzzle."""
     return count_puzzle_rounds_won(project) > 0
 
 
 def count_puzzle_rounds_won(project: Path) -> int:
-    """Return how many rounds of the lesson “Your queue, for real”'s puzzle the project's current worker.py has won.
+    """Return how many rounds of the last lesson's puzzle the project's current worker.py has won.
 
     The result is 8, or 7 for a stored pass of seven rounds, or else 0.
     """
@@ -76,7 +76,7 @@ def count_puzzle_rounds_won(project: Path) -> int:
 
 
 def count_most_puzzle_rounds_won(project: Path) -> int:
-    """Return the most rounds of the lesson “Your queue, for real”'s puzzle that any version of the project's worker.py has won.
+    """Return the most rounds of the last lesson's puzzle that any version of the project's worker.py has won.
 
     The result is 8, or 7 for a stored pass of seven rounds, or else 0.
     """

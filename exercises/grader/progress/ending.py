@@ -86,6 +86,6 @@ def summarize_course(progress: Progress) -> list[str]:
 
 
 def find_readme(progress: Progress) -> Path | None:
-    """Return the path of the README in the lesson “Your queue, for real”'s project, or None if there is none."""
+    """Return the path of the README in the last lesson's project, or None if there is none."""
     readme = progress.path.parent / PROJECT / "README.md"
     return readme if readme.is_file() else None

@@ -15,7 +15,7 @@ from exercises.course import IDEAS, PATHS, WHOLE_COURSE, CoursePath, Idea, find_
 from exercises.migration import translate_lesson
 
 STORY = "story"
-"""The prefix in the names of a story's questions, as in "story/zombie". A lesson's look like "zombies_and_fencing/invoices"."""
+"""The prefix in the names of a story's questions, as in "story/zombie". A lesson's prefix is its name."""
 
 _MAX_NAMES = 1000
 _NAME = re.compile(r"\w{1,50}(/\w{1,50})?")  # the name of a lesson, a story or a question
@@ -125,13 +125,12 @@ class Standing:
     def find_next_exercise(self, after: str, left: Collection[str]) -> str | None:
         """Choose the next exercise among the unfinished ones in `left`, or return None.
 
-        `after` is the exercise that was just done. The arguments and the result use short names, such as
-        "newest_wins".
+        `after` is the exercise that was just done.
         """
         current = find_topic_for_exercise(after)
-        # Practice exercises build on each other in the order of their lessons' numbers.
-        by_number = sorted([*self.chosen.ideas, *self.chosen.optional], key=lambda idea: idea.lesson)
-        ideas = _order_lessons_starting_after(by_number, current)
+        # Practice exercises build on each other in the order of their topics.
+        on_path = [idea for idea in IDEAS.values() if idea in (*self.chosen.ideas, *self.chosen.optional)]
+        ideas = _order_lessons_starting_after(on_path, current)
         if current is not None:
             ideas.insert(0, current)
         for idea in ideas:
@@ -156,10 +155,9 @@ def _order_lessons_starting_after(ideas: Sequence[Idea], after: Idea | None) -> 
     if after in ideas:
         position = ideas.index(after)
         return [*ideas[position + 1 :], *ideas[:position]]
-    # Lesson numbers sort as text: "leases_and_expiry" < "heartbeats" < "zombies_and_fencing", and "" comes
-    # before all.
-    number = after.number if after else ""
-    return sorted(ideas, key=lambda idea: idea.lesson < number)
+    topics = list(IDEAS.values())
+    earlier = topics[: topics.index(after)] if after else []
+    return sorted(ideas, key=lambda idea: idea in earlier)
 
 
 def _append_without_duplicates(names: list[str], *more: str) -> None:

@@ -30,7 +30,7 @@ def build_hint_output(exercise: Exercise, state: ExerciseProgress, *, changed: b
     """
     known = exercise.find_mistake(state.misconception)
     if state.passed:
-        lines = [Line(f"{exercise.short} is done: all checks pass.", "good")]
+        lines = [Line(f"“{exercise.title}” is done: all checks pass.", "good")]
     elif state.check is None:
         return list(wrap_lines(f"How to begin: {exercise.tasks[0].first_step}"))
     elif known is None:

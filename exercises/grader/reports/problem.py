@@ -5,6 +5,7 @@ the learner has changed. For a task that isn't begun, it's what to write and how
 many lines there is room for.
 """
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -49,7 +50,7 @@ def build_problem_lines(result: Result, exercise: Exercise, room: int | None, *,
         return [*wrap_lines(check.reason, "strong"), *format_source_line(check.line, result.path)]
     if check.verdict is Verdict.NOT_ATTEMPTED and not result.setback_in:
         task = next(task for task in exercise.tasks if task.number == check.task)
-        above = _format_next_task(check, task, exercise)
+        above = _format_next_task(check, task)
         first_step = list(_wrap_indented(f"A first step: {task.first_step}")) if hints else []
         if not check.trace:  # it reached a stub, whose location says enough
             location = list(format_source_line(check.line, result.path))[:1]
@@ -105,8 +106,8 @@ def _truncate(line: Line) -> Line:
     return Line(truncate(line.text, WIDTH, end), line.tone)
 
 
-def _format_next_task(check: CheckResult, task: Task, exercise: Exercise) -> list[Line]:
-    reason = check.reason.replace(f"{exercise.short}, task {task.number}: ", "")  # as a stub's message starts
+def _format_next_task(check: CheckResult, task: Task) -> list[Line]:
+    reason = re.sub(rf"\w+, task {task.number}: ", "", check.reason)  # as a stub's message starts
     return [Line(f"Next: task {task.number}, {task.title}.", "strong"), *_wrap_indented(reason)]
 
 

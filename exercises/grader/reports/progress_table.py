@@ -21,8 +21,7 @@ def build_progress_table(
     Mistakes are left out for the exercise ids in `rehearsed`, which the learner is doing without hints.
     """
     exercises = list(chain(*groups.values()))
-    names = {exercise.id: f"{exercise.short} {exercise.title}" for exercise in exercises}
-    width = max(map(len, ["exercise", *names.values()])) + 1
+    width = max(map(len, ["exercise", *(exercise.id for exercise in exercises)])) + 1
     rows = [Line(f"{'exercise':<{width}}{'now':>5}{'best':>6}{'of':>5}  state", "strong")]
     for heading, group in groups.items():
         rows.append(Line(heading, "strong"))
@@ -30,9 +29,7 @@ def build_progress_table(
             begun = progress.exercises.get(exercise.id)
             reached = begun or ExerciseProgress()
             points = f"{reached.points:>5}{reached.best:>6}{exercise.points:>5}"
-            rows.append(
-                Line(f"{names[exercise.id]:<{width}}{points}  {_format_exercise_state(exercise, begun)}")
-            )
+            rows.append(Line(f"{exercise.id:<{width}}{points}  {_format_exercise_state(exercise, begun)}"))
     sums = [_build_course_total(exercises, progress), build_missions_won_line(progress.missions)]
     unrehearsed = [exercise for exercise in exercises if exercise.id not in rehearsed]
     return [*rows, *sums, *_format_past_mistakes(unrehearsed, progress)]
@@ -65,7 +62,7 @@ def _format_past_mistakes(exercises: list[Exercise], progress: Progress) -> Iter
         # It has the names of failed checks as well as the ids of diagnosed mistakes.
         met = progress.exercises.get(exercise.id, ExerciseProgress()).met
         mistakes += [
-            f"{exercise.short}  {mistake.title}" for name in met if (mistake := exercise.find_mistake(name))
+            f"{exercise.short}: {mistake.title}" for name in met if (mistake := exercise.find_mistake(name))
         ]
         broken += len([check for check in exercise.checks if check.name in met])
     if broken:

@@ -1,4 +1,4 @@
-"""Drives the answer to idempotent_submit_and_receiver: a queue with request keys, and a payment receiver whose store can lose power.
+"""Drives an answer with two parts: a queue with request keys, and a receiver whose store can lose power.
 
 The answer is the learner's code. Its `KeyedQueue` must recognize a repeated submit, and its `Receiver` must
 book each payment once, although a job can be delivered twice. The receiver keeps its state in a `Store`, which

@@ -37,11 +37,11 @@ from lesson.props.your_queue_for_real.run import ProjectRun, SkippedRun
 from lesson.workplace import folder
 
 QUEUE = "my_queue.py"
-_STAND_IN = '''\
-"""A stand-in, which needs jobkit. Finish your_queue_grows and run the lesson “Your queue, for real” again: your queue replaces it."""
+_STAND_IN_CODE = "from exercises.finished_queue import *\n"
+_STAND_IN = f'''\
+"""A stand-in, which needs jobkit. Finish part two and run the lesson again: your queue replaces it."""
 
-from exercises.your_queue_grows.solution import *
-'''
+{_STAND_IN_CODE}'''
 _RETRY_POLICY = '''
 
 from dataclasses import dataclass
@@ -49,7 +49,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True)
 class RetryPolicy:
-    """Added by the lesson “Your queue, for real”. Your file had no such class, so the checks passed in jobkit's."""
+    """Added by the lesson. Your file had no such class, so the checks passed in jobkit's."""
 
     max_attempts: int
     base_backoff_millis: int
@@ -238,7 +238,7 @@ class Project(Shown):
         self._save_digest(SOLVED_EIGHT, text)
 
     def _copy_learner_queue(self, taken: set[str]) -> str:
-        """Copy the learner's part two answer and its modules into the project, if it passes its checks.
+        """Copy the learner's answer to part two and its modules into the project, if it passes its checks.
 
         Return the text for `warning`.
         """
@@ -270,12 +270,13 @@ class Project(Shown):
         )
 
     def _use_fallback_queue(self) -> str:
-        if self._read_file(QUEUE) not in {"", _STAND_IN}:
+        if self._read_file(QUEUE) and not _is_stand_in(self._read_file(QUEUE)):
             return f"Your latest code for part two hasn't passed its checks, so `{QUEUE}` wasn't updated."
         self._write_unless_edited(QUEUE, _STAND_IN)
         return (
             "Your queue hasn't passed part two yet, so the project uses a stand-in, which needs jobkit. "
-            f"To use your own queue, finish part two (`{jobkit()} build your_queue_grows`), and then run this cell again."
+            f"To use your own queue, finish part two (`{jobkit()} build {PART_TWO}`), "
+            "and then run this cell again."
         )
 
     def _write_unless_edited(self, name: str, text: str) -> None:
@@ -289,7 +290,8 @@ class Project(Shown):
     def _is_edited(self, name: str, new_text: str) -> bool:
         """Return whether replacing a file with this text would lose an edit."""
         saved = self._read_file(name)
-        return (self.folder / name).exists() and saved != new_text and digest(saved) != self._digests.get(name)
+        is_given = saved == new_text or digest(saved) == self._digests.get(name) or _is_stand_in(saved)
+        return (self.folder / name).exists() and not is_given
 
     def _read_file(self, name: str) -> str:
         path = self.folder / name
@@ -339,6 +341,12 @@ def build_file_listing(name: str, text: str) -> Shown:
     return Shown(tag("pre", raw=html, style=style), text)
 
 
+def _is_stand_in(source: str) -> bool:
+    """Return whether the source is the stand-in, under any release's docstring."""
+    docstring, _, code = source.partition("\n\n")
+    return docstring.startswith('"""A stand-in, ') and "\n" not in docstring and code == _STAND_IN_CODE
+
+
 def _does_answer_pass(answer: AnswerFile) -> bool:
     """Return whether the answer passes part two.
 
@@ -349,12 +357,12 @@ def _does_answer_pass(answer: AnswerFile) -> bool:
     if saved is not None:
         return saved
     text = answer.read(exercise)
-    return _passes_your_queue_grows_checks(answer.path, text, tuple(answer.helpers(text).items()))
+    return _passes_part_two_checks(answer.path, text, tuple(answer.helpers(text).items()))
 
 
 @cache
-def _passes_your_queue_grows_checks(path: Path, text: bytes, helpers: tuple[tuple[str, str], ...]) -> bool:
-    """Return whether a learner's queue passes exercise part two's checks, so that the project can use it.
+def _passes_part_two_checks(path: Path, text: bytes, helpers: tuple[tuple[str, str], ...]) -> bool:
+    """Return whether a learner's queue passes part two's checks, so that the project can use it.
 
     `text` is its source, and `helpers` has the learner's other modules. Race checks are inconclusive for code
     with its own modules. That is accepted, because the project's server makes only one call at a time.
