@@ -104,7 +104,7 @@ verify: $(READY) ## prove that each exercise tells right answers from wrong ones
 docs: $(READY) ## write the generated parts of the manual
 	@$(BIN)/python -m tests.project.readme_blocks
 
-picture: $(READY) ## record the manual's pictures and the lesson “Start here”'s; needs Chromium
+picture: $(READY) ## record the manual's pictures and the first lesson's; needs Chromium
 	@$(BIN)/python -m tests.project.film
 	@$(BIN)/python -m tests.project.first_picture
 

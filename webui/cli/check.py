@@ -45,7 +45,7 @@ _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # Python's own message
 @click.command(
     epilog=format_examples(
         "jobkit check newest_wins",
-        "jobkit check --json          the exercise in progress",
+        "jobkit check --json                 the exercise in progress",
         "jobkit check newest_wins --debug    step through the call that fails",
         note=NO_SANDBOX,
     )

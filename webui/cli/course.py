@@ -124,7 +124,7 @@ def _build_lesson_line(lesson: Idea, saved: Progress) -> Line:
         state = "begun"
     else:
         state = "-"
-    row = f"  {lesson.title:<28}{lesson.lesson:<5}{state:<7}{_format_lesson_exercises(lesson, saved)}".rstrip()
+    row = f"  {lesson.number} {lesson.title:<28}{state:<7}{_format_lesson_exercises(lesson, saved)}".rstrip()
     return Line(row, "good" if state == "done" else "plain")
 
 
@@ -141,8 +141,8 @@ def _format_lesson_exercises(lesson: Idea, saved: Progress) -> str:
     elif any(map(saved.has_done, steps)):
         state = "begun"
     tasks = [int(step.task) for step in steps if step.task]
-    label = f"{steps[0].exercise} {task_words(tasks)}" if tasks else " ".join(step.exercise for step in steps)
-    return f"{label:<19}{state:<7}{optional}"
+    label = task_words(tasks) if tasks else " ".join(step.exercise for step in steps)
+    return f"{label:<14} {state:<7}{optional}"
 
 
 def _describe_next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:

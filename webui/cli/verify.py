@@ -54,11 +54,11 @@ class _VerifyOptions:
 @click.command(
     "verify",
     epilog=format_examples(
-        "jobkit verify                 all exercises and missions",
-        "jobkit verify --quick         in less than half the time, but less thorough",
+        "jobkit verify                        all exercises and missions",
+        "jobkit verify --quick                in less than half the time, but less thorough",
         "jobkit verify newest_wins            one exercise",
         "jobkit verify newest_wins --write    record which checks its known mistakes fail",
-        "jobkit verify missions        confirm each mission's minimum number of moves",
+        "jobkit verify missions               confirm each mission's minimum number of moves",
     ),
 )
 @click.argument("name", required=False)

@@ -1,4 +1,4 @@
-"""your_own_queue with three heaps, so a poll takes O(log n). Only poll, complete and fail expire leases."""
+"""Three heaps, so a poll takes O(log n). Only poll, complete and fail expire leases."""
 
 import heapq
 import threading

@@ -32,7 +32,7 @@ class BuiltWork(NamedTuple):
 
 
 def list_passed_work(progress: Progress) -> list[BuiltWork]:
-    """Return the exercises and tasks that have passed, in the course's order, and then the last lesson's project."""
+    """Return the passed exercises and tasks in the course's order, and then the last lesson's project."""
     answers = progress.path.parent
     built = []
     for exercise in _load_begun_exercises(progress):

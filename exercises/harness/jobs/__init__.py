@@ -1,4 +1,4 @@
-"""Judges answers that are a job, with the crash test (charge_and_receipt to newest_wins).
+"""Judges answers that are a job, with the crash test.
 
 checks.py   makes an exercise's checks, in the grader's process
 search.py   runs the crash test, in the answer's process; failing_run.py formats a run for the report
