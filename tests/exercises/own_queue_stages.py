@@ -6,10 +6,10 @@
 import re
 import textwrap
 
-from exercises.grader.judging.catalogue import EXERCISES
+from exercises.grader.judging.catalogue import get_kit_folder
 
-STARTER = (EXERCISES / "your_own_queue/starter.py").read_text(encoding="utf-8")
-SOLUTION = (EXERCISES / "your_own_queue/solution.py").read_text(encoding="utf-8")
+STARTER = (get_kit_folder("your_own_queue") / "starter.py").read_text(encoding="utf-8")
+SOLUTION = (get_kit_folder("your_own_queue") / "solution.py").read_text(encoding="utf-8")
 
 # The methods that each task writes. Before it, they are the starter's stubs, or missing.
 METHODS = {
