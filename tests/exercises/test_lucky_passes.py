@@ -10,7 +10,7 @@ from random import Random
 from typing import TypeVar
 
 import pytest
-from exercises.durable_claim.checks_stories import DRAWN, WIDTHS
+
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, find
