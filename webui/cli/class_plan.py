@@ -158,8 +158,7 @@ def _flag_if_several_students(
     This is for --learner, which treats all files as one student's work. The guess is based on the file names.
     """
     by_names = sort_download_by_learner(listing, list(exercises.values()), only=download.assigned)
-    # Outside a course system, a learner's own heap/charge_and_receipt.py and list/resumable_import.py look like
-    # two people's too.
+    # Outside a course system, a learner's own heap/ex51.py and list/ex52.py look like two people's too.
     is_answered_twice = any(count > 1 for count in by_names.counts.values())
     if len(by_names.learners) < 2 or (by_names.layout == PLAIN and not is_answered_twice):  # noqa: PLR2004
         return

@@ -202,7 +202,7 @@ def summarize_grades(run: ClassRun) -> Iterator[Line]:
 
 
 def _format_points(record: Record) -> str:
-    """Return a learner's total and grades, such as "  14 of 20    charge_and_receipt 10/10  newest_wins 4/10"."""
+    """Return a learner's total and grades, such as "  14 of 20    newest_wins 4/10  ex51 10/10"."""
     if record.grades:
         return f"{record.points:>4} of {record.possible:<4}  {'  '.join(map(_format_grade, record.grades))}"
     if record.not_graded:

@@ -21,9 +21,9 @@ from webui.cli.terminal import format_examples, say
 
 @click.command(
     epilog=format_examples(
-        "jobkit notebook newest_wins newest_wins.ipynb            for students",
+        "jobkit notebook newest_wins week5.ipynb    for students",
         "jobkit notebook --all FOLDER               every exercise",
-        "jobkit notebook newest_wins source/newest_wins.ipynb --source    for `nbgrader generate_assignment`",
+        "jobkit notebook newest_wins source/week5.ipynb --source    for `nbgrader generate_assignment`",
     )
 )
 @click.argument("names", nargs=-1, required=True, metavar="[NAME] FILE")
@@ -40,7 +40,7 @@ def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace:
     """
     if len(names) != (1 if everything else 2):
         raise ExerciseError(
-            f"Pass an exercise and a file ({jobkit()} notebook newest_wins newest_wins.ipynb), or --all and a folder."
+            f"Pass an exercise and a file ({jobkit()} notebook newest_wins week5.ipynb), or --all and a folder."
         )
     target = Path(names[-1])
     if everything:
@@ -49,7 +49,7 @@ def notebook(*, names: tuple[str, ...], everything: bool, source: bool, replace:
         pairs = [(find(names[0]), target)]
     for exercise, path in pairs:
         write_notebook(exercise, path, source=source, replace=replace)
-        say(f"{path}: {exercise.short} {exercise.title}, {exercise.points} points")
+        say(f"{path}: {exercise.title}, {exercise.points} points")
 
 
 @click.command(

@@ -23,6 +23,7 @@ from exercises.grader.classroom.answer_code.required_code import describe_requir
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, find, scale_time_limits
 from exercises.grader.reports import report
+from exercises.migration import translate_exercise
 
 STUB_LINE = re.compile(r"^([ \t]*)raise NotImplementedError\(.*\)$", re.MULTILINE)
 TIME_LIMIT_FACTOR = (
@@ -134,10 +135,10 @@ def points(name: str, cells: Sequence[str] | None = None) -> int:
     Nothing is written to standard error, because nbgrader would treat that as a failure.
 
     Args:
-        name: The exercise's name, such as "ex16".
+        name: The exercise's name, such as "newest_wins". A notebook from release 0.12.0 passes its number.
         cells: The texts of the cells that were run, oldest first; by default those of this notebook.
     """
-    exercise = find(name)
+    exercise = find(translate_exercise(name))
     answer = find_newest_answer(exercise, _list_executed_cells() if cells is None else cells)
     if answer is None:
         print(

@@ -6,8 +6,8 @@ with what other_cells.py adds from the rest of the notebook. cell_choice.py then
 An answer cell starts with `%%exercise`, or has nbgrader's mark. But any cell that defines the exercise's class
 holds an answer. docs/reference/grading.md has the rules.
 
-An *answer* is a learner's code for one exercise, and the *starter* is the file that they begin with. An
-exercise has an `id`, such as "ex16_newest_wins", and a `short` one, "ex16". Most ask for classes or
+An *answer* is a learner's code for one exercise, and the *starter* is the file that they begin with. Most
+exercises ask for classes or
 functions, the *required names*. One of the kind "tests" asks for tests instead, which can have any names.
 """
 
@@ -35,10 +35,11 @@ from exercises.grader.classroom.answer_code.required_code import (
 )
 from exercises.grader.classroom.answer_code.trimming import strip_scratch_code
 from exercises.grader.classroom.downloads.download import is_notebook
-from exercises.grader.classroom.downloads.file_names import KIT_EXERCISE_ID
+from exercises.grader.classroom.downloads.exercise_names import identify_exercise
 from exercises.grader.judging.answers import EncodingError, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.syntax import UNREADABLE
+from exercises.migration import translate_text
 
 FUTURE_IMPORT = re.compile(r"(?m)^from __future__ import .*$")
 
@@ -142,8 +143,8 @@ class Notebook:
         """
         answers = []
         for cell in self.code_cells:
-            magic = EXERCISE_LINE.search(cell.text)
-            if magic and magic["arguments"].strip().startswith(self.exercise.short) and not self.names[cell]:
+            named = _read_exercise_in_magic(self.exercise, cell)
+            if named == self.exercise.short and not self.names[cell]:
                 answers.append(_build_cell_answer(self.exercise, cell))
         return [answer for answer in answers if answer.source.strip()]
 
@@ -156,18 +157,25 @@ class Notebook:
         return f"No cell of the notebook defines {describe_required_code(self.exercise)}."
 
 
-def _build_cell_answer(exercise: Exercise, cell: Cell) -> CellAnswer:
+def _read_exercise_in_magic(exercise: Exercise, cell: Cell) -> str | None:
+    """Return the short id that a cell's `%%exercise` names, "" if unclear, or None without the magic."""
     magic = EXERCISE_LINE.search(cell.text)
+    if magic is None:
+        return None
+    return identify_exercise(magic["arguments"].strip(), [exercise.id])
+
+
+def _build_cell_answer(exercise: Exercise, cell: Cell) -> CellAnswer:
     # Two exercises can ask for a class of the same name, so the magic mustn't name another exercise.
-    # `KIT_EXERCISE_ID` finds ids like "ex16".
-    has_our_magic = magic is not None and set(KIT_EXERCISE_ID.findall(magic["arguments"])) <= {exercise.short}
+    has_our_magic = _read_exercise_in_magic(exercise, cell) in {exercise.short, ""}
     return CellAnswer(
         cell, convert_cell_to_python(cell.text), is_marked=has_our_magic or _has_nbgrader_mark(exercise, cell)
     )
 
 
 def _has_nbgrader_mark(exercise: Exercise, cell: Cell) -> bool:
-    return cell.grade_id == f"{exercise.id}_answer"  # as notebook.py writes it
+    marked_id, _, role = cell.grade_id.rpartition("_")  # as notebook.py writes it
+    return role == "answer" and exercise.id in {marked_id, translate_text(marked_id)}
 
 
 def _join_split_answer_cell(exercise: Exercise, cells: list[Cell]) -> list[Cell]:

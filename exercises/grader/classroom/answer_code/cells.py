@@ -14,11 +14,13 @@ from itertools import takewhile
 from typing import Any, Literal
 
 from exercises.grader import ExerciseError
+from exercises.grader.classroom.downloads.exercise_names import ANY_NAME
 
 EXERCISE_LINE = re.compile(r"(?m)^[ \t]*%%exercise\b(?P<arguments>.*)$")
 DEFINITION = re.compile(r"(?m)^[ \t]*(?:class|def) +(\w+)")
 NOT_PYTHON = re.compile(r"\s*%%(script|bash|sh|markdown|html|latex|javascript|js)\b")
-REPORT = re.compile(r"(?m)^ex\d\d .* (\d+) of \d+ points$")  # the first line of what `%%exercise` shows
+# The first line of what `%%exercise` shows.
+REPORT = re.compile(rf"(?m)^(?:ex\d\d|{ANY_NAME}):? .* (\d+) of \d+ points$")
 # An indented method or its decorator, after any blank lines and comments: the rest of a class that was split.
 STARTS_WITH_METHOD = re.compile(r"(?:[ \t]*(?:#.*)?\n)*[ \t]+(?:def \w+\( *self\b|@(?!dataclass))")
 

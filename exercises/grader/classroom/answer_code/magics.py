@@ -24,7 +24,7 @@ TIMED = re.compile(r"^([ \t]*(?:[\w, ]+= *)?)%time +(?:--[\w-]+ +)?", re.MULTILI
 def convert_cell_to_python(cell: str) -> str:
     r"""Return a cell's text without its magics and shell commands, keeping the line numbers.
 
-    >>> convert_cell_to_python("%%exercise ex16\nx = 1\n")
+    >>> convert_cell_to_python("%%exercise newest_wins\nx = 1\n")
     '\nx = 1\n'
 
     Raises:
@@ -40,7 +40,7 @@ def convert_cell_to_python(cell: str) -> str:
 def strip_magics(script: str) -> str:
     r"""Return the text of a .py file without the magics that were pasted into it with a notebook's cells.
 
-    >>> strip_magics("import heapq\n%%exercise ex16\nx = 1\n")
+    >>> strip_magics("import heapq\n%%exercise newest_wins\nx = 1\n")
     'import heapq\n\nx = 1\n'
 
     Raises:

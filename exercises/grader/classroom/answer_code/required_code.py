@@ -13,6 +13,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.copies import dump_normalized_tree
 from exercises.grader.judging.stubs import list_starter_texts
 from exercises.grader.judging.syntax import FUNCTIONS, UNREADABLE
+from exercises.migration import translate_text
 
 TEST_DEFINITION = re.compile(r"(?m)^def (test_\w*)\( *make_queue\b")  # a learner's own tests can have any name
 STUB = "raise NotImplementedError"
@@ -61,8 +62,8 @@ def find_defined_required_names(exercise: Exercise, cell: str) -> set[str]:
 
 def has_starter_shape(exercise: Exercise, source: str) -> bool:
     """Return whether a whole file differs from the starter only in names, comments and layout."""
-    starters = list_starter_texts(exercise.text("starter.py"))
-    return dump_normalized_tree(source) in map(dump_normalized_tree, starters)
+    starters = list_starter_texts(translate_text(exercise.text("starter.py")))
+    return dump_normalized_tree(translate_text(source)) in map(dump_normalized_tree, starters)
 
 
 def is_unchanged_starter(exercise: Exercise, source: str) -> bool:

@@ -16,11 +16,12 @@ from exercises.grader.classroom.answer_code.global_names import (
     find_bound_names,
     find_referenced_globals,
 )
+from exercises.grader.classroom.downloads.exercise_names import ANY_NAME
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.syntax import UNREADABLE, is_docstring, parse, split_lines
 
 IMPORTS = (ast.Import, ast.ImportFrom)
-SAVED_ANSWER = re.compile(r"(?:answers\.)?ex\d\d")  # a module like answers.ex16_newest_wins
+SAVED_ANSWER = re.compile(rf"(?:answers\.)?(?:ex\d\d|(?:{ANY_NAME})$)")  # a module like answers.newest_wins
 KIT_PACKAGES = {"jobqueue", "exercises", "lesson"}
 # Appended to an answer, this hides the built-in `print` and changes no line's number.
 SILENT_PRINT = "def print(*_, **__): pass\n"
@@ -89,7 +90,7 @@ def strip_scratch_code(cell: str, wanted: set[str], answer: str) -> str:
     Raises:
         SyntaxError: The cell isn't Python.
 
-    >>> strip_scratch_code("import heapq\nfrom ex12 import Shop\nheapq = Shop()", {"Shop"}, "class Shop: ...")
+    >>> strip_scratch_code("import heapq\nfrom ex51 import Shop\nheapq = Shop()", {"Shop"}, "class Shop: ...")
     'import heapq'
     """
     body = parse(cell).body

@@ -3,8 +3,8 @@
 People name files freely. A name is split at its exercise, and what is left on either side, without words like
 "final" or "copy", is taken for the person:
 
-    Ada Quill_ex14_final.py    exercise ex14, person "Ada Quill", marked as final
-    ex14_v2 (1).py             exercise ex14, no person, version 2
+    Ada Quill_newest_wins_final.py    exercise newest_wins, person "Ada Quill", marked as final
+    newest_wins_v2 (1).py             exercise newest_wins, no person, version 2
 """
 
 import re
@@ -13,20 +13,14 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from exercises.grader import shorten_exercise_id
+from exercises.grader.classroom.downloads.exercise_names import (
+    GAP,
+    list_named_exercises,
+    split_at_exercises,
+)
 from exercises.grader.classroom.downloads.spelling import normalize_spaces
 
-GAP = r"[ _.+-]"  # what people put between the words of a file's name
 ENDINGS = re.compile(r"(?i)(\.(py|ipynb|txt|json|zip|pdf|docx?|html?|md|png|jpe?g|rar|7z|tar|gz|tgz))+$")
-EXERCISE = re.compile(
-    rf"""
-    (?: (?<![^\W\d_]) | (?<=[a-z])(?=Ex) )  # not behind a letter, as in "alex14"; but "AdaEx14" counts
-    (?i:exercise|ex) {GAP}?
-    (\d{{1,2}}) (?!\d)                      # the number, in "ex14" or "Exercise 14"
-    """,
-    re.VERBOSE,
-)
-# Only the kit's own form, "ex14". That is surer than `EXERCISE`: any course can have an "Exercise 14".
-KIT_EXERCISE_ID = re.compile(r"(?i)(?<![a-z])ex\d\d(?!\d)")
 # These words are removed from a name. None is a surname, so removing them can't merge two people.
 _EXTRA_WORDS = rf"""
     final | draft | fixed | corrected | revised | updated | backup
@@ -37,9 +31,9 @@ _EXTRA_WORDS = rf"""
 EXTRA_WORD = re.compile(
     rf"^(?:{_EXTRA_WORDS})(?:{GAP}+|$) | {GAP}+(?:{_EXTRA_WORDS})$", re.IGNORECASE | re.VERBOSE
 )
-# What a system adds to the name of a copy: "ex14 (1)", "ex14 copy 2", "ex14 - Kopie", "Copy of ex14".
+# What a system adds to the name of a copy: "queue (1)", "queue copy 2", "queue - Kopie", "Copy of queue".
 COPY_MARK = re.compile(rf"(?i) ?\(\d+\)$|(?:^|{GAP}+)(?:copy|[ck]opi[ae]) ?\d*$|^copy of ")
-LATE_MARK = re.compile(r"(?<=[_-])LATE(?=[_-]|$)")  # as Canvas marks it: ada_LATE_ex14
+LATE_MARK = re.compile(r"(?<=[_-])LATE(?=[_-]|$)")  # as Canvas marks it: ada_LATE_newest_wins
 VERSION_NUMBER = re.compile(rf"(?:\(|{GAP}(?:v|version|attempt)?)(\d{{1,2}})(?=\)|{GAP})")  # (2), _v2, -2
 # A name made of these words alone names nobody. Beside a name they stay: Kim Late isn't Kim.
 GENERIC_NAME = re.compile(
@@ -65,7 +59,7 @@ class ParsedName:
 
     Args:
         exercises: The ids of the exercises that it names.
-        is_numbered: Whether it has a number like ex99, even if there's no such exercise.
+        mentions_exercise: Whether it names any exercise, even a number like ex99 that no exercise has.
         person: What is left once the exercise and words like `final` are gone; empty if nothing is.
         is_person_first: Whether the person comes before the exercise. After it, any word could be a remark.
         is_late: Whether it's marked as late.
@@ -75,7 +69,7 @@ class ParsedName:
     """
 
     exercises: tuple[str, ...]
-    is_numbered: bool
+    mentions_exercise: bool
     person: str
     is_person_first: bool
     is_late: bool
@@ -87,11 +81,11 @@ class ParsedName:
 class NameReader:
     """Finds the exercise, the person and the version in the names of files and folders.
 
-    >>> names = NameReader(["ex16_newest_wins"])
-    >>> files = ("Ada-4711 EX16 (2).py", "ex16-newest-wins_ada_v2.py.txt", "ex_16 copy.py")
+    >>> names = NameReader(["newest_wins"])
+    >>> files = ("Ada-4711 EX16 (2).py", "newest-wins_ada_v2.py.txt", "05_newest_wins copy.ipynb")
     >>> [names.file(name).person for name in files]
     ['Ada-4711', 'ada', '']
-    >>> names.folder("Kim Late").person, names.folder("Homework 1").person, names.file("alex14.py").exercises
+    >>> names.folder("Kim Late").person, names.folder("Homework 1").person, names.file("alex16.py").exercises
     ('Kim Late', '', ())
     """
 
@@ -100,11 +94,11 @@ class NameReader:
 
         The words in those are topics, so that a file like job_queue.py isn't mistaken for a person.
         """
-        self._ids_by_number = {int(shorten_exercise_id(id).removeprefix("ex")): id for id in exercises}
+        self._ids = {shorten_exercise_id(exercise_id): exercise_id for exercise_id in exercises}
         self._folders: dict[str, ParsedName] = {}  # a cache: each file in a folder asks for its name again
 
-        # A topic is a list of words: newest, wins from ex16_newest_wins, and Job, Queue from JobQueue.
-        topics = [exercise_id.split("_")[1:] for exercise_id in self._ids_by_number.values()]
+        # A topic is a list of words: rate, limit from ex51_rate_limit, and Job, Queue from JobQueue.
+        topics = [exercise_id.removeprefix(f"{short}_").split("_") for short, exercise_id in self._ids.items()]
         topics += [re.findall(r"[A-Z]?[a-z0-9]+", name) or [name] for name in classes]
         patterns = [f"{GAP}?".join(map(re.escape, words)) for words in topics if words]
         any_topic = "|".join(patterns) or "(?!)"  # an empty pattern would match everywhere
@@ -126,8 +120,8 @@ class NameReader:
 
     def _parse_name(self, name: str, *, is_file: bool) -> ParsedName:
         text = ENDINGS.sub("", normalize_spaces(name))
-        numbers = [int(digits) for digits in EXERCISE.findall(text)]
-        exercises = [self._ids_by_number[number] for number in numbers if number in self._ids_by_number]
+        # A folder like "Build your own queue" can hold a whole course, so it names no exercise.
+        named = list_named_exercises(text, self._ids, allow_spaces=is_file)
 
         # In a name that is all in capitals, LATE can be a surname.
         has_late_mark = not text.isupper() and bool(LATE_MARK.search(text))
@@ -135,24 +129,24 @@ class NameReader:
             text = LATE_MARK.sub("", text)
 
         # The person's name comes before the first exercise, or else after the last.
-        before, *rest = EXERCISE.split(text)  # "ada_ex14_v2" gives "ada_", "14" and "_v2"
+        before, *rest = split_at_exercises(text) if named else [text]
         after = rest[-1] if rest else ""
         person_before = self._extract_person_name(before, is_file=is_file)
         person_after = self._extract_person_name(after, is_file=is_file)
-        if re.fullmatch(r"\d{1,2}(\D+\d{1,2})*", person_after):  # ex14-2.py is a second file, not learner 2
+        if re.fullmatch(r"\d{1,2}(\D+\d{1,2})*", person_after):  # ex51-2.py is a second file, not learner 2
             person_after = ""
 
         # Words like "old" or "v2" count only outside a leading name. The spaces give each word a gap around it.
         remarks = (f" {after} " if person_before else f" {before} {after} ").lower()
         # A file like queue_final.py names no exercise, so nothing shows where its remarks begin.
-        version_remarks = f" {text} ".lower() if is_file and not numbers else remarks
-        # In "ex14_late" the word is a remark. In "Kim Late" and "ex14_kim_late" it can be a surname.
-        late_is_a_remark = not person_after and (bool(numbers) or not person_before)
+        version_remarks = f" {text} ".lower() if is_file and not named else remarks
+        # In "ex51_late" the word is a remark. In "Kim Late" and "ex51_kim_late" it can be a surname.
+        late_is_a_remark = not person_after and (bool(named) or not person_before)
         return ParsedName(
-            exercises=tuple(dict.fromkeys(exercises)),
-            is_numbered=bool(numbers),
+            exercises=tuple(self._ids[short] for short in named if short in self._ids),
+            mentions_exercise=bool(named),
             person=person_before or person_after,
-            is_person_first=bool(person_before and numbers),
+            is_person_first=bool(person_before and named),
             is_late=has_late_mark or (late_is_a_remark and _has_word(remarks, "late")),
             is_test=bool(re.search(rf"(?i)(?:^|{GAP})tests?(?:{GAP}|$)", text)),
             is_old=_has_word(version_remarks, "old|draft|backup|scratch"),

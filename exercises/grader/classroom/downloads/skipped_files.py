@@ -8,6 +8,7 @@ import re
 from collections.abc import Collection, Iterable, Sequence
 from pathlib import PurePosixPath
 
+from exercises.grader.classroom.downloads.exercise_names import ANSWER_STEM
 from exercises.grader.judging.answers import PROJECT
 
 LEFT_BY_TOOLS = {"__pycache__", "__macosx", "node_modules", "site-packages", "venv", "thumbs.db", "desktop.ini"}
@@ -19,7 +20,7 @@ SKIPPED_IN_AN_ENVIRONMENT = {"bin", "Scripts", "lib", "lib64", "Lib", "include",
 # jobkit writes two folders into answers/. A learner can rename answers/, so their files identify them.
 SIGNS_OF_THE_LESSONS = {"lesson.py", "00_contents.ipynb", "00_start_here.ipynb"}
 SIGNS_OF_THE_PROJECT = {"worker.py", "server.py", "test_project.py"}
-SIGN_OF_ANSWERS = re.compile(r"progress\.json|ex\d\d_\w+\.(?:py|md)")
+SIGN_OF_ANSWERS = re.compile(rf"progress\.json|{ANSWER_STEM}\.(?:py|md)")
 
 PathParts = tuple[str, ...]
 """A path inside a zip file, as the names of its folders and of the file."""

@@ -9,6 +9,7 @@ from itertools import chain
 from typing import Any
 
 from exercises.grader import shorten_exercise_id
+from exercises.grader.classroom.downloads.exercise_names import list_named_exercises
 from exercises.grader.classroom.grading.record import CheckMark, Grade, Record
 from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE
 from exercises.grader.judging.records import Verdict
@@ -34,10 +35,10 @@ def _build_summary_lines(record: Record) -> Iterator[str]:
     """Yield the lines of the summary that Gradescope shows above the test results."""
     for grade in record.grades:
         if grade.problem:
-            yield f"{grade.short} {grade.title}: not graded: {grade.problem}"
+            yield f"{grade.title}: not graded: {grade.problem}"
         else:
-            yield f"{grade.short} {grade.title}: {grade.points} of {grade.possible} points"
-        if grade.short not in grade.file.lower():
+            yield f"{grade.title}: {grade.points} of {grade.possible} points"
+        if grade.short not in list_named_exercises(grade.file, [grade.exercise]):
             yield f"  Expected a file named {grade.exercise}.py; graded {grade.file} in its place."
         yield from (f"  {remark}" for remark in (grade.note, grade.flag, grade.undecided_message) if remark)
     yield from record.flags

@@ -51,7 +51,7 @@ def _build_test_results(grade: Grade) -> list[dict[str, Any]]:
     if grade.problem:
         return [
             {
-                "name": f"{grade.short} {grade.title}",
+                "name": f"{grade.short}: {grade.title}",
                 "status": "error",
                 "score": 0,
                 "message": grade.problem,

@@ -22,6 +22,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from exercises.grader import shorten_exercise_id
+from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
 from exercises.grader.classroom.grading.record import BROKEN, UNDECIDED, CheckMark, Course, Grade, Record
 from exercises.grader.judging.records import Verdict
 
@@ -117,7 +118,8 @@ def render_class_page(course: Course) -> str:
         late=[f"{record.full_name}: {', '.join(record.late)}" for record in course.records if record.late],
         to_decide=list(_build_review_rows(course)),
         exercises=[
-            _build_exercise_section(course, by_exercise[exercise_id]) for exercise_id in sorted(by_exercise)
+            _build_exercise_section(course, by_exercise[exercise_id])
+            for exercise_id in sorted(by_exercise, key=build_exercise_sort_key)
         ],
     )
 
@@ -154,7 +156,7 @@ def _build_exercise_section(course: Course, answers: list[LearnerGrade]) -> Exer
     not_compared = set(course.not_compared.get(any_grade.exercise, ()))
     return ExerciseSection(
         id=any_grade.exercise,
-        heading=f"{any_grade.short} {any_grade.title}",
+        heading=f"{any_grade.short}: {any_grade.title}",
         answer_count=len(answers),
         passed_count=len([answer for answer in answers if answer.grade.passed]),
         missing=_list_non_submitter_names(record for record in course.records if record.label not in labels),

@@ -8,6 +8,7 @@ import io
 from collections.abc import Iterator, Mapping, Sequence
 
 from exercises.grader import shorten_exercise_id
+from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
 from exercises.grader.classroom.formats.junit import NOT_IN_XML
 from exercises.grader.classroom.grading.record import Course, Grade, Record, format_scaled_points
 
@@ -78,7 +79,7 @@ def _build_rows(
     exercise_ids = set(assigned)
     for record in records:
         exercise_ids.update(grade.exercise for grade in record.grades)
-    exercises = sorted(exercise_ids)
+    exercises = sorted(exercise_ids, key=build_exercise_sort_key)
 
     task_headings = [f"task {number}" for number in tasks]
     headings: list[str | float] = ["learner", "points", "possible", *exercises, *task_headings, *REMARKS]

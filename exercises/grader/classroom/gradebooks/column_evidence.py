@@ -1,9 +1,12 @@
 """Collects facts about a gradebook column's title and cells, from which columns.py chooses the columns."""
 
 import re
+from collections.abc import Collection
 from dataclasses import dataclass, replace
 
-from exercises.grader.classroom.downloads.file_names import EXERCISE, KIT_EXERCISE_ID, NameReader
+from exercises.grader import shorten_exercise_id
+from exercises.grader.classroom.downloads.exercise_names import EXACT_ID, NUMBER, list_named_exercises
+from exercises.grader.classroom.downloads.file_names import NameReader
 from exercises.grader.classroom.rosters import exports
 from exercises.grader.classroom.rosters.exports import Column, is_grade
 from exercises.grader.classroom.rosters.roster import Roster
@@ -23,7 +26,7 @@ AUTO_FILLED_TITLE = re.compile(
     re.IGNORECASE | re.VERBOSE,
 )
 """Titles of columns that a course system fills itself: attendance, totals, Moodle's self-grading activities."""
-# A second number after the exercise's, as in "ex14-16" or "Exercise 3.1", but not a date or "- 10 points".
+# A second number after the exercise's, as in "ex51-53" or "Exercise 3.1", but not a date or "- 10 points".
 MORE_NUMBERS = re.compile(r"(?i)\d ?(?:[-\u2013+&,./]|and|to) ?\d\d?(?![\d/.-]| ?p)")
 
 
@@ -33,7 +36,7 @@ class ColumnEvidence:
 
     Args:
         column: The column. Its `exercises` are the assigned ones that its title names.
-        has_kits_id: Whether the title has an id like `ex16`. Any course can have an "Exercise 16" of its own.
+        has_kits_id: Whether the title has an exact id, like `newest_wins` or `ex51`.
         is_only_a_name: Whether the title has nothing else but the exercise's topic or a word like "Homework".
         names_one: Whether the title names exactly one exercise, assigned or not.
         is_other_work: Whether the title calls it a quiz, an exam or the like.
@@ -57,10 +60,10 @@ class ColumnEvidence:
         return not self.numbers and not self.words
 
 
-def gather_column_evidence(column: Column, roster: Roster, names: NameReader) -> ColumnEvidence:
+def gather_column_evidence(column: Column, roster: Roster, assigned: Collection[str]) -> ColumnEvidence:
     """Collect the facts about one gradebook column from its title and its cells.
 
-    `names` finds the assigned exercises in the title.
+    `assigned` has the ids of the assigned exercises.
     """
     system = roster.export.system
     numbers = []
@@ -75,13 +78,19 @@ def gather_column_evidence(column: Column, roster: Roster, names: NameReader) ->
         else:
             numbers.append(number)
 
+    named = list_named_exercises(column.title, assigned)
+    exercises = tuple(exercise_id for exercise_id in assigned if shorten_exercise_id(exercise_id) in named)
+    # The pattern starts at a number's last digit.
+    has_more_numbers = any(
+        MORE_NUMBERS.match(column.title, found.end() - 1) for found in NUMBER.finditer(column.title)
+    )
     # A title is read like a folder's name. All but its exercise and words like "Homework" ends up in `person`.
-    other_words = names.folder(simplify_title(column, system)).person
+    other_words = NameReader(assigned).folder(simplify_title(column, system)).person
     return ColumnEvidence(
-        column=replace(column, exercises=names.folder(column.title).exercises),
-        has_kits_id=bool(KIT_EXERCISE_ID.search(column.title)),
+        column=replace(column, exercises=exercises),
+        has_kits_id=bool(EXACT_ID.search(column.title)),
         is_only_a_name=not other_words,
-        names_one=_names_exactly_one_exercise(column.title),
+        names_one=len(named) == 1 and not has_more_numbers,
         is_other_work=bool(OTHER_WORK_TITLE.search(column.title)),
         is_self_filled=bool(AUTO_FILLED_TITLE.search(column.title)),
         numbers=tuple(numbers),
@@ -93,12 +102,3 @@ def simplify_title(column: Column, system: str) -> str:
     """Return a title without punctuation, and without the `Assignment:` that Moodle puts before it."""
     name = column.title.split(": ", 1)[-1] if system == exports.MOODLE_GRADEBOOK else column.title
     return re.sub(r"[:,()[\]]", " ", name)
-
-
-def _names_exactly_one_exercise(title: str) -> bool:
-    """Return whether a title names exactly one exercise: "ex14" does, "ex14-16" and "Exercise 3.1" don't."""
-    mentions = list(EXERCISE.finditer(title))
-    numbers = {int(mention[1]) for mention in mentions}
-    # The pattern starts at a mention's last digit.
-    has_more_numbers = any(MORE_NUMBERS.match(title, mention.end() - 1) for mention in mentions)
-    return len(numbers) == 1 and not has_more_numbers

@@ -8,8 +8,8 @@ A `Roster` is the gradebook's file, and `roster.export` has its course system an
 `exports.WORKSHEET` is Moodle's grading worksheet. A `ColumnEvidence` has these facts about one column:
 
     column.exercises  the assigned exercises that its title names
-    has_kits_id       the title has an id like "ex16", which is surer than "Exercise 16"
-    names_one         the title names exactly one exercise, assigned or not; "ex14-16" doesn't
+    has_kits_id       the title has an id like "newest_wins" or "ex51", which is surer than "Newest wins"
+    names_one         the title names exactly one exercise, assigned or not; "ex51-53" doesn't
     is_only_a_name    the title has nothing else, apart from the topic or a word like "Homework"
     is_other_work     the title calls it a quiz, an exam or the like
     is_empty          no learner has a grade in it
@@ -20,7 +20,6 @@ from dataclasses import dataclass, replace
 from itertools import chain
 
 from exercises.grader import ExerciseError, shorten_exercise_id
-from exercises.grader.classroom.downloads.file_names import NameReader
 from exercises.grader.classroom.gradebooks.column_checks import (
     find_reason_not_to_fill_column,
     resolve_column_maximum,
@@ -84,14 +83,15 @@ def choose_columns(roster: Roster, request: ColumnRequest) -> ColumnChoice:
     Raises:
         ExerciseError: It's unclear which column is meant, or the column can't take points.
     """
-    names = NameReader(request.points)
-    candidates = [gather_column_evidence(column, roster, names) for column in _list_candidate_columns(roster)]
+    candidates = [
+        gather_column_evidence(column, roster, request.points) for column in _list_candidate_columns(roster)
+    ]
 
     if request.column:
         named = find_columns_by_name(request.column, roster)
         if len(named) == 1:
             return _build_validated_column_choice(
-                [gather_column_evidence(named[0], roster, names)], candidates, roster, request
+                [gather_column_evidence(named[0], roster, request.points)], candidates, roster, request
             )
         if named:
             raise build_unclear_column_error(named, roster)
@@ -128,7 +128,7 @@ def _list_columns_to_suggest(roster: Roster) -> Sequence[Column]:
 
 
 def _build_new_column_title(roster: Roster, request: ColumnRequest) -> str:
-    """Return the title for a new column, like "jobkit ex14 ex15".
+    """Return the title for a new column, like "jobkit newest_wins ex51".
 
     Raise `ExerciseError` if no column can be added to this kind of table.
     """
@@ -173,7 +173,7 @@ def _find_exercise_columns(candidates: Sequence[ColumnEvidence]) -> list[ColumnE
     ]
     chosen = [evidence for evidence in named if evidence.has_kits_id]
 
-    # "Exercise 16" can be the course's own. It counts only if it's empty, and there is no "ex16".
+    # "Coding round" can be the course's own. It counts only if it's empty, and there is no "coding_round".
     with_kits_id = set(_list_column_exercises(evidence.column for evidence in chosen))
     empty = [evidence for evidence in named if evidence.names_one and evidence.is_empty]
     chosen += [evidence for evidence in empty if with_kits_id.isdisjoint(evidence.column.exercises)]
@@ -238,11 +238,11 @@ def _choose_column_exercises(evidence: ColumnEvidence, request: ColumnRequest) -
 
     Those are either the exercises in the column's title or all assigned exercises.
 
-    For example, with `--only` naming ex14 and ex15, `--column "Week 3"` and `--column "Exercise 14"` get the
-    points of both, but `--column ex14` gets only those of ex14.
+    For example, with `--only` naming ex51 and ex52, `--column "Week 3"` and `--column "Exercise 51"` get the
+    points of both, but `--column ex51` gets only those of ex51.
     """
     is_whole_assignment = request.column or have_same_words(evidence.column.title, request.title)
-    # A course's own "Exercise 14" can be a sheet with several of the kit's exercises on it.
+    # A course's own "Exercise 51" can be a sheet with several of the kit's exercises on it.
     may_be_a_sheet = request.is_explicit and not evidence.has_kits_id
     if is_whole_assignment and (may_be_a_sheet or not evidence.names_one):
         return tuple(request.points)

@@ -21,7 +21,7 @@ from exercises.grader.classroom.formats.github import format_github_json, format
 from exercises.grader.classroom.formats.junit import format_junit_xml
 from exercises.grader.classroom.formats.page import page, render_class_page
 from exercises.grader.classroom.formats.table import build_workbook, table
-from exercises.grader.classroom.grading.record import VERSION, Course, Record
+from exercises.grader.classroom.grading.record import VERSION, Course, Record, translate_leading_exercise
 from exercises.system.files import make_private_folder, read_bytes_with_retry, write_whole
 
 GRADES_JSON = "grades.json"  # it also marks a folder as one that an earlier run wrote
@@ -39,7 +39,7 @@ class ResultsFolder:
     """The results folder of one run.
 
     `names` are the learners' file names, `formats` says which files to write. JSON is always written.
-    `assignment` is like "ex18 tasks 1-3" in a run with --tasks, and otherwise empty.
+    `assignment` is like "your_own_queue tasks 1-3" in a run with --tasks, and otherwise empty.
     """
 
     folder: Path
@@ -71,7 +71,8 @@ class ResultsFolder:
 
     def _read_earlier_assignment(self) -> str:
         with suppress(ValueError, KeyError, TypeError):
-            return str(json.loads(read_bytes_with_retry(self.folder / GRADES_JSON))["assignment"])
+            saved = json.loads(read_bytes_with_retry(self.folder / GRADES_JSON))
+            return translate_leading_exercise(str(saved["assignment"]))
         return ""
 
     def write_learner_files(self, record: Record) -> None:

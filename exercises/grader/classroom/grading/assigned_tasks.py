@@ -43,7 +43,7 @@ def format_tasks_label(numbers: Sequence[int]) -> str:
 
 
 def format_assignment_name(exercise: Exercise) -> str:
-    """Return a name like "ex18 tasks 1-3", or "ex18" for a whole exercise."""
+    """Return a name like "your_own_queue tasks 1-3", or "your_own_queue" for a whole exercise."""
     return (
         f"{exercise.short} {format_tasks_label(exercise.only_tasks)}" if exercise.only_tasks else exercise.short
     )

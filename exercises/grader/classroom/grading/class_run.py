@@ -207,7 +207,7 @@ class ClassRun:
             not_graded=tuple((str(path), why) for path, why in learner.not_graded.items()),
             flags=tuple(self._list_review_flags(label)),
             assigned=sum(self.exercises[name].points for name in self.found.assigned),
-            missing=tuple(sorted(set(self.found.assigned) - handed_in)),
+            missing=tuple(name for name in self.found.assigned if name not in handed_in),
             unique_name=label if label != learner.name else "",
             roster_name=learner.roster_name,
         )

@@ -15,6 +15,7 @@ from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.grading.similarity import SimilarityGroup
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
+from exercises.migration import translate_exercise
 
 VERSION = 1  # of the JSON format
 UNDECIDED = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}
@@ -75,7 +76,7 @@ class Grade:
 
     @property
     def short(self) -> str:
-        """The exercise's short name, like ex16."""
+        """What commands call the exercise, like newest_wins or ex51."""
         return shorten_exercise_id(self.exercise)
 
     def sum_task_points(self, task: int) -> int:
@@ -202,20 +203,22 @@ class Record:
     @classmethod
     def read(cls, saved: dict[str, Any]) -> Self:
         """Build a record from the JSON form that `as_json` returns."""
-        grades = tuple(Grade.read(grade) for grade in saved["grades"])
+        grades = tuple(
+            Grade.read(grade | {"exercise": translate_exercise(grade["exercise"])}) for grade in saved["grades"]
+        )
         name = saved["learner"]
         label = saved.get("label", name)
         return cls(
             learner=name,
             grades=grades,
             older=tuple(saved.get("older", ())),
-            late=tuple(saved.get("late", ())),
+            late=tuple(map(translate_leading_exercise, saved.get("late", ()))),
             id=saved.get("id", ""),
             not_graded=tuple(saved.get("not_graded", {}).items()),
             flags=tuple(saved.get("flags", ())),
             # The JSON has only `possible`. With 0 here, that property adds up the grades again.
             assigned=saved["possible"] if saved["possible"] != sum(grade.possible for grade in grades) else 0,
-            missing=tuple(saved.get("missing", ())),
+            missing=tuple(map(translate_exercise, saved.get("missing", ()))),
             unique_name=label if label != name else "",
         )
 
@@ -241,6 +244,12 @@ class Course:
     )  # of similar answers, by exercise
     tasks: tuple[int, ...] = ()  # the numbers from --tasks
     not_compared: Mapping[str, Sequence[str]] = field(default_factory=dict)  # learners' labels, by exercise
+
+
+def translate_leading_exercise(stored: str) -> str:
+    """Return a stored text like "ex18 tasks 1-3" or "ex18 by 2 days" with the exercise's name."""
+    exercise, space, rest = stored.partition(" ")
+    return translate_exercise(exercise) + space + rest
 
 
 def format_scaled_points(points: int, possible: int, maximum: float) -> str:

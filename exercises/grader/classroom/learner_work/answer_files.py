@@ -1,13 +1,15 @@
 """Finds which exercises a submitted file answers, or why the file isn't graded.
 
 submissions.py calls `classify_file` for each file of a download. The content decides first: `mine.py` with
-a `class TenantQueue` answers ex09. A Python file without any exercise's class goes by its name, so that a
-broken `ex09.py` is still graded. Several exercises ask for a `class JobQueue`. Among those, the file's name
-decides, then its *heading* (the starter's docstring, or `%%exercise`), and then what was assigned.
+a `class TenantQueue` answers tenants_and_cost. A Python file without any exercise's class goes by its name, so
+that a broken `tenants_and_cost.py` is still graded. Several exercises ask for a `class JobQueue`. Among those,
+the file's name decides, then its *heading* (the starter's docstring, or `%%exercise`), and then what was
+assigned.
 
 The *starter* is the file that a learner begins with. A `NameReader` parses the name of a file or a folder:
-which `exercises` it mentions, whether it has any number like ex99 (`is_numbered`), and whether it's named like
-a test file (`is_test`). A *sequel* is an exercise whose answer grows from the answer to another, its *origin*.
+which `exercises` it mentions, whether it names any at all, even an unknown one (`mentions_exercise`), and
+whether it's named like a test file (`is_test`). A *sequel* is an exercise whose answer grows from the answer to
+another, its *origin*.
 """
 
 import re
@@ -32,6 +34,12 @@ from exercises.grader.classroom.answer_code.required_code import (
     list_required_names,
 )
 from exercises.grader.classroom.downloads.download import is_notebook
+from exercises.grader.classroom.downloads.exercise_names import (
+    ANSWER_STEM,
+    ANY_NAME,
+    EXACT_ID,
+    identify_exercise,
+)
 from exercises.grader.classroom.downloads.file_names import NameReader
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.judging.answers import EncodingError, source_of
@@ -45,12 +53,12 @@ UPLOADED_AGAIN = r"(?:-\d+|[ ]?\(\d+\))"  # Canvas and browsers number a file th
 WRITTEN_BY_JOBKIT = re.compile(
     rf"""(?:.*/)?(?:
         progress(?:\.broken-\d+)?{UPLOADED_AGAIN}?\.json
-        | ex\d\d_\w+{UPLOADED_AGAIN}?\.md
-        | (?:[^/]*_)?ex\d\d_\w+\.backup-\d+{UPLOADED_AGAIN}?\.py
+        | {ANSWER_STEM}{UPLOADED_AGAIN}?\.md
+        | (?:[^/]*_)?{ANSWER_STEM}\.backup-\d+{UPLOADED_AGAIN}?\.py
     )""",
     re.VERBOSE,
 )
-HEADING = re.compile(r'(?m)^(?:"""|%%exercise +)(ex\d\d)\b')
+HEADING = re.compile(rf'(?m)^(?:"""(ex\d\d|{ANY_NAME})\b|%%exercise +([\w-]+))')
 CLASS = re.compile(r"(?m)^class +(\w+)")
 PYTHON = re.compile(r"(?i)\.py(\.txt)?$")
 ARCHIVE = re.compile(r"(?i)\.(rar|7z|tar|tgz|gz)$")
@@ -136,7 +144,7 @@ class AnswerRecognizer:
         # A teacher's copy of an exercise can keep its heading, and so can an answer that grows from another.
         self._headings: dict[str, set[str]] = {}
         for exercise in exercises:
-            in_starter = HEADING.findall(exercise.text("starter.py"))
+            in_starter = self._read_headings(exercise.text("starter.py"))
             self._headings[exercise.id] = {
                 exercise.short,
                 *in_starter,
@@ -202,7 +210,7 @@ class AnswerRecognizer:
         """If a file is for an exercise that isn't available, return its short name, or else ""."""
         if self.names.file(path.name).exercises:
             return ""
-        if headings := set(HEADING.findall(source)):
+        if headings := self._read_headings(source):
             is_known = any(headings & known for known in self._headings.values())
             return "" if is_known else min(headings)
         # A number alone proves nothing, because a course can number its homework itself.
@@ -215,7 +223,8 @@ class AnswerRecognizer:
         other_matches = [match for match in self._find_exercises_by_class(source) if match not in exercise_ids]
         if self._list_declared_exercises(path, source) or self.list_exercises_in_path(path):
             # A file that was saved under another exercise's name still has its own heading.
-            headed = [match for match in other_matches if shorten_exercise_id(match) in HEADING.findall(source)]
+            headings = self._read_headings(source)
+            headed = [match for match in other_matches if shorten_exercise_id(match) in headings]
             holds_work_on = self._keep_started_exercises(
                 [*headed, *self._list_follow_ups_and_predecessors(exercise_ids)], path, content
             )
@@ -248,9 +257,18 @@ class AnswerRecognizer:
 
         If the name mentions none, return those in the headings of the file's source.
         """
-        return set(map(shorten_exercise_id, self.names.file(path.name).exercises)) or set(
-            HEADING.findall(source)
-        )
+        in_name = self.names.file(path.name).exercises
+        return set(map(shorten_exercise_id, in_name)) or self._read_headings(source)
+
+    def _read_headings(self, source: str) -> set[str]:
+        """Return the short ids of the exercises in a source's headings."""
+        words = [in_docstring or in_magic for in_docstring, in_magic in HEADING.findall(source)]
+        return {identify_exercise(word, self.exercises) for word in words} - {""}
+
+    def _list_mentioned_exercises(self, source: str) -> set[str]:
+        """Return the short ids of the exercises that a source mentions anywhere, as in a stub or a comment."""
+        mentioned = {identify_exercise(word, self.exercises) for word in EXACT_ID.findall(source)}
+        return mentioned | self._read_headings(source)
 
     def _list_follow_ups_and_predecessors(self, exercise_ids: Collection[str]) -> list[str]:
         """Return the ids of the follow-up exercises and the predecessors of these exercises."""
@@ -274,11 +292,12 @@ class AnswerRecognizer:
 
         The result is empty if the file can't be read.
         """
+        mentioned = self._list_mentioned_exercises(source)
         named = [
             sequel
             for sequel in self._sequels
             if sequel.id not in self._assigned
-            and (sequel.id in self.list_exercises_in_path(path) or sequel.short in source)
+            and (sequel.id in self.list_exercises_in_path(path) or sequel.short in mentioned)
         ]
         return [sequel for sequel in named if source and not has_work_beyond_starter(sequel, path, content)]
 
@@ -318,7 +337,7 @@ class AnswerRecognizer:
 
         The other exercise must be among `matches`, and require the same classes.
         """
-        headings = set(HEADING.findall(source))
+        headings = self._read_headings(source)
         if headings & self._headings[exercise_id]:
             return False
         classes = self._classes.get(exercise_id)
@@ -329,7 +348,8 @@ class AnswerRecognizer:
     def _choose_among_same_class_exercises(self, exercise_ids: list[str], source: str) -> list[str]:
         """Choose among exercises that require the same class, and return the chosen ids.
 
-        The exercises that the source mentions are chosen, or else the first one.
+        The exercises that the source mentions are chosen, or else the first by name, the kit's before a
+        teacher's.
         """
         groups: dict[frozenset[str], list[str]] = {}
         for exercise_id in exercise_ids:
@@ -337,13 +357,15 @@ class AnswerRecognizer:
             classes = self._classes.get(exercise_id, {exercise_id})
             groups.setdefault(frozenset(classes), []).append(exercise_id)
 
+        in_source = self._list_mentioned_exercises(source)
         chosen_ids = []
         for group in groups.values():
-            mentioned = [exercise_id for exercise_id in group if shorten_exercise_id(exercise_id) in source]
+            mentioned = [exercise_id for exercise_id in group if shorten_exercise_id(exercise_id) in in_source]
             # An answer that has grown from another can still mention that one.
             origins = {self.exercises[exercise_id].grows_from for exercise_id in mentioned}
+            first = min(group, key=lambda name: (self.exercises[name].is_teacher_made, name))
             chosen_ids.extend(
-                [exercise_id for exercise_id in mentioned if exercise_id not in origins] or group[:1]
+                [exercise_id for exercise_id in mentioned if exercise_id not in origins] or [first]
             )
         return chosen_ids
 
@@ -388,8 +410,8 @@ class AnswerRecognizer:
         except EncodingError as problem:
             return FileFinding(why_not=str(problem).removesuffix("."), could_be_work=True)
         is_unreadable_notebook = is_notebook(path.name) and not source
-        is_numbered = self.names.file(path.name).is_numbered
-        return FileFinding(why_not=why_not, could_be_work=is_numbered or is_unreadable_notebook)
+        mentions_exercise = self.names.file(path.name).mentions_exercise
+        return FileFinding(why_not=why_not, could_be_work=mentions_exercise or is_unreadable_notebook)
 
 
 def _narrow_to_preferred(exercise_ids: list[str], preferred: Collection[str]) -> list[str]:

@@ -1,7 +1,7 @@
 """Chooses which of a learner's files for one exercise is graded.
 
 The best file has the highest `FileRank`. Among equal ranks, the file saved last wins, and then the highest
-version in the name, so `ex14_v2.py` beats `ex14.py`.
+version in the name, so `newest_wins_v2.py` beats `newest_wins.py`.
 
 A *rival* is another file with a different answer that the learner may have intended, so the teacher is asked
 about it. A file is a rival if nothing shows that it's older, or if the evidence conflicts.
@@ -22,6 +22,7 @@ from exercises.grader.classroom.owners.uploads import Upload
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.copies import dump_normalized_tree
 from exercises.grader.judging.stubs import find_first_method_to_write, list_starter_texts
+from exercises.migration import translate_text
 
 SAME_TIME_SECONDS = 5  # files that were copied together differ by less
 
@@ -71,13 +72,13 @@ class CandidateFile:
         # A file that can't be read or parsed is compared byte for byte.
         if self.content and not self.source:
             return self.content
-        return dump_normalized_tree(self.source) or self.content
+        return dump_normalized_tree(translate_text(self.source)) or self.content
 
     @property
     def is_starter(self) -> bool:
         """Whether the file is empty, is the starter code, or only copies the previous exercise's answer."""
         texts = ["", *list_starter_texts(self.exercise.text("starter.py"))]
-        shapes = {dump_normalized_tree(text) for text in texts}
+        shapes = {dump_normalized_tree(translate_text(text)) for text in texts}
         return self.code_fingerprint in shapes or self._is_copy_of_previous_exercise
 
     @property
@@ -158,7 +159,7 @@ def choose_file_to_grade(candidates: Sequence[CandidateFile]) -> FileChoice:
 
     top_rank = max(candidate.rank for candidate in candidates)
     tied = [candidate for candidate in candidates if candidate.rank == top_rank]
-    # Of equal versions the shorter name wins: "ex14.py", not "ex14 copy.py".
+    # Of equal versions the shorter name wins: "newest_wins.py", not "newest_wins copy.py".
     best = max(_list_newest_files(tied), key=lambda file: (file.version, -len(file.upload.own_path.name)))
 
     others = [candidate for candidate in candidates if candidate is not best]
@@ -247,7 +248,7 @@ def _may_be_intended_despite_tiebreak(
     if other.version == best.version:
         return True
 
-    # Beside ex14_v1.py, ex14.py isn't the first version, and can be the last.
+    # Beside newest_wins_v1.py, newest_wins.py isn't the first version, and can be the last.
     unnumbered = Version(best.version.is_final, 0)
     first = Version(best.version.is_final, 1)
     return other.version_in_name == unnumbered and any(file.version_in_name == first for file in tied)

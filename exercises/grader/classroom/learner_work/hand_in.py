@@ -9,7 +9,7 @@ it, and its `order` sorts it by when it was handed in. A `FileFinding` says what
     exercises      the ids of the exercises that it answers; if there are none, `why_not` has the reason
     is_generated   it's a supporting file, such as one of jobkit's own or a receipt
     could_be_work  it may hold an answer, although it isn't graded
-    holds_work_on  exercises that it contains work on but isn't graded for, as in a backup or in ex19
+    holds_work_on  exercises that it contains work on but isn't graded for, as in a backup or in a sequel
     may_answer     other exercises that it fits as well, if nothing says which is meant
 """
 
@@ -18,7 +18,7 @@ from dataclasses import dataclass
 from pathlib import PurePosixPath
 
 from exercises.grader import shorten_exercise_id
-from exercises.grader.classroom.downloads.file_names import KIT_EXERCISE_ID
+from exercises.grader.classroom.downloads.exercise_names import EXACT_ID, NAME
 from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE, AnswerRecognizer, Findings
 from exercises.grader.classroom.learner_work.candidates import CandidateFile
 from exercises.grader.classroom.owners.uploads import Upload
@@ -84,8 +84,8 @@ class HandIn:
 
             file_name = upload.own_path.name
             named = set(self.recogniser.names.file(file_name).exercises)
-            # Only an id like "ex14" is trusted, because any course can have an "Exercise 14" of its own.
-            is_misnamed = KIT_EXERCISE_ID.search(file_name) and named.isdisjoint(answers)
+            # Only a name or an id like "ex51" is trusted, because any course can have an "Exercise 51".
+            is_misnamed = (NAME.search(file_name) or EXACT_ID.search(file_name)) and named.isdisjoint(answers)
             if is_misnamed and named - answered:
                 expected = shorten_exercise_id(min(named))
                 return [f"{upload.path} is named after {expected}, but it contains an answer to {actual}."]
@@ -97,7 +97,8 @@ class HandIn:
     def flag_later_versions(self) -> list[str]:
         """Flag each later upload that is named like a new version of an answer but isn't an answer.
 
-        For example, ex14.py is graded, and ex14_v2.py came later, but isn't recognized as an answer.
+        For example, newest_wins.py is graded, and newest_wins_v2.py came later, but isn't recognized as an
+        answer.
         """
         flags = []
         for upload in self.uploads:

@@ -13,6 +13,7 @@ from pathlib import PurePosixPath
 
 from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.downloads.download import DownloadListing
+from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
 from exercises.grader.classroom.learner_work.answer_files import A_TEST_FILE, AnswerRecognizer, Findings
 from exercises.grader.classroom.learner_work.candidates import CandidateFile, FileChoice, choose_file_to_grade
 from exercises.grader.classroom.learner_work.hand_in import HandIn
@@ -63,7 +64,7 @@ def add_learner(
 
     candidates = _group_files_by_exercise(uploads, facts)
     used: set[PurePosixPath] = set()
-    for exercise_id in sorted(candidates):
+    for exercise_id in sorted(candidates, key=build_exercise_sort_key):
         choice = choose_file_to_grade(candidates[exercise_id])
         answer = choice.best.upload
         helpers = _find_imported_helpers(answer, uploads, facts)

@@ -3,9 +3,9 @@
 A `test_*.py` can look like an answer: it may define a model of the class, or take a fixture `make_queue`, as
 the tests of a test-writing exercise do. Only the files beside it, and those of the classmates, show what it is.
 
-For example, a learner hands in ex09.py and test_queue.py, and both define the class of ex09. Then ex09.py is
-the answer, and test_queue.py gets the `FileFinding` that it's a test file. A finding's `exercises` are the ids
-of those that the file answers, and an upload's `own_path` is its path as the learner named it.
+For example, a learner hands in tenants_and_cost.py and test_queue.py, and both define `TenantQueue`. Then the
+first is the answer, and test_queue.py gets the `FileFinding` that it's a test file. A finding's `exercises` are
+the ids of those that the file answers, and an upload's `own_path` is its path as the learner named it.
 """
 
 import re

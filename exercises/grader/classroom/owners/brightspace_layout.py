@@ -1,8 +1,8 @@
 """Finds the learners and the dates in a download from Brightspace.
 
-A path like `4711-8800 - Ada Quill - Mar 1, 2026 215 PM/ex14.py` means learner 4711 and assignment 8800. The
-date is in the teacher's own format and language, so most of this module parses dates. Dates matter because a
-learner's latest attempt counts.
+A path like `4711-8800 - Ada Quill - Mar 1, 2026 215 PM/newest_wins.py` means learner 4711 and assignment 8800.
+The date is in the teacher's own format and language, so most of this module parses dates. Dates matter because
+a learner's latest attempt counts.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""Finds the learners in a download from Gradescope, whose paths are like `submission_901/ex14.py`.
+"""Finds the learners in a download from Gradescope, whose paths are like `submission_901/newest_wins.py`.
 
 The folders have only numbers. The learners are in submission_metadata.yml, whose keys start with a colon:
 

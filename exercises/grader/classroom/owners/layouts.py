@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from exercises.grader.classroom.downloads.download import DownloadListing
-from exercises.grader.classroom.downloads.file_names import EXERCISE
+from exercises.grader.classroom.downloads.exercise_names import ANY_FOLDER, list_named_exercises
 from exercises.grader.classroom.downloads.spelling import normalize_spaces
 from exercises.grader.classroom.downloads.zip_members import to_local_timestamp
 from exercises.grader.classroom.owners.brightspace_layout import read_brightspace_uploads
@@ -50,10 +50,11 @@ def recognize_layout(listing: DownloadListing) -> Layout:
 
 
 CANVAS_NAME = re.compile(
-    r"""
+    rf"""
     (?: (?!late_|anon_) (?P<name>[^\W\d][^\s.]*?)_ | _ )??        # quillada_, unless grading is anonymous
     (?P<late>late_)?
     (?P<id> anon_[^\W_]+ | [1-9]\d* )_
+    (?!{ANY_FOLDER})                                               # the 10 of 10_skip_locked numbers no upload
     (?: (?P<number>[1-9]\d*)_(?P<file>.+) | (?:text|link)\.html )  # an upload, or a text or link typed in
     """,
     re.IGNORECASE | re.VERBOSE,
@@ -63,14 +64,17 @@ CANVAS_NAME = re.compile(
 def read_canvas_uploads(listing: DownloadListing) -> Iterator[Upload]:
     """Yield an upload for each file that is named in Canvas's format.
 
-    An example is `quillada_LATE_4711_90001_ex14.py`, or `anon_x7Kq2_90001_ex14.py` with anonymous grading.
+    An example is `quillada_LATE_4711_90001_newest_wins.py`, or `anon_x7Kq2_90001_newest_wins.py` with anonymous
+    grading.
     """
     hits = [
-        hit for hit in find_matching_files(listing, CANVAS_NAME) if not EXERCISE.search(hit.match["name"] or "")
+        hit
+        for hit in find_matching_files(listing, CANVAS_NAME)
+        if not list_named_exercises(hit.match["name"] or "", available=())
     ]
 
-    # People's own names, like ada_2026_3_ex14.py, can fit the pattern too. But in a real download from Canvas
-    # most files fit it, and no id has two names.
+    # People's own names, like ada_2026_3_newest_wins.py, can fit the pattern too. But in a real download from
+    # Canvas most files fit it, and no id has two names.
     ids = {hit.match["id"] for hit in hits}
     ids_with_names = {(hit.match["id"], (hit.match["name"] or "").casefold()) for hit in hits}
     if len(ids_with_names) > len(ids) or are_minority_of_files(hits, listing):
@@ -88,7 +92,7 @@ MOODLE_NAME = re.compile(r"(?i)(?P<name>.+?)_(?P<id>\d+)_assignsubmission_[a-z]+
 def read_moodle_uploads(listing: DownloadListing) -> Iterator[Upload]:
     """Yield an upload for each file that is named in Moodle's format, with or without folders.
 
-    An example is `Ada Quill_101_assignsubmission_file/ex14.py`.
+    An example is `Ada Quill_101_assignsubmission_file/newest_wins.py`.
     """
     for path, match, own_path in find_matching_files(listing, MOODLE_NAME):
         yield Upload(path, match["name"], match["id"], own_path)
@@ -110,8 +114,8 @@ RECEIPT = re.compile(r"\A[^:\n]+: *(?P<name>.+?) \((?P<user>[^()\n]+)\)\s*$", re
 def read_blackboard_uploads(listing: DownloadListing) -> Iterator[Upload]:
     """Yield an upload for each file that is named in Blackboard's format.
 
-    An example is `HW 1_aquill_attempt_2026-03-01-12-00-00_ex14.py`. The learner's full name comes from the
-    receipt, a text file that Blackboard adds for each attempt.
+    An example is `HW 1_aquill_attempt_2026-03-01-12-00-00_newest_wins.py`. The learner's full name comes from
+    the receipt, a text file that Blackboard adds for each attempt.
     """
     hits = find_matching_files(listing, BLACKBOARD_NAME)
     submitters = _read_receipt_submitters(listing, hits)

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import PurePosixPath
 
 from exercises.grader import shorten_exercise_id
+from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
 
 MAX_LEARNERS = 5_000
 
@@ -151,7 +152,10 @@ class SortedDownload:
     def sort_submissions(self) -> None:
         """Sort the submissions by learner, and then by exercise."""
         self.submissions.sort(
-            key=lambda submission: (build_name_sort_key(submission.learner), submission.exercise)
+            key=lambda submission: (
+                build_name_sort_key(submission.learner),
+                build_exercise_sort_key(submission.exercise),
+            )
         )
 
 

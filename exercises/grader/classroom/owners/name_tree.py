@@ -2,11 +2,11 @@
 
 Each node is a name, with the files below it:
 
-    Monday/ada/ex14.py        monday
-    Monday/bo_ex14.py    ->     ada
-    Friday/cy/ex14.py           bo
-                              friday
-                                cy
+    Monday/ada/newest_wins.py        monday
+    Monday/bo_newest_wins.py    ->     ada
+    Friday/cy/newest_wins.py           bo
+                                     friday
+                                       cy
 
 plain_layout.py goes down this tree, and sections.py decides which of its nodes are learners.
 """
@@ -26,8 +26,8 @@ NodeKey = tuple[str, ...]
 class NameNode:
     """A node in the tree of names in a download's paths, with the files that belong to it.
 
-    A node stands for a folder, or for a name within file names, like `ada` in ada_ex14.py. The root's `key` is
-    empty.
+    A node stands for a folder, or for a name within file names, like `ada` in ada_newest_wins.py. The root's
+    `key` is empty.
     """
 
     key: NodeKey
@@ -73,7 +73,7 @@ def find_names_if_several_people(node: NameNode) -> set[str]:
     """Return the lowercase names below a node if they seem to be several people, or else an empty set."""
     node = node.copy_with_only_answer_files()
     if node.has_direct_file:
-        # Beside ex14.py, the second word of ex14_heap.py is a remark and no person.
+        # Beside newest_wins.py, the second word of newest_wins_heap.py is a remark and no person.
         deeper_files = [file for file in node.files if node.list_names_below(file)]
         node = NameNode(
             node.key, [file for file in deeper_files if node.list_names_below(file)[0].is_likely_a_person]
@@ -95,7 +95,7 @@ def _are_different_people(siblings: Sequence[NameNode]) -> bool:
     """Return whether sibling nodes seem to be different people.
 
     They do if two of them answer the same exercise, or if two have their name before the exercise in a file's
-    name, as in ada_ex14.py.
+    name, as in ada_newest_wins.py.
     """
     answered: set[str] = set()
     signers = []

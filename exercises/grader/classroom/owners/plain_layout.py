@@ -1,6 +1,6 @@
 """Finds the learners in folders and files that people arranged themselves, without a course system.
 
-submissions.py calls `infer_uploads_from_paths`. For `CS 340/Section A/ada/ex14.py`, the steps are:
+submissions.py calls `infer_uploads_from_paths`. For `CS 340/Section A/ada/newest_wins.py`, the steps are:
 
 1. trails.py reads the names in the path: CS 340, Section A and ada.
 2. name_tree.py arranges the names of all files in a tree.
@@ -111,5 +111,6 @@ def _may_contain_learner_work(node: NameNode) -> bool:
     That excludes a loose file like syllabus.pdf, whose name isn't a learner's.
     """
     return any(
-        file.exercises or file.is_numbered or node.get_node_name_in_path(file).is_folder for file in node.files
+        file.exercises or file.mentions_exercise or node.get_node_name_in_path(file).is_folder
+        for file in node.files
     )

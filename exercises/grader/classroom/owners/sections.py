@@ -2,10 +2,10 @@
 
 A *section* is any folder that holds several learners' work, such as a lab group's folder.
 
-The folder structure can be ambiguous. `Mon/ada/ex14.py` is a section with a learner, and `ada/heap/ex14.py`
-is a learner with a project. So plain_layout.py asks `classify_folder_by_roster` first, and otherwise takes the
-result of `guess_learner_or_section`, which warns the teacher where it's unsure. name_tree.py explains the
-nodes.
+The folder structure can be ambiguous. `Mon/ada/newest_wins.py` is a section with a learner, and
+`ada/heap/newest_wins.py` is a learner with a project. So plain_layout.py asks `classify_folder_by_roster`
+first, and otherwise takes the result of `guess_learner_or_section`, which warns the teacher where it's unsure.
+name_tree.py explains the nodes.
 """
 
 import re

@@ -25,6 +25,7 @@ from pathlib import PurePosixPath
 
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.downloads.download import GRADESCOPE_METADATA, DownloadListing, is_notebook
+from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
 from exercises.grader.classroom.downloads.file_names import NameReader
 from exercises.grader.classroom.downloads.skipped_files import PathParts, find_lesson_folders, is_inside
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum, normalize_case_and_spaces
@@ -104,7 +105,9 @@ def sort_download_by_learner(
         if upload.path not in used:
             _record_ownerless_file(download, upload.path, findings[upload.path])
     download.sort_submissions()
-    download.assigned = sorted(set(only) or {submission.exercise for submission in download.submissions})
+    download.assigned = sorted(
+        set(only) or {submission.exercise for submission in download.submissions}, key=build_exercise_sort_key
+    )
     return download
 
 

@@ -1,21 +1,22 @@
 """Reads the names in a file's path, among which plain_layout.py then chooses the learner's.
 
-These names, outermost first, are the file's *trail*. Words that name nobody, like "answers" or "ex14", are
-left out:
+These names, outermost first, are the file's *trail*. Words that name nobody, like "answers" or "newest_wins",
+are left out:
 
-    CS 340/Section A/ada/answers/ex14.py  ->  CS 340, Section A, ada
-    Monday/bo_ex14.py                     ->  Monday, bo
+    CS 340/Section A/ada/answers/newest_wins.py  ->  CS 340, Section A, ada
+    Monday/bo_newest_wins.py                     ->  Monday, bo
 
 A `NameReader` parses one part of a path. Its result's `person` is what is left without the exercise and such
-words: "bo" for `bo_ex14.py`, and "" for `answers`. `normalize_case_and_spaces` puts a name in lower case with
-spaces for underscores, to compare spellings.
+words: "bo" for `bo_newest_wins.py`, and "" for `answers`. `normalize_case_and_spaces` puts a name in lower case
+with spaces for underscores, to compare spellings.
 """
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
 
-from exercises.grader.classroom.downloads.file_names import ENDINGS, EXERCISE, NameReader
+from exercises.grader.classroom.downloads.exercise_names import split_at_exercises
+from exercises.grader.classroom.downloads.file_names import ENDINGS, NameReader
 from exercises.grader.classroom.downloads.spelling import normalize_case_and_spaces, normalize_spaces
 
 MAX_NAME_CHARS = 100  # anything longer isn't treated as a name
@@ -29,7 +30,7 @@ class PathName:
         name: As the path spells it.
         home: The parts of the path of the folder with this name, or of the folder that holds the file.
         is_folder: Whether it's a folder's name, and not the file's own.
-        is_before_exercise: Whether an exercise follows it, as in ada_ex14.py.
+        is_before_exercise: Whether an exercise follows it, as in ada_newest_wins.py.
     """
 
     name: str
@@ -41,7 +42,7 @@ class PathName:
     def is_likely_a_person(self) -> bool:
         """Whether the name is that of a folder, or comes before the exercise in a file's name.
 
-        A word after the exercise, like `heap` in ex14_heap.py, may be only a remark.
+        A word after the exercise, like `heap` in newest_wins_heap.py, may be only a remark.
         """
         return self.is_folder or self.is_before_exercise
 
@@ -53,7 +54,7 @@ class TrailedFile:
     path: PurePosixPath
     exercises: Sequence[str]  # the ids of those that it answers
     trail: tuple[PathName, ...]
-    is_numbered: bool  # whether its name has a number like ex99, even if there is no such exercise
+    mentions_exercise: bool  # whether its name has any exercise, even an unknown one like ex99
     is_late: bool
 
 
@@ -75,8 +76,8 @@ def read_possible_owner_names(
     if not any(file.trail and file.exercises for file in files):
         return files
 
-    # "main" usually names nobody. But beside `ada/ex14.py`, `main/ex14.py` must be somebody's too.
-    # A folder is shared if it holds a file that has a trail. A shared folder can't name such an owner.
+    # "main" usually names nobody. But beside `ada/newest_wins.py`, `main/newest_wins.py` must be somebody's
+    # too. A folder is shared if it holds a file that has a trail. A shared folder can't name such an owner.
     shared_folders = set(ignored_folders)
     for file in files:
         if file.trail:
@@ -101,7 +102,7 @@ def _read_names_in_path(
             continue
         if not name.person or len(name.person) > MAX_NAME_CHARS or not name.person.isprintable():
             continue
-        # In `Ada Quill/ada_ex14.py` the file names nobody new.
+        # In `Ada Quill/ada_newest_wins.py` the file names nobody new.
         if trail and set(normalize_case_and_spaces(name.person).split()) <= set(
             normalize_case_and_spaces(trail[-1].name).split()
         ):
@@ -111,7 +112,7 @@ def _read_names_in_path(
         trail.append(PathName(name.person, home, is_folder, is_before_exercise=name.is_person_first))
 
     is_late = any(name.is_late for name in all_names)
-    return TrailedFile(path, exercises, tuple(trail), file_name.is_numbered, is_late)
+    return TrailedFile(path, exercises, tuple(trail), file_name.mentions_exercise, is_late)
 
 
 def _add_fallback_owner_name(file: TrailedFile, shared_folders: Collection[PurePosixPath]) -> TrailedFile:
@@ -120,14 +121,14 @@ def _add_fallback_owner_name(file: TrailedFile, shared_folders: Collection[PureP
     Even a generic name like "main" is accepted.
     """
     outermost_first = list(reversed(file.path.parents[:-1]))  # the last parent is "."
-    if file.is_numbered:
+    if file.mentions_exercise:
         outermost_first.append(file.path)
 
     for path in outermost_first:
         stem = ENDINGS.sub(
             "", normalize_spaces(path.name)
         )  # with plain spaces, and without endings such as ".py"
-        name = EXERCISE.split(stem)[0].strip(" _.+-")  # "main" of "main_ex14"
+        name = split_at_exercises(stem)[0].strip(" _.+-")  # "main" of "main_newest_wins"
         if path in shared_folders or not name or not name.isprintable():
             continue
         if path == file.path:

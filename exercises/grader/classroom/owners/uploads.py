@@ -67,7 +67,7 @@ def find_matching_files(listing: DownloadListing, pattern: re.Pattern[str]) -> l
     """Return the files whose name, or the name of a folder above them, matches a course system's pattern.
 
     The outermost match counts. The learner's own path is the pattern's group `file`, if it has one, and all
-    below that part. For Moodle's `Ada_101_assignsubmission_file/src/ex14.py`, it's `src/ex14.py`.
+    below that part. For Moodle's `Ada_101_assignsubmission_file/src/newest_wins.py`, it's `src/newest_wins.py`.
     """
     hits = []
     for path in (*listing.files, *listing.refused):

@@ -28,18 +28,18 @@ _KNOWN_PARTICIPANT = re.compile(r"(?i)participante?|partecipante|teilnehmer(?:/i
 
 # The heading of an assignment's column, in each system.
 _ASSIGNMENT_HEADINGS = {
-    # like "ex14 (4711)"
+    # like "Week 3 (4711)"
     CANVAS: re.compile(r"(?P<title>.+) \(\d+\)"),
-    # like "ex14 Points Grade <Numeric MaxPoints:10>"
+    # like "Week 3 Points Grade <Numeric MaxPoints:10>"
     BRIGHTSPACE: re.compile(
         rf"(?i)(?P<title>.+) Points Grade(?: <(?:.*MaxPoints: ?(?P<maximum>[\d.,]+{EXPONENT}))?.*>)?"
     ),
-    # like "ex14 [Total Pts: 10 Score] |500100"; a total says "up to 110"
+    # like "Week 3 [Total Pts: 10 Score] |500100"; a total says "up to 110"
     BLACKBOARD: re.compile(
         rf"(?P<title>.+?) ?\[[^][]*?(?P<maximum>\d+(?:[.,]\d+|[ ']\d{{3}})*{EXPONENT}) ?"
         r"(?P<shown_as>[^][\d]*)\] ?\| ?\d+"
     ),
-    # like "Assignment: ex14 (Real)"
+    # like "Assignment: Week 3 (Real)"
     MOODLE_GRADEBOOK: re.compile(r"(?P<title>.+) \((?P<shown_as>[^()\d]+)\)"),
 }
 # How a column is shown, in several languages, if not as points: as a percentage, a letter or text.
@@ -159,7 +159,7 @@ def _collect_column_values(index: int, rows: Sequence[list[str]]) -> set[str]:
 def _recognize_moodle_gradebook(headings: Sequence[str], body: Sequence[list[str]]) -> Export | None:
     """Return the `Export` for a Moodle gradebook, or None if the table isn't one.
 
-    Such a table starts with two name columns, has columns like `Assignment: ex14 (Real)`, and ends with the
+    Such a table starts with two name columns, has columns like `Assignment: Week 3 (Real)`, and ends with the
     time of the download.
     """
     columns = list(_find_assignment_columns(MOODLE_GRADEBOOK, headings))
