@@ -63,7 +63,7 @@ class TokenQueue:
 """
 WRONG = RIGHT.replace("<= now", "< now")
 # Two answers to one of the kit's exercises, for tests that only sort files.
-EX09 = catalogue.find("ex09")
+TENANTS = catalogue.find("tenants_and_cost")
 ANSWER = """\
 class TenantQueue:
     def __init__(self, quantum=0, max_running=0):

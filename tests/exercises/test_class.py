@@ -338,10 +338,10 @@ def test_the_teachers_server_stops_only_an_exercise_that_needs_it(folder, monkey
     (folder / "ada_ex60.py").write_text(RIGHT, encoding="utf-8")
     assert grade_as_typed(folder).exit_code == 0
 
-    (folder / "ada_ex11.py").write_text("def claim(): ...", encoding="utf-8")
+    (folder / "ada_skip_locked.py").write_text("def claim(): ...", encoding="utf-8")
     refused = grade_as_typed(folder)
     assert refused.exit_code == 2
-    assert re.search("ex11 needs the server in JOBKIT_PG_DSN.*--no-isolation", refused.output)
+    assert re.search("skip_locked needs the server in JOBKIT_PG_DSN.*--no-isolation", refused.output)
 
 
 def test_an_answer_without_isolation_gets_none_of_the_teachers_variables(folder, tmp_path, monkeypatch):

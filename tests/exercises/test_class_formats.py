@@ -354,16 +354,23 @@ def test_every_exercise_at_once_and_nothing_is_overwritten(tmp_path: Path) -> No
     assert said.exit_code == 0
     written = sorted(path.stem for path in (tmp_path / "to hand out").iterdir())
     assert written == [exercise.id for exercise in EXERCISES]
-    file = tmp_path / "to hand out" / "ex05_dead_letters_and_redrive.ipynb"
+    file = tmp_path / "to hand out" / "06_dead_letters_and_redrive.ipynb"
     file.write_text("mine", encoding="utf-8")
-    said = jobkit_notebook("ex05", file)
+    said = jobkit_notebook("dead_letters_and_redrive", file)
     assert (said.exit_code, file.read_text(encoding="utf-8")) == (2, "mine")
     assert said.output == f"Error: {file} already exists. Choose a different name, or use --replace.\n"
-    assert jobkit_notebook("ex05", file, "--replace").exit_code == 0
+    assert jobkit_notebook("dead_letters_and_redrive", file, "--replace").exit_code == 0
     assert json.loads(file.read_text(encoding="utf-8"))["nbformat"] == 4
 
 
-@pytest.mark.parametrize("words", [("ex05",), ("--all", "ex05", "a"), ("ex05", ".")])
+@pytest.mark.parametrize(
+    "words",
+    [
+        ("dead_letters_and_redrive",),
+        ("--all", "dead_letters_and_redrive", "a"),
+        ("dead_letters_and_redrive", "."),
+    ],
+)
 def test_a_mistake_is_answered_in_one_line(
     words: tuple[str, ...], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

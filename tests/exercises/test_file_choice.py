@@ -25,8 +25,8 @@ from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 
 pytestmark = pytest.mark.slow
 
-EX18 = find("ex18")
-EX19 = find("ex19")
+OWN_QUEUE = find("your_own_queue")
+GROWN_QUEUE = find("your_queue_grows")
 
 
 def headed(source, heading):
@@ -35,12 +35,12 @@ def headed(source, heading):
 
 
 STARTER = after_task(0)
-EARLY = headed(after_task(1), "ex18, build your own queue: your answer.")
-PART_ONE = headed(after_task(7), "ex18, build your own queue: your answer.")
-FRESH_COPY = headed(PART_ONE, "ex19, your queue grows: your answer.")
-PART_TWO = headed(grown_queue_stages.after_task(1), "ex19, your queue grows: your answer.")
-PASTED_PART_TWO = headed(PART_TWO, "ex18, build your own queue: your answer.")
-EXPORTED = f"import lesson\n\nget_ipython().run_cell_magic('exercise', 'ex18', {PART_ONE!r})\n"
+EARLY = headed(after_task(1), "your_own_queue, build your own queue: your answer.")
+PART_ONE = headed(after_task(7), "your_own_queue, build your own queue: your answer.")
+FRESH_COPY = headed(PART_ONE, "your_queue_grows, your queue grows: your answer.")
+PART_TWO = headed(grown_queue_stages.after_task(1), "your_queue_grows, your queue grows: your answer.")
+PASTED_PART_TWO = headed(PART_TWO, "your_own_queue, build your own queue: your answer.")
+EXPORTED = f"import lesson\n\nget_ipython().run_cell_magic('exercise', 'your_own_queue', {PART_ONE!r})\n"
 # Where a learner's first and second file are. Only the plain layout trusts the times of saving.
 PLACES = {
     "plain": ("ada/", "ada/"),
@@ -60,7 +60,9 @@ def in_order(layout, files):
 
 
 def adas_files(folder, layout, files):
-    return sorted_out(folder, in_order(layout, files), only=[EX18.id], is_enrolled=lambda name: name == "ada")
+    return sorted_out(
+        folder, in_order(layout, files), only=[OWN_QUEUE.id], is_enrolled=lambda name: name == "ada"
+    )
 
 
 def graded_names(found):
@@ -74,58 +76,97 @@ def as_notebook(source):
 @pytest.mark.parametrize(
     ("layout", "files"),
     [
-        ("plain", {"ex18.py": EARLY, "queue.py": PART_ONE}),
-        ("plain", {"queue_final.py": PART_ONE, "ex18.py": EARLY}),
-        ("plain", {"ex18.py": EARLY, "ex18_draft.py": PART_ONE}),
+        ("plain", {"your_own_queue.py": EARLY, "queue.py": PART_ONE}),
+        ("plain", {"queue_final.py": PART_ONE, "your_own_queue.py": EARLY}),
+        ("plain", {"your_own_queue.py": EARLY, "your_own_queue_draft.py": PART_ONE}),
         ("plain", {"queue.py": PART_ONE, "queue_old.py": EARLY}),
-        ("Moodle", {"ex18.py": EARLY, "queue_final.py": PART_ONE}),
-        ("Moodle", {"queue.py": PART_ONE, "ex18.py": EARLY}),
-        ("Moodle", {"ex18.py": EARLY, "queue.py": PART_ONE.replace("class JobQueue", "class Jobqueue")}),
-        ("Canvas", {"queue_final.py": PART_ONE, "ex18.py": EARLY}),
-        ("Canvas", {"ex18 task 3.py": PART_ONE, "ex18 task 2.py": EARLY}),
-        ("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": PART_ONE.replace("class JobQueue", "class Mine")}),
-        ("Blackboard", {"ex18.py": EARLY, "ex18.ipynb": "{damaged"}),
-        ("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": EXPORTED}),
+        ("Moodle", {"your_own_queue.py": EARLY, "queue_final.py": PART_ONE}),
+        ("Moodle", {"queue.py": PART_ONE, "your_own_queue.py": EARLY}),
+        (
+            "Moodle",
+            {"your_own_queue.py": EARLY, "queue.py": PART_ONE.replace("class JobQueue", "class Jobqueue")},
+        ),
+        ("Canvas", {"queue_final.py": PART_ONE, "your_own_queue.py": EARLY}),
+        ("Canvas", {"your_own_queue task 3.py": PART_ONE, "your_own_queue task 2.py": EARLY}),
+        (
+            "Blackboard",
+            {
+                "your_own_queue.py": EARLY,
+                "your_own_queue (1).py": PART_ONE.replace("class JobQueue", "class Mine"),
+            },
+        ),
+        ("Blackboard", {"your_own_queue.py": EARLY, "your_own_queue.ipynb": "{damaged"}),
+        ("Blackboard", {"your_own_queue.py": EARLY, "your_own_queue (1).py": EXPORTED}),
         ("Moodle", {"part1.py": PART_ONE, "part2.py": PASTED_PART_TWO}),
     ],
     ids=lambda value: value if isinstance(value, str) else ", ".join(value),
 )
 def test_two_answers_that_no_rule_orders_need_a_look(tmp_path, layout, files):
     [flag] = adas_files(tmp_path, layout, files).flags
-    assert "The student has several different answers to ex18" in flag
+    assert "The student has several different answers to your_own_queue" in flag
     assert all(name in flag for name in files)
 
 
 @pytest.mark.parametrize(
     ("layout", "files", "counts"),
     [
-        ("plain", {"queue.py": EARLY, "ex18.py": PART_ONE}, "ex18.py"),
-        ("plain", {"ex18.py": PART_ONE, "queue.py": f"{PART_ONE}# the same"}, "ex18.py"),
-        ("plain", {"ex18.py": PART_ONE, "ex18_demo.py": "from ex18 import JobQueue"}, "ex18.py"),
-        ("plain", {"ex18_old.py": EARLY.replace("class JobQueue", "class Q"), "ex18.py": PART_ONE}, "ex18.py"),
+        ("plain", {"queue.py": EARLY, "your_own_queue.py": PART_ONE}, "your_own_queue.py"),
+        ("plain", {"your_own_queue.py": PART_ONE, "queue.py": f"{PART_ONE}# the same"}, "your_own_queue.py"),
+        (
+            "plain",
+            {"your_own_queue.py": PART_ONE, "your_own_queue_demo.py": "from your_own_queue import JobQueue"},
+            "your_own_queue.py",
+        ),
+        (
+            "plain",
+            {
+                "your_own_queue_old.py": EARLY.replace("class JobQueue", "class Q"),
+                "your_own_queue.py": PART_ONE,
+            },
+            "your_own_queue.py",
+        ),
         ("Moodle", {"queue_final.py": PART_ONE, "queue.py": EARLY}, "queue_final.py"),
         ("Moodle", {"queue.py": PART_ONE, "old_queue.py": EARLY}, "queue.py"),
-        ("Moodle", {"ex18_final.py": PART_ONE, "queue.py": EARLY}, "ex18_final.py"),
-        ("Moodle", {"queue.py": PART_ONE, "ex18.py": STARTER}, "queue.py"),
-        ("Moodle", {"ex18.py": "import core\nclass JobQueue(core.JobQueue): ...", "core.py": EARLY}, "ex18.py"),
+        ("Moodle", {"your_own_queue_final.py": PART_ONE, "queue.py": EARLY}, "your_own_queue_final.py"),
+        ("Moodle", {"queue.py": PART_ONE, "your_own_queue.py": STARTER}, "queue.py"),
+        (
+            "Moodle",
+            {"your_own_queue.py": "import core\nclass JobQueue(core.JobQueue): ...", "core.py": EARLY},
+            "your_own_queue.py",
+        ),
         ("Canvas", {"queue.py": EARLY, "queue-1.py": PART_ONE}, "queue-1.py"),
         ("Canvas", {"queue.py": EARLY, "mine_v2.py": PART_ONE}, "mine_v2.py"),
         ("Canvas", {"queue_old.py": EARLY, "mine.py": PART_ONE}, "mine.py"),
         ("Canvas", {"queue.py": STARTER, "mine.py": PASTED_PART_TWO}, "mine.py"),
         ("Canvas", {"queue_old.py": EARLY, "queue.py": PASTED_PART_TWO}, "queue.py"),
-        ("Blackboard", {"ex18.py": EARLY, "queue.py": PART_ONE}, "queue.py"),
-        ("Blackboard", {"ex18.ipynb": "{damaged", "ex18.py": PART_ONE}, "ex18.py"),
-        ("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": PASTED_PART_TWO}, "ex18 (1).py"),
+        ("Blackboard", {"your_own_queue.py": EARLY, "queue.py": PART_ONE}, "queue.py"),
+        (
+            "Blackboard",
+            {"your_own_queue.ipynb": "{damaged", "your_own_queue.py": PART_ONE},
+            "your_own_queue.py",
+        ),
+        (
+            "Blackboard",
+            {"your_own_queue.py": EARLY, "your_own_queue (1).py": PASTED_PART_TWO},
+            "your_own_queue (1).py",
+        ),
         ("Blackboard", {"a.py": PASTED_PART_TWO + "x = 1", "b.py": PASTED_PART_TWO}, "b.py"),
         *((layout, {"part1.py": PART_ONE, "part2.py": PART_TWO}, "part1.py") for layout in PLACES),
         ("Canvas", {"part1.py": EARLY, "part2.py": FRESH_COPY}, "part1.py"),
-        ("Canvas", {"part1.py": EARLY, "ex19.py": PART_ONE}, "part1.py"),
+        ("Canvas", {"part1.py": EARLY, "your_queue_grows.py": PART_ONE}, "part1.py"),
         (
             "Canvas",
-            {"part1.py": PART_ONE, "two.ipynb": as_notebook(f"%%exercise ex19\n{headed(PART_TWO, '')}")},
+            {
+                "part1.py": PART_ONE,
+                "two.ipynb": as_notebook(f"%%exercise your_queue_grows\n{headed(PART_TWO, '')}"),
+            },
             "part1.py",
         ),
-        ("Canvas", {"mine.py": EARLY, "practice.py": headed(PART_ONE, "ex17, the coding round")}, "mine.py"),
+        (
+            "Canvas",
+            {"mine.py": EARLY, "practice.py": headed(PART_ONE, "coding_round, the coding round")},
+            "mine.py",
+        ),
     ],
     ids=lambda value: value if isinstance(value, str) else ", ".join(value),
 )
@@ -145,31 +186,42 @@ def test_where_a_rule_settles_it_nobody_has_to_look(tmp_path, layout, files, cou
     ids=["another assignment", "another assignment's starter", "an attempt without a date"],
 )
 def test_a_file_of_the_same_name_from_another_upload(tmp_path, other_place, other, is_rival):
-    files = {"1-8 - Ada - Mar 1, 2026 215 PM/ex18.py": PART_ONE, f"{other_place}/ex18.py": other}
-    flags = sorted_out(tmp_path, files, only=[EX18.id]).flags
-    assert any("The student has several different answers to ex18" in flag for flag in flags) == is_rival
+    files = {
+        "1-8 - Ada - Mar 1, 2026 215 PM/your_own_queue.py": PART_ONE,
+        f"{other_place}/your_own_queue.py": other,
+    }
+    flags = sorted_out(tmp_path, files, only=[OWN_QUEUE.id]).flags
+    assert (
+        any("The student has several different answers to your_own_queue" in flag for flag in flags) == is_rival
+    )
 
 
 def test_a_helper_that_has_the_class_hides_no_rival(tmp_path):
     answer = "import core\nclass JobQueue(core.JobQueue): ..."
-    files = {"ada/core.py": EARLY, "ada/ex18.py": answer, "ada/queue_final.py": PART_ONE}
-    [flag] = sorted_out(tmp_path, files, only=[EX18.id]).flags
-    assert "ada/ex18.py is graded, and ada/queue_final.py isn't" in flag
+    files = {"ada/core.py": EARLY, "ada/your_own_queue.py": answer, "ada/queue_final.py": PART_ONE}
+    [flag] = sorted_out(tmp_path, files, only=[OWN_QUEUE.id]).flags
+    assert "ada/your_own_queue.py is graded, and ada/queue_final.py isn't" in flag
 
 
 @pytest.mark.parametrize(("place", "helpers"), [("", ["keys.py"]), ("other/", [])])
 def test_a_module_without_an_owner_serves_only_the_answers_in_its_folder(tmp_path, place, helpers):
-    files = {"ada_1_91_ex18.py": f"import keys\n{PART_ONE}", "bo_2_92_ex18.py": EARLY, f"{place}keys.py": ""}
-    adas, _ = sorted_out(tmp_path, files, only=[EX18.id]).submissions
+    files = {
+        "ada_1_91_your_own_queue.py": f"import keys\n{PART_ONE}",
+        "bo_2_92_your_own_queue.py": EARLY,
+        f"{place}keys.py": "",
+    }
+    adas, _ = sorted_out(tmp_path, files, only=[OWN_QUEUE.id]).submissions
     assert list(adas.helpers) == helpers
 
 
 def test_of_a_learners_files_only_the_replaced_one_is_listed_as_not_graded(tmp_path):
-    files = {"ada/ex60.py": RIGHT, "ada/ex18.py": PART_ONE, "ada/ex18_old.py": EARLY}
-    found = sorted_out(tmp_path, files, only=[EXERCISE.id, EX18.id])
+    files = {"ada/ex60.py": RIGHT, "ada/your_own_queue.py": PART_ONE, "ada/your_own_queue_old.py": EARLY}
+    found = sorted_out(tmp_path, files, only=[EXERCISE.id, OWN_QUEUE.id])
     [learner] = found.learners.values()
-    assert learner.not_graded == {PurePosixPath("ada/ex18_old.py"): "ada/ex18.py is graded for ex18 instead"}
-    assert (learner.older, found.unassigned) == (["ada/ex18_old.py"], {})
+    assert learner.not_graded == {
+        PurePosixPath("ada/your_own_queue_old.py"): "ada/your_own_queue.py is graded for your_own_queue instead"
+    }
+    assert (learner.older, found.unassigned) == (["ada/your_own_queue_old.py"], {})
 
 
 class PoolOfKnownGrades:
@@ -191,10 +243,10 @@ class PoolOfKnownGrades:
 
 
 def worth(points, **fields):
-    return Grade(EX18.id, EX18.title, "answer.py", points, possible=18, passed=points == 18, **fields)
+    return Grade(OWN_QUEUE.id, OWN_QUEUE.title, "answer.py", points, possible=18, passed=points == 18, **fields)
 
 
-def compared(folder, files, points, exercise=EX18):
+def compared(folder, files, points, exercise=OWN_QUEUE):
     """Grade one learner's files. Return the flags in their saved record, and the names of the graded files."""
     found = sorted_out(folder, files, only=[exercise.id], is_enrolled=lambda name: name == "ada")
     results = ResultsFolder(folder / "out", assign_file_names(list(found.learners)), formats=("json",))
@@ -212,19 +264,22 @@ def compared(folder, files, points, exercise=EX18):
 # The first file of each pair isn't the one that counts.
 MISLEADING = [
     ("Canvas", {"hw2.py": PART_ONE, "hw1.py": EARLY}),
-    ("Canvas", {"ex18 (1).py": PART_ONE, "ex18.py": EARLY}),
+    ("Canvas", {"your_own_queue (1).py": PART_ONE, "your_own_queue.py": EARLY}),
     ("Canvas", {"my_queue.py": PART_ONE, "experiment.py": EARLY}),
-    ("Moodle", {"ex18_v2.py": PART_ONE, "ex18_new.py": EARLY}),
-    ("Moodle", {"ex19.py": PART_TWO, "ex18.py": EARLY}),
-    ("Moodle", {"ex19.py": FRESH_COPY, "ex18.py": EARLY}),
-    ("Moodle", {"queue_final.py": PART_TWO, "ex18.py": EARLY}),
-    ("Moodle", {"backup/ex18_v2.py": PART_ONE, "backup/ex18_new.py": EARLY}),
-    ("Moodle", {"ex18_from_scratch.py": PART_ONE, "ex18.py": EARLY}),
-    ("Moodle", {"ex18 final draft.py": PART_ONE, "ex18.py": EARLY}),
-    ("Moodle", {"test_version.py": PART_ONE, "ex18.py": EARLY}),
-    ("Moodle", {"answers/lessons/ex18_your_own_queue.ipynb": as_notebook(PART_ONE), "answers/ex18.py": EARLY}),
+    ("Moodle", {"your_own_queue_v2.py": PART_ONE, "your_own_queue_new.py": EARLY}),
+    ("Moodle", {"your_queue_grows.py": PART_TWO, "your_own_queue.py": EARLY}),
+    ("Moodle", {"your_queue_grows.py": FRESH_COPY, "your_own_queue.py": EARLY}),
+    ("Moodle", {"queue_final.py": PART_TWO, "your_own_queue.py": EARLY}),
+    ("Moodle", {"backup/your_own_queue_v2.py": PART_ONE, "backup/your_own_queue_new.py": EARLY}),
+    ("Moodle", {"your_own_queue_from_scratch.py": PART_ONE, "your_own_queue.py": EARLY}),
+    ("Moodle", {"your_own_queue final draft.py": PART_ONE, "your_own_queue.py": EARLY}),
+    ("Moodle", {"test_version.py": PART_ONE, "your_own_queue.py": EARLY}),
+    (
+        "Moodle",
+        {"answers/lessons/01_your_own_queue.ipynb": as_notebook(PART_ONE), "answers/your_own_queue.py": EARLY},
+    ),
     ("Blackboard", {"part1.py": PART_ONE, "part2.py": PASTED_PART_TWO}),
-    ("plain", {"week2/ex18.py": PART_ONE, "ex18.py": EARLY}),
+    ("plain", {"week2/your_own_queue.py": PART_ONE, "your_own_queue.py": EARLY}),
 ]
 
 
@@ -236,7 +291,7 @@ def test_another_answer_needs_a_look_only_if_it_earns_more(tmp_path, layout, fil
     other, counts = files.values()
     [flag], _ = compared(tmp_path, download, {other: 18, counts: 1})
     assert flag == (
-        f"The student has several different answers to ex18: {path} (1 of 18 points) is graded, "
+        f"The student has several different answers to your_own_queue: {path} (1 of 18 points) is graded, "
         f"and {other_path} (18 of 18 points) isn't."
     )
     assert compared(tmp_path, download, {other: 5, counts: 5})[0] == []
@@ -244,39 +299,42 @@ def test_another_answer_needs_a_look_only_if_it_earns_more(tmp_path, layout, fil
 
 
 def test_part_two_that_was_continued_in_part_ones_file_needs_a_look(tmp_path):
-    further = headed(grown_queue_stages.after_task(2), "ex18")
-    files = {"ada/ex19.py": PART_TWO, "ada/ex18.py": further}
-    [flag], _ = compared(tmp_path, files, {PART_TWO: 8, further: 15}, EX19)
-    assert "ada/ex18.py (15 of" in flag
+    further = headed(grown_queue_stages.after_task(2), "your_own_queue")
+    files = {"ada/your_queue_grows.py": PART_TWO, "ada/your_own_queue.py": further}
+    [flag], _ = compared(tmp_path, files, {PART_TWO: 8, further: 15}, GROWN_QUEUE)
+    assert "ada/your_own_queue.py (15 of" in flag
 
 
 @pytest.mark.parametrize(
     "other",
     [
-        {"test_queue.py": "from ex18 import JobQueue\ndef test_it(): pass"},
-        {"ex18_your_own_queue.backup-1.py": PART_ONE},
+        {"test_queue.py": "from your_own_queue import JobQueue\ndef test_it(): pass"},
+        {"your_own_queue.backup-1.py": PART_ONE},
         {"lessons/Untitled.ipynb": as_notebook(EARLY), "lessons/lesson.py": ""},
-        {"ex17.py": headed(PART_ONE, "ex17")},
-        {"ex19.py": headed(EARLY, "ex19")},
+        {"coding_round.py": headed(PART_ONE, "coding_round")},
+        {"your_queue_grows.py": headed(EARLY, "your_queue_grows")},
         {"queue.py": STARTER},
-        {"ex18_demo.py": "from ex18 import JobQueue"},
+        {"your_own_queue_demo.py": "from your_own_queue import JobQueue"},
     ],
     ids=", ".join,
 )
 def test_what_cannot_be_a_better_answer_is_not_even_graded(tmp_path, other):
-    files = {f"Ada_1_assignsubmission_file/{name}": text for name, text in {**other, "ex18.py": EARLY}.items()}
-    assert compared(tmp_path, files, {EARLY: 1}) == ([], ["ex18.py"])
+    files = {
+        f"Ada_1_assignsubmission_file/{name}": text
+        for name, text in {**other, "your_own_queue.py": EARLY}.items()
+    }
+    assert compared(tmp_path, files, {EARLY: 1}) == ([], ["your_own_queue.py"])
 
 
 def test_the_same_answer_with_other_modules_is_compared(tmp_path):
     source = f"import keys\n{EARLY}"
     files = {
-        "ada/v1/ex18.py": source,
+        "ada/v1/your_own_queue.py": source,
         "ada/v1/keys.py": "A = 1",
-        "ada/v2/ex18.py": source,
+        "ada/v2/your_own_queue.py": source,
         "ada/v2/keys.py": "",
     }
-    assert compared(tmp_path, files, {source: 1}) == ([], ["ex18.py", "ex18.py"])
+    assert compared(tmp_path, files, {source: 1}) == ([], ["your_own_queue.py", "your_own_queue.py"])
 
 
 def test_a_look_at_rivals_shows_their_points_even_at_full_marks(tmp_path):
@@ -298,94 +356,110 @@ def test_a_look_at_rivals_shows_their_points_even_at_full_marks(tmp_path):
     ids=["interrupted", "failed", "undecided"],
 )
 def test_another_answer_with_unknown_points_needs_a_look(tmp_path, outcome, says):
-    files = {"ada/ex18.py": EARLY, "ada/ex19.py": PART_TWO}
+    files = {"ada/your_own_queue.py": EARLY, "ada/your_queue_grows.py": PART_TWO}
     [flag], _ = compared(tmp_path, files, {EARLY: 1, PART_TWO: outcome})
-    assert f"ada/ex19.py ({says})" in flag
+    assert f"ada/your_queue_grows.py ({says})" in flag
 
 
 def test_a_better_answer_keeps_the_worse_ones_points_out_of_the_gradebook(tmp_path):
     download = downloaded(tmp_path, in_order("Canvas", {"hw2.py": PART_ONE, "hw1.py": EARLY}))
     export = tmp_path / "export.csv"
     export.write_text("Student,ID,Section,Week 2 (7)\nPoints Possible,,,18\nAda,1,A,")
-    done = jobkit("grade", download, "--only", "ex18", "--tasks", "2-3", "--gradebook", export)
+    done = jobkit("grade", download, "--only", "your_own_queue", "--tasks", "2-3", "--gradebook", export)
     assert (done.exit_code, "Points for 0 of 1" in done.output) == (1, True)
     assert "hw1.py (0 of 27 points) is graded, and ada_1_91_hw2.py (27 of 27 points) isn't." in done.output
 
 
-@pytest.mark.parametrize("name", ["ex18_your_queue_grows.py", "hw2_ex18.py"])
+@pytest.mark.parametrize("name", ["your_own_queue_your_queue_grows.py", "hw2_your_own_queue.py"])
 def test_part_two_counts_for_part_one_once_its_name_says_so(tmp_path, name):
     found = adas_files(tmp_path, "Canvas", {name: PART_TWO})
     assert (len(found.submissions), found.flags) == (1, [])
 
 
-@pytest.mark.parametrize("only", [[], [EX18.id], [EX18.id, EX19.id]], ids=["any", "ex18", "both"])
+@pytest.mark.parametrize(
+    "only", [[], [OWN_QUEUE.id], [OWN_QUEUE.id, GROWN_QUEUE.id]], ids=["any", "your_own_queue", "both"]
+)
 @pytest.mark.parametrize(
     "files",
     [
-        {"ex19_your_queue_grows.py": PART_TWO},
-        {"ex19_your_queue_grows.py": FRESH_COPY},
+        {"your_queue_grows.py": PART_TWO},
+        {"your_queue_grows.py": FRESH_COPY},
         {"queue.py": PART_TWO},
         {"queue.py": FRESH_COPY},
-        {"ex19.py": PART_TWO, "ex18.py": STARTER},
-        {"ex19.py": PART_TWO, "progress.json": "{}"},
-        {"ex19_your_queue_grows.backup-1.py": PART_TWO},
-        {"ex17.py": PART_ONE, "ex18.py": STARTER},
-        {"lessons/Untitled.ipynb": as_notebook(PART_ONE), "lessons/lesson.py": "", "ex18.py": STARTER},
+        {"your_queue_grows.py": PART_TWO, "your_own_queue.py": STARTER},
+        {"your_queue_grows.py": PART_TWO, "progress.json": "{}"},
+        {"your_queue_grows.backup-1.py": PART_TWO},
+        {"coding_round.py": PART_ONE, "your_own_queue.py": STARTER},
+        {
+            "lessons/Untitled.ipynb": as_notebook(PART_ONE),
+            "lessons/lesson.py": "",
+            "your_own_queue.py": STARTER,
+        },
     ],
     ids=", ".join,
 )
 def test_work_on_part_one_that_is_only_in_another_file_needs_a_look(tmp_path, files, only):
-    download = {f"ada/{name}": text for name, text in files.items()} | {"bo/ex18.py": EARLY}
+    download = {f"ada/{name}": text for name, text in files.items()} | {"bo/your_own_queue.py": EARLY}
     [flag] = sorted_out(tmp_path, download, only=only).flags
     assert flag.startswith("ada: ")
     assert next(iter(files)) in flag
 
 
 def test_part_two_that_was_written_into_part_ones_file_needs_a_look(tmp_path):
-    found = sorted_out(tmp_path, {"ada/ex18.py": PASTED_PART_TWO, "ada/ex19.py": FRESH_COPY}, only=[EX19.id])
-    assert found.flags == ["ada: The only work on ex19 is in ada/ex18.py, but that file isn't graded as ex19."]
+    found = sorted_out(
+        tmp_path,
+        {"ada/your_own_queue.py": PASTED_PART_TWO, "ada/your_queue_grows.py": FRESH_COPY},
+        only=[GROWN_QUEUE.id],
+    )
+    assert found.flags == [
+        "ada: The only work on your_queue_grows is in ada/your_own_queue.py, but that file isn't graded as your_queue_grows."
+    ]
 
 
 @pytest.mark.parametrize("part_two", [PART_TWO, PASTED_PART_TWO], ids=["copied", "pasted"])
 def test_part_two_is_found_beside_part_one(tmp_path, part_two):
-    found = sorted_out(tmp_path, in_order("Canvas", {"b.py": part_two, "a.py": PART_ONE}), only=[EX19.id])
+    found = sorted_out(
+        tmp_path, in_order("Canvas", {"b.py": part_two, "a.py": PART_ONE}), only=[GROWN_QUEUE.id]
+    )
     assert (graded_names(found), found.flags) == (["ada_1_91_b.py"], [])
 
 
 def test_a_class_that_hands_in_only_part_two_needs_no_look(tmp_path):
-    found = sorted_out(tmp_path, {"ada/ex19.py": PART_TWO, "bo/queue.py": PART_TWO})
-    assert (found.assigned, found.flags) == ([EX19.id], [])
+    found = sorted_out(tmp_path, {"ada/your_queue_grows.py": PART_TWO, "bo/queue.py": PART_TWO})
+    assert (found.assigned, found.flags) == ([GROWN_QUEUE.id], [])
 
 
 def test_a_queue_that_names_no_exercise_needs_a_look_unless_the_teacher_names_it(tmp_path):
-    files = {"ada/queue.py": headed(PART_ONE, "Mine."), "bo/ex18.py": EARLY}
+    files = {"ada/queue.py": headed(PART_ONE, "Mine."), "bo/your_own_queue.py": EARLY}
     [flag] = sorted_out(tmp_path, files).flags
-    assert flag == "ada: ada/queue.py is graded as ex17, but it may be the answer to ex18."
-    assert sorted_out(tmp_path, files, only=[EX18.id]).flags == []
+    assert flag == "ada: ada/queue.py is graded as coding_round, but it may be the answer to your_own_queue."
+    assert sorted_out(tmp_path, files, only=[OWN_QUEUE.id]).flags == []
 
 
 def test_a_folder_can_name_the_exercise(tmp_path):
-    files = {"ex18/ada.py": headed(PART_ONE, "Mine."), "ex17/bo.py": headed(EARLY, "Mine.")}
+    files = {"your_own_queue/ada.py": headed(PART_ONE, "Mine."), "coding_round/bo.py": headed(EARLY, "Mine.")}
     assert sorted_out(tmp_path, files).flags == []
 
 
-def test_part_two_is_graded_where_a_teachers_exercise_has_replaced_part_one(tmp_path):
-    listing = read_download(downloaded(tmp_path, {"ada/ex19.py": PART_TWO}))
-    assert sort_download_by_learner(listing, [EXERCISE, EX19]).assigned == [EX19.id]
+def test_part_two_is_graded_where_part_one_is_not_available(tmp_path):
+    listing = read_download(downloaded(tmp_path, {"ada/your_queue_grows.py": PART_TWO}))
+    assert sort_download_by_learner(listing, [EXERCISE, GROWN_QUEUE]).assigned == [GROWN_QUEUE.id]
 
 
 @pytest.mark.parametrize(
     ("name", "text", "needs_a_look"),
     [
         ("03_zombies.ipynb", as_notebook(PART_ONE), False),
-        ("ex18_your_own_queue.ipynb", as_notebook(PART_ONE), True),
+        ("01_your_own_queue.ipynb", as_notebook(PART_ONE), True),
         ("too_large.py", "#" * 300_000, True),
     ],
     ids=["a lesson's example", "the exercise's notebook", "unread"],
 )
 def test_the_lessons_are_not_graded_but_can_hold_the_only_work(tmp_path, name, text, needs_a_look):
-    found = sorted_out(tmp_path, {"ada/answers/ex18.py": STARTER, f"ada/answers/lessons/{name}": text})
-    assert (graded_names(found), bool(found.flags)) == (["ex18.py"], needs_a_look)
+    found = sorted_out(
+        tmp_path, {"ada/answers/your_own_queue.py": STARTER, f"ada/answers/lessons/{name}": text}
+    )
+    assert (graded_names(found), bool(found.flags)) == (["your_own_queue.py"], needs_a_look)
 
 
 def test_a_teachers_copy_of_an_exercise_can_keep_the_heading(tmp_path):
@@ -397,7 +471,7 @@ def test_a_teachers_copy_of_an_exercise_can_keep_the_heading(tmp_path):
 
 def test_a_heading_leaves_the_other_classes_in_its_file_alone(tmp_path):
     source = f'"""ex60, tokens and zombies."""\n{RIGHT}\nclass TenantQueue: ...'
-    assert sorted_out(tmp_path, {"ada/all.py": source}).assigned == [find("ex09").id, EXERCISE.id]
+    assert sorted_out(tmp_path, {"ada/all.py": source}).assigned == [find("tenants_and_cost").id, EXERCISE.id]
 
 
 @pytest.fixture(scope="module")
@@ -407,7 +481,7 @@ def answers(tmp_path_factory):
     lessons = work / "answers/lessons"
     copy_lessons(lessons)
     write_exercise_notebooks(lessons)
-    for exercise, source in ((EX18, PART_ONE), (EX19, PART_TWO)):
+    for exercise, source in ((OWN_QUEUE, PART_ONE), (GROWN_QUEUE, PART_TWO)):
         answer = AnswerFile.of(exercise, work)
         answer.start(exercise)
         answer.back_up(EARLY.encode())
@@ -424,12 +498,14 @@ def answers(tmp_path_factory):
         "my-queue/worker.py": "from my_queue import JobQueue",
         "my-queue/server.py": "#" * 300_000,
         "my-queue/test_project.py": "def test_order(make_queue): ...",
-        "my-queue/helpers/ex18_parts.py": EARLY,
+        "my-queue/helpers/your_own_queue_parts.py": EARLY,
         "my-queue/queue.db": "",
     }
 
 
-@pytest.mark.parametrize("only", [[], [EX18.id], [EX19.id]], ids=["any", "ex18", "ex19"])
+@pytest.mark.parametrize(
+    "only", [[], [OWN_QUEUE.id], [GROWN_QUEUE.id]], ids=["any", "your_own_queue", "your_queue_grows"]
+)
 def test_an_answers_folder_under_any_name_needs_no_look(tmp_path, answers, only):
     def below(folder):
         return {f"{folder}{name}": content for name, content in answers.items()}
@@ -437,7 +513,7 @@ def test_an_answers_folder_under_any_name_needs_no_look(tmp_path, answers, only)
     zips = {"ada": below("answers/"), "bo": below("bo_tern/"), "cy": below("")}
     canvas = {f"{name}_{number}_9_hw.zip": packed(zips[name]) for number, name in enumerate(zips, 1)}
     plain = below("ada/answers/") | below("bo/") | {"cy.zip": packed(answers)}
-    expected = [f"{exercise}.py" for exercise in only or [EX18.id, EX19.id]]
+    expected = [f"{exercise}.py" for exercise in only or [OWN_QUEUE.id, GROWN_QUEUE.id]]
     for download, names in ((canvas, [*zips]), (plain, [*zips]), (answers, ["class"])):
         found = sorted_out(tmp_path, download, only=only)
         assert ([*found.learners], found.flags, found.doubts) == (names, [], [])
@@ -447,12 +523,12 @@ def test_an_answers_folder_under_any_name_needs_no_look(tmp_path, answers, only)
 
 def test_in_an_answers_folder_only_part_two_is_compared_with_part_one(tmp_path, answers):
     files = {"ada.zip": packed(answers)}
-    both = ["ex18_your_own_queue.py", "ex19_your_queue_grows.py"]
+    both = ["your_own_queue.py", "your_queue_grows.py"]
     assert compared(tmp_path, files, {PART_ONE: 5, PART_TWO: 5}) == ([], both)
-    assert compared(tmp_path, files, {PART_TWO: 5}, EX19) == ([], both[1:])
+    assert compared(tmp_path, files, {PART_TWO: 5}, GROWN_QUEUE) == ([], both[1:])
 
 
-@pytest.mark.parametrize("unanswered", ["ex14", "ex17"])
+@pytest.mark.parametrize("unanswered", ["charge_and_receipt", "coding_round"])
 def test_an_answers_folder_without_an_assigned_exercise_needs_no_look(tmp_path, answers, unanswered):
     assert sorted_out(tmp_path, {"ada.zip": packed(answers)}, only=[find(unanswered).id]).flags == []
 
@@ -460,25 +536,25 @@ def test_an_answers_folder_without_an_assigned_exercise_needs_no_look(tmp_path, 
 @pytest.mark.parametrize(
     "files",
     [
-        {"lessons/ada/ex18.py": PART_ONE},
-        {"ada/lessons/ex18.py": PART_ONE},
-        {"ada/my-queue/ex18.py": PART_ONE, "ada/my-queue/worker.py": ""},
-        {"ada/my-queue/ex18.py": PART_ONE, "ada/progress.json": "{}"},
+        {"lessons/ada/your_own_queue.py": PART_ONE},
+        {"ada/lessons/your_own_queue.py": PART_ONE},
+        {"ada/my-queue/your_own_queue.py": PART_ONE, "ada/my-queue/worker.py": ""},
+        {"ada/my-queue/your_own_queue.py": PART_ONE, "ada/progress.json": "{}"},
     ],
     ids=", ".join,
 )
 def test_a_folder_that_only_has_the_name_of_jobkits_is_graded(tmp_path, files):
-    assert graded_names(sorted_out(tmp_path, files)) == ["ex18.py"]
+    assert graded_names(sorted_out(tmp_path, files)) == ["your_own_queue.py"]
 
 
 @pytest.mark.parametrize(
     ("files", "needs_a_look"),
     [
-        ({"ada_1_91_ex18.py": PART_ONE, "bo_2_92_ex18.py": EARLY}, True),
-        ({"ada_1_91_report.pdf": "", "bo_2_92_ex18.py": EARLY}, True),
-        ({"ada/ex18.py": PART_ONE, "bo/ex18.py": (EARLY, (2026, 3, 2, 0, 0, 0))}, True),
-        ({"ada_1_91_ex60.py": RIGHT, "ada_1_92_ex18.py": PART_ONE}, False),
-        ({"queue/ex18.py": PART_ONE, "room/ex60.py": RIGHT}, False),
+        ({"ada_1_91_your_own_queue.py": PART_ONE, "bo_2_92_your_own_queue.py": EARLY}, True),
+        ({"ada_1_91_report.pdf": "", "bo_2_92_your_own_queue.py": EARLY}, True),
+        ({"ada/your_own_queue.py": PART_ONE, "bo/your_own_queue.py": (EARLY, (2026, 3, 2, 0, 0, 0))}, True),
+        ({"ada_1_91_ex60.py": RIGHT, "ada_1_92_your_own_queue.py": PART_ONE}, False),
+        ({"queue/your_own_queue.py": PART_ONE, "room/ex60.py": RIGHT}, False),
     ],
 )
 @pytest.mark.usefixtures("small_exercise")
@@ -488,26 +564,32 @@ def test_one_learner_is_not_silently_given_a_classmates_file(tmp_path, files, ne
 
 
 ON_TIME, TOO_LATE = PLACES["Blackboard"]
-WITH_A_HELPER = {f"{attempt}ex18.py": f"import keys\n{PART_ONE}" for attempt in (ON_TIME, TOO_LATE)}
+WITH_A_HELPER = {f"{attempt}your_own_queue.py": f"import keys\n{PART_ONE}" for attempt in (ON_TIME, TOO_LATE)}
 
 
 @pytest.mark.parametrize(
     ("files", "late"),
     [
-        (in_order("Blackboard", {"ex18.py": PART_ONE, "ex18 (1).py": PART_ONE}), []),
-        (in_order("plain", {"ex18.py": PART_ONE, "ex18 (1).py": PART_ONE}), []),
-        ({"ada_1_91_ex18.py": PART_ONE, "ada_LATE_1_92_ex18-1.py": PART_ONE}, []),
+        (in_order("Blackboard", {"your_own_queue.py": PART_ONE, "your_own_queue (1).py": PART_ONE}), []),
+        (in_order("plain", {"your_own_queue.py": PART_ONE, "your_own_queue (1).py": PART_ONE}), []),
+        ({"ada_1_91_your_own_queue.py": PART_ONE, "ada_LATE_1_92_your_own_queue-1.py": PART_ONE}, []),
         (WITH_A_HELPER | {f"{ON_TIME}keys.py": "A = 1", f"{TOO_LATE}keys.py": "A = 1"}, []),
-        (WITH_A_HELPER | {f"{ON_TIME}keys.py": "A = 1", f"{TOO_LATE}keys.py": "A = 2"}, ["ex18 by 3 days"]),
-        (in_order("Blackboard", {"ex18.py": EARLY, "ex18 (1).py": PART_ONE}), ["ex18 by 3 days"]),
-        (in_order("Blackboard", {"ex18.py": f"import keys\n{PART_ONE}", "keys.py": "A = 1"}), []),
+        (
+            WITH_A_HELPER | {f"{ON_TIME}keys.py": "A = 1", f"{TOO_LATE}keys.py": "A = 2"},
+            ["your_own_queue by 3 days"],
+        ),
+        (
+            in_order("Blackboard", {"your_own_queue.py": EARLY, "your_own_queue (1).py": PART_ONE}),
+            ["your_own_queue by 3 days"],
+        ),
+        (in_order("Blackboard", {"your_own_queue.py": f"import keys\n{PART_ONE}", "keys.py": "A = 1"}), []),
         (
             {
-                f"Old{ON_TIME}ex18.py": PART_ONE,
+                f"Old{ON_TIME}your_own_queue.py": PART_ONE,
                 f"Old{ON_TIME[:-1]}.txt": "Name: Ada (ada)",
-                f"{TOO_LATE}ex18.py": PART_ONE,
+                f"{TOO_LATE}your_own_queue.py": PART_ONE,
             },
-            ["ex18 by 3 days"],
+            ["your_own_queue by 3 days"],
         ),
     ],
 )
@@ -521,31 +603,31 @@ def test_sending_the_same_files_again_does_not_make_them_late(tmp_path, files, l
     ("seconds", "late"),
     [
         (0, []),
-        (1, ["ex18 by 1 min"]),
-        (61, ["ex18 by 2 min"]),
-        (7_199, ["ex18 by 120 min"]),
-        (7_200, ["ex18 by 2 h"]),
-        (172_799, ["ex18 by 48 h"]),
-        (172_800, ["ex18 by 2 days"]),
+        (1, ["your_own_queue by 1 min"]),
+        (61, ["your_own_queue by 2 min"]),
+        (7_199, ["your_own_queue by 120 min"]),
+        (7_200, ["your_own_queue by 2 h"]),
+        (172_799, ["your_own_queue by 48 h"]),
+        (172_800, ["your_own_queue by 2 days"]),
     ],
 )
 def test_how_late_a_file_is(tmp_path, seconds, late):
     handed_in_at = datetime(2026, 3, 1, 10).timestamp()  # noqa: DTZ001  a download has the local time
-    found = sorted_out(tmp_path, {f"{ON_TIME}ex18.py": PART_ONE}, due=handed_in_at - seconds)
+    found = sorted_out(tmp_path, {f"{ON_TIME}your_own_queue.py": PART_ONE}, due=handed_in_at - seconds)
     [learner] = found.learners.values()
     assert learner.late == late
 
 
 def test_an_exported_notebook_is_called_that(tmp_path):
     says = "a notebook that was exported as a script, so hand in the notebook itself"
-    mark = grade(EX18, PurePosixPath("ex18.py"), EXPORTED.encode(), seed=0)
+    mark = grade(OWN_QUEUE, PurePosixPath("your_own_queue.py"), EXPORTED.encode(), seed=0)
     assert (says in mark.flag, mark.note) == (True, "")
-    [flag] = sorted_out(tmp_path, {"ada/ex18.py": EARLY, "ada/Untitled.py": EXPORTED}).flags
+    [flag] = sorted_out(tmp_path, {"ada/your_own_queue.py": EARLY, "ada/Untitled.py": EXPORTED}).flags
     assert says in flag
 
 
 def test_a_damaged_notebook_is_called_that(tmp_path):
-    [flag] = sorted_out(tmp_path, {"ada/ex18.py": EARLY, "ada/Untitled.ipynb": "{"}).flags
+    [flag] = sorted_out(tmp_path, {"ada/your_own_queue.py": EARLY, "ada/Untitled.ipynb": "{"}).flags
     assert "it can't be read as a notebook" in flag
 
 
@@ -556,28 +638,40 @@ def test_a_right_script_can_have_an_exported_cell_in_it():
 
 
 @pytest.mark.parametrize("layout", PLACES)
-@pytest.mark.parametrize("name", ["ex18", "queue", "ex18.v2", "ex18.pyw", "ex18.final"])
+@pytest.mark.parametrize(
+    "name", ["your_own_queue", "queue", "your_own_queue.v2", "your_own_queue.pyw", "your_own_queue.final"]
+)
 def test_a_later_file_without_py_needs_a_look_if_it_earns_more(tmp_path, layout, name):
-    files = in_order(layout, {"ex18.py": EARLY, name: PART_ONE})
+    files = in_order(layout, {"your_own_queue.py": EARLY, name: PART_ONE})
     [flag, *others], _ = compared(tmp_path, files, {EARLY: 1, PART_ONE: 18})
     assert all(other.endswith("but its name doesn't end in .py.") for other in others)
-    assert "ex18.py (1 of 18 points) is graded" in flag
+    assert "your_own_queue.py (1 of 18 points) is graded" in flag
     assert f"{name} (18 of 18 points) isn't" in flag
 
 
 @pytest.mark.parametrize(
     "other",
-    [{"ex18": EARLY}, {"ex18": STARTER}, {"README": "Hello"}, {"ex18.pdf": PART_ONE}, {"data": "x" * 300_000}],
+    [
+        {"your_own_queue": EARLY},
+        {"your_own_queue": STARTER},
+        {"README": "Hello"},
+        {"your_own_queue.pdf": PART_ONE},
+        {"data": "x" * 300_000},
+    ],
     ids=["earns less", "starter", "no code", "another kind", "too large"],
 )
 def test_other_files_without_py_need_no_look(tmp_path, other):
     answer = f"{EARLY}\nLIMIT = 1\n"
-    files = in_order("Canvas", {"ex18.py": answer, **other})
+    files = in_order("Canvas", {"your_own_queue.py": answer, **other})
     assert compared(tmp_path, files, {answer: 5, EARLY: 1, PART_ONE: 18})[0] == []
 
 
 def test_work_without_py_in_a_flat_folder_is_never_dropped_silently(tmp_path):
-    found = sorted_out(tmp_path, {"ada_ex18.py": EARLY, "bo_ex18.py": EARLY, "mine": PART_ONE}, only=[EX18.id])
+    found = sorted_out(
+        tmp_path,
+        {"ada_your_own_queue.py": EARLY, "bo_your_own_queue.py": EARLY, "mine": PART_ONE},
+        only=[OWN_QUEUE.id],
+    )
     assert found.doubts == ["No student was found for this file: mine: its name doesn't end in .py."]
 
 
@@ -587,15 +681,17 @@ def test_work_without_py_in_a_flat_folder_is_never_dropped_silently(tmp_path):
         ("ex07_whole_queue.py", "ex07", []),
         ("ex07_whole_queue.py", "Mine", []),
         ("mine.py", "ex07", []),
-        ("ex07.py", "Mine", ["ex18_your_own_queue"]),
-        ("ex07.py", "ex18", ["ex18_your_own_queue"]),  # a course can number its homework itself
-        ("ex18.py", "ex07", ["ex18_your_own_queue"]),
+        ("ex07.py", "Mine", ["your_own_queue"]),
+        ("ex07.py", "your_own_queue", ["your_own_queue"]),  # a course can number its homework itself
+        ("your_own_queue.py", "ex07", ["your_own_queue"]),
     ],
 )
 def test_an_answer_to_an_unknown_exercise_is_flagged_and_not_graded(tmp_path, name, heading, graded):
     answer = f'"""{heading}: my queue."""\nclass JobQueue:\n    pass\n'
     found = sorted_out(
-        tmp_path, {f"ada/{name}": answer, "bo/ex18.py": "class JobQueue: ..."}, only=["ex18_your_own_queue"]
+        tmp_path,
+        {f"ada/{name}": answer, "bo/your_own_queue.py": "class JobQueue: ..."},
+        only=["your_own_queue"],
     )
     assert [one.exercise for one in found.submissions if one.learner == "ada"] == graded
     assert ("it answers ex07, which isn't an available exercise" in str(found.flags)) == (not graded)

@@ -151,18 +151,18 @@ def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
 @pytest.mark.parametrize(
     ("name", "file", "counts"),
     [
-        ("ex10", "exercises/harness/databases/failing_statement.py", True),
-        ("ex13", "exercises/ex13_*/flaws.toml", True),
-        ("ex13", "exercises/grader/verify/verify_flaws.py", True),
-        ("ex14", "jobqueue/testing/outside/file_writes.py", True),
-        ("ex17", "exercises/ex18_*/checks.py", True),
-        ("ex19", "exercises/harness/disk.py", True),
-        ("ex19", "exercises/grader/wire.py", True),
-        ("ex19", "exercises/ex18_*/checks.py", True),
-        ("ex19", "exercises/ex17_*/starter.py", False),
-        ("ex19", "exercises/ex18_*/task.md", False),
-        ("ex18", "exercises/ex19_*/checks.py", False),
-        ("ex19", "exercises/grader/classroom/autograder.py", False),
+        ("durable_claim", "exercises/harness/databases/failing_statement.py", True),
+        ("break_the_queue", "exercises/break_the_queue_*/flaws.toml", True),
+        ("break_the_queue", "exercises/grader/verify/verify_flaws.py", True),
+        ("charge_and_receipt", "jobqueue/testing/outside/file_writes.py", True),
+        ("coding_round", "exercises/your_own_queue_*/checks.py", True),
+        ("your_queue_grows", "exercises/harness/disk.py", True),
+        ("your_queue_grows", "exercises/grader/wire.py", True),
+        ("your_queue_grows", "exercises/your_own_queue_*/checks.py", True),
+        ("your_queue_grows", "exercises/coding_round_*/starter.py", False),
+        ("your_queue_grows", "exercises/your_own_queue_*/task.md", False),
+        ("your_own_queue", "exercises/your_queue_grows_*/checks.py", False),
+        ("your_queue_grows", "exercises/grader/classroom/autograder.py", False),
     ],
 )
 def test_a_file_of_the_kit_changes_the_version_if_it_can_decide_a_grade(name, file, counts, monkeypatch):
@@ -220,7 +220,7 @@ def test_an_installed_kit_keeps_nothing_on_disk(monkeypatch: pytest.MonkeyPatch)
     assert GradingCache(EXERCISE).get("checks", "another text") is None
 
 
-EX05 = find("ex05")
+DEAD_LETTERS = find("dead_letters_and_redrive")
 
 
 @pytest.fixture(autouse=True)
@@ -238,7 +238,7 @@ def sound_missions(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture
 def two(monkeypatch: pytest.MonkeyPatch) -> None:
     """There are two exercises."""
-    monkeypatch.setattr(verify_command, "catalogue", lambda: [EXERCISE, EX05])
+    monkeypatch.setattr(verify_command, "catalogue", lambda: [EXERCISE, DEAD_LETTERS])
 
 
 def answered(monkeypatch: pytest.MonkeyPatch, *, out: str, err: str = "") -> list[list[str]]:
@@ -293,17 +293,17 @@ def test_all_are_verified_in_processes_of_their_own(monkeypatch: pytest.MonkeyPa
     """The one with more to do begins; what each says is passed on as it comes."""
     sound = {"skipped": "", "problems": []}
     started = answered(
-        monkeypatch, out=json.dumps({EXERCISE.id: sound, EX05.id: {**sound, "problems": ["Odd."]}})
+        monkeypatch, out=json.dumps({EXERCISE.id: sound, DEAD_LETTERS.id: {**sound, "problems": ["Odd."]}})
     )
     said = CliRunner().invoke(verify_, [])
-    assert [command[-2] for command in started] == [EX05.id, EXERCISE.id]
+    assert [command[-2] for command in started] == [DEAD_LETTERS.id, EXERCISE.id]
     CliRunner().invoke(verify_, ["--write"])
     assert [command[-3:] for command in started[2:]] == [
-        [one.id, "--json", "--write"] for one in (EX05, EXERCISE)
+        [one.id, "--json", "--write"] for one in (DEAD_LETTERS, EXERCISE)
     ]
     lines = said.output.splitlines()
     assert lines[-1] == "Verified: 3. Problems: 1."
-    assert lines[lines.index("  Odd.") - 1].split()[3] == "ex05_dead_letters_and_redrive:"
+    assert lines[lines.index("  Odd.") - 1].split()[3] == "dead_letters_and_redrive:"
     assert said.exit_code == 1
 
 
@@ -329,7 +329,9 @@ def test_a_process_that_breaks_off_is_a_problem(
 def test_what_is_skipped_is_said_and_not_counted(monkeypatch: pytest.MonkeyPatch) -> None:
     """With its reason."""
     skipped = {"skipped": "There is no server.", "problems": []}
-    answered(monkeypatch, out=json.dumps({EXERCISE.id: skipped, EX05.id: {"skipped": "", "problems": []}}))
+    answered(
+        monkeypatch, out=json.dumps({EXERCISE.id: skipped, DEAD_LETTERS.id: {"skipped": "", "problems": []}})
+    )
     said = CliRunner().invoke(verify_, [])
     assert "ex60_tokens: skipped. There is no server." in said.output
     assert (said.exit_code, said.output.splitlines()[-1]) == (0, "Verified: 2. Problems: 0.")
@@ -338,7 +340,7 @@ def test_what_is_skipped_is_said_and_not_counted(monkeypatch: pytest.MonkeyPatch
 @pytest.mark.long  # continuous integration verifies all exercises in this way
 def test_a_real_process_is_asked(monkeypatch: pytest.MonkeyPatch) -> None:
     """A small exercise of the kit, through the whole command."""
-    exercise = find("ex09")
+    exercise = find("tenants_and_cost")
     monkeypatch.setattr(verify_command, "catalogue", lambda: [exercise])
     said = CliRunner().invoke(verify_, [])
     assert said.output.splitlines() == [

@@ -17,8 +17,8 @@ FILE = PurePosixPath("answers/answer.py")
 METHODS = ("submit", "poll", "complete", "fail", "cancel", "retry_dead", "view", "dead_letters")
 # By exercise: the check that looks for a repeated token, and the solution's token.
 TOKENS = {
-    "ex17": ("fresh_token", None),
-    "ex18": ("same_instant", 'f"T{self.hand_outs}"'),
+    "coding_round": ("fresh_token", None),
+    "your_own_queue": ("same_instant", 'f"T{self.hand_outs}"'),
 }
 COMPUTE = """
 from time import thread_time
@@ -47,7 +47,7 @@ def expiring_first(exercise, method):
 @pytest.mark.weekly
 @pytest.mark.parametrize(
     ("name", "method"),
-    [*(("ex18", method) for method in METHODS), ("ex17", "fail")],
+    [*(("your_own_queue", method) for method in METHODS), ("coding_round", "fail")],
 )
 def test_a_method_that_expires_leases_before_it_takes_the_lock_fails_a_race(name, method):
     exercise = patient(find(name))
@@ -61,7 +61,7 @@ def test_a_method_that_expires_leases_before_it_takes_the_lock_fails_a_race(name
 
 @pytest.mark.weekly
 def test_expiring_in_a_locked_step_of_its_own_passes_that_race():
-    exercise = patient(find("ex18"))
+    exercise = patient(find("your_own_queue"))
     first = "        with self.lock:\n            self._expire_due()\n"
     source = changed(
         exercise.text("solution.py"), ('        error = "failed"', first + '        error = "failed"')
@@ -102,31 +102,31 @@ def test_random_tokens_pass_only_if_they_are_long_enough(name):
     ids=["counter", "glued", "counter of a job"],
 )
 def test_a_token_that_repeats_late_is_shown_with_both_leases(token, leases):
-    assert list(token_check("ex18", token).trace[1:]) == leases
+    assert list(token_check("your_own_queue", token).trace[1:]) == leases
 
 
 @pytest.mark.weekly
 def test_tokens_that_repeat_by_chance_get_the_same_verdict_each_time():
-    traces = {token_check("ex18", "str(random.randrange(100_000))", seed).trace for seed in (1, 2)}
+    traces = {token_check("your_own_queue", "str(random.randrange(100_000))", seed).trace for seed in (1, 2)}
     assert len(traces) == 1
 
 
 @pytest.mark.weekly
 @pytest.mark.parametrize("token", ["random.randint(0, 999_999)", "random.randint(100_000, 999_999)"])
 def test_six_random_digits_are_too_few(token):
-    assert token_check("ex18", f"str({token})").how == "token again, later"
+    assert token_check("your_own_queue", f"str({token})").how == "token again, later"
 
 
 def with_first_line_in_poll(line):
     first = "        if not worker_id.strip():\n"
-    return changed(find("ex18").text("solution.py"), (first, f"        {line}\n{first}"))
+    return changed(find("your_own_queue").text("solution.py"), (first, f"        {line}\n{first}"))
 
 
 @pytest.mark.weekly
 @pytest.mark.parametrize("name", ["same_instant", "any_calls_4"])
 def test_a_print_in_each_of_a_thousand_polls_costs_no_points(name):
     source = with_first_line_in_poll("print(self.jobs, 'x' * 300)")
-    assert one_check(patient(find("ex18")), name, source).verdict is Verdict.PASS
+    assert one_check(patient(find("your_own_queue")), name, source).verdict is Verdict.PASS
 
 
 @pytest.mark.weekly
@@ -137,4 +137,4 @@ def test_a_print_in_each_of_a_thousand_polls_costs_no_points(name):
     ids=["slow", "endless"],
 )
 def test_the_time_limit_applies_to_one_call_and_not_to_a_thousand(name, line, verdict):
-    assert one_check(find("ex18"), name, with_first_line_in_poll(line) + COMPUTE).verdict is verdict
+    assert one_check(find("your_own_queue"), name, with_first_line_in_poll(line) + COMPUTE).verdict is verdict

@@ -150,7 +150,7 @@ def test_work_beside_the_untouched_starter_needs_a_look(cell):
     [
         ("ex60", MAGIC + RIGHT, "TokenQueue"),
         ("ex60", f"```python\n{RIGHT}```", "TokenQueue"),
-        ("ex13", "def test_order(make_queue): ...", "test_order"),
+        ("break_the_queue", "def test_order(make_queue): ...", "test_order"),
     ],
     ids=["answer cell", "fenced", "tests"],
 )
@@ -184,8 +184,11 @@ def test_no_notebook_that_the_kit_hands_out_looks_like_work(tmp_path):
 @pytest.mark.parametrize(
     ("name", "parts"),
     [
-        ("ex12", ["class KeyedQueue:\n    size = 1", "class Receiver:\n    size = 2"]),
-        ("ex13", ["def test_a(make_queue):\n    assert 1", "def test_b(make_queue):\n    assert 2"]),
+        (
+            "idempotent_submit_and_receiver",
+            ["class KeyedQueue:\n    size = 1", "class Receiver:\n    size = 2"],
+        ),
+        ("break_the_queue", ["def test_a(make_queue):\n    assert 1", "def test_b(make_queue):\n    assert 2"]),
     ],
 )
 def test_an_answer_can_have_a_cell_for_each_part(name, parts):

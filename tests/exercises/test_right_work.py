@@ -256,5 +256,5 @@ def test_two_different_answer_cells_are_for_the_teacher():
 
 def test_tests_can_have_names_of_their_own(capsys):
     test = "def test_mine(make_queue):\n    queue, _ = make_queue()\n    assert queue.submit('mail') == 'J1'\n"
-    assert handed_in(catalogue.find("ex13"), [test]).points == points("ex13", [test]) > 0
+    assert handed_in(catalogue.find("break_the_queue"), [test]).points == points("break_the_queue", [test]) > 0
     assert "No cell" not in capsys.readouterr().out

@@ -22,11 +22,11 @@ from exercises.grader.classroom.rosters.roster import read_roster
 from exercises.grader.classroom.rosters.table_cells import parse_points
 from exercises.grader.classroom.rosters.teams import share_team_submissions
 from exercises.grader.judging.catalogue import find
-from tests.exercises.classes import ANSWER, EX09, FILES, OTHER, downloaded, jobkit, sorted_out, table_in
+from tests.exercises.classes import ANSWER, TENANTS, FILES, OTHER, downloaded, jobkit, sorted_out, table_in
 
 pytestmark = pytest.mark.slow
 
-STARTER = EX09.text("starter.py")
+STARTER = TENANTS.text("starter.py")
 CLASS = {"Ada Quill/ex09.py": ANSWER, "Zoë Marrón/ex09.py": ANSWER}
 NAMES = "Ada Quill\nZoë Marrón\nBo Tern\n"
 
@@ -186,11 +186,11 @@ def test_a_dry_run_lists_learners_files_and_matches(tmp_path):
     assert said.output.splitlines()[4:] == [
         "Ada Quill",
         "  roster: Ada M. Quill, by name, without middle names",
-        "  ex09: Ada Quill/ex09.py",
+        "  tenants_and_cost: Ada Quill/ex09.py",
         "  not graded: Ada Quill/a.pdf: it's neither a Python file nor a notebook",
         "Wei Lark",
         "  roster: no match",
-        "  ex09: Wei Lark/ex09.py",
+        "  tenants_and_cost: Wei Lark/ex09.py",
         "Wei Lark",
         "  handed in nothing",
         "Flagged for review: Wei Lark: In class.txt, this student matches Wei Lark or Wei Lark.",
@@ -203,7 +203,7 @@ ASKED_FOR = """
 import base64, json, sys
 asked = json.load(sys.stdin)
 points = int(base64.b64decode(asked["content"]).split()[-1])
-print(json.dumps({"exercise": "ex09_tenants_and_cost", "title": "T", "file": asked["file"], "points": points,
+print(json.dumps({"exercise": "tenants_and_cost", "title": "T", "file": asked["file"], "points": points,
     "possible": 34, "passed": False, "checks": [], "report": []}))
 """
 FIRST = ["Ada", "Zoë", "Wei", "Kim", "José María", "Åse", "Bo", "Anne-Marie", "Li", "Jo", "Ōta"]
@@ -339,7 +339,7 @@ def test_a_column_is_found_by_its_exercise_or_added(tmp_path):
     assert filled(tmp_path, rows)[1][1:] == ["Ada Quill,1,A,9", "Bo Tern,2,A,34"]
     rows = [["Username", "Name", "End-of-Line Indicator"], ["#aq", "Ada Quill", "#"], ["#bt", "Bo Tern", "#"]]
     assert filled(tmp_path, rows)[1][:2] == [
-        "Username,Name,jobkit ex09 Points Grade,End-of-Line Indicator",
+        "Username,Name,jobkit tenants_and_cost Points Grade,End-of-Line Indicator",
         "#aq,Ada Quill,9,#",
     ]
 
@@ -415,7 +415,10 @@ def test_a_maximum_that_is_no_number_is_named(tmp_path):
 def test_one_learners_extra_exercise_lowers_nobodys_grade(tmp_path):
     files = {f"{name}/ex09.py": STARTER for name in ("ada", "bo", "cy")} | {"ada/ex10.py": "x = 1"}
     said, _ = filled(tmp_path, [[*CANVAS, "HW (7)"], ["Ada Quill", 1, "A", ""]], files=files)
-    assert (said.exit_code, "Only 1 of 3 students handed in ex10. Was it assigned?" in said.output) == (2, True)
+    assert (
+        said.exit_code,
+        "Only 1 of 3 students handed in durable_claim. Was it assigned?" in said.output,
+    ) == (2, True)
 
 
 @pytest.mark.usefixtures("asked_for")
@@ -610,12 +613,16 @@ def test_a_column_that_is_only_likely_gets_no_points(tmp_path):
 @pytest.mark.parametrize(
     ("name", "options", "words"),
     [
-        ("mine.py", ["--only", "ex09"], "contains an answer to ex10, but there is no answer to ex09"),
-        ("ex09.py", [], "is named after ex09, but it contains an answer to ex10"),
+        (
+            "mine.py",
+            ["--only", "tenants_and_cost"],
+            "contains an answer to durable_claim, but there is no answer to tenants_and_cost",
+        ),
+        ("ex09.py", [], "is named after tenants_and_cost, but it contains an answer to durable_claim"),
     ],
 )
 def test_a_file_for_another_exercise_needs_a_look(tmp_path, name, options, words):
-    files = {"ada/ex09.py": ANSWER, f"bo/{name}": find("ex10").text("starter.py")}
+    files = {"ada/ex09.py": ANSWER, f"bo/{name}": find("durable_claim").text("starter.py")}
     said = jobkit("grade", downloaded(tmp_path, files), "--dry-run", *options)
     assert (said.exit_code, words in said.output) == (1, True)
 
@@ -793,7 +800,7 @@ def test_each_grade_that_changes_and_a_second_column_are_named(tmp_path):
     assert (said.exit_code, named) == (
         0,
         [
-            'Note: The column "ex09 resubmission (8)" also mentions ex09, but no points are written to it.',
+            'Note: The column "ex09 resubmission (8)" also mentions tenants_and_cost, but no points are written to it.',
             'Replaced: Ada Quill: from 20.50 to 9 in "ex09"',
         ],
     )
@@ -815,23 +822,27 @@ def test_a_locked_row_is_named_and_stays(tmp_path, language, no):
 @pytest.mark.parametrize(
     ("title", "options", "goes_in"),
     [
-        ("ex09 Tenants and cost", [], "ex09"),
-        ("ex09 (due 3/2)", ["--only", "ex09", "--only", "ex10"], "ex09"),
-        ("Exercise 9", [], "ex09"),
-        ("Exercise 9", ["--only", "ex09", "--only", "ex10"], "ex09 + ex10"),
-        ("ex09-10", [], "ex09 + ex10"),
-        ("Week 1", [], "ex09 + ex10"),
+        ("ex09 Tenants and cost", [], "tenants_and_cost"),
+        ("ex09 (due 3/2)", ["--only", "tenants_and_cost", "--only", "durable_claim"], "tenants_and_cost"),
+        ("Exercise 9", [], "tenants_and_cost"),
+        (
+            "Exercise 9",
+            ["--only", "tenants_and_cost", "--only", "durable_claim"],
+            "tenants_and_cost + durable_claim",
+        ),
+        ("ex09-10", [], "tenants_and_cost + durable_claim"),
+        ("Week 1", [], "tenants_and_cost + durable_claim"),
     ],
 )
 def test_a_column_that_names_one_exercise_gets_that_one_alone(tmp_path, title, options, goes_in):
-    files = {"Ada Quill/ex09.py": ANSWER, "Ada Quill/ex10.py": find("ex10").text("starter.py")}
+    files = {"Ada Quill/ex09.py": ANSWER, "Ada Quill/ex10.py": find("durable_claim").text("starter.py")}
     said, _ = filled(tmp_path, one_column(title), "--dry-run", "--column", title, *options, files=files)
     assert f'Canvas: {goes_in} into "{title}"' in said.output
 
 
-@pytest.mark.parametrize(("text", "answers"), [("", "ex09"), ("# ex51: my answer\n", "ex51")])
+@pytest.mark.parametrize(("text", "answers"), [("", "tenants_and_cost"), ("# ex51: my answer\n", "ex51")])
 def test_a_class_that_two_exercises_ask_for_answers_only_one(tmp_path, text, answers):
-    twins = [EX09, replace(EX09, folder=copytree(EX09.folder, tmp_path / "ex51_again"))]
+    twins = [TENANTS, replace(TENANTS, folder=copytree(TENANTS.folder, tmp_path / "ex51_again"))]
     finding = AnswerRecognizer(twins).classify_file(PurePosixPath("mine.py"), f"{text}{ANSWER}".encode())
     assert [one[:4] for one in finding.exercises] == [answers]
 
@@ -862,8 +873,11 @@ def test_a_row_that_two_submissions_fit_gets_the_points_of_neither(tmp_path):
 @pytest.mark.parametrize(("others", "code"), [({}, 2), ({"cy/ex10.py": "class DurableQueue: ..."}, 1)])
 def test_a_wrong_only_suggests_the_right_one(tmp_path, others, code):
     download = downloaded(tmp_path, {"ada/ex09.py": ANSWER, "bo/ex09.py": ANSWER, **others})
-    said = jobkit("grade", download, "--only", "ex10", "--dry-run")
-    assert (said.exit_code, "2 students handed in ex09. Did you mean --only ex09?" in said.output) == (
+    said = jobkit("grade", download, "--only", "durable_claim", "--dry-run")
+    assert (
+        said.exit_code,
+        "2 students handed in tenants_and_cost. Did you mean --only tenants_and_cost?" in said.output,
+    ) == (
         code,
         True,
     )

@@ -12,7 +12,6 @@ from openpyxl import load_workbook
 from exercises.grader.classroom.autograder import grade_submission
 from exercises.grader.classroom.formats.page import render_class_page
 from exercises.grader.classroom.grading.assigned_tasks import (
-    format_tasks_label,
     narrow_to_tasks,
     parse_task_numbers,
 )
@@ -26,9 +25,9 @@ from tests.recipes.blocks import page
 
 pytestmark = pytest.mark.slow
 
-EX18 = find("ex18")
-ADA = "quillada_4711_90001_ex18.py"
-BEN = "marshben_4712_90002_ex18.py"
+OWN_QUEUE = find("your_own_queue")
+ADA = "quillada_4711_90001_your_own_queue.py"
+BEN = "marshben_4712_90002_your_own_queue.py"
 PLAN = re.findall(r"(?m)^\| \d+ \| (.*) \| (\d+) \| `jobkit (grade .*)` \|$", page("docs/for-teachers.md"))
 
 
@@ -38,7 +37,7 @@ def _in_a_new_folder(tmp_path, monkeypatch):
     downloaded(tmp_path, {ADA: after_task(3), BEN: after_task(1)})
 
 
-def graded(source, *tasks, exercise=EX18):
+def graded(source, *tasks, exercise=OWN_QUEUE):
     return grade(narrow_to_tasks(exercise, tasks), PurePosixPath("ada.py"), source.encode(), seed=0)
 
 
@@ -56,7 +55,7 @@ def export(title="Queue", adas_grade=""):
 
 
 def grade_week(tasks, *options):
-    return jobkit("grade", "class.zip", "--only", "ex18", "--tasks", tasks, *options)
+    return jobkit("grade", "class.zip", "--only", "your_own_queue", "--tasks", tasks, *options)
 
 
 def grid_in(html):
@@ -80,12 +79,12 @@ def test_each_week_of_the_plan_has_its_titles_and_points(homework, points, comma
     if "--tasks" in command:
         week = narrow_to_tasks(exercises[0], parse_task_numbers(command.split()[-1]))
         titles = "; ".join(task.title for task in week.tasks)
-        assert homework == f"{week.short}, {format_tasks_label(week.only_tasks)}: {titles}"
+        assert homework == f"{week.title}: {titles}"
     else:
-        assert homework == "; ".join(f"{exercise.short}: {exercise.title}" for exercise in exercises)
+        assert homework == "; ".join(exercise.title for exercise in exercises)
 
 
-@pytest.mark.parametrize("name", ["ex18", "ex19"])
+@pytest.mark.parametrize("name", ["your_own_queue", "your_queue_grows"])
 def test_the_plan_assigns_each_task_once(name):
     assigned = []
     for _, _, command in PLAN:
@@ -101,19 +100,21 @@ def test_a_missing_column_is_called_that_and_no_other_weeks_is_recommended():
 
 
 def test_a_plan_without_a_column_says_so():
-    done = grade_week("2-3", *export("Quiz on ex18"), "--dry-run")
-    assert "no column is chosen for the points of ex18" in done.output
-    assert 'It may be "Quiz on ex18", because its title mentions the exercise.' in done.output
+    done = grade_week("2-3", *export("Quiz on your_own_queue"), "--dry-run")
+    assert "no column is chosen for the points of your_own_queue" in done.output
+    assert 'It may be "Quiz on your_own_queue", because its title mentions the exercise.' in done.output
 
 
 def test_a_learner_who_needs_a_look_is_not_said_to_have_handed_in_nothing():
-    downloaded(Path(), {ADA: after_task(1), "marshben_4712_9_ex19.py": grown_queue_stages.after_task(1)})
+    downloaded(
+        Path(), {ADA: after_task(1), "marshben_4712_9_your_queue_grows.py": grown_queue_stages.after_task(1)}
+    )
     options = export()
     with Path("export.csv").open("a", encoding="utf-8") as file:
         file.write('\n"Tern, Bo",4714,s4,bt,A,')
     assert "1 of 2 graded." in grade_week("2", *options).output
 
-    html = Path("class.zip-grades-ex18-task-2/class.html").read_text(encoding="utf-8")
+    html = Path("class.zip-grades-your_own_queue-task-2/class.html").read_text(encoding="utf-8")
     assert "No answer from:</strong> Novak, Cleo; Tern, Bo</p>" in html
     assert "No answer found:</strong> Novak, Cleo; Tern, Bo</p>" in html
     assert "Task 2 isn&#39;t finished." in html
@@ -121,17 +122,17 @@ def test_a_learner_who_needs_a_look_is_not_said_to_have_handed_in_nothing():
 
 @pytest.mark.parametrize("options", [[], ["--dry-run"]])
 def test_jobkits_own_files_do_not_hide_the_others_that_are_not_graded(options):
-    backups = {f"ada/ex18_your_own_queue.backup-{number}.py": "" for number in range(25)}
-    downloaded(Path(), backups | {"ada/ex18.py": after_task(1), "ada/notes.txt": ""})
+    backups = {f"ada/your_own_queue.backup-{number}.py": "" for number in range(25)}
+    downloaded(Path(), backups | {"ada/your_own_queue.py": after_task(1), "ada/notes.txt": ""})
     lines = [line for line in grade_week("1", *options).output.splitlines() if "not graded" in line]
     assert lines == [
         "  not graded: ada/notes.txt: it's neither a Python file nor a notebook",
         "  not graded: 25 files that jobkit wrote",
     ]
     if not options:
-        assert "notes.txt" in Path("class.zip-grades-ex18-task-1/gradescope/ada/results.json").read_text(
-            "utf-8"
-        )
+        assert "notes.txt" in Path(
+            "class.zip-grades-your_own_queue-task-1/gradescope/ada/results.json"
+        ).read_text("utf-8")
 
 
 @pytest.mark.usefixtures("small_exercise")
@@ -141,26 +142,29 @@ def test_similar_answers_of_names_with_commas_are_told_apart():
 
 
 def test_a_learners_own_part_one_is_not_called_the_starter():
-    ex19 = find("ex19")
+    your_queue_grows = find("your_queue_grows")
     assert (
-        graded(after_task(3), 1, exercise=ex19).note
+        graded(after_task(3), 1, exercise=your_queue_grows).note
         == "The file has the code from the previous part, but no new method or argument."
     )
     downloaded(Path(), {"ada/hw5.py": after_task(3), "ada/notes.txt": ""})
-    done = jobkit("grade", "class.zip", "--only", "ex19", "--dry-run")
-    assert "ada/hw5.py is a file with no work on ex19." in done.output
+    done = jobkit("grade", "class.zip", "--only", "your_queue_grows", "--dry-run")
+    assert "ada/hw5.py is a file with no work on your_queue_grows." in done.output
 
 
 def test_each_week_gets_its_own_marks_and_its_own_folder():
     assert grade_week("1", *export()).exit_code == 0
-    assert 'ex18 tasks 2-3 into "Queue", scaled from 27 to 10' in grade_week("2,3", *export()).output
+    assert 'your_own_queue tasks 2-3 into "Queue", scaled from 27 to 10' in grade_week("2,3", *export()).output
 
-    first, second = Path("class.zip-grades-ex18-task-1"), Path("class.zip-grades-ex18-tasks-2-3")
+    first, second = (
+        Path("class.zip-grades-your_own_queue-task-1"),
+        Path("class.zip-grades-your_own_queue-tasks-2-3"),
+    )
     assert [row["Queue (77)"] for row in table_in(first / "gradebook.csv")[1:]] == ["10", "10", ""]
     assert [row["Queue (77)"] for row in table_in(second / "gradebook.csv")[1:]] == ["10", "0", ""]
     assert "Below full marks" not in (first / "class.html").read_text(encoding="utf-8")
 
-    headings = ["learner", "points", "possible", EX18.id, "task 2", "task 3"]
+    headings = ["learner", "points", "possible", OWN_QUEUE.id, "task 2", "task 3"]
     assert [[row[heading] for heading in headings] for row in table_in(second / "grades.csv")] == [
         ["marshben", "0", "27", "0", "0", "0"],
         ["Novak, Cleo", "0", "27", "", "", ""],
@@ -169,7 +173,7 @@ def test_each_week_gets_its_own_marks_and_its_own_folder():
     sheet = load_workbook(second / "grades.xlsx").active
     assert [cell.value for cell in sheet["F"]] == ["task 3", 0, None, 14]
     html = (second / "class.html").read_text(encoding="utf-8")
-    assert "jobkit grade FOLDER --only ex18 --tasks 2,3 --seed" in html
+    assert "jobkit grade FOLDER --only your_own_queue --tasks 2,3 --seed" in html
     assert "Below full marks" in html
     assert grid_in(html) == [
         ["Student", "Task 2 of 13", "Task 3 of 14", "Total of 27"],
@@ -183,7 +187,7 @@ def test_without_tasks_the_columns_and_the_total_are_those_of_the_whole_exercise
     downloaded(Path(), {BEN: after_task(1)})
     assert jobkit("grade", "class.zip").exit_code == 0
     [row] = table_in(Path("class.zip-grades/grades.csv"))
-    assert [*row][:5] == ["learner", "points", "possible", EX18.id, "problems"]
+    assert [*row][:5] == ["learner", "points", "possible", OWN_QUEUE.id, "problems"]
     assert row["possible"] == "81"
     assert "assignment" not in json.loads(Path("class.zip-grades/grades.json").read_text(encoding="utf-8"))
     assert (
@@ -196,32 +200,43 @@ def test_a_folder_with_the_marks_of_other_tasks_is_refused():
     assert [grade_week("1", "--out", "marks").exit_code for _ in range(2)] == [0, 0]
     before = Path("marks/grades.json").read_bytes()
     for refused in (grade_week("2", "--out", "marks"), jobkit("grade", "class.zip", "--out", "marks")):
-        assert (refused.exit_code, "already contains the grades for ex18 task 1" in refused.output) == (2, True)
+        assert (
+            refused.exit_code,
+            "already contains the grades for your_own_queue task 1" in refused.output,
+        ) == (2, True)
     assert Path("marks/grades.json").read_bytes() == before
 
 
 @pytest.mark.parametrize(
     ("options", "needs_a_look"),
-    [(["--tasks", "2-3"], True), (["--tasks", "2-3", "--column", "ex18"], False), ([], False)],
+    [(["--tasks", "2-3"], True), (["--tasks", "2-3", "--column", "your_own_queue"], False), ([], False)],
 )
 def test_with_tasks_a_filled_column_has_to_be_named(options, needs_a_look):
-    done = jobkit("grade", "class.zip", "--only", "ex18", *export("ex18", "7"), *options, "--dry-run")
+    done = jobkit(
+        "grade", "class.zip", "--only", "your_own_queue", *export("your_own_queue", "7"), *options, "--dry-run"
+    )
     assert (done.exit_code == 1) == ("already has grades" in done.output) == needs_a_look
-    assert ('into "ex18"' in done.output) != needs_a_look
+    assert ('into "your_own_queue"' in done.output) != needs_a_look
 
 
 def test_a_column_that_is_added_names_the_tasks():
     Path("export.csv").write_text('Student,ID,SIS User ID,SIS Login ID,Section\n"Quill, Ada",4711,s1,aq,A\n')
-    assert 'into "jobkit ex18 task 1"' in grade_week("1", "--gradebook", "export.csv", "--dry-run").output
+    assert (
+        'into "jobkit your_own_queue task 1"'
+        in grade_week("1", "--gradebook", "export.csv", "--dry-run").output
+    )
 
 
 @pytest.mark.parametrize(
     ("exercises", "tasks", "says"),
     [
-        (["ex18"], "7-9", "ex18 has no task 9. It has tasks 1-8."),
-        (["ex18"], "0", "ex18 has no task 0."),
-        *((["ex18"], text, "like 2, 1-3 or 1,3") for text in ("", "3-1", "1-", "one", "1 2", "1-9999999999")),
-        (["ex18", "ex19"], "1", "--tasks needs exactly one exercise"),
+        (["your_own_queue"], "7-9", "your_own_queue has no task 9. It has tasks 1-8."),
+        (["your_own_queue"], "0", "your_own_queue has no task 0."),
+        *(
+            (["your_own_queue"], text, "like 2, 1-3 or 1,3")
+            for text in ("", "3-1", "1-", "one", "1 2", "1-9999999999")
+        ),
+        (["your_own_queue", "your_queue_grows"], "1", "--tasks needs exactly one exercise"),
     ],
 )
 def test_unclear_tasks_are_refused_before_anything_is_written(exercises, tasks, says):
@@ -233,7 +248,7 @@ def test_unclear_tasks_are_refused_before_anything_is_written(exercises, tasks, 
 
 
 def test_tasks_need_an_exercise():
-    assert "--only ex18 --tasks 1-3" in jobkit("grade", "class.zip", "--tasks", "1").output
+    assert "--only your_own_queue --tasks 1-3" in jobkit("grade", "class.zip", "--tasks", "1").output
 
 
 def test_a_failure_in_an_earlier_task_costs_only_the_random_calls_of_the_assigned_tasks():
@@ -250,12 +265,16 @@ def test_a_failure_in_an_assigned_task_still_skips_what_builds_on_it():
 def test_a_report_speaks_only_of_the_assigned_tasks():
     passed, failed = (dict(graded(after_task(stage), 2, 3).report) for stage in (3, 2))
     assert "All 20 checks pass. Build your own queue, tasks 2-3: done." in passed
-    assert EX18.why[:40] not in " ".join(passed)
-    assert re.fullmatch(r"ex18 Build your own queue, tasks 2-3 +\d+ of 27 points", next(iter(failed)))
+    assert OWN_QUEUE.why[:40] not in " ".join(passed)
+    assert re.fullmatch(
+        r"your_own_queue: Build your own queue, tasks 2-3 +\d+ of 27 points", next(iter(failed))
+    )
 
 
 @pytest.mark.parametrize(
-    ("name", "source"), [("ex18", after_task(3)), ("ex19", grown_queue_stages.after_task(1))], ids=["18", "19"]
+    ("name", "source"),
+    [("your_own_queue", after_task(3)), ("your_queue_grows", grown_queue_stages.after_task(1))],
+    ids=["part one", "part two"],
 )
 def test_an_answer_that_stops_before_the_assigned_tasks_gets_its_zero(name, source):
     mark = graded(source, 5, exercise=find(name))
@@ -280,8 +299,8 @@ def test_work_on_the_assigned_tasks_that_never_ran_gets_no_silent_zero(source):
 
 
 def test_the_autograder_grades_only_its_tasks(tmp_path):
-    assert "assignment worth 27 points" in jobkit("autograder", "ex18", "--tasks", "2-3").output
-    with zipfile.ZipFile("ex18-tasks-2-3-autograder.zip") as archive:
+    assert "assignment worth 27 points" in jobkit("autograder", "your_own_queue", "--tasks", "2-3").output
+    with zipfile.ZipFile("your_own_queue-tasks-2-3-autograder.zip") as archive:
         archive.extractall("source")
     Path("submission").mkdir()
     Path("submission/my_queue.py").write_text(after_task(3), encoding="utf-8")
@@ -293,7 +312,7 @@ def test_the_grid_marks_what_is_not_final_and_keeps_names_as_text():
     mark = graded(after_task(2), 1, 2)
     undecided = replace(mark.checks[-1], verdict="inconclusive", earned=0, finding=("No time.",))
     records = (
-        Record("<b>ada", (build_error_grade(EX18, "ada.py", "It's a copy."),)),
+        Record("<b>ada", (build_error_grade(OWN_QUEUE, "ada.py", "It's a copy."),)),
         Record("bo", (replace(mark, points=19, checks=(*mark.checks[:-1], undecided)),)),
     )
     html = render_class_page(Course(records))
@@ -309,13 +328,15 @@ def test_the_grid_marks_what_is_not_final_and_keeps_names_as_text():
 @pytest.mark.slow
 def test_the_summary_names_mostly_skipped_work_and_what_was_not_compared(tmp_path):
     slip = after_task(1) + "\nJobQueue.view = lambda self, job_id: None\n"
-    download = downloaded(tmp_path, {"quillada_101_9001_ex18.py": slip})
+    download = downloaded(tmp_path, {"quillada_101_9001_your_own_queue.py": slip})
     roster = tmp_path / "roster.csv"
     roster.write_text("Name,ID\nAda Quill,101\n")
     out = tmp_path / "out"
-    said = jobkit("grade", download, "--only", "ex18", "--tasks", "1-3", "--roster", roster, "--out", out)
+    said = jobkit(
+        "grade", download, "--only", "your_own_queue", "--tasks", "1-3", "--roster", roster, "--out", out
+    )
 
     assert said.exit_code == 0
-    assert "Mostly skipped: quillada, ex18: " in said.output
-    assert "Not compared for similarity: ex18: 1 of 1 answer" in said.output
+    assert "Mostly skipped: quillada, your_own_queue: " in said.output
+    assert "Not compared for similarity: your_own_queue: 1 of 1 answer" in said.output
     assert "be parsed:</strong> Ada Quill (quillada)" in (out / "class.html").read_text(encoding="utf-8")
