@@ -13,6 +13,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from exercises.grader.classroom.downloads.download import read_download
+from exercises.grader.classroom.downloads.file_names import NameReader
 from exercises.grader.classroom.gradebooks.results import ResultsFolder, assign_file_names
 from exercises.grader.classroom.grading import worker_pool
 from exercises.grader.classroom.grading.class_run import NOT_REACHED, ClassRun
@@ -253,9 +254,9 @@ def test_what_an_earlier_run_wrote_is_named(folder: Path, monkeypatch: pytest.Mo
 
 
 def test_every_exercise_can_be_graded() -> None:
-    """The numbers by which submissions are recognised are different for each exercise."""
-    ids = [one.id for one in catalogue.catalogue()]
-    assert len({one[2:4] for one in ids}) == len(ids)
+    """The names by which submissions are recognised are different for each exercise."""
+    ids = [exercise.id for exercise in catalogue.catalogue()]
+    assert [NameReader(ids).file(f"{name}.py").exercises for name in ids] == [(name,) for name in ids]
 
 
 def test_a_copy_of_the_solution_is_no_silent_zero(folder: Path) -> None:

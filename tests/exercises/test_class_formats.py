@@ -330,7 +330,7 @@ def test_running_it_gives_the_points(
         monkeypatch.setenv(f"JUPYTER_{folder}_DIR", str(tmp_path / folder.lower()))
     monkeypatch.setenv("IPYTHONDIR", str(tmp_path / "ipython"))
     path = tmp_path / "für ada.ipynb"
-    assert jobkit_notebook("ex60", path).output == f"{path}: ex60 Tokens and zombies, 12 points\n"
+    assert jobkit_notebook("ex60", path).output == f"{path}: Tokens and zombies, 12 points\n"
     made = reads(path.read_text(encoding="utf-8"))
     if answer is not None:
         made.cells[-2].source = answer
@@ -353,8 +353,8 @@ def test_every_exercise_at_once_and_nothing_is_overwritten(tmp_path: Path) -> No
     said = jobkit_notebook("--all", tmp_path / "to hand out")
     assert said.exit_code == 0
     written = sorted(path.stem for path in (tmp_path / "to hand out").iterdir())
-    assert written == [exercise.id for exercise in EXERCISES]
-    file = tmp_path / "to hand out" / "06_dead_letters_and_redrive.ipynb"
+    assert written == sorted(exercise.id for exercise in EXERCISES)
+    file = tmp_path / "to hand out" / "dead_letters_and_redrive.ipynb"
     file.write_text("mine", encoding="utf-8")
     said = jobkit_notebook("dead_letters_and_redrive", file)
     assert (said.exit_code, file.read_text(encoding="utf-8")) == (2, "mine")

@@ -152,16 +152,16 @@ def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
     ("name", "file", "counts"),
     [
         ("durable_claim", "exercises/harness/databases/failing_statement.py", True),
-        ("break_the_queue", "exercises/break_the_queue_*/flaws.toml", True),
+        ("break_the_queue", "exercises/*_break_the_queue/flaws.toml", True),
         ("break_the_queue", "exercises/grader/verify/verify_flaws.py", True),
         ("charge_and_receipt", "jobqueue/testing/outside/file_writes.py", True),
-        ("coding_round", "exercises/your_own_queue_*/checks.py", True),
+        ("coding_round", "exercises/*_your_own_queue/checks.py", True),
         ("your_queue_grows", "exercises/harness/disk.py", True),
         ("your_queue_grows", "exercises/grader/wire.py", True),
-        ("your_queue_grows", "exercises/your_own_queue_*/checks.py", True),
-        ("your_queue_grows", "exercises/coding_round_*/starter.py", False),
-        ("your_queue_grows", "exercises/your_own_queue_*/task.md", False),
-        ("your_own_queue", "exercises/your_queue_grows_*/checks.py", False),
+        ("your_queue_grows", "exercises/*_your_own_queue/checks.py", True),
+        ("your_queue_grows", "exercises/*_coding_round/starter.py", False),
+        ("your_queue_grows", "exercises/*_your_own_queue/task.md", False),
+        ("your_own_queue", "exercises/*_your_queue_grows/checks.py", False),
         ("your_queue_grows", "exercises/grader/classroom/autograder.py", False),
     ],
 )
@@ -195,6 +195,8 @@ def test_a_teachers_file_changes_the_version_if_the_checks_can_use_it(copy, file
         checks.write(f"def use():\n    {use}\n")
     (copy / file).parent.mkdir(exist_ok=True)
     (copy / file).write_bytes(b"")
+    (copy.parent / "ex51_base").mkdir(exist_ok=True)
+    (copy.parent / "ex51_base/exercise.toml").touch()
     before = compute_version_hash(load(copy))
     (copy / file).write_bytes(b"\xff is neither text nor Python")
     assert (compute_version_hash(load(copy)) != before) == counts

@@ -172,7 +172,10 @@ def test_no_notebook_that_the_kit_hands_out_looks_like_work(tmp_path):
     folder = tmp_path / "exercise-notebooks"
     for exercise in catalogue():
         starter_shape = dump_normalized_tree(exercise.text("starter.py"))
-        for content in ((folder / f"{exercise.id}.ipynb").read_bytes(), json.dumps(build_notebook(exercise))):
+        for content in (
+            (folder / f"{exercise.folder.name}.ipynb").read_bytes(),
+            json.dumps(build_notebook(exercise)),
+        ):
             found = Notebook(exercise, content)
             assert [dump_normalized_tree(answer.source) for answer in found.answers] == [starter_shape]
             assert (find_misplaced_answer_cell(found), extend_with_other_cells(found, found.answers[0])) == (

@@ -22,7 +22,7 @@ from exercises.grader.classroom.rosters.roster import read_roster
 from exercises.grader.classroom.rosters.table_cells import parse_points
 from exercises.grader.classroom.rosters.teams import share_team_submissions
 from exercises.grader.judging.catalogue import find
-from tests.exercises.classes import ANSWER, TENANTS, FILES, OTHER, downloaded, jobkit, sorted_out, table_in
+from tests.exercises.classes import ANSWER, FILES, OTHER, TENANTS, downloaded, jobkit, sorted_out, table_in
 
 pytestmark = pytest.mark.slow
 
@@ -432,7 +432,7 @@ def test_moodles_worksheet_says_who_is_late(tmp_path):
     filled(tmp_path, rows, files=files)
     assert [(row["id"], row["late"]) for row in table_in(tmp_path / "out/grades.csv")] == [
         ("1", ""),
-        ("2", "ex09"),
+        ("2", "tenants_and_cost"),
     ]
 
 
@@ -840,11 +840,11 @@ def test_a_column_that_names_one_exercise_gets_that_one_alone(tmp_path, title, o
     assert f'Canvas: {goes_in} into "{title}"' in said.output
 
 
-@pytest.mark.parametrize(("text", "answers"), [("", "tenants_and_cost"), ("# ex51: my answer\n", "ex51")])
+@pytest.mark.parametrize(("text", "answers"), [("", "tenants_and_cost"), ("# ex51: my answer\n", "ex51_again")])
 def test_a_class_that_two_exercises_ask_for_answers_only_one(tmp_path, text, answers):
     twins = [TENANTS, replace(TENANTS, folder=copytree(TENANTS.folder, tmp_path / "ex51_again"))]
     finding = AnswerRecognizer(twins).classify_file(PurePosixPath("mine.py"), f"{text}{ANSWER}".encode())
-    assert [one[:4] for one in finding.exercises] == [answers]
+    assert list(finding.exercises) == [answers]
 
 
 @pytest.mark.parametrize("language", WORKSHEETS)
