@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 
 class Term(NamedTuple):
-    """A term's definition, and the number of the lesson that teaches it, if any."""
+    """A term's definition, and the name of the lesson that teaches it, if any."""
 
     meaning: str
     lesson: str | None = None

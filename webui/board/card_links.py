@@ -23,7 +23,7 @@ from webui.reading.pages import find_further_reading
 
 @dataclass(frozen=True, slots=True)
 class CardLink:
-    """A link on a story's answer card, such as "Read why: Lesson 03".
+    """A link on a story's answer card, such as "Read why: Heartbeats".
 
     `is_on` is True for the link of the flawed variant that the page is showing.
     """

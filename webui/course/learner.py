@@ -20,13 +20,15 @@ from threading import Lock
 
 from flask import Response, abort, after_this_request, current_app, g, request, url_for
 
-from exercises.course import COURSE, CoursePath, Idea
+from exercises.course import COURSE, IDEAS, CoursePath, Idea
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS, find_exercise_notebook
+from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.progress.mission_wins import record_win
 from exercises.grader.progress.outlook import Outlook, outlook
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
+from exercises.migration import translate_lesson
 from jobqueue.simulation.missions import MISSIONS
 from webui.failures import render_error_page
 from webui.jupyter.proxy import LESSONS_VARIABLE, SIGNED_IN_VARIABLE, build_jupyter_lesson_url
@@ -68,18 +70,18 @@ def jupyter_address(name: str) -> str:
 
 
 def notebook_address(name: str) -> str:
-    """Return the URL that opens a lesson's notebook in Jupyter; "" if there is none."""
+    """Return the URL that opens a notebook such as "07_heartbeats" in Jupyter; "" if there is none."""
     lessons = current_app.config["LESSONS_FOLDER"]
     is_missing = lessons is not None and not (lessons / f"{name}.ipynb").exists()
     return "" if is_shared_board() or is_missing else build_jupyter_lesson_url(name)
 
 
-def exercise_notebook_address(exercise_id: str) -> str:
+def exercise_notebook_address(exercise: Exercise) -> str:
     """Return the URL that opens an exercise's notebook in Jupyter; "" if there is none."""
     lessons = current_app.config["LESSONS_FOLDER"]
     if lessons is None:  # `jobkit lab` has put them all into the subfolder
-        return notebook_address(f"{EXERCISE_NOTEBOOKS}/{exercise_id}")
-    notebook = find_exercise_notebook(lessons, exercise_id)
+        return notebook_address(f"{EXERCISE_NOTEBOOKS}/{exercise.folder.name}")
+    notebook = find_exercise_notebook(lessons, exercise.folder.name)
     return notebook_address(notebook.removesuffix(".ipynb")) if notebook else ""
 
 
@@ -135,7 +137,7 @@ def choose_path(name: str) -> None:
 
 def finish_lesson(idea: Idea) -> None:
     """Save that the current learner has finished a lesson on its page."""
-    with edit_progress(f"Lesson {idea.number}") as current:
+    with edit_progress(f"The lesson “{idea.title}”") as current:
         current.course.note_finished(idea.lesson)
     save_lesson_format_preference(prefers_pages=True)
 
@@ -171,15 +173,16 @@ def prefers_notebooks() -> bool:
     """
     if not can_open_notebooks():
         return False
-    return READ_COOKIE not in request.cookies or request.cookies[READ_COOKIE] != _get_last_finished_lesson()
+    return translate_lesson(request.cookies.get(READ_COOKIE, "")) != _get_last_finished_lesson()
 
 
 def lesson_address(name: str) -> str:
     """Return the URL of a lesson's notebook or page, whichever the learner prefers.
 
-    `name` is the lesson's full name, such as "zombies_and_fencing".
+    `name` is the lesson's name, such as "zombies_and_fencing".
     """
-    return (notebook_address(name) if prefers_notebooks() else "") or url_for("texts.lesson", name=name)
+    notebook = notebook_address(IDEAS[name].notebook) if prefers_notebooks() else ""
+    return notebook or url_for("texts.lesson", name=name)
 
 
 def other_lesson_address(name: str) -> str:
@@ -187,7 +190,7 @@ def other_lesson_address(name: str) -> str:
 
     Return "" if the lesson is available only as a page.
     """
-    notebook = notebook_address(name) if can_open_notebooks() else ""
+    notebook = notebook_address(IDEAS[name].notebook) if can_open_notebooks() else ""
     return url_for("texts.lesson", name=name) if notebook and prefers_notebooks() else notebook
 
 

@@ -35,19 +35,11 @@ def _find_next_on_path(
         later = on_path[on_path.index(name) + 1 :]
         return later[0] if later else None
 
-    own_number = _get_lesson_number(name, lesson, names_in)
+    # No idea lists most flawed queues' stories, but each names its lesson.
+    own_lesson = next((idea.lesson for idea in IDEAS.values() if name in names_in(idea)), lesson)
+    # In `IDEAS`, an optional lesson stands beside its subject, and not at the end as its file does.
+    lessons = list(IDEAS)
     for idea in path.ideas:
-        # Lesson numbers have two digits, so they sort as text: "leases_and_expiry" < "heartbeats" <
-        # "zombies_and_fencing" < "capacity_and_overload".
-        if idea.lesson > own_number and names_in(idea):
+        if lessons.index(idea.lesson) > lessons.index(own_lesson) and names_in(idea):
             return names_in(idea)[0]
     return None
-
-
-def _get_lesson_number(name: str, lesson: str, names_in: Callable[[Idea], Sequence[str]]) -> str:
-    """Return the number of the lesson that a story or a mission belongs to, such as "heartbeats"."""
-    for idea in IDEAS.values():
-        if name in names_in(idea):
-            return idea.lesson
-    # No idea lists most flawed queues' stories, but each names its lesson, such as "dead_letters".
-    return lesson.partition("_")[0]

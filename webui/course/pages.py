@@ -91,13 +91,13 @@ def list_exercise_load_errors() -> list[str]:
 
 @course.app_template_global()
 def lesson_title(name: str) -> str:
-    """Return a lesson's title. `name` is the lesson's full name, such as "zombies_and_fencing"."""
-    return IDEAS[name.partition("_")[0]].title
+    """Return a lesson's title. `name` is the lesson's name, such as "zombies_and_fencing"."""
+    return IDEAS[name].title
 
 
 @course.app_template_global()
 def exercise_title(name: str) -> str:
-    """Return an exercise's title. `name` is the exercise's short name, such as "newest_wins"."""
+    """Return an exercise's title. `name` is the exercise's name, such as "newest_wins"."""
     return load_exercises()[name].title
 
 
@@ -182,12 +182,14 @@ def _render_readme(progress: Progress) -> str:
 class ListEntry(NamedTuple):
     """An entry in the list of lessons or exercises, with a one-line description.
 
-    `picture` names a thumbnail. For a lesson, `lesson` is the notebook's name.
+    `picture` names a thumbnail. `label` is a lesson's number or what commands call a teacher's exercise, and
+    `lesson` is a lesson's name.
     """
 
     item: MapItem
     about: str
     picture: str
+    label: str = ""
     lesson: str = ""
 
 
@@ -210,7 +212,8 @@ def lessons() -> str:
 
 def _build_lesson_entry(idea: Idea, progress: Progress) -> ListEntry:
     about = f"{idea.teaser} {idea.question}"
-    return ListEntry(build_lesson_item(idea, progress), about, get_thumbnail_name(idea), idea.lesson)
+    item = build_lesson_item(idea, progress)
+    return ListEntry(item, about, get_thumbnail_name(idea), f"lesson {idea.number}", idea.lesson)
 
 
 @course.get("/exercises", strict_slashes=False)
@@ -230,8 +233,8 @@ def all_exercises() -> str:
 
     items = [entry.item for entry in chain(*groups.values())]
     begun = [item for item in items if item.state == BEGUN]
-    on_the_way = {step.exercise for step in COURSE.steps}
-    required = [item for item in items if item.number in on_the_way and item.state != DONE]
+    on_the_way = {CourseStep(step.idea, step.exercise).key for step in COURSE.steps}  # without their tasks
+    required = [item for item in items if item.key in on_the_way and item.state != DONE]
     is_finished = not progress.list_unpassed_ids([exercise.id for exercise in load_exercises().values()])
     return render_template(
         "course/list.html",
@@ -243,10 +246,12 @@ def all_exercises() -> str:
 
 
 def _build_exercise_entry(exercise: Exercise, progress: Progress) -> ListEntry:
-    idea = None if exercise.is_teacher_made else find_topic_for_exercise(exercise.short)
+    item = build_exercise_item(exercise, progress)
+    if exercise.is_teacher_made:
+        return ListEntry(item, exercise.summary, picture="", label=exercise.short)
+    idea = find_topic_for_exercise(exercise.id)
     after = f" It follows the lesson “{idea.title}”." if idea else ""
-    picture = "" if exercise.is_teacher_made else exercise.short
-    return ListEntry(build_exercise_item(exercise, progress), exercise.summary + after, picture)
+    return ListEntry(item, exercise.summary + after, picture=exercise.id)
 
 
 @course.get("/review")
@@ -291,7 +296,7 @@ def _get_question_address(question: Question) -> str:
     kind, _, name = question.name.partition("/")
     if kind == STORY:
         return url_for("pages.scenario", name=name)
-    return learner.lesson_address(IDEAS[kind].lesson)
+    return learner.lesson_address(kind)
 
 
 @course.post("/progress/guess")

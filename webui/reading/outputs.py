@@ -15,6 +15,7 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
+from exercises.course import IDEAS
 from exercises.system.files import write_whole
 from jobqueue.installation import NO_COLORS, PLAIN_COMMANDS, install_command, module_command
 from webui.jupyter.copies import NOTEBOOKS
@@ -61,7 +62,7 @@ def _run_notebook(name: str) -> str:
     }
     with tempfile.TemporaryDirectory(prefix="jobkit-lesson-", ignore_cleanup_errors=True) as folder:
         result = Path(folder, "outputs.json")
-        command = module_command("lesson.runner", str(NOTEBOOKS / f"{name}.ipynb"), str(result))
+        command = module_command("lesson.runner", str(NOTEBOOKS / f"{IDEAS[name].notebook}.ipynb"), str(result))
         try:
             subprocess.run(  # noqa: S603 - our own program
                 command, cwd=folder, env=environment, capture_output=True, timeout=_MAX_RUN_SECONDS, check=True

@@ -14,7 +14,7 @@ from flask import Blueprint, Response, abort, current_app, make_response, render
 from exercises.course import IDEAS, OWN_QUEUE, find_topic_for_exercise
 from exercises.grader import BadExerciseError, shorten_exercise_id
 from exercises.grader.judging.catalogue import folders, get_exercise_id, load
-from exercises.migration import describe_change
+from exercises.migration import describe_change, translate_lesson
 from jobqueue.installation import jobkit, with_programs
 from jobqueue.simulation import Scenario
 from webui.course import learner
@@ -28,7 +28,8 @@ from webui.security import build_content_policy
 
 texts = Blueprint("texts", __name__)
 
-_LESSONS = {idea.lesson: idea for idea in IDEAS.values()}
+# With the number, since the exercise skip_locked has a notebook too.
+_LESSONS_BY_NOTEBOOK = {idea.notebook: idea.lesson for idea in IDEAS.values()}
 _PLAYGROUND = "playground"
 _WEB_SCHEMES = ("https://", "http://")
 _DRAFT = "This exercise can't be checked yet. If it's yours, find out why by running: {jobkit} verify {name}"
@@ -59,25 +60,26 @@ class LessonRun:
 
 def find_further_reading(scenario: Scenario) -> FurtherReading:
     """Return the names of the lesson and the exercise that go with a scenario."""
-    lesson = scenario.lesson if scenario.lesson in _LESSONS else ""
+    lesson = scenario.lesson if scenario.lesson in IDEAS else ""
     return FurtherReading(lesson, scenario.exercise if scenario.exercise in _list_task_files() else "")
 
 
 def _list_task_files() -> dict[str, Path]:
-    """Return each exercise's task.md by its short name, such as "newest_wins"."""
+    """Return each exercise's task.md by its name in URLs, such as "newest_wins" or a teacher's "ex51"."""
     return {shorten_exercise_id(get_exercise_id(folder)): folder / "task.md" for folder in folders()}
 
 
 @texts.get("/lessons/<name>")
 def lesson(name: str) -> Response:
     """Show a lesson with its outputs, or only its text while the outputs are being computed."""
-    if name not in _LESSONS:
-        abort(404, "There is no such lesson.")
-    idea = _LESSONS[name]
+    if name not in IDEAS:
+        renamed = translate_lesson(name)
+        abort(404, f"{name} is now called {renamed}." if renamed in IDEAS else "There is no such lesson.")
+    idea = IDEAS[name]
     standing = learner.load_progress().course
     run = _start_or_get_lesson_run(name)
 
-    cells = json.loads((NOTEBOOKS / f"{name}.ipynb").read_text(encoding="utf-8"))["cells"]
+    cells = json.loads((NOTEBOOKS / f"{idea.notebook}.ipynb").read_text(encoding="utf-8"))["cells"]
     title_cell, *body = mark_glossary_terms(cells, idea.lesson, format_glossary_link)
     # A lesson's first cell has its title, then a paragraph of facts about it, then its opening.
     title, below_title = split_title(strip_jupyter_only_text("".join(title_cell["source"])))
@@ -91,7 +93,7 @@ def lesson(name: str) -> Response:
         blocks=list(build_lesson_blocks(body, run.outputs, _resolve_link_to_page)),
         is_running=run.is_running,
         failure=run.failure,
-        jupyter=learner.jupyter_address(name),
+        jupyter=learner.jupyter_address(idea.notebook),
         is_finished=idea.lesson in standing.finished,
         path=standing.path,
         ahead=learner.build_next_steps(after=idea),
@@ -156,13 +158,13 @@ def exercise(name: str) -> str:
         record=learner.load_progress().exercises.get(loaded_exercise.id),
         starter=loaded_exercise.text("starter.py"),
         coloured=highlight_python,
-        jupyter=learner.exercise_notebook_address(path.parent.name),
+        jupyter=learner.exercise_notebook_address(loaded_exercise),
         name=name,
         title=title,
         task=html,
         about=extract_description(html),
-        idea=None if loaded_exercise.is_teacher_made else find_topic_for_exercise(name),
-        is_own_queue=path.parent.name == OWN_QUEUE,
+        idea=find_topic_for_exercise(name),
+        is_own_queue=name == OWN_QUEUE,
         is_shared=learner.is_shared_board(),
     )
 
@@ -185,8 +187,8 @@ def resolve_link(address: str) -> str | None:
     Return None for any other target.
     """
     name = _parse_link_target_name(address)
-    if name in _LESSONS and not address.startswith(_WEB_SCHEMES):
-        return learner.lesson_address(name)
+    if name in _LESSONS_BY_NOTEBOOK and not address.startswith(_WEB_SCHEMES):
+        return learner.lesson_address(_LESSONS_BY_NOTEBOOK[name])
     return _resolve_link_to_page(address)
 
 
@@ -209,6 +211,6 @@ def _resolve_link_to_page(address: str) -> str | None:
         return url_for("manual.page", name="docs/glossary", _anchor=name.partition("#")[2])
     if name == _PLAYGROUND:
         return url_for("texts.playground")
-    if name in _LESSONS:
-        return url_for("texts.lesson", name=name)
+    if name in _LESSONS_BY_NOTEBOOK:
+        return url_for("texts.lesson", name=_LESSONS_BY_NOTEBOOK[name])
     return url_for("texts.exercise", name=name) if name in _list_task_files() else None

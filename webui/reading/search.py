@@ -64,12 +64,12 @@ def _list_manual_passages(entry: Entry, markdown: str) -> Iterator[Passage]:
 
 
 def _list_exercise_passages(folder: Path) -> Iterator[Passage]:
-    short_name = shorten_exercise_id(get_exercise_id(folder))
+    name = shorten_exercise_id(get_exercise_id(folder))
     title, task = split_title((folder / "task.md").read_text(encoding="utf-8-sig"))
     for section in sections(task):
-        href = url_for("texts.exercise", name=short_name, _anchor=section.anchor or None)
+        href = url_for("texts.exercise", name=name, _anchor=section.anchor or None)
         yield Passage(
-            page=f"Exercise {title}", heading=section.heading, text=section.text, code=section.code, href=href
+            page=f"Exercise: {title}", heading=section.heading, text=section.text, code=section.code, href=href
         )
 
 
@@ -79,7 +79,7 @@ def _list_lesson_passages(idea: Idea) -> Iterator[Passage]:
     Each passage links to its place on the lesson's page.
     """
     notebook = json.loads((NOTEBOOKS / f"{idea.notebook}.ipynb").read_text(encoding="utf-8"))
-    page = f"{idea.title} (lesson {idea.number})"
+    page = f"Lesson: {idea.title}"
     heading = ""
     for cell in notebook["cells"]:
         if cell["cell_type"] != "markdown":

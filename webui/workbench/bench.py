@@ -83,7 +83,7 @@ class Workbench:
         return not os.path.lexists(self.file.path) or self.file.is_starter_instead_of_copy(self.exercise)
 
     def waits_for_part_one(self) -> bool:
-        """Return whether part two can't begin yet, because the learner's part one, which it copies, hasn't passed."""
+        """Return whether part two can't begin yet, because part one, which it copies, hasn't passed."""
         return self.part_one is not None and self.is_unstarted() and not self.part_one.has_passed()
 
     def read_file_state(self) -> FileState:

@@ -1,4 +1,4 @@
-"""Builds the table that shows which tenant got each delivery, for tenants_and_cost.
+"""Builds the table that shows which tenant got each delivery, for the exercise “Tenants and cost”.
 
 The table has a row, or *lane*, for each tenant, and a column for each poll. A check passes `due` with each
 poll: the tenant of each job that it expects, "-" for no job, or "" for any.

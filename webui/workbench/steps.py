@@ -39,7 +39,7 @@ from webui.workbench.status import TaskState, TaskStatus
 
 
 class TaskStep(PageStep):
-    """A numbered task. Outside part one and part two, it has a still figure instead of a scene."""
+    """A numbered task. Outside the learner's own queue, it has a still figure instead of a scene."""
 
     def __init__(self, part: ExercisePart, task: Task) -> None:
         super().__init__(part, task.number)

@@ -1,4 +1,4 @@
-"""A run's backlog, attempts and waits as curves over time, for the load lab's page and for the lesson “Capacity and overload”.
+"""A run's backlog, attempts and waits as curves over time, for the load lab's page and for its lesson.
 
 The load lab simulates a busy queue for `SECONDS` seconds. A `LoadRun` has a sample for each second, from 0 on.
 `run.rate` says how fast one of the samples' counts grows, per second.

@@ -1,4 +1,4 @@
-"""The moving pictures of part one and part two.
+"""The moving pictures of the learner's own queue, in both its parts.
 
 Each task of part one has a *scene*, in which the front page's workers use the learner's class. After a save,
 the scene runs to its end in the answer's process, and the page plays its *frames*. Only in free play does the
