@@ -17,17 +17,24 @@ pytestmark = pytest.mark.slow
 # After a pass, #next-step leads where the scene's last button would. It saves minutes of watching.
 MAIN_BUTTON = ":is(.onward, .finish .primary, #go-on, #next-step):visible"
 SCENES_BUTTON = "#press.nudge"
-WAY = (
-    "00 01 your_own_queue:1 02 your_own_queue:2 03 your_own_queue:3 your_own_queue:pay 04 your_own_queue:4 05 your_own_queue:5 your_own_queue:6 your_own_queue:7 06 your_own_queue:8 your_own_queue:end "
-    "02b your_queue_grows:1 07 your_queue_grows:2 your_queue_grows:3 your_queue_grows:4 08 your_queue_grows:5 your_queue_grows:6 your_queue_grows:day "
-    "08b charge_and_receipt:1 charge_and_receipt:2 charge_and_receipt:3 resumable_import:1 resumable_import:2 resumable_import:3 resumable_import:4 newest_wins:1 newest_wins:2 newest_wins:3 08c "
-    "09 10 11 14"
-)
+WAY = """
+    start_here life_of_a_job your_own_queue:1 leases_and_expiry your_own_queue:2
+    zombies_and_fencing your_own_queue:3 your_own_queue:pay backoff_and_jitter your_own_queue:4
+    dead_letters your_own_queue:5 your_own_queue:6 your_own_queue:7
+    exactly_one_worker your_own_queue:8 your_own_queue:end
+    heartbeats your_queue_grows:1
+    priorities_and_fairness your_queue_grows:2 your_queue_grows:3 your_queue_grows:4
+    durability_and_idempotency your_queue_grows:5 your_queue_grows:6 your_queue_grows:day
+    is_your_job_safe charge_and_receipt:1 charge_and_receipt:2 charge_and_receipt:3
+    resumable_import:1 resumable_import:2 resumable_import:3 resumable_import:4
+    newest_wins:1 newest_wins:2 newest_wins:3 submitting_safely
+    skip_locked capacity_and_overload running_it your_queue_for_real
+"""
 
 
 def place_of(page):
     """Name the page as `WAY` does."""
-    if lesson := re.search(r"/lessons/([^_]+)", page.url):
+    if lesson := re.search(r"/lessons/(\w+)", page.url):
         return lesson[1]
     query = dict(parse_qsl(urlsplit(page.url).query))
     return f"{query.get('exercise', 'your_own_queue')}:{query.get('task', '1')}"

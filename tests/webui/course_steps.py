@@ -46,5 +46,5 @@ def add_teachers_exercise(monkeypatch, name):
     monkeypatch.setenv("JOBKIT_EXERCISES", str(Path("mine").resolve()))
 
 
-def ending(client, number):
-    return client.get(f"/lessons/{IDEAS[number].lesson}").text.partition('class="card finish"')[2]
+def ending(client, name):
+    return client.get(f"/lessons/{name}").text.partition('class="card finish"')[2]

@@ -24,10 +24,10 @@ from webui.server import listen, serve_in_background
 
 pytestmark = pytest.mark.slow
 
-EX05 = find("dead_letters_and_redrive")
-CHECK = EX05.checks[0].name
+EXERCISE = find("dead_letters_and_redrive")
+CHECK = EXERCISE.checks[0].name
 LAST_STEP = attach_step_fields("A polls", Act("polls", tape=sentinel.tape))
-FAILED = Result(EX05.id, "x.py", (CheckResult(CHECK, 1, 1, "", Verdict.FAIL, trace=(LAST_STEP,)),))
+FAILED = Result(EXERCISE.id, "x.py", (CheckResult(CHECK, 1, 1, "", Verdict.FAIL, trace=(LAST_STEP,)),))
 NO_LINK = "Watch it: jobkit build dead_letters_and_redrive"
 
 
@@ -49,27 +49,27 @@ def test_without_a_board_no_port_is_tried_or_named(tmp_path, monkeypatch):
     tried = []
     monkeypatch.setattr(http.client.HTTPConnection, "connect", tried.append)
     monkeypatch.setattr(socket.socket, "bind", lambda _, address: tried.append(address))
-    assert (board_link.format_failure_link(EX05, FAILED, tmp_path), tried) == (NO_LINK, [])
+    assert (board_link.format_failure_link(EXERCISE, FAILED, tmp_path), tried) == (NO_LINK, [])
 
 
 def test_of_the_users_boards_the_one_for_this_folder_is_linked(tmp_path):
     with ExitStack() as running:
         other, mine = (running.enter_context(board(folder)) for folder in (tmp_path / "other", tmp_path))
         running.enter_context(noted(other))
-        assert board_link.format_failure_link(EX05, FAILED, tmp_path) == NO_LINK
+        assert board_link.format_failure_link(EXERCISE, FAILED, tmp_path) == NO_LINK
         running.enter_context(noted(mine))
-        line = board_link.format_failure_link(EX05, FAILED, tmp_path)
+        line = board_link.format_failure_link(EXERCISE, FAILED, tmp_path)
     assert line == f"Watch it: {mine}build?exercise=dead_letters_and_redrive&task=1"
     assert noted_addresses() == []
 
 
 def test_a_story_is_linked_only_on_the_board_for_this_folder(tmp_path):
     step = attach_step_fields("A polls", Act("polls"))
-    failed = Result(EX05.id, "x.py", (CheckResult(CHECK, 1, 1, "", Verdict.FAIL, trace=(step,)),))
+    failed = Result(EXERCISE.id, "x.py", (CheckResult(CHECK, 1, 1, "", Verdict.FAIL, trace=(step,)),))
     with own_board(tmp_path / "other"):
-        assert board_link.format_failure_link(EX05, failed, tmp_path) is None
+        assert board_link.format_failure_link(EXERCISE, failed, tmp_path) is None
         with own_board(tmp_path) as mine:
-            assert f": {mine}scenarios/" in board_link.format_failure_link(EX05, failed, tmp_path)
+            assert f": {mine}scenarios/" in board_link.format_failure_link(EXERCISE, failed, tmp_path)
 
 
 def test_the_key_is_in_a_private_file_and_goes_only_to_its_own_board(tmp_path, monkeypatch):
@@ -115,9 +115,9 @@ def test_a_killed_boards_port_is_not_linked_when_another_board_takes_it(tmp_path
     with Child(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as ours:
         try:
             said_at_start(ours)
-            running = board_link.format_failure_link(EX05, FAILED, tmp_path)
+            running = board_link.format_failure_link(EXERCISE, FAILED, tmp_path)
         finally:
             ours.kill()
     assert running.startswith(f"Watch it: http://127.0.0.1:{port}/build?exercise=dead_letters_and_redrive")
     with board(tmp_path, port):
-        assert board_link.format_failure_link(EX05, FAILED, tmp_path) == NO_LINK
+        assert board_link.format_failure_link(EXERCISE, FAILED, tmp_path) == NO_LINK

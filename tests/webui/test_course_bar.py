@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from exercises.course import EXERCISE_TITLES, IDEAS, PATHS
-from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.catalogue import find, folders, get_exercise_id
 from exercises.grader.progress.progress_file import Progress
 from tests.patience import PATIENCE
 from tests.webui.course_steps import add_teachers_exercise, build_up_to, lesson, note_in_own_queue
@@ -17,7 +17,8 @@ from webui import create_app
 from webui.jupyter.course_bar import render_course_bar
 
 MAIN_PATH = PATHS["all"]
-AN_ID = re.compile(r"\bex\d\d\b|\b\d\d[bc]\b|[Ll]esson \d\d")
+NAMES = [name for name in [*IDEAS, *map(get_exercise_id, folders())] if "_" in name]  # others are words too
+AN_ID = re.compile("|".join([*NAMES, r"[Ll]esson \d\d"]))
 PART_ONE = (
     "Start|Jobs|Task 1|Leases|Task 2|Zombies|Task 3|Pay once|Backoff|Task 4|"
     "Dead letters|Task 5|Task 6|Task 7|Exactly one worker|Task 8|Free play"
@@ -39,9 +40,9 @@ def in_the_lab(monkeypatch):
     monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "BOARD")
 
 
-def lesson_bar(number):
-    name = IDEAS[number].lesson if number in IDEAS else number
-    return render_course_bar(name, Path(), "/", "/lessons/{}".format, "/{}".format)
+def lesson_bar(name):
+    notebook = IDEAS[name].notebook if name in IDEAS else name
+    return render_course_bar(notebook, Path(), "/", "/lessons/{}".format, "/{}".format)
 
 
 def words_of(html):
@@ -96,7 +97,7 @@ def test_the_bar_ticks_what_is_done(own):
 
 
 @pytest.mark.parametrize(
-    ("path", "number", "steps"),
+    ("path", "name", "steps"),
     [
         (
             "all",
@@ -110,9 +111,9 @@ def test_the_bar_ticks_what_is_done(own):
         ("interview", "the_design_round", "SKIP LOCKED|Capacity|Running it|[Design round]|The coding round"),
     ],
 )
-def test_a_lessons_bar_shows_its_part_of_the_learners_path(path, number, steps):
+def test_a_lessons_bar_shows_its_part_of_the_learners_path(path, name, steps):
     save_course(path=path)
-    assert steps_in(lesson_bar(number)) == steps
+    assert steps_in(lesson_bar(name)) == steps
 
 
 def test_after_the_course_the_playground_shows_its_last_part():
@@ -143,9 +144,9 @@ def test_the_learners_queue_has_its_bar_on_a_path_without_tasks(own):
     assert steps_in(own.get("/build").text) == PART_ONE.replace("Task 1", "[Task 1]")
 
 
-def test_a_teachers_exercise_has_only_its_tasks_even_with_the_number_of_the_kits(own, monkeypatch):
-    add_teachers_exercise(monkeypatch, "your_own_queue_mine")
-    assert re.fullmatch(r"\[Task 1](\|Task \d)+", steps_in(own.get("/build?exercise=your_own_queue").text))
+def test_a_teachers_exercise_has_only_its_tasks(own, monkeypatch):
+    add_teachers_exercise(monkeypatch, "ex18_mine")
+    assert re.fullmatch(r"\[Task 1](\|Task \d)+", steps_in(own.get("/build?exercise=ex18").text))
 
 
 def test_a_damaged_progress_file_leaves_a_bar_without_ticks():
@@ -215,8 +216,8 @@ def test_a_finished_lesson_offers_the_next_open_step_and_saves_nothing(monkeypat
     save_course(finished=["start_here", "life_of_a_job", "leases_and_expiry"])
     build_up_to(1)
     monkeypatch.setattr(Progress, "write", lambda _: pytest.fail("the progress was saved"))
-    for number in "start_here", "life_of_a_job", "leases_and_expiry":
-        assert re.search(r'class="jobkit-next"[^>]*href="BOARD/build\?task=2"', lesson.finish(number).html)
+    for name in "start_here", "life_of_a_job", "leases_and_expiry":
+        assert re.search(r'class="jobkit-next"[^>]*href="BOARD/build\?task=2"', lesson.finish(name).html)
 
 
 @pytest.mark.slow

@@ -26,16 +26,16 @@ if TYPE_CHECKING:
 
 pytestmark = pytest.mark.slow
 
-EX05 = find("dead_letters_and_redrive")
-CHECK = EX05.checks[0].name
+EXERCISE = find("dead_letters_and_redrive")
+CHECK = EXERCISE.checks[0].name
 
 
 @pytest.fixture
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Work in a learner's folder with a wrong answer in it."""
-    wrong = EX05.misconceptions[0].applied_to(EX05.text("solution.py"))
+    wrong = EXERCISE.misconceptions[0].applied_to(EXERCISE.text("solution.py"))
     (tmp_path / "answers").mkdir()
-    (tmp_path / "answers" / f"{EX05.id}.py").write_text(wrong, encoding="utf-8")
+    (tmp_path / "answers" / f"{EXERCISE.id}.py").write_text(wrong, encoding="utf-8")
     monkeypatch.chdir(tmp_path)
     return tmp_path
 
@@ -68,7 +68,7 @@ def test_one_command_opens_the_answer_on_a_new_board_or_on_the_running_one(folde
             address = printed.split()[-1]
             assert address.endswith("/build?exercise=dead_letters_and_redrive")
             with urlopen(address) as page:
-                assert EX05.title in page.read().decode()
+                assert EXERCISE.title in page.read().decode()
             assert CliRunner().invoke(cli.main, arguments).output == printed
         finally:
             board.terminate()
@@ -134,8 +134,8 @@ def test_every_scenario_of_a_misconception_can_be_opened(scenario: str, visitor:
 @pytest.mark.usefixtures("no_board")
 def test_a_known_mistake_leads_to_the_queue_that_makes_it() -> None:
     """If the learner's own story cannot be shown: where threads meet, and where inputs are hidden."""
-    hidden = next(check.name for check in EX05.checks if check.task != 1)
-    line = format_failure_link(EX05, failed(EX05, hidden, "flawed_backoff"))
+    hidden = next(check.name for check in EXERCISE.checks if check.task != 1)
+    line = format_failure_link(EXERCISE, failed(EXERCISE, hidden, "flawed_backoff"))
     assert line == f"Watch that common cause: {STARTED}/scenarios/flawed_backoff"
 
 
@@ -146,22 +146,22 @@ def test_a_known_mistake_leads_to_the_queue_that_makes_it() -> None:
 def test_an_address_that_is_none_is_named_as_given(address: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """A check of an answer has its report, whatever the variable holds."""
     monkeypatch.setenv("JOBKIT_BOARD", address)
-    line = format_failure_link(EX05, failed(EX05, CHECK, "flawed_by_id"))
+    line = format_failure_link(EXERCISE, failed(EXERCISE, CHECK, "flawed_by_id"))
     assert line is not None
     assert f"`jobkit board`, then {address.rstrip('/')}/scenarios/flawed_by_id" in line
 
 
 @pytest.mark.usefixtures("no_board")
 def test_what_was_stopped_or_not_begun_leads_nowhere() -> None:
-    assert format_failure_link(EX05, Result(EX05.id, "x.py", ())) is None
-    assert format_failure_link(EX05, failed(EX05, CHECK, None, Verdict.STOPPED)) is None
+    assert format_failure_link(EXERCISE, Result(EXERCISE.id, "x.py", ())) is None
+    assert format_failure_link(EXERCISE, failed(EXERCISE, CHECK, None, Verdict.STOPPED)) is None
 
 
 @pytest.mark.usefixtures("no_board")
 def test_a_check_with_calls_to_replay_leads_to_the_exercises_page_and_not_to_a_story() -> None:
-    result = failed(EX05, CHECK, "flawed_by_id", tape=sentinel.tape)
+    result = failed(EXERCISE, CHECK, "flawed_by_id", tape=sentinel.tape)
     assert (
-        format_failure_link(EX05, result)
+        format_failure_link(EXERCISE, result)
         == f"Watch it: {STARTED}/build?exercise=dead_letters_and_redrive&task=1"
     )
 
@@ -173,5 +173,5 @@ def test_a_running_board_is_named_without_more_words(monkeypatch: pytest.MonkeyP
     port = sock.getsockname()[1]
     with serve_in_background(create_app({"WORK_FOLDER": str(tmp_path)}), sock):
         monkeypatch.setenv("JOBKIT_BOARD", f"http://127.0.0.1:{port}")
-        line = format_failure_link(EX05, failed(EX05, CHECK, "flawed_by_id"))
+        line = format_failure_link(EXERCISE, failed(EXERCISE, CHECK, "flawed_by_id"))
     assert line == f"Watch that common cause: http://127.0.0.1:{port}/scenarios/flawed_by_id"

@@ -492,8 +492,8 @@ def test_each_card_leads_to_its_lesson_and_task_and_has_a_tick_once_that_task_ha
     page = Page(tmp_path, "your_own_queue", task=2)
     client = page.client
     lessons = [
-        f"/lessons/{IDEAS[number].lesson}"
-        for number in (
+        f"/lessons/{name}"
+        for name in (
             "leases_and_expiry",
             "zombies_and_fencing",
             "zombies_and_fencing",

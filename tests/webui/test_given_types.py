@@ -6,12 +6,12 @@ import random
 import re
 import sqlite3
 import threading
+from importlib import import_module
 
 import pytest
-from exercises.break_the_queue import right_queue
 
 from exercises import examples
-from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.catalogue import find, get_kit_folder
 from exercises.harness.disk import Disk
 from exercises.harness.jobs import syncing
 from jobqueue import Context, Lease, ManualClock, TimeSource
@@ -54,6 +54,7 @@ def names_of(real):
 def given():
     order, bank, _, mail = examples.shop()
     _, source, _ = examples.sales_import(1)
+    right_queue = import_module(f"exercises.{get_kit_folder('break_the_queue').name}.right_queue")
     return {
         "break_the_queue": {
             "Queue": right_queue.Queue,

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from exercises.course import IDEAS, OWN_QUEUE
-from exercises.grader.judging.catalogue import find
+from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.progress.built import DIGESTS, SOLVED_EIGHT, SOLVED_SEVEN, digest
 from exercises.grader.progress.outlook import outlook
 from exercises.grader.progress.progress_file import Progress
@@ -21,7 +21,16 @@ from webui import create_app
 
 JUPYTER = "http://127.0.0.1:8888/lab/tree/"
 PARTS = ["Part one: build a queue", "Part two: your queue grows", "Safe jobs", "In production"]
-LESSONS = ["00 01 02 03 04 05 06", "02b 07 08", "08b 08c", "09 10 11 14", "01b 05b 12 13"]
+LESSONS = [
+    (
+        "start_here life_of_a_job leases_and_expiry zombies_and_fencing backoff_and_jitter dead_letters "
+        "exactly_one_worker"
+    ),
+    "heartbeats priorities_and_fairness durability_and_idempotency",
+    "is_your_job_safe submitting_safely",
+    "skip_locked capacity_and_overload running_it your_queue_for_real",
+    "your_first_real_job redrive the_queue_you_use_at_work the_design_round",
+]
 MAIN_WAY = " ".join(LESSONS[:-1])
 
 
@@ -47,9 +56,9 @@ def save(done, path="all"):
     progress.write()
 
 
-def finish_in_a_notebook(number):
+def finish_in_a_notebook(name):
     progress = Progress.read(Path())
-    progress.course.note_finished(number)
+    progress.course.note_finished(name)
     progress.write()
 
 
@@ -64,10 +73,10 @@ def test_the_board_chooses_the_next_step_of_the_table(case):
     assert ahead.ends_part_one == case.ends_part_one
 
 
-def test_lesson_09_leads_to_lesson_10_and_offers_its_exercise_beside_that(own, monkeypatch):
+def test_the_lesson_skip_locked_leads_to_the_next_lesson_and_offers_its_exercise_beside_that(own, monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     offer = "Optional: the exercise “SKIP LOCKED”"
-    save("..08c")
+    save("..submitting_safely")
     assert offer not in own.get("/course").text
     assert re.search(r"Optional practice: .*skip_locked.*\nNext: Lesson 10", lesson.finish("skip_locked").text)
     assert continues_with(own) == "/lessons/capacity_and_overload"
@@ -75,17 +84,19 @@ def test_lesson_09_leads_to_lesson_10_and_offers_its_exercise_beside_that(own, m
     assert offer in jobkit("progress")
     build_up_to(None, "skip_locked")
     assert offer not in own.get("/course").text
-    save("..09 05b", path="interview")
+    save("..skip_locked redrive", path="interview")
     assert continues_with(own) == "/lessons/capacity_and_overload"
 
 
 @pytest.mark.slow
 def test_without_postgresql_the_exercises_main_button_skips_it(tmp_path, monkeypatch):
     monkeypatch.setenv("JOBKIT_PG_DSN", f"postgresql:///none?host={tmp_path}")
-    save("..09")
+    save("..skip_locked")
     page = Page(tmp_path, "skip_locked")
     page.run(find("skip_locked").text("starter.py"))
-    assert re.search(r'id="next-step"[^>]*/lessons/10_[^>]*>Skip to “Capacity and overload”', page.html)
+    assert re.search(
+        r'id="next-step"[^>]*/lessons/capacity_and_overload[^>]*>Skip to “Capacity and overload”', page.html
+    )
 
 
 # -- where a lesson opens ---------------------------------------------------------------------------------
@@ -94,7 +105,7 @@ def test_without_postgresql_the_exercises_main_button_skips_it(tmp_path, monkeyp
 def lesson_links(client, address):
     """Return a page's links to lessons, without the second choices."""
     page = re.sub(r'<a class="second-choice".*?</a>', "", client.get(address).text, flags=re.DOTALL)
-    return re.findall(r'href="([^"]*/(?:lessons|tree)/\d\d[^"]*)"', page)
+    return re.findall(r'href="([^"]*/(?:lessons/(?!playground)|tree/\d\d)[^"]*)"', page)
 
 
 WITH_LINKS_TO_LESSONS = [
@@ -163,8 +174,8 @@ def test_a_puzzle_on_a_page_opens_in_jupyter(monkeypatch):
 
 def test_each_list_of_lessons_has_the_same_parts_and_order(own):
     expected = []
-    for part, numbers in zip([*PARTS, "Optional lessons"], LESSONS, strict=True):
-        expected += [part, *(IDEAS[number].title for number in numbers.split())]
+    for part, names in zip([*PARTS, "Optional lessons"], LESSONS, strict=True):
+        expected += [part, *(IDEAS[name].title for name in names.split())]
     lists = [
         own.get("/course").text.partition('class="map')[2],
         own.get("/lessons").text.partition('id="begin"')[2].partition("</div>")[2],
@@ -178,35 +189,37 @@ def test_each_list_of_lessons_has_the_same_parts_and_order(own):
 def test_each_list_of_exercises_has_the_same_parts_and_order(own):
     expected = [
         PARTS[0],
-        "your_own_queue",
+        "Build your own queue",
         PARTS[1],
-        "your_queue_grows",
+        "Your queue grows",
         PARTS[2],
-        "charge_and_receipt",
-        "resumable_import",
-        "newest_wins",
+        "Charge and receipt",
+        "A resumable import",
+        "The newest change wins",
     ]
     lists = [
-        own.get("/exercises").text,
+        own.get("/exercises").text.partition('class="catalogue"')[2],
         jobkit("list"),
         jobkit("progress"),
     ]
     for text in lists:
-        found = re.findall("|".join([*PARTS, "Optional practice", r"ex\d\d(?=[ <])"]), text)
-        assert found[:10] == [*expected, "Optional practice", "dead_letters_and_redrive"]
+        found = re.findall(
+            "|".join([*PARTS, "Optional practice", *(exercise.title for exercise in catalogue())]), text
+        )
+        assert found[:10] == [*expected, "Optional practice", "Dead letters and redrive"]
 
 
 @pytest.mark.parametrize(
-    ("path", "number", "part"),
+    ("path", "name", "part"),
     [
         ("all", "heartbeats", PARTS[1]),
         ("all", "the_design_round", "Optional lessons"),
         ("interview", "the_design_round", PARTS[3]),
     ],
 )
-def test_a_lessons_heading_names_its_part_on_the_learners_map(own, path, number, part):
+def test_a_lessons_heading_names_its_part_on_the_learners_map(own, path, name, part):
     own.post("/progress/path", data={"path": path})
-    assert f"{part} · lesson {number}" in own.get(f"/lessons/{IDEAS[number].lesson}").text
+    assert f"{part} · lesson {IDEAS[name].number}" in own.get(f"/lessons/{name}").text
 
 
 def test_the_terminals_list_marks_what_has_passed():
@@ -240,7 +253,7 @@ def last_screens(own, monkeypatch):
 
 
 def test_the_last_screen_lists_only_what_has_passed_and_where_it_is(own, monkeypatch, tmp_path):
-    save("..14 -your_queue_grows:5 -your_queue_grows:6 -resumable_import -newest_wins")
+    save("..your_queue_for_real -your_queue_grows:5 -your_queue_grows:6 -resumable_import -newest_wins")
     build_up_to(1, "resumable_import")
     Path(f"answers/{OWN_QUEUE}.py").touch()
     Path("answers/my-queue").mkdir()
@@ -249,14 +262,14 @@ def test_the_last_screen_lists_only_what_has_passed_and_where_it_is(own, monkeyp
         assert "Your queue grows: tasks 1 to 4 of 6" in screen
         assert "Charge and receipt" in screen
         assert "A resumable import" not in screen
-        assert re.findall(r"ex\d\d\w+\.py|my-queue/", screen) == [f"{OWN_QUEUE}.py", "my-queue/"]
+        assert re.findall(r"\w+_\w+\.py|my-queue/", screen) == [f"{OWN_QUEUE}.py", "my-queue/"]
         assert str(tmp_path / "answers") in screen
         assert not re.search("interview|coding round|coding_round", screen)
 
 
 @pytest.mark.parametrize(("worker", "has_passed"), [("solved", True), ("edited since", False), (None, False)])
 def test_the_last_screen_says_whether_the_worker_as_it_is_has_passed(worker, has_passed):
-    save("..14")
+    save("..your_queue_for_real")
     project = Path("answers/my-queue")
     project.mkdir()
     (project / DIGESTS).write_text(json.dumps({SOLVED_SEVEN: digest("solved")}), encoding="utf-8")
@@ -267,7 +280,7 @@ def test_the_last_screen_says_whether_the_worker_as_it_is_has_passed(worker, has
 
 
 def test_the_last_screen_sums_up_only_what_has_passed(own, monkeypatch):
-    save("..14 -your_queue_grows:5 -your_queue_grows:6 -resumable_import")
+    save("..your_queue_for_real -your_queue_grows:5 -your_queue_grows:6 -resumable_import")
     for screen in last_screens(own, monkeypatch):
         assert "a lock, heartbeats, fair shares, tenants and jitter." in screen
         assert "You wrote a payment and a data sync that passed the crash test." in screen
@@ -278,7 +291,7 @@ def test_the_last_screen_sums_up_only_what_has_passed(own, monkeypatch):
 
 @pytest.mark.parametrize(("record", "rounds"), [(SOLVED_SEVEN, 7), (SOLVED_EIGHT, 8)])
 def test_the_last_screen_leads_to_the_learners_own_readme(own, monkeypatch, record, rounds):
-    save("..14")
+    save("..your_queue_for_real")
     project = Path("answers/my-queue")
     project.mkdir()
     (project / DIGESTS).write_text(json.dumps({record: digest("solved")}), encoding="utf-8")
@@ -306,15 +319,15 @@ def test_the_last_screen_of_a_reader_claims_no_work(own, monkeypatch):
 
 def test_a_shared_board_ends_the_course_too():
     shared = create_app().test_client()
-    for number in MAIN_WAY.split():
-        shared.post("/progress/finished", data={"lesson": number})
+    for name in MAIN_WAY.split():
+        shared.post("/progress/finished", data={"lesson": name})
     page = shared.get("/course").text
     assert "You've finished the course." in page
     assert "This page can't see your exercises" in page
     assert "Continue with the course" not in page
 
 
-def test_whoever_finished_0_9_0_stays_finished_and_is_offered_lesson_14(own):
+def test_whoever_finished_0_9_0_stays_finished_and_is_offered_the_last_lesson(own):
     shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
     build_up_to(None, "your_queue_grows")
     assert "You've finished the course." in own.get("/course").text

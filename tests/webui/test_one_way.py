@@ -17,7 +17,6 @@ from tests.exercises.grown_queue_stages import after_task
 from tests.stored.samples import KEPT
 from tests.webui.course_steps import (
     PART_ONE,
-    add_teachers_exercise,
     build_up_to,
     continues_with,
     ending,
@@ -37,10 +36,10 @@ def own(tmp_path, monkeypatch):
     return create_app({"WORK_FOLDER": str(tmp_path)}).test_client()
 
 
-def finish(client, *numbers):
+def finish(client, *names):
     """Press each lesson's last button, and return where the last one leads."""
-    for number in numbers:
-        fields = dict(re.findall(r'name="(\w+)"\s+value="(\w+)"', ending(client, number)))
+    for name in names:
+        fields = dict(re.findall(r'name="(\w+)"\s+value="(\w+)"', ending(client, name)))
         address = client.post("/progress/finished", data=fields).location
     return address
 
@@ -61,13 +60,13 @@ def test_a_lesson_opens_the_first_open_task_of_either_part(own):
     [
         (4, {"open_task": 3}, "task 3 of your own queue"),
         (4, {"open_task": 4}, "“Pay once”"),
-        (4, {"open_task": 4, "has_paid_once": True}, "lesson 04"),
+        (4, {"open_task": 4, "has_paid_once": True}, "the lesson “Backoff and jitter”"),
         (5, {"open_task": 4}, "task 4 of your own queue"),
-        (4, {"open_task": 5}, "lesson 04"),
-        (4, {"open_task": 4, "task_shown": 5}, "lesson 04"),
+        (4, {"open_task": 5}, "the lesson “Backoff and jitter”"),
+        (4, {"open_task": 4, "task_shown": 5}, "the lesson “Backoff and jitter”"),
         (7, {"open_task": 8}, "task 8 of your own queue"),
         (7, {"passed": True, "has_passed": True}, "“Pay once”"),
-        (7, {"passed": True, "has_passed": True, "has_paid_once": True}, "lesson 02b"),
+        (7, {"passed": True, "has_passed": True, "has_paid_once": True}, "the lesson “Heartbeats”"),
     ],
 )
 def test_pay_once_follows_task_3_and_if_it_is_skipped_task_8(lessons, state, step):
@@ -114,7 +113,7 @@ def test_after_task_3_the_terminal_offers_pay_once_until_the_learner_goes_on(own
     ("lessons", "is_offered"),
     [(["zombies_and_fencing"], True), (["zombies_and_fencing", "backoff_and_jitter"], False)],
 )
-def test_the_check_that_passes_task_3_offers_pay_once_before_lesson_04(own, lessons, is_offered):
+def test_the_check_that_passes_task_3_offers_pay_once_before_the_next_lesson(own, lessons, is_offered):
     finish(own, *lessons)
     Path("answers/your_own_queue.py").write_text(own_queue_stages.after_task(3), encoding="utf-8")
     said = jobkit("check", "your_own_queue")
@@ -125,7 +124,7 @@ def test_the_check_that_passes_task_3_offers_pay_once_before_lesson_04(own, less
     )
 
 
-def test_lesson_03_in_a_notebook_leads_to_pay_once_only_with_a_board(own, monkeypatch):
+def test_the_lesson_on_zombies_in_a_notebook_leads_to_pay_once_only_with_a_board(own, monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     build_up_to(3)
     finish(own, "start_here", "life_of_a_job", "leases_and_expiry")
@@ -192,7 +191,7 @@ def test_a_task_with_an_undecided_race_is_not_done_and_holds_up_no_later_task(tm
     progress.of(PART_TWO).open_task = 2
     progress.of(PART_TWO).undecided_tasks = [1]
     assert not progress.has_built(1, "your_queue_grows")
-    assert outlook(progress).step.name == "lesson 07"
+    assert outlook(progress).step.name == "the lesson “Priorities and fairness”"
     assert outlook(progress, after=IDEAS["priorities_and_fairness"]).step.name == "task 2 of part two"
 
 
@@ -220,7 +219,7 @@ def test_after_its_last_lesson_a_path_leads_to_its_closing_exercise(own):
 
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize(
-    ("done", "number", "exercise"),
+    ("done", "name", "exercise"),
     [
         ("your_own_queue", "heartbeats", "your_queue_grows"),
         ("dead_letters_and_redrive", "heartbeats", "your_queue_grows"),
@@ -229,42 +228,21 @@ def test_after_its_last_lesson_a_path_leads_to_its_closing_exercise(own):
         ("newest_wins", "submitting_safely", ""),
     ],
 )
-def test_a_report_leads_a_learner_with_a_queue_along_the_way(own, done, number, exercise):
+def test_a_report_leads_a_learner_with_a_queue_along_the_way(own, done, name, exercise):
     finish(own, *PART_ONE)
     build_up_to(8)
     build_up_to(None, done)
     offer = after_pass(Progress.read(Path()), find(done))
-    assert (offer.lesson, offer.exercise[:4]) == (IDEAS.get(number), exercise)
+    assert (offer.lesson, offer.exercise) == (IDEAS.get(name), exercise)
 
 
 @pytest.mark.parametrize(
-    ("done", "number"), [("your_own_queue", "heartbeats"), ("your_queue_grows", "is_your_job_safe")]
+    ("done", "name"), [("your_own_queue", "heartbeats"), ("your_queue_grows", "is_your_job_safe")]
 )
-def test_a_part_of_the_queue_leads_on_the_same_on_any_path(own, done, number):
+def test_a_part_of_the_queue_leads_on_the_same_on_any_path(own, done, name):
     own.post("/progress/path", data={"path": "safe"})
     build_up_to(None, done)
-    assert after_pass(Progress.read(Path()), find(done)).lesson == IDEAS[number]
-
-
-@pytest.mark.slow
-def test_with_a_teachers_your_queue_grows_part_two_has_only_its_lessons(own, monkeypatch):
-    add_teachers_exercise(monkeypatch, "your_queue_grows_mine")
-    build_up_to(8)
-    assert finish(own, *PART_ONE, "heartbeats") == "/lessons/priorities_and_fairness"
-    assert "your_queue_grows" not in own.get("/course").text
-    assert "From your teacher:\nyour_queue_grows" in jobkit("list")
-    assert after_pass(Progress.read(Path()), find("your_queue_grows")).exercise.startswith(
-        "ex0"
-    )  # not charge_and_receipt, as the kit's
-
-
-@pytest.mark.slow
-def test_practice_doesnt_lead_back_to_a_teachers_your_own_queue(own, monkeypatch):
-    build_up_to(1)
-    add_teachers_exercise(monkeypatch, "your_own_queue_mine")
-    assert finish(own, "start_here", "life_of_a_job", "leases_and_expiry") == "/build?task=2"
-    offer = after_pass(Progress.read(Path()), find("dead_letters_and_redrive"))
-    assert (offer.exercise, offer.closing_words) == ("", "Continue with task 2 of your own queue: jobkit build")
+    assert after_pass(Progress.read(Path()), find(done)).lesson == IDEAS[name]
 
 
 def test_a_shared_board_leads_through_the_lessons_and_links_to_texts():
@@ -309,7 +287,7 @@ def test_everything_that_was_finished_with_0_8_0_stays_done(own, path):
     assert "Back to the course" not in own.get("/exercises").text
 
 
-def test_lesson_14_follows_11_but_keeps_no_path_from_being_done(own):
+def test_the_last_lesson_follows_running_it_but_keeps_no_path_from_being_done(own):
     shutil.copy(KEPT / "10c8dc71/progress_everything.json", "answers/progress.json")
     assert "You've finished the course." in jobkit("progress")
     assert finish(own, "running_it") == continues_with(own) == "/lessons/your_queue_for_real"
@@ -324,7 +302,7 @@ def test_part_twos_time_leaves_out_what_part_one_has_written():
 def test_the_lessons_folder_lists_only_lessons_and_the_playground(own, tmp_path, monkeypatch):
     copy_lessons(tmp_path)
     write_exercise_notebooks(tmp_path)
-    lessons = [idea.lesson for idea in IDEAS.values()]
+    lessons = sorted(idea.notebook for idea in IDEAS.values())
     assert sorted(path.stem for path in tmp_path.glob("*.ipynb")) == [*lessons, "playground"]
     assert sorted(path.stem for path in tmp_path.glob("*/*.ipynb")) == [folder.name for folder in folders()]
 

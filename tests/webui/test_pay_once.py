@@ -416,10 +416,10 @@ def test_the_terminal_ends_with_pay_once_alone(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-def test_a_board_that_runs_no_answers_leads_to_lesson_08b():
+def test_a_board_that_runs_no_answers_leads_to_the_lesson_on_safe_jobs():
     client = create_app().test_client()
     assert "/lessons/is_your_job_safe" in client.get("/build?task=pay").text
-    assert re.search(r'href="/lessons/08b\w+">\s*(<.*\s*)*Pay once', client.get("/course").text)
+    assert re.search(r'href="/lessons/is_your_job_safe">\s*(<.*\s*)*Pay once', client.get("/course").text)
 
 
 @pytest.mark.slow

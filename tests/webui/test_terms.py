@@ -65,7 +65,7 @@ def test_a_lessons_page_links_to_each_term_that_it_is_said_to_teach(client, idea
         for name, term in TERMS.items()
     }
     assert len(found) == len(set(found)) > 0
-    assert {entry for entry, lesson in entries.items() if lesson == idea.number} <= set(found) <= set(entries)
+    assert {entry for entry, lesson in entries.items() if lesson == idea.lesson} <= set(found) <= set(entries)
 
 
 def test_the_glossary_has_each_terms_anchor(client):
