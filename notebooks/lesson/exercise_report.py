@@ -251,20 +251,21 @@ def exercise_link(name: str) -> Shown:
 
     If the lessons' folder has no such notebook, return instructions for starting the exercise in a cell.
     """
-    folder = next((path for path in folders() if name in {path.name, shorten_exercise_id(path.name)}), None)
+    short = shorten_exercise_id(name)
+    folder = next((path for path in folders() if shorten_exercise_id(get_exercise_id(path)) == short), None)
     if folder is None:
         raise LookupError(f'there is no exercise {name!r}. A name looks like "newest_wins"')
     title = (folder / "task.md").read_text(encoding="utf-8").partition("\n")[0].lstrip("# ")
     if notebook := find_exercise_notebook(find_lessons_around(Path.cwd()), get_exercise_id(folder)):
-        topic = title.partition(": ")[2] or title  # the heading begins with the id
+        topic = title.partition(": ")[2] or title  # a teacher's heading can begin with the id
         return Shown(_render_notebook_link(capitalised(topic), notebook), title)
-    text = f"{title}. To begin, run this in an empty cell: %%exercise {shorten_exercise_id(get_exercise_id(folder))}"
+    text = f"{title}. To begin, run this in an empty cell: %%exercise {short}"
     return Shown(escape(text), text)
 
 
 def _build_lesson_link(idea: Idea) -> Shown:
     link = _render_notebook_link(idea.title, f"{idea.notebook}.ipynb")
-    return Shown(link, f"lesson {idea.number}, {idea.title}")
+    return Shown(link, f"the lesson “{idea.title}”")
 
 
 def _render_notebook_link(label: str, notebook: str) -> str:

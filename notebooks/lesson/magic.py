@@ -25,6 +25,7 @@ from exercises.grader.progress.outlook import lesson_before_task
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from exercises.grader.reports.feedback import Feedback
+from exercises.migration import translate_exercise
 from exercises.system.files import read_bytes_with_retry, write_whole
 from jobqueue.installation import NO_COLORS, module_command
 from lesson import browser, kernel
@@ -94,7 +95,7 @@ def exercise(line: str, cell: str) -> Shown:
     cell and checked.
     """
     try:
-        chosen = find(line)
+        chosen = find(translate_exercise(line.strip().lower()))
         if IN_BROWSER and (feature := missing_feature(chosen)):
             message = needs_the_kit(chosen.short, feature)
             return Shown(
@@ -135,7 +136,7 @@ def _check_saved_answer(answer: AnswerFile, chosen: Exercise, cell: str, notes: 
 
 def _run_check_and_build_report(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown:
     shown_before = Progress.read(folder()).of(chosen.id).task_shown
-    check = _run_jobkit_command("check", chosen.short, "--in-cell", "--as-feedback")
+    check = _run_jobkit_command("check", chosen, "--in-cell", "--as-feedback")
     feedback = Feedback.from_output(check.output)
     if (shell := kernel.find_ipython_shell()) is not None:
         notes += _explain_notebook_only_name(feedback.undefined_name, shell)
@@ -165,7 +166,7 @@ def _run_check_and_build_report(answer: AnswerFile, chosen: Exercise, cell: str,
         notes,
         feedback,
         chosen.short,
-        lambda: _run_jobkit_command("hint", chosen.short).output,
+        lambda: _run_jobkit_command("hint", chosen).output,
         task,
         lesson=lesson,
         pay_once=pay_once,
@@ -184,16 +185,18 @@ class _CommandResult(NamedTuple):
     exit_code: int
 
 
-def _run_jobkit_command(*arguments: str) -> _CommandResult:
-    """Run a `jobkit` command, and return its output and exit code.
+def _run_jobkit_command(command: str, chosen: Exercise, *options: str) -> _CommandResult:
+    """Run a `jobkit` command on an exercise, and return its output and exit code.
 
     The output refers to lines of the cell instead of the answer file. With --in-cell, the line numbers count
     the magic's line too.
     """
+    arguments = (command, chosen.short, *options)
     output, exit_code = (
         browser.run_jobkit_in_kernel(arguments) if IN_BROWSER else _run_jobkit_in_subprocess(arguments)
     )
-    return _CommandResult(re.sub(r"answers[/\\]+ex\w+\.py:(\d+)", r"line \1 of this cell", output), exit_code)
+    output = re.sub(rf"answers[/\\]+{chosen.id}\.py:(\d+)", r"line \1 of this cell", output)
+    return _CommandResult(output, exit_code)
 
 
 def _run_jobkit_in_subprocess(arguments: tuple[str, ...]) -> tuple[str, int]:

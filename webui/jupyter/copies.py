@@ -8,11 +8,13 @@ the kit's package of that name.
 
 import json
 from collections.abc import Callable
+from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
 
-from exercises.course import OWN_QUEUE
+from exercises.course import OWN_QUEUE, find_topic_for_notebook
 from exercises.grader.judging.answers import LESSON_COPIES_MARKER, LESSON_PACKAGE
+from exercises.migration import translate_exercise, translate_lesson
 from exercises.system.files import (
     PRIVATE_MODE,
     USUAL_MODE,
@@ -64,10 +66,9 @@ _IMPORT_SHIM_FIRST_LINE = IMPORT_SHIM.partition("\n")[0]
 def list_original_lessons(folder: Path) -> list[Path]:
     """Return the paths of the notebooks in `folder` that come with jobkit.
 
-    Exercise part one's notebook is skipped, because on a JupyterHub a learner's own copy of it can be in the
-    same folder.
+    Part one's notebook is skipped. On a JupyterHub, release 0.12.0 wrote the learner's own copy of it there.
     """
-    return sorted(path for path in folder.glob("*.ipynb") if path.stem != OWN_QUEUE)
+    return sorted(path for path in folder.glob("*.ipynb") if translate_exercise(path.stem) != OWN_QUEUE)
 
 
 def copy_lessons(folder: Path, on_move: Callable[[Path], object] = lambda _: None) -> None:
@@ -90,7 +91,8 @@ def copy_lessons(folder: Path, on_move: Callable[[Path], object] = lambda _: Non
 
     for copy in sorted(folder.glob("*.ipynb")):
         if _is_outdated(copy, originals.get(copy.name), hashes_when_copied.get(copy.name)):
-            on_move(move_notebook(copy, folder / "earlier"))
+            with suppress(FileNotFoundError):  # another lab has just moved it
+                on_move(move_notebook(copy, folder / "earlier"))
 
     for name, original in originals.items():
         if not (folder / name).exists():
@@ -115,7 +117,9 @@ def _is_outdated(copy: Path, original: Path | None, hash_when_copied: str | None
     if copy.name == _OLD_CONTENTS:
         return True
     if original is None:
-        return hash_when_copied is not None  # otherwise it's a notebook of the learner's own, or an exercise's
+        # Any other is a notebook of the learner's own, or an exercise's.
+        has_old_number = "_" in copy.stem and translate_lesson(copy.stem) != copy.stem
+        return has_old_number or hash_when_copied is not None
     is_todays_lesson = hash_when_copied == _hash_file(original)
     try:
         sources = _read_cell_sources(copy)
@@ -151,8 +155,8 @@ def _hash_file(file: Path) -> str:
 def _add_glossary_tooltips(original: Path) -> bytes:
     """Return a lesson's notebook file with a tooltip added to the first use of each glossary term."""
     notebook = json.loads(original.read_bytes())
-    lesson_number = original.name.partition("_")[0]
-    cells = mark_glossary_terms(notebook["cells"], lesson_number, render_tooltip)
+    idea = find_topic_for_notebook(original.name)
+    cells = mark_glossary_terms(notebook["cells"], idea.lesson if idea else "", render_tooltip)
     if cells == notebook["cells"]:
         return original.read_bytes()
     return json.dumps(notebook | {"cells": cells}, indent=1, ensure_ascii=False).encode()

@@ -36,20 +36,20 @@ def render_course_bar(
     """Return the bar's HTML.
 
     Args:
-        lesson: A notebook's name, such as "zombies_and_fencing". For "playground", the bar shows the part
+        lesson: A lesson's name, such as "zombies_and_fencing". For "playground", the bar shows the part
             of the course that has the learner's next step.
         work: The learner's work folder.
         base_url: Jupyter's base URL.
-        lesson_url: Returns the address of a notebook, given its name.
+        lesson_url: Returns the address of a notebook, given its file's name without ".ipynb".
         page_url: Returns the address of a page of the board, given a path such as "build?task=3".
     """
 
     def render_attributes(step: CourseStep) -> Markup:
-        address = page_url(_build_page_path(step)) if step.exercise else lesson_url(step.idea.lesson)
+        address = page_url(_build_page_path(step)) if step.exercise else lesson_url(step.idea.notebook)
         return Markup('href="{}"').format(address)
 
     progress = Progress.read(work)
-    if idea := next((idea for idea in IDEAS.values() if idea.lesson == lesson), None):
+    if idea := IDEAS.get(lesson):
         bar = build_lesson_bar(progress, idea)
     else:
         step = outlook(progress).step

@@ -22,8 +22,9 @@ from exercises.grader.judging.answers import (
     source_of,
     work_folder_of_lessons,
 )
-from exercises.grader.judging.catalogue import EXERCISES
+from exercises.grader.judging.catalogue import EXERCISES, TEACHER_FOLDER, folders, get_exercise_id
 from exercises.grader.progress.progress_file import Progress
+from exercises.migration import translate_exercise
 
 _USUAL_FOLDERS = ("", "lessons/", "answers/lessons/", "notebooks/")
 _COURSE_MARKERS = (LESSON_PACKAGE, LESSON_COPIES_MARKER)
@@ -103,7 +104,7 @@ def _rank_work_folder(work: Path) -> _WorkFolderRank:
 
     progress = Progress.read(work)
     points = sum(state.best for state in progress.exercises.values())
-    has_edits = any(_is_edited(answer) for answer in answers.glob("ex[0-9][0-9]_*.py"))
+    has_edits = any(_is_edited(answer) for answer in answers.glob("*.py"))
     # Reading a lesson in another copy mustn't hide an edited answer.
     finished = 0 if has_edits else len(progress.course.finished)
     return _WorkFolderRank(
@@ -112,14 +113,16 @@ def _rank_work_folder(work: Path) -> _WorkFolderRank:
 
 
 def _is_edited(answer: Path) -> bool:
-    """Return whether an answer file, or a backup of one, differs from the exercise's starter code.
+    """Return whether a file is an answer, or a backup of one, that differs from the exercise's starter code.
 
     That the file exists isn't enough, because opening the editor writes the starter code.
     """
-    exercise_id = answer.name.partition(".")[0]
-    starter_paths = [
-        folder / exercise_id / "starter.py" for folder in (EXERCISES, find_teacher_folder()) if folder
-    ]
+    exercise_id = translate_exercise(answer.name.partition(".")[0])  # the folder may not be migrated yet
+    starter_paths = [kit / "starter.py" for kit in folders(EXERCISES) if get_exercise_id(kit) == exercise_id]
+    if not starter_paths and not TEACHER_FOLDER.fullmatch(exercise_id):
+        return False
+    if teacher_folder := find_teacher_folder():
+        starter_paths.append(teacher_folder / exercise_id / "starter.py")
     try:
         source = source_of(read_regular_file(answer, MAX_ANSWER_BYTES))
         starters = [path.read_text(encoding="utf-8") for path in starter_paths if path.exists()]

@@ -16,6 +16,8 @@ from wsgiref.types import StartResponse, WSGIEnvironment
 
 from flask import Flask, request
 
+from exercises.grader.judging.answers import FOLDER
+from exercises.migration import migrate_answers
 from webui.app import create_app
 from webui.course.learner import migrate_cookie_progress
 from webui.jupyter import proxy
@@ -43,7 +45,11 @@ def create_own_board(root: Path, base_url: str, key: str) -> Flask:
     def update_folder_settings() -> None:
         # For each page: a class's files can arrive after the board has started.
         if app.config["WORK_FOLDER"] is None or (request.method == "GET" and request.endpoint != "static"):
-            app.config["WORK_FOLDER"] = str(choose_work_folder(root))
+            work = choose_work_folder(root)
+            if app.config["WORK_FOLDER"] != str(work):
+                for change in migrate_answers(work / FOLDER):
+                    app.logger.warning(change)
+            app.config["WORK_FOLDER"] = str(work)
             if (lessons := find_lessons_folder(root)) is not None:
                 os.environ[proxy.LESSONS_VARIABLE] = f"{base_url}lab/tree/{quote(lessons)}"
                 app.config["LESSONS_FOLDER"] = root / lessons

@@ -48,7 +48,7 @@ _TOOLTIP = re.compile(r'<abbr title="[^"]*">(.*?)</abbr>', re.DOTALL)
 def mark_glossary_terms(cells: list[Cell], lesson: str, mark: TermFormatter) -> list[Cell]:
     """Return a lesson's cells with `mark` applied to the first use of each glossary term.
 
-    `lesson` is the lesson's number, such as "heartbeats".
+    `lesson` is the lesson's name, such as "heartbeats".
 
     Terms that no lesson teaches, such as "run" and "check", are everyday words too, and stay unmarked. A use in
     an optional task counts only if the main text has none.

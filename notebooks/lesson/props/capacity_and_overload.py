@@ -1,4 +1,4 @@
-"""The lesson “Capacity and overload”'s charts: a backlog, and a run of the load lab with its useful and wasted work.
+"""The lesson's charts: a backlog, and a run of the load lab with its useful and wasted work.
 
 The load lab simulates a busy queue whose jobs all call one service, the bank. A run has a sample of its counts
 for each second. A `Shown` is a cell's output, as HTML and as text.

@@ -1,4 +1,4 @@
-"""The lesson “Priorities and fairness”'s film: a lane for each band, a pointer on the cycle, and the deliveries so far.
+"""The lesson's film: a lane for each band, a pointer on the cycle, and the deliveries so far.
 
 The real queue decides everything. This module only reads its events.
 """

@@ -1,4 +1,4 @@
-"""The lesson “Submitting safely”'s shop: a database of orders, and a queue beside it or in it."""
+"""The lesson's shop: a database of orders, and a queue beside it or in it."""
 
 import tempfile
 from contextlib import ExitStack

@@ -1,4 +1,4 @@
-"""The lesson “The queue you use at work”'s experiments on real queues, such as Celery and RQ, as pictures and as a table.
+"""The lesson's experiments on real queues, such as Celery and RQ, as pictures and as a table.
 
 `webui/compare/` does the work: it plays an experiment (a *story*, such as "crash") on a *system*, or has a
 recording of that, and returns a `Run`. This module only displays runs. `import lesson` imports it, also in a

@@ -1,4 +1,4 @@
-"""The lesson “Backoff and jitter”'s puzzle, in which `wait(attempt)` chooses retry delays that don't overload a recovering bank.
+"""The lesson's puzzle, in which `wait(attempt)` chooses retry delays that don't overload a recovering bank.
 
 A wrong answer can cause over 100,000 retries. So this puzzle keeps only each payment's `run_at`, and no queue.
 """

@@ -1,4 +1,4 @@
-"""The lesson “Capacity and overload”'s puzzle, in which `next_limit(limit, paid, failed)` limits the payments started each second."""
+"""The lesson's puzzle, in which `next_limit(limit, paid, failed)` limits the payments started each second."""
 
 import math
 from collections.abc import Callable, Iterator

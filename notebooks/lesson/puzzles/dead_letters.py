@@ -1,4 +1,4 @@
-"""The lesson “Dead letters”'s puzzle, in which `work(queue, lease, resize)` decides which failed photos to retry."""
+"""The lesson's puzzle, in which `work(queue, lease, resize)` decides which failed photos to retry."""
 
 from collections import Counter
 from collections.abc import Callable, Iterator

@@ -1,4 +1,4 @@
-"""The lesson “Durability and idempotency”'s puzzle, in which a small queue's replies must stay true, after whichever line the power fails.
+"""The lesson's puzzle, in which a small queue's replies must stay true, after whichever line the power fails.
 
 No line is interrupted. Each call runs to its end, while the disk and the reply are noted after every line.
 A power cut is a new queue that starts from one of those disks.

@@ -1,4 +1,4 @@
-"""The lesson “Exactly one worker”'s puzzle, in which a class's `poll(worker)` must never give the same job to two threads."""
+"""The lesson's puzzle, in which a class's `poll(worker)` must never give the same job to two threads."""
 
 from collections.abc import Iterator
 from typing import Any

@@ -1,4 +1,4 @@
-"""The lesson “Heartbeats”'s puzzle, in which `should_renew(now, last_sent, last_progress)` times a worker's heartbeats.
+"""The lesson's puzzle, in which `should_renew(now, last_sent, last_progress)` times a worker's heartbeats.
 
 The worker never learns whether a heartbeat arrived. So the learner's function is asked once for each export,
 and a round replays on a queue the export that those heartbeats serve worst.

@@ -1,4 +1,4 @@
-"""The lesson “Is your job safe?”'s puzzle, in which `send_gift(db, gift)` must move loyalty points once, under the crash test."""
+"""The lesson's puzzle, in which `send_gift(db, gift)` must move loyalty points once, under the crash test."""
 
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple

@@ -1,4 +1,4 @@
-"""The lesson “Leases and expiry”'s puzzle, in which `lease_for(past)` chooses the length of a lease.
+"""The lesson's puzzle, in which `lease_for(past)` chooses the length of a lease.
 
 The lease must outlast a slow job, but expire soon after a worker crashes.
 """

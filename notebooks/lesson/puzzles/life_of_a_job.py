@@ -1,4 +1,4 @@
-"""The lesson “The life of a job”'s puzzle, in which `worker(queue, clock, send)` must email four receipts despite a power cut."""
+"""The lesson's puzzle, in which `worker(queue, clock, send)` must email four receipts despite a power cut."""
 
 from collections import Counter
 from collections.abc import Callable, Iterator

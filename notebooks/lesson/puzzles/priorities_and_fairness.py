@@ -1,4 +1,4 @@
-"""The lesson “Priorities and fairness”'s puzzle, in which `choose_priority(job, earlier)` must stop a tenant that cheats."""
+"""The lesson's puzzle, in which `choose_priority(job, earlier)` must stop a tenant that cheats."""
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence

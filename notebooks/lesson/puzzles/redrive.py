@@ -1,4 +1,4 @@
-"""The lesson “Redrive”'s puzzle, in which `triage(dead_job, queue, shop)` decides what happens to each dead letter.
+"""The lesson's puzzle, in which `triage(dead_job, queue, shop)` decides what happens to each dead letter.
 
 The verdict counts what each customer got, so it doesn't matter which calls the learner's code used.
 """

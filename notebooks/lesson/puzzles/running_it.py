@@ -1,4 +1,4 @@
-"""The lesson “Running it”'s puzzle, in which `alert(total, shops)` must fire for each incident, and on no other night.
+"""The lesson's puzzle, in which `alert(total, shops)` must fire for each incident, and on no other night.
 
 The puzzle simulates two weeks of payments for a large shop, "the market", and two small shops. When the alert
 fires, the learner's phone "rings".

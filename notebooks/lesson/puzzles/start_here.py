@@ -1,4 +1,4 @@
-"""The lesson “Start here”'s puzzle, in which `page(name, queue, make_report)` must leave its slow report to a worker."""
+"""The lesson's puzzle, in which `page(name, queue, make_report)` must leave its slow report to a worker."""
 
 import threading
 from collections.abc import Callable, Iterator

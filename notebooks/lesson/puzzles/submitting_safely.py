@@ -1,4 +1,4 @@
-"""The lesson “Submitting safely”'s puzzle, in which `relay(db, queue)` must turn each row of an outbox into exactly one job."""
+"""The lesson's puzzle, in which `relay(db, queue)` must turn each row of an outbox into exactly one job."""
 
 import linecache
 import re

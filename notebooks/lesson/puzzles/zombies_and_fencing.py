@@ -1,4 +1,4 @@
-"""The lesson “Zombies and fencing”'s puzzle, in which `work(queue, lease, render, save)` publishes a price page.
+"""The lesson's puzzle, in which `work(queue, lease, render, save)` publishes a price page.
 
 A zombie worker runs the same function, and mustn't overwrite the newer price.
 """

@@ -1,1 +1,5 @@
-"""The helpers of one lesson. The map is in the package above."""
+"""The helpers of the lesson “Durability and idempotency”.
+
+plug.py        a small queue whose plug can be pulled, and its film
+processes.py   a process that is really killed
+"""

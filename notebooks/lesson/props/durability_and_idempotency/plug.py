@@ -1,4 +1,4 @@
-"""The lesson “Durability and idempotency”'s small queue, whose memory and disk are two dicts, and its film.
+"""The lesson's small queue, whose memory and disk are two dicts, and its film.
 
 The kit's own queues can't be used here, because they never forget to save anything.
 """

@@ -1,4 +1,4 @@
-"""Runs and kills the lesson “Durability and idempotency”'s real producer process, whose jobs are kept in an SQLite file.
+"""Runs and kills the lesson's real producer process, whose jobs are kept in an SQLite file.
 
 Its clock stays at 0, as the lesson's does at first, so nothing here waits for time to pass.
 

@@ -1,4 +1,4 @@
-"""Runs the lesson “Exactly one worker”'s threads on a learner's own class, in one chosen interleaving or in all of them.
+"""Runs the lesson's threads on a learner's own class, in one chosen interleaving or in all of them.
 
 The search is the grader's (`exercises/grader/races`), and is deterministic: the same class gives the same
 finding each time. A *schedule* says in which order the threads start, and after how many steps each is

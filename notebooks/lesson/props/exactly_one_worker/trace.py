@@ -1,4 +1,4 @@
-"""Draws the lines that the lesson “Exactly one worker”'s threads ran in one interleaving, with a column for each thread.
+"""Draws the lines that the lesson's threads ran in one interleaving, with a column for each thread.
 
 The HTML table is made from the grader's rows. The output's text form is what the grader prints for them.
 """

@@ -1,4 +1,4 @@
-"""Records the values of variables while the lesson “Exactly one worker”'s threads run, and shows them as a table."""
+"""Records the values of variables while the lesson's threads run, and shows them as a table."""
 
 import sys
 from types import FrameType, SimpleNamespace

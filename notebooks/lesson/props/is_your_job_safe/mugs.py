@@ -1,4 +1,4 @@
-"""The lesson “Is your job safe?”'s shop, whose job takes mugs from the stock, and crashes where the learner chooses."""
+"""The lesson's shop, whose job takes mugs from the stock, and crashes where the learner chooses."""
 
 from collections.abc import Callable
 from functools import partial

@@ -1,4 +1,4 @@
-"""Runs a job of the lesson “Is your job safe?” or 08c under the crash test, on a small SQLite database, and draws one run.
+"""Runs a lesson's job under the crash test, on a small SQLite database, and draws one run.
 
 The crash test and sqlite3 are imported late, because every lesson imports this module.
 """

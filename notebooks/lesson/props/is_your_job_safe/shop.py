@@ -1,4 +1,4 @@
-"""The lesson “Is your job safe?”'s fake bank."""
+"""The lesson's fake bank."""
 
 
 class Bank:

@@ -1,4 +1,4 @@
-"""Draws the lesson “SKIP LOCKED”'s SQL statements on the left, and the table with its row locks on the right.
+"""Draws the lesson's SQL statements on the left, and the table with its row locks on the right.
 
 `Sessions.table` calls `locks`, and the puzzle calls `draw_round`. Numbers are pixels from the top left;
 `shapes.py` has the shapes.

@@ -1,4 +1,4 @@
-"""Supplies recorded results for the lesson “SKIP LOCKED”'s SQL statements where there is no PostgreSQL server.
+"""Supplies recorded results for the lesson's SQL statements where there is no PostgreSQL server.
 
 The recording is the `steps` of each `Sessions` in a run on a real server. A test compares it with a fresh run,
 and can rewrite it. Each step is three strings:

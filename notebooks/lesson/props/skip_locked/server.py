@@ -1,4 +1,4 @@
-"""Connects the lesson “SKIP LOCKED”'s sessions to a real PostgreSQL server, for `sessions.py` and the lesson's puzzle.
+"""Connects the lesson's sessions to a real PostgreSQL server, for `sessions.py` and the lesson's puzzle.
 
 Each session is a connection with a name, such as "A", and is opened on first use. One more session, `_ADMIN`,
 makes the table, inspects it and ends the others.
@@ -47,8 +47,7 @@ class PostgresSessions:
 
     def __init__(self, url: str, suffix: str) -> None:
         self._url = url
-        # Not the checks' own schema: a session that stays open would block a check of skip_locked in this
-        # kernel.
+        # Not the checks' own schema: a session that stays open would block the exercise in this kernel.
         self._schema = f"{schema()}_{suffix}"
         self._connections: dict[str, Any] = {}  # psycopg's, by the session's name
 

@@ -1,1 +1,6 @@
-"""The helpers of one lesson. The map is in the package above."""
+"""The helpers of the lesson “Start here”.
+
+setup.py    is everything installed?
+worker.py   a real worker; recording.py replays a recorded run of it
+follow.py   watches the worker's job; moment.py draws it
+"""

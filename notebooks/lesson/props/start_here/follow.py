@@ -1,4 +1,4 @@
-"""Implements `lesson.follow`, which shows a live picture of one job in the lesson “Start here”'s real queue.
+"""Implements `lesson.follow`, which shows a live picture of one job in the lesson's real queue.
 
 Twenty times a second it reads the job from the queue and the workers' logs (`worker.py`) into a `Moment`,
 which `moment.py` draws. It returns when the job has ended, and raises if the job can't end.

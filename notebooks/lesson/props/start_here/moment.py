@@ -1,4 +1,4 @@
-"""Draws one frame of the lesson “Start here”'s live picture: a job's state beside its worker.
+"""Draws one frame of the lesson's live picture: a job's state beside its worker.
 
 `follow.py` makes the frames from a real worker, and `recording.py` from a recorded run.
 """
@@ -21,7 +21,7 @@ _STATUS_STYLES = {
 
 
 class Moment(NamedTuple):
-    """One frame of the lesson “Start here”'s live picture of a job and its worker.
+    """One frame of the lesson's live picture of a job and its worker.
 
     It's plain data, so it can be recorded.
 

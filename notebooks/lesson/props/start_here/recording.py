@@ -1,4 +1,4 @@
-"""Replays the lesson “Start here”'s recorded outputs on its web page and in a browser's Python, where no worker can start.
+"""Replays the lesson's recorded outputs on its web page and in a browser's Python, where no worker can start.
 
 The recording has each cell's `source` and its `outputs`, by the cell's id. An output is a kind and a content:
 

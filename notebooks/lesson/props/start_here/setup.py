@@ -1,4 +1,4 @@
-"""The lesson “Start here”'s check that everything the lessons need is installed, with advice for what is missing."""
+"""The lesson's check that everything the lessons need is installed, with advice for what is missing."""
 
 import sys
 from collections.abc import Callable, Iterable

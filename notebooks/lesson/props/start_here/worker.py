@@ -1,4 +1,4 @@
-"""Runs the real `jobkit worker` in a separate process for the lesson “Start here”, and prepares its folder.
+"""Runs the real `jobkit worker` in a separate process, and prepares its folder.
 
     lesson.fresh_folder()
     worker = lesson.start("jobkit worker ...")
@@ -229,7 +229,7 @@ def _close_open_queues() -> None:
 
 @cache
 def _choose_lesson_folder() -> Path:
-    """Return the lesson “Start here”'s working folder inside `answers/`, or a temporary folder in an automated run."""
+    """Return the lesson's working folder inside `answers/`, or a temporary folder in an automated run."""
     if has_reader():
         return folder() / FOLDER / "first_job"
     scratch = tempfile.TemporaryDirectory(prefix="jobkit-first-job-", ignore_cleanup_errors=True)

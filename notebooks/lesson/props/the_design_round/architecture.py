@@ -1,4 +1,4 @@
-"""The lesson “The design round”'s architecture diagram: what a good whiteboard shows at the end of the third stage."""
+"""The lesson's architecture diagram: what a good whiteboard shows at the end of the third stage."""
 
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -1,4 +1,4 @@
-"""Draws a learner's design for the lesson “The design round”, small enough to fit beside the code. A part with a fault is red."""
+"""Draws a learner's design, small enough to fit beside the code. A part with a fault is red."""
 
 from collections.abc import Collection
 

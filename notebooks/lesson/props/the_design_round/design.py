@@ -1,4 +1,4 @@
-"""Runs the lesson “The design round”'s mock design interview, which times each stage, checks estimates and shows worked answers.
+"""Runs the lesson's mock design interview, which times each stage, checks estimates and shows worked answers.
 
     interview = lesson.DesignRound()
     interview.begin(1)  # starts a countdown
@@ -15,6 +15,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from exercises.course import IDEAS, LESSON_ORDER
 from jobqueue.simulation.drawing.svg import tag
 from lesson.cell_errors import LessonError, WrongNameError
 from lesson.display import Shown, card, rich
@@ -267,7 +268,7 @@ def _build_score_row(stage: InterviewStage) -> list[str]:
         stage.time_used,
         f"{stage.right_estimate_count} of {len(estimates)}",
         f"{len(stage.covered)} of {len(points)}",
-        ", ".join(sorted(lessons)) or "none",
+        "; ".join(IDEAS[name].title for name in LESSON_ORDER if name in lessons) or "none",
     ]
 
 

@@ -1,4 +1,4 @@
-"""The parts of a design in the lesson “The design round”: their invented prices, and how busy a load keeps them."""
+"""The parts of a design: their invented prices, and how busy a load keeps them."""
 
 import math
 from collections import Counter

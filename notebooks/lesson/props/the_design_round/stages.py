@@ -1,4 +1,4 @@
-"""Defines the stages of the lesson “The design round”'s interview, which `design.py` runs, and judges estimates.
+"""Defines the stages of the lesson's interview, which `design.py` runs, and judges estimates.
 
 These classes mirror the tables of `feedback/worked/the_design_round.toml`.
 """
@@ -19,7 +19,7 @@ class Estimate:
     name: str
     answer: float
     working: str  # how to work it out
-    lesson: str  # the number of the lesson that teaches it
+    lesson: str  # the name of the lesson that teaches it
     also: Sequence[tuple[float, str]] = ()  # other right values, each with a remark
     slips: Sequence[tuple[float, str]] = ()  # likely mistakes, each with a remark
     least: float = 0  # where the question sets a limit, a near miss below it is wrong
@@ -49,7 +49,7 @@ class AnswerPoint:
 
     title: str
     text: str
-    lesson: str  # the number of the lesson that teaches it
+    lesson: str  # the name of the lesson that teaches it
     listing: str = ""  # code to show below it, collapsed
     detail: str = ""  # what explains that code
 

@@ -1,1 +1,5 @@
-"""The helpers of one lesson. The map is in the package above."""
+"""The helpers of the lesson “Celery and Django”.
+
+shop.py      a Django app with Celery, written in cells
+process.py   the program that runs it
+"""

@@ -1,4 +1,4 @@
-"""Implements `lesson.DjangoShop`, the lesson “Celery and Django”'s Django app, whose files the learner writes with `%%shop`.
+"""Implements `lesson.DjangoShop`, the lesson's Django app, whose files the learner writes with `%%shop`.
 
 Each run writes the files into a temporary folder, and starts `process.py` there. Its result is a dict,
 which this module draws. Without Django and Celery, the result of a run with the lesson's own files comes from

@@ -1,4 +1,4 @@
-"""Starts the lesson “Your queue, for real”'s programs in a private folder, and removes both when the kernel ends."""
+"""Starts the lesson's programs in a private folder, and removes both when the kernel ends."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-"""Replays the lesson “Your queue, for real”'s recorded runs on its page, which starts no process and writes no project.
+"""Replays the lesson's recorded runs on its page, which starts no process and writes no project.
 
 The recording has each cell's `source` and its `outputs`, by the cell's id. An output is a kind and a content:
 

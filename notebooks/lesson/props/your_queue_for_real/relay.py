@@ -1,4 +1,4 @@
-"""Relays the calls of the lesson “Your queue, for real”'s workers to the server and the bank, and notes each call in the trace.
+"""Relays the calls of the lesson's workers to the server and the bank, and notes each call in the trace.
 
 Each worker has a folder whose sockets lead to the `Relay`. So the relay can hold a call back, and a run can
 stop the worker at exactly that point. The project's files know nothing of this.

@@ -1,4 +1,4 @@
-"""The steps of an experiment with the lesson “Your queue, for real”'s project, such as "start A, and kill it before it pays".
+"""The steps of an experiment with the lesson's project, such as "start A, and kill it before it pays".
 
 `Processes` supervises the programs, `Relay` carries their calls, and `story` draws the result. Calls are
 relayed only while the run waits for something.

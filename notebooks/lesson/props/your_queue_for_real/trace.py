@@ -1,4 +1,4 @@
-"""Records what happened in one run of the lesson “Your queue, for real”, and draws a lane for each invoice and each process."""
+"""Records what happened in one run of the project, and draws a lane for each invoice and each process."""
 
 import time
 from dataclasses import dataclass, field

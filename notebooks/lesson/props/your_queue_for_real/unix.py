@@ -1,4 +1,4 @@
-"""Keeps the lesson “Your queue, for real”'s programs in a process group, on Linux and macOS.
+"""Keeps the lesson's programs in a process group, on Linux and macOS.
 
 `windows.py` has the same class for Windows.
 """

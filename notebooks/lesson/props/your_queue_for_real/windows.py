@@ -1,4 +1,4 @@
-"""Keeps the lesson “Your queue, for real”'s programs in a job object, which is what Windows has in place of a process group.
+"""Keeps the lesson's programs in a job object, which is what Windows has in place of a process group.
 
 The job object kills its members when its handle is closed, and Windows closes a dead kernel's handles.
 """

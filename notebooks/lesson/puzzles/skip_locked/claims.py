@@ -1,4 +1,4 @@
-"""The lesson “SKIP LOCKED”'s puzzle, in which two SQL statements must claim and complete jobs on PostgreSQL.
+"""The lesson's puzzle, in which two SQL statements must claim and complete jobs on PostgreSQL.
 
 Without a server, it replays the outcomes of the likely answers, which a test records on a real server.
 """

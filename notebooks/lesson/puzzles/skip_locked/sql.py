@@ -1,4 +1,4 @@
-"""Reads the SQL of the lesson “SKIP LOCKED”'s puzzle: checks its form, fills in placeholders and normalizes its spelling."""
+"""Reads the SQL of the lesson's puzzle: checks its form, fills in placeholders and normalizes its spelling."""
 
 import re
 from collections.abc import Sequence

@@ -1,4 +1,4 @@
-"""The workers of the lesson “SKIP LOCKED”'s puzzle, which send the learner's SQL to PostgreSQL and judge each result."""
+"""The workers of the lesson's puzzle, which send the learner's SQL to PostgreSQL and judge each result."""
 
 from typing import NoReturn
 

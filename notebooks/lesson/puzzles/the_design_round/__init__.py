@@ -1,1 +1,5 @@
-"""The helpers of one lesson. The map is in the package above."""
+"""The puzzles of the lesson “The design round”.
+
+sizing.py      a queue's workers, databases, replicas and routing, within a budget
+neighbors.py   the limits that keep one tenant from delaying another
+"""

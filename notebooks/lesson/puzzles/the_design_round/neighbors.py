@@ -1,4 +1,4 @@
-"""The lesson “The design round”'s puzzle, in which `limits()` must keep busy tenants from delaying their neighbor."""
+"""The lesson's puzzle, in which `limits()` must keep busy tenants from delaying their neighbor."""
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Sequence

@@ -1,4 +1,4 @@
-"""The lesson “The design round”'s puzzles in which `design()` chooses a queue's parts, for a small shop and then for a platform.
+"""The lesson's puzzles in which `design()` chooses a queue's parts, for a small shop and then for a platform.
 
 Only the learner's `route` really runs, on one second's jobs. The rest is arithmetic on invented numbers.
 """

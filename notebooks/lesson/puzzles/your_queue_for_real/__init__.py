@@ -1,1 +1,4 @@
-"""The helpers of one lesson. The map is in the package above."""
+"""The puzzle of the lesson “Your queue, for real”.
+
+worker.py   `%%worker`: a worker as a real process; faults.py says what went wrong
+"""

@@ -1,4 +1,4 @@
-"""Reads a run of the lesson “Your queue, for real”'s puzzle, and says what the queue or the worker did wrong.
+"""Reads a run of the lesson's puzzle, and says what the queue or the worker did wrong.
 
 A run's `Trace` has a *note* for each call and each process event. A *stall* is a pause caused by a busy
 computer. The server handled each call between its note's `at` and `ended_at`. A sentence about time uses

@@ -1,4 +1,4 @@
-"""The lesson “Your queue, for real”'s puzzle, `%%worker`, which saves the cell as worker.py and runs it as real processes.
+"""The lesson's puzzle, `%%worker`, which saves the cell as worker.py and runs it as real processes.
 
 Each round injects its failure at a particular call, and not at a particular time, so the computer's speed
 doesn't change what happens. The workers are called A and B. A *stall* is a pause caused by a busy computer.
@@ -18,7 +18,15 @@ from lesson.props.your_queue_for_real.run import ProjectRun
 from lesson.props.your_queue_for_real.trace import RunEndedError, RunTimedOutError, Trace, TraceNote, picture
 from lesson.puzzles.judging import judge_rounds
 from lesson.puzzles.rounds import Round, stack_outputs
-from lesson.puzzles.your_queue_for_real import faults as worker_faults
+from lesson.puzzles.your_queue_for_real.faults import (
+    describe_mishandled_job,
+    describe_missed_renewal,
+    describe_too_long_lease,
+    explain_early_end,
+    explain_timeout,
+    iter_queue_faults,
+    iter_worker_faults,
+)
 
 _MAX_ROUND_TRIES = 3  # a round is repeated if a stall may have affected it
 _HARMLESS_STALL_MILLIS = 1000  # after a longer stall, a timeout isn't blamed on the learner
@@ -106,7 +114,7 @@ def _freeze_before_payment(run: ProjectRun) -> None:
 
 def _submit_broken_invoices(run: ProjectRun) -> None:
     def have_broken_jobs_failed() -> bool:
-        if mistake := worker_faults.describe_mishandled_job(run.trace):
+        if mistake := describe_mishandled_job(run.trace):
             raise RunEndedError(mistake)
         return all(map(run.trace.has_failed, run.trace.broken))
 
@@ -120,7 +128,7 @@ def _submit_broken_invoices(run: ProjectRun) -> None:
 
 
 def _start_worker_b(run: ProjectRun) -> None:
-    if too_long := worker_faults.describe_too_long_lease(run.trace):  # or B would have to wait for it
+    if too_long := describe_too_long_lease(run.trace):  # or B would have to wait for it
         raise RunEndedError(too_long)
     run.start("B")
 
@@ -304,20 +312,16 @@ def play_round(project: Project, number: int) -> Played:
 def _list_mistakes_in_run(run: ProjectRun) -> list[str] | None:
     """Return a sentence for each mistake in a run, or None if a busy computer could explain the failure."""
     trace = run.trace
-    if queue_fault := next(
-        worker_faults.iter_queue_faults(trace), ""
-    ):  # the worker's trouble may follow from it
+    if queue_fault := next(iter_queue_faults(trace), ""):  # the worker's trouble may follow from it
         return [queue_fault]
-    faults = list(worker_faults.iter_worker_faults(trace))
+    faults = list(iter_worker_faults(trace))
     if not isinstance(run.error, _SpoiledError | RunTimedOutError):
-        return list(
-            dict.fromkeys([*faults, worker_faults.explain_early_end(trace)] if trace.problem else faults)
-        )
+        return list(dict.fromkeys([*faults, explain_early_end(trace)] if trace.problem else faults))
 
-    if outlasted := worker_faults.describe_missed_renewal(trace, run.stalled_millis):
+    if outlasted := describe_missed_renewal(trace, run.stalled_millis):
         faults.append(outlasted)
     if faults:
         return list(dict.fromkeys(faults))
     if isinstance(run.error, _SpoiledError) or run.stalled_millis > _HARMLESS_STALL_MILLIS:
         return None
-    return [f"{trace.problem} {worker_faults.explain_timeout(trace)}".strip()]
+    return [f"{trace.problem} {explain_timeout(trace)}".strip()]

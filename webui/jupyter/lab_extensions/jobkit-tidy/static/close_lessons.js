@@ -11,7 +11,7 @@
   const { jobkitLessons } = JSON.parse(document.getElementById("jupyter-config-data").textContent);
 
   // How to recognize a cell, and what its output says once it's done: see progress.py and puzzles/ in notebooks/lesson.
-  const FINISH = { code: /^lesson\.finish\(/m, done: /^Lesson \w+ is finished/ };
+  const FINISH = { code: /^lesson\.finish\(/m, done: /^“.+” is finished/ };
   const PUZZLE = { code: /\blesson\.puzzle\(|^%%worker/, done: /Solved!/ };
 
   const seen = new Set(); // the tabs of the open lessons; the one that was in sight most recently comes last
