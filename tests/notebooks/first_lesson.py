@@ -1,4 +1,4 @@
-"""A learner who runs lesson 00 in a kernel."""
+"""A learner who runs “Start here” in a kernel."""
 
 import pytest
 from nbclient import NotebookClient

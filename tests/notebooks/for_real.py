@@ -1,4 +1,4 @@
-"""What lesson 14's tests share: a learner's folder, and the lesson's own workers."""
+"""What the tests of “Your queue, for real” share: a learner's folder, and the lesson's own workers."""
 
 import re
 
@@ -12,8 +12,8 @@ from tests.notebooks.conftest import code_cells, read
 
 NAME = "your_queue_for_real"
 CELLS = code_cells(NAME)
-EX19 = get_kit_folder("your_queue_grows")
-QUEUE = (EX19 / "solution.py").read_text(encoding="utf-8")
+PART_TWO_FOLDER = get_kit_folder("your_queue_grows")
+QUEUE = (PART_TWO_FOLDER / "solution.py").read_text(encoding="utf-8")
 
 STARTER = CELLS["worker"].removeprefix("%%worker\n") + "\n"
 HEAD = STARTER[: STARTER.index("while True")]
@@ -35,7 +35,7 @@ def answers(tmp_path, monkeypatch):
 @pytest.fixture
 def answer(answers, monkeypatch):
     """The learner's part two. In place of the slow checks, it passes unless it has the word "unfinished"."""
-    path = answers / f"{EX19.name}.py"
+    path = answers / "your_queue_grows.py"
     path.write_text(QUEUE, encoding="utf-8")
     monkeypatch.setattr(
         for_real_project, "_does_answer_pass", lambda _: "unfinished" not in path.read_text(encoding="utf-8")

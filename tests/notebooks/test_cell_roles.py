@@ -9,7 +9,7 @@ import nbformat
 import pytest
 from nbformat.v4 import new_code_cell, new_markdown_cell, new_notebook
 
-from tests.notebooks.conftest import NAMES, NOTEBOOKS, ROOT
+from tests.notebooks.conftest import FILES, NAMES, ROOT
 from webui.jupyter.cell_roles import describe_code_cells, find_shadowing_file
 from webui.jupyter.copies import IMPORT_SHIM, copy_lessons
 
@@ -18,7 +18,7 @@ FOLDED = {"jupyter": {"source_hidden": True}}
 
 @pytest.mark.parametrize("name", [*NAMES, "playground"])
 def test_no_folded_cell_waits_for_the_learner(name):
-    cells = describe_code_cells(NOTEBOOKS / f"{name}.ipynb")
+    cells = describe_code_cells(FILES[name])
     assert [cell_id for cell_id, cell in cells.items() if cell["isFolded"] and not cell["isHelper"]] == []
     assert next(iter(cells.values()))["role"] == "setup"
     assert cells.get("finish", {"role": "finish"})["role"] == "finish"
@@ -26,11 +26,11 @@ def test_no_folded_cell_waits_for_the_learner(name):
 
 @pytest.mark.parametrize("name", NAMES)
 def test_the_learner_runs_the_experiment_that_answers_a_guess(name):
-    cells = list(describe_code_cells(NOTEBOOKS / f"{name}.ipynb").items())
+    cells = list(describe_code_cells(FILES[name]).items())
     for index, (cell_id, cell) in enumerate(cells):
         if "lesson.reveal(" in cell["source"]:
             assert cell["role"] == "reveal"
-            # Lesson 03 asks about the steps that the learner has just run.
+            # “Zombies and fencing” asks about the steps that the learner has just run.
             experiment = cells[index - (2 if cell_id == "invoices-reveal" else 1)][1]
             assert experiment["role"] == "code", cell_id
 

@@ -1,4 +1,4 @@
-"""Lesson 09's puzzle: right SQL wins, wrong SQL hears why it lost, and a recording stands in for a server."""
+"""The puzzle of “SKIP LOCKED”: right SQL wins, wrong SQL hears why it lost, and a recording stands in for a server."""
 
 import lesson
 import pytest

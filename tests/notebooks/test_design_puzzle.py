@@ -1,11 +1,11 @@
-"""In lesson 13's puzzles any right design wins, a wrong one is told why, and the rehearsal comes next."""
+"""In the puzzles of “The design round” any right design wins, a wrong one is told why, and the rehearsal comes next."""
 
 import re
 
 import pytest
 from lesson.puzzles.judging import load_sample_solutions
 
-from tests.notebooks.conftest import NOTEBOOKS
+from tests.notebooks.conftest import FILES
 from tests.notebooks.puzzling import PLACES, SOLVED, session_after, verdict
 from webui import create_app
 from webui.jupyter.cell_roles import describe_code_cells
@@ -209,7 +209,7 @@ def test_only_the_part_that_fails_is_red_and_the_prices_are_beside_it():
 
 
 def test_jupyter_does_not_offer_to_skip_the_rehearsal_and_a_puzzle_does_not_restart_it():
-    cells = describe_code_cells(NOTEBOOKS / f"{NAME}.ipynb")
+    cells = describe_code_cells(FILES[NAME])
     assert [name for name, cell in cells.items() if cell["isOptional"]] == ["follow", "follow-check"]
     assert cells["interview"]["buildsOn"] == "imports"
 

@@ -1,4 +1,4 @@
-"""Lesson 13's SQL runs on PostgreSQL as it's printed, and does what the worked answer says."""
+"""The SQL of “The design round” runs on PostgreSQL as it's printed, and does what the worked answer says."""
 
 import os
 import re

@@ -20,7 +20,17 @@ from exercises.course import IDEAS
 from exercises.system.postgres_server import NoServerError
 from tests.cases import one_in, slow
 from tests.databases import postgres_url
-from tests.notebooks.conftest import LESSONS, NAMES, NOTEBOOKS, WITH_A_PUZZLE, WITH_STEPS, code_cells, read, run
+from tests.notebooks.conftest import (
+    FILES,
+    LESSONS,
+    NAMES,
+    NOTEBOOKS,
+    WITH_A_PUZZLE,
+    WITH_STEPS,
+    code_cells,
+    read,
+    run,
+)
 from webui import create_app
 from webui.jupyter.cell_roles import describe_code_cells, find_shadowing_file
 from webui.jupyter.copies import copy_lessons
@@ -71,7 +81,7 @@ def kernel(own_folders: None, copies: Path) -> Iterator[NotebookClient]:  # noqa
     board = create_app({"WORK_FOLDER": str(copies.parents[1])})
     with listen("127.0.0.1", 0) as sock, serve_in_background(board, sock), ExitStack() as running:
         with pytest.MonkeyPatch.context() as patch:
-            with suppress(NoServerError):  # lesson 09 is recorded then
+            with suppress(NoServerError):  # “SKIP LOCKED” is recorded then
                 patch.setenv("JOBKIT_PG_DSN", postgres_url())  # or the lesson would start one more server
             patch.setenv("JOBKIT_BOARD", f"http://127.0.0.1:{sock.getsockname()[1]}")
             patch.setenv("JPY_SESSION_NAME", "a lesson")
@@ -113,14 +123,14 @@ def check_outputs(name: str, first) -> None:
         assert "“2”. You didn't guess this time." in first["invoices-reveal"][-1]["data"]["text/plain"]
 
 
-IN_PLACE = [name for name in LESSONS if not name.startswith("your_queue_for_real")]
-"""Lesson 14's puzzle writes into the learner's folder, so it runs only in a copy."""
+IN_PLACE = [name for name in LESSONS if name != "your_queue_for_real"]
+"""That lesson's puzzle writes into the learner's folder, so it runs only in a copy."""
 
 
 @pytest.mark.parametrize(
     "name",
     [
-        name if name[:2] in {"leases_and_expiry", "zombies_and_fencing", "backoff_and_jitter"} else slow(name)
+        name if name in {"leases_and_expiry", "zombies_and_fencing", "backoff_and_jitter"} else slow(name)
         for name in [*NAMES, "playground"]
     ],
 )
@@ -129,7 +139,7 @@ def test_a_notebook_runs_from_top_to_bottom(name: str, kernel: NotebookClient, c
 
     No helper starts a program or deletes a file, and the lesson leaves nothing that would stop the helpers.
     """
-    shown, report = run_audited(kernel, NOTEBOOKS / f"{name}.ipynb", copies)
+    shown, report = run_audited(kernel, FILES[name], copies)
     check_outputs(name, shown)
     assert report["harm"] == []
     assert find_shadowing_file(copies) is None
@@ -180,9 +190,7 @@ REVEALED = re.compile(r'lesson\.reveal\("([^"]+)"')
 OUT_OF_ORDER = "in the lesson as written"
 
 IN_MEMORY = [
-    name
-    for name in LESSONS
-    if name[:2] not in {"exactly_one_worker", "durability_and_idempotency", "skip_locked"}
+    name for name in LESSONS if name not in {"exactly_one_worker", "durability_and_idempotency", "skip_locked"}
 ]
 
 """The others start processes or a server, or search schedules: they are run in order only."""
@@ -244,7 +252,7 @@ def test_a_lesson_asks_then_runs_then_reveals(name: str, top_to_bottom) -> None:
 @pytest.mark.parametrize("name", [name for name in IN_PLACE if name not in WITH_A_PUZZLE])
 def test_a_lesson_without_a_puzzle_has_code_to_change_or_leads_to_a_task(name: str, top_to_bottom) -> None:
     """It also ends with questions."""
-    idea = IDEAS[name.partition("_")[0]]
+    idea = IDEAS[name]
     assert "change-this" in code_cells(name) or idea.part_two or idea.requires_exercises
     assert 3 <= len(top_to_bottom(name).names["questions"]) <= 5
 

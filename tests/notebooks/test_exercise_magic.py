@@ -175,10 +175,10 @@ def test_a_report_has_a_hint_button_and_then_the_next_step(lessons, in_the_lab, 
 
     redrive = find("dead_letters_and_redrive")
     passed = in_the_lab.exercise("dead_letters_and_redrive", redrive.text("solution.py") + "MINE = True\n")
-    assert re.search(r'Next: <a href="07_\w+\.ipynb">', passed.html)
+    assert re.search(r'Next: <a href="08_priorities_and_fairness\.ipynb">', passed.html)
     assert Progress.read(lessons.parents[1]).exercises[redrive.id].has_passed
     assert (
-        f'href="exercise-notebooks/{redrive.id}.ipynb"'
+        f'href="exercise-notebooks/{redrive.folder.name}.ipynb"'
         in importlib.import_module("lesson").finish("redrive").html
     )
 
@@ -200,7 +200,7 @@ def test_a_passed_task_3_links_to_pay_once_and_then_to_lesson_04(lessons, in_the
     assert "Pay once”:" not in in_the_lab.exercise("your_own_queue", after_task(2)).text
     report = in_the_lab.exercise("your_own_queue", after_task(3))
     assert re.findall(r'href="(.*?)"', report.html) == ["/board/build?task=pay", "04_backoff_and_jitter.ipynb"]
-    assert "After that: lesson 04" in report.text
+    assert "After that: the lesson “Backoff and jitter”" in report.text
 
 
 @pytest.mark.slow
@@ -296,7 +296,7 @@ def test_in_the_lab_the_answer_lies_where_the_terminal_looks(
         assert folder() == expected
 
 
-@pytest.mark.parametrize("folder", folders(), ids=lambda folder: folder.name[:4])
+@pytest.mark.parametrize("folder", folders(), ids=lambda folder: folder.name)
 def test_a_cell_mentions_no_command_and_no_file_beside_it(folder):
     starter = (folder / "starter.py").read_text(encoding="utf-8")
     cell = for_a_cell(starter)

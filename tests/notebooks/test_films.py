@@ -1,4 +1,4 @@
-"""The films of lessons 07 and 08 show what their queues do, on the pinned board and as still pictures."""
+"""The films of bands and of a pulled plug show what their queues do, on the pinned board and as still pictures."""
 
 # ruff: noqa: F811 - `learner` is a fixture
 

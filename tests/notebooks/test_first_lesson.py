@@ -1,4 +1,4 @@
-"""Lesson 00 in a real kernel, with a real worker: as written, with a learner's slips, and as recorded."""
+"""“Start here” in a real kernel, with a real worker: as written, with a learner's slips, and as recorded."""
 
 # ruff: noqa: F811 - imported fixtures
 
@@ -16,7 +16,7 @@ import pytest
 from lesson.props.start_here import recording as start_here_recording
 from PIL import Image
 
-from tests.notebooks.conftest import read, run
+from tests.notebooks.conftest import FILES, read, run
 from tests.notebooks.first_lesson import CELLS, NAME, learner  # noqa: F401 - fixtures
 from webui import create_app
 from webui.jupyter.copies import copy_lessons
@@ -120,7 +120,7 @@ def test_without_a_kernel_the_run_is_recorded_and_says_so_once():
 
 def test_a_copy_and_the_page_begin_with_the_same_picture(tmp_path):
     copy_lessons(tmp_path)
-    title = nbformat.read(tmp_path / f"{NAME}.ipynb", as_version=4).cells[0]
+    title = nbformat.read(tmp_path / FILES[NAME].name, as_version=4).cells[0]
     (name,) = re.findall(r"!\[[^\]<]+\]\(attachment:(.+)\)", title.source)
 
     client = create_app().test_client()

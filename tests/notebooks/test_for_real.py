@@ -1,4 +1,4 @@
-"""Lesson 14 with real processes: its runs, its puzzle's verdicts, and its recording."""
+"""“Your queue, for real” with real processes: its runs, its puzzle's verdicts, and its recording."""
 
 # ruff: noqa: F811 - imported fixtures
 
@@ -26,12 +26,12 @@ from nbclient import NotebookClient
 from exercises.grader.progress.built import count_puzzle_rounds_won
 from tests.cases import weekly
 from tests.children import Child
-from tests.notebooks.conftest import NOTEBOOKS, read
+from tests.notebooks.conftest import FILES, NOTEBOOKS, read
 from tests.notebooks.for_real import (  # noqa: F401 - fixtures
     CELLS,
-    EX19,
     HEAD,
     NAME,
+    PART_TWO_FOLDER,
     QUEUE,
     SOLUTION,
     STARTER,
@@ -199,7 +199,7 @@ def test_run_all_works_in_a_kernel_without_an_answer(answers, tmp_path):
 
 def test_the_page_starts_no_process_and_writes_nothing(answers, monkeypatch):
     monkeypatch.setattr(subprocess, "Popen", None)
-    outputs = run_notebook(NOTEBOOKS / f"{NAME}.ipynb")
+    outputs = run_notebook(FILES[NAME])
     ((kind, workers),) = outputs["worker"]
     assert kind == "ideas"
     assert [f"{HEAD}{code}\n" for _label, code, html in workers if "Solved!" in html] == [SOLUTION]
@@ -286,7 +286,7 @@ def test_a_wrong_queue_is_blamed_and_not_the_worker(answer, number, edits, words
 
 @pytest.mark.slow
 @pytest.mark.weekly
-@pytest.mark.parametrize("queue", sorted(EX19.glob("alternatives/*.py")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("queue", sorted(PART_TWO_FOLDER.glob("alternatives/*.py")), ids=lambda path: path.stem)
 def test_a_worker_with_a_heartbeat_thread_passes_on_other_queues(answer, queue):
     answer.write_bytes(queue.read_bytes())
     project = project_with(WITH_A_THREAD)

@@ -1,4 +1,4 @@
-"""Lesson 01 tells the truth: in its pictures, and in its quiz."""
+"""“The life of a job” tells the truth: in its pictures, and in its quiz."""
 
 NAME = "life_of_a_job"
 

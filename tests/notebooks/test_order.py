@@ -27,8 +27,7 @@ IN_MEMORY = [
     name
     for name in IDEAS
     if name not in WITH_STEPS
-    and name[:2]
-    not in {"exactly_one_worker", "durability_and_idempotency", "skip_locked", "capacity_and_overload"}
+    and name not in {"exactly_one_worker", "durability_and_idempotency", "skip_locked", "capacity_and_overload"}
 ]
 
 

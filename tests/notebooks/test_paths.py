@@ -18,37 +18,36 @@ from exercises.course.pace import (
     format_optional_minutes,
     format_path_duration,
 )
-from exercises.grader.judging.catalogue import folders
+from exercises.grader.judging.catalogue import folders, get_exercise_id
 from exercises.grader.progress.standing import Standing
-from tests.notebooks.conftest import NOTEBOOKS, code_cells, prose, read
+from tests.notebooks.conftest import FILES, code_cells, prose, read
 
 DECLARATION = Path(exercises.course.__file__).with_name("course.toml")
-CITED = re.compile(r"\b[Ll]essons? (\d\d[a-z]?)(?: and (\d\d[a-z]?))?\b")
-LINKED = re.compile(r"\((\d\d[a-z]?)_\w+\.ipynb")
+LINKED = re.compile(r"\(\d\d_(\w+)\.ipynb")
 
 
-def all_needs(number):
-    return {each for need in IDEAS[number].needs for each in (need, *all_needs(need))}
+def all_needs(name):
+    return {each for need in IDEAS[name].needs for each in (need, *all_needs(need))}
 
 
 @pytest.mark.parametrize("path", PATHS)
 def test_a_path_has_every_lesson_that_its_lessons_need(path):
-    numbers = [idea.lesson for idea in PATHS[path].ideas]
-    assert len(numbers) == len(set(numbers))
-    for place, number in enumerate(numbers):
-        assert all_needs(number) <= set(numbers[:place]), number
+    names = [idea.lesson for idea in PATHS[path].ideas]
+    assert len(names) == len(set(names))
+    for place, name in enumerate(names):
+        assert all_needs(name) <= set(names[:place]), name
 
 
-@pytest.mark.parametrize("number", IDEAS)
-def test_a_lesson_looks_back_only_at_what_it_needs(number):
-    name = IDEAS[number].lesson
+@pytest.mark.parametrize("name", IDEAS)
+def test_a_lesson_looks_back_only_at_what_it_needs(name):
     (before,) = re.findall(r"\*\d+ minutes.*", read(name).cells[0].source)
-    assert re.findall(r"\((\d\d\w?)_\w+\.ipynb", before) == list(IDEAS[number].needs)
-    asked = re.findall(r'"(\d\d\w?/\w+)"', "\n".join(code_cells(name).values()))
+    assert LINKED.findall(before) == list(IDEAS[name].needs)
+    asked = re.findall(rf'"({name}/\w+)"', "\n".join(code_cells(name).values()))
     text = " ".join([prose(name), *(str(written(question)) for question in asked)])
-    cited = {each for pair in CITED.findall(text) for each in pair} | set(LINKED.findall(text))
-    earlier = {each for each in cited if "" < each < number}
-    assert earlier <= all_needs(number)
+    assert not re.search(r"\b[Ll]essons? \d", text)
+    cited = {idea.lesson for idea in IDEAS.values() if f"“{idea.title}”" in text} | set(LINKED.findall(text))
+    earlier = cited.intersection(list(IDEAS)[: list(IDEAS).index(name)])
+    assert earlier <= all_needs(name)
 
 
 def test_a_newcomer_gets_the_course_and_a_chosen_shortcut_stays():
@@ -64,12 +63,12 @@ def test_a_newcomer_gets_the_course_and_a_chosen_shortcut_stays():
         assert standing.path == merged
 
 
-@pytest.mark.parametrize("number", IDEAS)
-def test_the_minutes_are_computed(number, rewrite):
+@pytest.mark.parametrize("name", IDEAS)
+def test_the_minutes_are_computed(name, rewrite):
     """With --rewrite, they are written into the lesson and into course.toml."""
-    idea, file = IDEAS[number], NOTEBOOKS / f"{IDEAS[number].notebook}.ipynb"
+    idea, file = IDEAS[name], FILES[name]
     minutes, optional = estimate_lesson_minutes(file)
-    if number == "the_design_round":  # its stages run against the clock, and their worked answers are read too
+    if name == "the_design_round":  # its stages run against the clock, and their worked answers are read too
         optional += 45 + worked_minutes()
     line = header(idea, minutes, optional)
     if rewrite:
@@ -90,7 +89,7 @@ def header(idea, minutes, optional):
     more = format_optional_minutes(optional)
     if idea.lesson == "the_design_round":
         more = more.replace("tasks", "tasks and the rehearsal")
-    part = f"This is lesson {idea.number}. Section: “{get_part_title(idea)}”."
+    part = f"Section: “{get_part_title(idea)}”."
     return f'*{minutes} minutes.{more}{after} <span class="jupyter by-hand">{part}</span>*'
 
 
@@ -101,7 +100,7 @@ def worked_minutes():
 
 
 def test_the_course_has_every_lesson():
-    assert sorted(idea.lesson for idea in [*COURSE.ideas, *COURSE.optional]) == list(IDEAS)
+    assert sorted(idea.lesson for idea in [*COURSE.ideas, *COURSE.optional]) == sorted(IDEAS)
 
 
 def test_the_interviews_shortcut_has_heartbeats_and_redrive():
@@ -115,11 +114,11 @@ def test_a_paths_time_includes_its_exercises_and_no_practice():
     minutes += sum(
         estimate_exercise_minutes(folder)
         for folder in folders()
-        if folder.name[2:4] in {"your_queue_for_real", "15", "16"}
+        if get_exercise_id(folder) in {"charge_and_receipt", "resumable_import", "newest_wins"}
     )
     assert float(format_path_duration(PATHS["safe"]).split()[0]) * 60 == pytest.approx(minutes, abs=15)
 
 
 def test_a_whole_queue_takes_longer_than_one_job():
-    minutes = {folder.name[:4]: estimate_exercise_minutes(folder) for folder in folders()}
+    minutes = {get_exercise_id(folder): estimate_exercise_minutes(folder) for folder in folders()}
     assert 5 <= minutes["charge_and_receipt"] < minutes["your_own_queue"]

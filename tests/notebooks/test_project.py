@@ -1,4 +1,4 @@
-"""The folder that lesson 14 writes: whose queue it has, what it never overwrites, and its README."""
+"""The folder that “Your queue, for real” writes: whose queue it has, what it never overwrites, and its README."""
 
 # ruff: noqa: F811 - imported fixtures
 
@@ -19,7 +19,7 @@ from lesson.runner import NotebookSession
 
 from exercises.grader.progress.built import count_puzzle_rounds_won, digest
 from exercises.grader.progress.progress_file import Progress, hash_answer
-from tests.notebooks.for_real import CELLS, EX19, QUEUE, SOLUTION, STARTER, answer, answers, edited  # noqa: F401
+from tests.notebooks.for_real import CELLS, PART_TWO_FOLDER, QUEUE, SOLUTION, STARTER, answer, answers, edited  # noqa: F401
 from tests.patience import PATIENCE
 from webui.cli.pytest_setup import write_conftest
 
@@ -47,7 +47,7 @@ def test_without_an_answer_a_stand_in_runs_and_shows_no_solution(answers):
 @pytest.mark.slow
 def test_the_checks_decide_whether_the_answer_is_finished(answers):
     """It has all of the last task, but its submit returns nothing."""
-    path = answers / f"{EX19.name}.py"
+    path = answers / "your_queue_grows.py"
     path.write_text(edited(QUEUE, "return job.id", "return None"), encoding="utf-8")
     assert "uses a stand-in" in lesson.Project().text
 
@@ -58,7 +58,7 @@ def test_an_answer_with_a_module_counts_although_its_races_are_undecided(answers
     band_of = re.search(r"(?s)def band_of.*?\n\n\n", QUEUE)[0]
     (answers / "bands.py").write_text(band_of.replace(": Job", ""))
     source = edited(QUEUE, band_of, "from bands import band_of\n\n\n")
-    (answers / f"{EX19.name}.py").write_text(source, encoding="utf-8")
+    (answers / "your_queue_grows.py").write_text(source, encoding="utf-8")
     with lesson.Project().run() as run:
         run.start("server")
     assert run.error is None
@@ -66,10 +66,10 @@ def test_an_answer_with_a_module_counts_although_its_races_are_undecided(answers
 
 
 def test_a_saved_pass_counts_for_exactly_that_text(answers):
-    path = answers / f"{EX19.name}.py"
+    path = answers / "your_queue_grows.py"
     path.write_bytes(QUEUE.encode())
     progress = Progress.read(answers.parent)
-    state = progress.exercises[EX19.name] = progress.of(EX19.name)
+    state = progress.exercises["your_queue_grows"] = progress.of("your_queue_grows")
     state.answer = hash_answer(QUEUE.encode())
     state.passed = True
     progress.write()

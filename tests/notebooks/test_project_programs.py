@@ -1,4 +1,4 @@
-"""The programs of lesson 14's project, as a learner runs them outside the lesson."""
+"""The programs of the learner's project, as a learner runs them outside the lesson."""
 
 # ruff: noqa: F811 - imported fixtures
 

@@ -107,7 +107,7 @@ def test_every_wrong_answer_has_its_words() -> None:
         assert answer in options, name
         assert set(words["why"]) == set(options) - {answer}, name
         assert len(words.get("because", "").split()) <= 60, f"{name} explains too much at once"
-        notebook = (FEEDBACK.parent / f"{path.stem}.ipynb").read_text(encoding="utf-8")
+        notebook = FILES[path.stem].read_text(encoding="utf-8")
         assert f"{name}\\" in notebook, f"no lesson asks {name}"
 
 

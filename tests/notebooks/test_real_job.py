@@ -1,4 +1,4 @@
-"""Lesson 01b runs on real Django and Celery, and without them shows the same run, marked as recorded."""
+"""“Celery and Django” runs on real Django and Celery, and without them shows the same run, marked as recorded."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""Lesson 08b tells the truth: about what holds, and what doesn't."""
+"""“Is your job safe?” tells the truth: about what holds, and what doesn't."""
 
 import re
 import subprocess

@@ -32,7 +32,7 @@ def read_files(folder):
 
 @pytest.mark.parametrize("archive", sorted(KEPT.glob("*/lessons.tar.gz")), ids=lambda path: path.parent.name)
 def test_every_stored_notebook_is_kept_and_the_learner_gets_todays_lessons(archive, tmp_path):
-    """The learner has added a note to lessons 03 and 14, and has solved the puzzle of lesson 14."""
+    """The learner has added a note to two lessons, and has solved the puzzle of “Your queue, for real”."""
     folder = tmp_path / "answers" / "lessons"
     folder.mkdir(parents=True)
     with tarfile.open(archive) as packed:
