@@ -1,8 +1,7 @@
 """Supports notebooks in JupyterLite, which run `jobkit` in the kernel and link to the course's site.
 
 `jobkit site --lite` puts JupyterLite into a folder of the course's site.
-The site has the page "Build your own queue" unless a teacher has replaced part one. That page has its own
-answer.
+The site's page "Build your own queue" has its own answer.
 """
 
 import io
@@ -19,15 +18,14 @@ from typing import Any, TextIO
 from urllib.parse import urljoin
 
 from exercises import grader
-from exercises.course import COURSE, IDEAS, OWN_QUEUE, CourseStep
-from exercises.grader.judging.answer_session import needs_the_kit
+from exercises.course import COURSE, OWN_QUEUE, CourseStep
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.process.browser_answer import PAGE
 from exercises.grader.process.watchdog import TooSlow, watchdog
 from exercises.grader.progress.progress_file import Progress
 from jobqueue.simulation.drawing.svg import tag
-from lesson.display import Shown, card, rich
-from lesson.workplace import build_notebook_address, folder
+from lesson.display import Shown, card
+from lesson.workplace import folder
 
 _COMMANDS = ("check", "hint", "solution")
 """The commands of `jobkit` that work in a browser."""
@@ -130,32 +128,22 @@ def render_report_footer(exercise: Exercise, answer: Path) -> Shown:
         render_site_link("course", "Course map"),
     ]
     is_own_queue = exercise.id == OWN_QUEUE
-    if is_own_queue and has_build_page():
+    if is_own_queue:
         links.append(render_site_link("build", "Build your own queue"))
     html = tag("p", raw=" · ".join(links))
 
     progress = Progress.read(folder())
     last_task = exercise.tasks[-1].number
-    is_at_last_task = is_own_queue and progress.current_task(exercise) == last_task
-    if is_at_last_task and has_build_page():
+    if is_own_queue and progress.current_task(exercise) == last_task:
         html = (
             _render_build_page_notice(
                 f"Task {last_task}", "The step “Pay once”, which fixes the double payment, runs there too."
             )
             + html
         )
-    elif is_own_queue and progress.is_pay_once_due() and has_build_page():
+    elif is_own_queue and progress.is_pay_once_due():
         html = (
             _render_build_page_notice("“Pay once”", "It's your next step, and fixes the double payment.") + html
-        )
-    elif is_at_last_task:
-        note = f"{needs_the_kit(f'Task {last_task}', 'threads')} Put your file in the kit's `answers` folder."
-        html = card([rich(note), " ", render_site_link("get", "Get the kit")]) + html
-        lesson = tag(
-            "a", "lesson 08b", href=build_notebook_address(f"{IDEAS['is_your_job_safe'].notebook}.ipynb")
-        )
-        html += tag(
-            "p", raw=f"A zombie's invoice is still paid twice. To learn the fix, continue with {lesson}."
         )
     return Shown(html, download_label)
 
@@ -205,7 +193,11 @@ def send_progress_to_site(progress: Progress, *, with_path: bool = False) -> Non
         return
     steps = [*COURSE.steps, *map(CourseStep, COURSE.optional)]
     done = [step.key for step in steps if progress.has_done(step)]
-    done += [f"exercises/{name.partition('_')[0]}" for name in progress.exercises if progress.has_passed(name)]
+    done += [
+        f"exercises/{grader.shorten_exercise_id(name)}"
+        for name in progress.exercises
+        if progress.has_passed(name)
+    ]
 
     channel = import_module("js").BroadcastChannel.new(f"progress {_read_site_url()}")
     channel.postMessage(json.dumps({"done": done, "path": progress.course.path if with_path else ""}))

@@ -101,11 +101,11 @@ def _collect_lesson_outputs(report: Callable[[str], None]) -> dict[str, Outputs]
     for number, idea in enumerate(IDEAS.values(), 1):
         lesson_outputs = read_cached_outputs(idea.lesson)
         if lesson_outputs is None:
-            report(f"Running lesson {idea.number} ({number} of {len(IDEAS)}) ...")
+            report(f"Running the lesson “{idea.title}” ({number} of {len(IDEAS)}) ...")
             try:
                 lesson_outputs = run_lesson(idea.lesson)
             except LessonFailedError as error:
-                raise SiteError(f"Lesson {idea.number} failed, so no site was written: {error}") from error
+                raise SiteError(f"The lesson “{idea.title}” failed, so no site was written: {error}") from error
         outputs[idea.lesson] = lesson_outputs
     return outputs
 

@@ -29,7 +29,7 @@ from exercises.course import (
 )
 from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS
-from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue, find, folders, get_exercise_id
+from exercises.grader.judging.catalogue import Exercise, catalogue, find, get_exercise_id
 from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.progress.outlook import group_exercise_folders, titled
 from exercises.grader.progress.progress_file import Progress
@@ -103,18 +103,15 @@ class Site:
 
     @property
     def can_build(self) -> bool:
-        """Whether the site has the page "Build your own queue".
-
-        The page is missing without `--lite`, or if a teacher's own part one replaces the kit's.
-        """
-        return self.has_lite and EXERCISES / OWN_QUEUE in folders()
+        """Whether the site has the page "Build your own queue", which needs `--lite`."""
+        return self.has_lite
 
     @cached_property
     def exercises_with_editor(self) -> tuple[str, ...]:
         """The short names of the exercises that have a page with a code editor on this site."""
         if self.is_running:
             return self.packed_exercises
-        if not self.can_build:
+        if not self.has_lite:
             return ()
         return tuple(exercise.short for exercise in catalogue() if self.can_check(exercise))
 
@@ -170,7 +167,7 @@ class Site:
         """Return the JupyterLite URL of an exercise's notebook, or "" if a browser can't check the exercise."""
         if not self.can_check(exercise):
             return ""
-        return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={EXERCISE_NOTEBOOKS}/{exercise.id}.ipynb"
+        return f"{ROOT}/{LITE_FOLDER}/lab/index.html?path={EXERCISE_NOTEBOOKS}/{exercise.folder.name}.ipynb"
 
 
 def _serialize_step(step: CourseStep, path: CoursePath) -> dict[str, object]:
@@ -182,6 +179,7 @@ def _serialize_step(step: CourseStep, path: CoursePath) -> dict[str, object]:
         "exercise": step.exercise,
         "task": step.task,
         "lesson": CourseStep(idea).key,
+        "number": idea.number,
         "isRequired": idea.is_required,
         "about": "your own queue" if step.task else f"{get_part_title(idea, path)} · {idea.minutes} min",
         "teaser": "Write a few lines, and watch them run." if step.task else idea.teaser,
@@ -206,7 +204,7 @@ def create_static_board(site: Site, outputs: Mapping[str, Outputs]) -> Flask:
         app.view_functions["missions.mission"] = _render_mission_placeholder
         app.view_functions |= dict.fromkeys(("front.page", "front.bare_page"), _render_front_page)
         app.view_functions |= dict.fromkeys(_NEED_PYTHON, _render_needs_python_page)
-    if site.can_build:
+    if site.has_lite:
         app.view_functions["workbench.page"] = _render_editor_page
         # A host ignores queries, so each exercise needs a path of its own.
         app.add_url_rule("/build/<exercise>", "workbench.page")

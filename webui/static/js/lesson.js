@@ -1,6 +1,7 @@
 // A lesson's page: records the first answer to each question, and shows the answers again after a break.
 // The style sheet shows the replies.
 
+import { oldQuestion } from "./migration.js";
 import { record } from "./progress.js";
 
 // What was chosen stays in this browser. Where storage is forbidden, the page starts afresh.
@@ -21,7 +22,8 @@ document.body.append(spoken);
 
 for (const question of document.querySelectorAll("[data-question]")) {
   const key = `guess ${site}${question.dataset.question}`;
-  const chosen = stored(key) ?? stored(`guess ${question.dataset.question}`);
+  const old = oldQuestion(question.dataset.question);
+  const chosen = stored(key) ?? stored(`guess ${site}${old}`) ?? stored(`guess ${old}`);
   const before = [...question.querySelectorAll("input")].find((input) => input.value === chosen);
   if (before) {
     before.checked = true;

@@ -2,9 +2,16 @@
 // It can also have an `earlier` state of its text, which a save may have put into the file without this tab's knowing.
 // There is one draft for each answer's path. All tabs of a browser share it, so none can overwrite another's.
 
+import { oldAnswerPath } from "../migration.js";
+
 const unstored = new Map(); // by path, where storage is forbidden or full
 const settled = new Map(); // by path: a stored draft, and what this page knows it to have become
-const nameOf = (path) => `draft ${path}`;
+
+/** A draft from release 0.12.0 stays under its key until it's dropped, so it needs no room and overwrites nothing. */
+function nameOf(path) {
+  const names = [`draft ${path}`, `draft ${oldAnswerPath(path)}`];
+  return names.find((name) => localStorage.getItem(name) !== null) ?? names[0];
+}
 
 export const isStored = (path) => !unstored.get(path);
 
@@ -41,7 +48,7 @@ export function settleDraft(path, draft) {
 /** Return the editor's text and undo history as this tab's last page has left them; null if there are none. */
 export function snapshotOf(path) {
   try {
-    return JSON.parse(sessionStorage.getItem(`snapshot ${path}`));
+    return JSON.parse(sessionStorage.getItem(`snapshot ${path}`) ?? sessionStorage.getItem(`snapshot ${oldAnswerPath(path)}`));
   } catch {
     return null;
   }

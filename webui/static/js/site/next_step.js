@@ -84,7 +84,8 @@ class Visitor {
   /** Return a path's first unfinished lesson after the lesson `after`, or else before it. */
   openLesson({ lessons }, after) {
     const place = lessons.findIndex(({ key }) => key === after);
-    const later = place < 0 ? lessons.filter(({ key }) => key > after) : lessons.slice(place + 1);
+    const ended = this.whole.lessons.find(({ key }) => key === after);
+    const later = place < 0 && ended ? lessons.filter(({ number }) => number > ended.number) : lessons.slice(place + 1);
     return [...later, ...lessons].find((lesson) => !this.isDone(lesson));
   }
 

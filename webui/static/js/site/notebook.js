@@ -1,14 +1,17 @@
 // Runs in the site's JupyterLite: keeps the progress that a kernel reports, and gives a phone's whole width to the notebook.
 
+import { newNotebookPath, renameNotebooks } from "../migration.js";
 import { TOP } from "./played.js";
 import "./visitor.js";
 
 const NARROW = matchMedia("(max-width: 760px)");
+const renaming = renameNotebooks(`JupyterLite Storage - ${new URL("..", location).pathname}`).catch(() => []); // storage can be forbidden
 
 // Each link gets a workspace of its own. The default one would reopen every earlier notebook over this one, each with a kernel.
 const address = new URL(location.href);
-const linked = address.searchParams.get("path");
+const linked = newNotebookPath(address.searchParams.get("path"));
 if (linked && !address.searchParams.has("workspace")) {
+  address.searchParams.set("path", linked);
   address.searchParams.set("workspace", linked.replace(/\W/g, "_"));
   history.replaceState(null, "", address);
 }
@@ -44,6 +47,8 @@ new MutationObserver(async (_, observer) => {
   app.shell.layoutModified.connect(() => NARROW.matches && !app.shell.leftCollapsed && app.shell.collapseLeft());
   NARROW.addEventListener("change", () => fitSides(app.shell));
   fitSides(app.shell);
+  const message = (await renaming).join(" ");
+  if (message) app.commands.execute("apputils:notify", { message, options: { autoClose: false } });
   if (!linked) return;
   app.commands.execute("docmanager:open", { path: linked }); // in front of those that were opened from it
   preferSavedCopy(app.serviceManager.contents);

@@ -5,10 +5,11 @@
 //   pages   by exercise, what its page shows before Python has started: the answer as it's `opened`, the `step` and the `ticks`.
 //           `saves` counts the answer's changes
 
+import { byExerciseName } from "../migration.js";
 import { TOP } from "./played.js";
 import { parsed, setAside } from "./unreadable.js";
 
-const VERSION = 1;
+const VERSION = 2; // version 1 has the exercises' numbers
 const KEY = `own queue ${new URL(TOP).pathname}`;
 
 let record = { version: VERSION, files: {}, pages: {} };
@@ -18,18 +19,21 @@ let isFromNewerSite = false; // the stored record
 let ownExercise = ""; // once this tab has changed it
 
 const isFile = (file) => typeof file?.content === "string" && !/[\u0100-\uffff]/.test(file.content) && Number.isFinite(file.seconds);
-const isReadable = (stored) => stored?.version === VERSION && stored.files instanceof Object && Object.values(stored.files).every(isFile);
+const isReadable = (stored) => [1, VERSION].includes(stored?.version) && stored.files instanceof Object && Object.values(stored.files).every(isFile);
 
-/** Release 0.8.0 had only the page of part one, and kept its fields beside `files`. */
-function withPages({ opened, step, ticks, pages, ...rest }) {
-  return { ...rest, pages: opened ? { ...pages, your_own_queue: { ...pages?.your_own_queue, opened, step, ticks } } : { ...pages } };
+/** Return a stored record in this version's form. Release 0.8.0 had only part one's page, and kept its fields beside `files`. */
+function upgrade({ opened, step, ticks, pages, ...rest }) {
+  const named = byExerciseName(pages ?? {});
+  if (opened) named.your_own_queue = { ...named.your_own_queue, opened, step, ticks };
+  return { ...rest, version: VERSION, pages: named };
 }
 
 const savesOf = ({ pages }) => pages[ownExercise]?.saves ?? 0;
 
 /** Return another tab's record, with this tab's answer and that answer's earlier versions. */
 function withOwnAnswer(theirs) {
-  const own = Object.entries(record.files).filter(([name]) => name.includes(`/${ownExercise}_`));
+  const ownName = new RegExp(`/${ownExercise}[./_]`); // a teacher's ex51 has files such as ex51_rate_limit.py
+  const own = Object.entries(record.files).filter(([name]) => ownName.test(name));
   const files = { ...theirs.files, ...Object.fromEntries(own) };
   return { ...theirs, files, pages: { ...theirs.pages, [ownExercise]: record.pages[ownExercise] } };
 }
@@ -48,7 +52,7 @@ export function read() {
     if (text === seen) return record;
     const stored = parsed(text);
     const isNewer = stored?.version > VERSION;
-    const theirs = isReadable(stored) ? withPages(stored) : null;
+    const theirs = isReadable(stored) ? upgrade(stored) : null;
     // A tab sees another's write a little late. So if two write at once, the second undoes the first.
     const hasLostASave = theirs !== null && savesOf(theirs) < savesOf(record);
     if (theirs) record = hasLostASave ? withOwnAnswer(theirs) : theirs;
@@ -59,6 +63,7 @@ export function read() {
     const wasCleared = text === null && seen !== null;
     seen = text;
     if (wasCleared || hasLostASave || isNewer) write(); // this tab has the only copy, or has to warn
+    else if (theirs && stored.version < VERSION) write(); // an older site's tab mustn't save while Python renames the files
     if (wasCleared) document.dispatchEvent(new Event("jobkit:cleared"));
   } catch {
     /* storage is forbidden or full, which `write` will find too */

@@ -1,10 +1,11 @@
 // A site of files keeps its visitor's progress in the browser: the chosen path, the pages that are done, and the front page's cards.
 
+import { translateProgress } from "../migration.js";
 import { outlook } from "./next_step.js";
 import { TOP } from "./played.js";
 import { parsed, setAside } from "./unreadable.js";
 
-const VERSION = 1;
+const VERSION = 2; // version 1 has the lessons' and the exercises' numbers
 const KEY = `progress ${new URL(TOP).pathname}`;
 const find = (selector) => document.querySelector(selector);
 /** Return a page's name in the progress, such as "missions/zombie". */
@@ -13,14 +14,14 @@ const here = nameOf(location.href);
 /** The map's card as the page was written, with a step. The end of a path replaces it. */
 const STEP_CARD = [...document.querySelectorAll(".continue > :not(footer)")];
 
-const isReadable = (kept) => kept?.version === VERSION && Array.isArray(kept.done) && Array.isArray(kept.undecided ?? []);
+const isReadable = (kept) => [1, VERSION].includes(kept?.version) && Array.isArray(kept.done) && Array.isArray(kept.undecided ?? []);
 
 export function read() {
   const none = { version: VERSION, path: "", begun: false, done: [], undecided: [], world: "", cards: "" };
   try {
     const text = localStorage.getItem(KEY),
       kept = parsed(text);
-    if (isReadable(kept)) return { ...none, ...kept };
+    if (isReadable(kept)) return { ...none, ...translateProgress(kept), version: VERSION };
     if (text !== null && !(kept?.version > VERSION)) setAside(KEY);
   } catch {
     /* storage is forbidden or full */
