@@ -57,7 +57,7 @@ def lite_top(publish, host):
     lessons = (
         "/lessons/zombies_and_fencing",
         "/lessons/backoff_and_jitter",
-        f"/lessons/{IDEAS['priorities_and_fairness'].lesson}",
+        "/lessons/priorities_and_fairness",
     )
     for address in (
         "/",
@@ -74,12 +74,12 @@ def lite_top(publish, host):
 
 
 def store_progress(page, top, lessons=(), tasks=(), path=""):
-    """Store a visitor's progress as a release did, and open the map."""
-    done = [f"lessons/{IDEAS[number].lesson}" for number in lessons]
+    """Store a visitor's progress, and open the map."""
+    done = [f"lessons/{lesson}" for lesson in lessons]
     done += [f"exercises/your_own_queue#task-{task}" for task in tasks]
     page.goto(f"{top}/index.html")
     store = "progress => localStorage.setItem('progress /a/b/c/', JSON.stringify(progress))"
-    page.evaluate(store, {"version": 1, "done": done, "path": path})
+    page.evaluate(store, {"version": 2, "done": done, "path": path})
     page.goto(f"{top}/course.html")
 
 
@@ -117,7 +117,7 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     page.goto(f"{top}/manual{'.html' * is_static}")
     page.keyboard.press("/")
     page.keyboard.type("zombies")
-    for kind in ("(lesson 03)", "Story: The zombie", "Exercise newest_wins"):
+    for kind in ("Zombies and fencing", "Story: The zombie", "The newest change wins"):
         expect(page.get_by_role("listbox")).to_contain_text(kind)
     check_access(page, ALL_LOOKS[:2])
     page.get_by_role("combobox").fill("qqqq")
@@ -151,7 +151,7 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
 @pytest.mark.weekly
 def test_progress_of_a_newer_version_is_neither_read_nor_changed(new_context, publish):
     top, page = publish("/", "/paths/safe"), new_context().new_page()
-    newer = '{"version": 2, "begun": true, "done": []}'
+    newer = '{"version": 3, "begun": true, "done": []}'
     page.goto(f"{top}/index.html")
     page.evaluate("text => localStorage.setItem('progress /a/b/', text)", newer)
     page.goto(f"{top}/paths/safe.html")
@@ -211,9 +211,9 @@ def test_the_site_keeps_a_visitors_progress_and_continues_from_it(new_context, p
 def test_the_sites_buttons_lead_past_what_is_done(new_context, publish):
     top = publish("/lessons", "/exercises/tenants_and_cost", "/exercises/idempotent_submit_and_receiver")
     page = new_context().new_page()
-    done = ["exercises/tenants_and_cost", f"lessons/{IDEAS['start_here'].lesson}"]
+    done = ["exercises/tenants_and_cost", "lessons/start_here"]
     page.goto(f"{top}/lessons.html")
-    page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 1, done}))", done)
+    page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 2, done}))", done)
     page.reload()
     expect(page.locator("#begin a")).to_have_text(f"Next: {IDEAS['life_of_a_job'].title} →")
     page.goto(f"{top}/exercises/tenants_and_cost.html")
@@ -228,7 +228,7 @@ def test_the_sites_map_ends_part_one_and_leads_to_part_two(new_context, publish)
     top, page = publish("/course", "/lessons/heartbeats"), new_context().new_page()
     done = [f"lessons/{idea.lesson}" for idea in PART_ONE_LESSONS]
     page.goto(f"{top}/course.html")
-    page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 1, done}))", done)
+    page.evaluate("done => localStorage.setItem('progress /a/b/', JSON.stringify({version: 2, done}))", done)
     page.reload()
     expect(page.locator(".continue")).to_contain_text(PART_ONE_SKILLS[0])
     page.get_by_role("link", name="Continue to “Heartbeats”").click()
@@ -259,10 +259,13 @@ def test_the_sites_last_screen_lists_what_has_passed_in_this_browser(new_context
     note = "async done => (await import('./static/js/site/visitor.js')).note({done})"
     page.evaluate(
         note,
-        [*Case("..11 -your_queue_grows:6", "", "").on_a_site()["done"], "exercises/dead_letters_and_redrive"],
+        [
+            *Case("..running_it -your_queue_grows:6", "", "").on_a_site()["done"],
+            "exercises/dead_letters_and_redrive",
+        ],
     )
     expect(page.locator(".continue .primary")).to_have_text("Continue to “Your queue, for real” →")
-    page.evaluate(note, [STEPS["14"].key])
+    page.evaluate(note, [STEPS["your_queue_for_real"].key])
     built = ["Build your own queue8 of 8 tasks", "Your queue grows5 of 6 tasks", "Dead letters and redrive"]
     expect(page.locator("#built li:visible")).to_have_text(built)
     expect(page.locator("[data-feat]:visible").last).to_have_text("✓ a lost reply")
@@ -326,11 +329,11 @@ def test_an_undecided_race_has_no_tick_and_holds_up_no_visitor(new_context, lite
     expect(page.locator(".continue .primary")).to_have_text("Build →")
     page.evaluate(note, "exercises/your_queue_grows#task-1")
     expect(page.locator(".continue .primary")).to_have_js_property(
-        "href", f"{lite_top}/lessons/{IDEAS['priorities_and_fairness'].lesson}.html"
+        "href", f"{lite_top}/lessons/priorities_and_fairness.html"
     )
     expect(page.locator(".idea.next")).to_be_visible()
     expect(page.locator("a.item.done[data-key*=your_queue_grows]")).to_have_count(0)
-    page.goto(f"{lite_top}/lessons/{IDEAS['priorities_and_fairness'].lesson}.html")
+    page.goto(f"{lite_top}/lessons/priorities_and_fairness.html")
     expect(page.locator("#after-lesson")).to_have_js_property(
         "href", f"{lite_top}/build/your_queue_grows.html?task=2"
     )
@@ -353,7 +356,7 @@ def test_a_lesson_opens_beside_the_page_and_its_end_returns_there(new_context, l
     finish_lesson(opened.value)
     expect(page.locator("#task-title")).to_have_text("Task 2: leases expire")
     assert page.evaluate("'hasStayed' in window") is stays
-    assert "lessons/0" in page.evaluate("localStorage['progress /a/b/c/']")
+    assert "lessons/" in page.evaluate("localStorage['progress /a/b/c/']")
 
 
 def test_a_download_that_is_pressed_before_the_editor_has_loaded_waits_for_it(new_context, lite_top):
@@ -369,7 +372,7 @@ def test_a_download_that_is_pressed_before_the_editor_has_loaded_waits_for_it(ne
 
 
 STORE = "([key, text]) => localStorage.setItem(`${key} /a/b/c/`, text)"
-CHANGE_EX09 = """async () => {
+CHANGE_TENANTS = """async () => {
   const record = await import("/a/b/c/static/js/site/own_files.js");
   record.change("tenants_and_cost", { files: record.read().files, step: "2", ticks: ["1"] });
 }"""
@@ -377,7 +380,7 @@ CHANGE_EX09 = """async () => {
 
 SAVE = """async ([exercise, content]) => {
   const record = await import("/a/b/c/static/js/site/own_files.js");
-  const files = { ...record.read().files, [`answers/${exercise}_a.py`]: { content, seconds: 1 } };
+  const files = { ...record.read().files, [`answers/${exercise}.py`]: { content, seconds: 1 } };
   record.change(exercise, { files, opened: { version: content } });
   return localStorage["own queue /a/b/c/"];
 }"""
@@ -406,14 +409,101 @@ def test_a_save_outlives_the_write_of_a_tab_that_has_not_seen_it_but_not_a_later
 
 
 def test_a_releases_progress_in_a_browser_opens_whole(new_context, lite_top):
-    """The visitor has finished lesson 01, and has passed two tasks."""
     stored = (KEPT / "2553f9fd" / "site_progress.json").read_text(encoding="utf-8")
     page = new_context().new_page()
     page.goto(f"{lite_top}/course.html")
     page.evaluate(STORE, ["progress", stored])
     page.reload()
-    for key in json.loads(stored)["done"]:
-        expect(page.locator(f'a.item.done[data-key="{key}"]')).to_be_attached()
+    expect(page.locator("a.item.done")).to_contain_text(["The life of a job", "Task 1", "Task 2"])
+    expect(page.locator("a.item.done:has(.passed-earlier)")).to_contain_text(["Task 2"])
+
+
+def test_a_releases_ticks_keep_their_meaning_and_are_stored_by_name(new_context, lite_top):
+    page = new_context().new_page()
+    page.goto(f"{lite_top}/course.html")
+    done = [
+        "lessons/07_priorities_and_fairness",
+        "lessons/09_skip_locked",
+        "exercises/ex09",
+        "exercises/ex19#from-kit",
+    ]
+    unchanged = ["exercises/ex51", "exercises/ex04", "missions/zombie"]
+    record = {"version": 1, "done": done + unchanged, "undecided": ["exercises/ex19#task-1"], "cards": "zombie"}
+    page.evaluate(STORE, ["progress", json.dumps(record)])
+    page.goto(f"{lite_top}/paths/all.html")
+
+    stored = page.evaluate("JSON.parse(localStorage['progress /a/b/c/'])")
+    assert stored["done"] == [
+        "lessons/priorities_and_fairness",
+        "lessons/skip_locked",
+        "exercises/tenants_and_cost",
+        "exercises/your_queue_grows#from-kit",
+        *unchanged,
+    ]
+    assert stored["undecided"] == ["exercises/your_queue_grows#task-1"]
+    assert (stored["version"], stored["cards"]) == (2, "zombie")
+    expect(page.locator("a.item.done[data-key='lessons/priorities_and_fairness']")).to_be_attached()
+    expect(page.locator("a.item.done[data-key='lessons/heartbeats']")).to_have_count(0)
+    expect(page.locator("a.item.done[data-key='exercises/skip_locked']")).to_have_count(0)
+
+
+FULL_STORAGE = "Storage.prototype.setItem = () => { throw new DOMException('full', 'QuotaExceededError') }"
+
+
+@pytest.mark.parametrize("is_full", [False, True])
+def test_a_releases_answer_and_draft_open_in_two_tabs_even_if_the_storage_is_full(
+    new_context, lite_top, is_full
+):
+    released = (KEPT / "2553f9fd" / "site_answers.json").read_text(encoding="utf-8")
+    draft = {"text": "unsaved = 1", "base": json.loads(released)["pages"]["ex18"]["opened"]["version"]}
+    context = new_context()
+    first, second = context.new_page(), context.new_page()
+    first.goto(f"{lite_top}/course.html")
+    first.evaluate(STORE, ["own queue", released])
+    first.evaluate("text => localStorage['draft /a/b/c/ex18_your_own_queue.py'] = text", json.dumps(draft))
+    if is_full:
+        context.add_init_script(FULL_STORAGE)
+
+    for page in first, second:
+        page.goto(f"{lite_top}/build.html", wait_until="commit")
+    for page in first, second:
+        expect(page.locator("#task-title")).to_contain_text("Task 2")
+        expect(page.locator("#steps .earlier")).to_have_count(2)
+        expect(page.locator("#editor .cm-content")).to_have_text("unsaved = 1")
+        expect(page.locator("#conflict")).to_be_hidden()
+    stored = first.evaluate("JSON.parse(localStorage['own queue /a/b/c/'])")
+    assert stored["files"] == json.loads(released)["files"]
+    assert (stored["version"], *stored["pages"]) == ((1, "ex18") if is_full else (2, "your_own_queue"))
+
+
+def test_a_releases_draft_waits_behind_a_newer_one(new_context, lite_top):
+    page = new_context().new_page()
+    page.goto(f"{lite_top}/course.html")
+    read_both = """async () => {
+      const { draftOf, keepDraft } = await import("./static/js/editor/drafts.js");
+      const path = "/home/ada/answers/newest_wins.py";
+      keepDraft(path, { text: "new" });
+      localStorage["draft /home/ada/answers/ex16_newest_wins.py"] = '{"text": "old"}';
+      const first = draftOf(path);
+      keepDraft(path, null);
+      return [first.text, draftOf(path).text];
+    }"""
+    assert page.evaluate(read_both) == ["new", "old"]
+
+
+@pytest.mark.parametrize("key", ["guess /a/b/c/07/{}", "guess 07/{}"])
+def test_a_releases_guess_opens_in_its_lesson(new_context, lite_top, key):
+    page = new_context().new_page()
+    page.goto(f"{lite_top}/lessons/priorities_and_fairness.html")
+    question = page.locator("[data-question]").first
+    option = question.locator("input").nth(1)
+    name = question.get_attribute("data-question").removeprefix("priorities_and_fairness/")
+    page.evaluate(
+        "([key, value]) => localStorage[key] = value", [key.format(name), option.get_attribute("value")]
+    )
+    page.goto(page.url)
+    expect(option).to_be_checked()
+    expect(page.locator("#resume")).to_be_visible()
 
 
 def test_a_released_record_opens_whole_also_after_another_exercise_has_stored_its_page(new_context, lite_top):
@@ -421,7 +511,7 @@ def test_a_released_record_opens_whole_also_after_another_exercise_has_stored_it
     page = new_context().new_page()
     page.goto(f"{lite_top}/course.html")
     page.evaluate(STORE, ["own queue", released])
-    page.evaluate(CHANGE_EX09)
+    page.evaluate(CHANGE_TENANTS)
     page.goto(f"{lite_top}/build/tenants_and_cost.html")
     expect(page.locator("#task-title")).to_contain_text("Task 2")
     page.goto(f"{lite_top}/build.html")
@@ -448,7 +538,7 @@ def test_a_record_that_cannot_be_read_is_set_aside_and_offered(new_context, lite
     page.goto(f"{lite_top}/course.html")
     page.evaluate(STORE, [key, text])
     page.goto(f"{lite_top}/paths/safe.html")
-    page.evaluate(CHANGE_EX09)
+    page.evaluate(CHANGE_TENANTS)
     expect(page.locator("#set-aside")).to_be_visible()
     page.reload()
     with page.expect_download() as download:
@@ -472,7 +562,7 @@ def test_without_room_to_set_it_aside_a_record_stays(new_context, lite_top, key)
       store.call(this, key, text);
     }""")
     page.goto(f"{lite_top}/paths/safe.html")
-    page.evaluate(CHANGE_EX09)
+    page.evaluate(CHANGE_TENANTS)
     assert page.evaluate(f"localStorage['{key} /a/b/c/']") == "damaged"
 
 
@@ -548,7 +638,7 @@ def test_only_the_front_pages_form_is_kept(new_context, lite_top):
     html = '<form id="world"></form><script type="module" src="static/js/site/visitor.js"></script>'
     page.route("**/form.html", lambda route: route.fulfill(body=html, content_type="text/html"))
     page.goto(f"{lite_top}/form.html")
-    assert page.evaluate("async () => (await import('./static/js/site/visitor.js')).read().version") == 1
+    assert page.evaluate("async () => (await import('./static/js/site/visitor.js')).read().version") == 2
 
     page.goto(f"{lite_top}/index.html")
     page.evaluate("document.querySelector('#world').elements.cards.value = 'zombie'")

@@ -26,6 +26,7 @@ from tests.browser.conftest import ALL_LOOKS, check_access
 from tests.exercises import grown_queue_stages
 from tests.exercises.own_queue_stages import SOLUTION, STARTER, after_task, with_a_deque
 from tests.patience import until
+from tests.stored.samples import KEPT
 from webui.cli import main
 from webui.site.pages import Site
 
@@ -33,8 +34,8 @@ pytestmark = [pytest.mark.slow, NEEDS_NPM]
 
 FINISHED = after_task(8) + "\nMINE = True\n"
 KEYED_PAY = "\n\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.job_id)\n"
-EX18 = find("your_own_queue")
-EX19 = find("your_queue_grows")
+PART_ONE = find("your_own_queue")
+PART_TWO = find("your_queue_grows")
 NO_JSPI = "delete WebAssembly.Suspending; delete WebAssembly.promising;"
 
 
@@ -67,7 +68,7 @@ def run(page, source):
     is_checked(page, source)
 
 
-def downloaded(page, button="#download", exercise=EX18):
+def downloaded(page, button="#download", exercise=PART_ONE):
     with page.expect_download() as download:
         page.click(button)
     assert download.value.suggested_filename == f"{exercise.id}.py"
@@ -134,7 +135,7 @@ def test_a_student_fails_a_task_passes_it_and_keeps_the_answer(tab, build):
 
     wrong = apply_replacements(after_task(1), [("job.attempts += 1", "job.attempts += 2")], "the answer")
     run(tab, wrong)
-    native = runner.run(EX18, wrong.encode(), Path("/answer.py"))
+    native = runner.run(PART_ONE, wrong.encode(), Path("/answer.py"))
     assert native.open_task == 1
     tab.locator(f".report[id^=report-{native.reported_check.name}]").wait_for(state="attached")
     shows(tab, "#fields", "attempts = 2")
@@ -161,7 +162,7 @@ def test_a_student_fails_a_task_passes_it_and_keeps_the_answer(tab, build):
 def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_points(tab, top, tmp_path):  # noqa: F811
     tab.goto(f"{top}/index.html")
     tab.get_by_role("link", name="Course", exact=True).click()
-    tab.locator("a.item[href*='01_life']").click()
+    tab.locator("a.item[href*='life_of_a_job']").click()
     tab.check("#whole")
     tab.get_by_role("link", name="open task 1").click()
     shows(tab, "#task-title", "Task 1")
@@ -200,9 +201,9 @@ def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_po
         main, ["grade", str(tmp_path / "class"), "--out", str(tmp_path / "out"), "--no-isolation"]
     )
     assert graded.exit_code == 0, graded.output
-    assert re.search(rf"ada,.*\b{EX18.points}\b", (tmp_path / "out" / "grades.csv").read_text("utf-8-sig"))
+    assert re.search(rf"ada,.*\b{PART_ONE.points}\b", (tmp_path / "out" / "grades.csv").read_text("utf-8-sig"))
     tab.goto(f"{top}/exercises/your_own_queue.html")
-    shows(tab, "#score", f"{EX18.points} of {EX18.points} points")
+    shows(tab, "#score", f"{PART_ONE.points} of {PART_ONE.points} points")
     tab.goto(f"{top}/course.html")
     expect(tab.locator("a.item.done[href*='build.html']")).to_have_count(9)
 
@@ -220,7 +221,7 @@ def test_the_main_buttons_lead_through_part_two_and_the_kit_agrees(tab, build, t
     go_on(tab, "#go-on")
     shows(tab, "#task-title", "Task 1: heartbeats")
     shows(tab, "#verdict", "checks pass")
-    assert downloaded(tab, exercise=EX19).endswith(KEYED_PAY)
+    assert downloaded(tab, exercise=PART_TWO).endswith(KEYED_PAY)
 
     for task in range(1, 7):
         shows(tab, "#task-title", f"Task {task}")
@@ -235,8 +236,8 @@ def test_the_main_buttons_lead_through_part_two_and_the_kit_agrees(tab, build, t
     assert len(workers) == 2  # one for each part
     check_access(tab, ALL_LOOKS)
 
-    file = downloaded(tab, "#hand-in", EX19)
-    assert runner.run(EX19, file.encode(), tmp_path / "answer.py").passed
+    file = downloaded(tab, "#hand-in", PART_TWO)
+    assert runner.run(PART_TWO, file.encode(), tmp_path / "answer.py").passed
     tab.goto(build.replace("build.html", "course.html"))
     done = tab.locator("a.item.done[data-key*=your_queue_grows]")
     done.first.wait_for(state="attached")  # its part of the course is folded
@@ -270,7 +271,7 @@ def test_part_two_can_begin_as_the_kits_queue(tab, top):  # noqa: F811
 def test_part_two_replays_a_power_cut(tab, top):  # noqa: F811
     tab.goto(f"{top}/build/your_queue_grows.html")
     tab.locator("#part-one-first").wait_for()
-    wrong = EX19.find_mistake("success_not_written").applied_to(EX19.text("solution.py"))
+    wrong = PART_TWO.find_mistake("success_not_written").applied_to(PART_TWO.text("solution.py"))
     load(tab, wrong.encode())
     shows(tab, "#verdict", "Task 1 passes")
     tab.click("#step-6")
@@ -362,11 +363,11 @@ def test_before_python_has_loaded_the_page_has_the_task_the_text_and_the_ticks(t
 @pytest.mark.long
 def test_a_stored_answer_that_python_cannot_read_can_be_downloaded_and_replaced(tab, top, build):  # noqa: F811
     content = after_task(1).encode("utf-16")
-    files = {f"answers/{EX18.id}.py": {"content": content.decode("latin-1"), "seconds": 1}}
+    files = {f"answers/{PART_ONE.id}.py": {"content": content.decode("latin-1"), "seconds": 1}}
     tab.goto(f"{top}/index.html")
     tab.evaluate(
         "record => localStorage.setItem(`own queue ${new URL('.', location).pathname}`, record)",
-        json.dumps({"version": 1, "files": files, "pages": {}}),
+        json.dumps({"version": 2, "files": files, "pages": {}}),
     )
     tab.goto(build)
     shows(tab, "#code-problem", "Save it as UTF-8")
@@ -383,6 +384,28 @@ def test_a_stored_answer_that_python_cannot_read_can_be_downloaded_and_replaced(
 
 
 @pytest.mark.long
+def test_a_releases_record_continues_in_two_tabs(tab, top, build):  # noqa: F811
+    released = (KEPT / "2553f9fd" / "site_answers.json").read_text(encoding="utf-8")
+    tab.goto(f"{top}/course.html")
+    tab.evaluate("text => localStorage.setItem('own queue /a/b/', text)", released)
+    other = tab.context.new_page()
+    for page in tab, other:
+        page.goto(build, wait_until="commit")
+    for page in tab, other:
+        page.bring_to_front()
+        shows(page, "#verdict", "Task 2 passes")
+        assert downloaded(page) == json.loads(released)["pages"]["ex18"]["opened"]["text"]
+
+    files = tab.evaluate("JSON.parse(localStorage['own queue /a/b/']).files")
+    for old, file in json.loads(released)["files"].items():
+        if old.endswith(".py"):
+            assert files[old.replace("ex18_", "")] == file
+    assert [name for name in files if "ex18" in name] == []
+    run(other, after_task(3))
+    other.click("#step-3")
+    shows(other, "#verdict", "Task 3 passes")
+
+
 def test_the_answer_and_its_versions_survive_a_reload_a_second_tab_and_a_loaded_file(tab, build):
     tab.goto(build)
     run(tab, after_task(1))
@@ -472,11 +495,11 @@ def test_storage_that_is_cleared_or_fills_up_under_the_open_page_loses_no_code(t
 @pytest.mark.long
 def test_the_record_of_a_newer_site_is_named_and_stays_as_it_is(tab, build):
     tab.goto(build.replace("build.html", "course.html"))
-    tab.evaluate("""localStorage.setItem("own queue /a/b/", '{"version": 2}')""")
+    tab.evaluate("""localStorage.setItem("own queue /a/b/", '{"version": 3}')""")
     tab.goto(build)
     shows(tab, "#code-problem", "a newer version of this site")
     run(tab, after_task(1))
-    assert tab.evaluate("localStorage['own queue /a/b/']") == '{"version": 2}'
+    assert tab.evaluate("localStorage['own queue /a/b/']") == '{"version": 3}'
 
 
 @pytest.mark.long
@@ -588,8 +611,8 @@ class CountsLocally:
 
 
 def wrong_locks():
-    races = {check.name for check in EX18.checks if check.task == 8}
-    for mistake in EX18.misconceptions:
+    races = {check.name for check in PART_ONE.checks if check.task == 8}
+    for mistake in PART_ONE.misconceptions:
         for number, form in enumerate(mistake.forms):
             if form.killed_by in races or "lock" in mistake.id.split("_"):
                 yield pytest.param(form.applied_to(SOLUTION), False, id=f"{mistake.id}-{number}")
@@ -603,7 +626,7 @@ def wrong_locks():
 def right_locks():
     yield pytest.param(SOLUTION, True, id="the solution")
     yield pytest.param(with_a_deque(8), True, id="with a deque")
-    for path in EX18.list_alternative_solutions():
+    for path in PART_ONE.list_alternative_solutions():
         yield pytest.param(path.read_text(encoding="utf-8"), True, id=path.stem)
     for name, lock in OWN_LOCKS.items():
         source = apply_replacements(SOLUTION, [("threading.RLock()", lock)], "the solution") + LOCK_CLASSES
@@ -643,7 +666,7 @@ def grade_in_browser(browser, top):  # noqa: F811
 @pytest.mark.long
 @pytest.mark.parametrize(("source", "is_right"), [*wrong_locks(), *right_locks()])
 def test_each_check_gives_a_lock_the_verdict_that_it_gives_natively(grade_in_browser, source, is_right):
-    native = runner.run(EX18, source.encode(), Path("/answer.py"), copies=False, seed=1)
+    native = runner.run(PART_ONE, source.encode(), Path("/answer.py"), copies=False, seed=1)
     verdicts, has_passed, mistake = grade_in_browser(source)
     assert has_passed is native.passed is is_right
     assert mistake == (native.diagnosis and native.diagnosis.misconception)

@@ -8,6 +8,7 @@ from contextlib import contextmanager
 import pytest
 from playwright.sync_api import expect
 
+from exercises.course import IDEAS
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.in_browser import missing_feature
 from jobqueue.simulation.load import PRESETS
@@ -234,6 +235,64 @@ def test_a_link_opens_the_notebook_that_a_visitor_has_saved_beside_the_lessons(v
     assert lab.evaluate(current_path) == name
 
 
+SAVE_FILES = """async files => {
+  const { contents } = jupyterapp.serviceManager;
+  for (const [path, model] of Object.entries(files)) await contents.save(path, model);
+}"""
+READ_FILE = "async path => (await jupyterapp.serviceManager.contents.get(path, { content: true })).content"
+
+
+def as_notebook(text):
+    cells = [{"cell_type": "markdown", "id": "notes", "metadata": {}, "source": text}]
+    metadata = {"kernelspec": {"name": "python", "display_name": "Python"}}
+    content = {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}
+    return {"type": "notebook", "format": "json", "content": content}
+
+
+@pytest.mark.weekly
+def test_links_open_the_notebooks_that_a_visitor_has_saved_under_a_releases_names(visitor, top):
+    redrive = f"{IDEAS['redrive'].notebook}.ipynb"
+    saved = {
+        "02b_heartbeats.ipynb": "My lesson",
+        "exercise-notebooks/ex09_tenants_and_cost.ipynb": "My exercise",
+        "ex16_newest_wins.ipynb": "Beside the lessons",
+        "05b_redrive.ipynb": "The older copy",
+        redrive: "The newer copy",
+    }
+    visitor.goto(f"{top}/exercises/your_own_queue.html")
+    lab = open_notebook(visitor)
+    lab.evaluate(SAVE_FILES, {path: as_notebook(text) for path, text in saved.items()})
+    lab.close()
+
+    visitor.goto(f"{top}/lite/lab/index.html?path=02b_heartbeats.ipynb")  # a bookmark
+    expect(visitor.locator(".jp-Notebook:visible")).to_contain_text("My lesson", **STARTED)
+    expect(visitor.locator(".Toastify")).to_contain_text("Renamed")
+    assert visitor.evaluate(READ_FILE, "05b_redrive.ipynb")["cells"][0]["source"] == "The older copy"
+    assert visitor.evaluate(READ_FILE, redrive)["cells"][0]["source"] == "The newer copy"
+    for exercise, text in ("tenants_and_cost", "My exercise"), ("newest_wins", "Beside the lessons"):
+        visitor.goto(f"{top}/exercises/{exercise}.html")
+        lab = open_notebook(visitor)
+        expect(lab.locator(".jp-Notebook:visible")).to_contain_text(text, **STARTED)
+        lab.close()
+
+
+@pytest.mark.weekly
+def test_a_notebook_continues_with_the_answers_that_a_release_has_saved(visitor, top):
+    visitor.goto(f"{top}/exercises/tenants_and_cost.html")
+    lab = open_notebook(visitor)
+    texts = {
+        "answers/ex09_tenants_and_cost.py": RIGHT_QUEUE,
+        "answers/.versions/ex09_tenants_and_cost/task-1.py": WRONG_QUEUE,
+    }
+    folders = ("answers", "answers/.versions", "answers/.versions/ex09_tenants_and_cost")
+    files = {path: {"type": "directory"} for path in folders}
+    files |= {path: {"type": "file", "format": "text", "content": text} for path, text in texts.items()}
+    lab.evaluate(SAVE_FILES, files)
+    run_cell(lab, "import lesson\n!jobkit check tenants_and_cost", "34 of 34 points")
+    for path, text in texts.items():
+        assert lab.evaluate(READ_FILE, path.replace("ex09_", "")) == text
+
+
 def as_own_work(exercise):
     """The kit's answer with one more statement, since a plain copy is refused."""
     return f"%%exercise {exercise.short}\n{exercise.text('solution.py')}\nMINE = True\n"
@@ -287,7 +346,7 @@ def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(vi
         elif exercise.short == "your_queue_grows":
             expected = "Run it on the exercise's page"
         else:
-            expected = re.compile(rf"{exercise.short} .* {exercise.points} of {exercise.points} points")
+            expected = re.compile(rf"{exercise.short}:? .* {exercise.points} of {exercise.points} points")
         run_cell(lab, as_own_work(exercise), expected)
     expect(page.locator("a.item.done[data-key*=your_own_queue]")).to_have_count(7)
 
@@ -302,7 +361,7 @@ def test_each_exercise_is_checked_or_says_what_it_needs_and_the_map_counts_it(vi
         lab, "import lesson\nlesson.finish('zombies_and_fencing')\nlesson.mission('zombie')", "Play the mission"
     )
     expect(output.get_by_role("link")).to_have_attribute("href", f"{top}/missions/zombie.html")
-    expect(page.locator("a.item.done[href*='03_zombies']")).to_have_count(1)
+    expect(page.locator("a.item.done[href*='zombies_and_fencing']")).to_have_count(1)
     output = run_cell(lab, "lesson.finish('exactly_one_worker')", "Open task 8")
     expect(output.get_by_role("link", name="Open task 8")).to_have_attribute("href", f"{top}/build.html?task=8")
 

@@ -5,6 +5,8 @@ import re
 import shutil
 import sys
 import tempfile
+import zipfile
+from html import unescape
 from html.parser import HTMLParser
 from pathlib import Path
 from urllib.parse import unquote, urljoin, urlsplit
@@ -81,7 +83,7 @@ def test_a_build_replaces_only_what_the_last_one_wrote(jobkit_site, tmp_path):
 
 @pytest.mark.parametrize(
     ("trouble", "words"),
-    [("lesson", "Lesson 00 failed"), ("npm", "npm"), ("Ctrl-C", "Aborted"), ("own file", "is in the way")],
+    [("lesson", "“Start here” failed"), ("npm", "npm"), ("Ctrl-C", "Aborted"), ("own file", "is in the way")],
 )
 def test_a_build_that_fails_changes_nothing(jobkit_site, tmp_path, monkeypatch, trouble, words):
     def fail(_):
@@ -138,7 +140,7 @@ def test_a_lesson_links_to_lite_only_if_it_runs_there(tmp_path, monkeypatch):
     for name, runs in {"leases_and_expiry": True, "exactly_one_worker": False}.items():
         writer.write_page(f"/lessons/{name}")
         page = (tmp_path / f"lessons/{name}.html").read_text(encoding="utf-8")
-        assert (f'"../lite/lab/index.html?path={name}.ipynb"' in page) == runs
+        assert (f'"../lite/lab/index.html?path={IDEAS[name].notebook}.ipynb"' in page) == runs
         assert "8888" not in page
         assert "og:image" not in page
     with pytest.raises(SiteError, match="/manual/none, which doesn't exist"):
@@ -173,7 +175,7 @@ def test_a_lite_site_leads_to_the_build_page_and_asks_for_no_install():
         assert [query for query in queries if f'href="{ROOT}/build{query}"' not in page] == [], address
 
     page = client.get("/exercises/your_own_queue").text
-    assert f"index.html?path=exercise-notebooks/{OWN_QUEUE}.ipynb" in page
+    assert f"index.html?path=exercise-notebooks/{get_kit_folder(OWN_QUEUE).name}.ipynb" in page
     assert re.findall("jobkit build|install|get the kit|needs threads", page) == []
     assert "This browser keeps your progress, and runs your code." in client.get("/course").text
     assert "you need Python" not in client.get("/course").text
@@ -182,24 +184,17 @@ def test_a_lite_site_leads_to_the_build_page_and_asks_for_no_install():
     assert ">Dead letters and redrive</a>" in client.get("/lessons/dead_letters").text
 
 
-@pytest.mark.parametrize(
-    ("site", "has_own_your_own_queue"),
-    [(Site(), False), (Site(has_lite=True), True), (Site(has_lite=True, publishes_checks=True), True)],
-)
-def test_no_page_leads_to_a_build_page_that_the_site_lacks(tmp_path, monkeypatch, site, has_own_your_own_queue):
-    if has_own_your_own_queue:
-        shutil.copytree(get_kit_folder(OWN_QUEUE), tmp_path / OWN_QUEUE)
-        monkeypatch.setenv(OWN_EXERCISES, str(tmp_path))
-    client = create_static_board(site, NO_OUTPUTS).test_client()
+def test_no_page_leads_to_a_build_page_that_the_site_lacks():
+    client = create_static_board(Site(), NO_OUTPUTS).test_client()
     for address in ("/", *LEAD_TO_THE_BUILD_PAGE):
         response = client.get(address)
         assert (response.status_code, f"{ROOT}/build" in response.text) == (200, False), address
     assert "in a later lesson" in client.get("/course").text
-    assert ("/exercises/your_own_queue" in client.get("/course").text) is not has_own_your_own_queue
+    assert "/exercises/your_own_queue" in client.get("/course").text
 
 
 def test_a_recorded_lesson_names_no_folder_of_this_machine(tmp_path, monkeypatch):
-    """Without PostgreSQL, lesson 09 shows an install command."""
+    """Without PostgreSQL, the lesson shows an install command."""
     (tmp_path / "psycopg.py").write_text("raise ImportError")
     monkeypatch.setenv("PYTHONPATH", str(tmp_path))
     outputs = json.dumps(run_lesson("skip_locked"))
@@ -329,15 +324,21 @@ def pack(monkeypatch, tmp_path):
     return unpacked
 
 
-@pytest.mark.parametrize("can_build", [True, False])
-def test_only_a_site_with_the_build_page_packs_its_checks(pack, monkeypatch, tmp_path, can_build):
-    if not can_build:
-        shutil.copytree(get_kit_folder(OWN_QUEUE), tmp_path / "own" / OWN_QUEUE)
-        monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
-    folder = pack(Site(has_lite=True)) / "exercises" / OWN_QUEUE
-    assert folder.exists() is can_build
-    assert (folder / "checks.py").exists() is can_build
-    assert (tmp_path / "static" / "own_queue.js").exists() is can_build
+def test_a_site_packs_the_checks_and_the_migration(pack, tmp_path):
+    kit = pack(Site(has_lite=True)) / "exercises"
+    assert (kit / "migration.py").exists()
+    assert (kit / get_kit_folder(OWN_QUEUE).name / "checks.py").exists()
+    assert (tmp_path / "static" / "own_queue.js").exists()
+    with zipfile.ZipFile(tmp_path / "static" / "python.zip") as first_bundle:
+        of_exercises = {name for name in first_bundle.namelist() if re.match(r"exercises/\d", name)}
+    assert of_exercises == {f"exercises/{exercise.folder.name}/task.md" for exercise in catalogue()}
+
+
+def test_a_teachers_exercise_keeps_its_number_in_a_browser():
+    site = Site(has_lite=True, is_running=True, packed_exercises=("ex16",))
+    page = create_static_board(site, NO_OUTPUTS).test_client().get("/missions/zombie").text
+    table = json.loads(unescape(re.search(r'name="old-names" content="(.*?)"', page)[1]))
+    assert (table["exercises"]["ex18"], "ex16" in table["exercises"]) == ("your_own_queue", False)
 
 
 @pytest.mark.parametrize("is_published", [True, False])

@@ -146,11 +146,13 @@ def test_a_record_that_a_release_stored_in_the_browser_opens_whole(tmp_path, kep
     tab.stored = dict(record)
 
     _, file = tab.edit("open")
-    page = record["pages"]["your_own_queue"] if "pages" in record else record
+    page = record["pages"]["ex18"] if "pages" in record else record
     assert file["text"] == page["opened"]["text"]
     assert [earlier["name"] for earlier in file["earlier"]] == ["task-2", "task-1", "backup-1"]
     assert "Task 2 passes" in tab.settled(2)
-    assert set(tab.stored["files"]) >= set(record["files"])
+    assert "your_own_queue.py" in file["notice"]
+    assert set(tab.stored["files"]) == {name.replace("ex18_", "") for name in record["files"]}
+    assert tab.edit("save", text=after_task(3), base=file["version"])[1]["notice"] == ""
 
 
 def test_a_save_is_refused_after_another_tab_has_saved(tmp_path):
@@ -166,7 +168,10 @@ def test_a_visitor_who_reads_the_lessons_is_led_to_the_next_one(tmp_path):
     tab = Tab(tmp_path, after_task(1))
     assert "Next task" in tab.settled(1)
     tab.course["done"].append("lessons/life_of_a_job")
-    assert 'href="/a/lessons/0' in tab.move(1).partition('id="next-step"')[2].partition("Next lesson")[0]
+    assert (
+        'href="/a/lessons/leases_and_expiry.html'
+        in tab.move(1).partition('id="next-step"')[2].partition("Next lesson")[0]
+    )
 
 
 @pytest.mark.slow

@@ -101,11 +101,6 @@ class Site:
     static_folder: str = "static"
     packed_exercises: tuple[str, ...] = ()
 
-    @property
-    def can_build(self) -> bool:
-        """Whether the site has the page "Build your own queue", which needs `--lite`."""
-        return self.has_lite
-
     @cached_property
     def exercises_with_editor(self) -> tuple[str, ...]:
         """The short names of the exercises that have a page with a code editor on this site."""
