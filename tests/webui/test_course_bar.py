@@ -41,8 +41,7 @@ def in_the_lab(monkeypatch):
 
 
 def lesson_bar(name):
-    notebook = IDEAS[name].notebook if name in IDEAS else name
-    return render_course_bar(notebook, Path(), "/", "/lessons/{}".format, "/{}".format)
+    return render_course_bar(name, Path(), "/", lambda notebook: f"/lessons/{notebook.partition('_')[2]}", "/{}".format)
 
 
 def words_of(html):

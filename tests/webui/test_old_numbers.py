@@ -7,7 +7,9 @@ import pytest
 
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
+from tests.exercises.own_queue_stages import after_task
 from tests.webui.course_steps import continues_with
+from tests.webui.exercise_tab import Page
 from webui import create_app
 
 COOKIE_OF_0_12_0 = (
@@ -62,6 +64,15 @@ def test_a_choice_of_pages_lasts_until_another_lesson_is_finished(own, monkeypat
     Progress(Path("answers/progress.json"), course=Standing(finished=[finished])).write()
     own.set_cookie("read_here", "07")
     assert continues_with(own) == address
+
+
+@pytest.mark.slow
+def test_a_stub_that_has_the_exercises_number_isnt_written_yet(tmp_path):
+    page = Page(tmp_path, "your_own_queue", task=4)
+    result = page.run(after_task(3).replace('"your_own_queue, task', '"ex18, task'))
+    assert "Next, write fail" in result
+    assert 'Not implemented yet: fail Line' in result
+    assert re.findall(r"\S*ex18.{8}", result) == ['NotImplementedError("ex18, task 4']  # the learner's own line
 
 
 @pytest.mark.parametrize(

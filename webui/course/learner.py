@@ -81,7 +81,7 @@ def exercise_notebook_address(exercise: Exercise) -> str:
     lessons = current_app.config["LESSONS_FOLDER"]
     if lessons is None:  # `jobkit lab` has put them all into the subfolder
         return notebook_address(f"{EXERCISE_NOTEBOOKS}/{exercise.folder.name}")
-    notebook = find_exercise_notebook(lessons, exercise.folder.name)
+    notebook = find_exercise_notebook(lessons, exercise.id)
     return notebook_address(notebook.removesuffix(".ipynb")) if notebook else ""
 
 

@@ -3,6 +3,7 @@
 `report.html` displays them.
 """
 
+import re
 from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
@@ -171,7 +172,9 @@ class FailureReport:
     def to_do_message(self) -> str:
         """A sentence about what the learner still has to implement, or "" if the headline already says it."""
         reason = self.check.reason or f"Your code doesn't pass this check yet: {self.check.promise}"
-        return "" if self._is_in_headline(reason) else reason
+        if self._is_in_headline(reason):
+            return ""
+        return re.sub(r"\w+, task \d+: ", "", reason)  # as a stub's message starts
 
     @property
     def suggests_second_run(self) -> bool:
