@@ -41,7 +41,9 @@ def in_the_lab(monkeypatch):
 
 
 def lesson_bar(name):
-    return render_course_bar(name, Path(), "/", lambda notebook: f"/lessons/{notebook.partition('_')[2]}", "/{}".format)
+    return render_course_bar(
+        name, Path(), "/", lambda notebook: f"/lessons/{notebook.partition('_')[2]}", "/{}".format
+    )
 
 
 def words_of(html):
@@ -192,7 +194,7 @@ def test_each_last_card_has_one_button_and_names_no_id(has_built):
             build_up_to(None, name)
     for idea in MAIN_PATH.ideas[:-1]:
         card = lesson.finish(idea.lesson)
-        assert card.text.startswith(f"Lesson {idea.number} is finished")
+        assert card.text.startswith(f"“{idea.title}” is finished")
         assert card.html.count('class="jobkit-next"') == 1
         assert AN_ID.findall(words_of(card.html)) == []
 

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from exercises.course import IDEAS
-from exercises.grader.judging.catalogue import folders
+from exercises.grader.judging.catalogue import folders, get_exercise_id
 from exercises.grader.progress.progress_file import Progress
 from tests.webui.pages import Parsed, words
 from webui import create_app
@@ -63,15 +63,16 @@ def test_each_exercise_shows_its_starter_and_offers_it_as_a_file_unless_it_begin
     shared = create_app().test_client()
     without_a_starter = []
     for folder in folders():
-        page = Parsed(shared.get(f"/exercises/{folder.name[:4]}").text)
+        name = get_exercise_id(folder)
+        page = Parsed(shared.get(f"/exercises/{name}").text)
         starter = (folder / "starter.py").read_text(encoding="utf-8")
         downloads = [link for link in page.all("a") if "download" in link]
         if not downloads:
-            without_a_starter.append(folder.name)
+            without_a_starter.append(name)
             continue
         (link,) = downloads
         assert starter.strip() in page.text
-        assert (link["download"], shared.get(link["href"]).text) == (f"{folder.name}.py", starter)
+        assert (link["download"], shared.get(link["href"]).text) == (f"{name}.py", starter)
     assert without_a_starter == ["your_queue_grows"]
 
 

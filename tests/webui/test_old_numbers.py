@@ -11,6 +11,7 @@ from tests.exercises.own_queue_stages import after_task
 from tests.webui.course_steps import continues_with
 from tests.webui.exercise_tab import Page
 from webui import create_app
+from webui.course.learner import migrate_cookie_progress
 
 COOKIE_OF_0_12_0 = (
     "eJyrVipILMlQslJQSsssKi5R0lFQSkpNL80DikQrGRglKcXqgKTyMoszUlMgggYgRQbmYBKqoDyxJBkmX5Wfm5SZChbOzSwuhukyStJP"
@@ -48,6 +49,7 @@ def test_a_shared_boards_cookie_keeps_its_ticks_and_guesses(client):
 
 def test_the_cookie_goes_into_a_progress_file_by_name(own):
     Progress(Path("answers/progress.json"), course=Standing(finished=["start_here"])).write()
+    own.application.before_request(migrate_cookie_progress)  # as the learner's own board below Jupyter does
     own.set_cookie("course", COOKIE_OF_0_12_0)
     own.post("/progress/watched", data={"story": "zombie"})
     assert own.get_cookie("course") is None
@@ -70,8 +72,8 @@ def test_a_choice_of_pages_lasts_until_another_lesson_is_finished(own, monkeypat
 def test_a_stub_that_has_the_exercises_number_isnt_written_yet(tmp_path):
     page = Page(tmp_path, "your_own_queue", task=4)
     result = page.run(after_task(3).replace('"your_own_queue, task', '"ex18, task'))
-    assert "Next, write fail" in result
-    assert 'Not implemented yet: fail Line' in result
+    assert "Task 4: to do" in result
+    assert "Not implemented yet: fail Line" in result
     assert re.findall(r"\S*ex18.{8}", result) == ['NotImplementedError("ex18, task 4']  # the learner's own line
 
 

@@ -78,7 +78,9 @@ def test_the_lesson_skip_locked_leads_to_the_next_lesson_and_offers_its_exercise
     offer = "Optional: the exercise “SKIP LOCKED”"
     save("..submitting_safely")
     assert offer not in own.get("/course").text
-    assert re.search(r"Optional practice: .*skip_locked.*\nNext: Lesson 10", lesson.finish("skip_locked").text)
+    assert re.search(
+        r"Optional practice: .*skip_locked.*\nNext: Capacity and overload", lesson.finish("skip_locked").text
+    )
     assert continues_with(own) == "/lessons/capacity_and_overload"
     assert offer in own.get("/course").text
     assert offer in jobkit("progress")
@@ -187,26 +189,14 @@ def test_each_list_of_lessons_has_the_same_parts_and_order(own):
 
 
 def test_each_list_of_exercises_has_the_same_parts_and_order(own):
-    expected = [
-        PARTS[0],
-        "Build your own queue",
-        PARTS[1],
-        "Your queue grows",
-        PARTS[2],
-        "Charge and receipt",
-        "A resumable import",
-        "The newest change wins",
-    ]
-    lists = [
-        own.get("/exercises").text.partition('class="catalogue"')[2],
-        jobkit("list"),
-        jobkit("progress"),
-    ]
+    expected = [PARTS[0], "your_own_queue", PARTS[1], "your_queue_grows"]
+    expected += [PARTS[2], "charge_and_receipt", "resumable_import", "newest_wins"]
+    names = {exercise.title: exercise.id for exercise in catalogue()}
+    headings = re.findall(r"<h[23]>(.*?)<", own.get("/exercises").text)
+    lists = [" ".join(names.get(title, title) for title in headings), jobkit("list"), jobkit("progress")]
     for text in lists:
-        found = re.findall(
-            "|".join([*PARTS, "Optional practice", *(exercise.title for exercise in catalogue())]), text
-        )
-        assert found[:10] == [*expected, "Optional practice", "Dead letters and redrive"]
+        found = re.findall("|".join([*PARTS, "Optional practice", *names.values()]), text)
+        assert found[:10] == [*expected, "Optional practice", "dead_letters_and_redrive"]
 
 
 @pytest.mark.parametrize(
@@ -225,8 +215,8 @@ def test_a_lessons_heading_names_its_part_on_the_learners_map(own, path, name, p
 def test_the_terminals_list_marks_what_has_passed():
     build_up_to(None, "charge_and_receipt")
     build_up_to(3)
-    assert [line for line in jobkit("list").splitlines() if "done" in line] == [
-        "charge_and_receipt  Charge and receipt, 20 points (done)"
+    assert [" ".join(line.split()) for line in jobkit("list").splitlines() if "done" in line] == [
+        "charge_and_receipt Charge and receipt, 20 points (done)"
     ]
 
 
@@ -332,4 +322,4 @@ def test_whoever_finished_0_9_0_stays_finished_and_is_offered_the_last_lesson(ow
     build_up_to(None, "your_queue_grows")
     assert "You've finished the course." in own.get("/course").text
     assert continues_with(own) == "/lessons/your_queue_for_real"
-    assert "One lesson is left, “Your queue, for real” (14): jobkit lab" in jobkit("progress")
+    assert "One lesson is left, “Your queue, for real”: jobkit lab" in jobkit("progress")

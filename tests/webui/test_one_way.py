@@ -102,7 +102,8 @@ def test_after_task_3_the_terminal_offers_pay_once_until_the_learner_goes_on(own
     assert (offer.lesson, offer.exercise) == (IDEAS["zombies_and_fencing"], "")
     finish(own, "zombies_and_fencing")
     assert jobkit("progress").endswith(
-        "Continue with “Pay once”: jobkit build your_own_queue\nOr skip to lesson 04, Backoff and jitter: jobkit lab\n"
+        "Continue with “Pay once”: jobkit build your_own_queue\n"
+        "Or skip to the lesson “Backoff and jitter”: jobkit lab\n"
     )
     finish(own, "backoff_and_jitter")
     assert "Pay once" not in jobkit("progress")
@@ -119,7 +120,7 @@ def test_the_check_that_passes_task_3_offers_pay_once_before_the_next_lesson(own
     said = jobkit("check", "your_own_queue")
     assert ("Next, “Pay once”" in said) is is_offered
     assert (
-        bool(re.search("“Pay once”: jobkit build.*\nYour next lesson is 04.*\nImplement task 4", said))
+        bool(re.search("“Pay once”: jobkit build.*\nYour next lesson is “Backoff.*\nImplement task 4", said))
         is is_offered
     )
 
@@ -178,7 +179,7 @@ def test_in_a_browser_part_two_doesnt_wait_for_task_8(monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.setattr("lesson.progress.IN_BROWSER", True)
     build_up_to(7)
-    assert "Next: task 1 of part two, in your_queue_grows" in lesson.finish("heartbeats").text
+    assert "Next: task 1 of part two, in Your queue grows" in lesson.finish("heartbeats").text
     monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
     assert '/build/your_queue_grows.html?task=1"' in lesson.finish("heartbeats").html
 
@@ -336,9 +337,9 @@ def test_the_terminal_leads_through_part_two(own):
     finish(own, "heartbeats")
     answer = Path("answers/your_queue_grows.py")
     answer.write_text(after_task(1), encoding="utf-8")
-    assert "Your next lesson is 07" in jobkit("check", "your_queue_grows")
+    assert "Your next lesson is “Priorities and fairness”" in jobkit("check", "your_queue_grows")
     answer.write_text(after_task(6), encoding="utf-8")
     assert re.search(
-        r"(?s)bad day: jobkit build your_queue_grows.*lesson 08b.*jobkit start charge_and_receipt\n$",
+        r"(?s)bad day: jobkit build your_queue_grows.*“Is your job safe.*jobkit start charge_and_receipt\n$",
         jobkit("check", "your_queue_grows"),
     )
