@@ -17,7 +17,7 @@ from tests.notebooks.conftest import WITH_STEPS, code_cells
 from tests.webui.notebook_board import Notebook
 from webui.own.follower import Follower
 
-LIFE, LEASES, HEARTBEATS, ZOMBIES, BACKOFF, DEAD_LETTERS, REDRIVE, FAIRNESS, DURABILITY = WITH_STEPS
+LIFE, LEASES, ZOMBIES, BACKOFF, DEAD_LETTERS, HEARTBEATS, FAIRNESS, DURABILITY, REDRIVE = WITH_STEPS
 REPLAYED = re.compile(r"↺.*\n|Out\[\d+\]")
 
 

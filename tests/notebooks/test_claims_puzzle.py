@@ -1,4 +1,4 @@
-"""The puzzle of “SKIP LOCKED”: right SQL wins, wrong SQL hears why it lost, and a recording stands in for a server."""
+"""In the claims puzzle, right SQL wins, wrong SQL hears why it lost, and a recording replaces a server."""
 
 import lesson
 import pytest

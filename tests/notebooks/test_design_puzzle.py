@@ -1,4 +1,4 @@
-"""In the puzzles of “The design round” any right design wins, a wrong one is told why, and the rehearsal comes next."""
+"""In the design puzzles, any right design wins, a wrong one is told why, and the rehearsal comes next."""
 
 import re
 

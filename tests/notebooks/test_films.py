@@ -1,4 +1,4 @@
-"""The films of bands and of a pulled plug show what their queues do, on the pinned board and as still pictures."""
+"""The lessons' films show what their queues do, on the pinned board and as still pictures."""
 
 # ruff: noqa: F811 - `learner` is a fixture
 

@@ -1,4 +1,4 @@
-"""The text of “The queue you use at work” says what its table shows, and the other lessons point to the manual for such facts."""
+"""“The queue you use at work” says what its table shows. Other lessons point to the manual for such facts."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""The folder that “Your queue, for real” writes: whose queue it has, what it never overwrites, and its README."""
+"""The learner's project: whose queue it has, what it never overwrites, and its README."""
 
 # ruff: noqa: F811 - imported fixtures
 

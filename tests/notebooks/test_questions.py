@@ -8,6 +8,8 @@ import lesson  # type: ignore[import-not-found]
 import pytest
 from lesson.questions import FEEDBACK, Quiz  # type: ignore[import-not-found]
 
+from tests.notebooks.conftest import FILES
+
 NAME = "leases_and_expiry/held"
 
 
@@ -97,7 +99,7 @@ def test_questions_are_shown_and_never_run(monkeypatch: pytest.MonkeyPatch) -> N
 def every_question():
     for path in sorted(FEEDBACK.glob("*.toml")):
         for section, words in tomllib.loads(path.read_text(encoding="utf-8")).items():
-            yield path, f"{path.stem.partition('_')[0]}/{section}", words
+            yield path, f"{path.stem}/{section}", words
 
 
 def test_every_wrong_answer_has_its_words() -> None:

@@ -1,4 +1,4 @@
-"""“Celery and Django” runs on real Django and Celery, and without them shows the same run, marked as recorded."""
+"""The lesson runs on real Django and Celery, and without them shows the same run, marked as recorded."""
 
 import json
 import os
