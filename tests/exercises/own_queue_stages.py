@@ -8,8 +8,8 @@ import textwrap
 
 from exercises.grader.judging.catalogue import EXERCISES
 
-STARTER = (EXERCISES / "your_own_queue/starter.py").read_text(encoding="utf-8")
-SOLUTION = (EXERCISES / "your_own_queue/solution.py").read_text(encoding="utf-8")
+STARTER = (EXERCISES / "01_your_own_queue/starter.py").read_text(encoding="utf-8")
+SOLUTION = (EXERCISES / "01_your_own_queue/solution.py").read_text(encoding="utf-8")
 
 # The methods that each task writes. Before it, they are the starter's stubs, or missing.
 METHODS = {
