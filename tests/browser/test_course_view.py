@@ -64,7 +64,7 @@ class Learner:
         page.goto(link)
 
     def file(self, number):
-        return self.lessons / f"{IDEAS[number].lesson if number in IDEAS else number}.ipynb"
+        return self.lessons / f"{IDEAS[number].notebook if number in IDEAS else number}.ipynb"
 
     def address(self, number):
         return f"{self.jupyter}lab/tree/lessons/{self.file(number).name}"
@@ -234,7 +234,7 @@ def test_nothing_runs_by_itself_but_the_kits_unchanged_helpers(learner):
     expect(learner.page.locator("#jobkit-bar h1")).to_have_text("Leases and expiry")
     expect(learner.status).to_contain_text("random.py")
     expect(learner.cell("imports")).to_have_class(re.compile("jobkit-target"))
-    wait_for_kernel(learner.page, "02_")
+    wait_for_kernel(learner.page, IDEAS["leases_and_expiry"].notebook)
     assert learner.read()["cell"] == "imports"
     assert learner.list_cells_that_ran() == []
     expect(learner.page.locator(".jobkit-lesson .by-hand").last).to_be_visible()
@@ -557,7 +557,7 @@ def test_it_stays_a_notebook_with_side_panels_and_a_switch_to_plain(learner):
     expect(page.locator("#jobkit-bar")).to_be_hidden()
     expect(page.locator(".by-hand:visible").first).to_be_visible()
     learner.page.goto(learner.address("leases_and_expiry"))
-    wait_for_kernel(page, "02_")
+    wait_for_kernel(page, IDEAS["leases_and_expiry"].notebook)
     assert learner.list_cells_that_ran() == []
     page.get_by_role("button", name="Course view").click()
     until(lambda: "imports" in learner.list_cells_that_ran())
@@ -632,7 +632,7 @@ def test_a_jupyterlab_that_does_not_fit_gives_a_plain_notebook(learner, file, na
     page.route(f"**/jobkit-course/static/{file}", use_a_missing_name)
     with page.expect_console_message(lambda message: "jobkit shows plain notebooks" in message.text):
         page.goto(learner.address("life_of_a_job"))
-    wait_for_kernel(page, "01_")
+    wait_for_kernel(page, IDEAS["life_of_a_job"].notebook)
     expect(learner.find_toolbar()).to_be_visible()
     learner.cell("imports").locator(".cm-content").click()
     page.keyboard.press("Shift+Enter")

@@ -221,7 +221,7 @@ def test_jobkit_lab_is_calm_until_the_learner_changes_it_and_has_the_board(brows
 @pytest.mark.weekly
 @pytest.mark.usefixtures("exposed_jupyterlab")
 def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser, tmp_path):
-    """The learner presses Shift+Enter in each cell of lesson 03, in plain JupyterLab."""
+    """The learner presses Shift+Enter in each cell of a lesson, in plain JupyterLab."""
     lessons = tmp_path / "answers" / "lessons"
     copy_lessons(lessons)
     name = "03_zombies_and_fencing.ipynb"

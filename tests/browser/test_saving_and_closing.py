@@ -29,7 +29,7 @@ def ran(source, shown):
 
 
 def finished():
-    return ran('lesson.finish("life_of_a_job")', "Lesson 01 is finished.")
+    return ran('lesson.finish("life_of_a_job")', "“The life of a job” is finished.")
 
 
 def solved():
@@ -37,11 +37,11 @@ def solved():
 
 
 def file_name(name):
-    return f"{IDEAS[name].lesson if name in IDEAS else name}.ipynb"
+    return f"{IDEAS[name].notebook if name in IDEAS else name}.ipynb"
 
 
 class Learner:
-    """A learner's folder and browser tab. A notebook's `name` is a lesson's number, or a file's stem."""
+    """A learner's folder and browser tab. A notebook's `name` is a lesson's name, or a file's stem."""
 
     def __init__(self, context, folder):
         self.context = context
@@ -134,15 +134,15 @@ def test_an_edit_is_saved_and_a_solved_lesson_closes_with_its_kernel(learner):
         'lesson.finish("capacity_and_overload")',
     ]
     with learner.in_jupyter() as page:
-        learner.open("10", *map(new_code_cell, sources))
+        learner.open("capacity_and_overload", *map(new_code_cell, sources))
         learner.type("  # my note")
         learner.command("notebook:run-all-cells")
         page.get_by_text("This lesson is finished").wait_for()
         learner.open("running_it", finished())
         learner.open("the_queue_you_use_at_work", finished())
 
-        learner.wait_until_closed("10")
-        assert "# my note" in learner.saved("10")
+        learner.wait_until_closed("capacity_and_overload")
+        assert "# my note" in learner.saved("capacity_and_overload")
         assert learner.kernels() == [
             file_name(name) for name in ("start_here", "running_it", "the_queue_you_use_at_work")
         ]
@@ -174,10 +174,10 @@ def test_a_restart_opens_only_the_last_two_lessons_and_the_board(learner):
 def check_that_only_a_finished_lesson_closes(learner, staying):
     """Open three more finished lessons. When the first has closed, the others have had their chance."""
     learner.wait_until_saved()
-    for name in "11", "12", "13":
+    for name in "running_it", "the_queue_you_use_at_work", "the_design_round":
         learner.open(name, finished())
         learner.wait_until_saved()
-    learner.wait_until_closed("11")
+    learner.wait_until_closed("running_it")
     assert [name for name in staying if not learner.tab(name).count()] == []
     assert set(map(file_name, staying)) <= set(learner.kernels())
     expect(learner.page.locator(".jp-Dialog")).to_have_count(0)
@@ -189,7 +189,7 @@ def test_unfinished_lessons_and_own_notebooks_stay_open(learner):
         "life_of_a_job": [solved(), new_code_cell('lesson.finish("life_of_a_job")')],
         "leases_and_expiry": [
             solved(),
-            ran('lesson.finish("leases_and_expiry")', "Lesson 02 couldn't be saved in your progress"),
+            ran('lesson.finish("leases_and_expiry")', "“Leases and expiry” couldn't be saved in your progress"),
         ],
         "zombies_and_fencing": [new_code_cell('lesson.puzzle("prices", work)'), finished()],
         "backoff_and_jitter": [solved(), ran('lesson.puzzle("outages", wait)', "✗ Too slow."), finished()],
@@ -279,7 +279,7 @@ def test_the_learners_settings_win_and_an_unsaved_lesson_stays_open(learner):
         learner.wait_until_saved()
         learner.wait_for_requests(SETTINGS)
         expect(learner.tab("life_of_a_job")).to_be_visible()
-        learner.command("notebook:shutdown-kernel")  # of lesson 03
+        learner.command("notebook:shutdown-kernel")  # of “Zombies and fencing”
         learner.choose()
         for name in "backoff_and_jitter", "dead_letters":
             learner.open(name, finished())

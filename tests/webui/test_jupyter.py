@@ -368,7 +368,7 @@ def test_task_8_in_a_notebook_leads_to_the_build_page_or_else_to_the_kit(in_a_si
 
 
 def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:
-    """Below the title, with what to do; lesson 00 replays its run; no lesson has simulated workers."""
+    """Below the title, with what to do; “Start here” replays its run; no lesson has simulated workers."""
     lite._write_lessons(tmp_path / "files")
     for path in NOTEBOOKS.glob("*.ipynb"):
         ours, theirs = json.loads(path.read_text()), json.loads((tmp_path / "files" / path.name).read_text())
