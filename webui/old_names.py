@@ -7,7 +7,7 @@ from markupsafe import Markup
 
 from exercises.course import IDEAS
 from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS
-from exercises.grader.judging.catalogue import get_kit_folder
+from exercises.grader.judging.catalogue import EXERCISES, folders, get_kit_folder
 from exercises.migration import EXERCISE_NAMES, LESSON_NAMES, translate_exercise
 
 
@@ -27,6 +27,9 @@ def render_old_names(taken: Collection[str] = (), *, with_notebooks: bool = Fals
         stems = {f"{number}_{name}": IDEAS[name].notebook for number, name in LESSON_NAMES.items()}
         for number, name in exercises.items():
             for folder in ("", f"{EXERCISE_NOTEBOOKS}/"):
-                stems[f"{folder}{number}_{name}"] = folder + get_kit_folder(name).name
+                stems[f"{folder}{number}_{name}"] = f"{EXERCISE_NOTEBOOKS}/{get_kit_folder(name).name}"
+        for own in folders():  # a teacher's notebook keeps its name, but was beside the lessons too
+            if own.parent != EXERCISES:
+                stems[own.name] = f"{EXERCISE_NOTEBOOKS}/{own.name}"
         table["notebooks"] = {f"{old}.ipynb": f"{new}.ipynb" for old, new in stems.items() if old != new}
     return Markup('<meta name="old-names" content="{}">').format(json.dumps(table))

@@ -313,8 +313,8 @@ def test_part_one_ends_with_paying_once_and_leads_to_part_two(new_context, lite_
     expect(page.locator(".continue .primary")).to_have_text("Continue to “Pay once” →")
     expect(page.locator(".continue footer a:visible")).to_have_text("Skip to “Heartbeats”")
     check_access(page)
-    note = "async () => (await import('./static/js/site/visitor.js')).note({done: ['exercises/your_own_queue#task-pay']})"
-    page.evaluate(note)
+    note = "async key => (await import('./static/js/site/visitor.js')).note({done: [key]})"
+    page.evaluate(note, "exercises/your_own_queue#task-pay")
     expect(page.locator(".continue b")).to_have_text("✓ You've finished part one.")
     expect(page.locator(".continue .primary")).to_have_text("Continue to “Heartbeats” →")
     expect(page.locator("a.item.done[data-key$=pay]")).to_have_count(1)

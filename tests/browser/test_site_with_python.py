@@ -225,14 +225,14 @@ def test_a_link_opens_the_notebook_that_a_visitor_has_saved_beside_the_lessons(v
       const { contents } = jupyterapp.serviceManager;
       const { content } = await contents.get(`exercise-notebooks/${name}`, { content: true });
       content.cells[0].source = "My own notes";
-      await contents.save(name, { type: "notebook", format: "json", content });
+      await contents.save("ex18_your_own_queue.ipynb", { type: "notebook", format: "json", content });
     }"""
     lab.evaluate(save_beside, name)
     lab.close()
     lab = open_notebook(visitor)
     expect(lab.locator(".jp-Notebook:visible")).to_contain_text("My own notes", **STARTED)
     expect(lab.locator("#jp-main-dock-panel .lm-TabBar-tabLabel")).to_have_text([name])
-    assert lab.evaluate(current_path) == name
+    assert lab.evaluate(current_path) == f"exercise-notebooks/{name}"
 
 
 SAVE_FILES = """async files => {
@@ -256,6 +256,7 @@ def test_links_open_the_notebooks_that_a_visitor_has_saved_under_a_releases_name
         "02b_heartbeats.ipynb": "My lesson",
         "exercise-notebooks/ex09_tenants_and_cost.ipynb": "My exercise",
         "ex16_newest_wins.ipynb": "Beside the lessons",
+        "ex51_rate_limit.ipynb": "My teacher's",
         "05b_redrive.ipynb": "The older copy",
         redrive: "The newer copy",
     }
@@ -269,7 +270,11 @@ def test_links_open_the_notebooks_that_a_visitor_has_saved_under_a_releases_name
     expect(visitor.locator(".Toastify")).to_contain_text("Renamed")
     assert visitor.evaluate(READ_FILE, "05b_redrive.ipynb")["cells"][0]["source"] == "The older copy"
     assert visitor.evaluate(READ_FILE, redrive)["cells"][0]["source"] == "The newer copy"
-    for exercise, text in ("tenants_and_cost", "My exercise"), ("newest_wins", "Beside the lessons"):
+    for exercise, text in {
+        "tenants_and_cost": "My exercise",
+        "newest_wins": "Beside the lessons",
+        "ex51": "My teacher's",
+    }.items():
         visitor.goto(f"{top}/exercises/{exercise}.html")
         lab = open_notebook(visitor)
         expect(lab.locator(".jp-Notebook:visible")).to_contain_text(text, **STARTED)

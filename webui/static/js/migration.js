@@ -67,12 +67,17 @@ export function renameNotebooks(database) {
 
 function renameNotebook(files, old, sentences) {
   const path = notebooks[old];
-  const [saved, taken] = [files.get(old), files.count(path)];
-  taken.onsuccess = () => {
-    if (!saved.result) return;
-    if (taken.result) return sentences.push(`You have saved both ${old} and ${path}. Links open the second.`);
-    files.delete(old);
-    files.add({ ...saved.result, path, name: path.split("/").at(-1) }, path);
-    sentences.push(`Renamed ${old} to ${path}.`);
+  files.get(old).onsuccess = ({ target: { result: saved } }) => {
+    if (!saved) return;
+    const adding = files.add({ ...saved, path, name: path.split("/").at(-1) }, path);
+    adding.onsuccess = () => {
+      files.delete(old);
+      sentences.push(`Renamed ${old} to ${path}.`);
+    };
+    adding.onerror = (event) => {
+      if (adding.error.name !== "ConstraintError") return;
+      event.preventDefault(); // or the other notebooks wouldn't be renamed either
+      sentences.push(`You have saved both ${old} and ${path}. Links open the second.`);
+    };
   };
 }

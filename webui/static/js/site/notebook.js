@@ -30,14 +30,6 @@ function fitSides(shell) {
   if (NARROW.matches) shell.collapseLeft();
 }
 
-/** If the visitor has saved the linked notebook beside the lessons, load the page again with that copy. */
-async function preferSavedCopy(contents) {
-  const beside = linked.replace(/^exercise-notebooks\//, "");
-  if (beside === linked) return;
-  const { content } = await contents.get("");
-  if (content.some(({ path }) => path === beside)) location.replace(`?path=${beside}`);
-}
-
 new MutationObserver(async (_, observer) => {
   const app = window.jupyterapp;
   if (!app) return;
@@ -49,7 +41,5 @@ new MutationObserver(async (_, observer) => {
   fitSides(app.shell);
   const message = (await renaming).join(" ");
   if (message) app.commands.execute("apputils:notify", { message, options: { autoClose: false } });
-  if (!linked) return;
-  app.commands.execute("docmanager:open", { path: linked }); // in front of those that were opened from it
-  preferSavedCopy(app.serviceManager.contents);
+  if (linked) app.commands.execute("docmanager:open", { path: linked }); // in front of those that were opened from it
 }).observe(document.body, { childList: true, subtree: true });
