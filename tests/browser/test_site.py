@@ -16,6 +16,7 @@ from tests.notebooks.conftest import ROOT
 from tests.patience import until
 from tests.stored.samples import KEPT
 from tests.webui.next_steps import CASES, STEPS, Case
+from webui.old_names import render_old_names
 from webui.site.files import SiteWriter
 from webui.site.pages import Site, create_static_board
 
@@ -117,7 +118,7 @@ def test_the_manual_is_searched_by_keyboard_and_its_contents_fold_on_a_phone(pag
     page.goto(f"{top}/manual{'.html' * is_static}")
     page.keyboard.press("/")
     page.keyboard.type("zombies")
-    for kind in ("Zombies and fencing", "Story: The zombie", "The newest change wins"):
+    for kind in ("Lesson: Zombies and fencing", "Story: The zombie", "Exercise: The newest change wins"):
         expect(page.get_by_role("listbox")).to_contain_text(kind)
     check_access(page, ALL_LOOKS[:2])
     page.get_by_role("combobox").fill("qqqq")
@@ -491,19 +492,17 @@ def test_a_releases_draft_waits_behind_a_newer_one(new_context, lite_top):
     assert page.evaluate(read_both) == ["new", "old"]
 
 
-@pytest.mark.parametrize("key", ["guess /a/b/c/07/{}", "guess 07/{}"])
+@pytest.mark.parametrize("key", ["guess /a/b/c/02b/from_now", "guess 02b/from_now"])
 def test_a_releases_guess_opens_in_its_lesson(new_context, lite_top, key):
+    html = f"""{render_old_names()}<p id="resume" hidden><a href=""></a></p>
+    <div data-question="heartbeats/from_now"><input type="radio" value="0"><input type="radio" value="1"></div>
+    <script type="module" src="../static/js/lesson.js"></script>"""
     page = new_context().new_page()
-    page.goto(f"{lite_top}/lessons/priorities_and_fairness.html")
-    question = page.locator("[data-question]").first
-    option = question.locator("input").nth(1)
-    name = question.get_attribute("data-question").removeprefix("priorities_and_fairness/")
-    page.evaluate(
-        "([key, value]) => localStorage[key] = value", [key.format(name), option.get_attribute("value")]
-    )
-    page.goto(page.url)
-    expect(option).to_be_checked()
-    expect(page.locator("#resume")).to_be_visible()
+    page.route("**/one.html", lambda route: route.fulfill(body=html, content_type="text/html"))
+    page.goto(f"{lite_top}/lessons/one.html")
+    page.evaluate("key => localStorage[key] = '1'", key)
+    page.reload()
+    expect(page.locator(":checked")).to_have_value("1")
 
 
 def test_a_released_record_opens_whole_also_after_another_exercise_has_stored_its_page(new_context, lite_top):

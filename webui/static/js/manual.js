@@ -78,7 +78,7 @@ function search(index, query) {
     best = new Map();
   for (const result of index.search(query, { prefix, fuzzy, boostDocument })) {
     // A lesson has dozens of passages, which would crowd out every other result.
-    const place = /\(lesson \w+\)$|^Exercise /.test(result.page) ? result.page : result.href;
+    const place = /^(Lesson|Exercise): /.test(result.page) ? result.page : result.href;
     if (!best.has(place)) best.set(place, result);
   }
   return [...best.values()].slice(0, MOST_RESULTS);
