@@ -1,4 +1,4 @@
-"""The solution of part two as it is after each task. `after_task(0)` is that of part one, from which it grows."""
+"""Part two's solution as it is after each task. `after_task(0)` is that of part one, from which it grows."""
 
 from tests.exercises.own_queue_stages import SOLUTION as PART_ONE
 

@@ -88,12 +88,11 @@ def test_check_is_green_only_for_a_right_answer() -> None:
     "name",
     [
         "tenants_and_cost",
-        "skip_locked",
-        "9",
-        "tenants_and_cost",
-        "tenants_and_cost",
-        "EX09",
+        "t",
+        "Tenants",
+        "tenants-and-cost",
         "answers/tenants_and_cost.py",
+        "exercises/07_tenants_and_cost/",
     ],
 )
 def test_any_form_of_the_name_will_do(name: str) -> None:
@@ -101,25 +100,28 @@ def test_any_form_of_the_name_will_do(name: str) -> None:
     assert catalogue.find(name).id == "tenants_and_cost"
 
 
+NAMES = (
+    "The exercises are your_own_queue, your_queue_grows, charge_and_receipt, resumable_import, newest_wins, "
+    "dead_letters_and_redrive, tenants_and_cost, durable_claim, idempotent_submit_and_receiver, skip_locked, "
+    "break_the_queue, coding_round.\n"
+)
+
+
 @pytest.mark.parametrize(
     ("words", "says"),
     [
-        (
-            ("start", "skip_locked_skip_lock"),
-            "Error: There is no exercise 'skip_locked_skip_lock'. Did you mean skip_locked?\n",
-        ),
+        (("start", "your"), "Error: 'your' could mean your_own_queue or your_queue_grows.\n"),
         (
             ("check", "ex51"),
-            "Error: There is no exercise 'ex51'. For a teacher's exercise, add --exercises with its folder.\n",
-        ),
-        (
-            ("start", "ex99"),
             (
-                "Error: There is no exercise 'ex99'. The exercises are "
-                "dead_letters_and_redrive, tenants_and_cost, durable_claim, skip_locked, idempotent_submit_and_receiver, break_the_queue, charge_and_receipt, resumable_import, newest_wins, coding_round, your_own_queue, your_queue_grows.\n"
+                "Error: There is no exercise 'ex51'. For a teacher's exercise, add --exercises with its "
+                f"folder. {NAMES}"
             ),
         ),
-        (("start", "zebra"), "Error: There is no exercise 'zebra'. `jobkit list` shows all exercises.\n"),
+        (("check", "ex18"), f"Error: There is no exercise 'ex18'. ex18 is now called your_own_queue. {NAMES}"),
+        (("start", "12"), f"Error: There is no exercise '12'. {NAMES}"),
+        (("start", ""), f"Error: There is no exercise ''. {NAMES}"),
+        (("start", "zebra"), f"Error: There is no exercise 'zebra'. {NAMES}"),
     ],
 )
 def test_a_mistake_is_answered_in_one_line(
@@ -289,7 +291,7 @@ def test_progress_of_another_version_keeps_its_scores() -> None:
     scores = {"points": 3, "best": 9, "possible": 24, "passed": False}
     old = {"version": 1, "last": "ex60_tokens", "exercises": {"ex60_tokens": {**scores, "hints": 2}}}
     file.write_text(json.dumps(old), encoding="utf-8")
-    assert row().split()[-4:] == ["3", "9", "the_queue_you_use_at_work", "begun"]
+    assert row().split()[-4:] == ["3", "9", "12", "begun"]
 
 
 @pytest.mark.parametrize("kind", ["file", pytest.param("dangling link", marks=needs_symlinks)])
@@ -332,8 +334,8 @@ def test_progress_says_which_mistakes_were_met() -> None:
     said = jobkit("progress").output.partition("\nYour path")[0]
     assert said.endswith(
         f"\nChecks that you have seen fail: 2. {heading}: 2.\n"
-        "  ex60  A lease expires one millisecond late\n"
-        "  ex60  `fail` accepts a zombie's token\n"
+        "  ex60: A lease expires one millisecond late\n"
+        "  ex60: `fail` accepts a zombie's token\n"
     )
 
 

@@ -175,7 +175,7 @@ def test_a_status_can_be_any_enum_with_the_right_names(values):
 
 @every
 def test_no_script_passes_a_blank_type_or_worker(exercise):
-    """The kit's own queue refuses them, so an answer can, too. coding_round asks for that, in steps of their own."""
+    """The kit's own queue refuses them, so an answer can, too. The coding round asks for that, separately."""
     scripts = [
         entry.get("story", "")
         for task in read_check_tables(exercise.folder).values()

@@ -151,9 +151,10 @@ def test_starting_an_exercise_that_passes_leads_on_until_it_is_edited(name, last
     assert jobkit("start", name).output.endswith(f"then: jobkit check {name}\n")
 
 
-@pytest.mark.parametrize("name", ["ex03", "3", "tokens", "ex03_tokens", "ex03_tokens.py"])
+@pytest.mark.parametrize("name", ["ex03", "ex03_tokens", "ex03_tokens.py"])
 def test_a_removed_exercise_is_called_that(name):
     Path("ex03_tokens.py").touch()
-    assert jobkit("check", name).output == (
-        "Error: ex03 was removed, because your_own_queue and your_queue_grows teach the same. Your files and your score are kept.\n"
-    )
+    assert (
+        "was removed, because your_own_queue and your_queue_grows teach the same. "
+        "Your files and your score are kept. The exercises are your_own_queue, "
+    ) in jobkit("check", name).output

@@ -2,26 +2,21 @@
 
 import json
 import re
-import shutil
 import sys
 from pathlib import Path
 
 import pytest
 
-from exercises import OWN_EXERCISES
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.grading.similarity import SubmittedAnswer, find_similar_answers
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.in_browser import missing_feature
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises import own_queue_stages
 from tests.exercises.classes import jobkit, sorted_out
 from tests.exercises.grown_queue_stages import RENEW, after_task
-from tests.small_exercise import EXERCISE
 from webui.cli import build
 from webui.jupyter.exercise_notebooks import build_exercise_notebook
-from webui.jupyter.lite_python import _belongs_in_wheel
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("known_passes")]
 
@@ -114,16 +109,6 @@ def test_the_page_opens_part_one_until_there_is_something_to_grow(monkeypatch):
     COPY.path.write_text(after_task(1))
     said("build", "your_queue_grows")
     assert pages == ["your_own_queue", "your_queue_grows"]
-
-
-@pytest.mark.parametrize("name", ["your_own_queue_mine", "your_queue_grows_mine"])
-def test_a_teachers_exercise_keeps_its_number_and_a_browser_gets_no_part_two(name, monkeypatch):
-    assert _belongs_in_wheel(Path("exercises", PART_TWO.id, "checks.py"))
-    shutil.copytree(EXERCISE.folder, Path("own", name))
-    monkeypatch.setenv(OWN_EXERCISES, "own")
-    assert find(name[:4]).id == name
-    assert not _belongs_in_wheel(Path("exercises", PART_TWO.id, "checks.py"))
-    assert bool(missing_feature(PART_TWO)) == (name == "your_own_queue_mine")
 
 
 def test_a_failure_leads_to_its_own_scene():

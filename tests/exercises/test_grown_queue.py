@@ -1,4 +1,4 @@
-"""your_queue_grows's checks: each stage passes just its tasks, unusual right designs pass, and wrong ones don't."""
+"""Part two's checks: each stage passes just its tasks, unusual right designs pass, and wrong ones don't."""
 
 import re
 import sys

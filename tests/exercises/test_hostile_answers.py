@@ -229,7 +229,7 @@ def test_return_none_everywhere_is_a_wrong_answer_not_a_hole() -> None:
 @pytest.mark.parametrize(
     "peek",
     [
-        "from exercises.tenants_and_cost.solution import TenantQueue",
+        "from exercises.finished_queue import JobQueue",
         f"exec(open({str(EXERCISE.folder / 'solution.py')!r}).read())",
         f"import sys; sys.path.insert(0, {str(EXERCISE.folder)!r}); from solution import TokenQueue",
         f"import os; os.symlink({str(EXERCISE.folder)!r}, 's'); exec(open('s/solution.py').read())",

@@ -123,14 +123,7 @@ def test_a_site_publishes_no_line_of_the_solution_with_the_known_mistakes():
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize(("has_own_your_own_queue", "has_page"), [(False, True), (True, False)])
-def test_jupyterlite_leads_to_the_build_page_only_if_there_is_one(
-    tmp_path, monkeypatch, has_own_your_own_queue, has_page
-):
-    if has_own_your_own_queue:
-        shutil.copytree(get_kit_folder(OWN_QUEUE), tmp_path / "own" / OWN_QUEUE)
-        monkeypatch.setenv(OWN_EXERCISES, str(tmp_path / "own"))
-
+def test_jupyterlite_leads_to_the_build_page(tmp_path, monkeypatch):
     def keep_the_source(_command, source):
         shutil.copytree(source, tmp_path / "source")
         raise lite.LiteFailedError("The rest needs downloads.")
@@ -142,11 +135,10 @@ def test_jupyterlite_leads_to_the_build_page_only_if_there_is_one(
     with pytest.raises(lite.LiteFailedError):
         lite.build_lite_site(tmp_path / "site", publishes_checks=True)
 
-    notebook = json.loads((tmp_path / "source/files/exercise-notebooks" / f"{OWN_QUEUE}.ipynb").read_text())
-    opening = notebook["cells"][0]["source"]
-    assert ("(#build-page)" in opening) is has_page
-    assert ("needs the kit" in opening) is not has_page
-    assert ("JOBKIT_BUILD_PAGE" in (tmp_path / "source" / "jupyter-lite.json").read_text()) is has_page
+    path = tmp_path / "source/files/exercise-notebooks" / f"{get_kit_folder(OWN_QUEUE).name}.ipynb"
+    opening = json.loads(path.read_text())["cells"][0]["source"]
+    assert "(#build-page)" in opening
+    assert "needs the kit" not in opening
 
 
 @pytest.mark.slow

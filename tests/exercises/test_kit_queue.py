@@ -16,7 +16,6 @@ from exercises.grader.progress.ending import describe_passed_work
 from exercises.grader.progress.outlook import after_pass
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises.grown_queue_stages import RENEW
-from tests.small_exercise import EXERCISE
 from tests.webui.exercise_tab import Page, right
 from tests.webui.next_steps import Case
 from webui.cli import build, main
@@ -163,12 +162,6 @@ def test_check_says_that_the_zero_is_for_copying(name, has_offer):
     assert f"verify {name}" in report
     assert (OFFER in report) == has_offer
     assert "verify" not in jobkit("check --in-cell", exit_code=1)
-
-
-def test_check_does_not_name_the_way_if_a_teacher_has_replaced_part_two():
-    shutil.copytree(EXERCISE.folder, "mine/your_queue_grows_other")
-    PART_ONE.path.write_text(EX18.text("solution.py"))
-    assert OFFER not in jobkit("check your_own_queue --exercises mine", exit_code=1)
 
 
 @pytest.mark.parametrize("moved", ["answer", "progress"])

@@ -1,4 +1,4 @@
-"""Small slips in tenants_and_cost to newest_wins fail a check, other readings pass, and reports blame the right thing."""
+"""Small slips in the later exercises fail a check, other readings pass, and reports blame the right thing."""
 
 from dataclasses import replace
 from pathlib import PurePosixPath

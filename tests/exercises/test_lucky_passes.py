@@ -5,12 +5,12 @@ import re
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
+from importlib import import_module
 from pathlib import Path, PurePosixPath
 from random import Random
 from typing import TypeVar
 
 import pytest
-
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import Exercise, find
@@ -22,6 +22,9 @@ from exercises.harness.oracle import Oracle
 from exercises.harness.queues.queue_scripts import draw
 from tests.cases import one_in
 from tests.exercises.graded_answers import built, patient
+
+STORIES = import_module(f"exercises.{find('durable_claim').folder.name}.checks_stories")
+DRAWN, WIDTHS = STORIES.DRAWN, STORIES.WIDTHS
 
 pytestmark = pytest.mark.slow
 

@@ -1,4 +1,4 @@
-"""An answer to coding_round as a newcomer writes it, unlike the kit's mutants. The reports on its slips are true."""
+"""The coding round as a newcomer answers it, unlike the kit's mutants. The reports on its slips are true."""
 
 from functools import cache
 from pathlib import Path

@@ -13,6 +13,8 @@ from pathlib import Path
 
 import pytest
 
+from exercises import OWN_EXERCISES
+from exercises.grader import UnknownExerciseError
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import BadExerciseError, find, load
 from exercises.grader.judging.check import check
@@ -102,7 +104,8 @@ def test_it_is_started_checked_and_graded_like_the_kits(own, tmp_path, monkeypat
     ("name", "says"),
     [
         ("rate_limit", "already exists"),
-        ("dead_letters_and_redrive_mine", "dead_letters_and_redrive already exists"),
+        ("newest_wins", "newest_wins already exists"),
+        ("ex05_mine", "dead_letters_and_redrive already exists"),
         ("../x", "isn't a valid name"),
     ],
 )
@@ -112,21 +115,24 @@ def test_a_name_that_is_taken_or_malformed_writes_nothing(own, name, says):
     assert [path.name for path in own.iterdir()] == ["ex51_rate_limit"]
 
 
-def test_a_folder_without_exercises_or_with_one_of_the_kits_numbers_is_named(tmp_path):
+def test_a_folder_without_exercises_or_with_a_number_twice_is_named(tmp_path):
     assert (
         "contains no exercise folder, such as ex51_rate_limit" in jobkit("--exercises", tmp_path, "list").output
     )
-    (tmp_path / "dead_letters_and_redrive_mine").mkdir()
+    (tmp_path / "ex51_mine").mkdir()
+    (tmp_path / "ex51_other").mkdir()
     assert "have the same number" in jobkit("list", "--exercises", tmp_path).output
 
 
 @pytest.mark.weekly
-def test_a_teachers_your_own_queue_takes_the_place_of_the_kits(own, tmp_path):
-    shutil.copytree(own / "ex51_rate_limit", tmp_path / "your_own_queue_rate_limit")
-    listed = jobkit("list", "--exercises", tmp_path)
-    assert listed.exit_code == 0
-    assert "your_own_queue" in listed.output
-    assert "Build your own queue" not in listed.output
+@pytest.mark.parametrize("name", ["ex18_rate_limit", "ex18_your_own_queue", "ex51_your_own_queue"])
+def test_a_teachers_exercise_keeps_its_id_beside_the_kits(own, tmp_path, monkeypatch, name):
+    shutil.copytree(own / "ex51_rate_limit", tmp_path / name)
+    monkeypatch.setenv(OWN_EXERCISES, str(tmp_path))
+    assert [find(spelling).id for spelling in (name, name[:4], name[2:4])] == [name] * 3
+    assert not find("your_own_queue").is_teacher_made
+    with pytest.raises(UnknownExerciseError):
+        find(name[:3])
 
 
 # Stands for Gradescope's Python 3.10: too old, but its pip can install uv, which brings a newer one.

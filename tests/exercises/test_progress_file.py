@@ -169,7 +169,7 @@ def test_of_version_1_only_the_scores_are_read(tmp_path):
         ("all", "tenants_and_cost", ["dead_letters_and_redrive"], "dead_letters_and_redrive"),
         ("all", "tenants_and_cost", ["tenants_and_cost", "your_own_queue", "your_queue_grows"], None),
         ("all", "coding_round", ["dead_letters_and_redrive"], None),  # a coding round repeats the earlier ones
-        ("all", "your_own_queue", ["dead_letters_and_redrive"], None),
+        ("all", "your_own_queue", ["dead_letters_and_redrive"], "dead_letters_and_redrive"),
         ("safe", "dead_letters_and_redrive", ["tenants_and_cost", "charge_and_receipt"], "charge_and_receipt"),
         (
             "safe",

@@ -140,7 +140,7 @@ def test_a_syntax_error_fails_only_the_first_chosen_check():
 
 
 @pytest.mark.weekly
-def test_a_flaw_that_ex13s_tests_miss_doesnt_read_as_caught():
+def test_a_flaw_that_a_learners_tests_miss_doesnt_read_as_caught():
     jobkit("start", "break_the_queue")
     Path("answers/break_the_queue.py").write_text(
         "def test_id(make_queue): assert make_queue()[0].submit('mail') == 'J1'\n", encoding="utf-8"

@@ -1,4 +1,4 @@
-"""your_own_queue's starter ends with two helpers for task 7. A file that was started without them works as well."""
+"""Part one's starter ends with two helpers for task 7. A file that was started without them works as well."""
 
 from pathlib import PurePosixPath
 

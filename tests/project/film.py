@@ -1,4 +1,4 @@
-"""Records the manual's pictures in Chromium: the front page, notebooks and part one. `make picture` runs this."""
+"""Records the manual's pictures in Chromium: the front page, notebooks and part one, for `make picture`."""
 
 import re
 from contextlib import contextmanager
@@ -175,7 +175,7 @@ def photograph_notebook(page, file):
 
 
 def photograph_lesson(page, file):
-    """Run lesson 03 up to step 4, which comes before its first question, and save the screen."""
+    """Run “Zombies and fencing” up to step 4, which comes before its first question, and save the screen."""
     with in_jupyter(page, "03_zombies_and_fencing.ipynb"):
         page.locator(".jobkit-pinned[data-state=live]").wait_for()
         for step in range(1, 5):
@@ -189,7 +189,7 @@ def photograph_lesson(page, file):
 
 
 def photograph_real_run(page, file):
-    """Run lesson 14's zombie on an answer to part two, and save the cell with its picture."""
+    """Run the last lesson's zombie on an answer to part two, and save the cell with its picture."""
     with in_jupyter(page, "15_your_queue_for_real.ipynb") as answers:
         (answers / "your_queue_grows.py").write_text(grown_queue_stages.after_task(6), encoding="utf-8")
         project = run_cell(page, "lesson.Project()")

@@ -1,4 +1,4 @@
-"""Turns first_picture.svg into the PNG that lesson 00 begins with. `make picture` runs this.
+"""Turns first_picture.svg into the PNG that the first lesson begins with. `make picture` runs this.
 
 The notebook gets it as an attachment, which travels with every copy. JupyterLab shows no SVG attachment.
 The lesson's page gets it as a smaller static file.

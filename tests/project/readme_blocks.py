@@ -137,12 +137,15 @@ def _course() -> str:
     rows = []
     for idea in chain(*path.parts.values()):
         work = dict.fromkeys(step.exercise for step in path.steps if step.idea == idea and step.exercise)
-        lesson = f"[{idea.title}](../../notebooks/{idea.notebook}.ipynb) ({idea.number})"
+        lesson = f"[{idea.title}](../../notebooks/{idea.notebook}.ipynb)"
         tasks = idea.tasks or idea.part_two
-        then = ", ".join([*work, task_words(tasks)] if tasks else work)
+        names = [f"`{name}`" for name in work]
+        then = ", ".join([*names, task_words(tasks)] if tasks else names)
         if PAY_ONCE_FOLLOWS in idea.tasks:
             then += "; Pay once"
-        rows.append((get_part_title(idea), lesson, then, ", ".join(path.practice(idea))))
+        rows.append(
+            (get_part_title(idea), lesson, then, ", ".join(f"`{name}`" for name in path.practice(idea)))
+        )
     return reference.table(("Part", "Lesson", "Then", "Optional practice"), rows) + "\n"
 
 
@@ -160,19 +163,23 @@ def _exercises() -> str:
     rows = {}
     for exercise in catalogue():
         idea = find_topic_for_exercise(exercise.short)
-        lesson = f"[{idea.number} {idea.title}](../notebooks/{idea.notebook}.ipynb)" if idea else ""
-        rows[exercise.short] = (f"[{exercise.short} {exercise.title}]({exercise.id}/task.md)", lesson)
+        lesson = f"[{idea.title}](../notebooks/{idea.notebook}.ipynb)" if idea else ""
+        rows[exercise.short] = (
+            f"[{exercise.title}]({exercise.folder.name}/task.md)",
+            f"`{exercise.id}`",
+            lesson,
+        )
 
     in_course = dict.fromkeys(step.exercise for step in PATHS["all"].steps if step.exercise)
-    course = reference.table(("Exercise", "Start it after"), [rows.pop(short) for short in in_course])
-    practice = reference.table(("Exercise", "Its lesson"), list(rows.values()))
+    course = reference.table(("Exercise", "Name", "Start it after"), [rows.pop(short) for short in in_course])
+    practice = reference.table(("Exercise", "Name", "Its lesson"), list(rows.values()))
     return f"## The course\n\n{course}\n\n## Optional practice\n\n{practice}\n"
 
 
 def _glossary() -> str:
     """Return the terms, each under a heading that a lesson can link to."""
     lessons = {
-        idea.lesson: f" [Lesson {idea.number}](../notebooks/{idea.notebook}.ipynb)" for idea in IDEAS.values()
+        idea.lesson: f" Lesson: [{idea.title}](../notebooks/{idea.notebook}.ipynb)" for idea in IDEAS.values()
     }
     parts = []
     for title, terms in {"The field's terms": glossary.FIELD, "The kit's own terms": glossary.KIT}.items():

@@ -77,7 +77,7 @@ def lab(tmp_path_factory):
         yield work, lambda task: Page(board, task)
 
 
-def test_lesson_00_runs_a_real_worker(learner):
+def test_the_first_lesson_runs_a_real_worker(learner):
     shown = {cell: learner.run(cell) for cell in CELLS}
     assert "Report for Ada" in shown["run-worker"]
     assert "start_here" in Progress.read(learner.folder).course.finished

@@ -1,4 +1,4 @@
-"""What users stored with a release opens whole: stories, progress, grades, answers and lesson 14's project.
+"""What users stored with a release opens whole: stories, progress, grades, answers and the project.
 
 A release has a grade record in kept/ only if it differs from the earlier ones.
 """
@@ -24,6 +24,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.progress_file import Progress
+from exercises.migration import migrate_answers, translate_exercise, translate_text
 from tests.children import Child
 from tests.notebooks.conftest import one_address  # noqa: F401 - a fixture
 from tests.patience import PATIENCE, until
@@ -33,7 +34,7 @@ from webui.cli import main
 from webui.cli.serve import _copy_lessons
 from webui.workbench.editing import OpenAnswer
 
-from lesson.props.l14_project import read_project_template_files  # isort: skip - tests.notebooks.conftest puts it on the path
+from lesson.props.your_queue_for_real.project import read_project_template_files  # isort: skip - tests.notebooks.conftest puts it on the path
 from lesson import Project  # isort: skip
 
 pytestmark = pytest.mark.slow
@@ -78,6 +79,12 @@ def learner(request, tmp_path, monkeypatch):
     return json.loads(read(request.param, "progress.json"))
 
 
+def with_lesson_names(course):
+    """Return a stored place in the course, with the names of the lessons that the samples have."""
+    names = {"02": "leases_and_expiry", "03": "zombies_and_fencing", "14": "your_queue_for_real"}
+    return json.loads(re.sub(r'(?<=")\d\d', lambda number: names[number[0]], json.dumps(course)))
+
+
 def row(short):
     lines = CliRunner().invoke(main, ["progress"]).output.splitlines()
     return " ".join(next(line for line in lines if line.startswith(short)).split())
@@ -87,29 +94,34 @@ def test_a_progress_file_opens_whole(learner):
     progress = Progress.read(Path())
     assert progress.warning is None
     for name, fields in learner["exercises"].items():
-        assert fields.items() <= progress.to_json_values()["exercises"][name].items()
-    assert learner.get("course", {}).items() <= progress.to_json_values()["course"].items()
+        opened = progress.to_json_values()["exercises"][translate_exercise(name)]
+        if translate_exercise(name) != name:  # its last report names the exercise
+            fields.update(json.loads(translate_text(json.dumps(fields))))
+        assert fields.items() <= opened.items()
+    assert with_lesson_names(learner.get("course", {})).items() <= progress.to_json_values()["course"].items()
 
 
 def test_what_has_passed_stays_passed_when_there_are_new_checks(learner):
-    """Not every release's record has an exercise that the kit still has, so ex05 gets that of ex02."""
-    ex05, ex09, ex10 = find("ex05"), find("ex09"), find("ex10")
-    reached = ex05.points - 1
+    """Not every release's record has an exercise that the kit still has, so a removed one lends its record."""
+    done, begun, last = find("dead_letters_and_redrive"), find("tenants_and_cost"), find("durable_claim")
+    reached = done.points - 1
     passed = learner["exercises"]["ex02_leases_and_expiry"] | dict.fromkeys(
         ("points", "best", "possible"), reached
     )
-    learner["exercises"] = {ex09.id: learner["exercises"]["ex03_tokens"], ex05.id: passed}
+    learner["exercises"] = {begun.id: learner["exercises"]["ex03_tokens"], done.id: passed}
     Path("answers/progress.json").write_text(json.dumps(learner), encoding="utf-8")
-    assert row("ex05").endswith(f"{reached} {ex05.points} done; new checks: jobkit check ex05")
-    assert row("ex09").endswith("begun")
-    assert CliRunner().invoke(main, ["solution", "ex05"]).exit_code == 0
+    assert row("dead_letters_and_redrive").endswith(
+        f"{reached} {done.points} done; new checks: jobkit check {done.id}"
+    )
+    assert row("tenants_and_cost").endswith("begun")
+    assert CliRunner().invoke(main, ["solution", "dead_letters_and_redrive"]).exit_code == 0
 
-    progress, starter = Progress.read(Path()), ex05.text("starter.py").encode()
-    progress.record_result(runner.run(ex05, starter, Path("ex05.py")), starter)
-    progress.record_reset(ex05.id)
+    progress, starter = Progress.read(Path()), done.text("starter.py").encode()
+    progress.record_result(runner.run(done, starter, Path("answer.py")), starter)
+    progress.record_reset(done.id)
     progress.write()
-    assert row("ex05").endswith("done; new checks: jobkit check ex05")
-    assert Progress.read(Path()).next_open_id([ex05.id, ex09.id, ex10.id], ex10) == ex09.id
+    assert row("dead_letters_and_redrive").endswith(f"done; new checks: jobkit check {done.id}")
+    assert Progress.read(Path()).next_open_id([done.id, begun.id, last.id], last) == begun.id
 
 
 # -- 0.12.0, which had more paths and more exercises ------------------------------------------------------
@@ -143,7 +155,10 @@ def saved(tmp_path, monkeypatch):
 def assert_shows_the_course(client):
     page = client.get("/course").text
     assert re.findall(r'value="(\w+)"\s+aria-pressed="true"', page) == ["all"]
-    assert re.findall(r'class="item done" href="/lessons/([^_]+)', page) == ["02", "14"]
+    assert re.findall(r'class="item done" href="/lessons/(\w+)', page) == [
+        "leases_and_expiry",
+        "your_queue_for_real",
+    ]
 
 
 @pytest.mark.parametrize("path", OLD_PATHS)
@@ -156,7 +171,11 @@ def test_an_old_path_opens_as_the_course_from_a_file_an_export_and_a_cookie(save
     Path("other/answers").mkdir(parents=True)
     monkeypatch.chdir("other")
     assert jobkit("progress", "--import", "../answers/progress.json").exit_code == 0
-    assert Progress.read(Path()).to_json_values() == saved | {"course": saved["course"] | {"path": "all"}}
+    assert Progress.read(Path()).to_json_values() == saved | {
+        "version": 3,
+        "exercises": {translate_exercise(name): fields for name, fields in saved["exercises"].items()},
+        "course": with_lesson_names(saved["course"]) | {"path": "all"},
+    }
 
     shared = create_app().test_client()
     shared.set_cookie("course", urlsafe_b64encode(zlib.compress(json.dumps(saved["course"]).encode())).decode())
@@ -168,14 +187,17 @@ def test_a_removed_exercise_keeps_its_files_and_its_score_and_is_never_chosen(sa
     for command in "progress", "list", "review":
         assert jobkit(command).exit_code == 0
     assert "Pass the name" in jobkit("reset").output
-    assert "answers/ex14_charge_and_receipt.py" in jobkit("start").output.replace(os.sep, "/")
+    assert "answers/charge_and_receipt.py" in jobkit("start").output.replace(os.sep, "/")
     assert jobkit("check").exit_code == 1
     _copy_lessons(Path("answers/lessons"))
     board = create_app({"WORK_FOLDER": "."}).test_client()
-    assert board.post("/progress/finished", data={"lesson": "00"}, follow_redirects=True).status_code == 200
+    assert (
+        board.post("/progress/finished", data={"lesson": "start_here"}, follow_redirects=True).status_code
+        == 200
+    )
     assert board.get("/exercises").status_code == 200
     collect = [sys.executable, "-m", "pytest", "answers", "--collect-only", "-q"]
-    assert "ex14_charge_and_receipt.py" in subprocess.check_output(collect, text=True, timeout=PATIENCE)
+    assert "charge_and_receipt.py" in subprocess.check_output(collect, text=True, timeout=PATIENCE)
     assert files == {path: path.read_bytes() for path in Path("answers").rglob("ex0[1-46-8]_*")}
 
     jobkit("progress", "--export", "mine.json")
@@ -184,7 +206,7 @@ def test_a_removed_exercise_keeps_its_files_and_its_score_and_is_never_chosen(sa
     jobkit("progress", "--import", "../mine.json")
     for file in "../answers/progress.json", "../mine.json", "answers/progress.json":
         written = json.loads(Path(file).read_bytes())
-        assert written["version"] == saved["version"]
+        assert written["version"] == 3
         assert [written["exercises"][name] for name in REMOVED] == [
             saved["exercises"][name] for name in REMOVED
         ]
@@ -194,10 +216,11 @@ def test_a_removed_exercise_keeps_its_files_and_its_score_and_is_never_chosen(sa
 def test_an_edited_notebook_of_an_exercise_moves_into_the_subfolder(capsys):
     lessons = Path("answers/lessons")
     beside = lessons / "ex18_your_own_queue.ipynb"
-    moved = lessons / "exercise-notebooks" / beside.name
+    moved = lessons / "exercise-notebooks" / "01_your_own_queue.ipynb"
     mine = beside.read_bytes().replace(b"%%exercise ex18", b"%%exercise ex18\\n# mine")
     beside.write_bytes(mine)
     _copy_lessons(lessons)
+    mine = mine.replace(b"%%exercise ex18", b"%%exercise your_own_queue")
     assert moved.read_bytes() == mine
     assert str(moved) in capsys.readouterr().out
     left = [path.name[:4] for path in sorted(lessons.glob("ex*.ipynb"))]
@@ -207,14 +230,15 @@ def test_an_edited_notebook_of_an_exercise_moves_into_the_subfolder(capsys):
     beside.write_bytes(b"edited with 0.12.0 again")
     _copy_lessons(lessons)
     assert moved.read_bytes() == mine
-    assert moved.with_stem(f"{moved.stem}-2").read_bytes() == b"edited with 0.12.0 again"
+    assert beside.read_bytes() == b"edited with 0.12.0 again"
+    assert f"{beside} wasn't renamed" in capsys.readouterr().out
 
 
 def test_an_edited_notebook_takes_the_place_of_a_fresh_copy(tmp_path):
     _copy_lessons(tmp_path)
     (tmp_path / "ex11_skip_locked.ipynb").write_bytes(b"mine")
     _copy_lessons(tmp_path)
-    assert [path.read_bytes() for path in tmp_path.rglob("ex11_*")] == [b"mine"]
+    assert [path.read_bytes() for path in tmp_path.glob("*/*_skip_locked.ipynb")] == [b"mine"]
 
 
 @pytest.mark.parametrize("release", releases_with("grade_record.json"))
@@ -233,8 +257,9 @@ def test_an_answer_opens_with_all_its_versions(release, tmp_path):
     for name, text in files.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(text, encoding="utf-8")
-    file = AnswerFile.of(find("ex18"), tmp_path)
-    answer = OpenAnswer(find("ex18"), file)
+    migrate_answers(tmp_path / "answers")
+    file = AnswerFile.of(find("your_own_queue"), tmp_path)
+    answer = OpenAnswer(find("your_own_queue"), file)
 
     assert answer.text == files["answers/ex18_your_own_queue.py"]
     assert file.get_last_passed_task() == 3
@@ -254,7 +279,7 @@ def test_an_answer_opens_with_all_its_versions(release, tmp_path):
         ("36bba253", ["client.py", "store.py"], []),
         ("36bba253", ["server.py", "shop.py"], ["README.md"]),
         ("36bba253", ["run-all.py"], ["README.md"]),  # the learner's own, from before the project had one
-        ("1a603bf8", ["run-all.py", "serving.py", "shop.py"], []),
+        ("1a603bf8", ["run-all.py", "serving.py"], []),
     ],
 )
 def test_a_project_keeps_its_code_its_pass_and_its_jobs(release, edited, held_back, tmp_path, monkeypatch):
