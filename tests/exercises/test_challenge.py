@@ -23,9 +23,9 @@ from webui.cli import main
 pytestmark = pytest.mark.slow
 
 JOBKIT = main
-EX17 = find("coding_round")
+CODING_ROUND = find("coding_round")
 ANSWER = Path("answers/coding_round.py")
-MINE = EX17.text("solution.py").replace("class JobQueue", "class Mine:\n    x = 1\n\n\nclass JobQueue")
+MINE = CODING_ROUND.text("solution.py").replace("class JobQueue", "class Mine:\n    x = 1\n\n\nclass JobQueue")
 BEGAN = 1_000_000
 
 
@@ -92,14 +92,14 @@ def test_after_the_time_one_may_go_on(clock: Clock) -> None:
     """What was reached in time is kept apart from what comes later; a reset does not stop the clock."""
     jobkit("start", "coding_round", "--clock")
     clock.set_minutes(46)
-    over = f"Timer: the 45 minutes are up, and you earned 0 of {EX17.points} points in that time."
+    over = f"Timer: the 45 minutes are up, and you earned 0 of {CODING_ROUND.points} points in that time."
     assert last("check", "coding_round") == f"{over} You can keep working."
     jobkit("reset", "coding_round")
     answer(MINE)
     said = jobkit("check", "coding_round")
     assert said.exit_code == 0
     assert (
-        f"Timer: you finished in 46 minutes, and earned 0 of {EX17.points} points in the first 45 minutes."
+        f"Timer: you finished in 46 minutes, and earned 0 of {CODING_ROUND.points} points in the first 45 minutes."
         in said.output
     )
     assert last("start", "coding_round", "--clock") == "Timer: 0 of 45 minutes used."
@@ -155,8 +155,8 @@ def test_a_clock_that_cannot_be_is_ignored(clock: Clock, wrong: object) -> None:
     assert last("check", "coding_round") == "Timer: 0 of 45 minutes used."
 
 
-MISTAKE = EX17.misconceptions[0]
-FIRST = EX17.checks[0]
+MISTAKE = CODING_ROUND.misconceptions[0]
+FIRST = CODING_ROUND.checks[0]
 GIVEAWAYS = (MISTAKE.title, MISTAKE.hints[0][:30], "what the story is about", "Watch ", "jobkit hint")
 
 
@@ -224,11 +224,11 @@ def test_the_coding_round_doesnt_lead_back_to_the_first_exercises() -> None:
 def test_the_best_score_in_time_is_kept_and_not_the_latest() -> None:
     """A score at the very end of the time still counts, and one second later it doesn't."""
     state = ExerciseProgress()
-    challenge.start_timer(state, EX17, BEGAN)
+    challenge.start_timer(state, CODING_ROUND, BEGAN)
 
     def in_time_after(seconds: int, points: int) -> int:
         checks = (CheckResult("a", 1, points, "", Verdict.PASS), CheckResult("b", 1, 1, "", Verdict.FAIL))
-        challenge.record_timed_result(state, EX17, Found(EX17.id, "", checks), BEGAN + seconds)
+        challenge.record_timed_result(state, CODING_ROUND, Found(CODING_ROUND.id, "", checks), BEGAN + seconds)
         return state.in_time
 
     assert in_time_after(60, points=5) == 5

@@ -18,8 +18,8 @@ from webui.cli import main
 
 pytestmark = pytest.mark.slow
 
-EX17 = patient(find("coding_round"))
-SOLUTION = EX17.text("solution.py")
+CODING_ROUND = patient(find("coding_round"))
+SOLUTION = CODING_ROUND.text("solution.py")
 HEAPS = find("your_own_queue").text("alternatives/three_heaps.py")
 PATH = Path("answers/coding_round.py")
 FIRST_LINES = {
@@ -36,7 +36,7 @@ def changed(text, *edits):
 
 
 def not_passed(text, last="many_jobs"):
-    result = runner.run(up_to(EX17, last), text.encode(), PATH, copies=False, seed=1)
+    result = runner.run(up_to(CODING_ROUND, last), text.encode(), PATH, copies=False, seed=1)
     return [check.name for check in result.checks if check.verdict is not Verdict.PASS]
 
 
@@ -73,8 +73,8 @@ def test_the_policy_is_of_the_answers_own_class_if_it_has_one(edits):
 
 
 def test_a_complete_that_reads_the_clock_before_the_lock_fails_where_nothing_else_expires_the_lease():
-    race = next(one for one in EX17.checks if one.name == "report_after_waiting")
-    alone = replace(EX17, checks=(replace(race, needs=()),), misconceptions=())
+    race = next(one for one in CODING_ROUND.checks if one.name == "report_after_waiting")
+    alone = replace(CODING_ROUND, checks=(replace(race, needs=()),), misconceptions=())
     complete = """    def complete(self, job_id, token):
         now = self._time.now()
         with self._lock:
@@ -94,7 +94,7 @@ def small_queues(monkeypatch):
 
 
 def steps(text):
-    counted, problem = interview.measure_steps_per_poll(EX17, text.encode(), PATH, {})
+    counted, problem = interview.measure_steps_per_poll(CODING_ROUND, text.encode(), PATH, {})
     assert problem == ""
     return [*counted.values()]
 
@@ -122,7 +122,9 @@ def test_some_jobs_for_later_outrank_all_ready_ones_so_that_one_heap_is_seen_to_
 @pytest.mark.usefixtures("small_queues")
 def test_an_answer_that_cannot_be_counted_is_told_why():
     full = changed(SOLUTION, ("if not type.strip():", "if len(self.jobs) > 200:"))
-    said = "\n".join(line.text for line in interview.build_interview_lines(EX17, full.encode(), PATH, {}))
+    said = "\n".join(
+        line.text for line in interview.build_interview_lines(CODING_ROUND, full.encode(), PATH, {})
+    )
     assert "500 jobs waiting      not counted" in said
     assert "Your code raised ValueError: a job needs a type" in said
     assert "poison message" in said
@@ -135,7 +137,8 @@ def test_work_inside_sqlite_is_not_counted_and_not_praised():
         HEAPS, ("            while self._ready:", f"            {query}\n            while self._ready:")
     )
     said = " ".join(
-        line.text.strip() for line in interview.build_interview_lines(EX17, in_sqlite.encode(), PATH, {})
+        line.text.strip()
+        for line in interview.build_interview_lines(CODING_ROUND, in_sqlite.encode(), PATH, {})
     )
     assert "inside SQLite, where steps can't be counted" in said
     assert "hardly grows" not in said
@@ -145,12 +148,12 @@ def test_work_inside_sqlite_is_not_counted_and_not_praised():
 def test_the_interviewer_waits_between_each_question_and_its_model_answer():
     said = []
     for line in interview.build_interview_lines(
-        EX17, HEAPS.encode(), PATH, {}, wait=lambda: said.append("waits")
+        CODING_ROUND, HEAPS.encode(), PATH, {}, wait=lambda: said.append("waits")
     ):
         said.append(line.text.strip())  # noqa: PERF401  the waits come in between
     questions = [said[place - 1] for place, text in enumerate(said) if text == "waits"]
     assert questions == [
-        f"{number}. {asked}" for number, asked in enumerate(EX17.interview.follow_ups, start=1)
+        f"{number}. {asked}" for number, asked in enumerate(CODING_ROUND.interview.follow_ups, start=1)
     ]
 
 
@@ -163,7 +166,7 @@ def test_the_interviewers_part_comes_after_a_pass_and_not_before(tmp_path, monke
     checked = CliRunner().invoke(main, ["check", "--in-cell"])
     before, _, part = checked.output.partition("The interviewer's part (no points)")
     assert checked.exit_code == 0
-    assert f"{EX17.points} of {EX17.points} points" in before
+    assert f"{CODING_ROUND.points} of {CODING_ROUND.points} points" in before
     for words in (
         "10,000 jobs waiting",
         "The work hardly grows",

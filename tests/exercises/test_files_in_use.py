@@ -50,7 +50,7 @@ def test_progress_is_saved_although_its_file_is_in_use_for_a_moment(other, opera
     progress.missions["second"] = 4
     assert save(progress) == []
     assert Progress.read(Path()).missions == {"first": 3, "second": 4}
-    assert (other.waits, names()) == (3, [ANSWER.path.name, PROGRESS.name])
+    assert (other.waits, names()) == (3, [PROGRESS.name, ANSWER.path.name])
 
 
 @pytest.mark.parametrize("error", [errno.EACCES, errno.EIO, errno.EMFILE, errno.EINVAL])
@@ -61,7 +61,7 @@ def test_progress_that_could_not_be_read_is_not_damaged_and_replaces_nothing(oth
     assert progress.warning.startswith(f"{PROGRESS} can't be read right now: {os.strerror(error)}")
     assert save(progress) == [f"Your progress was not saved: {progress.warning}"]
     assert Progress.read(Path()).missions == {"first": 3}
-    assert names() == [ANSWER.path.name, PROGRESS.name]
+    assert names() == [PROGRESS.name, ANSWER.path.name]
 
 
 def test_unread_progress_is_not_taken_for_empty_by_a_command(other):
@@ -97,7 +97,7 @@ def test_a_save_that_stays_refused_names_the_likely_cause_and_leaves_all_as_it_w
         with pytest.raises(PermissionError) as raised:
             write_whole(ANSWER.path, "new")
     assert f"another program may have {ANSWER.path.name} open" in str(raised.value)
-    assert (ANSWER.path.read_text(), names()) == ("mine = 1\n", [ANSWER.path.name, PROGRESS.name])
+    assert (ANSWER.path.read_text(), names()) == ("mine = 1\n", [PROGRESS.name, ANSWER.path.name])
 
 
 def test_other_errors_are_not_waited_for(other):

@@ -22,10 +22,10 @@ from webui.cli import build, main
 
 pytestmark = pytest.mark.slow
 
-EX18 = find("your_own_queue")
-EX19 = find("your_queue_grows")
-PART_ONE = AnswerFile.of(EX18, Path())
-PART_TWO = AnswerFile.of(EX19, Path())
+OWN_QUEUE = find("your_own_queue")
+GROWN_QUEUE = find("your_queue_grows")
+PART_ONE = AnswerFile.of(OWN_QUEUE, Path())
+PART_TWO = AnswerFile.of(GROWN_QUEUE, Path())
 HALF_A_QUEUE = "class JobQueue: HALF = True\n"
 OFFER = "start your_queue_grows --from-kit"
 BUTTON = "Skip part one"
@@ -74,12 +74,12 @@ def test_the_command_asks_first_and_changes_nothing_without_a_yes():
     assert not read_all_files()
 
     assert "starts as the kit's finished queue" in jobkit("start --from-kit", typed="y\n")
-    assert PART_TWO.path.read_text().endswith(EX18.text("solution.py").partition("\n")[2])
+    assert PART_TWO.path.read_text().endswith(OWN_QUEUE.text("solution.py").partition("\n")[2])
     assert Progress.read(Path()).has_skipped_part_one()
 
 
 def test_a_teachers_copy_of_part_two_reveals_no_solution():
-    shutil.copytree(EX19.folder, "mine/ex51_grows")
+    shutil.copytree(GROWN_QUEUE.folder, "mine/ex51_grows")
     assert "only for the kit's your_queue_grows" in jobkit(
         "start ex51 --exercises mine --from-kit --yes", exit_code=2
     )
@@ -92,9 +92,9 @@ def test_work_on_the_kits_queue_earns_points_only_for_part_two():
     assert "8 of 52 points" in jobkit("check", exit_code=1)
     assert "The file wasn't changed" in jobkit("start your_queue_grows --from-kit")
     assert PART_TWO.path.read_text() == edited
-    assert EX18.id not in Progress.read(Path()).exercises
+    assert OWN_QUEUE.id not in Progress.read(Path()).exercises
 
-    result = runner.run(EX18, edited.encode(), PART_ONE.path)
+    result = runner.run(OWN_QUEUE, edited.encode(), PART_ONE.path)
     assert result.points == 0
     assert "only for part two" in result.checks[0].reason
 
@@ -210,7 +210,7 @@ def test_the_finale_finds_pay_in_an_unfinished_part_one():
     PART_ONE.path.write_text("def pay(bank, lease): ...\n")
     page = Page(Path.cwd(), "your_queue_grows")
     page.result()
-    bench = page.client.application.extensions["workbenches"].get_or_create(EX19, Path.cwd())
+    bench = page.client.application.extensions["workbenches"].get_or_create(GROWN_QUEUE, Path.cwd())
     assert "def pay" in bench.load_revision().content.part_one
 
 
@@ -232,7 +232,8 @@ def test_the_last_screen_does_not_credit_the_learner_with_the_kits_queue():
 
 def test_a_practice_exercise_leads_back_to_part_two():
     assert (
-        after_pass(Case("kit 02b", "", "").on_a_board(), find("dead_letters_and_redrive")).exercise == EX19.id
+        after_pass(Case("kit 02b", "", "").on_a_board(), find("dead_letters_and_redrive")).exercise
+        == GROWN_QUEUE.id
     )
 
 
@@ -243,8 +244,8 @@ def test_another_path_keeps_its_lessons_from_part_one():
 
 def test_a_class_never_grades_the_file_as_part_one():
     edited = with_task_one(start_from_kit())
-    recognizer = AnswerRecognizer([EX18, EX19], assigned=[EX18.id])
+    recognizer = AnswerRecognizer([OWN_QUEUE, GROWN_QUEUE], assigned=[OWN_QUEUE.id])
     path = PurePosixPath(PART_TWO.path.name)
     assert recognizer.classify_file(path, edited.encode()).holds_work_on == ()
     unmarked = edited.replace(KIT_QUEUE_MARK, "")
-    assert recognizer.classify_file(path, unmarked.encode()).holds_work_on == (EX18.id,)
+    assert recognizer.classify_file(path, unmarked.encode()).holds_work_on == (OWN_QUEUE.id,)

@@ -14,7 +14,7 @@ from exercises.grader.judging.records import Verdict
 from exercises.grader.process.browser_answer import PAGE
 from tests.exercises.own_queue_stages import after_task
 
-EX18 = find("your_own_queue")
+OWN_QUEUE = find("your_own_queue")
 PATH = Path("answer.py")
 
 
@@ -36,7 +36,7 @@ def run(monkeypatch):
 
             return Check(name, "It works.", int(name[0]), 1, () if name in needs else needs, "", story)
 
-        exercise = replace(EX18, checks=tuple(map(check_of, costs)), kind=kind, misconceptions=())
+        exercise = replace(OWN_QUEUE, checks=tuple(map(check_of, costs)), kind=kind, misconceptions=())
         result = runner.run(exercise, b"", PATH, copies=False, first_task=first_task)
         return " ".join(order), [check.verdict for check in result.checks]
 
@@ -79,7 +79,7 @@ def test_an_early_pass_does_not_count_if_its_check_has_to_wait(run):
 )
 @pytest.mark.parametrize("first_task", [0, 2])
 def test_an_early_check_uses_the_time_limit_once_and_in_its_turn(run, first_task, seconds, verdicts):
-    assert EX18.limits.total_seconds == 40
+    assert OWN_QUEUE.limits.total_seconds == 40
     assert run(first_task, dict(zip(["1a", "2a", "3a"], seconds, strict=True)))[1] == verdicts.split()
 
 
@@ -95,7 +95,9 @@ def test_a_caller_can_end_the_second_tries_after_any_pass(monkeypatch):
         "first", "It works.", 1, 1, (), "", lambda case: case.broken("a pass", "a failure", "wrong")
     )
     waiting = [Check(name, "It works.", 2, 1, ("first",), "", lambda _: None) for name in ("second", "third")]
-    exercise = replace(EX18, checks=(failing, *waiting), independent=("second", "third"), misconceptions=())
+    exercise = replace(
+        OWN_QUEUE, checks=(failing, *waiting), independent=("second", "third"), misconceptions=()
+    )
     with pytest.raises(CancelledError):
         runner.run(exercise, b"", PATH, copies=False, on_result=end_at_a_pass)
     assert begun == ["first", "second"]
@@ -103,7 +105,7 @@ def test_a_caller_can_end_the_second_tries_after_any_pass(monkeypatch):
 
 def test_a_call_that_is_stopped_early_does_not_shorten_the_earlier_tasks_calls_in_a_browser(monkeypatch):
     monkeypatch.setattr(PAGE, "call_slowdown", 5)
-    with AnswerSession(EX18, None, None).exclude_from_time_limit():
+    with AnswerSession(OWN_QUEUE, None, None).exclude_from_time_limit():
         PAGE.call_slowdown = 1
     assert PAGE.call_slowdown == 5
 
@@ -121,7 +123,7 @@ def test_a_call_that_is_stopped_early_does_not_shorten_the_earlier_tasks_calls_i
 )
 def test_a_real_answer_gets_the_same_result_and_prints(old, new, early_failure):
     source = after_task(4).replace(old, new).replace("job.attempts += 1", "job.attempts += 1; print(job.id)")
-    exercise = replace(EX18, checks=tuple(check for check in EX18.checks if check.task <= 4))
+    exercise = replace(OWN_QUEUE, checks=tuple(check for check in OWN_QUEUE.checks if check.task <= 4))
     early, printed, usual_prints = [], {}, {}
     usual = runner.run(exercise, source.encode(), PATH, seed=1, printed=usual_prints)
     result = runner.run(

@@ -96,12 +96,12 @@ def test_a_result_is_kept_although_nobody_reads_it() -> None:
     assert Progress.read(Path()).of("ex60_tokens").best == EXERCISE.points
 
 
-def test_titles_are_shown_whole() -> None:
-    """In the table of progress every title can be read, and the columns stand below each other."""
+def test_names_are_shown_whole() -> None:
+    """In the table of progress every name can be read, and the columns stand below each other."""
     jobkit("start", "ex60")
     head, *rows, _, _ = jobkit("progress").output.partition("\n\nYour path")[0].splitlines()
-    for row, one in zip(sorted(row for row in rows if row.startswith("ex")), catalogue(), strict=True):
-        assert row.startswith(f"{one.short} {one.title} ")
+    for one in catalogue():
+        (row,) = (row for row in rows if row.startswith(f"{one.id} "))
         assert row.index(f" {one.points} ") + len(f" {one.points}") == head.index(" of ") + len(" of")
 
 
@@ -143,7 +143,7 @@ def test_answers_of_a_folders_own_win_and_a_strangers_are_left_alone(own_folder,
     Path("ada/answers").mkdir(parents=True)
     monkeypatch.chdir("ada")
     jobkit("start", "tenants_and_cost")
-    found = sorted(path.relative_to(own_folder).as_posix() for path in own_folder.rglob("ex*.py"))
+    found = sorted(path.relative_to(own_folder).as_posix() for path in own_folder.rglob("*_*.py"))
     assert found == ["queues/ada/answers/tenants_and_cost.py", "queues/answers/ex60_tokens.py"]
 
 

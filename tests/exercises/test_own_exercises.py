@@ -23,11 +23,11 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.harness.driver import AnswerClass, Driver, Method
 from exercises.harness.script_syntax import FLOAT
 from exercises.harness.scripts import steps_of, take
-from tests.exercises.classes import ANSWER, EX09, OTHER, downloaded, jobkit, table_in
+from tests.exercises.classes import ANSWER, OTHER, TENANTS, downloaded, jobkit, table_in
 from tests.small_exercise import EXERCISE
 from webui.app import create_app
 
-RIGHT = EX09.text("solution.py") + "AUTHOR = 'Ada'\n"
+RIGHT = TENANTS.text("solution.py") + "AUTHOR = 'Ada'\n"
 OWN = """
 class RateLimit:
     def __init__(self, limit):

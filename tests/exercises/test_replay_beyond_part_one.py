@@ -26,7 +26,7 @@ pytestmark = pytest.mark.slow
 
 PATH = Path("answer.py")
 EXERCISES = {name: find(name) for name in ("dead_letters_and_redrive", "coding_round", "your_queue_grows")}
-EX19 = EXERCISES["your_queue_grows"]
+GROWN_QUEUE = EXERCISES["your_queue_grows"]
 
 
 def edited(source, *edits):
@@ -136,9 +136,9 @@ def test_a_correct_answer_gets_no_mark(name, path, monkeypatch):
 
 
 def test_an_expiry_that_isnt_saved_is_no_lost_change():
-    source = edited(EX19.text("solution.py"), 'expired")\n                self._save(job)', 'expired")')
+    source = edited(GROWN_QUEUE.text("solution.py"), 'expired")\n                self._save(job)', 'expired")')
     with open_host() as host:
-        session = AnswerSession(EX19, Answer(source, PATH), host)
+        session = AnswerSession(GROWN_QUEUE, Answer(source, PATH), host)
         session.begin_check("script")
         case = Case(session.ask, source)
         case.begin_again = session.reload
@@ -401,8 +401,8 @@ def test_a_rule_of_a_later_task_isnt_blamed_for_the_failure():
 
 
 def test_a_crash_while_loading_the_store_is_a_call_that_shows_the_store():
-    source = edited(EX19.text("solution.py"), "int(job_id[1:])", "int(job_id)")
-    finding = find_mistake(replay_check(EX19, source, "jobs_survive"))
+    source = edited(GROWN_QUEUE.text("solution.py"), "int(job_id[1:])", "int(job_id)")
+    finding = find_mistake(replay_check(GROWN_QUEUE, source, "jobs_survive"))
     assert finding.sentence.startswith("After the power cut, `__init__` raised ValueError: invalid literal")
     assert [(entry.place, entry.fields["status"]) for entry in finding.moment.sight.store] == [
         ('store["J1"]', "PENDING")

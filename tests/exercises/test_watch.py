@@ -166,9 +166,9 @@ def test_the_next_exercise_does_not_begin_unasked(watched: Callable[..., Result]
         yield
 
     said = watched(scene, typed=typed)
-    assert "Continue with dead_letters_and_redrive, " in said.output
+    assert "Continue with “Dead letters and redrive”?" in said.output
     assert said.output.endswith("Later: jobkit start dead_letters_and_redrive\n")
-    assert [path.name for path in Path("answers").glob("ex*.py")] == ["ex60_tokens.py"]
+    assert [path.name for path in Path("answers").glob("*_*.py")] == ["ex60_tokens.py"]
 
 
 def test_the_next_exercise_is_the_first_open_one_after_this() -> None:

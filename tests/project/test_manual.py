@@ -82,7 +82,7 @@ def test_the_metrics_to_alert_on_exist(board):
 
 
 def test_the_plan_by_weeks_names_stories_that_exist():
-    stories = re.findall(r"^\| \d+ \|.*`(\w+)`", page("for-teachers.md"), re.MULTILINE)
+    stories = re.findall(r"^\| \d+ \|[^|]*\|[^|]*\| `(\w+)`", page("for-teachers.md"), re.MULTILINE)
     assert stories
     assert set(stories) <= set(SCENARIOS)
 
@@ -147,7 +147,8 @@ def test_a_limit_in_a_sentence_is_the_codes(name, sentence, constant):
 @pytest.mark.parametrize(("what", "key"), [("one call", "call_seconds"), ("all calls", "total_seconds")])
 def test_the_stated_times_are_the_exercises(what, key):
     texts = [
-        path.read_text(encoding="utf-8") for path in reference.DOCS.parent.glob("exercises/ex*/exercise.toml")
+        path.read_text(encoding="utf-8")
+        for path in reference.DOCS.parent.glob("exercises/[0-9]*/exercise.toml")
     ]
     seconds = [tomllib.loads(re.search(f"^{key} = .*", text, re.MULTILINE)[0])[key] for text in texts]
     assert numbers_beside(what, "reference/limits.md") == [min(seconds), max(seconds)]

@@ -137,7 +137,7 @@ def test_help_and_errors_name_the_program():
 
 def test_a_report_names_the_program_and_leaves_the_learners_text_and_files_alone(windows):
     said = jobkit("start", "tenants_and_cost")
-    answer = next(windows.glob("answers/tenants_and_cost_*.py"))
+    answer = next(windows.glob("answers/tenants_and_cost.py"))
     code = answer.read_text(encoding="utf-8")
     own_error = 'raise ValueError("then: jobkit check")'
     answer.write_text(re.sub(r"raise NotImplementedError.*", own_error, code), encoding="utf-8")

@@ -142,7 +142,7 @@ def solve(shell, name):
 def test_an_exercise_goes_from_start_to_solution(shell):
     start, *rest = printed(page("docs/learning.md"), "jobkit hint").splitlines()
     shell.run(start)
-    [answer] = shell.folder.glob("answers/ex*.py")
+    [answer] = shell.folder.glob("answers/*_*.py")
     solve(shell, answer.stem)
     assert find(answer.stem).text("solution.py") in shell.run("\n".join(rest))
 
@@ -162,7 +162,7 @@ def test_the_readmes_build_serves_a_board_or_finds_it_and_pytest_checks_the_answ
 
 def test_an_exercise_is_checked_with_pytest(shell):
     commands = printed(page("docs/reference/course.md"), "pytest answers")
-    name = re.search(r"ex\d\d", commands)[0]
+    name = re.search(r"answers/(\w+)\.py", commands)[1]
     shell.run(f"jobkit start {name}")
     solve(shell, name)
     said = shell.run(commands)
@@ -172,8 +172,8 @@ def test_an_exercise_is_checked_with_pytest(shell):
 def test_each_lessons_last_command_starts_its_exercise(shell):
     lines = [code for name in NAMES for _, code in blocks_in(prose(name)) if code.startswith("jobkit start")]
     shell.run("".join(lines))
-    started = {path.name[:4] for path in shell.folder.glob("answers/ex*.py")}
-    assert started == set(re.findall(r"ex\d\d", "".join(lines))) != set()
+    started = {path.stem for path in shell.folder.glob("answers/*_*.py")}
+    assert started == set(re.findall(r"jobkit start (\w+)", "".join(lines))) != set()
 
 
 def test_the_first_week_is_graded(shell):
