@@ -220,7 +220,9 @@ def _update_imports(answers: Path, sentences: list[str]) -> None:
 def _translate_imports(code: str, path: Path, renamed: dict[str, str]) -> str:
     for old_id, name in renamed.items():
         module = rf"(?<!\w){old_id}(?!\w|\.md|\.ipynb|\.solution)"
-        is_used = re.search(rf"""(?:(?:from|import) [\w\s,.(]*?|["'][\w./\\]*){module}""", code)
+        is_used = old_id in code and re.search(
+            rf"""(?:(?:from|import) [\w\s,.(]*?|["'][\w./\\]*){module}""", code
+        )
         if is_used and not _has_own_copy(path.parent, old_id):
             code = re.sub(module, name, code)
     return code
@@ -252,5 +254,8 @@ def _rewrite(path: Path, translate: Callable[[str], str], top: Path) -> list[str
         return []
     backup = top / _BACKUPS / f"{path.stem}.{sha256(before).hexdigest()[:8]}{path.suffix}"
     write_whole(backup, before)
-    write_whole(path.resolve(), after)
+    try:
+        write_whole(path.resolve(), after)
+    except PermissionError as error:  # the other files mustn't wait for this one
+        return [f"{path} uses an old name, but can't be changed: {error.strerror}. Update that file yourself."]
     return [f"Updated the names in {path}. Its old text is in {backup}."]

@@ -99,6 +99,14 @@ def test_progress_keeps_each_field_and_no_number_ticks_todays_lesson_of_that_num
     }
 
 
+def test_todays_progress_keeps_a_teachers_old_id_apart_from_the_kits_name():
+    progress = Progress.read(Path())
+    progress.of("ex18_your_own_queue").best = 1
+    progress.of("your_own_queue").best = 2
+    progress.write()
+    assert Progress.read(Path()).exercises == progress.exercises
+
+
 # -- answers ---------------------------------------------------------------------------------------------
 
 
@@ -276,6 +284,19 @@ def test_a_rename_that_the_system_refuses_is_explained(monkeypatch):
 
     monkeypatch.setattr(migration, "rename", refuse)
     assert ": Permission denied. Nothing is lost." in jobkit("list").stderr
+
+
+@pytest.mark.usefixtures("stored")
+def test_a_script_that_cant_be_changed_is_named_and_holds_up_no_other(monkeypatch):
+    def refuse_one(path, content, write_whole=migration.write_whole):
+        if path.name == "a_script.py":
+            raise PermissionError(13, "Permission denied")
+        write_whole(path, content)
+
+    write({"a_script.py": "import answers.ex18_your_own_queue"})
+    monkeypatch.setattr(migration, "write_whole", refuse_one)
+    assert "a_script.py uses an old name, but can't be changed" in jobkit("list").stderr
+    assert "ex18" not in Path("answers/test_mine.py").read_text(encoding="utf-8")
 
 
 def test_a_notebook_gets_the_name_in_its_magic_and_overwrites_nothing():
