@@ -370,7 +370,7 @@ def test_a_better_answer_keeps_the_worse_ones_points_out_of_the_gradebook(tmp_pa
     assert "hw1.py (0 of 27 points) is graded, and ada_1_91_hw2.py (27 of 27 points) isn't." in done.output
 
 
-@pytest.mark.parametrize("name", ["your_own_queue_your_queue_grows.py", "hw2_your_own_queue.py"])
+@pytest.mark.parametrize("name", ["ex18_your_queue_grows.py", "hw2_ex18.py", "hw2_your_own_queue.py"])
 def test_part_two_counts_for_part_one_once_its_name_says_so(tmp_path, name):
     found = adas_files(tmp_path, "Canvas", {name: PART_TWO})
     assert (len(found.submissions), found.flags) == (1, [])
@@ -412,7 +412,8 @@ def test_part_two_that_was_written_into_part_ones_file_needs_a_look(tmp_path):
         only=[GROWN_QUEUE.id],
     )
     assert found.flags == [
-        "ada: The only work on your_queue_grows is in ada/your_own_queue.py, but that file isn't graded as your_queue_grows."
+        "ada: The only work on your_queue_grows is in ada/your_own_queue.py, "
+        "but that file isn't graded as your_queue_grows."
     ]
 
 
