@@ -412,8 +412,10 @@ def test_part_two_that_was_written_into_part_ones_file_needs_a_look(tmp_path):
         only=[GROWN_QUEUE.id],
     )
     assert found.flags == [
-        "ada: The only work on your_queue_grows is in ada/your_own_queue.py, "
-        "but that file isn't graded as your_queue_grows."
+        (
+            "ada: The only work on your_queue_grows is in ada/your_own_queue.py, "
+            "but that file isn't graded as your_queue_grows."
+        )
     ]
 
 

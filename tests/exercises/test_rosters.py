@@ -800,8 +800,10 @@ def test_each_grade_that_changes_and_a_second_column_are_named(tmp_path):
     assert (said.exit_code, named) == (
         0,
         [
-            'Note: The column "ex09 resubmission (8)" also mentions tenants_and_cost, '
-            "but no points are written to it.",
+            (
+                'Note: The column "ex09 resubmission (8)" also mentions tenants_and_cost, '
+                "but no points are written to it."
+            ),
             'Replaced: Ada Quill: from 20.50 to 9 in "ex09"',
         ],
     )

@@ -7,8 +7,8 @@ An answer cell starts with `%%exercise`, or has nbgrader's mark. But any cell th
 holds an answer. docs/reference/grading.md has the rules.
 
 An *answer* is a learner's code for one exercise, and the *starter* is the file that they begin with. Most
-exercises ask for classes or
-functions, the *required names*. One of the kind "tests" asks for tests instead, which can have any names.
+exercises ask for classes or functions, the *required names*. One of the kind "tests" asks for tests instead,
+which can have any names.
 """
 
 import re

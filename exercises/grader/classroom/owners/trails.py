@@ -76,8 +76,8 @@ def read_possible_owner_names(
     if not any(file.trail and file.exercises for file in files):
         return files
 
-    # "main" usually names nobody. But beside `ada/newest_wins.py`, `main/newest_wins.py` must be somebody's
-    # too. A folder is shared if it holds a file that has a trail. A shared folder can't name such an owner.
+    # "main" usually names nobody. But beside `ada/newest_wins.py`, `main/newest_wins.py` must be somebody's.
+    # A folder is shared if it holds a file that has a trail. A shared folder can't name such an owner.
     shared_folders = set(ignored_folders)
     for file in files:
         if file.trail:
