@@ -7,7 +7,7 @@ import pytest
 
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.progress.standing import Standing
-from tests.exercises.own_queue_stages import after_task
+from tests.exercises.own_queue_stages import STARTER
 from tests.webui.course_steps import continues_with
 from tests.webui.exercise_tab import Page
 from webui import create_app
@@ -70,11 +70,11 @@ def test_a_choice_of_pages_lasts_until_another_lesson_is_finished(own, monkeypat
 
 @pytest.mark.slow
 def test_a_stub_that_has_the_exercises_number_isnt_written_yet(tmp_path):
-    page = Page(tmp_path, "your_own_queue", task=4)
-    result = page.run(after_task(3).replace('"your_own_queue, task', '"ex18, task'))
-    assert "Task 4: to do" in result
-    assert "Not implemented yet: fail Line" in result
-    assert re.findall(r"\S*ex18.{8}", result) == ['NotImplementedError("ex18, task 4']  # the learner's own line
+    page = Page(tmp_path, "your_own_queue", task=1)
+    result = page.run(re.sub(r'"your_own_queue, (task \d)', r'"ex18, \1', STARTER + "MINE = True"))
+    assert "Next, write submit" in result
+    assert "Not implemented yet: submit" in result
+    assert re.findall(r"\S*ex18", result) == ['NotImplementedError("ex18']  # the learner's own line
 
 
 @pytest.mark.parametrize(

@@ -209,7 +209,7 @@ def test_a_shortcut_ticks_what_the_queue_does_and_gives_no_points(own):
     build_up_to(3)
     tasks = re.findall(r'class="item (\w+)" href="/build\?task=(\d)"', own.get("/course").text)
     assert tasks == [("done", "2"), ("done", "3")]
-    assert re.search(r"(?s)\n0 of \d+ points.*your_own_queue task 3 +done\n", jobkit("progress"))
+    assert re.search(r"(?s)\n0 of \d+ points.*Zombies and fencing +- +task 3 +done\n", jobkit("progress"))
 
 
 def test_after_its_last_lesson_a_path_leads_to_its_closing_exercise(own):
@@ -297,6 +297,8 @@ def test_the_last_lesson_follows_running_it_but_keeps_no_path_from_being_done(ow
 @pytest.mark.slow
 def test_part_twos_time_leaves_out_what_part_one_has_written():
     alone = shutil.copytree(find("your_queue_grows").folder, Path("alone").resolve())
+    settings = alone / "exercise.toml"
+    settings.write_text(settings.read_text("utf-8").replace("\ngrows_from", "\n# grows_from"), "utf-8")
     assert estimate_exercise_minutes(find("your_queue_grows").folder) < estimate_exercise_minutes(alone)
 
 
