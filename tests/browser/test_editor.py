@@ -422,7 +422,7 @@ def test_on_a_phone_the_rules_come_first_and_the_verdict_comes_into_view(tab, bo
 
 def check_that_a_link_reaches_its_cell(context):
     with context.new_page() as page:
-        page.goto(f"{build_jupyter_lesson_url('dead_letters')}#cell-id=puzzle-intro")
+        page.goto(f"{build_jupyter_lesson_url('05_dead_letters')}#cell-id=puzzle-intro")
         goal = page.locator(".jp-Cell.jp-mod-active", has_text="Puzzle: retry")
         expect(goal).to_be_in_viewport(timeout=PATIENCE * 1000)
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from click.testing import CliRunner
 
 import tests.notebooks.conftest  # noqa: F401 - it puts `lesson` on the path
-from exercises.course import IDEAS, OWN_QUEUE, PART_ONE_LESSONS
+from exercises.course import OWN_QUEUE, PART_ONE_LESSONS
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress.progress_file import Progress
 from webui.cli import main

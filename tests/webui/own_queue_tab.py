@@ -1,4 +1,4 @@
-"""The page of part one and its scenes, used without a browser."""
+"""The page “Build your own queue” and its scenes, used without a browser."""
 
 import re
 from pathlib import Path

@@ -284,9 +284,8 @@ def test_a_line_that_has_merely_run_is_not_blamed(work):
 @pytest.mark.slow
 def test_prints_show_after_a_pass_and_stay_text(work):
     page = Page(work, "tenants_and_cost")
-    page.run(
-        f"{right('tenants_and_cost')}old = TenantQueue.poll\nTenantQueue.poll = lambda *a: print('<blink>') or old(*a)"
-    )
+    printing = "old = TenantQueue.poll\nTenantQueue.poll = lambda *a: print('<blink>') or old(*a)"
+    page.run(right("tenants_and_cost") + printing)
     assert "&lt;blink&gt;" in page.html.partition("Your code printed this")[2]
 
 
@@ -371,7 +370,7 @@ def test_the_command_and_a_lessons_end_lead_to_the_running_board(work, monkeypat
         assert (
             f'href="{board}/build?exercise=tenants_and_cost"' in progress.finish("priorities_and_fairness").html
         )
-        assert f"{board}/build?exercise=tenants_and_cost" in jobkit("build", "9", "--no-browser")
+        assert f"{board}/build?exercise=tenants_and_cost" in jobkit("build", "tenants", "--no-browser")
     assert Progress.read(work).last == find("tenants_and_cost").id
     assert "%%exercise tenants_and_cost" in progress.finish("priorities_and_fairness").html
 

@@ -9,7 +9,6 @@ from itertools import groupby, permutations
 
 import pytest
 
-from exercises.course import IDEAS
 from jobqueue import ManualClock
 from tests.exercises.own_queue_stages import after_task
 from tests.webui.exercise_tab import Page
