@@ -254,7 +254,7 @@ def test_an_example_prints_what_its_comments_say(task):
             after_task(0),
             1,
             "",
-            "Not implemented yet: submit",
+            "Not implemented yet: your_own_queue, task 1: submit",
             "raise NotImplementedError",
         ),
         (after_task(2), 3, "True\nqueue.complete(job, a) raised nothing\n", "", ""),
