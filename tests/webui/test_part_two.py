@@ -316,7 +316,7 @@ def test_the_last_screens_names_are_the_kits():
 def test_the_exercises_text_offers_no_placeholder_as_a_starter(tmp_path):
     client = Page(tmp_path, "your_queue_grows").client
     text = words(client.get("/exercises/your_queue_grows").text)
-    assert "jobkit start your_queue_grows copies your code from your_own_queue" in text
+    assert "jobkit start your_queue_grows copies your code from “Build your own queue”" in text
     assert "starter" not in text
     assert "Download the starter" in client.get("/exercises/your_own_queue").text
 
