@@ -135,16 +135,11 @@ def render_report_footer(exercise: Exercise, answer: Path) -> Shown:
     progress = Progress.read(folder())
     last_task = exercise.tasks[-1].number
     if is_own_queue and progress.current_task(exercise) == last_task:
-        html = (
-            _render_build_page_notice(
-                f"Task {last_task}", "The step “Pay once”, which fixes the double payment, runs there too."
-            )
-            + html
-        )
+        note = "The step “Pay once”, which fixes the double payment, runs there too."
+        html = _render_build_page_notice(f"Task {last_task}", note) + html
     elif is_own_queue and progress.is_pay_once_due():
-        html = (
-            _render_build_page_notice("“Pay once”", "It's your next step, and fixes the double payment.") + html
-        )
+        note = "It's your next step, and fixes the double payment."
+        html = _render_build_page_notice("“Pay once”", note) + html
     return Shown(html, download_label)
 
 

@@ -346,15 +346,10 @@ def test_in_a_site_a_lesson_leads_to_its_own_task_on_the_build_page(in_a_site):
     assert BUILD_PAGE not in in_a_site.finish("exactly_one_worker").html
 
 
-@pytest.mark.parametrize("has_page", [True, False])
-def test_task_8_in_a_notebook_leads_to_the_build_page_or_else_to_the_kit(in_a_site, monkeypatch, has_page):
-    if not has_page:
-        monkeypatch.delenv("JOBKIT_BUILD_PAGE")
+def test_task_8_in_a_notebook_leads_to_the_build_page(in_a_site):
     answer = Path("answer.py")
     answer.touch()
-    assert (
-        BUILD_PAGE in in_a_site.browser.render_report_footer(find("your_own_queue"), answer).html
-    ) is has_page
+    assert BUILD_PAGE in in_a_site.browser.render_report_footer(find("your_own_queue"), answer).html
     assert (
         BUILD_PAGE not in in_a_site.browser.render_report_footer(find("dead_letters_and_redrive"), answer).html
     )
@@ -362,9 +357,9 @@ def test_task_8_in_a_notebook_leads_to_the_build_page_or_else_to_the_kit(in_a_si
     reach_task(8)
     note = in_a_site.browser.render_report_footer(find("your_own_queue"), answer).html
     in_a_site.browser.run_jobkit_in_kernel(["hint", "--help"])
-    assert ("Load a file…" in note) is has_page
-    assert ("install jobkit" in note) is not has_page
-    assert ("install jobkit" in PAGE.no_races) is not has_page
+    assert "Load a file…" in note
+    assert "install jobkit" not in note
+    assert "install jobkit" not in PAGE.no_races
 
 
 def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:
