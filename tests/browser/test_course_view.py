@@ -47,7 +47,7 @@ READ_FOOTER = """async () => {
 
 
 class Learner:
-    """A learner's folder and browser tab. A lesson is named by its number, and a cell by its id."""
+    """A learner's folder and browser tab. A lesson goes by its name, and a cell by its id."""
 
     def __init__(self, page, folder, link):
         self.page = page
@@ -63,28 +63,28 @@ class Learner:
         )
         page.goto(link)
 
-    def file(self, number):
-        return self.lessons / f"{IDEAS[number].notebook if number in IDEAS else number}.ipynb"
+    def file(self, name):
+        return self.lessons / f"{IDEAS[name].notebook if name in IDEAS else name}.ipynb"
 
-    def address(self, number):
-        return f"{self.jupyter}lab/tree/lessons/{self.file(number).name}"
+    def address(self, name):
+        return f"{self.jupyter}lab/tree/lessons/{self.file(name).name}"
 
-    def open(self, number):
-        self.page.goto(self.address(number))
+    def open(self, name):
+        self.page.goto(self.address(name))
         return self.read()
 
     def read(self):
         self.status.wait_for()
         return self.page.evaluate(READ_FOOTER)
 
-    def read_original_cells(self, number):
+    def read_original_cells(self, name):
         """Return the cells that the kit ships. The learner's copy is briefly empty while Jupyter saves it."""
-        return nbformat.read(NOTEBOOKS / self.file(number).name, as_version=4).cells
+        return nbformat.read(NOTEBOOKS / self.file(name).name, as_version=4).cells
 
-    def change_file(self, number, change):
-        notebook = nbformat.read(self.file(number), as_version=4)
+    def change_file(self, name, change):
+        notebook = nbformat.read(self.file(name), as_version=4)
         change(notebook.cells, {cell.id: cell for cell in notebook.cells})
-        nbformat.write(notebook, self.file(number))
+        nbformat.write(notebook, self.file(name))
 
     def cell(self, cell_id):
         find = "id => jupyterapp.shell.currentWidget.content.widgets.findIndex(cell => cell.model.id === id)"
@@ -108,9 +108,9 @@ class Learner:
         self.page.keyboard.press("ControlOrMeta+a")
         self.page.keyboard.insert_text(source)
 
-    def solve(self, number, cell_id):
+    def solve(self, name, cell_id):
         """Put the lesson's own solution into a puzzle, and run it."""
-        cells = self.read_original_cells(number)
+        cells = self.read_original_cells(name)
         place = [cell.id for cell in cells].index(cell_id)
         solution = re.search(r"(?s)```python\n(.*?)```", "".join(cell.source for cell in cells[place:]))[1]
         starter = cells[place].source
@@ -120,7 +120,7 @@ class Learner:
             self.rewrite(cell_id, solution + starter.splitlines()[-1])
         self.page.keyboard.press("Shift+Enter")
 
-    def walk(self, number, until_cell=None):
+    def walk(self, name, until_cell=None):
         """Do what the footer says, until a cell is in sight or the lesson is finished. Return each footer."""
         seen = []
         while len(seen) < MAX_ACTIONS:
@@ -144,7 +144,7 @@ class Learner:
             elif footer["status"].startswith("Not solved"):
                 assert is_uncovered(self.page, ".jobkit-lesson .jobkit-puzzle > h2")
                 expect(self.page.locator(".jobkit-lesson .jobkit-puzzle")).to_contain_text("✗")
-                self.solve(number, footer["cell"])
+                self.solve(name, footer["cell"])
                 self.read()
                 expect(self.page.locator(".jobkit-lesson .jobkit-puzzle > h2")).to_have_text("✓ Puzzle solved")
             else:
@@ -245,13 +245,13 @@ def test_nothing_runs_by_itself_but_the_kits_unchanged_helpers(learner):
 
 
 @pytest.mark.weekly
-@pytest.mark.parametrize("number", [idea.lesson for idea in PATHS[WHOLE_COURSE].ideas])
-def test_the_footer_leads_to_the_end_of_each_main_lesson(learner, number):
-    learner.open(number)
-    seen = learner.walk(number)
-    assert Progress.read(learner.folder).course.finished == [number]
+@pytest.mark.parametrize("name", [idea.lesson for idea in PATHS[WHOLE_COURSE].ideas])
+def test_the_footer_leads_to_the_end_of_each_main_lesson(learner, name):
+    learner.open(name)
+    seen = learner.walk(name)
+    assert Progress.read(learner.folder).course.finished == [name]
 
-    cells = {cell.id: cell for cell in learner.read_original_cells(number)}
+    cells = {cell.id: cell for cell in learner.read_original_cells(name)}
     ran = [cells[footer["cell"]] for footer in seen if footer["main"] == "▶ Run"]
     assert [cell.id for cell in ran if cell.metadata.get("jupyter")] == []  # none is folded
 
@@ -363,11 +363,11 @@ def test_a_late_guess_is_not_judged_by_the_variables_of_a_later_cell(learner):
 
 @pytest.mark.weekly
 @pytest.mark.parametrize(
-    ("number", "opener"),
+    ("name", "opener"),
     [("skip_locked", "order"), ("capacity_and_overload", "budget"), ("the_design_round", "follow")],
 )
-def test_an_optional_section_needs_only_the_set_up(learner, number, opener):
-    learner.open(number)
+def test_an_optional_section_needs_only_the_set_up(learner, name, opener):
+    learner.open(name)
     assert opener not in learner.list_cells_that_ran()
     learner.cell(opener).evaluate("cell => cell.scrollIntoView()")
     until(lambda: opener in learner.list_cells_that_ran())
