@@ -267,9 +267,11 @@ def test_links_open_the_notebooks_that_a_visitor_has_saved_under_a_releases_name
 
     visitor.goto(f"{top}/lite/lab/index.html?path=02b_heartbeats.ipynb")  # a bookmark
     expect(visitor.locator(".jp-Notebook:visible")).to_contain_text("My lesson", **STARTED)
-    expect(visitor.locator(".Toastify")).to_contain_text("Renamed")
+    expect(visitor.locator(".Toastify")).to_contain_text("have been renamed")
     assert visitor.evaluate(READ_FILE, "05b_redrive.ipynb")["cells"][0]["source"] == "The older copy"
     assert visitor.evaluate(READ_FILE, redrive)["cells"][0]["source"] == "The newer copy"
+    visitor.goto(f"{top}/lite/lab/index.html?path={redrive}")
+    expect(visitor.locator(".Toastify")).to_contain_text("05b_redrive.ipynb", **STARTED)
     for exercise, text in {
         "tenants_and_cost": "My exercise",
         "newest_wins": "Beside the lessons",

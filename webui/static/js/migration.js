@@ -43,20 +43,20 @@ export function oldAnswerPath(path) {
 export const newNotebookPath = (path) => lookUp(notebooks, path) ?? path;
 
 /**
- * Rename the notebooks that a visitor has saved in JupyterLite, and return a sentence on each.
+ * Rename the notebooks that a visitor has saved in JupyterLite, and return what to tell them as they open `linked`.
  *
  * JupyterLite's own renaming overwrites, and isn't atomic. So this is one transaction in its `database`.
  */
-export function renameNotebooks(database) {
+export function renameNotebooks(database, linked) {
   return new Promise((resolve) => {
-    const sentences = [];
+    const sentences = new Set();
     const opening = indexedDB.open(database);
     opening.onupgradeneeded = () => opening.transaction.abort(); // a first visit
     opening.onerror = () => resolve([]);
     opening.onsuccess = ({ target: { result: connection } }) => {
       if (connection.objectStoreNames.contains("files")) {
         const transaction = connection.transaction("files", "readwrite");
-        for (const old of Object.keys(notebooks)) renameNotebook(transaction.objectStore("files"), old, sentences);
+        for (const old of Object.keys(notebooks)) renameNotebook(transaction.objectStore("files"), old, linked, sentences);
         transaction.oncomplete = () => resolve(sentences);
         transaction.onabort = () => resolve(["Your saved notebooks couldn't be renamed. Open them from the list of files."]);
       } else resolve([]);
@@ -65,19 +65,19 @@ export function renameNotebooks(database) {
   });
 }
 
-function renameNotebook(files, old, sentences) {
+function renameNotebook(files, old, linked, sentences) {
   const path = notebooks[old];
   files.get(old).onsuccess = ({ target: { result: saved } }) => {
     if (!saved) return;
     const adding = files.add({ ...saved, path, name: path.split("/").at(-1) }, path);
     adding.onsuccess = () => {
       files.delete(old);
-      sentences.push(`Renamed ${old} to ${path}.`);
+      sentences.add("Your saved notebooks have been renamed to follow the course's order. They still have your edits.");
     };
     adding.onerror = (event) => {
       if (adding.error.name !== "ConstraintError") return;
       event.preventDefault(); // or the other notebooks wouldn't be renamed either
-      sentences.push(`You have saved both ${old} and ${path}. Links open the second.`);
+      if (path === linked) sentences.add(`The list of files has another saved copy of this notebook: ${old}`);
     };
   };
 }

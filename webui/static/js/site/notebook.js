@@ -5,7 +5,6 @@ import { TOP } from "./played.js";
 import "./visitor.js";
 
 const NARROW = matchMedia("(max-width: 760px)");
-const renaming = renameNotebooks(`JupyterLite Storage - ${new URL("..", location).pathname}`).catch(() => []); // storage can be forbidden
 
 // Each link gets a workspace of its own. The default one would reopen every earlier notebook over this one, each with a kernel.
 const address = new URL(location.href);
@@ -15,6 +14,9 @@ if (linked && !address.searchParams.has("workspace")) {
   address.searchParams.set("workspace", linked.replace(/\W/g, "_"));
   history.replaceState(null, "", address);
 }
+
+const database = `JupyterLite Storage - ${new URL("..", location).pathname}`;
+const renaming = renameNotebooks(database, linked).catch(() => []); // storage can be forbidden
 
 // JupyterLab takes a relative link for one of the learner's files, so part one's text has a placeholder (exercise_notebooks.py).
 function linkToBuildPage({ target }) {
@@ -39,7 +41,6 @@ new MutationObserver(async (_, observer) => {
   app.shell.layoutModified.connect(() => NARROW.matches && !app.shell.leftCollapsed && app.shell.collapseLeft());
   NARROW.addEventListener("change", () => fitSides(app.shell));
   fitSides(app.shell);
-  const message = (await renaming).join(" ");
-  if (message) app.commands.execute("apputils:notify", { message, options: { autoClose: false } });
+  for (const message of await renaming) app.commands.execute("apputils:notify", { message, options: { autoClose: false } });
   if (linked) app.commands.execute("docmanager:open", { path: linked }); // in front of those that were opened from it
 }).observe(document.body, { childList: true, subtree: true });
