@@ -12,7 +12,7 @@ from exercises.harness.queues.crowds import DENSE, TIED, Crowd, Times, crowded_w
 from exercises.harness.queues.queue_driver import QueueDriver
 from exercises.harness.queues.queue_scripts import MANY, Kind, hard_walk
 from exercises.harness.random_scripts import BY_PLACE, drawn, tell_drawn
-from exercises.harness.scripts import checks, take
+from exercises.harness.scripts import checks, steps_of, take
 
 QUEUE = AnswerClass(
     "DeadLetterQueue",
@@ -153,7 +153,7 @@ history J1 -> 1/1/failed/full {history}; notes J1 ->
 
 def brought_back(case: Case) -> None:
     """Require a redriven job to be ready at once. An old run_at and a backoff get their own failure labels."""
-    dead = take(partial(queue, case), EXHAUSTED.steps)
+    dead = take(partial(queue, case), steps_of(EXHAUSTED))
     with named_failures({"the old run_at": "got run_at 3.0 s", "rests": "got run_at 23.0 s"}):
         dead.view("J1", status="PENDING", run_at=20_000)
     dead.poll("C", 10_000, gives="J1")
@@ -161,7 +161,7 @@ def brought_back(case: Case) -> None:
 
 def spread_out(case: Case) -> None:
     """Require `redrive_many` to make three jobs ready 2 s apart, and not all at once."""
-    dead = take(partial(queue, case), SPREAD.steps)
+    dead = take(partial(queue, case), steps_of(SPREAD))
     with named_failures({"at once": "got run_at 7.0 s"}):
         for name, run_at in {"J1": 7_000, "J2": 9_000, "J3": 11_000}.items():
             dead.view(name, run_at=run_at)
@@ -176,11 +176,11 @@ def any_story(case: Case) -> None:
     oracle = partial(Oracle, MANY, 30, 30, leases=False)
     hard_walk(case, Kind(oracle, ACTS, leases=()), partial(_followed, most=MANY, rest=30))
     case.retell(())
-    take(partial(queue, case), SHORT_SPREAD.steps)
+    take(partial(queue, case), steps_of(SHORT_SPREAD))
     for script in _scripts_for_each_method():
         case.retell(())
         with broken_as("in one method"):
-            take(partial(queue, case), script.steps)
+            take(partial(queue, case), steps_of(script))
     crowded_walks(case, _followed, CROWDS)
     _use_up_many_attempts(case)
 
