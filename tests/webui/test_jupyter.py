@@ -112,7 +112,7 @@ def test_a_workspace_that_was_reset_stays_empty(tmp_path):
 
 
 def test_a_learners_notebook_beside_the_kits_is_no_lesson(tmp_path):
-    for name in "life_of_a_job", "your_own_queue":
+    for name in "01_life_of_a_job", "ex18_your_own_queue":
         (tmp_path / f"{name}.ipynb").touch()
     assert list_original_lessons(tmp_path) == [tmp_path / "01_life_of_a_job.ipynb"]
 
@@ -142,9 +142,9 @@ def test_a_board_that_jupyter_starts_knows_where_the_lessons_are(
     (tmp_path / "notebooks").mkdir()
     (tmp_path / "notebooks" / "00_start_here.ipynb").touch()
     assert server()["environment"] == {LESSONS_VARIABLE: "{base_url}lab/tree/notebooks/"}
-    assert build_jupyter_lesson_url("life_of_a_job") == ""
+    assert build_jupyter_lesson_url("01_life_of_a_job") == ""
     monkeypatch.setenv(LESSONS_VARIABLE, "/user/ada/lab/tree/notebooks/")
-    assert build_jupyter_lesson_url("life_of_a_job") == "/user/ada/lab/tree/notebooks/01_life_of_a_job.ipynb"
+    assert build_jupyter_lesson_url("01_life_of_a_job") == "/user/ada/lab/tree/notebooks/01_life_of_a_job.ipynb"
 
 
 def notebook(*sources, outputs: tuple[str, ...] = ()) -> str:
@@ -367,9 +367,10 @@ def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:
     lite._write_lessons(tmp_path / "files")
     for path in NOTEBOOKS.glob("*.ipynb"):
         ours, theirs = json.loads(path.read_text()), json.loads((tmp_path / "files" / path.name).read_text())
-        if path.stem in lite.MISSING_FEATURES:
-            assert f"needs {lite.MISSING_FEATURES[path.stem]}" in theirs["cells"].pop(1)["source"]
-        if path.stem == "start_here":
+        name = path.stem.partition("_")[2]
+        if name in lite.MISSING_FEATURES:
+            assert f"needs {lite.MISSING_FEATURES[name]}" in theirs["cells"].pop(1)["source"]
+        if name == "start_here":
             assert "lesson.start(" in path.read_text()
             session = Session()
             for cell in (cell for cell in theirs["cells"] if cell["cell_type"] == "code"):
@@ -377,11 +378,11 @@ def test_lessons_that_a_browser_cannot_run_say_so(tmp_path: Path) -> None:
                 session.run(cell["id"], "".join(cell["source"]))
             assert session.failed == {}
             continue
-        if path.name.startswith("08_"):
+        if name == "durability_and_idempotency":
             place = [cell["id"] for cell in ours["cells"]].index("kill")
             code = "".join(ours["cells"].pop(place)["source"])
             assert theirs["cells"].pop(place)["source"].startswith(f"```python\n{code}\n```\n\nThis cell needs")
-        if path.name[:3] in {"02_", "03_", "04_"}:
+        if name in {"leases_and_expiry", "zombies_and_fencing", "backoff_and_jitter"}:
             assert "optional" not in "".join(theirs["cells"].pop(0)["source"])
             ours["cells"] = [
                 cell for cell in ours["cells"][1:] if cell["id"] not in {"play-intro", "play", "play-moves"}
@@ -441,6 +442,7 @@ def test_the_python_of_browsers_runs_the_lessons(tmp_path: Path) -> None:
     done = subprocess.run([node, RUNNER, tmp_path / "site"], capture_output=True, text=True, check=True)
     failed: dict[str, Any] = json.loads(done.stdout)
     assert len(failed) == len(list(NOTEBOOKS.glob("*.ipynb")))
+    failed = {stem.partition("_")[2] or stem: errors for stem, errors in failed.items()}
     assert {name for name, errors in failed.items() if errors} == set(lite.MISSING_FEATURES) - {
         "your_queue_for_real"
     }

@@ -80,7 +80,7 @@ def is_in_a_notebook() -> bool:
     return "JPY_PARENT_PID" in os.environ
 
 
-def build_jupyter_lesson_url(name: str) -> str:
-    """Return the URL that opens a lesson in Jupyter, or "" if no running Jupyter is known."""
+def build_jupyter_lesson_url(stem: str) -> str:
+    """Return the URL that opens the file `stem`.ipynb in Jupyter, or "" if no running Jupyter is known."""
     lessons = os.environ.get(LESSONS_VARIABLE, "")
-    return f"{lessons}{name}.ipynb" if lessons else ""
+    return f"{lessons}{stem}.ipynb" if lessons else ""
