@@ -173,8 +173,13 @@ def test_the_audit_notices_a_harmful_helper(code: str, event: str, kernel: Noteb
 @pytest.mark.long
 @pytest.mark.parametrize("name", IN_PLACE)
 def test_two_kernels_show_the_same(name: str) -> None:
-    """Executed twice, each time in a fresh kernel, every cell of a notebook has equal output."""
-    assert outputs(client(name).execute()) == outputs(client(name).execute())
+    """Executed twice, each time in a fresh kernel, every cell of a notebook has equal output.
+
+    Only the id of a process that the lesson kills can differ.
+    """
+    runs = [json.dumps(outputs(client(name).execute()), sort_keys=True) for _ in range(2)]
+    first, second = (re.sub(r"Killed process \d+", "Killed process", shown) for shown in runs)
+    assert first == second
 
 
 SEEDS = [0, 5, 13]  # in each lesson, at least one of these orders reaches a check
