@@ -14,7 +14,7 @@ from flask import Blueprint, Response, abort, current_app, make_response, render
 from exercises.course import IDEAS, OWN_QUEUE, find_topic_for_exercise
 from exercises.grader import BadExerciseError, shorten_exercise_id
 from exercises.grader.judging.catalogue import folders, get_exercise_id, load
-from exercises.migration import describe_change, translate_lesson
+from exercises.migration import translate_exercise, describe_change, translate_lesson
 from jobqueue.installation import jobkit, with_programs
 from jobqueue.simulation import Scenario
 from webui.course import learner
@@ -193,7 +193,10 @@ def resolve_link(address: str) -> str | None:
 
 
 def _parse_link_target_name(address: str) -> str:
-    return address.rpartition("/")[2].removesuffix(".ipynb")
+    """Return a link's last part. A teacher's task can name its target as release 0.12.0 did."""
+    name = address.rpartition("/")[2].removesuffix(".ipynb")
+    lesson = translate_lesson(name)
+    return IDEAS[lesson].notebook if lesson != name and lesson in IDEAS else translate_exercise(name)
 
 
 def _resolve_link_to_page(address: str) -> str | None:
