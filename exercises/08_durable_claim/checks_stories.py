@@ -12,7 +12,7 @@ from exercises.harness.driver import HeldLease, broken_as
 from exercises.harness.oracle import Job, Oracle
 from exercises.harness.queues.queue_driver import TOKEN_AGAIN
 from exercises.harness.queues.queue_scripts import Kind, hard_walk, walk
-from exercises.harness.scripts import take
+from exercises.harness.scripts import steps_of, take
 
 ACTS = {"poll": 7, "complete": 2, "fail": 3, "view": 3, "sweep": 2, "submit": 1, "restart": 1}
 new_oracle = partial(Oracle, base=1_000, cap=1_000)
@@ -149,5 +149,5 @@ def any_story(case: Case) -> None:
     for report in ("complete", "fail"):  # each can have its own copy of the expiry
         case.retell(())
         with broken_as("in one method"):
-            take(partial(sqlite_queue, case)(EXPIRED_BEFORE_A_REPORT.format(report=report)))
+            take(partial(sqlite_queue, case), steps_of(EXPIRED_BEFORE_A_REPORT.format(report=report)))
     hard_walk(case, DRAWN, Followed)
