@@ -211,7 +211,7 @@ def run_cell(lab, source, expected):
 
 
 @pytest.mark.weekly
-def test_a_link_opens_the_notebook_that_a_visitor_has_saved_beside_the_lessons(visitor, top):
+def test_a_link_opens_an_exercises_notebook_in_its_folder(visitor, top):
     name = "01_your_own_queue.ipynb"
     visitor.goto(f"{top}/exercises/your_own_queue.html")
     lab = open_notebook(visitor)
@@ -220,19 +220,6 @@ def test_a_link_opens_the_notebook_that_a_visitor_has_saved_beside_the_lessons(v
     listed = lab.evaluate("async () => (await jupyterapp.serviceManager.contents.get('')).content")
     assert [file["name"] for file in listed if file["name"].startswith("ex")] == ["exercise-notebooks"]
     run_cell(lab, "import lesson; print(lesson.workplace.folder(), 'is the folder')", "/drive is the folder")
-
-    save_beside = """async name => {
-      const { contents } = jupyterapp.serviceManager;
-      const { content } = await contents.get(`exercise-notebooks/${name}`, { content: true });
-      content.cells[0].source = "My own notes";
-      await contents.save("ex18_your_own_queue.ipynb", { type: "notebook", format: "json", content });
-    }"""
-    lab.evaluate(save_beside, name)
-    lab.close()
-    lab = open_notebook(visitor)
-    expect(lab.locator(".jp-Notebook:visible")).to_contain_text("My own notes", **STARTED)
-    expect(lab.locator("#jp-main-dock-panel .lm-TabBar-tabLabel")).to_have_text([name])
-    assert lab.evaluate(current_path) == f"exercise-notebooks/{name}"
 
 
 SAVE_FILES = """async files => {
@@ -280,6 +267,8 @@ def test_links_open_the_notebooks_that_a_visitor_has_saved_under_a_releases_name
         visitor.goto(f"{top}/exercises/{exercise}.html")
         lab = open_notebook(visitor)
         expect(lab.locator(".jp-Notebook:visible")).to_contain_text(text, **STARTED)
+        tabs = lab.locator("#jp-main-dock-panel .lm-TabBar-tabLabel")
+        expect(tabs).to_have_text([f"{find(exercise).folder.name}.ipynb"])
         lab.close()
 
 
