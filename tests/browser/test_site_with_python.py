@@ -265,7 +265,9 @@ def test_links_open_the_notebooks_that_a_visitor_has_saved_under_a_releases_name
         "ex51": "My teacher's",
     }.items():
         visitor.goto(f"{top}/exercises/{exercise}.html")
-        lab = open_notebook(visitor)
+        with visitor.expect_popup() as opened:
+            visitor.get_by_role("link", name="a notebook").first.click()
+        lab = opened.value
         expect(lab.locator(".jp-Notebook:visible")).to_contain_text(text, **STARTED)
         tabs = lab.locator("#jp-main-dock-panel .lm-TabBar-tabLabel")
         expect(tabs).to_have_text([f"{find(exercise).folder.name}.ipynb"])
