@@ -242,7 +242,7 @@ def test_links_open_the_notebooks_that_a_visitor_has_saved_under_a_releases_name
     saved = {
         "02b_heartbeats.ipynb": "My lesson",
         "exercise-notebooks/ex09_tenants_and_cost.ipynb": "My exercise",
-        "ex16_newest_wins.ipynb": "Beside the lessons",
+        "ex05_dead_letters_and_redrive.ipynb": "Beside the lessons",
         "ex51_rate_limit.ipynb": "My teacher's",
         "05b_redrive.ipynb": "The older copy",
         redrive: "The newer copy",
@@ -261,7 +261,7 @@ def test_links_open_the_notebooks_that_a_visitor_has_saved_under_a_releases_name
     expect(visitor.locator(".Toastify")).to_contain_text("05b_redrive.ipynb", **STARTED)
     for exercise, text in {
         "tenants_and_cost": "My exercise",
-        "newest_wins": "Beside the lessons",
+        "dead_letters_and_redrive": "Beside the lessons",
         "ex51": "My teacher's",
     }.items():
         visitor.goto(f"{top}/exercises/{exercise}.html")
