@@ -211,7 +211,7 @@ def run_cell(lab, source, expected):
 
 
 @pytest.mark.weekly
-def test_a_link_opens_the_notebook_that_a_visitor_has_saved_beside_the_lessons(visitor, top):
+def test_a_link_opens_an_exercises_notebook_in_its_folder(visitor, top):
     name = "01_your_own_queue.ipynb"
     visitor.goto(f"{top}/exercises/your_own_queue.html")
     lab = open_notebook(visitor)
@@ -220,19 +220,6 @@ def test_a_link_opens_the_notebook_that_a_visitor_has_saved_beside_the_lessons(v
     listed = lab.evaluate("async () => (await jupyterapp.serviceManager.contents.get('')).content")
     assert [file["name"] for file in listed if file["name"].startswith("ex")] == ["exercise-notebooks"]
     run_cell(lab, "import lesson; print(lesson.workplace.folder(), 'is the folder')", "/drive is the folder")
-
-    save_beside = """async name => {
-      const { contents } = jupyterapp.serviceManager;
-      const { content } = await contents.get(`exercise-notebooks/${name}`, { content: true });
-      content.cells[0].source = "My own notes";
-      await contents.save("ex18_your_own_queue.ipynb", { type: "notebook", format: "json", content });
-    }"""
-    lab.evaluate(save_beside, name)
-    lab.close()
-    lab = open_notebook(visitor)
-    expect(lab.locator(".jp-Notebook:visible")).to_contain_text("My own notes", **STARTED)
-    expect(lab.locator("#jp-main-dock-panel .lm-TabBar-tabLabel")).to_have_text([name])
-    assert lab.evaluate(current_path) == f"exercise-notebooks/{name}"
 
 
 SAVE_FILES = """async files => {
@@ -255,7 +242,7 @@ def test_links_open_the_notebooks_that_a_visitor_has_saved_under_a_releases_name
     saved = {
         "02b_heartbeats.ipynb": "My lesson",
         "exercise-notebooks/ex09_tenants_and_cost.ipynb": "My exercise",
-        "ex16_newest_wins.ipynb": "Beside the lessons",
+        "ex05_dead_letters_and_redrive.ipynb": "Beside the lessons",
         "ex51_rate_limit.ipynb": "My teacher's",
         "05b_redrive.ipynb": "The older copy",
         redrive: "The newer copy",
@@ -274,12 +261,16 @@ def test_links_open_the_notebooks_that_a_visitor_has_saved_under_a_releases_name
     expect(visitor.locator(".Toastify")).to_contain_text("05b_redrive.ipynb", **STARTED)
     for exercise, text in {
         "tenants_and_cost": "My exercise",
-        "newest_wins": "Beside the lessons",
+        "dead_letters_and_redrive": "Beside the lessons",
         "ex51": "My teacher's",
     }.items():
         visitor.goto(f"{top}/exercises/{exercise}.html")
-        lab = open_notebook(visitor)
+        with visitor.expect_popup() as opened:
+            visitor.get_by_role("link", name="a notebook").first.click()
+        lab = opened.value
         expect(lab.locator(".jp-Notebook:visible")).to_contain_text(text, **STARTED)
+        tabs = lab.locator("#jp-main-dock-panel .lm-TabBar-tabLabel")
+        expect(tabs).to_have_text([f"{find(exercise).folder.name}.ipynb"])
         lab.close()
 
 
