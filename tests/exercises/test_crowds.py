@@ -17,7 +17,7 @@ pytestmark = pytest.mark.slow
 
 HEAPS = {
     "dead_letters_and_redrive": "alternatives/heap_and_sorted_list.py",
-    "coding_round": "../your_own_queue/alternatives/three_heaps.py",
+    "coding_round": str(find("your_own_queue").folder / "alternatives/three_heaps.py"),
 }
 WALKS = {"any_story", "many_jobs"}
 

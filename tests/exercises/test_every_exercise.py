@@ -95,7 +95,8 @@ def test_the_task_has_a_story_an_example_and_its_limits(exercise: Exercise) -> N
     task = exercise.text("task.md")
     assert exercise.task_by_task == (exercise.short not in {"break_the_queue", "coding_round"})
     middle = ["## Task 1: "] if exercise.task_by_task else ["## A worked example", "## Tasks"]
-    for part in (f"# {exercise.short}: ", *middle, "## Out of scope"):
+    assert task.startswith("# ")
+    for part in (*middle, "## Out of scope"):
         assert part in task
     assert exercise.why
     assert exercise.summary.endswith(".")

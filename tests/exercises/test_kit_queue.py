@@ -70,7 +70,7 @@ def test_the_command_asks_first_and_changes_nothing_without_a_yes():
     assert "add --yes" in jobkit("start your_queue_grows --from-kit", exit_code=2)
     assert QUESTION in jobkit("start your_queue_grows --from-kit", typed="\n")
     assert "needs --from-kit" in jobkit("start your_queue_grows --yes", exit_code=2)
-    assert "only for the kit's your_queue_grows" in jobkit("start your_own_queue --from-kit --yes", exit_code=2)
+    assert "only for your_queue_grows" in jobkit("start your_own_queue --from-kit --yes", exit_code=2)
     assert not read_all_files()
 
     assert "starts as the kit's finished queue" in jobkit("start --from-kit", typed="y\n")
@@ -80,9 +80,7 @@ def test_the_command_asks_first_and_changes_nothing_without_a_yes():
 
 def test_a_teachers_copy_of_part_two_reveals_no_solution():
     shutil.copytree(GROWN_QUEUE.folder, "mine/ex51_grows")
-    assert "only for the kit's your_queue_grows" in jobkit(
-        "start ex51 --exercises mine --from-kit --yes", exit_code=2
-    )
+    assert "only for your_queue_grows" in jobkit("start ex51 --exercises mine --from-kit --yes", exit_code=2)
     assert OFFER not in jobkit("start ex51 --exercises mine")
 
 
@@ -117,7 +115,7 @@ def test_the_commands_name_the_way_while_part_one_is_unfinished(monkeypatch):
     monkeypatch.setattr(build, "_open_board_page", lambda *_, **__: None)
     for command in "build your_queue_grows", "start your_queue_grows", "reset your_queue_grows":
         assert OFFER in jobkit(command)
-    assert "finish that exercise first" in jobkit("build your_queue_grows")
+    assert "finish that first" in jobkit("build your_queue_grows")
     assert KIT_QUEUE_MARK in start_from_kit()
     assert "finish that exercise first" not in jobkit("build your_queue_grows")
 
@@ -232,13 +230,13 @@ def test_the_last_screen_does_not_credit_the_learner_with_the_kits_queue():
 
 def test_a_practice_exercise_leads_back_to_part_two():
     assert (
-        after_pass(Case("kit 02b", "", "").on_a_board(), find("dead_letters_and_redrive")).exercise
+        after_pass(Case("kit heartbeats", "", "").on_a_board(), find("dead_letters_and_redrive")).exercise
         == GROWN_QUEUE.id
     )
 
 
 def test_another_path_keeps_its_lessons_from_part_one():
-    progress = Case("kit 01b", "", "", path="safe").on_a_board()
+    progress = Case("kit your_first_real_job", "", "", path="safe").on_a_board()
     assert after_pass(progress, find("dead_letters_and_redrive")).lesson.lesson == "leases_and_expiry"
 
 

@@ -120,7 +120,7 @@ def test_help_says_that_this_is_no_sandbox() -> None:
 
 def test_list_names_every_exercise() -> None:
     """With its points."""
-    assert "ex60  Tokens and zombies, 12 points" in jobkit("list").output
+    assert "ex60_tokens Tokens and zombies, 12 points" in " ".join(jobkit("list").output.split())
 
 
 @pytest.mark.parametrize("below", ["answers", "answers/lessons", "notes/week 1"])

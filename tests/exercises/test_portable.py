@@ -87,7 +87,7 @@ def test_each_exercise_mission_and_lesson_is_called_new_better_or_the_same():
     elsewhere(saved(ex59_other=MINE, ex60_tokens=THEIRS) | {"missions": missions, "course": course})
 
     assert import_progress(progress, FILE) == MergeResult(
-        new=("ex59_other", "unwon", "lesson 01"), better=("shorter",), same=("ex60_tokens", "equal")
+        new=("ex59_other", "unwon", "lesson life_of_a_job"), better=("shorter",), same=("ex60_tokens", "equal")
     )
     assert (progress.missions, progress.course.finished) == (missions, ["start_here", "life_of_a_job"])
 

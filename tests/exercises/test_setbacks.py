@@ -175,7 +175,7 @@ def test_without_a_terminal_check_before_no_task_is_announced_as_done():
     """With --json, as under pytest, the progress doesn't note that a task was shown."""
     check(after_task(3), options=["--json"])
     report = check(changed(after_task(4), MAX_FOR_MIN))
-    assert report.startswith("your_own_queue Build your own queue, task 4 of 8")
+    assert report.startswith("your_own_queue: Build your own queue, task 4 of 8")
 
 
 @pytest.mark.slow

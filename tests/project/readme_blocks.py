@@ -179,7 +179,7 @@ def _exercises() -> str:
 def _glossary() -> str:
     """Return the terms, each under a heading that a lesson can link to."""
     lessons = {
-        idea.lesson: f" Lesson: [{idea.title}](../notebooks/{idea.notebook}.ipynb)" for idea in IDEAS.values()
+        idea.lesson: f" [Open its lesson](../notebooks/{idea.notebook}.ipynb)" for idea in IDEAS.values()
     }
     parts = []
     for title, terms in {"The field's terms": glossary.FIELD, "The kit's own terms": glossary.KIT}.items():

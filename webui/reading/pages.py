@@ -14,7 +14,7 @@ from flask import Blueprint, Response, abort, current_app, make_response, render
 from exercises.course import IDEAS, OWN_QUEUE, find_topic_for_exercise
 from exercises.grader import BadExerciseError, shorten_exercise_id
 from exercises.grader.judging.catalogue import folders, get_exercise_id, load
-from exercises.migration import translate_exercise, describe_change, translate_lesson
+from exercises.migration import describe_change, translate_exercise, translate_lesson
 from jobqueue.installation import jobkit, with_programs
 from jobqueue.simulation import Scenario
 from webui.course import learner

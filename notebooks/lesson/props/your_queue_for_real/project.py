@@ -1,4 +1,4 @@
-"""Writes the lesson “Your queue, for real”'s project: the files of `notebooks/project/`, the learner's queue, and their worker.
+"""Writes the lesson's project: the files of `notebooks/project/`, the learner's queue, and their worker.
 
 A hidden file has the digest of each file as the lesson last wrote it. A file that differs from its digest was
 edited by the learner, and is never replaced. A new given file needs a name that no module of the learner's
