@@ -98,10 +98,8 @@ def test_after_the_time_one_may_go_on(clock: Clock) -> None:
     answer(MINE)
     said = jobkit("check", "coding_round")
     assert said.exit_code == 0
-    assert (
-        f"Timer: you finished in 46 minutes, and earned 0 of {CODING_ROUND.points} points in the first 45 minutes."
-        in said.output
-    )
+    earned = f"earned 0 of {CODING_ROUND.points} points in the first 45 minutes."
+    assert f"Timer: you finished in 46 minutes, and {earned}" in said.output
     assert last("start", "coding_round", "--clock") == "Timer: 0 of 45 minutes used."
 
 
