@@ -88,7 +88,7 @@ def test_check_is_green_only_for_a_right_answer() -> None:
     "name",
     [
         "tenants_and_cost",
-        "te",
+        "ten",
         "Tenants",
         "tenants-and-cost",
         "answers/tenants_and_cost.py",

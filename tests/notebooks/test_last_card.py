@@ -27,7 +27,7 @@ def test_the_last_card_waits_until_each_round_has_been_solved_once(learner):
     assert OPEN not in learner.run('lesson.puzzle("rush", lambda attempt: 10_000)', finish)
 
 
-def test_the_last_card_of_lesson_14_follows_the_projects_worker(learner):
+def test_the_last_card_of_the_last_lesson_follows_the_projects_worker(learner):
     finish = 'lesson.finish("your_queue_for_real")'
     assert OPEN in learner.run("import lesson", finish)
     assert OPEN in learner.run('project = lesson.Project(); project.save_worker("pass")', finish)

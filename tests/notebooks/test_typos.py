@@ -25,13 +25,13 @@ def shown_by(learner, source):
     return shown
 
 
-def test_lesson_00_names_a_typo_in_the_handlers(learner):
+def test_the_first_lesson_names_a_typo_in_the_handlers(learner):
     learner.run("imports", "folder", CELLS["tasks"] + "\nprint(misspelled)", "submit-report")
     shown = shown_by(learner, "run-worker")
     assert "NameError: name 'misspelled' is not defined" in shown
 
 
-def test_lesson_01b_names_a_typo_and_its_file(learner):
+def test_the_lesson_on_celery_names_a_typo_and_its_file(learner):
     need_library("django")
     cells = code_cells("your_first_real_job")
     learner.run("import os; os.environ.pop('JOBKIT_COMPARE', None)", cells["imports"], cells["shop"])
@@ -41,7 +41,7 @@ def test_lesson_01b_names_a_typo_and_its_file(learner):
     assert "NameError: name 'misspelled' is not defined" in shown
 
 
-def test_lesson_14_names_a_typo_in_the_worker(learner):
+def test_the_last_lesson_names_a_typo_in_the_worker(learner):
     cells = code_cells("your_queue_for_real")
     learner.run(cells["imports"], cells["new-project"])
     shown = shown_by(learner, cells["worker"].replace("queue.poll(name,", "queue.poll(misspelled,"))
