@@ -101,6 +101,15 @@ def translate_text(text: str) -> str:
     return re.sub(r"\bex\d\d\w*", lambda found: _EXERCISES.get(found[0], found[0]), text)
 
 
+def translate_answer(source: str) -> str:
+    """Return an answer as it would read if it had begun as today's starter, whose heading has no title.
+
+    >>> translate_answer('"' * 3 + "ex16, the newest change wins: your answer.")[3:]
+    'newest_wins: your answer.'
+    """
+    return translate_text(re.sub(r'\A(\s*"""ex\d\d), [^:.\n]*[:.]', r"\1:", source))
+
+
 def describe_change(stored: str) -> str:
     """Return a sentence on what has become of an exercise such as ex16, or "" if it wasn't the kit's."""
     if stored in _EXERCISES:

@@ -1,4 +1,4 @@
-"""your_own_queue, build your own queue: one right answer after the last task."""
+"""your_own_queue: one right answer after the last task."""
 
 import threading
 from dataclasses import dataclass

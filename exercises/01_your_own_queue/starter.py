@@ -1,4 +1,4 @@
-"""your_own_queue, build your own queue: your answer. The tasks are in your_own_queue.md, beside this file.
+"""your_own_queue: your answer. The tasks are in your_own_queue.md, beside this file.
 
 Write one task at a time. To check it without the page that shows your queue:  jobkit check your_own_queue
 The types are given. Your part is the class JobQueue, at the end. Times are whole milliseconds.

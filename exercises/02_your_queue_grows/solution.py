@@ -1,4 +1,4 @@
-"""your_queue_grows, your queue grows: one right answer after the last task."""
+"""your_queue_grows: one right answer after the last task."""
 
 import random
 import threading

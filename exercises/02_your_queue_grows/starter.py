@@ -1,6 +1,4 @@
-"""your_queue_grows, your queue grows.
-
-This text only holds the place for a copy of your answer to your_own_queue.
+"""your_queue_grows: This text only holds the place for a copy of your answer to your_own_queue.
 
 Finish your_own_queue first. If this text is still here when you start again, paste that answer over it.
 To check it:  jobkit check your_queue_grows

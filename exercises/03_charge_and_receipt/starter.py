@@ -1,4 +1,4 @@
-"""charge_and_receipt, charge and receipt: your answer. The rules are in charge_and_receipt.md.
+"""charge_and_receipt: your answer. The rules are in charge_and_receipt.md.
 
 Write the job task by task, in place of the NotImplementedError.
 After each task:  jobkit check charge_and_receipt

@@ -1,4 +1,4 @@
-"""resumable_import, a resumable import: your answer. The rules are in resumable_import.md.
+"""resumable_import: your answer. The rules are in resumable_import.md.
 
 Write the job task by task, in place of the NotImplementedError. After each task:  jobkit check resumable_import
 """

@@ -1,4 +1,4 @@
-"""newest_wins, the newest change wins: your answer. The rules are in newest_wins.md.
+"""newest_wins: your answer. The rules are in newest_wins.md.
 
 Write the job task by task, in place of the NotImplementedError. After each task:  jobkit check newest_wins
 """

@@ -1,4 +1,4 @@
-"""dead_letters_and_redrive, dead letters and redrive: your answer.
+"""dead_letters_and_redrive: your answer.
 
 Rules: dead_letters_and_redrive.md, beside this file.
 

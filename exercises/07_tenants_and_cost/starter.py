@@ -1,4 +1,4 @@
-"""tenants_and_cost, tenants and cost: your answer.
+"""tenants_and_cost: your answer.
 
 Story and rules are in tenants_and_cost.md, beside this file.
 

@@ -1,4 +1,4 @@
-"""durable_claim, a durable claim: your answer. The rules are in durable_claim.md, beside this file.
+"""durable_claim: your answer. The rules are in durable_claim.md, beside this file.
 
 Write the parts that raise NotImplementedError, in the order of the tasks.
 After each one:  jobkit check durable_claim

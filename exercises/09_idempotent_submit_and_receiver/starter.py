@@ -1,4 +1,4 @@
-"""idempotent_submit_and_receiver, idempotent submit and receiver: your answer.
+"""idempotent_submit_and_receiver: your answer.
 
 The rules are in idempotent_submit_and_receiver.md.
 

@@ -1,4 +1,4 @@
-"""skip_locked, SKIP LOCKED: your answer. The table and the rules are in skip_locked.md, beside this file.
+"""skip_locked: your answer. The table and the rules are in skip_locked.md, beside this file.
 
 Write the parts that raise NotImplementedError, in the order of the tasks.
 After each one:  jobkit check skip_locked

@@ -1,4 +1,4 @@
-"""break_the_queue, break the queue: your tests. Rules and tasks are in break_the_queue.md, beside this file.
+"""break_the_queue: your tests. Rules and tasks are in break_the_queue.md, beside this file.
 
 Put tests of your own in the place of those that raise NotImplementedError, as many as you like, in the order of
 the tasks. After each one:  jobkit check break_the_queue

@@ -1,4 +1,4 @@
-"""coding_round, one right answer. It scans all jobs under one lock, which fits into 45 minutes."""
+"""coding_round: one right answer. It scans all jobs under one lock, which fits into 45 minutes."""
 
 import threading
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""coding_round, the coding round: your answer. The rules are in coding_round.md, beside this file.
+"""coding_round: your answer. The rules are in coding_round.md, beside this file.
 
 The types are given. Write JobQueue, then: jobkit check coding_round
 """

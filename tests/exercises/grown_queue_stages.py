@@ -102,7 +102,7 @@ def after(old, new):
 
 EDITS = {
     1: [
-        ("your_own_queue, build your own queue", "your_queue_grows, your queue grows"),
+        ("your_own_queue: one", "your_queue_grows: one"),
         before("    def dead_letters(", RENEW),
     ],
     2: [

@@ -91,6 +91,7 @@ def test_check_is_green_only_for_a_right_answer() -> None:
         "ten",
         "Tenants",
         "tenants-and-cost",
+        "Tenants and cost",
         "answers/tenants_and_cost.py",
         "exercises/07_tenants_and_cost/",
     ],
@@ -100,6 +101,7 @@ def test_any_form_of_the_name_will_do(name: str) -> None:
     assert catalogue.find(name).id == "tenants_and_cost"
 
 
+ONLY_THE_ORDER = "A folder's number gives only the order, so pass the name."
 NAMES = (
     "The exercises are your_own_queue, your_queue_grows, charge_and_receipt, resumable_import, newest_wins, "
     "dead_letters_and_redrive, tenants_and_cost, durable_claim, idempotent_submit_and_receiver, skip_locked, "
@@ -119,7 +121,12 @@ NAMES = (
             ),
         ),
         (("check", "ex18"), f"Error: There is no exercise 'ex18'. ex18 is now called your_own_queue. {NAMES}"),
-        (("start", "12"), f"Error: There is no exercise '12'. {NAMES}"),
+        (("start", "12"), f"Error: There is no exercise '12'. {ONLY_THE_ORDER} {NAMES}"),
+        (
+            ("start", "newst_wins"),
+            f"Error: There is no exercise 'newst_wins'. Did you mean newest_wins? {NAMES}",
+        ),
+        (("start", "import"), f"Error: There is no exercise 'import'. Did you mean resumable_import? {NAMES}"),
         (("start", ""), f"Error: There is no exercise ''. {NAMES}"),
         (("start", "zebra"), f"Error: There is no exercise 'zebra'. {NAMES}"),
     ],

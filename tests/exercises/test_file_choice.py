@@ -35,11 +35,11 @@ def headed(source, heading):
 
 
 STARTER = after_task(0)
-EARLY = headed(after_task(1), "your_own_queue, build your own queue: your answer.")
-PART_ONE = headed(after_task(7), "your_own_queue, build your own queue: your answer.")
-FRESH_COPY = headed(PART_ONE, "your_queue_grows, your queue grows: your answer.")
-PART_TWO = headed(grown_queue_stages.after_task(1), "your_queue_grows, your queue grows: your answer.")
-PASTED_PART_TWO = headed(PART_TWO, "your_own_queue, build your own queue: your answer.")
+EARLY = headed(after_task(1), "your_own_queue: your answer.")
+PART_ONE = headed(after_task(7), "your_own_queue: your answer.")
+FRESH_COPY = headed(PART_ONE, "your_queue_grows: your answer.")
+PART_TWO = headed(grown_queue_stages.after_task(1), "your_queue_grows: your answer.")
+PASTED_PART_TWO = headed(PART_TWO, "your_own_queue: your answer.")
 EXPORTED = f"import lesson\n\nget_ipython().run_cell_magic('exercise', 'your_own_queue', {PART_ONE!r})\n"
 # Where a learner's first and second file are. Only the plain layout trusts the times of saving.
 PLACES = {

@@ -69,7 +69,7 @@ def test_an_early_start_freezes_nothing_and_a_later_one_gives_what_there_is():
     output = said("start", "your_queue_grows")
     assert "doesn't pass your_own_queue yet" in output
     assert "Both files import mine.py" in output
-    assert COPY.path.read_text().startswith('"""your_queue_grows, ')
+    assert COPY.path.read_text().startswith('"""your_queue_grows: ')
 
     assert "copy it again" not in said("start", "your_queue_grows")
     ORIGINAL.path.write_text(after_task(0))

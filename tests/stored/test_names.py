@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from hashlib import sha256
 from pathlib import Path
 from threading import Barrier
 
@@ -143,7 +144,26 @@ def test_a_stored_stub_is_not_written_yet():
 def test_part_two_starts_from_a_stored_answer_under_its_own_heading():
     migrate_answers(ANSWERS)
     part_two = find("your_queue_grows")
-    assert AnswerFile.of(part_two, Path()).read_starter(part_two).startswith('"""your_queue_grows, ')
+    assert AnswerFile.of(part_two, Path()).read_starter(part_two).startswith('"""your_queue_grows: ')
+
+
+@pytest.mark.usefixtures("stored")
+def test_a_stored_copy_of_part_one_is_outdated_only_after_part_one_changes():
+    _, _, code = STORED["answers/ex18_your_own_queue.py"].partition("\n")
+    copy = '"""ex19, your queue grows: your answer."""\n' + code
+    digest = sha256(copy.encode()).hexdigest()
+    write(
+        {
+            "answers/ex19_your_queue_grows.py": copy,
+            "answers/.versions/ex19_your_queue_grows/copied.sha256": digest,
+        }
+    )
+    migrate_answers(ANSWERS)
+    part_two = find("your_queue_grows")
+    answer = AnswerFile.of(part_two, Path())
+    assert not answer.is_an_outdated_copy(part_two)
+    write({"answers/your_own_queue.py": STORED["answers/ex18_your_own_queue.py"] + "mine = 1\n"})
+    assert answer.is_an_outdated_copy(part_two)
 
 
 def test_an_answer_alone_marks_its_folder(tmp_path):

@@ -141,7 +141,8 @@ def _format_lesson_exercises(lesson: Idea, saved: Progress) -> str:
     elif any(map(saved.has_done, steps)):
         state = "begun"
     tasks = [int(step.task) for step in steps if step.task]
-    label = task_words(tasks) if tasks else " ".join(step.exercise for step in steps)
+    whole = steps[0].exercise if len(steps) == 1 else f"{len(steps)} exercises"
+    label = task_words(tasks) if tasks else whole
     return f"{label:<14} {state:<7}{optional}"
 
 

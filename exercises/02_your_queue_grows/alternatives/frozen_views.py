@@ -1,4 +1,4 @@
-"""your_queue_grows, one right answer, with frozen views, turns by name, and one snapshot in the store."""
+"""your_queue_grows: one right answer, with frozen views, turns by name, and one snapshot in the store."""
 
 import random
 import threading

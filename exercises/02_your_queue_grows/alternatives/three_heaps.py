@@ -1,4 +1,4 @@
-"""your_queue_grows, your queue grows: one right answer, with heaps, a line of tenants, and a jitter of 10%."""
+"""your_queue_grows: one right answer, with heaps, a line of tenants, and a jitter of 10%."""
 
 import heapq
 import random
