@@ -65,6 +65,7 @@ REMOVED_EXERCISES = (  # their files and scores keep these ids
 OLD_STAND_IN_MODULE = "exercises.ex19_your_queue_grows.solution"
 
 _BACKUPS = ".versions/before-renaming"  # hidden, so that pytest doesn't run an old test
+_IMPORTED_NAMES = re.compile(r"\bimport\s*(?:\([^)]*\)|[\w ,.]+)")
 _UNFINISHED = ".versions/renaming.txt"
 _LESSONS = LESSON_NAMES | {f"{number}_{name}": name for number, name in LESSON_NAMES.items()}
 _OLD_IDS = {f"{number}_{name}": name for number, name in EXERCISE_NAMES.items()}
@@ -146,6 +147,15 @@ def migrate_answers(answers: Path) -> list[str]:
     return sentences
 
 
+def find_unrenamed_answer(answer: Path) -> Path | None:
+    """Return the file that has yet to get this answer's path, as after a rename that the system refused."""
+    for old_id, name in _OLD_IDS.items():
+        old = answer.with_stem(old_id)
+        if name == answer.stem and translate_exercise(old_id) == name and os.path.lexists(old):
+            return old
+    return None
+
+
 def migrate_notebook(old: Path, new: Path) -> list[str]:
     """Give an exercise's notebook its new path and names, and return a sentence on each change or obstacle."""
     sentences: list[str] = []
@@ -163,8 +173,9 @@ def _report_errors(sentences: list[str]) -> Iterator[None]:
     try:
         yield
     except OSError as error:
+        folder = Path(error.filename or "").parent
         sentences.append(
-            f"jobkit has to rename your files, but can't use {error.filename}: {error.strerror}. "
+            f"jobkit has to rename your files, but can't change {folder}: {error.strerror}. "
             "Nothing is lost. Fix that, and try again."
         )
 
@@ -223,24 +234,44 @@ def _update_imports(answers: Path, sentences: list[str]) -> None:
     work = answers.parent
     for path in sorted({*answers.rglob("*"), *work.glob("*"), *work.glob("[!.]*/*")}):
         if path.suffix in {".py", ".ipynb"} and not path.is_relative_to(answers / _BACKUPS):
-            sentences += _rewrite(path, partial(_translate_imports, path=path, renamed=renamed), answers)
+            is_in_neighbor = path.parent != work and not path.is_relative_to(answers)
+            meant = _drop_other_answers(renamed, path.parent, prefix="*" if is_in_neighbor else "")
+            sentences += _rewrite(path, partial(_translate_code, renamed=meant), answers)
 
 
-def _translate_imports(code: str, path: Path, renamed: dict[str, str]) -> str:
+def _drop_other_answers(renamed: dict[str, str], folder: Path, prefix: str) -> dict[str, str]:
+    """Leave out the ids of which a folder has its own answer, because its code means that one.
+
+    `prefix` matches what can come before the id, such as a student's name in a folder of submissions.
+    """
+    files = [*folder.glob(f"{prefix}ex??_*.py"), *folder.glob("answers/ex??_*.py")]
+    stems = [file.stem for file in files if not file.name.startswith("test_")]
+    return {
+        old_id: name for old_id, name in renamed.items() if not any(stem.endswith(old_id) for stem in stems)
+    }
+
+
+def _translate_code(code: str, renamed: dict[str, str]) -> str:
+    """Return Python code or a notebook's JSON with the new names of the answers that it imports or runs."""
     for old_id, name in renamed.items():
-        module = rf"(?<!\w){old_id}(?!\w|\.md|\.ipynb|\.solution)"
-        is_used = old_id in code and re.search(
-            rf"""(?:(?:from|import) [\w\s,.(]*?|["'][\w./\\]*){module}""", code
-        )
-        if is_used and not _has_own_copy(path.parent, old_id):
-            code = re.sub(module, name, code)
+        if old_id not in code:
+            continue
+        mention = rf"""
+            (?: (?<![\w/]) | (?<=\\n) | (?<=answers/) | (?<=\./) )  # as a module, or at the answer's path
+            {old_id} (?! \w | \.md | \.ipynb | \.solution )
+        """
+        lead = r"""(?: import\s*\([^)]*? | (?:from|import|%run)[ ][\w ,./]*? | ["'][\w./\\]* )"""
+        if not re.search(lead + mention, code, re.VERBOSE):
+            continue
+        if re.search(rf"\b{name}\b", code):  # the code uses that name already, so the module keeps its old one
+            code = _IMPORTED_NAMES.sub(partial(_import_as, old_id=old_id, name=name), code)
+            mention = rf"""(?: (?<=from[ ]) | (?<=[./\\"']) | (?={old_id}[ ]+as\b) ) {mention}"""
+        code = re.sub(mention, name, code, flags=re.VERBOSE)
     return code
 
 
-def _has_own_copy(folder: Path, old_id: str) -> bool:
-    """Return whether a folder, such as one with submissions, has another answer under the old name."""
-    copies = [*folder.glob(f"*{old_id}.py"), *folder.glob(f"answers/{old_id}.py")]
-    return any(not copy.name.startswith("test_") for copy in copies)
+def _import_as(statement: re.Match[str], old_id: str, name: str) -> str:
+    return re.sub(rf"(?<![\w.])(?<!as ){old_id}\b(?! +as\b)", f"{name} as {old_id}", statement[0])
 
 
 def _translate_magic(notebook: str) -> str:

@@ -216,17 +216,44 @@ def test_a_teachers_exercise_still_grows_from_the_kits_old_id(monkeypatch):
         ("answers/lessons/mine.ipynb", b'{"source": ["from answers.ex18_your_own_queue import *"]}', True),
         ("try_it.py", b"from answers import (\n    ex18_your_own_queue,\n)", True),
         ("scripts/run.py", b'runpy.run_path("answers/ex18_your_own_queue.py")', True),
+        ("try_it.py", b"from answers import (\n    helper,  # mine\n    ex18_your_own_queue,\n)", True),
+        ("mine.ipynb", rb'"import ex18_your_own_queue\nex18_your_own_queue.new_queue()"', True),
+        ("answers/lessons/mine.ipynb", b'["%run ../ex18_your_own_queue.py"]', True),
+        ("scripts/old.py", b'open("/home/ada/archive/ex18_your_own_queue.py")', False),
         ("answers/notes.py", b'"""The tasks are in ex18_your_own_queue.md."""', False),
         ("answers/test_b.py", b"import ex18_your_own_queue_helpers, ex16_newest_wins", False),
+        ("answers/archive/test_a.py", b"import ex18_your_own_queue", False),
         ("ada/test_a.py", b"import ex18_your_own_queue", False),
     ],
 )
 @pytest.mark.usefixtures("stored")
 def test_code_that_uses_a_renamed_answer_is_updated_with_a_backup(name, code, is_updated):
-    write({name: code, "ada/ex18_your_own_queue.py": "a_students = 1"})
+    for beginning in "ada/ada_", "answers/archive/", "answers/my_":
+        write({f"{beginning}ex18_your_own_queue.py": "another = 1"})
+    write({name: code})
     migrate_answers(ANSWERS)
     assert Path(name).read_bytes() == (code.replace(b"ex18_", b"") if is_updated else code)
     assert code in read_all().values()
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("import os, OLD\nNEW = OLD.new_queue()", "import os, NEW as OLD\nNEW = OLD.new_queue()"),
+        (
+            "from answers import (\n    OLD,\n)\nNEW = OLD",
+            "from answers import (\n    NEW as OLD,\n)\nNEW = OLD",
+        ),
+        ("import answers.OLD\nNEW = answers.OLD.a", "import answers.NEW\nNEW = answers.NEW.a"),
+        ("import OLD as mine\nNEW = mine.a", "import NEW as mine\nNEW = mine.a"),
+        ("from OLD import NEW\npatch('OLD.a')", "from NEW import NEW\npatch('NEW.a')"),
+    ],
+)
+def test_a_script_that_has_the_new_name_already_keeps_its_variables_apart(before, after):
+    old, new = "ex18_your_own_queue", "your_own_queue"
+    before, after = (code.replace("OLD", old).replace("NEW", new) for code in (before, after))
+    assert migration._translate_code(before, {old: new}) == after
+    assert migration._translate_code(after, {old: new}) == after
 
 
 def test_in_a_clone_no_file_of_the_kit_counts_as_the_learners_code():
@@ -236,7 +263,7 @@ def test_in_a_clone_no_file_of_the_kit_counts_as_the_learners_code():
     for path in paths:
         if path.parent.name != "answers":
             text = path.read_text(encoding="utf-8")
-            assert migration._translate_imports(text, path, renamed) == text
+            assert migration._translate_code(text, renamed) == text
 
 
 @pytest.mark.slow
@@ -304,6 +331,9 @@ def test_a_rename_that_the_system_refuses_is_explained(monkeypatch):
 
     monkeypatch.setattr(migration, "rename", refuse)
     assert ": Permission denied. Nothing is lost." in jobkit("list").stderr
+    for command in "start", "check":
+        assert "Your answer is still in" in jobkit(command, "your_own_queue").stderr
+    assert not Path("answers/your_own_queue.py").exists()
 
 
 @pytest.mark.usefixtures("stored")
