@@ -83,7 +83,7 @@ def translate_lesson(stored: str) -> str:
 
 
 def translate_exercise(stored: str) -> str:
-    """Return the name of an exercise such as ex16 or ex16_newest_wins. Return anything else unchanged.
+    """Return the name of an exercise by its old number or whole id. Return anything else unchanged.
 
     A teacher's exercise can have the same number, and then keeps it.
     """
@@ -118,7 +118,7 @@ def describe_change(stored: str) -> str:
     for exercise_id in REMOVED_EXERCISES:
         if stored in {exercise_id, exercise_id.partition("_")[0]}:
             return (
-                f"{stored} was removed, because your_own_queue and your_queue_grows teach the same. "
+                f"{stored} was removed, because parts one and two teach the same. "
                 "Your files and your score are kept."
             )
     return ""
@@ -219,7 +219,7 @@ def _move(old: Path, new: Path) -> list[str]:
 
 
 def _update_imports(answers: Path, sentences: list[str]) -> None:
-    """Put the renamed answers' names into their tasks' texts, and into the code that uses those answers.
+    """Renew the renamed answers' tasks, and put their names into the code that uses those answers.
 
     That code can be anywhere in `answers`, beside that folder, or directly in a neighboring folder.
     """
@@ -229,26 +229,37 @@ def _update_imports(answers: Path, sentences: list[str]) -> None:
         if os.path.lexists(answers / f"{name}.py") and not os.path.lexists(answers / f"{old_id}.py")
     }
     for name in renamed.values():
-        _rewrite(answers / f"{name}.md", translate_text, answers)
+        sentences += _rewrite(answers / f"{name}.md", partial(_renew_task, name=name), answers)
 
     work = answers.parent
-    for path in sorted({*answers.rglob("*"), *work.glob("*"), *work.glob("[!.]*/*")}):
-        if path.suffix in {".py", ".ipynb"} and not path.is_relative_to(answers / _BACKUPS):
-            is_in_neighbor = path.parent != work and not path.is_relative_to(answers)
-            meant = _drop_other_answers(renamed, path.parent, prefix="*" if is_in_neighbor else "")
-            sentences += _rewrite(path, partial(_translate_code, renamed=meant), answers)
+    paths = sorted({*answers.rglob("*"), *work.glob("*"), *work.glob("[!.]*/*")})
+    scripts = [path for path in paths if path.suffix in {".py", ".ipynb"}]
+    for folder in dict.fromkeys(script.parent for script in scripts if script.parent != answers / _BACKUPS):
+        is_neighbor = folder != work and not folder.is_relative_to(answers)
+        meant = {
+            old_id: name
+            for old_id, name in renamed.items()
+            if not _has_own_answer(folder, old_id, prefix="*" if is_neighbor else "")
+        }
+        for script in scripts:
+            if script.parent == folder:
+                sentences += _rewrite(script, partial(_translate_code, renamed=meant), answers)
 
 
-def _drop_other_answers(renamed: dict[str, str], folder: Path, prefix: str) -> dict[str, str]:
-    """Leave out the ids of which a folder has its own answer, because its code means that one.
+def _renew_task(text: str, name: str) -> str:
+    """Return today's text of an exercise's task in place of one with a number, whose rules can differ."""
+    todays = next(Path(__file__).parent.glob(f"[0-9][0-9]_{name}/task.md"), None)
+    return _read_text(todays) if todays and re.search(r"(?m)^# ex\d\d: ", text) else text
 
-    `prefix` matches what can come before the id, such as a student's name in a folder of submissions.
+
+def _has_own_answer(folder: Path, old_id: str, prefix: str) -> bool:
+    """Return whether a folder has another answer under the old id, which its code then means.
+
+    `prefix` matches what can come before the id, such as a student's name in a folder of submissions. A file
+    that uses the answer, such as a test that is named after it, is no answer.
     """
-    files = [*folder.glob(f"{prefix}ex??_*.py"), *folder.glob("answers/ex??_*.py")]
-    stems = [file.stem for file in files if not file.name.startswith("test_")]
-    return {
-        old_id: name for old_id, name in renamed.items() if not any(stem.endswith(old_id) for stem in stems)
-    }
+    files = [*folder.glob(f"{prefix}{old_id}.py"), *folder.glob(f"answers/{old_id}.py")]
+    return any(not re.search(rf"{old_id}(?!\.md)", _read_text(file)) for file in files)
 
 
 def _translate_code(code: str, renamed: dict[str, str]) -> str:
@@ -258,14 +269,12 @@ def _translate_code(code: str, renamed: dict[str, str]) -> str:
             continue
         mention = rf"""
             (?: (?<![\w/]) | (?<=\\n) | (?<=answers/) | (?<=\./) )  # as a module, or at the answer's path
-            {old_id} (?! \w | \.md | \.ipynb | \.solution )
+            {old_id} (?! \w | \.solution | \.py` )                  # not the kit's module, and not in prose
+            (?! \.(?:md|ipynb|txt|csv|json|db|log)\b )              # not another file
         """
-        lead = r"""(?: import\s*\([^)]*? | (?:from|import|%run)[ ][\w ,./]*? | ["'][\w./\\]* )"""
-        if not re.search(lead + mention, code, re.VERBOSE):
-            continue
         if re.search(rf"\b{name}\b", code):  # the code uses that name already, so the module keeps its old one
             code = _IMPORTED_NAMES.sub(partial(_import_as, old_id=old_id, name=name), code)
-            mention = rf"""(?: (?<=from[ ]) | (?<=[./\\"']) | (?={old_id}[ ]+as\b) ) {mention}"""
+            mention = rf"""(?: (?<=from[ ]) | (?<=[./\\"']) | (?={old_id}(?:[ ]+as|\.py)\b) ) {mention}"""
         code = re.sub(mention, name, code, flags=re.VERBOSE)
     return code
 
@@ -282,14 +291,18 @@ def _translate_stand_in(code: str) -> str:
     return code.replace(OLD_STAND_IN_MODULE, "exercises.finished_queue")
 
 
+def _read_text(path: Path) -> str:
+    """Return a file's bytes as Latin-1, which keeps them all, or "" if it can't be read, as another user's."""
+    try:
+        return read_bytes_with_retry(path).decode("latin-1") if path.is_file() else ""
+    except OSError:
+        return ""
+
+
 def _rewrite(path: Path, translate: Callable[[str], str], top: Path) -> list[str]:
     """Replace a file's text with its translation, and keep the old text in a hidden folder in `top`."""
-    try:
-        before = read_bytes_with_retry(path) if path.is_file() else b""
-    except OSError:  # such as another user's file, which then can't be the learner's code
-        return []
-    # The names are ASCII, and Latin-1 keeps all other bytes as they are.
-    after = translate(before.decode("latin-1")).encode("latin-1")
+    text = _read_text(path)
+    before, after = text.encode("latin-1"), translate(text).encode("latin-1")
     if after == before:
         return []
     backup = top / _BACKUPS / f"{path.stem}.{sha256(before).hexdigest()[:8]}{path.suffix}"
@@ -298,4 +311,4 @@ def _rewrite(path: Path, translate: Callable[[str], str], top: Path) -> list[str
         write_whole(path.resolve(), after)
     except PermissionError as error:  # the other files mustn't wait for this one
         return [f"{path} uses an old name, but can't be changed: {error.strerror}. Update that file yourself."]
-    return [f"Updated the names in {path}. Its old text is in {backup}."]
+    return [f"Updated {path}. Its old text is in {backup}."]

@@ -155,6 +155,6 @@ def test_starting_an_exercise_that_passes_leads_on_until_it_is_edited(name, last
 def test_a_removed_exercise_is_called_that(name):
     Path("ex03_tokens.py").touch()
     assert (
-        "was removed, because your_own_queue and your_queue_grows teach the same. "
+        "was removed, because parts one and two teach the same. "
         "Your files and your score are kept. The exercises are your_own_queue, "
     ) in jobkit("check", name).output

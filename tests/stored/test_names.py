@@ -116,11 +116,12 @@ def test_a_command_renames_every_file_of_an_answer_once_and_says_so():
     said = jobkit("list").stderr.replace(os.sep, "/")
 
     assert "Renamed answers/ex18_your_own_queue.py to your_own_queue.py." in said
-    assert "Updated the names in answers/test_mine.py." in said
+    assert "Updated answers/test_mine.py." in said
     for name, text in STORED.items():
         if not name.endswith(".md"):
             assert Path(name.replace("ex18_", "")).read_text(encoding="utf-8") == text
-    assert "ex18" not in Path("answers/your_own_queue.md").read_text(encoding="utf-8")
+    assert Path("answers/your_own_queue.md").read_text("utf-8") == find("your_own_queue").text("task.md")
+    assert STORED["answers/ex18_your_own_queue.md"].encode() in read_all().values()
     assert not list(ANSWERS.rglob("ex18*"))
     assert jobkit("list").stderr == ""
 
@@ -216,9 +217,13 @@ def test_a_teachers_exercise_still_grows_from_the_kits_old_id(monkeypatch):
         ("answers/lessons/mine.ipynb", b'{"source": ["from answers.ex18_your_own_queue import *"]}', True),
         ("try_it.py", b"from answers import (\n    ex18_your_own_queue,\n)", True),
         ("scripts/run.py", b'runpy.run_path("answers/ex18_your_own_queue.py")', True),
-        ("try_it.py", b"from answers import (\n    helper,  # mine\n    ex18_your_own_queue,\n)", True),
+        ("try_it.py", b"from answers import (\n    helper,  # mine (done)\n    ex18_your_own_queue,\n)", True),
         ("mine.ipynb", rb'"import ex18_your_own_queue\nex18_your_own_queue.new_queue()"', True),
         ("answers/lessons/mine.ipynb", b'["%run ../ex18_your_own_queue.py"]', True),
+        ("mine.ipynb", b'["%run -i answers/ex18_your_own_queue.py", "!pytest ex18_your_own_queue.py"]', True),
+        ("scripts/bench_ex18_your_own_queue.py", b'run(f"{HERE}/answers/ex18_your_own_queue.py")', True),
+        ("scripts/plot.py", b'open("ex18_your_own_queue.csv")', False),
+        ("mine.ipynb", b'["It is saved as `answers/ex18_your_own_queue.py`."]', False),
         ("scripts/old.py", b'open("/home/ada/archive/ex18_your_own_queue.py")', False),
         ("answers/notes.py", b'"""The tasks are in ex18_your_own_queue.md."""', False),
         ("answers/test_b.py", b"import ex18_your_own_queue_helpers, ex16_newest_wins", False),
