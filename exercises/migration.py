@@ -232,9 +232,11 @@ def _update_imports(answers: Path, sentences: list[str]) -> None:
         sentences += _rewrite(answers / f"{name}.md", partial(_renew_task, name=name), answers)
 
     work = answers.parent
-    paths = sorted({*answers.rglob("*"), *work.glob("*"), *work.glob("[!.]*/*")})
-    scripts = [path for path in paths if path.suffix in {".py", ".ipynb"}]
-    for folder in dict.fromkeys(script.parent for script in scripts if script.parent != answers / _BACKUPS):
+    scripts_by_folder: dict[Path, list[Path]] = {}
+    for path in sorted({*answers.rglob("*"), *work.glob("*"), *work.glob("[!.]*/*")}):
+        if path.suffix in {".py", ".ipynb"} and path.parent != answers / _BACKUPS:
+            scripts_by_folder.setdefault(path.parent, []).append(path)
+    for folder, scripts in scripts_by_folder.items():
         is_neighbor = folder != work and not folder.is_relative_to(answers)
         meant = {
             old_id: name
@@ -242,8 +244,7 @@ def _update_imports(answers: Path, sentences: list[str]) -> None:
             if not _has_own_answer(folder, old_id, prefix="*" if is_neighbor else "")
         }
         for script in scripts:
-            if script.parent == folder:
-                sentences += _rewrite(script, partial(_translate_code, renamed=meant), answers)
+            sentences += _rewrite(script, partial(_translate_code, renamed=meant), answers)
 
 
 def _renew_task(text: str, name: str) -> str:

@@ -162,7 +162,7 @@ def test_a_student_fails_a_task_passes_it_and_keeps_the_answer(tab, build):
 def test_a_student_with_only_the_link_gets_to_paid_once_and_the_file_gets_its_points(tab, top, tmp_path):  # noqa: F811
     tab.goto(f"{top}/index.html")
     tab.get_by_role("link", name="Course", exact=True).click()
-    tab.locator("a.item[href*='life_of_a_job']").click()
+    tab.locator("a.item[href*='lessons/life_of_a_job']").click()
     tab.check("#whole")
     tab.get_by_role("link", name="open task 1").click()
     shows(tab, "#task-title", "Task 1")
