@@ -90,7 +90,7 @@ def test_seven_tasks_of_your_own_queue_pass_and_the_notebooks_python_stays_as_it
 def test_a_notebook_has_an_answers_cell_or_says_what_it_needs(tmp_path):
     lite._write_exercises(tmp_path, catalogue())
     for exercise in catalogue():
-        text = (tmp_path / f"exercise-notebooks/{exercise.id}.ipynb").read_text()
+        text = (tmp_path / f"exercise-notebooks/{exercise.folder.name}.ipynb").read_text()
         feature = missing_feature(exercise)
         assert (f"This exercise needs {feature}" if feature else f"%%exercise {exercise.short}") in text
         assert "jobkit build" not in text

@@ -182,7 +182,7 @@ def submitted(image, files):
 @pytest.mark.parametrize(
     ("files", "score", "says"),
     [
-        ({"tenants_and_cost.py": RIGHT, "ex51.py": OWN}, 38, "ex51 A rate limit: 4 of 4 points"),
+        ({"tenants_and_cost.py": RIGHT, "ex51.py": OWN}, 38, "A rate limit: 4 of 4 points"),
         ({"solution.py": RIGHT}, 34, "Expected a file named tenants_and_cost.py; graded solution.py"),
         ({"tenants_and_cost.py": ANSWER[:17]}, 0, "Python cannot read the file"),
         (
