@@ -6,10 +6,10 @@ job with the name of its class's module, which therefore mustn't depend on that 
 
 import sys
 from importlib.machinery import SourceFileLoader
-from pathlib import Path
 
+from exercises import get_kit_folder
 from exercises.migration import OLD_STAND_IN_MODULE
 
-(_SOLUTION,) = Path(__file__).parent.glob("[0-9][0-9]_your_queue_grows/solution.py")
+_SOLUTION = get_kit_folder("your_queue_grows") / "solution.py"
 SourceFileLoader(__name__, str(_SOLUTION)).exec_module(sys.modules[__name__])
 sys.modules[OLD_STAND_IN_MODULE] = sys.modules[__name__]  # stored jobs name that module

@@ -14,7 +14,7 @@ from functools import partial
 from hashlib import sha256
 from pathlib import Path
 
-from exercises import find_teacher_folder
+from exercises import find_teacher_folder, get_kit_folder
 from exercises.system.files import make_private_folder, read_bytes_with_retry, remove, rename, write_whole
 
 LESSON_NAMES = {
@@ -73,7 +73,7 @@ _EXERCISES = EXERCISE_NAMES | _OLD_IDS
 
 
 def translate_lesson(stored: str) -> str:
-    """Return a lesson or a lesson's question by the lesson's name. Return anything else unchanged.
+    """Replace the number of a lesson or its question with the lesson's name. Return anything else unchanged.
 
     >>> translate_lesson("07"), translate_lesson("02b/from_now"), translate_lesson("05b_redrive")
     ('priorities_and_fairness', 'heartbeats/from_now', 'redrive')
@@ -83,7 +83,7 @@ def translate_lesson(stored: str) -> str:
 
 
 def translate_exercise(stored: str) -> str:
-    """Return the name of an exercise by its old number or whole id. Return anything else unchanged.
+    """Return an exercise's name, given its number or id in release 0.12.0. Return anything else unchanged.
 
     A teacher's exercise can have the same number, and then keeps it.
     """
@@ -148,7 +148,7 @@ def migrate_answers(answers: Path) -> list[str]:
 
 
 def find_unrenamed_answer(answer: Path) -> Path | None:
-    """Return the file that has yet to get this answer's path, as after a rename that the system refused."""
+    """Return this answer's file under its old name, if it's still there because the rename failed."""
     for old_id, name in _OLD_IDS.items():
         old = answer.with_stem(old_id)
         if name == answer.stem and translate_exercise(old_id) == name and os.path.lexists(old):
@@ -189,7 +189,7 @@ def _plan_moves(answers: Path, sentences: list[str]) -> list[tuple[Path, Path]]:
         if not old_paths or translate_exercise(old_id) == old_id:
             continue
         old_answer, new_answer = answers / f"{old_id}.py", answers / f"{name}.py"
-        if _are_both_there(old_answer, new_answer):  # then the versions stay with the answer that they're of
+        if _are_both_there(old_answer, new_answer):  # then the versions stay with their answer
             sentences.append(_describe_clash(old_answer, new_answer))
         else:
             moves += [(path, path.with_name(path.name.replace(old_id, name))) for path in sorted(old_paths)]
@@ -248,9 +248,10 @@ def _update_imports(answers: Path, sentences: list[str]) -> None:
 
 
 def _renew_task(text: str, name: str) -> str:
-    """Return today's text of an exercise's task in place of one with a number, whose rules can differ."""
-    todays = next(Path(__file__).parent.glob(f"[0-9][0-9]_{name}/task.md"), None)
-    return _read_text(todays) if todays and re.search(r"(?m)^# ex\d\d: ", text) else text
+    """Return today's text of a task if `text` is from release 0.12.0, whose rules can differ."""
+    if not re.search(r"(?m)^# ex\d\d: ", text):
+        return text
+    return _read_text(get_kit_folder(name) / "task.md") or text
 
 
 def _has_own_answer(folder: Path, old_id: str, prefix: str) -> bool:

@@ -5,9 +5,10 @@ from collections.abc import Collection
 
 from markupsafe import Markup
 
+from exercises import get_kit_folder
 from exercises.course import IDEAS
 from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS
-from exercises.grader.judging.catalogue import EXERCISES, folders, get_kit_folder
+from exercises.grader.judging.catalogue import EXERCISES, folders
 from exercises.migration import EXERCISE_NAMES, LESSON_NAMES, translate_exercise
 
 

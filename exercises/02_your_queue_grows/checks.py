@@ -9,8 +9,9 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import permutations, product
 
+from exercises import get_kit_folder
 from exercises.grader.judging.case import Broken, Case
-from exercises.grader.judging.catalogue import get_kit_folder, load
+from exercises.grader.judging.catalogue import load
 from exercises.grader.judging.check import Check, Story, check
 from exercises.grader.judging.race_checks import holds
 from exercises.grader.judging.records import PART_ONE_RULE

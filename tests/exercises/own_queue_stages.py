@@ -6,7 +6,7 @@
 import re
 import textwrap
 
-from exercises.grader.judging.catalogue import get_kit_folder
+from exercises import get_kit_folder
 
 STARTER = (get_kit_folder("your_own_queue") / "starter.py").read_text(encoding="utf-8")
 SOLUTION = (get_kit_folder("your_own_queue") / "solution.py").read_text(encoding="utf-8")

@@ -16,10 +16,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from exercises import OWN_EXERCISES
+from exercises import OWN_EXERCISES, get_kit_folder
 from exercises.course import OWN_QUEUE
 from exercises.grader.judging import answer_session, runner
-from exercises.grader.judging.catalogue import catalogue, find, get_kit_folder, load
+from exercises.grader.judging.catalogue import catalogue, find, load
 from exercises.grader.judging.in_browser import missing_feature, read_publishable_files
 from exercises.grader.judging.records import Verdict
 from exercises.grader.process import browser_answer, watchdog

@@ -7,7 +7,7 @@ from lesson.props.your_queue_for_real import project as for_real_project
 from lesson.puzzles.judging import load_sample_solutions
 from lesson.puzzles.your_queue_for_real import worker as worker_puzzle
 
-from exercises.grader.judging.catalogue import get_kit_folder
+from exercises import get_kit_folder
 from tests.notebooks.conftest import code_cells, read
 
 NAME = "your_queue_for_real"

@@ -132,6 +132,7 @@ def test_a_stored_starter_still_counts_as_untouched(old_id):
     assert is_starter(STARTERS[old_id]["file"], starter)
     assert is_starter(STARTERS[old_id]["cell"], starter)
     assert not is_starter(STARTERS[old_id]["file"] + "mine = 1\n", starter)
+    assert not is_starter(STARTERS[old_id]["file"].replace("\n    ", "\n  "), starter)
 
 
 def test_a_stored_stub_is_not_written_yet():

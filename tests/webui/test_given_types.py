@@ -10,8 +10,8 @@ from importlib import import_module
 
 import pytest
 
-from exercises import examples
-from exercises.grader.judging.catalogue import find, get_kit_folder
+from exercises import examples, get_kit_folder
+from exercises.grader.judging.catalogue import find
 from exercises.harness.disk import Disk
 from exercises.harness.jobs import syncing
 from jobqueue import Context, Lease, ManualClock, TimeSource

@@ -14,9 +14,9 @@ from urllib.parse import unquote, urljoin, urlsplit
 import pytest
 from click.testing import CliRunner
 
-from exercises import OWN_EXERCISES
+from exercises import OWN_EXERCISES, get_kit_folder
 from exercises.course import IDEAS, OWN_QUEUE, PATHS
-from exercises.grader.judging.catalogue import catalogue, get_kit_folder
+from exercises.grader.judging.catalogue import catalogue
 from jobqueue.simulation import SCENARIOS
 from webui.cli import main
 from webui.jupyter.proxy import LESSONS_VARIABLE

@@ -11,11 +11,12 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
+from exercises import get_kit_folder
 from exercises.course import PART_TWO
 from exercises.grader.checking import Original
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import FOLDER, PROJECT, AnswerFile
-from exercises.grader.judging.catalogue import get_kit_folder, load
+from exercises.grader.judging.catalogue import load
 from exercises.grader.judging.records import Verdict
 from exercises.grader.progress.built import (
     DIGESTS,
