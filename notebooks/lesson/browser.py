@@ -6,7 +6,6 @@ The site's page "Build your own queue" has its own answer.
 
 import io
 import json
-import os
 import shlex
 import sys
 from base64 import b64encode
@@ -33,11 +32,6 @@ _MAX_DEMO_SECONDS = 10
 _NO_THREADS_MESSAGE = (
     "This check needs threads, which this notebook doesn't have. Run it on the exercise's page."
 )
-
-
-def has_build_page() -> bool:
-    """Return whether this notebook is in a site that has the page "Build your own queue"."""
-    return "JOBKIT_BUILD_PAGE" in os.environ
 
 
 def register_jobkit_commands(shell: Any) -> None:
@@ -90,8 +84,7 @@ def _run_jobkit_cli(arguments: Sequence[str]) -> int:
     """Run the `jobkit` command line, send the progress to the site, and return the exit code."""
     from webui.cli import main  # noqa: PLC0415 - slow to load, and only exercises need it
 
-    if has_build_page():
-        PAGE.no_races = _NO_THREADS_MESSAGE
+    PAGE.no_races = _NO_THREADS_MESSAGE
     try:
         main.main(arguments, prog_name="jobkit")
     except SystemExit as end:

@@ -314,10 +314,10 @@ BUILD_PAGE = "https://example.org/queues/build.html"
 
 @pytest.fixture
 def in_a_site(tmp_path, monkeypatch):
-    """The package `lesson`, as in the JupyterLite of a site that has the page "Build your own queue"."""
+    """The package `lesson`, as in the JupyterLite of a site."""
     lesson = import_module("lesson")
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
+    monkeypatch.setattr("lesson.embedding.IN_BROWSER", True)
     monkeypatch.setattr("lesson.browser._read_site_url", lambda: "https://example.org/queues/")
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.setattr("lesson.progress.IN_BROWSER", True)

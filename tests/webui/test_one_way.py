@@ -139,8 +139,7 @@ def test_the_lesson_on_zombies_in_a_notebook_leads_to_pay_once_only_with_a_board
     assert "Pay once" not in lesson.finish("backoff_and_jitter").html
 
 
-def test_a_notebook_in_a_site_says_where_pay_once_runs(monkeypatch):
-    monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
+def test_a_notebook_in_a_site_says_where_pay_once_runs():
     answer = Path("answers/your_own_queue.py")
     answer.touch()
     for task in 2, 3, 4:
@@ -179,8 +178,6 @@ def test_in_a_browser_part_two_doesnt_wait_for_task_8(monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.setattr("lesson.progress.IN_BROWSER", True)
     build_up_to(7)
-    assert "Next: task 1 of part two, in Your queue grows" in lesson.finish("heartbeats").text
-    monkeypatch.setenv("JOBKIT_BUILD_PAGE", "1")
     assert '/build/your_queue_grows.html?task=1"' in lesson.finish("heartbeats").html
 
 
