@@ -66,6 +66,7 @@ OLD_STAND_IN_MODULE = "exercises.ex19_your_queue_grows.solution"
 
 _BACKUPS = ".versions/before-renaming"  # hidden, so that pytest doesn't run an old test
 _IMPORTED_NAMES = re.compile(r"\bimport\s*(?:\([^)]*\)|[\w ,.]+)")
+_IMPORT_BY_STRING = re.compile(r"import_module|importorskip|__import__|run_module|sys\.modules")
 _UNFINISHED = ".versions/renaming.txt"
 _LESSONS = LESSON_NAMES | {f"{number}_{name}": name for number, name in LESSON_NAMES.items()}
 _OLD_IDS = {f"{number}_{name}": name for number, name in EXERCISE_NAMES.items()}
@@ -270,10 +271,12 @@ def _translate_code(code: str, renamed: dict[str, str]) -> str:
         if old_id not in code:
             continue
         mention = rf"""
-            (?: (?<![\w/]) | (?<=\\n) | (?<=answers/) | (?<=\./) )  # as a module, or at the answer's path
-            {old_id} (?! \w | \.solution | \.py` )                  # not the kit's module, and not in prose
-            (?! \.(?:md|ipynb|txt|csv|json|db|log)\b )              # not another file
+            (?: (?<![\w/]) | (?<=\\[nt]) | (?<=answers/) | (?<=\./) )    # as a module, or at the answer's path
+            {old_id} (?! \w | \.solution | \.py` )                       # not the kit's module, and not in prose
+            (?! \.(?:md|ipynb|txt|csv|json|db|log|png|svg|pdf|html)\b )  # not another file
         """
+        if not _IMPORT_BY_STRING.search(code):  # then the id alone in quotes is data, such as a key
+            mention = rf"""(?! (?<=["']){old_id}\\?["'] ) {mention}"""
         if re.search(rf"\b{name}\b", code):  # the code uses that name already, so the module keeps its old one
             code = _IMPORTED_NAMES.sub(partial(_import_as, old_id=old_id, name=name), code)
             mention = rf"""(?: (?<=from[ ]) | (?<=[./\\"']) | (?={old_id}(?:[ ]+as|\.py)\b) ) {mention}"""
