@@ -272,7 +272,7 @@ def _translate_code(code: str, renamed: dict[str, str]) -> str:
             continue
         mention = rf"""
             (?: (?<![\w/]) | (?<=\\[nt]) | (?<=answers/) | (?<=\./) )    # as a module, or at the answer's path
-            {old_id} (?! \w | \.solution | \.py` )                       # not the kit's module, and not in prose
+            {old_id} (?! \w | \.solution | \.py` )                       # not the kit's module, or prose
             (?! \.(?:md|ipynb|txt|csv|json|db|log|png|svg|pdf|html)\b )  # not another file
         """
         if not _IMPORT_BY_STRING.search(code):  # then the id alone in quotes is data, such as a key
