@@ -424,6 +424,9 @@ def test_the_answer_and_its_versions_survive_a_reload_a_second_tab_and_a_loaded_
     shows(tab, "#code-problem", "Choose a .py file")
     load(tab, after_task(3).encode("utf-16"))
     shows(tab, "#code-problem", "Save it as UTF-8")
+    tab.evaluate("dispatchEvent(new Event('storage'))")  # makes the page reread the file
+    assert downloaded(tab) == unsaved
+    shows(tab, "#code-problem", "Save it as UTF-8")
     load(tab, after_task(3).replace("\n", "\r\n").encode("utf-8-sig"))
     shows(tab, "#step-3", "✓")
     assert downloaded(tab) == after_task(3)
