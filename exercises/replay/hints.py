@@ -32,6 +32,7 @@ class Finding:
         moment: The first wrong call.
         job_id: The job that the sentence is about, or "".
         lines: The learner's lines that the hint names.
+        method: The learner's function to look at if no line is certain; by default, the one that was called.
         difference: The job's wrong field, if the sentence is about one.
         is_credit: Whether nothing is wrong with a `submit` that no check can pass yet.
         mark: What the list of calls says beside the call, if the difference doesn't describe it.
@@ -45,6 +46,7 @@ class Finding:
     difference: Difference | None = None
     is_credit: bool = False
     mark: str = ""
+    method: str = ""
 
     def point_to(self, source: str, use: Use, name: str) -> "Finding":
         """Return this finding, with a hint that names the call's lines that test or set a field, if any do."""
