@@ -1,8 +1,7 @@
 """The grader, which runs an exercise's checks on a learner's answer and reports the results.
 
-Its parts, in the order in which a `jobkit check` passes through them:
+Its front door is `exercises/checking/`. Its parts, in the order in which a `jobkit check` passes through them:
 
-    checking.py checks a learner's answer and saves the progress. The command, the page and pytest call it
     judging/    reads the exercise and the answer, runs the checks, and names the misconception
     process/    the answer's own process, with its limits; channel.py, replies.py and wire.py are the pipe to it
     races/      the race finder: schedules an answer's threads

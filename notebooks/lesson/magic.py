@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from exercises.cell_starter import for_a_cell
+from exercises.checking import about_the_copy
 from exercises.course import OWN_QUEUE, QUEUE_IDS
 from exercises.grader import ExerciseError
-from exercises.grader.checking import about_the_copy
 from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.answers import AnswerFile, EncodingError, declare_utf8, is_starter, source_of
 from exercises.grader.judging.catalogue import Exercise, find

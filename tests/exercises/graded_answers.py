@@ -6,6 +6,7 @@ from dataclasses import replace
 from functools import cache
 from pathlib import PurePosixPath
 
+from exercises.checking import attempts
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
@@ -98,3 +99,22 @@ def built(exercise: Exercise, name: str) -> str:
 def patient(exercise: Exercise) -> Exercise:
     """The exercise with more time for everything."""
     return replace(exercise, limits=replace(exercise.limits, call_seconds=20.0, total_seconds=60.0))
+
+
+def replace_grading(monkeypatch, find_result):
+    """Let `find_result(exercise, text, path)` stand in for the checks and the diagnosis of a learner's file."""
+
+    class KnownGrading(runner.Grading):
+        def run(self, _focus=0):
+            answer = self.session.answer
+            self.found = find_result(self.session.exercise, answer.source.encode(), answer.path)
+            self.result = replace(self.found, diagnosis=None)
+            yield from ()
+
+        def prove_mistake(self, *_):
+            return self.found.diagnosis
+
+        def guess_mistake(self):
+            return None
+
+    monkeypatch.setattr(attempts, "Grading", KnownGrading)

@@ -31,8 +31,8 @@ from exercises.grader.judging.repairs import LOCK_REPAIRS, REPAIRS, apply_repair
 from exercises.grader.judging.shown_lines import choose_line_to_show, get_statement_text
 from exercises.grader.judging.time_repairs import make_millis_division_float
 from exercises.grader.reports import interview, report
-from exercises.grader.reports.explanation import list_advice_after_hints
 from exercises.grader.reports.trace import shorten_race_trace
+from exercises.grader.reports.wording import list_advice_after_hints
 from exercises.harness.driver import as_fault
 from tests.exercises.graded_answers import patient, report_text, up_to
 from tests.small_exercise import EXERCISE, SOLUTION

@@ -8,8 +8,7 @@ from pathlib import Path, PurePath
 import pytest
 from click.testing import CliRunner, Result
 
-from exercises.grader import checking
-from exercises.grader.judging import runner
+from exercises.checking import rehearsals
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Verdict
 from exercises.grader.judging.records import Result as Found
@@ -18,6 +17,7 @@ from exercises.grader.progress import challenge
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview
+from tests.exercises.graded_answers import replace_grading
 from webui.cli import main
 
 pytestmark = pytest.mark.slow
@@ -44,7 +44,7 @@ class Clock:
         self.now = BEGAN + 60 * minutes
 
 
-def found(exercise: Exercise, text: bytes, path: PurePath, **_more: object) -> Found:
+def found(exercise: Exercise, text: bytes, path: PurePath) -> Found:
     """What the grader finds, without asking it: MINE passes, and in everything else no task is begun."""
     verdict = Verdict.PASS if text.splitlines() == MINE.encode().splitlines() else Verdict.NOT_ATTEMPTED
     results = (CheckResult(one.name, one.task, one.points, one.promise, verdict) for one in exercise.checks)
@@ -56,8 +56,8 @@ def clock(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Clock:
     """A folder of one's own, and a clock that stands still."""
     monkeypatch.chdir(tmp_path)
     shown = Clock()
-    monkeypatch.setattr(checking, "time", shown)
-    monkeypatch.setattr(runner, "run", found)
+    monkeypatch.setattr(rehearsals, "time", shown)
+    replace_grading(monkeypatch, found)
     monkeypatch.setattr(interview, "measure_steps_per_poll", lambda *_: ({}, "Not measured."))
     return shown
 
@@ -158,7 +158,7 @@ FIRST = CODING_ROUND.checks[0]
 GIVEAWAYS = (MISTAKE.title, MISTAKE.hints[0][:30], "what the story is about", "Watch ", "jobkit hint")
 
 
-def mistaken(exercise, text, path, **_more):
+def mistaken(exercise, text, path):
     """What the grader finds in an answer with a known mistake."""
     untouched = found(exercise, text, path)
     story = {"trace": ("poll -> J2",), "expected": "J1", "got": "J2", "about": "what the story is about"}
@@ -169,7 +169,7 @@ def mistaken(exercise, text, path, **_more):
 
 @pytest.mark.parametrize("command", ["check", "check --all", "check --json", "hint", "progress"])
 def test_a_rehearsal_withholds_the_mistake_until_its_time_is_over(clock, monkeypatch, command):
-    monkeypatch.setattr(runner, "run", mistaken)
+    replace_grading(monkeypatch, mistaken)
     jobkit("start", "coding_round", "--clock", "--no-hints")
     assert "poll -> J2" in jobkit("check").output
     clock.set_minutes(44.9)

@@ -17,6 +17,7 @@ from exercises.grader.judging.misconceptions import Misconception
 from exercises.grader.judging.records import Result as Found
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.reports.hints import build_hint_output
+from tests.exercises.graded_answers import replace_grading
 from tests.small_exercise import EXERCISE, OWN_ANSWER, SOLUTION, with_fail, with_mistake
 from tests.systems import needs_symlinks
 from webui.cli import main
@@ -28,19 +29,16 @@ JOBKIT = click.Group("jobkit", commands={str(command.name): command for command 
 ANSWER = Path("answers/ex60_tokens.py")
 
 
-run = runner.run
-
-
 @cache
 def found(name: str, text: bytes, path: PurePath) -> Found:
     """What the grader finds; a text that several learners hand in is graded once."""
-    return run(catalogue.find(name), text, path)
+    return runner.run(catalogue.find(name), text, path)
 
 
 @pytest.fixture(autouse=True)
 def own_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Each learner works in a folder of their own, with a space and an umlaut in its name."""
-    monkeypatch.setattr(runner, "run", lambda exercise, text, path, **_more: found(exercise.id, text, path))
+    replace_grading(monkeypatch, lambda exercise, text, path: found(exercise.id, text, path))
     folder = tmp_path / "my löve of queues"
     folder.mkdir()
     monkeypatch.chdir(folder)

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from exercises.checking import save
 from exercises.grader import ExerciseError
-from exercises.grader.checking import save
 from exercises.grader.judging.answers import LESSON_COPIES_MARKER, PREVIOUS_TASK_FILE, AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.progress import portable

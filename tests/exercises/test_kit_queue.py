@@ -7,7 +7,7 @@ from pathlib import Path, PurePosixPath
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader import checking
+from exercises.checking import rehearsals
 from exercises.grader.classroom.learner_work.answer_files import AnswerRecognizer
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import KIT_QUEUE_MARK, AnswerFile
@@ -145,8 +145,8 @@ def test_nothing_is_offered_until_any_rehearsal_is_over(monkeypatch):
     assert BUTTON not in page.result()
     assert KIT_QUEUE_MARK not in PART_TWO.path.read_text()
 
-    tomorrow = checking.read_epoch_seconds() + 86_400
-    monkeypatch.setattr(checking, "read_epoch_seconds", lambda: tomorrow)
+    tomorrow = rehearsals.read_epoch_seconds() + 86_400
+    monkeypatch.setattr(rehearsals, "read_epoch_seconds", lambda: tomorrow)
     assert "ask-kit" in page.post("watch")
 
 

@@ -1,21 +1,29 @@
 """Running the checks of the learner's task first changes when a failure is found, and no result."""
 
-from concurrent.futures import CancelledError
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from exercises.grader.judging import lookahead, runner
-from exercises.grader.judging.answer_session import AnswerSession
+from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.records import Verdict
 from exercises.grader.process.browser_answer import PAGE
+from exercises.grader.process.workspace import open_host
 from tests.exercises.own_queue_stages import after_task
 
 OWN_QUEUE = find("your_own_queue")
 PATH = Path("answer.py")
+
+
+def grade(exercise, source, focus, **options):
+    """Return the final result, and each result that was yielded."""
+    with open_host() as host:
+        grading = runner.Grading(exercise, Answer(source, PATH), host, seed=1, **options)
+        yielded = list(grading.run(focus))
+    return grading.result, yielded
 
 
 @pytest.fixture
@@ -37,7 +45,7 @@ def run(monkeypatch):
             return Check(name, "It works.", int(name[0]), 1, () if name in needs else needs, "", story)
 
         exercise = replace(OWN_QUEUE, checks=tuple(map(check_of, costs)), kind=kind, misconceptions=())
-        result = runner.run(exercise, b"", PATH, copies=False, first_task=first_task)
+        result, _ = grade(exercise, "", first_task, is_learners=False)
         return " ".join(order), [check.verdict for check in result.checks]
 
     return run
@@ -87,10 +95,6 @@ def test_a_caller_can_end_the_second_tries_after_any_pass(monkeypatch):
     begun = []
     monkeypatch.setattr(AnswerSession, "begin_check", lambda _session, name: begun.append(name))
 
-    def end_at_a_pass(result):
-        if result.verdict is Verdict.PASS:
-            raise CancelledError
-
     failing = Check(
         "first", "It works.", 1, 1, (), "", lambda case: case.broken("a pass", "a failure", "wrong")
     )
@@ -98,8 +102,9 @@ def test_a_caller_can_end_the_second_tries_after_any_pass(monkeypatch):
     exercise = replace(
         OWN_QUEUE, checks=(failing, *waiting), independent=("second", "third"), misconceptions=()
     )
-    with pytest.raises(CancelledError):
-        runner.run(exercise, b"", PATH, copies=False, on_result=end_at_a_pass)
+    with open_host() as host:
+        results = runner.Grading(exercise, Answer("", PATH), host, is_learners=False).run()
+        next(result for result in results if result.verdict is Verdict.PASS)
     assert begun == ["first", "second"]
 
 
@@ -121,15 +126,11 @@ def test_a_call_that_is_stopped_early_does_not_shorten_the_earlier_tasks_calls_i
     ],
     ids=["right", "wrong in the task", "wrong in an earlier task", "unloadable"],
 )
-def test_a_real_answer_gets_the_same_result_and_prints(old, new, early_failure):
+def test_a_real_answer_gets_the_same_result(old, new, early_failure):
     source = after_task(4).replace(old, new).replace("job.attempts += 1", "job.attempts += 1; print(job.id)")
     exercise = replace(OWN_QUEUE, checks=tuple(check for check in OWN_QUEUE.checks if check.task <= 4))
-    early, printed, usual_prints = [], {}, {}
-    usual = runner.run(exercise, source.encode(), PATH, seed=1, printed=usual_prints)
-    result = runner.run(
-        exercise, source.encode(), PATH, seed=1, printed=printed, first_task=4, on_early_result=early.append
-    )
-    assert result == usual
-    assert usual_prints.items() <= printed.items()
+    result, yielded = grade(exercise, source, focus=4)
+    assert result == grade(exercise, source, focus=0)[0]
+    early = [check for check in yielded if check.is_early]
     assert {check.task for check in early} == {4}
     assert next((check.name for check in early if check.verdict is Verdict.FAIL), None) == early_failure

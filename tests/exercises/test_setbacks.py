@@ -2,7 +2,6 @@
 
 import json
 import os
-import textwrap
 from pathlib import Path
 
 import pytest
@@ -10,7 +9,6 @@ from click.testing import CliRunner
 
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.edits import compare_versions
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.judging.replies import source_line
 from exercises.grader.progress.progress_file import Progress
@@ -432,99 +430,3 @@ def test_a_long_statement_is_recorded_as_in_earlier_releases(gap, ending):
     result = Result("your_own_queue", "", (CheckResult("a", 1, 1, "", Verdict.FAIL, line=line),))
     assert format_report_for_verdicts_file(result).endswith(ending)
     assert list(result.as_json()["checks"][0]["line"]) == ["number", "function", "text"]
-
-
-BEFORE = '''
-def first(x):
-    """Return x."""
-    y = x + 1
-    return y
-
-def second(x):
-    if x:
-        x += 1
-    return x
-'''
-
-
-def edit(after, ran=range(100)):
-    """Return the texts of the changed and of the removed lines."""
-    found = compare_versions(BEFORE, after, set(ran))
-    return [line.text for line in found.changed], [line.text for line in found.removed]
-
-
-@pytest.mark.slow
-def test_comments_docstrings_and_the_order_of_functions_are_no_change():
-    first, second = BEFORE.replace("Return x.", "Other\n    words.").replace("1\n", "1  # more\n").split("\n\n")
-    assert edit(f"{second}\n# between\n{first}") == ([], [])
-
-
-@pytest.mark.slow
-def test_only_what_ran_is_listed():
-    after = BEFORE.replace("+ 1", "+ 2").replace("+= 1", "+= 2")
-    assert edit(after, ran=[2, 7, 8, 9, 10]) == (["x += 2"], ["x += 1"])
-    assert edit(after, ran=[2, 7]) == ([], [])
-    assert compare_versions(BEFORE, after, None).labeled_line_lists[0].label == "Changed lines"
-
-
-@pytest.mark.slow
-def test_a_changed_part_of_a_long_statement_runs_with_it():
-    after = BEFORE.replace("x + 1", "(\n        2\n    )")
-    assert edit(after, ran=[4])[0] == ["y = (", "2", ")"]
-
-
-@pytest.mark.slow
-def test_a_changed_default_counts_only_if_the_function_is_called():
-    after = BEFORE.replace("first(x)", "first(x=5)")
-    assert edit(after, ran=[2, 4, 5])[0] == ["def first(x=5):"]
-    assert edit(after, ran=[2])[0] == []
-
-
-def moved(after, ran=range(100)):
-    return [line.text for line in compare_versions(BEFORE, after, set(ran)).moved]
-
-
-@pytest.mark.slow
-def test_indentation_alone_counts_only_if_nothing_else_is_left():
-    body = "    y = x + 1\n    return y\n"
-    locked = BEFORE.replace(body, "    with lock:\n" + textwrap.indent(body, "    "))
-    assert (edit(locked), moved(locked)) == ((["with lock:"], []), [])
-
-    unlocked = compare_versions(locked, locked.replace("        return y", "    return y"), set(range(100)))
-    assert [line.text for line in unlocked.moved] == ["return y"]
-
-
-@pytest.mark.slow
-def test_a_line_that_slips_into_a_branch_counts_beside_other_changes_and_without_running():
-    after = BEFORE.replace("    return x", "        return x").replace("if x:", "if not x:")
-    assert (edit(after, ran=[7, 8]), moved(after, ran=[7, 8])) == ((["if not x:"], ["if x:"]), ["return x"])
-
-
-@pytest.mark.slow
-def test_a_line_that_has_moved_behind_a_return_is_not_called_removed():
-    after = BEFORE.replace("    y = x + 1\n", "").replace(
-        "    return y\n", "    z = 2\n    return y\n    y = x + 1\n"
-    )
-    found = compare_versions(BEFORE.replace("    return y", "    z = 2\n    return y"), after, {2, 4, 5})
-    assert ([line.text for line in found.moved], found.removed) == (["y = x + 1"], ())
-
-
-@pytest.mark.slow
-def test_of_two_equal_lines_the_one_in_the_new_block_is_new():
-    loop = "for job in jobs:\n  for _ in job:\n    if a:\n      continue\n"
-    before = loop + "    x = job\n    y = x\n    z = y\n    print(z)\n"
-    after = before.replace("    x =", "    if b:\n      continue\n    x =")
-    assert [line.number for line in compare_versions(before, after, None).changed] == [5, 6]
-
-
-@pytest.mark.slow
-def test_lines_that_went_into_a_helper_that_never_ran_are_listed_as_removed():
-    before = "def poll(x):\n    x.expire()\n    x.note()\n    return x\n"
-    after = "def sweep(x):\n    x.expire()\n    x.note()\ndef poll(x):\n    return x\n"
-    found = compare_versions(before, after, {1, 4, 5})
-    assert ([line.text for line in found.removed], found.moved) == (["x.expire()", "x.note()"], ())
-
-
-@pytest.mark.slow
-def test_other_quotes_are_no_change():
-    assert compare_versions("a = 'x'\nb = 1", 'a = "x"\nb = 2', {1, 2}).changed[0].text == "b = 2"

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader.checking import check_answer
+from exercises.checking import check_answer
 from exercises.grader.judging.answers import MAX_ANSWER_BYTES, AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.system.files import find_file_mode

@@ -8,7 +8,7 @@ from unittest.mock import Mock
 import pytest
 from flask import render_template
 
-from exercises.grader.checking import check_answer
+from exercises.checking import check_answer
 from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import AnswerFile

@@ -8,7 +8,7 @@ from textwrap import indent
 import pytest
 
 import jobqueue
-from exercises.grader.checking import is_original_unfinished, save
+from exercises.checking import is_original_unfinished, save
 from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import AnswerFile

@@ -128,7 +128,7 @@ def test_a_task_that_isnt_begun_is_never_replayed(tmp_path, monkeypatch):
 
 
 def test_a_rehearsal_without_hints_gets_the_brief_report(tmp_path, monkeypatch):
-    for module in "webui.workbench.bench", "exercises.grader.checking":
+    for module in "webui.workbench.bench", "exercises.checking":
         monkeypatch.setattr(f"{module}.is_in_no_hints_challenge", lambda *_: True)
     page = open_task(tmp_path, 2)
     result = page.run(LATE_EXPIRY)

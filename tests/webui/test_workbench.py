@@ -318,7 +318,7 @@ def test_a_pass_is_saved_and_the_page_stays_with_its_task(tmp_path):
 def test_the_next_lesson_is_offered_only_once_the_progress_has_the_pass(tmp_path, monkeypatch):
     may_save = Event()
     monkeypatch.setattr(
-        "exercises.grader.checking.list_advice_after_hints", lambda *_: may_save.wait(PATIENCE) and []
+        "exercises.checking.recording.list_advice_after_hints", lambda *_: may_save.wait(PATIENCE) and []
     )
     tab = Tab(tmp_path)
     tab.client.post("/progress/finished", data={"lesson": "life_of_a_job"})

@@ -5,8 +5,8 @@ from contextlib import ExitStack
 
 import click
 
+from exercises.checking import describe_kit_queue_offer, is_original_unfinished
 from exercises.course import OWN_QUEUE, PART_TWO
-from exercises.grader.checking import describe_kit_queue_offer, is_original_unfinished
 from exercises.grader.judging.answers import AnswerFile, can_start_from_kit, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.progress.progress_file import Progress

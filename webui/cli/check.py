@@ -1,6 +1,6 @@
 """`jobkit check`: grades the learner's answer and prints the report.
 
-`exercises/grader/checking.py` runs the grader and saves the progress. A notebook's `%%exercise` runs this
+`exercises/checking` runs the grader and saves the progress. A notebook's `%%exercise` runs this
 command with --in-cell, and reads its `Feedback` and its exit code (`notebooks/lesson/magic.py`).
 """
 
@@ -12,9 +12,9 @@ from contextlib import suppress
 
 import click
 
+from exercises.checking import CheckedAnswer, check_answer, describe_kit_queue_offer
 from exercises.course import OWN_QUEUE, PART_TWO, QUEUE_IDS
 from exercises.grader import IN_BROWSER, shorten_exercise_id
-from exercises.grader.checking import CheckedAnswer, check_answer, describe_kit_queue_offer
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, format_exercises_option

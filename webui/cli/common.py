@@ -10,10 +10,10 @@ from typing import ParamSpec, TypeVar
 
 import click
 
+from exercises.checking import is_in_no_hints_challenge, is_original_unfinished, read_epoch_seconds, save
 from exercises.course import COURSE, OWN_QUEUE, PART_TWO
 from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
-from exercises.grader.checking import is_in_no_hints_challenge, is_original_unfinished, read_epoch_seconds, save
 from exercises.grader.judging.answers import FOLDER, AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find, folders, get_exercise_id, load
 from exercises.grader.progress import challenge

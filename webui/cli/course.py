@@ -10,6 +10,7 @@ from pathlib import Path
 
 import click
 
+from exercises.checking import is_in_no_hints_challenge
 from exercises.course import (
     PART_ONE_SKILLS,
     PATHS,
@@ -19,7 +20,6 @@ from exercises.course import (
     Idea,
     task_words,
 )
-from exercises.grader.checking import is_in_no_hints_challenge
 from exercises.grader.judging.answers import find_relative_work_folder
 from exercises.grader.judging.catalogue import load_valid_exercises
 from exercises.grader.lines import Line

@@ -9,7 +9,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from exercises.grader.checking import CheckedAnswer
+from exercises.checking import CheckedAnswer
 from exercises.grader.debugging.plan import CannotDebugError
 from exercises.grader.debugging.session import DebugSession
 from exercises.grader.judging.records import CheckResult

@@ -13,15 +13,15 @@ from typing import Any
 
 import pytest
 
+from exercises.checking import CheckedAnswer, check_answer
 from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
-from exercises.grader.checking import CheckedAnswer, check_answer
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.lines import Line
-from exercises.grader.reports.explanation import can_debug_failure, describe_failed_requirement
+from exercises.grader.reports.wording import can_debug_failure, describe_failed_requirement
 from webui.cli.terminal import say_lines
 from webui.pytest_parts.debugger import rerun_in_debugger, wants_debugger
 from webui.pytest_parts.failure import build_failure_report
@@ -63,7 +63,6 @@ class Answer(pytest.Module):
             answer,
             answer.read(self.exercise),
             only_changes_count=True,
-            printed=self.output_by_check,
         )
         self.config.stash.setdefault(CHECKED_ANSWERS, []).append(checked)
         return checked

@@ -8,8 +8,7 @@ import threading
 from dataclasses import replace
 from pathlib import Path
 
-from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
-from exercises.grader.checking import (
+from exercises.checking import (
     Original,
     find_rehearsed_exercise,
     hash_pay_function,
@@ -17,6 +16,7 @@ from exercises.grader.checking import (
     save,
     start_from_kit_queue,
 )
+from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict

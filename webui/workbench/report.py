@@ -8,10 +8,23 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
+from exercises.checking import Explanation
 from exercises.grader.judging.acts import ActKind, get_step_fields
-from exercises.grader.judging.records import SEEN_AT_THE_END, CheckResult, How, Result, SourceLine, Verdict
-from exercises.grader.judging.runner import FAILING_VERDICTS
-from exercises.grader.reports.explanation import Explanation, choose_general_advice, explain
+from exercises.grader.judging.records import (
+    FAILING_VERDICTS,
+    SEEN_AT_THE_END,
+    CheckResult,
+    How,
+    Result,
+    SourceLine,
+    Verdict,
+)
+from exercises.grader.reports.wording import (
+    Wording,
+    choose_general_advice,
+    choose_wording,
+    describe_check_failure,
+)
 from jobqueue.installation import with_programs
 from webui.workbench.figures import Figure
 from webui.workbench.status import TaskState, TaskStatus
@@ -31,20 +44,6 @@ class Hint(NamedTuple):
     otherwise: str = ""
 
 
-def describe_check_failure(check: CheckResult) -> str:
-    """Return the headline for a check that didn't pass.
-
-    The headline describes this run, whereas the check's `promise` states the general rule.
-    """
-    if check.cause:
-        return check.cause
-    if check.expected:
-        return f"Expected: {check.expected.removesuffix('.')}. Got: {check.got.removesuffix('.')}."
-    if check.reason:
-        return check.reason
-    return "A check with hidden inputs fails." if check.hidden else "A check fails."
-
-
 @dataclass(frozen=True)
 class FailureReport:
     """The texts that explain one check that didn't pass.
@@ -52,8 +51,8 @@ class FailureReport:
     Any of them can be empty. On a page without a scene, `has_caption` is true: the `headline` appears above the
     picture, and the report doesn't repeat what that headline or the `figure` shows.
 
-    While the checks run, the report has no cause and no hints. `first_shown` names the first failing check that
-    this browser tab showed during that time.
+    While the checks run, the report has no hints, and no cause unless an `early` explanation proves one.
+    `first_shown` names the first failing check that this browser tab showed during that time.
     """
 
     check: CheckResult
@@ -61,12 +60,15 @@ class FailureReport:
     has_caption: bool = False
     figure: Figure | None = None
     first_shown: str = ""
+    early: Explanation | None = None
 
     @property
     def result(self) -> Result:
         """The result of all checks or, while they still run, a result that contains only this check."""
         findings = self.status.findings
-        return findings.checked.result if findings.checked else Result(findings.exercise.id, "", (self.check,))
+        if findings.checked:
+            return findings.checked.result
+        return self.early.result if self.early else Result(findings.exercise.id, "", (self.check,))
 
     @property
     def changed_check_notice(self) -> str:
@@ -81,9 +83,10 @@ class FailureReport:
         return "A moment ago, this page showed a different failing check. Fix this one first."
 
     @cached_property
-    def explanation(self) -> Explanation:
-        """The explanation of the failure, which the terminal's report also uses."""
-        return explain(self.check, self.result, self.status.findings.exercise, hints=self._are_hints_enabled)
+    def wording(self) -> Wording:
+        """The words for the failure, which the terminal's report also uses."""
+        hints = self._are_hints_enabled or (self.early is not None and self.status.findings.checked is None)
+        return choose_wording(self.check, self.result, self.status.findings.exercise, hints=hints)
 
     @property
     def id(self) -> str:
@@ -107,17 +110,15 @@ class FailureReport:
         """
         if self.status.is_task_unstarted and not self.result.is_code_missing:
             return self.headline if self.stub_line else self.to_do_message or self.headline
-        explanation = self.explanation
+        wording = self.wording
         diagnosis = self.result.diagnosis
-        if diagnosis and explanation.repaired:
-            return f"Line {explanation.repaired[0].line.number}: {diagnosis.title}."
-        if explanation.hints and not self.check.cause:
-            finding = explanation.lead
-        elif self.result.is_code_missing or explanation.states_values:
-            finding = explanation.headline
-        else:
-            finding = describe_check_failure(self.check)
-        return f"{explanation.calls} {finding}".lstrip()
+        if diagnosis and wording.repaired:
+            return f"Line {wording.repaired[0].line.number}: {diagnosis.title}."
+        if wording.hints and not self.check.cause:
+            return wording.lead
+        if self.result.is_code_missing or wording.states_values:
+            return wording.headline
+        return describe_check_failure(self.check)
 
     # -- in the caption -----------------------------------------------------------------------------------
 
@@ -127,7 +128,7 @@ class FailureReport:
         if not self.has_caption:
             return ""
         if self.result.is_code_missing:
-            return self.explanation.headline
+            return self.wording.headline
         if self.stub_line:
             return f"You haven't implemented `{self.stub_line.function}` yet"
         return (
@@ -189,18 +190,12 @@ class FailureReport:
     @property
     def failure_summary(self) -> str:
         """The description of the failure that the report shows in bold."""
-        headline = self.explanation.headline
-        if self.has_caption:
-            return self.explanation.calls
-        if headline == self.check.promise:
-            headline = f"Broken rule: {headline}"
-        return f"{self.explanation.calls} {headline}".lstrip()
+        headline = "" if self.has_caption else self.wording.headline
+        return f"Broken rule: {headline}" if headline == self.check.promise else headline
 
     @property
     def brief_summary(self) -> str:
         """What went wrong, in words that stay the same when the cause arrives."""
-        if self.check.are_calls_hidden and not self.check.reason:
-            return f"A check with hidden inputs fails: {self.check.promise}"
         return describe_check_failure(self.check)
 
     @property
@@ -212,19 +207,10 @@ class FailureReport:
         is_explained = self.check.cause or self.result.is_unloadable
         return advice if advice or is_explained else f"Hint: the check tests this rule. {self.check.promise}"
 
-    def has_hints_about(self, check: CheckResult) -> bool:
-        """Return whether the `hints` are those of a mistake that makes this check fail."""
-        diagnosis = self.result.diagnosis
-        if diagnosis is None or not self.explanation.hints:
-            return False
-        mistake = self.status.findings.exercise.find_mistake(diagnosis.misconception)
-        forms = mistake.forms if mistake else ()
-        return diagnosis.check == check.name or any(check.name in form.fails for form in forms)
-
     @property
     def shows_opening_separately(self) -> bool:
         """Whether the report can show just the explanation's opening first, and any details after the hints."""
-        return bool(self.explanation.hints) or not self.explanation.details
+        return bool(self.wording.hints) or not self.wording.details
 
     @property
     def details(self) -> str:
@@ -241,7 +227,7 @@ class FailureReport:
         """
         if self.status.is_task_unstarted:
             return None if self.check.trace else self.check.line
-        return None if self.explanation.has_proof else self.check.blamed_line
+        return None if self.wording.has_proof else self.check.blamed_line
 
     @property
     def highlights_line(self) -> bool:
@@ -261,7 +247,7 @@ class FailureReport:
             return False
         if self.has_caption:
             return bool(self.check.cause) or not self._is_in_headline(describe_check_failure(self.check))
-        return not self.explanation.states_values
+        return not self.wording.states_values
 
     @property
     def check_steps(self) -> list[tuple[str, bool]]:
@@ -282,10 +268,10 @@ class FailureReport:
     def failing_step(self) -> str:
         """The text of the failing call, or "" if the report doesn't show it separately.
 
-        Unless the result has `closer_look` set, the final report shows that call only in the list of calls.
+        Except after a setback, the final report shows that call only in the list of calls.
         """
         is_known = self.check.note != SEEN_AT_THE_END
-        if not self.result.closer_look and (self.status.findings.checked or not is_known):
+        if not self.result.setback and (self.status.findings.checked or not is_known):
             return ""
         return next((step for step, is_failing in self.check_steps if is_failing), "")
 
@@ -314,12 +300,12 @@ class FailureReport:
         if result.is_code_missing or result.is_unloadable or not self._are_hints_enabled:
             return []
 
-        texts = tuple(map(with_programs, self.explanation.hints))
-        if not texts and self.explanation.broken_rule:
+        texts = tuple(map(with_programs, self.wording.hints))
+        if not texts and self.wording.broken_rule:
             checks = self.status.findings.exercise.checks
             is_random = any(check.is_random for check in checks if check.name == self.check.name)
             title = "What this check tests" if is_random else "Hint: the broken rule"  # it has no single rule
-            return [Hint(title, self.explanation.broken_rule)]
+            return [Hint(title, self.wording.broken_rule)]
         if not texts or self.status.is_task_unstarted:
             return [
                 Hint(
@@ -328,13 +314,13 @@ class FailureReport:
             ]
 
         hints = [Hint(f"Hint {number} of {len(texts)}", text) for number, text in enumerate(texts, start=1)]
-        hints[-1] = hints[-1]._replace(otherwise=self.explanation.debugging)
+        hints[-1] = hints[-1]._replace(otherwise=self.wording.debugging)
         return hints
 
     @property
     def debugging_advice(self) -> str:
         """Advice on how to debug the failure, or "" if the last hint includes it or the task isn't started."""
-        return "" if self.status.is_task_unstarted or self.explanation.hints else self.explanation.debugging
+        return "" if self.status.is_task_unstarted or self.wording.hints else self.wording.debugging
 
     @property
     def _are_hints_enabled(self) -> bool:

@@ -5,7 +5,7 @@ from functools import lru_cache
 
 from markupsafe import Markup, escape
 
-from exercises.grader.checking import CheckedAnswer
+from exercises.checking import CheckedAnswer
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
 from exercises.grader.reports import tasks

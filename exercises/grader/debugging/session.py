@@ -9,7 +9,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 
-from exercises.grader.checking import build_answer_code
+from exercises.checking import build_answer_code
 from exercises.grader.debugging.breakpoints import find_first_breakpoint
 from exercises.grader.debugging.check_run import AnswerCode
 from exercises.grader.debugging.debug_run import run_under_debugger

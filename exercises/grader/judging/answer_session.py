@@ -76,7 +76,7 @@ class AnswerSession:
         self.exercise = exercise
         self.answer = answer
         self.seed = seed
-        self._host = host
+        self.host = host
         self._process_starts = 0
         self.has_stray_threads = False  # whether a call has left threads running in the current process
         self._is_racing = False  # whether the latest command was the race finder's
@@ -113,7 +113,7 @@ class AnswerSession:
 
         The next load starts a new process.
         """
-        self._host.end()
+        self.host.end()
         self.has_stray_threads = False
 
     def ask(self, command: dict[str, Any], serve: Serve | None = None) -> Reply:
@@ -158,8 +158,8 @@ class AnswerSession:
 
     def begin_output(self) -> None:
         """Start a new output capture, so that `printed` leaves out earlier output."""
-        if self._host.process is not None:
-            self._host.process.begin_output()
+        if self.host.process is not None:
+            self.host.process.begin_output()
 
     def printed(self) -> str:
         """Return what the answer has printed during this check.
@@ -167,7 +167,7 @@ class AnswerSession:
         The result is empty after `end_process`.
         """
         try:
-            return self._host.process.printed() if self._host.process is not None else ""
+            return self.host.process.printed() if self.host.process is not None else ""
         except Stopped:
             self.end_process()
             return ""
@@ -188,7 +188,7 @@ class AnswerSession:
 
         Raise `Unloadable` if that fails.
         """
-        needs_process = self._host.process is None or self._host.process.ended
+        needs_process = self.host.process is None or self.host.process.ended
         if needs_process:
             self._start_process()
         self._loads_in_check += 1
@@ -216,7 +216,7 @@ class AnswerSession:
         self.end_process()
         before = _read_clock_seconds()
         try:
-            self._host.process = start_answer(self.exercise.folder, self.exercise.limits, self._host.folder)
+            self.host.process = start_answer(self.exercise.folder, self.exercise.limits, self.host.folder)
         except Stopped as stopped:
             reason = f"The grader could not start Python: {stopped.reason}"
             raise Unloadable(Verdict.GRADER_FAULT, reason) from None
@@ -226,7 +226,7 @@ class AnswerSession:
 
     def _ask_with_time_limit(self, command: dict[str, Any], serve: Serve | None = None) -> Reply:
         """Send a command with the time limits that apply now, and count the time that it takes."""
-        process = self._host.process
+        process = self.host.process
         assert process is not None  # noqa: S101  for the type checker: each check begins with a load
         total_left = self.seconds_left()
         if total_left <= 0:  # a check of many quick calls ends here, too

@@ -5,13 +5,13 @@ time that it took.
 """
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
 from exercises.grader.judging.answer_session import AnswerSession
 from exercises.grader.judging.check import Check
-from exercises.grader.judging.check_loop import run_checks
+from exercises.grader.judging.check_loop import CheckLoop, run_alone
 from exercises.grader.judging.records import CheckResult, Verdict
 
 HEAD_START_SECONDS = 2.0
@@ -23,56 +23,45 @@ class _EarlyResult(NamedTuple):
     seconds: float
 
 
-class Lookahead:
-    """Runs one task's checks ahead of those of earlier tasks, until one of them doesn't pass.
+def run_checks_with_lookahead(session: AnswerSession, focus: int) -> Iterator[CheckResult]:
+    """Yield each check's result in the exercise's order.
 
-    `on_result` is called with each result.
+    The checks of the task `focus` also run before their turn, until one of them doesn't pass. Those results are
+    yielded at that time too, marked with `is_early`.
     """
+    exercise = session.exercise
+    # Random calls also fail for a mistake of an earlier task, whose own checks show it better.
+    waiting = deque(check for check in exercise.checks if check.task == focus and not check.is_random)
+    if exercise.kind == "tests":  # the checks of a learner's tests share their findings, so their order matters
+        waiting.clear()
+    early: dict[str, _EarlyResult] = {}  # by the check's name
+    early_seconds = 0.0
 
-    def __init__(
-        self,
-        session: AnswerSession,
-        task: int,
-        printed: dict[str, str] | None,
-        on_result: Callable[[CheckResult], None],
-    ) -> None:
-        self._session = session
-        self._task = task
-        self._printed = printed
-        self._on_result = on_result
-        # The checks of a learner's tests share their findings, so their order matters.
-        checks = session.exercise.checks if session.exercise.kind != "tests" else ()
-        # Random calls also fail for a mistake of an earlier task, whose own checks show it better.
-        self._waiting = deque(check for check in checks if check.task == task and not check.is_random)
-        self._early: dict[str, _EarlyResult] = {}  # by the check's name
+    loop = CheckLoop(session)
+    for check in exercise.checks:
+        if not loop.would_run(check):
+            yield loop.run(check)
+            continue
 
-    def in_turn(self, check: Check) -> CheckResult | None:
-        """Return the stored result of a check that was run early, or None if the check still has to run.
+        while waiting and check.task < focus and early_seconds < HEAD_START_SECONDS + session.used_seconds:
+            ahead = _run_early(session, waiting.popleft())
+            early[ahead.result.name] = ahead
+            early_seconds += ahead.seconds
+            if ahead.result.verdict is not Verdict.PASS:
+                waiting.clear()
+            yield replace(ahead.result, is_early=True)
 
-        If `check` belongs to an earlier task, some of this task's checks are run first, as time allows.
-        """
-        if check.task < self._task:
-            while (
-                self._waiting
-                and self._sum_early_run_seconds() < HEAD_START_SECONDS + self._session.used_seconds
-            ):
-                self._run_check_early(self._waiting.popleft())
-            return None
+        known = early.get(check.name)
+        if known and known.seconds < session.seconds_left():
+            session.used_seconds += known.seconds
+            loop.results.append(known.result)
+            yield known.result
+        else:
+            yield loop.run(check)
 
-        early = self._early.get(check.name)
-        if early is None or early.seconds >= self._session.seconds_left():
-            return None
-        self._session.used_seconds += early.seconds
-        return early.result
 
-    def _sum_early_run_seconds(self) -> float:
-        return sum(early.seconds for early in self._early.values())
-
-    def _run_check_early(self, check: Check) -> None:
-        with self._session.exclude_from_time_limit():
-            used_before = self._session.used_seconds
-            (result,) = run_checks(self._session, checks=[replace(check, needs=())], printed=self._printed)
-            self._early[check.name] = _EarlyResult(result, self._session.used_seconds - used_before)
-        if result.verdict is not Verdict.PASS:
-            self._waiting.clear()
-        self._on_result(result)
+def _run_early(session: AnswerSession, check: Check) -> _EarlyResult:
+    with session.exclude_from_time_limit():
+        used_before = session.used_seconds
+        result = run_alone(session, check)
+        return _EarlyResult(result, session.used_seconds - used_before)

@@ -22,7 +22,7 @@ from exercises.grader.judging.race_failures import (
     format_label_with_lock_use,
 )
 from exercises.grader.judging.replies import find_check_ending_error, source_line
-from exercises.grader.races.events import Event, EventKind
+from exercises.grader.races.events import Event
 from exercises.grader.races.race_test import Got, Judge, RaceTest, Seen, Wrong
 from exercises.grader.races.schedules import Bounds, ScheduleCounts
 from exercises.grader.races.two_column_trace import printed, race_rows
@@ -133,7 +133,6 @@ class RaceSearch:
         rows = race_rows(self.test, seen, events, case.source)
         case.retell(printed(rows, self.test))
         case.rows = rows
-        case.raced_lines = {event.line for event in events if event.kind == EventKind.RUNS_LINE}
 
         wrong = self._find_failure(seen)
         if wrong is not None:

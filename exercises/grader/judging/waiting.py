@@ -15,25 +15,20 @@ from dataclasses import replace
 from exercises.grader.judging.answer_session import AnswerSession
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check import Check
-from exercises.grader.judging.check_loop import run_checks
+from exercises.grader.judging.check_loop import run_alone
 from exercises.grader.judging.records import CheckResult, Verdict
 
 MAX_STOPPED_CHECKS = 3  # each costs a whole time limit, and one endless loop can stop every check
 
 
-def retry_skipped_checks(
-    session: AnswerSession, results: Sequence[CheckResult], printed: dict[str, str] | None = None
-) -> Iterator[CheckResult]:
-    """Run skipped checks where possible, although their prerequisites failed, and yield the results that pass.
-
-    `printed` receives the answer's output, by the check's name.
-    """
+def retry_skipped_checks(session: AnswerSession, results: Sequence[CheckResult]) -> Iterator[CheckResult]:
+    """Run skipped checks where possible, although their prerequisites failed, and yield those that pass."""
     passed = {result.name for result in results if result.verdict is Verdict.PASS}
     stops = 0
     for check, result in _sort_independent_checks_first(session.exercise, results):
         if result.verdict is not Verdict.SKIPPED or not _can_run_skipped_check(check, passed, session.exercise):
             continue
-        (tried,) = run_checks(session, checks=[replace(check, needs=())], printed=printed)
+        tried = run_alone(session, check)
         if tried.verdict is Verdict.PASS:
             passed.add(check.name)
             yield tried

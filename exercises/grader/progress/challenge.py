@@ -53,7 +53,7 @@ def is_in_no_hints_challenge(state: ExerciseProgress, exercise: Exercise, now: i
 def strip_hints(result: Result) -> Result:
     """Return a result without its diagnosis and check descriptions, leaving only traces and values."""
     checks = tuple(replace(check, about="") for check in result.checks)
-    return replace(result, diagnosis=None, closer_look=None, checks=checks)
+    return replace(result, diagnosis=None, setback=None, checks=checks)
 
 
 def record_timed_result(state: ExerciseProgress, exercise: Exercise, result: Result, now: int) -> None:

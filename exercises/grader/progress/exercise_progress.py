@@ -90,11 +90,8 @@ class ExerciseProgress:
 
     @property
     def shown(self) -> int:
-        """The number of hints shown for the last diagnosed mistake.
-
-        It's at least 1, since the report shows the first hint.
-        """
-        return self.hints.get(self._hint_key, 1)
+        """The number of hints shown for the last diagnosed mistake."""
+        return self.hints.get(self._hint_key, 0)
 
     def increment_hints_shown(self, top: int) -> None:
         """Count one more hint as shown for the last diagnosed mistake, up to a count of `top`."""

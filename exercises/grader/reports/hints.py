@@ -7,7 +7,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
 from exercises.grader.lines import Line, wrap_lines
 from exercises.grader.progress.exercise_progress import ExerciseProgress
-from exercises.grader.reports.explanation import describe_diagnosis
+from exercises.grader.reports.wording import describe_diagnosis, describe_symptom
 from jobqueue.installation import with_programs
 
 
@@ -36,10 +36,10 @@ def build_hint_output(exercise: Exercise, state: ExerciseProgress, *, changed: b
     elif known is None:
         lines = list(_format_undiagnosed_advice(exercise, state))
     else:
+        is_proved = not state.way_on and not known.forms
         lines = [
-            *wrap_lines(
-                describe_diagnosis(known.title, is_proved=not state.way_on and not known.forms), "strong"
-            ),
+            *wrap_lines(describe_diagnosis(known.title, is_proved=is_proved), "strong"),
+            *wrap_lines(describe_symptom(known.sentence, is_proved=is_proved), indent="  "),
             *_format_revealed_hints(exercise, known.hints, state),
         ]
     if changed:

@@ -1,8 +1,7 @@
 """Formats the part of a report that describes the one problem that the learner should work on next.
 
-For a failed check, that is a headline, the trace, and the diagnosis with a first hint, or else the lines that
-the learner has changed. For a task that isn't begun, it's what to write and how to start. `report.py` says how
-many lines there is room for.
+For a failed check without a replay, that is a headline, the trace and the diagnosis. For a task that isn't
+begun, it's what to write and how to start. `report.py` says how many lines there is room for.
 """
 
 import re
@@ -13,73 +12,92 @@ from exercises.grader.judging.catalogue import Exercise, Task
 from exercises.grader.judging.records import CheckResult, How, Result, Verdict
 from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS
 from exercises.grader.lines import WIDTH, Line, wrap_lines
-from exercises.grader.reports.explanation import Explanation, describe_debugging_if_written, explain
 from exercises.grader.reports.hints import format_hint
 from exercises.grader.reports.trace import (
     FAILURE_MARKER,
     OPENING_STEPS,
     find_most_relevant_steps,
     format_failed_check,
-    format_labeled_value,
     format_source_line,
     shorten_race_trace,
 )
+from exercises.grader.reports.wording import (
+    Wording,
+    choose_wording,
+    describe_check_failure,
+    describe_debugging_if_written,
+)
 from jobqueue.display.markup import excerpt
-from jobqueue.wording import plural, truncate
+from jobqueue.wording import truncate
 
 MIN_STEPS = 5  # of a shortened trace, unless the check has named the steps that decide
 PRINTED_LINES_IF_SHORTENED = 2
-MAX_CHANGED_LINES = 12
-MAX_REMOVED_LINES = 4
 
 
 def build_problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints: bool) -> list[Line]:
     """Return the report lines about the first problem, shortened to `room` lines unless `room` is None.
 
-    The most important steps, the learner's changed lines and the hint stay, even if they need more room.
+    The headline, the most important steps and the cause stay, even if they need more room.
     """
     check = result.reported_check
     if check is None:
         return [Line("There is nothing to check here.")]
 
+    if check.verdict is Verdict.NOT_ATTEMPTED and not result.setback:
+        return _describe_unwritten_code(check, result, exercise, room, hints=hints)
+    wording = choose_wording(check, result, exercise, hints=hints)
     if result.is_code_missing:
-        way_back = explain(check, result, exercise)
-        advice = [*wrap_lines(way_back.lead, "strong"), *wrap_lines(way_back.without_the_page)]
-        return [*wrap_lines(way_back.headline, "bad"), Line(), *advice]
-    if check.how == How.STUB_LEFT and not result.setback_in:
-        return [*wrap_lines(check.reason, "strong"), *format_source_line(check.line, result.path)]
-    if check.verdict is Verdict.NOT_ATTEMPTED and not result.setback_in:
-        task = next(task for task in exercise.tasks if task.number == check.task)
-        above = _format_next_task(check, task)
-        first_step = list(_wrap_indented(f"A first step: {task.first_step}")) if hints else []
-        if not check.trace:  # it reached a stub, whose location says enough
-            location = list(format_source_line(check.line, result.path))[:1]
-            return [*above, *location, *first_step]
-        below = (
-            [Line(), *first_step, *_wrap_indented(describe_debugging_if_written(check, result, exercise))]
-            if hints
-            else []
-        )
-    else:
-        explanation = explain(check, result, exercise, hints=hints)
-        above = [*wrap_lines(explanation.setback, "strong"), *wrap_lines(explanation.calls, "bad")]
-        above += wrap_lines(explanation.headline, "bad")
-        above += [*wrap_lines(explanation.rule, "quiet"), *_format_earlier_task_note(result, check)]
-        below = _format_lines_below_trace(explanation, result.path, is_whole=room is None)
-        if explanation.has_proof or (explanation.since and check.is_line_only_a_return):
-            check = replace(check, line=None)  # the line at which the call ended would only distract
+        advice = [*wrap_lines(wording.lead, "strong"), *wrap_lines(wording.without_the_page)]
+        return [*wrap_lines(wording.headline, "bad"), Line(), *advice]
 
+    above = [*wrap_lines(wording.setback, "strong"), *wrap_lines(wording.headline, "bad")]
+    above += [*wrap_lines(wording.rule, "quiet"), *_format_earlier_task_note(result, check)]
+    below = list(_format_advice(wording, result.path))
+    if wording.has_proof:
+        check = replace(check, line=None)  # the line at which the call ended would only distract
+    if room is None:
+        below += _wrap_indented(format_hint(1, wording.hints) if wording.hints else wording.debugging)
+        return _fit(check, result, room, above, below)
+
+    if wording.states_values and wording.headline == describe_check_failure(check):  # once is enough
+        above += wrap_lines(check.note, "quiet")
+        check = replace(check, expected="")
+    has_rivals = result.diagnosis is not None and bool(result.diagnosis.rivals)
+    if len(_fit(check, result, None, above, below)) > room and wording.details and not has_rivals:
+        lead = wording.lead if result.diagnosis else ""
+        below = list(_format_advice(replace(wording, lead=lead, details=()), result.path))  # see `jobkit hint`
+    return _fit(check, result, room, above, below)
+
+
+def _describe_unwritten_code(
+    check: CheckResult, result: Result, exercise: Exercise, room: int | None, *, hints: bool
+) -> list[Line]:
+    if check.how == How.STUB_LEFT:
+        return [*wrap_lines(check.reason, "strong"), *format_source_line(check.line, result.path)]
+    task = next(task for task in exercise.tasks if task.number == check.task)
+    above = _format_next_task(check, task)
+    first_step = list(_wrap_indented(f"A first step: {task.first_step}")) if hints else []
+    if not check.trace:  # it reached a stub, whose location says enough
+        location = list(format_source_line(check.line, result.path))[:1]
+        return [*above, *location, *first_step]
+    debugging = _wrap_indented(describe_debugging_if_written(check, result, exercise))
+    return _fit(check, result, room, above, [*first_step, *debugging] if hints else [])
+
+
+def _fit(
+    check: CheckResult, result: Result, room: int | None, above: list[Line], below: list[Line]
+) -> list[Line]:
+    """Return the lines around a check's trace, and as much of the trace as fits between them."""
+    if below:
+        below = [Line(), *below]
     if room is None:
         return [*above, *format_failed_check(check, result), *below]
-    trace_room = room - len(above) - len(below)
-    if result.diagnosis and result.diagnosis.is_proved:  # its source lines displace blank lines, not steps
-        trace_room += sum(not line.text for line in (*format_failed_check(check, result), *below))
-    trace = _shorten_trace_to_fit(check, result, trace_room)
+
+    blank_lines = sum(not line.text for line in (*format_failed_check(check, result), *below))
+    trace = _shorten_trace_to_fit(check, result, room + blank_lines - len(above) - len(below))
     quoted = list(format_source_line(check.line, result.path))[1:]  # the mistake can be at its end
     lines = [line if line in quoted else _truncate(line) for line in (*above, *trace)] + below
-    if len(lines) > room:
-        lines = [line for line in lines if line.text]
-    return lines
+    return lines if len(lines) <= room else [line for line in lines if line.text]
 
 
 def _shorten_trace_to_fit(check: CheckResult, result: Result, room: int) -> list[Line]:
@@ -120,44 +138,14 @@ def _format_earlier_task_note(result: Result, check: CheckResult) -> Iterator[Li
     yield Line(f"(Task {first} fails too.{why})", "quiet")
 
 
-def _format_lines_below_trace(explanation: Explanation, path: str, *, is_whole: bool) -> list[Line]:
-    lines = []
-    for view in explanation.afterwards:
-        lines += format_labeled_value("  afterwards ", view)
-    if advice := list(_format_advice(explanation, path, is_whole=is_whole)):
-        lines += [Line(), *advice]
-    return lines
-
-
-def _format_advice(explanation: Explanation, path: str, *, is_whole: bool) -> Iterator[Line]:
-    yield from wrap_lines(explanation.lead, "strong")
-    for paragraph in explanation.details:
+def _format_advice(wording: Wording, path: str) -> Iterator[Line]:
+    yield from wrap_lines(wording.lead, "strong")
+    for paragraph in wording.details:
         yield from _wrap_indented(paragraph)
-    for repair in explanation.repaired:
+    for repair in wording.repaired:
         yield from format_source_line(repair.line, path)
         if repair.repaired:
             yield Line(f"  repaired     {excerpt(repair.repaired, MAX_QUOTED_CODE_CHARS)}", "good")
-    if explanation.since:
-        yield from _format_changed_lines(explanation, is_whole=is_whole)
-    if explanation.hints:  # `jobkit hint` goes on from here
-        yield from _wrap_indented(format_hint(1, explanation.hints))
-    elif explanation.debugging:
-        yield Line(explanation.debugging)
-
-
-def _format_changed_lines(explanation: Explanation, *, is_whole: bool) -> Iterator[Line]:
-    yield Line(explanation.since, "strong")
-    for listed in explanation.edit.labeled_line_lists:
-        max_lines = MAX_CHANGED_LINES if listed.are_present else MAX_REMOVED_LINES
-        shown = listed.lines if is_whole else listed.lines[:max_lines]
-        yield Line(f"  {listed.label}:")
-        for line in shown:
-            yield Line(
-                f"{line.number if listed.are_present else '-':>6}  {excerpt(line.text, MAX_QUOTED_CODE_CHARS)}"
-            )
-        if left_out := len(listed.lines) - len(shown):
-            yield Line(f"   ...  {plural(left_out, 'more line')}, see --all", "quiet")
-    yield Line(explanation.caveat)
 
 
 def _wrap_indented(text: str) -> Iterator[Line]:

@@ -19,12 +19,11 @@ from itertools import groupby
 from typing import NamedTuple
 
 from exercises.grader import shorten_exercise_id
-from exercises.grader.judging.acts import Act, ActKind
+from exercises.grader.judging.acts import ActKind
 from exercises.grader.judging.catalogue import format_exercises_option
 from exercises.grader.judging.records import (
     JOB_ID,
     NEW_OBJECT,
-    REJECTED,
     TIME_PASSES,
     CheckResult,
     Result,
@@ -85,9 +84,17 @@ def format_failed_check(
     if check.schedule:
         argument = shorten_exercise_id(result.exercise) + format_exercises_option(result.exercise)
         yield Line(f"{REPLAY_LABEL}{jobkit()} check {argument} --replay {check.name}/{check.schedule}")
-    if check.printed.strip():
-        yield Line("  printed")
-        yield from (Line(f"    {text}", "quiet") for text in check.printed.strip().splitlines()[:printed])
+    yield from format_printed_output(check, printed)
+
+
+def format_printed_output(check: CheckResult, max_lines: int | None) -> Iterator[Line]:
+    """Yield the first lines of what the answer printed in a check, if it printed anything."""
+    texts = check.printed.strip().splitlines()
+    shown = texts[:max_lines]
+    if texts:
+        yield Line("  printed" if shown == texts else f"  printed {len(texts)} lines, see --all; the first:")
+    for text in shown:
+        yield Line(f"    {text}", "quiet")
 
 
 def format_labeled_value(label: str, value: str) -> list[Line]:
@@ -162,56 +169,6 @@ def find_most_relevant_steps(check: CheckResult) -> tuple[int, ...]:
         calls = [index for index in changes if job_id in JOB_ID.findall(steps[index].text)]
         deciding += calls[-STEPS_OF_A_JOB:]
     return tuple(deciding)
-
-
-def describe_failing_calls(check: CheckResult) -> str:
-    """Return a sentence that names the failing call and the earlier calls that may have caused the failure.
-
-    The earlier calls are the latest ones for the jobs that the failure names. Any call can change another job
-    too, so if the failing method only reads, the last call that could change anything is included.
-    Return "" if the failing step isn't a call.
-    """
-    acts = check.acts if check.here is None else check.acts[: check.here + 1]
-    if not acts or not acts[-1].method or not check.expected:
-        return ""
-    *earlier, failing = acts
-    changes = [act for act in earlier if act.method and act.method not in READING_METHODS]
-    is_reading = failing.method in READING_METHODS
-
-    indexes = {len(changes) - 1} if changes and is_reading else set()
-    job_ids = JOB_ID.findall(f"{failing.what} {check.expected} {check.got}")
-    for job_id in list(dict.fromkeys(job_ids))[:MAX_JOBS]:
-        accepted = [
-            index for index, act in enumerate(changes) if _find_job_id(act) == job_id and not _is_rejected(act)
-        ]
-        indexes.update(accepted[-1:])
-    left_out = {failing.method}
-    if not is_reading and JOB_ID.search(check.got):  # then it says nothing that the job was submitted
-        left_out.add("submit")
-    named = [changes[index] for index in sorted(indexes) if changes[index].method not in left_out]
-    calls = " and ".join({act.method: _format_call(act, job_ids) for act in named}.values())
-    if check.cause and not (check.is_line_a_rejection or (is_reading and "KeyError" in check.got)):
-        return ""  # the cause names its function, and doesn't point to an earlier call
-    if not calls:
-        return f"The check fails at `{failing.method}`."
-    if is_reading and check.is_line_only_a_return:
-        return f"After {calls}, `{failing.method}` shows the wrong result."
-    return f"The check fails at `{failing.method}`, after {calls}."
-
-
-def _find_job_id(act: Act) -> str:
-    found = JOB_ID.search(f"{act.what} {act.result}")
-    return found[0] if found else ""
-
-
-def _is_rejected(act: Act) -> bool:
-    return act.result.startswith(REJECTED)
-
-
-def _format_call(act: Act, job_ids: list[str]) -> str:
-    if _is_rejected(act):
-        return f"a rejected `{act.method}`"
-    return f"`{act.method}` for {_find_job_id(act)}" if _find_job_id(act) in job_ids else f"`{act.method}`"
 
 
 def _find_switch_and_call_rows(check: CheckResult) -> Iterator[int]:

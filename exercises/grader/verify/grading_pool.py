@@ -18,7 +18,15 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.acts import Act, attach_step_fields
 from exercises.grader.judging.catalogue import Exercise, scale_time_limits
 from exercises.grader.judging.diagnosis import diagnose
-from exercises.grader.judging.records import CheckResult, RaceRow, Result, RowKind, SourceLine, Verdict
+from exercises.grader.judging.records import (
+    FAILING_VERDICTS,
+    CheckResult,
+    RaceRow,
+    Result,
+    RowKind,
+    SourceLine,
+    Verdict,
+)
 from exercises.grader.process.interpreter import count_usable_processors
 from exercises.grader.process.workspace import Host, open_host
 from exercises.grader.verify.cache import GradingCache
@@ -199,7 +207,7 @@ class GradingPool:
             checks = self._run_with_retries(
                 lambda exercise: runner.run_until_failure(exercise, text, self._path, answer_host)
             )
-            if _any_check_has_verdict(checks, runner.FAILING_VERDICTS):
+            if _any_check_has_verdict(checks, FAILING_VERDICTS):
                 return True
             return None if _any_check_has_verdict(checks, UNSETTLED) else False
 

@@ -5,9 +5,8 @@ from typing import NamedTuple
 
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.check_loop import run_checks
+from exercises.grader.judging.check_loop import restrict_to_check, run_checks
 from exercises.grader.judging.records import HANG_LABELS, CheckResult, How, RaceRow, Result, RowKind, Verdict
-from exercises.grader.judging.runner import restrict_to_check
 from exercises.grader.process.workspace import open_host
 from webui.workbench.scenes.world import Caption, Ending, Frame
 from webui.workbench.step_table import (

@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from exercises import get_kit_folder
+from exercises.checking import Original
 from exercises.course import PART_TWO
-from exercises.grader.checking import Original
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import FOLDER, PROJECT, AnswerFile
 from exercises.grader.judging.catalogue import load

@@ -1,4 +1,4 @@
-"""Builds the explanation of a failed check that the terminal, a notebook and the page all show.
+"""Puts a failed check and its diagnosis into words, for the terminal, a notebook and the page.
 
 A diagnosis is *proved* if repairing the answer made the check pass, or got it past an exception. Only then is
 it stated as a fact. Any other comes from a likeness of failed checks, which many slips share, and is
@@ -6,7 +6,7 @@ offered as a common cause.
 """
 
 import re
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from textwrap import shorten
 
 from exercises import grader
@@ -16,15 +16,13 @@ from exercises.grader.judging.records import (
     PART_ONE_RULE,
     TOO_BUSY,
     CheckResult,
-    CloserLook,
     Diagnosis,
-    Edit,
     How,
     RepairedLine,
     Result,
+    Setback,
     Verdict,
 )
-from exercises.grader.reports.trace import describe_failing_calls
 from jobqueue.installation import argument, is_for_powershell, jobkit, plain_commands, program
 
 MAX_VALUE_CHARS = 160  # in a headline
@@ -60,7 +58,6 @@ _RETURNED_ERROR = (
     "Your code returns an error as an ordinary value. To reject a call, use `raise` instead of `return`."
 )
 _IDS_FROM_ZERO = "The job ids must start at J1, but yours start at J0. Add 1 to the number in each id."
-_EDIT_CAVEAT = "The bug can be in these lines, in a line that is missing, or in older code."
 _CHECK_AGAIN = "This isn't a problem in your code, so run the checks again."
 _START_THERE = "Start with that line of your code. If the line is correct, check where its values come from."
 _SLOW_DATABASE = "A very busy machine can stall a database, so first run the checks again."
@@ -68,12 +65,11 @@ _NO_INPUT = "There is no keyboard input during a check, so remove the call to in
 
 
 @dataclass(frozen=True, slots=True)
-class Explanation:
+class Wording:
     """The sentences that explain a check that didn't pass, any of which can be empty.
 
     Attributes:
         setback: A note that the check has passed before, shown above the headline.
-        calls: The call that failed, and those whose effect it shows. It stands before the headline.
         headline: What went wrong.
         states_values: Whether the headline is the expected and the actual value.
         rule: The rule that the check tests, unless that is the headline.
@@ -82,10 +78,6 @@ class Explanation:
         repaired: The lines whose repair has proved the diagnosis.
         hints: For the diagnosis, each clearer than the one before.
         broken_rule: The rule, if an edit has broken code that worked. It's the hint if there are no `hints`.
-        afterwards: What the answer's `view` says after the failing step.
-        since: Since when the lines of `edit` have changed; empty if there are none to show.
-        edit: The learner's changes.
-        caveat: A warning that the changed lines needn't contain the mistake.
         debugging: How to look into the failure, unless a repair has settled it.
         without_the_page: How to follow `lead` in a terminal or a notebook, if it names a button of the page.
     """
@@ -98,14 +90,9 @@ class Explanation:
     repaired: tuple[RepairedLine, ...] = ()
     hints: tuple[str, ...] = ()
     setback: str = ""
-    afterwards: tuple[str, ...] = ()
-    since: str = ""
-    edit: Edit = field(default_factory=Edit)
-    caveat: str = ""
     debugging: str = ""
     broken_rule: str = ""
     without_the_page: str = ""
-    calls: str = ""
 
     @property
     def has_proof(self) -> bool:
@@ -113,32 +100,28 @@ class Explanation:
         return bool(self.repaired)
 
 
-def explain(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool = True) -> Explanation:
-    """Return the explanation of a result's reported check.
+def choose_wording(check: CheckResult, result: Result, exercise: Exercise, *, hints: bool = True) -> Wording:
+    """Return the words for a result's reported check.
 
-    If `hints` is false, as in a timed challenge without hints, the explanation says only what went wrong.
+    If `hints` is false, as in a timed challenge without hints, they say only what went wrong.
     """
-    if result.closer_look and result.is_code_missing:
-        return _explain_how_to_restore(result.closer_look, exercise)
-    explanation = replace(
-        _build_headline_and_rule(check, result, exercise), calls=describe_failing_calls(check)
-    )
-    if hints and result.closer_look:
-        explanation = _add_rerun_findings(explanation, result.closer_look, check)
+    if result.setback and result.is_code_missing:
+        return _explain_how_to_restore(result.setback, exercise)
+    wording = _build_headline_and_rule(check, result, exercise)
+    if hints and result.setback:
+        wording = replace(wording, setback=_describe_setback(result.setback, check))
     if hints:
-        explanation = replace(explanation, broken_rule=_find_broken_rule(check, result))
+        wording = replace(wording, broken_rule=_find_broken_rule(check, result))
     if not hints or check.verdict in {Verdict.NOT_ATTEMPTED, Verdict.GRADER_FAULT}:
-        return explanation
+        return wording
 
-    explanation = replace(explanation, debugging=_describe_how_to_debug(check, result, exercise))
-    if result.setback_in and result.diagnosis and result.diagnosis.is_proved:  # it shows the line that matters
-        explanation = replace(explanation, since="", caveat="")
+    wording = replace(wording, debugging=_describe_how_to_debug(check, result, exercise))
     if result.diagnosis:
-        return _add_diagnosis(explanation, result.diagnosis)
+        return _add_diagnosis(wording, result.diagnosis)
     advice = choose_general_advice(check, exercise)
     if advice or result.setback_in:
-        return replace(explanation, lead=advice)
-    return _add_fallback_advice(explanation, check, result)
+        return replace(wording, lead=advice)
+    return _add_fallback_advice(wording, check)
 
 
 def _find_broken_rule(check: CheckResult, result: Result) -> str:
@@ -148,28 +131,25 @@ def _find_broken_rule(check: CheckResult, result: Result) -> str:
     return check.promise if result.setback_in else ""
 
 
-def _explain_how_to_restore(look: CloserLook, exercise: Exercise) -> Explanation:
+def _explain_how_to_restore(setback: Setback, exercise: Exercise) -> Wording:
     """Explain how to restore an answer that was emptied."""
-    if look.latest_copy:
-        otherwise = f"copy the code from {look.latest_copy}"
+    if setback.latest_copy:
+        otherwise = f"copy the code from {setback.latest_copy}"
     else:
         otherwise = f"start over with: {jobkit()} reset {exercise.as_argument}"
-    return Explanation(
-        look.loss,
+    return Wording(
+        setback.loss,
         lead="To restore an earlier version, press Go back below the editor on the exercise's page.",
         without_the_page=f"Otherwise, use your editor's Undo, or {otherwise}",
     )
 
 
-def _add_fallback_advice(explanation: Explanation, check: CheckResult, result: Result) -> Explanation:
+def _add_fallback_advice(wording: Wording, check: CheckResult) -> Wording:
     if check.cause:
-        return replace(explanation, lead=_START_THERE if check.blamed_line else "")
+        return replace(wording, lead=_START_THERE if check.blamed_line else "")
     if not _has_failed_while_running(check):
-        return explanation
-    lead = "What the check is about:"
-    if result.closer_look is None:
-        lead = f"This failure doesn't match any single known mistake. {lead}"
-    return replace(explanation, lead=lead, details=(check.purpose,))
+        return wording
+    return replace(wording, lead="What the check is about:", details=(check.purpose,))
 
 
 @plain_commands()  # progress.json stores these lines
@@ -182,7 +162,7 @@ def list_advice_after_hints(result: Result, exercise: Exercise) -> list[str]:
     if check is None or (result.diagnosis and result.diagnosis.is_proved):
         return []
     if result.is_code_missing:
-        way_back = explain(check, result, exercise)
+        way_back = choose_wording(check, result, exercise)
         return [way_back.lead, way_back.without_the_page]
     if check.how == How.STUB_LEFT and not result.setback_in:
         return ["After you delete that line, the checks can test the rest of your code."]
@@ -192,7 +172,7 @@ def list_advice_after_hints(result: Result, exercise: Exercise) -> list[str]:
             f"Task {task.number}. {task.first_step}",
             describe_debugging_if_written(check, result, exercise),
         ]
-    debugging = explain(check, result, exercise).debugging
+    debugging = choose_wording(check, result, exercise).debugging
     return list(filter(None, [choose_general_advice(check, exercise), debugging]))
 
 
@@ -209,6 +189,11 @@ def describe_debugging_if_written(check: CheckResult, result: Result, exercise: 
 def describe_diagnosis(title: str, *, is_proved: bool) -> str:
     """Return a sentence that presents a mistake's title as certain or as a common cause."""
     return f"The mistake in your code: {title}." if is_proved else f"A common cause of this failure: {title}."
+
+
+def describe_symptom(sentence: str, *, is_proved: bool) -> str:
+    """Return a mistake's sentence, which speaks of "your queue", as a fact or else as a claim to test."""
+    return sentence if is_proved else f'Check whether this describes your code: "{sentence}"'
 
 
 def get_plain_headline(check: CheckResult) -> str:
@@ -235,62 +220,62 @@ def can_debug_failure(exercise: Exercise, check: CheckResult) -> bool:
     return check.verdict in {Verdict.FAIL, Verdict.STOPPED} and bool(check.trace or check.expected)
 
 
-def _build_headline_and_rule(check: CheckResult, result: Result, exercise: Exercise) -> Explanation:
-    """Return an `Explanation` with the headline for a failed check and the rule that the check tests.
+def describe_check_failure(check: CheckResult) -> str:
+    """Return what happened in a check that didn't pass, whereas its `promise` states the general rule."""
+    if check.cause:
+        return check.cause
+    if check.expected:
+        return f"Expected: {check.expected.removesuffix('.')}. Got: {check.got.removesuffix('.')}."
+    if check.reason:
+        return check.reason
+    return f"A check with hidden inputs fails: {check.promise}" if check.hidden else "A check fails."
 
-    A check can fail on something simpler than its requirement. So an ordinary check's requirement is the
-    headline only if that check best demonstrates the diagnosed mistake.
+
+def _build_headline_and_rule(check: CheckResult, result: Result, exercise: Exercise) -> Wording:
+    """Return a `Wording` with the headline for a failed check and the rule that the check tests.
+
+    A script can fail on something simpler than its requirement, so that requirement is never its headline.
     """
-    diagnosis = result.diagnosis
-    mistake = exercise.find_mistake(diagnosis.misconception) if diagnosis and not diagnosis.rivals else None
-    shows_the_mistake = mistake is not None and bool(mistake.forms) and mistake.killed_by == check.name
     is_plain_script = bool(check.expected) and not check.schedule and exercise.kind == "code"
     rule = f"In the check: {check.promise}"
-    if is_plain_script and not shows_the_mistake and not check.cause:
+    if is_plain_script and not check.cause:
         expected = shorten(check.expected, MAX_VALUE_CHARS, placeholder=" ...")
-        got = shorten(check.got, MAX_VALUE_CHARS, placeholder=" ...").removesuffix(".")
-        return Explanation(f"Expected: {expected}. Got: {got}.", states_values=True, rule=rule)
+        got = shorten(check.got, MAX_VALUE_CHARS, placeholder=" ...")
+        headline = describe_check_failure(replace(check, expected=expected, got=got))
+        return Wording(headline, states_values=True, rule=rule)
     if _has_failed_while_running(check) and not check.cause:
-        return Explanation(describe_failed_requirement(check, exercise))
-    return Explanation(get_plain_headline(check), rule="" if _has_failed_to_load(check, result) else rule)
+        return Wording(describe_failed_requirement(check, exercise))
+    return Wording(get_plain_headline(check), rule="" if _has_failed_to_load(check, result) else rule)
 
 
-def _add_rerun_findings(explanation: Explanation, look: CloserLook, check: CheckResult) -> Explanation:
-    explanation = replace(explanation, afterwards=look.afterwards)
-    is_same_task = look.setback_in and check.task == look.since_task
-    version = "the version that first passed " + ("it" if is_same_task else f"task {look.since_task}")
-    if look.setback_in:
-        setback = f"Task {check.task} has passed before. This check still passes on {version}."
-        explanation = replace(explanation, setback=setback)
-    if not look.edit.labeled_line_lists:
-        return explanation
-    since = "Since that version:" if look.setback_in else f"Since {version}:"
-    return replace(explanation, since=since, edit=look.edit, caveat=_EDIT_CAVEAT)
+def _describe_setback(setback: Setback, check: CheckResult) -> str:
+    task = "it" if check.task == setback.since_task else f"task {setback.since_task}"
+    return (
+        f"Task {check.task} has passed before. This check still passes on the version that first passed {task}."
+    )
 
 
-def _add_diagnosis(explanation: Explanation, diagnosis: Diagnosis) -> Explanation:
-    # A mistake's sentence speaks of "your queue". Unless it's proved, it is only quoted, as a claim to test.
+def _add_diagnosis(wording: Wording, diagnosis: Diagnosis) -> Wording:
     if diagnosis.rivals:
         causes = (f"{diagnosis.title}. {diagnosis.sentence}", *diagnosis.rivals)
         lead = "Common causes of this failure. Check whether one of these describes your code:"
-        return replace(explanation, lead=lead, details=tuple(f"- {cause}" for cause in causes))
+        return replace(wording, lead=lead, details=tuple(f"- {cause}" for cause in causes))
 
     lead = describe_diagnosis(diagnosis.title, is_proved=diagnosis.is_proved)
-    explanation = replace(explanation, lead=lead, hints=diagnosis.hints)
+    wording = replace(wording, lead=lead, hints=diagnosis.hints)
+    details = [describe_symptom(diagnosis.sentence, is_proved=diagnosis.is_proved)]
     if diagnosis.is_proved:
-        details = [diagnosis.sentence]
         shown = diagnosis.repaired[:MAX_REPAIRED_LINES]
         if others := [str(other.line.number) for other in diagnosis.repaired[MAX_REPAIRED_LINES:]]:
             details.append(f"Other lines with the same mistake: {', '.join(others)}.")
-        return replace(explanation, details=tuple(details), repaired=shown, debugging="")
+        return replace(wording, details=tuple(details), repaired=shown, debugging="")
 
-    details = [f'Check whether this describes your code: "{diagnosis.sentence}"']
     if diagnosis.against:
         names = ", ".join(name.replace("_", " ") for name in diagnosis.against)
         details.append(
             f"In jobkit's own example, this mistake also fails these checks, which your code passes: {names}."
         )
-    return replace(explanation, details=tuple(details))
+    return replace(wording, details=tuple(details))
 
 
 def choose_general_advice(check: CheckResult, exercise: Exercise) -> str:

@@ -1,0 +1,51 @@
+"""The grader's front door, through which the terminal, the page, pytest and notebooks check a learner's answer.
+
+    with open_attempt(exercise, file, text) as attempt:
+        for check in grade(attempt):  # each check's result, as it ends
+            ...
+        explanation = explain(attempt)  # the one failure to work on
+    checked = record(attempt, explanation)  # saves the progress
+
+`check_answer` makes these calls in one. Nothing here prints.
+
+attempts.py       `grade`, and the copies of passing versions
+explaining.py     `explain`
+recording.py      `record` and `check_answer`, and the `CheckedAnswer` that they return
+replay_report.py  a replay as lines of text
+rehearsals.py     whether the learner is in a timed challenge without hints
+originals.py      the answer to part one, or the kit's queue, that part two starts from
+"""
+
+from exercises.checking.attempts import Attempt, build_answer_code, grade, open_attempt
+from exercises.checking.explaining import Explanation, explain
+from exercises.checking.originals import (
+    Original,
+    about_the_copy,
+    describe_kit_queue_offer,
+    is_original_unfinished,
+    start_from_kit_queue,
+)
+from exercises.checking.recording import CheckedAnswer, check_answer, hash_pay_function, record, save
+from exercises.checking.rehearsals import find_rehearsed_exercise, is_in_no_hints_challenge, read_epoch_seconds
+
+__all__ = [
+    "Attempt",
+    "CheckedAnswer",
+    "Explanation",
+    "Original",
+    "about_the_copy",
+    "build_answer_code",
+    "check_answer",
+    "describe_kit_queue_offer",
+    "explain",
+    "find_rehearsed_exercise",
+    "grade",
+    "hash_pay_function",
+    "is_in_no_hints_challenge",
+    "is_original_unfinished",
+    "open_attempt",
+    "read_epoch_seconds",
+    "record",
+    "save",
+    "start_from_kit_queue",
+]

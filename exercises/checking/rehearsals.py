@@ -1,0 +1,27 @@
+"""Says whether the learner is in a *rehearsal*, which is a timed challenge without hints."""
+
+import time
+
+from exercises.grader.judging.catalogue import Exercise, folders, get_exercise_id, load_valid_exercises
+from exercises.grader.progress import challenge
+from exercises.grader.progress.progress_file import Progress
+
+
+def find_rehearsed_exercise(progress: Progress) -> Exercise | None:
+    """Return an exercise that the learner is rehearsing right now, or None."""
+    timed = {name for name, state in progress.exercises.items() if state.no_hints}
+    exercises, _problems = load_valid_exercises(
+        folder for folder in folders() if get_exercise_id(folder) in timed
+    )
+    return next((exercise for exercise in exercises if is_in_no_hints_challenge(progress, exercise)), None)
+
+
+def is_in_no_hints_challenge(progress: Progress, exercise: Exercise) -> bool:
+    """Return whether the learner is doing this exercise against the clock with --no-hints right now."""
+    state = progress.exercises.get(exercise.id)
+    return state is not None and challenge.is_in_no_hints_challenge(state, exercise, read_epoch_seconds())
+
+
+def read_epoch_seconds() -> int:
+    """Return the current time in whole seconds since the epoch, as timed challenges count it."""
+    return int(time.time())
