@@ -15,6 +15,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check_loop import rerun_check
 from exercises.grader.judging.mistake_search import diagnose_single_failure
 from exercises.grader.judging.records import (
+    CHANGED_ARGUMENT_PREFIX,
     FAILING_VERDICTS,
     CheckResult,
     Diagnosis,
@@ -24,6 +25,7 @@ from exercises.grader.judging.records import (
     Verdict,
 )
 from exercises.grader.judging.replies import parse_missing_name
+from exercises.grader.judging.shown_lines import get_statement_text
 from exercises.grader.judging.syntax import split_lines
 from exercises.grader.process.workspace import open_host
 from exercises.grader.reports.wording import choose_general_advice, describe_check_failure
@@ -65,7 +67,7 @@ class Explanation:
             return [repair.line for repair in diagnosis.repaired]
         if self.replay and self.finding:
             texts = split_lines(self.replay.source)
-            return [SourceLine(number, "", texts[number - 1].strip()) for number in self.finding.lines]
+            return [SourceLine(number, "", get_statement_text(texts, number)) for number in self.finding.lines]
         return [check.blamed_line] if check and check.blamed_line else []
 
 
@@ -103,9 +105,7 @@ def explain(attempt: Attempt, early_failure: CheckResult | None = None) -> Expla
         # 4. What does the replay show? The first failure has the simplest calls.
         if not can_replay(failure):
             failure = result.reported_check or failure
-        is_first_stub = is_part_one(attempt.exercise) and not setback
-        is_shown = attempt.has_hints and (failure.verdict is Verdict.FAIL or is_first_stub)
-        if is_shown and can_replay(failure) and (found := _replay(attempt, session, failure)):
+        if _needs_replay(attempt, failure, setback) and (found := _replay(attempt, session, failure)):
             return _combine(result, *found, attempt.exercise)
         return Explanation(result)
 
@@ -164,6 +164,13 @@ def _apply_diagnosis_to(
     if mistake and any(check.name in form.fails for form in mistake.forms):
         return replace(diagnosis, check=check.name)
     return None
+
+
+def _needs_replay(attempt: Attempt, failure: CheckResult, setback: Setback | None) -> bool:
+    # A replay would show only the effect of a changed clock or policy, and the check knows the cause.
+    if not attempt.has_hints or not can_replay(failure) or failure.cause.startswith(CHANGED_ARGUMENT_PREFIX):
+        return False
+    return failure.verdict is Verdict.FAIL or (is_part_one(attempt.exercise) and setback is None)
 
 
 def _replay(attempt: Attempt, session: AnswerSession, check: CheckResult) -> tuple[Replay, Finding] | None:

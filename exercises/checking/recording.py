@@ -30,7 +30,6 @@ from exercises.grader.progress import challenge
 from exercises.grader.progress.exercise_progress import ExerciseProgress
 from exercises.grader.progress.progress_file import Progress, hash_answer
 from exercises.grader.reports import report
-from exercises.grader.reports.problem import build_problem_lines
 from exercises.grader.reports.wording import (
     list_advice_after_hints,
 )
@@ -137,14 +136,20 @@ class CheckedAnswer:
         `report.build_report` explains the arguments.
         """
         result = self.result
-        if self.explanation.replay:
-            describe = partial(build_replay_lines, self.explanation, self.exercise)
-        else:
-            describe = partial(build_problem_lines, result, self.exercise, hints=self.hints)
+        replayed = (
+            partial(build_replay_lines, self.explanation, self.exercise) if self.explanation.replay else None
+        )
         changes = self.changes if result.setback_in and not result.is_code_missing else []
         changes = [text for text in changes if text.startswith(("+", "-")) and text[1:].strip()]
         return report.build_report(
-            result, self.exercise, watch, every=every, commands=commands, describe=describe, changes=changes
+            result,
+            self.exercise,
+            watch,
+            every=every,
+            hints=self.hints,
+            commands=commands,
+            describe=replayed,
+            changes=changes,
         )
 
 

@@ -20,7 +20,7 @@ from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS
 from exercises.grader.lines import WIDTH, Line, Tone, wrap_lines
 from exercises.grader.reports.problem import build_problem_lines
 from exercises.grader.reports.trace import READING_METHODS, format_printed_output
-from exercises.grader.reports.wording import MAX_REPAIRED_LINES
+from exercises.grader.reports.wording import MAX_REPAIRED_LINES, describe_diagnosis
 from exercises.replay.comparing import Replay
 from exercises.replay.hints import Finding
 from exercises.replay.listing import CallRow, list_call_rows, write_settings
@@ -64,7 +64,12 @@ def summarize_replay(explanation: Explanation, check: CheckResult) -> list[str]:
     """Return what `jobkit hint` repeats of an explanation with a replay, and what it adds about the check."""
     path = explanation.result.path
     places = [f"your line {path}:{line.number}: {line.text}" for line in explanation.lines[:MAX_REPAIRED_LINES]]
-    return [explanation.sentence, *places, f"In the check: {check.promise}", check.about]
+    return [
+        explanation.sentence,
+        *places,
+        f"In the check: {check.promise}",
+        f"What the check is about: {check.about}",
+    ]
 
 
 def _wrap(text: str, tone: Tone = "plain") -> Iterator[Line]:
@@ -75,6 +80,8 @@ def _format_place(explanation: Explanation, finding: Finding) -> Iterator[Line]:
     """Yield the learner's lines that matter, or else the method."""
     result = explanation.result
     repairs = result.diagnosis.repaired if result.diagnosis else ()
+    if result.diagnosis and repairs:
+        yield from _wrap(describe_diagnosis(result.diagnosis.title, is_proved=True), "strong")
     corrected = {repair.line.number: repair.repaired for repair in repairs}
     for line in explanation.lines[:MAX_REPAIRED_LINES]:
         yield Line(f"Look at {result.path}:{line.number}", "strong")

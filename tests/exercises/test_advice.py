@@ -46,15 +46,15 @@ def wrong_id():
     return runner.run(exercise, source.encode(), Path("answer.py"), copies=False, seed=1)
 
 
-def report_on(result):
-    return " ".join(report_text(result, EXERCISE).split())
+def report_on(result, *, every=False):
+    return " ".join(report_text(result, EXERCISE, every=every).split())
 
 
 def test_a_report_in_a_browser_sends_nobody_to_a_terminal(wrong_id, monkeypatch):
-    assert "in a terminal: jobkit check ex60 --debug" in report_on(wrong_id)
+    assert "in a terminal: jobkit check ex60 --debug" in report_on(wrong_id, every=True)
     monkeypatch.setattr(grader, "IN_BROWSER", True)
-    assert "terminal" not in report_on(wrong_id)
-    assert "Follow these calls through your code" in report_on(wrong_id)
+    assert "terminal" not in report_on(wrong_id, every=True)
+    assert "Follow these calls through your code" in report_on(wrong_id, every=True)
 
 
 def with_check(result, **fields):

@@ -146,16 +146,18 @@ def test_check_before_start_says_how_to_begin() -> None:
 
 
 def test_hints_come_one_by_one_and_end() -> None:
-    """The report gives the first, hint the second and third, then what was found, which is all there is."""
+    """After the third, `hint` says what was found, which is all there is."""
     jobkit("start", "ex60")
     ANSWER.write_text(with_mistake("late_by_one"), encoding="utf-8")
-    assert "Hint 1 of 3" in jobkit("check").output
-    second, third, last = (jobkit("hint").output for _ in range(3))
+    assert "For a hint: jobkit hint" in jobkit("check").output
+    first, second, third, last = (jobkit("hint").output for _ in range(4))
+    assert "Hint 1 of 3" in first
+    assert "Hint 2 of 3" not in first
     assert "Hint 2 of 3" in second
     assert "Hint 3 of 3" not in second
     assert "Hint 3 of 3" in third
     assert "Those are all the hints" not in third
-    assert "Those are all the hints. What the last check found:\nThis check fails: " in last
+    assert "Those are all the hints. What the last check found:\nThe lease on J1 expired" in last
     assert "If these hints don't apply" in third
     debugger = f"jobkit check {EXERCISE.as_argument} --debug"
     assert debugger in " ".join(third.split())
@@ -170,10 +172,10 @@ def test_without_a_known_misconception_the_hint_says_what_the_story_is_about() -
     jobkit("check")
     assert "Start with `submit`, which stores a job" in jobkit("hint").output
     ANSWER.write_text(SOLUTION.replace("job.attempts += 1", "job.attempts += 2"), encoding="utf-8")
-    assert "doesn't match any single known mistake" in jobkit("check").output
+    assert "common cause" not in jobkit("check").output
     said = jobkit("hint").output
-    assert "This check fails: poll() must return a Lease with a token" in said
-    assert "expected attempt 1, got attempt 2" in said
+    assert "In the check: poll() must return a Lease with a token" in said
+    assert "`attempts` is `2`, but it should be `1`" in said
     assert "Two jobs are submitted. Worker A must get J1" in said
     assert "What the check is about" in said
 
@@ -188,15 +190,15 @@ def test_a_new_misconception_begins_at_the_first_hint() -> None:
     jobkit("check")
     said = jobkit("hint").output
     assert "`fail` accepts a zombie's token." in said
-    assert "Hint 2 of 3" in said
-    assert "Hint 3 of 3" not in said
+    assert "Hint 1 of 3" in said
+    assert "Hint 2 of 3" not in said
 
 
 def test_another_faulty_version_begins_at_the_first_hint() -> None:
     """Hints are counted for each answer, and an answer that comes back finds its own count again."""
     jobkit("start", "ex60")
     first, second = with_mistake("late_by_one"), with_mistake("late_by_one") + "# another try\n"
-    for text, newest in ((first, 2), (second, 2), (first, 3)):
+    for text, newest in ((first, 1), (second, 1), (first, 2)):
         ANSWER.write_text(text, encoding="utf-8")
         jobkit("check")
         said = jobkit("hint").output
@@ -264,12 +266,13 @@ def test_a_hint_says_that_the_file_has_changed_since_the_check() -> None:
 def test_no_line_of_a_hint_is_wider_than_a_report(wrong: Misconception) -> None:
     """All three hints at once, broken into lines like the report."""
     state = ExerciseProgress(check=wrong.killed_by, misconception=wrong.id)
-    state.increment_hints_shown(3)
-    state.increment_hints_shown(3)
+    for _hint in wrong.hints:
+        state.increment_hints_shown(3)
     said = [line.text for line in build_hint_output(EXERCISE, state, changed=False)]
     assert max(len(text) for text in said) <= 100
     hints = [f"Hint {number} of 3: {text}" for number, text in enumerate(wrong.hints, 1)]
-    assert " ".join(said) == " ".join([f"A common cause of this failure: {wrong.title}.", *hints])
+    guess = [f"A common cause of this failure: {wrong.title}.", "Check whether this describes your code:"]
+    assert " ".join(said).split() == " ".join([*guess, f'"{wrong.sentence}"', *hints]).split()
 
 
 @pytest.mark.parametrize("command", COMMANDS, ids=lambda command: command.name)

@@ -19,18 +19,18 @@ UP_TO_EXPIRY = up_to(EXERCISE, "says_why")
 JOBS = "self._jobs: dict[str, _Job] = {}"
 
 
-def report_on(*edits, exercise=UP_TO_EXPIRY):
+def report_on(*edits, exercise=UP_TO_EXPIRY, every=False):
     exercise = replace(patient(exercise), independent=())
     source = apply_replacements(exercise.text("solution.py"), edits, "solution.py")
     result = runner.run(exercise, source.encode(), Path("answer.py"), copies=False, seed=1)
-    return " ".join(report_text(result, exercise).split())
+    return " ".join(report_text(result, exercise, every=every).split())
 
 
 def test_a_proved_slip_shows_its_line_and_no_harmless_one_of_its_kind():
     report = report_on(("job.last_error = error", "unused = 1,\n        job.last_error = error,"))
     assert "The mistake in your code: A trailing comma" in report
-    assert "job.last_error = error, repaired job.last_error = error Hint" in report
-    assert "got last_error ('lease expired',)" in report
+    assert "job.last_error = error, repaired job.last_error = error Next" in report
+    assert "Got: last_error ('lease expired',)" in report
     assert "unused" not in report
 
 
@@ -64,7 +64,7 @@ def test_a_returned_error_is_shown_as_the_learner_wrote_it():
 
 @pytest.mark.parametrize("statement", ["raise MemoryError", "return job_idd", "return 7"])
 def test_a_failure_without_a_diagnosis_has_its_rule_its_line_and_the_debugger(statement):
-    report = report_on(("return job_id", statement))
+    report = report_on(("return job_id", statement), every=True)
     assert f"In the check: {EXERCISE.checks[0].promise}" in report
     assert statement in report
     assert DEBUGGER in report

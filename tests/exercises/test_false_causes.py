@@ -8,13 +8,15 @@ import pytest
 
 from exercises.grader.judging import runner
 from exercises.grader.judging.acts import Act, attach_step_fields
+from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.diagnosis import diagnose, is_repeated_token_failure
 from exercises.grader.judging.misconceptions import Form, Misconception, RecordedVerdicts
 from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.process.workspace import open_host
 from tests import small_exercise
 from tests.exercises import grown_queue_stages
-from tests.exercises.graded_answers import report_text, up_to
+from tests.exercises.graded_answers import up_to
 from tests.exercises.own_queue_stages import after_task
 from tests.exercises.sample_answers import changed
 from tests.small_exercise import EXERCISE
@@ -23,7 +25,10 @@ OWN_QUEUE = find("your_own_queue")
 
 
 def grade(exercise, source, **options):
-    return runner.run(exercise, source.encode(), PurePosixPath("answer.py"), seed=1, **options)
+    with open_host() as host:
+        grading = runner.Grading(exercise, Answer(source, PurePosixPath("answer.py")), host, seed=1, **options)
+        list(grading.run())
+        return replace(grading.result, diagnosis=grading.prove_mistake() or grading.guess_mistake())
 
 
 def cause(result):
@@ -183,6 +188,6 @@ def test_a_repeated_token_counts_only_if_the_failure_is_about_it(failed, is_repe
 def test_a_token_that_repeats_gets_its_cause_and_a_hint(short, check, source, right, wrong):
     exercise = runner.restrict_to_check(find(short), check)
     exercise = replace(exercise, misconceptions=exercise.misconceptions[:1])
-    report = report_text(grade(exercise, changed(source, (right, wrong))), exercise)
-    assert "The same token was issued twice." in report
-    assert "Hint 1 of 3: Look at how you build a token." in report
+    diagnosis = grade(exercise, changed(source, (right, wrong))).diagnosis
+    assert diagnosis.title == "The same token was issued twice"
+    assert diagnosis.hints[0].startswith("Look at how you build a token.")

@@ -219,7 +219,7 @@ def reported(*edits: Edit) -> str:
 def test_a_right_refusal_with_another_error_is_called_a_refusal() -> None:
     """It isn't said to accept a wrong token, because the call was refused."""
     words = reported(*TURNS["an assertion"][1])
-    assert "got AssertionError: not yours" in words
+    assert "Got: AssertionError: not yours" in words
     assert EXERCISE.find_mistake("another_error").title in words
 
 

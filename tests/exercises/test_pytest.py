@@ -76,7 +76,7 @@ def test_a_failure_shows_the_report_of_jobkit_check_and_no_traceback():
     assert "run pytest again with --pdb" in done.stdout
     assert "ex60_tokens.py: Skipped until you pass zombie_fails.\n" in done.stdout
     assert "::zombie_fails - A worker that has lost its lease must not be able to fail the job." in done.stdout
-    assert "Start with the check made_up_token. A common cause of this failure: A running job" in done.stdout
+    assert "Start with the check made_up_token. No lease on J1 has had the token" in done.stdout
 
 
 @pytest.mark.slow

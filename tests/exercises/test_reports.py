@@ -46,7 +46,7 @@ def test_the_other_ends_are_reported_in_the_agreed_words(rewrite: bool) -> None:
 @pytest.mark.parametrize("steps", [1, 12, 300])
 @pytest.mark.parametrize("place", [slow(0), 0.5, slow(1)])
 def test_a_report_fits_a_screen_and_shows_the_broken_step(steps: int, place: float) -> None:
-    """30 lines, however long the story, whatever was printed; the whole story and every check on request."""
+    """20 lines, however long the story, whatever was printed; the whole story and every check on request."""
     here = round(place * (steps - 1))
     result = known(WRONG[0].applied_to(SOLUTION))
     first = named(result, WRONG[0].killed_by)
@@ -187,9 +187,8 @@ def test_several_possible_misconceptions_are_all_reported_and_none_of_them_is_hi
     assert "Common causes of this failure. Check whether one of these describes your code:" in text
     assert f"  - {WRONG[0].title}." in text
     assert "  - Another. So it is." in text
-    for offer in "Hint 1", "jobkit hint":
-        assert offer in report_text(result, EXERCISE)
-        assert offer not in text
+    assert "Hint 1" in report_text(result, EXERCISE, every=True)
+    assert "Hint 1" not in report_text(torn, EXERCISE, every=True)
 
 
 @pytest.mark.slow

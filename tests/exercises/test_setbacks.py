@@ -23,9 +23,10 @@ EXERCISE = find("your_own_queue")
 FILE = AnswerFile.of(EXERCISE, Path())
 MAX_FOR_MIN = ("at + min(backoff", "at + max(backoff")
 SLIP = "job.run_at = at + max(backoff, self.policy.max_backoff_millis)"
-PASSED_BEFORE = "Task 2 has passed before. This check still passes on the version that first passed task 3."
+PASSED_BEFORE = "Task 2 passed earlier, but now fails."
+CHANGES = "Your changes since the version that passed:"
 BROKEN_RULE = "After a job's lease has expired, the next poll must return that job again."
-GUESSES = ("common cause", "Common causes", "Hint 1", "any single known mistake", "What the check is about")
+GUESSES = ("common cause", "Common causes", "Hint 1")
 
 
 @pytest.fixture(autouse=True)
@@ -57,26 +58,22 @@ def number_of(text, source):
 
 
 @pytest.mark.slow
-def test_a_slip_that_breaks_an_earlier_task_is_shown_with_the_step_and_the_view():
+def test_a_slip_that_breaks_an_earlier_task_is_shown_with_its_call_and_its_line():
     slipped = changed(after_task(4), MAX_FOR_MIN)
     # This save has the slip already, and still passes task 3.
     halfway = changed(slipped, (" and job.run_at <= now", ""))
     report = check(after_task(3), halfway, slipped)
 
     assert "task 4 of 8" in report
-    assert PASSED_BEFORE in report
-    assert "8.0 s  B polls, lease 5 s -> nothing   <-- here" in report
-    assert "view J1 -> status 'PENDING', attempts 1, next_run_at 65.0 s" in report
-    assert "Changed lines that ran in this check:" in report
-    assert f"{number_of(SLIP, slipped)}  {SLIP}\n" in report
-    assert "Removed or replaced lines:\n     -  ready = " in report
-    assert "returned   at" not in report
-    assert [guess for guess in GUESSES if guess in report] == []
+    assert f"{PASSED_BEFORE} After poll, J1's run_at is 65,000 ms" in report
+    assert f"Look at {FILE.path}:{number_of(SLIP, slipped)}\n    {SLIP}\n" in report
+    assert f"+        {SLIP}" in check(slipped, options=["--all"]).partition(CHANGES)[2]
 
-    assert BROKEN_RULE in report
-    assert BROKEN_RULE in jobkit("hint")
-    assert first_steps_in(report + jobkit("hint")) == []
-    assert f", {number_of(SLIP, slipped)}" in jobkit("hint")
+    hint = jobkit("hint")
+    assert BROKEN_RULE in hint
+    assert f"{FILE.path}:{number_of(SLIP, slipped)}" in hint
+    assert [guess for guess in GUESSES if guess in report + hint] == []
+    assert first_steps_in(report + hint) == []
     assert "Task 4 of 8: backoff" in jobkit("start", "your_own_queue")
     assert Progress.read(Path()).has_built(3)
 
@@ -84,25 +81,23 @@ def test_a_slip_that_breaks_an_earlier_task_is_shown_with_the_step_and_the_view(
 @pytest.mark.slow
 def test_a_known_mistake_of_the_current_task_is_offered_beside_the_changed_line():
     report = check(after_task(3), changed(after_task(4), ("job.run_at <= now", "job.run_at < now")))
-    assert "Task 1 has passed before" in report
-    assert f"A common cause of this failure: {EXERCISE.find_mistake('ready_after_its_run_at').title}" in report
-    assert "job.run_at < now" in report.partition("Changed lines")[2]
-    assert "Hint 1 of 3" in report
-    assert "Hint 2 of 3" in jobkit("hint")
+    assert "Task 1 passed earlier" in report
+    assert "job.run_at < now" in report.partition("Look at")[2]
+    assert EXERCISE.find_mistake("ready_after_its_run_at").title in jobkit("hint")
 
 
 @pytest.mark.slow
 def test_a_known_mistake_belongs_to_the_task_of_its_key_check():
     report = check(after_task(1), changed(after_task(2), ("job.attempts += 1", "pass")))
-    assert "Task 1 has passed before" in report
-    assert EXERCISE.find_mistake("attempt_miscounted").title in report
+    assert "Task 1 passed earlier" in report
+    assert EXERCISE.find_mistake("attempt_miscounted").title in jobkit("hint")
 
 
 @pytest.mark.slow
 def test_a_known_mistake_of_the_broken_task_is_not_offered():
     report = check(after_task(3), changed(after_task(4), ("now >= job.lease_until", "now > job.lease_until")))
-    assert "now > job.lease_until" in report.partition("Changed lines")[2]
-    assert [guess for guess in GUESSES if guess in report] == []
+    assert "now > job.lease_until" in report.partition("Look at")[2]
+    assert [guess for guess in GUESSES if guess in report + jobkit("hint")] == []
     assert json.loads(jobkit("check", "your_own_queue", "--json"))["diagnosis"] is None
 
 
@@ -139,8 +134,8 @@ def test_a_checkpoint_before_the_commit_gets_its_cause_and_its_deciding_steps():
     assert "B  source.read(3)" in report
     assert "more steps" in report
     assert "The retry skips rows that were never committed." in report
-    assert "7  context.checkpoint(str(start))" in report
-    assert "Hint 1 of 3" in report
+    assert "+        context.checkpoint(str(start))" in jobkit("check", "resumable_import", "--all")
+    assert "Hint 1 of 3" in jobkit("hint")
 
 
 PAY = "SEEN = set()\ndef pay(bank, lease):\n    bank.pay(lease)\n"
@@ -158,7 +153,7 @@ PAY = "SEEN = set()\ndef pay(bank, lease):\n    bank.pay(lease)\n"
 )
 def test_writing_pay_is_no_attempt_at_the_next_task(edited, is_an_attempt):
     with_a_typo = f"{after_task(3)}def pay(:"
-    assert ("retried without a backoff" in check(after_task(3), with_a_typo, edited)) == is_an_attempt
+    assert ("Task 4 fails." in check(after_task(3), with_a_typo, edited)) == is_an_attempt
 
 
 @pytest.mark.slow
@@ -179,12 +174,14 @@ def test_without_a_terminal_check_before_no_task_is_announced_as_done():
 @pytest.mark.slow
 def test_in_a_cell_the_lines_are_those_of_the_cell():
     slipped = changed(after_task(4), MAX_FOR_MIN)
-    assert f"{number_of(SLIP, slipped) + 1}  {SLIP}\n" in check(after_task(3), slipped, options=["--in-cell"])
+    assert f":{number_of(SLIP, slipped) + 1}\n    {SLIP}\n" in check(
+        after_task(3), slipped, options=["--in-cell"]
+    )
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kept", [STARTER.encode(), b"def (", b"# coding: rot13", None], ids=str)
-def test_without_a_kept_version_that_passes_the_report_is_the_usual_one_with_the_view(kept):
+def test_without_a_kept_version_that_passes_the_report_is_the_usual_one(kept):
     check(after_task(3))
     version = FILE.list_passing_versions()[3]
     version.unlink()
@@ -195,26 +192,23 @@ def test_without_a_kept_version_that_passes_the_report_is_the_usual_one_with_the
 
     report = check(changed(after_task(4), MAX_FOR_MIN))
     assert "task 2 of 8" in report
-    assert "afterwards view J1" in report
-    assert "passed before" not in report
-    assert "Changed lines" not in report
+    assert "Task 2 fails." in report
+    assert "Your changes" not in report
 
 
 @pytest.mark.slow
 def test_a_failure_of_the_own_task_keeps_its_guessed_cause():
     report = check(after_task(3), changed(after_task(4), ("(job.attempts - 1)", "job.attempts")))
-    assert "A common cause of this failure" in report
-    assert "Changed lines" not in report
+    assert "Task 4 fails." in report
+    assert "A common cause of this failure" in jobkit("hint")
 
 
 @pytest.mark.slow
-def test_a_failure_of_the_own_task_without_a_cause_shows_the_edit():
+def test_a_failure_of_the_own_task_without_a_cause_shows_its_line():
     slip = "job.run_at = at + 7 * min(backoff"
     report = check(after_task(3), changed(after_task(4), ("job.run_at = at + min(backoff", slip)))
-    assert "Since the version that first passed task 3:" in report
+    assert "Task 4 fails." in report
     assert slip in report
-    assert "passed before" not in report
-    assert "any single known mistake" not in report
 
 
 @pytest.mark.slow
@@ -228,37 +222,36 @@ def test_an_exception_is_named_as_the_cause():
 def test_a_repair_of_a_changed_line_names_the_cause_with_its_hints():
     slipped = changed(after_task(4), ("token != job.token", "token is not job.token"))
     report = check(after_task(3), slipped)
-    assert "has passed before" in report
-    assert "The mistake in your code: Values are compared with `is` instead of `==`." in report
-    assert "Hint 1 of 3: Find each `is`" in report
+    assert "passed earlier" in report
+    assert "token is not job.token" in report.partition("Look at")[2]
+    hint = jobkit("hint")
+    assert "The mistake in your code: Values are compared with `is` instead of `==`." in hint
+    assert "Hint 1 of 3: Find each `is`" in hint
 
 
 @pytest.mark.slow
 def test_a_new_method_without_self_gets_its_repair():
     report = check(after_task(1), changed(after_task(2), ("def _expire_due(self)", "def _expire_due()")))
-    assert "Task 1 has passed before" in report
-    assert "repaired     def _expire_due(self)" in report
+    assert "Task 1 passed earlier" in report
+    assert "def _expire_due(self) -> int:   <-- corrected" in report
 
 
 @pytest.mark.slow
-def test_an_endless_loop_shows_the_lines_of_that_call():
+def test_an_endless_loop_shows_where_it_was_stopped():
     loop = "while job.run_at < at + 1:\n            backoff += 0"
     report = check(after_task(3), changed(after_task(4), ("job.run_at = at + min(", f"{loop}\n        min(")))
     assert "didn't return" in report
-    assert "Changed lines that ran in this check:" in report
-    assert "backoff += 0" in report.partition("Changed lines")[2]
+    assert ", in _end_attempt" in report
 
 
 @pytest.mark.slow
-def test_a_view_that_never_returns_is_left_out():
+def test_a_view_that_never_returns_is_not_blamed():
     hangs = (
         "        return JobView(",
         "        while job.attempts == 7:\n            pass\n        return JobView(",
     )
     report = check(after_task(3), changed(after_task(3), ("attempts += 1", "attempts += 7"), hangs))
-    assert "job.attempts += 7" in report
-    assert "afterwards" not in report
-    assert "while job.attempts" not in report
+    assert "Expected: attempt 1. Got: attempt 7." in report
 
 
 @pytest.mark.slow
@@ -266,7 +259,7 @@ def test_a_method_that_has_gone_missing_is_a_setback_and_no_task_to_begin():
     report = check(after_task(3), changed(after_task(3), ("def complete(", "def finish(")))
     assert "Task 1 has passed before" in report
     assert "There is no JobQueue.complete" in report
-    assert "-  def complete(" in report
+    assert "-    def complete(" in report
     assert first_steps_in(report + jobkit("hint")) == []
 
 
@@ -297,7 +290,7 @@ def test_an_emptied_answer_is_told_its_latest_copy_that_has_code():
 @pytest.mark.slow
 def test_a_learner_who_goes_back_works_on_from_that_version():
     check(after_task(2), after_task(3), after_task(4), after_task(2))
-    assert "passed before" not in check(after_task(2) + "# once more\n")
+    assert "passed earlier" not in check(after_task(2) + "# once more\n")
 
     report = check(after_task(3) + "# once more\n", changed(after_task(4), MAX_FOR_MIN))
     assert PASSED_BEFORE in report
@@ -315,8 +308,8 @@ def test_a_race_after_the_last_task_shows_the_line_that_lost_its_lock():
     )
     report = check(finished, changed(unlocked, ("self.hand_outs = 0", "self.hand_outs = 100")))
     assert "Task 8 has passed before" in report
-    assert "if True:" in report.partition("Changed lines")[2]
-    assert "-  with self.lock:" in report
+    changes = jobkit("check", "your_own_queue", "--all").partition(CHANGES)[2]
+    assert "-        with self.lock:\n  +        if True:" in changes
 
 
 @pytest.mark.slow
@@ -325,8 +318,8 @@ def test_a_rehearsal_shows_no_edit():
     jobkit("start", "your_own_queue", "--clock", "--minutes", "30", "--no-hints")
     report = check(changed(after_task(4), MAX_FOR_MIN))
     assert "<-- here" in report
-    assert "Changed lines" not in report
-    assert "Hint" not in report
+    assert "changes" not in report
+    assert "jobkit hint" not in report
 
 
 @pytest.mark.slow
@@ -378,38 +371,20 @@ SUCCEEDS = "job.status = JobStatus.SUCCEEDED"
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("task", "deleted", "calls"),
+    ("task", "deleted", "method"),
     [
-        (3, SUCCEEDS, "After `complete` for J2, `view` shows the wrong result."),
-        (3, "job.status = JobStatus.RUNNING", "The check fails at `poll`."),
-        (4, "self.hand_outs = 0", ""),
-        (6, "job.attempts = 0", "After `retry_dead` for J1, `view` shows the wrong result."),
-        (8, "self.jobs[job.id] = job", "The check fails at `view`, after `submit` for J1."),
+        (3, SUCCEEDS, "complete"),
+        (3, "job.status = JobStatus.RUNNING", "poll"),
+        (6, "job.attempts = 0", "retry_dead"),
+        (8, "self.jobs[job.id] = job", "submit"),
     ],
 )
-def test_a_deleted_line_is_listed_amid_the_next_tasks_code(task, deleted, calls):
+def test_a_deleted_line_gets_its_method_named_and_is_among_the_changes(task, deleted, method):
     report = check(after_task(task - 1), changed(after_task(task), (deleted, "")))
-    assert f"-  {deleted}\n" in report
-    assert report.splitlines()[3] == calls if calls else "The check fails at" not in report
-    assert "check passes if" not in report + jobkit("hint")
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("right", "wrong", "calls"),
-    [
-        (SUCCEEDS, "", "After `complete` for J2, `view`"),
-        (".status = JobStatus.CANCELLED", "", "After `cancel` for J1, `view`"),
-        ("self._end_attempt(self._held(job_id, token), now, error)", "", "After `fail` for J1, `view`"),
-        ("(job, job.lease_until,", "(job, now,", "After `poll` for J1 and a rejected `complete`, `view`"),
-        ("token != job.token", "token == job.token", "The check fails at `complete`, after `poll` for J2."),
-        ("self.jobs[job.id] = job", "", "The check fails at `view`, after `submit` for J1."),
-    ],
-)
-def test_without_a_kept_version_the_first_line_names_the_call_too(right, wrong, calls):
-    report = check(*[changed(after_task(7), (right, wrong))] * 2)  # the first check announces the passed tasks
-    assert report.splitlines()[2].startswith(calls)
-    assert "your line" not in report
+    assert f"Look at {method} in {FILE.path}" in report
+    assert "To see your changes since the version that passed, add --all." in report
+    changes = jobkit("check", "your_own_queue", "--all").partition(CHANGES)[2]
+    assert f"-        {deleted}\n" in changes
 
 
 LONG = "backoff = min(self.policy.max_backoff_millis,{gap}self.policy.base_backoff_millis * 2 {slip})"

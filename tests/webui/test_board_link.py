@@ -28,7 +28,6 @@ EXERCISE = find("dead_letters_and_redrive")
 CHECK = EXERCISE.checks[0].name
 LAST_STEP = attach_step_fields("A polls", Act("polls", tape=sentinel.tape))
 FAILED = Result(EXERCISE.id, "x.py", (CheckResult(CHECK, 1, 1, "", Verdict.FAIL, trace=(LAST_STEP,)),))
-NO_LINK = "Watch it: jobkit build dead_letters_and_redrive"
 
 
 @pytest.fixture(autouse=True)
@@ -49,14 +48,14 @@ def test_without_a_board_no_port_is_tried_or_named(tmp_path, monkeypatch):
     tried = []
     monkeypatch.setattr(http.client.HTTPConnection, "connect", tried.append)
     monkeypatch.setattr(socket.socket, "bind", lambda _, address: tried.append(address))
-    assert (board_link.format_failure_link(EXERCISE, FAILED, tmp_path), tried) == (NO_LINK, [])
+    assert (board_link.format_failure_link(EXERCISE, FAILED, tmp_path), tried) == (None, [])
 
 
 def test_of_the_users_boards_the_one_for_this_folder_is_linked(tmp_path):
     with ExitStack() as running:
         other, mine = (running.enter_context(board(folder)) for folder in (tmp_path / "other", tmp_path))
         running.enter_context(noted(other))
-        assert board_link.format_failure_link(EXERCISE, FAILED, tmp_path) == NO_LINK
+        assert board_link.format_failure_link(EXERCISE, FAILED, tmp_path) is None
         running.enter_context(noted(mine))
         line = board_link.format_failure_link(EXERCISE, FAILED, tmp_path)
     assert line == f"Watch it: {mine}build?exercise=dead_letters_and_redrive&task=1"
@@ -120,4 +119,4 @@ def test_a_killed_boards_port_is_not_linked_when_another_board_takes_it(tmp_path
             ours.kill()
     assert running.startswith(f"Watch it: http://127.0.0.1:{port}/build?exercise=dead_letters_and_redrive")
     with board(tmp_path, port):
-        assert board_link.format_failure_link(EXERCISE, FAILED, tmp_path) == NO_LINK
+        assert board_link.format_failure_link(EXERCISE, FAILED, tmp_path) is None

@@ -60,7 +60,7 @@ def test_the_terminal_says_where_to_watch(folder: Path, monkeypatch: pytest.Monk
 def test_one_command_opens_the_answer_on_a_new_board_or_on_the_running_one(folder, monkeypatch):
     monkeypatch.delenv("JOBKIT_BOARD", raising=False)
     monkeypatch.setenv("XDG_DATA_HOME", str(folder / "data"))
-    assert "Watch it: jobkit build dead_letters_and_redrive" in run_check()
+    assert "Watch it" not in run_check()
     arguments = ["build", "dead_letters_and_redrive", "--no-browser"]
     with Child([sys.executable, "-m", "webui", *arguments], stdout=subprocess.PIPE, text=True) as board:
         try:

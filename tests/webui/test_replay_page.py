@@ -5,11 +5,12 @@ from html import unescape
 
 import pytest
 
+from exercises.checking import explaining
 from exercises.replay import findings
 from tests.exercises.own_queue_stages import STARTER, after_task, with_a_deque
 from tests.webui.exercise_tab import Page
 from tests.webui.pages import words
-from webui.workbench import bench, replay
+from webui.workbench import bench
 
 pytestmark = pytest.mark.slow
 
@@ -121,14 +122,14 @@ def test_a_correct_submit_gets_credit_and_no_points(tmp_path):
 
 def test_a_task_that_isnt_begun_is_never_replayed(tmp_path, monkeypatch):
     replayed = []
-    monkeypatch.setattr(replay, "record_replay", lambda *arguments: replayed.append(arguments))
+    monkeypatch.setattr(explaining, "record_replay", lambda *arguments: replayed.append(arguments))
     page = open_task(tmp_path, 4)
     assert "Task 4: to do" in page.run(after_task(3))
     assert replayed == []
 
 
 def test_a_rehearsal_without_hints_gets_the_brief_report(tmp_path, monkeypatch):
-    for module in "webui.workbench.bench", "exercises.checking":
+    for module in "webui.workbench.bench", "exercises.checking.attempts", "exercises.checking.recording":
         monkeypatch.setattr(f"{module}.is_in_no_hints_challenge", lambda *_: True)
     page = open_task(tmp_path, 2)
     result = page.run(LATE_EXPIRY)

@@ -7,7 +7,7 @@ that one gets the whole report, and each other gets a short one that points to i
 from exercises.checking import CheckedAnswer
 from exercises.grader.judging.records import CheckResult
 from exercises.grader.lines import Line, wrap_lines
-from exercises.grader.reports.wording import describe_check_failure
+from exercises.grader.reports.wording import describe_check_failure, describe_failed_requirement
 
 
 def build_failure_report(checked: CheckedAnswer, check: CheckResult) -> list[Line]:
@@ -19,7 +19,7 @@ def build_failure_report(checked: CheckedAnswer, check: CheckResult) -> list[Lin
         return checked.report(format_answer_link(checked))
 
     return [
-        *wrap_lines(f"In the check: {check.promise}"),
+        *wrap_lines(describe_failed_requirement(check, checked.exercise), "quiet"),
         *wrap_lines(describe_check_failure(check)),
         Line(),
         *wrap_lines(f"Start with the check {reported.name}. {checked.explanation.sentence}"),

@@ -104,7 +104,8 @@ def _shorten_trace_to_fit(check: CheckResult, result: Result, room: int) -> list
     """Return a check's trace, dropping steps until it fits into `room` lines or can't be shortened any more."""
     lines = list(format_failed_check(check, result))
     if check.schedule and len(lines) > room:
-        check = shorten_race_trace(check)
+        # The trace says where a thread was interrupted, so only a line that has raised an error needs quoting.
+        check = replace(shorten_race_trace(check), line=check.line if check.cause else None)
     min_steps = OPENING_STEPS + 1 if check.deciding else MIN_STEPS
     check = replace(check, deciding=find_most_relevant_steps(check))
     for max_steps in range(max(len(check.trace), MIN_STEPS), min_steps - 1, -1):
