@@ -4,10 +4,12 @@
 
 The aim is to show a failure that a fixed script finds within 2 s of Run. For each task, this saves the
 solution, and the solution with a known mistake. A pass takes longer, because it needs the checks of all earlier
-tasks too, and the mistake's cause needs all checks. In part one, the aim for a failure's replay is 1 s.
+tasks too, and a guess at the mistake needs all checks. In part one, the aim is 1 s for a failure's replay, for
+a cause that a repair proves, and for a failing `jobkit check`.
 """
 
 import re
+import subprocess
 import sys
 import time
 from pathlib import Path
@@ -17,8 +19,19 @@ from tempfile import TemporaryDirectory
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.progress.progress_file import Progress
+from tests.exercises.own_queue_stages import after_task
 from webui import create_app
 from webui.front.workers import TICK
+
+# By task of part one: a right text, and a slip that a repair proves.
+SLIPS = {
+    1: ("job.status = JobStatus.RUNNING", "job.status = JobStatus.RUNNING,"),
+    2: ("job.last_error = error", "job.last_error = error,"),
+    3: ("token != job.token", "token is not job.token"),
+    4: ("2 ** (", "2 ^ ("),
+    5: ("job.attempts = 0", "job.attempts == 0"),
+    6: (".status = JobStatus.CANCELLED", ".status == JobStatus.CANCELLED"),
+}
 
 
 def new_board(folder):
@@ -46,7 +59,7 @@ def late_mistake(exercise, task, right):
     return mistakes[0].applied_to(right) if mistakes else None
 
 
-def seconds_to_verdict(exercise, task, source):
+def seconds_to_verdict(exercise, task, source, cause='data-judged="yes"'):
     query = f"exercise={exercise.short}&task={task}"
     with TemporaryDirectory() as folder:
         client = new_board(folder)
@@ -61,7 +74,7 @@ def seconds_to_verdict(exercise, task, source):
         if "awaited-replay" in html:
             html = wait_for(client, query, 'id="replay"|class="report')
         to_replay = time.monotonic() - began if 'id="replay"' in html else None
-        wait_for(client, query, 'data-judged="yes"')
+        wait_for(client, query, cause)
         to_report = time.monotonic() - began
         bench = client.application.extensions["workbenches"].get_or_create(exercise, Path(folder))
         revision = bench.load_revision()
@@ -69,6 +82,34 @@ def seconds_to_verdict(exercise, task, source):
         while revision.has_pending_work:
             time.sleep(0.05)
     return to_verdict, to_replay, to_report
+
+
+def seconds_to_check(exercise, source):
+    """Return the fastest of three runs of `jobkit check`, of which the first compiles the kit."""
+    times = []
+    with TemporaryDirectory() as folder:
+        Path(folder, "answers").mkdir()
+        Path(folder, "answers", f"{exercise.id}.py").write_text(source, encoding="utf-8")
+        for _ in range(3):
+            began = time.monotonic()
+            command = [sys.executable, "-m", "webui.cli", "check", exercise.short]
+            done = subprocess.run(command, cwd=folder, capture_output=True, check=False)
+            times.append(time.monotonic() - began)
+            assert done.returncode == 1
+    return min(times)
+
+
+def proved_causes():
+    exercise = find("your_own_queue")
+    for task, slip in SLIPS.items():
+        for name, right in ("up to that task", after_task(task)), ("finished", after_task(8) + "MINE = True\n"):
+            source = right.replace(*slip)
+            to_verdict, _, to_proof = seconds_to_verdict(exercise, task, source, cause='id="proof"')
+            print(
+                f"A slip in task {task}, {name}: wrong {to_verdict:.1f} s, its proof {to_proof:.1f} s, "
+                f"jobkit check {seconds_to_check(exercise, source):.1f} s",
+                flush=True,
+            )
 
 
 def still_page():
@@ -90,6 +131,7 @@ def still_page():
 
 def main():
     still_page()
+    proved_causes()
     passes = []
     failures = []
     reports = []

@@ -1,11 +1,12 @@
 """Finds mistakes that any exercise can have, by repairing them in a copy of the answer.
 
 They look like many other mistakes from outside, and a search of the text alone would accuse harmless code.
-So one is named only if the failed check passes once it's repaired. `runner.py` reruns the check to find out.
+So one is named only if the failed check passes once it's repaired. `mistake_search.py` finds that out.
 """
 
 import ast
 from collections.abc import Callable, Iterator, Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
 from exercises.grader.judging.instance_repairs import replace_classes_with_objects
@@ -50,7 +51,7 @@ def apply_repairs(source: str, repairs: Sequence[Repair]) -> Iterator[tuple[str,
     [('compared_with_is', 'ok = token == job.token and job.error is not None')]
     """
     try:
-        unchanged = ast.unparse(parse(source))
+        unchanged = _normalize(source)
         for repair in repairs:
             tree = parse(repair.edit(source))
             repair.apply(tree)
@@ -59,6 +60,11 @@ def apply_repairs(source: str, repairs: Sequence[Repair]) -> Iterator[tuple[str,
                 yield repair.mistake_id, changed
     except UNREADABLE:
         return
+
+
+@lru_cache(maxsize=8)  # a search applies its repairs one at a time
+def _normalize(source: str) -> str:
+    return ast.unparse(parse(source))
 
 
 def _replace_is_with_equals(tree: ast.Module) -> None:
