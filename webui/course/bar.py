@@ -33,7 +33,7 @@ class BarLink(NamedTuple):
         title: The tooltip.
         step: The step of the course that the link opens. None for a step of the page that shows the bar.
         name: The name of a step of that page, as in its URL.
-        sign: "✓" if the step is done, or "?" if its checks couldn't decide.
+        sign: "✓" if the step is done, "✕" if an edit has broken it, or "?" if its checks couldn't decide.
         mark: "ok" if the step is done, or "earlier" if only an earlier version of the answer passed it.
     """
 
