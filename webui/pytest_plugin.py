@@ -23,7 +23,7 @@ from exercises.grader.judging.queues_under_test import subjects
 from exercises.grader.reports import tasks
 from exercises.migration import describe_change, migrate_answers
 from jobqueue.installation import jobkit
-from webui.pytest_parts.nodes import CHECKED_ANSWERS, Answer, CheckItem
+from webui.pytest_parts.nodes import CHECKED_ANSWERS, Answer, CheckItem, PayOnceItem
 
 # Learners' conftest.py files import *, so a hook that is added here reaches them too.
 __all__ = [
@@ -101,7 +101,9 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
     With a mark, unlike with `pytest.skip`, pytest reports the answer's file.
     """
-    if isinstance(item, CheckItem) and (reason := item.reason_to_skip):
+    if isinstance(item, CheckItem | PayOnceItem) and (
+        reason := item.parent.reason_to_skip or item.reason_to_skip
+    ):
         item.add_marker(pytest.mark.skip(reason=reason))
 
 

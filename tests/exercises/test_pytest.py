@@ -13,7 +13,9 @@ from click.testing import CliRunner
 
 from exercises.grader.judging import catalogue
 from exercises.grader.progress.progress_file import Progress
+from tests.exercises.own_queue_stages import after_task
 from tests.small_exercise import EXERCISE, OWN_ANSWER, with_mistake
+from tests.webui.own_queue_tab import FILE, KEYED, with_pay
 from webui.cli import main
 from webui.pytest_parts import nodes
 
@@ -86,6 +88,41 @@ def test_a_run_moves_on_to_the_next_task():
     assert "Task 2 of 3 done" in done.stdout
     assert "Task 3 of 3: " in jobkit("start")
     assert jobkit("check", "ex60") in done.stdout
+
+
+@pytest.mark.slow
+def test_an_unedited_starter_is_skipped_only_beside_an_edited_answer():
+    jobkit("start", "coding_round")
+    jobkit("start", "ex60")
+    assert run_pytest("answers", "-x").returncode == 1
+
+    start(OWN_ANSWER)
+    done = run_pytest("answers", "-x", "-rs")
+    assert done.returncode == 0
+    assert "coding_round.py: You haven't edited this file yet." in done.stdout
+    assert run_pytest("answers/coding_round.py", "-x").returncode == 1
+
+    starter = Path("answers/coding_round.py")
+    starter.write_text(starter.read_text(encoding="utf-8") + "\nMINE = True\n", encoding="utf-8")
+    assert run_pytest("answers", "-x").returncode == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("source", "outcome"),
+    [
+        (after_task(3), "skipped"),
+        (with_pay(KEYED, after_task(2)), "skipped"),
+        (with_pay("bank.pay(lease, key=lease.token)", after_task(3)), "failure"),
+        (with_pay(KEYED, after_task(3)), "passed"),
+    ],
+    ids=["no pay", "no tokens", "wrong", "right"],
+)
+def test_pay_once_is_a_test_once_the_learner_has_got_that_far(source, outcome):
+    jobkit("start", "your_own_queue")
+    FILE.write_text(source, encoding="utf-8")
+    assert outcomes("answers", "-k", "pay_once") == {"pay_once": outcome}
+    assert Progress.read(Path()).of("your_own_queue").has_paid_once is (outcome == "passed")
 
 
 @pytest.mark.weekly

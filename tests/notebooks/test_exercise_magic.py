@@ -206,9 +206,22 @@ def test_a_passed_task_3_links_to_pay_once_and_then_to_the_next_lesson(lessons, 
 @pytest.mark.slow
 def test_the_finished_own_queue_offers_pay_once_and_without_a_board_links_to_the_lesson(in_the_lab):
     report = in_the_lab.exercise("your_own_queue", f"{after_task(8)}\nMINE = True\n")
-    assert "Next, “Pay once”: jobkit build your_own_queue" in report.text
+    assert "Next, “Pay once”: jobkit check pay_once" in report.text
     assert re.findall(r'href="(.*?)"', report.html) == ["07_heartbeats.ipynb"]
     assert "Compare your code" not in report.html + report.text
+
+
+@pytest.mark.slow
+def test_a_cell_with_a_new_pay_shows_its_verdict(in_the_lab):
+    in_the_lab.exercise("your_own_queue", after_task(3))
+    cell = f"{after_task(3)}\ndef pay(bank, lease):\n    bank.pay(lease, key=lease.id)\n"
+    said = in_the_lab.exercise("your_own_queue", cell).text
+    assert "“Pay once” fails: Your `pay` raised `AttributeError`." in said
+    assert f"Look at line {len(cell.splitlines()) + 1} of this cell" in said
+    assert (
+        "“Pay once” passes"
+        in in_the_lab.exercise("your_own_queue", cell.replace("lease.id", "lease.job_id")).text
+    )
 
 
 @pytest.mark.slow

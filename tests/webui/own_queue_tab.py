@@ -10,9 +10,7 @@ from tests.exercises.own_queue_stages import after_task
 from tests.patience import until
 from tests.webui.pages import strictly
 from webui import create_app
-from webui.workbench.scenes.part_one import MANY_ATTEMPTS_POLICY, record_scene
-from webui.workbench.scenes.pay_once import pay_once
-from webui.workbench.scenes.paying import PayingWorld
+from webui.workbench.scenes.pay_once import record_pay_scene
 
 EXERCISE = find("your_own_queue")
 FILE = Path("answers/your_own_queue.py")
@@ -58,4 +56,4 @@ def with_pay(body, queue=FINISHED):
 
 
 def frames_of(source):
-    return record_scene(EXERCISE, Answer(source, FILE), pay_once, PayingWorld, MANY_ATTEMPTS_POLICY)
+    return record_pay_scene(EXERCISE, Answer(source, FILE))

@@ -96,13 +96,13 @@ def test_after_task_3_the_board_leads_to_pay_once_and_shows_a_way_past_it(own):
 
 def test_after_task_3_the_terminal_offers_pay_once_until_the_learner_goes_on(own):
     build_up_to(3)
-    assert jobkit("progress").endswith("Your own queue is ready for “Pay once”: jobkit build your_own_queue\n")
+    assert jobkit("progress").endswith("Your own queue is ready for “Pay once”: jobkit check pay_once\n")
     finish(own, "start_here", "life_of_a_job", "leases_and_expiry")
     offer = after_pass(Progress.read(Path()), find("dead_letters_and_redrive"))
     assert (offer.lesson, offer.exercise) == (IDEAS["zombies_and_fencing"], "")
     finish(own, "zombies_and_fencing")
     assert jobkit("progress").endswith(
-        "Continue with “Pay once”: jobkit build your_own_queue\n"
+        "Continue with “Pay once”: jobkit check pay_once\n"
         "Or skip to the lesson “Backoff and jitter”: jobkit lab\n"
     )
     finish(own, "backoff_and_jitter")
@@ -120,7 +120,7 @@ def test_the_check_that_passes_task_3_offers_pay_once_before_the_next_lesson(own
     said = jobkit("check", "your_own_queue")
     assert ("Next, “Pay once”" in said) is is_offered
     assert (
-        bool(re.search("“Pay once”: jobkit build.*\nYour next lesson is “Backoff.*\nImplement task 4", said))
+        bool(re.search("“Pay once”: jobkit check.*\nYour next lesson is “Backoff.*\nImplement task 4", said))
         is is_offered
     )
 
@@ -261,7 +261,7 @@ def test_part_one_that_was_finished_with_0_8_0_stays_done_and_goes_on(own):
     assert "You've finished part one." in jobkit("progress")
     assert continues_with(own) == "/build?task=pay"
     assert after_pass(Progress.read(Path()), find("dead_letters_and_redrive")).closing_words.endswith(
-        "“Pay once”: jobkit build your_own_queue"
+        "“Pay once”: jobkit check pay_once"
     )
     assert finish(own, "exactly_one_worker") == "/lessons/heartbeats"
     build_up_to(0, "your_queue_grows")

@@ -374,7 +374,7 @@ def test_the_path_ends_with_the_last_screen(tmp_path, monkeypatch):
     course = tab.client.get("/course").text
     assert "You've finished part one." in course
     assert "Pay once” →" in course
-    assert "“Pay once”: jobkit build" in CliRunner().invoke(main, ["progress"]).output
+    assert "“Pay once”: jobkit check pay_once" in CliRunner().invoke(main, ["progress"]).output
     assert "/build/moves?task=pay" in tab.client.get("/build").text
 
     tab = Tab(tmp_path, "/build?task=pay")
@@ -405,14 +405,17 @@ def test_a_learner_who_has_read_no_lesson_begins_with_a_notebook(tmp_path, monke
 
 
 @pytest.mark.slow
-def test_the_terminal_ends_with_pay_once_alone(tmp_path, monkeypatch):
+def test_the_terminal_ends_with_pay_once_and_part_two(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(board_link, "board_with", lambda *_: "http://127.0.0.1:8000")
     Tab(tmp_path).save(FINISHED)
     said = CliRunner().invoke(main, ["check", "your_own_queue"]).output
     assert "81 of 81 points" in said
-    assert said.endswith("\nNext, “Pay once”: http://127.0.0.1:8000/build?task=pay\n")
-    assert not re.search("jobkit|Task 1:|coding_round", said)
+    assert said.endswith(
+        "\nNext, “Pay once”: jobkit check pay_once, or open http://127.0.0.1:8000/build?task=pay\n"
+        "For part two: jobkit start your_queue_grows\n"
+    )
+    assert not re.search("jobkit solution|Task 1:|coding_round", said)
 
 
 @pytest.mark.slow

@@ -6,6 +6,7 @@ common.py          errors, warnings and progress, for the commands for learners 
 exercises.py       list, start, hint, reset; own_exercises.py has their option `--exercises`
 check.py           check; board_link.py links a report to the board
 debug.py           `check --debug`
+pay_once.py        `check pay_once` and `hint pay_once`
 pytest_setup.py    the conftest.py in a learner's `answers/`
 watch.py           watch; file_changes.py notices a saved file
 course.py          progress

@@ -9,12 +9,13 @@ import re
 import sys
 from collections.abc import Iterator
 from contextlib import suppress
+from typing import TYPE_CHECKING
 
 import click
 
-from exercises.course import OWN_QUEUE, PART_TWO, QUEUE_IDS
+from exercises.course import OWN_QUEUE, PART_TWO, PAY_ONCE_NAME, QUEUE_IDS
 from exercises.grader import IN_BROWSER, shorten_exercise_id
-from exercises.grader.checking import CheckedAnswer, check_answer, describe_kit_queue_offer
+from exercises.grader.checking import CheckedAnswer, check_answer, describe_kit_queue_offer, hash_pay_function
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, format_exercises_option
@@ -22,7 +23,6 @@ from exercises.grader.judging.provenance import COPIED
 from exercises.grader.judging.records import HANG_LABELS, Result, Verdict
 from exercises.grader.lines import Line
 from exercises.grader.progress.outlook import after_pass, lesson_before_task
-from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview, report, tasks
 from exercises.grader.reports.feedback import Feedback
 from jobqueue.installation import jobkit
@@ -37,6 +37,9 @@ from webui.cli.own_exercises import own_exercises
 from webui.cli.pytest_setup import write_conftest
 from webui.cli.terminal import format_examples, say, say_lines, show
 
+if TYPE_CHECKING:
+    from webui.cli.pay_once import PayReport
+
 _COULD_HANG_EXIT_CODE = 3
 """The exit code that tells `%%exercise` not to run this answer in the notebook's kernel."""
 _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # Python's own message
@@ -45,6 +48,7 @@ _NAME_ERROR = re.compile(r"NameError: name '(\w+)'")  # Python's own message
 @click.command(
     epilog=format_examples(
         "jobkit check newest_wins",
+        "jobkit check pay_once               your function `pay`, after task 3 of your own queue",
         "jobkit check --json                 the exercise in progress",
         "jobkit check newest_wins --debug    step through the call that fails",
         note=NO_SANDBOX,
@@ -83,10 +87,14 @@ def check(
     """
     if debug and (as_json or replay is not None):
         raise click.UsageError("--debug can't be combined with --json or --replay.")
+    if name == PAY_ONCE_NAME and (debug or as_json or replay is not None):
+        raise click.UsageError(f"{name} isn't graded, so it has no --debug, --json or --replay.")
     exercise = find_named_or_current_exercise(name)
     answer = AnswerFile.of(exercise, find_relative_work_folder())
     text = answer.read(exercise)
 
+    if name == PAY_ONCE_NAME:
+        context.exit(0 if _check_only_pay(exercise, answer, text) else 1)
     if debug:
         from webui.cli.debug import debug_answer  # noqa: PLC0415 - pdb is slow to load
 
@@ -101,13 +109,14 @@ def check(
         exercise, answer, text, shows_task=not as_json and not every, in_cell=in_cell
     )
     result = checked.result
+    pay = None if as_json else check_new_pay(checked, in_cell=in_cell)
     if as_json:
         say_lines(json.dumps(result.as_json(), indent=2))
     elif as_feedback:
-        say_lines(_build_feedback(checked).as_json())
+        say_lines(_build_feedback(checked, pay).as_json())
     else:
-        show_report(checked, every=every, commands=not in_cell, pauses=_is_terminal())
-        if result.passed and not in_cell and (next_step := _describe_next_step(checked.progress, exercise)):
+        show_report(checked, pay, every=every, commands=not in_cell, pauses=_is_terminal())
+        if is_all_done(checked, pay) and not in_cell and (next_step := _describe_next_step(checked)):
             say(next_step)
 
     if in_cell and _could_answer_hang(result):
@@ -129,23 +138,59 @@ def check_answer_and_save_progress(
     return checked
 
 
+def _check_only_pay(exercise: Exercise, answer: AnswerFile, text: bytes) -> bool:
+    """Print the report on the step "Pay once", and return whether the step has passed."""
+    from webui.cli.pay_once import check_pay  # noqa: PLC0415 - the scenes are slow to load
+
+    checked = check_answer_and_save_progress(exercise, answer, text, shows_task=False)
+    pay = check_pay(checked)
+    show(pay.lines)
+    if pay.passed and checked.result.passed:
+        say(_describe_next_step(checked))
+    elif pay.passed:
+        say(f"Next: task {checked.result.open_task}. To read it: {jobkit()} start {exercise.as_argument}")
+    return pay.passed
+
+
+def check_new_pay(checked: CheckedAnswer, *, in_cell: bool = False) -> "PayReport | None":
+    """Check the learner's `pay` if it hasn't passed in this form and is their next concern, or return None."""
+    if checked.exercise.id != OWN_QUEUE or IN_BROWSER or "def pay(" not in checked.source:
+        return None
+    if hash_pay_function(checked.source) == checked.progress.of(OWN_QUEUE).passed_pay:
+        return None
+    from webui.cli.pay_once import check_pay, is_working_on_pay  # noqa: PLC0415 - the scenes are slow to load
+
+    return check_pay(checked, in_cell=in_cell) if is_working_on_pay(checked) else None
+
+
+def is_all_done(checked: CheckedAnswer, pay: "PayReport | None") -> bool:
+    """Return whether all checks pass, and the learner has no failing `pay` to fix."""
+    return checked.result.passed and (pay is None or pay.passed)
+
+
 def show_report(
-    checked: CheckedAnswer, *, every: bool = False, commands: bool = True, pauses: bool = False
+    checked: CheckedAnswer,
+    pay: "PayReport | None",
+    *,
+    every: bool = False,
+    commands: bool = True,
+    pauses: bool = False,
 ) -> None:
     """Print a check's report and, after a pass, the questions that an interviewer would ask next.
 
     Args:
         checked: the answer and its result.
+        pay: the verdict on a new `pay`, if there is one.
         every: show every check, and every call of a long script.
         commands: name the commands to type next.
         pauses: wait for Enter before each question's model answer.
     """
     if checked.has_finished_a_task and not every:
         show([*report.build_task_done_lines(checked.result, checked.exercise), Line()])
-    show(_build_report_lines(checked, every=every, commands=commands, pauses=pauses))
+    show(_build_report_lines(checked, pay, every=every, commands=commands, pauses=pauses))
 
 
-def _build_feedback(checked: CheckedAnswer) -> Feedback:
+def _build_feedback(checked: CheckedAnswer, pay: "PayReport | None") -> Feedback:
     """Return the report as a `Feedback` record, which a notebook renders itself."""
     failed = checked.result.reported_check
     undefined = _NAME_ERROR.search(failed.got + failed.reason) if failed else None
@@ -153,20 +198,31 @@ def _build_feedback(checked: CheckedAnswer) -> Feedback:
         task_done=report.build_task_done_lines(checked.result, checked.exercise)
         if checked.has_finished_a_task
         else [],
-        report=list(_build_report_lines(checked, every=False, commands=False, pauses=False)),
+        report=list(_build_report_lines(checked, pay, every=False, commands=False, pauses=False)),
         undefined_name=undefined[1] if undefined else "",
     )
 
 
-def _build_report_lines(checked: CheckedAnswer, *, every: bool, commands: bool, pauses: bool) -> Iterator[Line]:
+def _build_report_lines(
+    checked: CheckedAnswer, pay: "PayReport | None", *, every: bool, commands: bool, pauses: bool
+) -> Iterator[Line]:
+    # A passing `pay` comes first and a failing one last, so that the report ends with the next step.
+    has_failing_pay = pay is not None and not pay.passed
+    if pay and pay.passed:
+        yield from [*pay.lines, Line()]
     if checked.has_finished_a_task and not every:
         yield from _build_next_task_lines(checked, commands=commands)
+    elif has_failing_pay:
+        yield from checked.report(every=every, commands=False)
     else:
         yield from checked.report(_format_board_link(checked), every=every, commands=commands)
     yield from _explain_zero_for_copy(checked, commands=commands)
     yield from map(Line, filter(None, [checked.breakpoint_note, checked.challenge_timer_note]))
     if checked.result.passed:
         yield from _build_interview_lines(checked, pauses=pauses)
+    if pay and has_failing_pay:
+        yield from [Line(), *pay.lines]
+    elif checked.result.passed:
         yield from _suggest_steps_after_pass(checked, commands=commands)
 
 
@@ -273,12 +329,14 @@ def _could_answer_hang(result: Result) -> bool:
     return any(check.verdict is Verdict.STOPPED or check.how in HANG_LABELS for check in result.checks)
 
 
-def _describe_next_step(progress: Progress, done: Exercise) -> str:
-    """Return one line that tells the learner what to do after passing the exercise `done`.
+def _describe_next_step(checked: CheckedAnswer) -> str:
+    """Return one line that tells the learner what to do after passing an exercise.
 
     The line can be empty.
     """
-    next_up = after_pass(progress, done)
+    if checked.exercise.id == OWN_QUEUE and checked.progress.is_at_last_step():
+        return f"For part two: {jobkit()} start {PART_TWO}"
+    next_up = after_pass(checked.progress, checked.exercise)
     if not next_up.exercise:
         return next_up.closing_words
     short = shorten_exercise_id(next_up.exercise)

@@ -10,9 +10,9 @@ from typing import ParamSpec, TypeVar
 
 import click
 
-from exercises.course import COURSE, OWN_QUEUE, PART_TWO
+from exercises.course import COURSE, OWN_QUEUE, PART_TWO, PAY_ONCE_NAME
 from exercises.escaping import escape_and_truncate
-from exercises.grader import ExerciseError
+from exercises.grader import IN_BROWSER, ExerciseError
 from exercises.grader.checking import is_in_no_hints_challenge, is_original_unfinished, read_epoch_seconds, save
 from exercises.grader.judging.answers import FOLDER, AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find, folders, get_exercise_id, load
@@ -85,7 +85,12 @@ def print_migration(work: Path) -> None:
 
 
 def find_named_or_current_exercise(name: str | None) -> Exercise:
-    """Return the exercise called `name`, or the learner's current exercise if `name` is None."""
+    """Return the exercise called `name`, or the learner's current exercise if `name` is None.
+
+    The name of the step "Pay once" stands for the exercise that has this step.
+    """
+    if name == PAY_ONCE_NAME and not IN_BROWSER:  # a notebook in a browser doesn't have the step's scene
+        return find(OWN_QUEUE)
     return find_current_exercise() if name is None else _find_named_exercise(name)
 
 

@@ -30,7 +30,7 @@ from exercises.grader.progress.outlook import (
     Outlook,
     describe_next_step_for_terminal,
     find_optional_exercise,
-    format_build_command,
+    format_pay_once_command,
     group_exercise_folders,
     outlook,
     titled,
@@ -100,7 +100,7 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
     show(_list_path_lessons(saved))
     show(_describe_next_step(saved, ahead))
     if saved.is_pay_once_due() and not any(step.task == PAY_ONCE for step in ahead.work):
-        show([Line(f"Your own queue is ready for “Pay once”: {format_build_command()}", "strong")])
+        show([Line(f"Your own queue is ready for “Pay once”: {format_pay_once_command()}", "strong")])
     warn(saved.warning)
 
 
@@ -165,7 +165,7 @@ def _describe_next_step(saved: Progress, ahead: Outlook) -> Iterator[Line]:
         yield Line(f"One lesson is left, “{ahead.lesson.title}”: {jobkit()} lab", "strong")
     elif ahead.step:
         yield Line(describe_next_step_for_terminal(ahead.work or [ahead.step]), "strong")
-        if ahead.step.task == PAY_ONCE and ahead.lesson:  # not everybody can run that step
+        if ahead.step.task == PAY_ONCE and ahead.lesson:  # that step is optional
             yield Line(f"Or skip to the lesson “{ahead.lesson.title}”: {jobkit()} lab")
         if optional_step := find_optional_exercise(saved, ahead.step):
             yield Line(

@@ -13,14 +13,16 @@ from typing import Any
 
 import pytest
 
+from exercises.course import OWN_QUEUE, PAY_ONCE_FOLLOWS, PAY_ONCE_NAME
 from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.checking import CheckedAnswer, check_answer
 from exercises.grader.judging import catalogue
-from exercises.grader.judging.answers import FOLDER, AnswerFile
+from exercises.grader.judging.answers import FOLDER, AnswerFile, EncodingError, is_starter, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.lines import Line
+from exercises.grader.progress.outlook import format_pay_once_command
 from exercises.grader.reports.explanation import can_debug_failure, describe_failed_requirement
 from webui.cli.terminal import say_lines
 from webui.pytest_parts.debugger import rerun_in_debugger, wants_debugger
@@ -49,6 +51,30 @@ class Answer(pytest.Module):
     def exercise(self) -> Exercise:
         """The exercise that the file is named after."""
         return catalogue.find(self.path.stem)
+
+    @cached_property
+    def is_unedited(self) -> bool:
+        """Whether the file still has the code that `jobkit start` wrote."""
+        answer = AnswerFile.of(self.exercise, self._get_work_folder())
+        try:
+            source = source_of(answer.read(self.exercise))
+        except (ExerciseError, EncodingError):
+            return False
+        is_as_started = is_starter(source, self.exercise.text("starter.py")) or answer.is_an_untouched_copy(
+            self.exercise
+        )
+        return is_as_started and bool(source.strip())
+
+    @cached_property
+    def reason_to_skip(self) -> str:
+        """The reason for pytest to skip all of this answer's checks, or "".
+
+        An unedited answer is skipped only beside an edited one, so that a run without any work can't pass.
+        """
+        selected = {item.parent for item in self.session.items if isinstance(item, CheckItem)}
+        if self.is_unedited and not all(answer.is_unedited for answer in selected):
+            return "You haven't edited this file yet."
+        return ""
 
     @cached_property
     def graded_answer(self) -> CheckedAnswer:
@@ -112,10 +138,15 @@ class Answer(pytest.Module):
             raise self.CollectError(str(problem)) from None
         if self.exercise.kind == "tests":
             yield from self._collect_learner_tests()
+        items: list[pytest.Item] = []
         for check in checks:
             item = CheckItem.from_parent(self, name=check.name)
             item.extra_keyword_matches.add(f"task{check.task}")
-            yield item
+            items.append(item)
+        if self.exercise.id == OWN_QUEUE:  # in the course's order, so that -x reaches it before the next task
+            position = sum(check.task <= PAY_ONCE_FOLLOWS for check in checks)
+            items.insert(position, PayOnceItem.from_parent(self, name=PAY_ONCE_NAME))
+        yield from items
 
     def _collect_learner_tests(self) -> list[pytest.Item | pytest.Collector]:
         # A failed `assert` shows its values only in a rewritten module, whose name depends on the import mode.
@@ -203,6 +234,40 @@ class CheckItem(pytest.Item):
     def reportinfo(self) -> tuple[Path, int, str]:
         """Return where an editor shows this test, and its title in a failure."""
         return self.path, 0, f"{self.parent.exercise.short}: {self.name.replace('_', ' ')}"
+
+
+class PayOnceItem(pytest.Item):
+    """The ungraded step "Pay once" of the learner's own queue."""
+
+    parent: Answer
+
+    @property
+    def reason_to_skip(self) -> str:
+        """The reason for pytest to skip this step, or "" to run it."""
+        from webui.cli.pay_once import is_queue_ready  # noqa: PLC0415 - the scenes are slow to load
+        from webui.workbench.scenes.pay_once import has_written_pay  # noqa: PLC0415
+
+        try:
+            checked = self.parent.graded_answer
+        except ExerciseError as problem:
+            return str(problem)
+        if not is_queue_ready(checked):
+            return f"Skipped until you pass tasks 1 to {PAY_ONCE_FOLLOWS}."
+        if not has_written_pay(checked.source):
+            return f"Skipped until you write `pay`, outside the class. To begin: {format_pay_once_command()}"
+        return ""
+
+    def runtest(self) -> None:
+        """Fail with the report of `jobkit check pay_once`, unless the step has passed."""
+        from webui.cli.pay_once import check_pay  # noqa: PLC0415 - the scenes are slow to load
+
+        pay = check_pay(self.parent.graded_answer)
+        if not pay.passed:
+            raise _CheckFailedError("\n".join(line.text for line in pay.lines))
+
+    def reportinfo(self) -> tuple[Path, int, str]:
+        """Return where an editor shows this test, and its title in a failure."""
+        return self.path, 0, f"{self.parent.exercise.short}: pay once"
 
 
 def _has_failed_to_load(result: Result) -> bool:

@@ -5,14 +5,12 @@ The local board and the static site both use this module.
 
 import os
 import threading
-from dataclasses import replace
 from pathlib import Path
 
 from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
 from exercises.grader.checking import (
     Original,
     find_rehearsed_exercise,
-    hash_pay_function,
     is_in_no_hints_challenge,
     save,
     start_from_kit_queue,
@@ -217,16 +215,10 @@ class Workbench:
 
         Nothing is saved unless the learner's queue passes the task that adds tokens.
         """
-        if not revision.collect_findings().is_task_passing(PAY_ONCE_FOLLOWS):
+        if not revision.answer or not revision.collect_findings().is_task_passing(PAY_ONCE_FOLLOWS):
             return
         progress = self.progress()
-        state = progress.of(self.exercise.id)
-        before = replace(state)
-        if last_frame.has_paid_once and revision.answer:
-            state.has_paid_once = True
-            state.passed_pay = hash_pay_function(revision.answer.source)
-        state.is_pay_outdated = state.has_paid_once and not last_frame.has_paid_once
-        if state != before:
+        if pay_once.record_outcome(progress.of(self.exercise.id), revision.answer.source, last_frame):
             self._save_progress(progress)
 
     def record_finale_completed(self) -> None:

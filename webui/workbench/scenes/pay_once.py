@@ -6,24 +6,30 @@ Each case has one invoice, and all invoices are for the same amount.
 import ast
 import re
 from collections.abc import Callable
+from dataclasses import replace
 from typing import NamedTuple
 
+from exercises.grader.checking import hash_pay_function
 from exercises.grader.judging.answer_session import Answer
+from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.syntax import UNREADABLE, parse, split_lines
+from exercises.grader.progress.exercise_progress import ExerciseProgress
 from jobqueue import JobStatus
 from webui.front.workers import PAYS_AFTER, TICK, WORK_MILLIS_BY_TYPE
 from webui.workbench.given_types import GivenType
 from webui.workbench.scenes.answer_calls import CallError
 from webui.workbench.scenes.part_one import (
+    MANY_ATTEMPTS_POLICY,
     NEVER,
     STUCK_AFTER_MILLIS,
     build_unfinished_caption,
     give_invoice_to_worker_a,
+    record_scene,
     run_until_redelivery,
 )
 from webui.workbench.scenes.payers import Fate
 from webui.workbench.scenes.paying import AMOUNT, PayingWorld, format_differing_key, format_key
-from webui.workbench.scenes.world import Caption, Ending
+from webui.workbench.scenes.world import Caption, Ending, Frame
 
 LEASE = GivenType("lease", ["job_id", "token", "type", "payload (the amount)", "attempt", "lease_until"])
 STUB = '''def pay(bank, lease):
@@ -81,6 +87,13 @@ def get_pay_function_end_line(source: str) -> int:
                 continue
         nodes += ast.iter_child_nodes(node)
     return 0
+
+
+def has_written_pay(source: str) -> bool:
+    """Return whether the source has a `pay` function other than the unchanged stub."""
+    end = get_pay_function_end_line(source)
+    stub = STUB.splitlines()
+    return bool(end) and source.splitlines()[:end][-len(stub) :] != stub
 
 
 def find_answer_defining_pay(*answers: Answer) -> Answer | None:
@@ -210,6 +223,21 @@ def pay_once(world: PayingWorld) -> Caption:
         f"Four invoices took {len(world.queue.hand_outs)} attempts, but the bank paid each invoice only once."
     )
     return Caption("0 paid twice, 0 unpaid.", summary, Ending.HELD)
+
+
+def record_pay_scene(exercise: Exercise, answer: Answer) -> list[Frame]:
+    """Run the scene of "Pay once" on an answer, and return the frames."""
+    return record_scene(exercise, answer, pay_once, PayingWorld, MANY_ATTEMPTS_POLICY)
+
+
+def record_outcome(state: ExerciseProgress, source: str, last_frame: Frame) -> bool:
+    """Record in `state` whether the `pay` in `source` has passed, and return whether `state` has changed."""
+    before = replace(state)
+    if last_frame.has_paid_once:
+        state.has_paid_once = True
+        state.passed_pay = hash_pay_function(source)
+    state.is_pay_outdated = state.has_paid_once and not last_frame.has_paid_once
+    return state != before
 
 
 def _finish_and_verify_invoice(world: PayingWorld, invoice: str) -> Caption | None:
