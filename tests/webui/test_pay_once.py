@@ -412,7 +412,7 @@ def test_the_terminal_ends_with_pay_once_and_part_two(tmp_path, monkeypatch):
     said = CliRunner().invoke(main, ["check", "your_own_queue"]).output
     assert "81 of 81 points" in said
     assert said.endswith(
-        "\nNext, “Pay once”: jobkit check pay_once, or open http://127.0.0.1:8000/build?task=pay\n"
+        "\nNext, “Pay once”: jobkit check pay_once, or on the page: http://127.0.0.1:8000/build?task=pay\n"
         "For part two: jobkit start your_queue_grows\n"
     )
     assert not re.search("jobkit solution|Task 1:|coding_round", said)
