@@ -4,6 +4,7 @@ import re
 
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
+from tests.exercises.own_queue_stages import after_task
 from tests.patience import until
 from tests.webui.pages import strictly, words
 from webui import create_app
@@ -48,3 +49,10 @@ class Page:
 
 def right(name):
     return find(name).text("solution.py") + "\nMINE = True\n"  # an exact copy is refused
+
+
+def open_task(work, task):
+    """Return the page of a task of part one, for a learner who has passed the task before."""
+    page = Page(work, "your_own_queue", task=task)
+    page.run(after_task(task - 1))
+    return page

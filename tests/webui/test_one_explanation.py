@@ -15,7 +15,7 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.reports.feedback import Feedback
 from exercises.grader.reports.report import MAX_REPORT_LINES
 from tests.exercises.own_queue_stages import after_task
-from tests.webui.own_queue_tab import open_task
+from tests.webui.exercise_tab import open_task
 from webui.cli import main
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("known_passes", "no_board")]

@@ -8,7 +8,7 @@ import pytest
 from exercises.checking import explaining
 from exercises.replay import findings
 from tests.exercises.own_queue_stages import STARTER, after_task, with_a_deque
-from tests.webui.exercise_tab import Page
+from tests.webui.exercise_tab import Page, open_task
 from tests.webui.pages import words
 from webui.workbench import bench
 
@@ -16,12 +16,6 @@ pytestmark = pytest.mark.slow
 
 CARET = after_task(4).replace("2 ** (job", "2 ^ (job")
 LATE_EXPIRY = after_task(2).replace("now >= job.lease_until", "now > job.lease_until")
-
-
-def open_task(work, task):
-    page = Page(work, "your_own_queue", task=task)
-    page.run(after_task(task - 1))
-    return page
 
 
 def part(page, element_id):
@@ -238,3 +232,15 @@ def test_a_task_that_passed_with_looser_checks_keeps_its_history_and_gets_the_re
     assert "Task 3 must pass first It passed earlier." in result
     assert 'complete("J2", "T1") → None ✕ expected IllegalStateError' in result
     assert passing_version.read_text() == wrong
+
+
+@pytest.mark.parametrize("is_stored", [True, False])
+def test_a_job_is_drawn_with_a_token_only_if_it_holds_one(tmp_path, is_stored):
+    source = after_task(3).replace("job.status = JobStatus.SUCCEEDED", "pass")
+    if not is_stored:
+        source = source.replace("job.token = f", "token = f").replace("job.id, job.token,", "job.id, token,")
+    page = open_task(tmp_path, 3)
+    page.run(source)
+    running = part(page, "replay-running").partition(" dead")[0]
+    assert "worker A" in running
+    assert ('"T1"' in running) == is_stored

@@ -14,13 +14,15 @@ from typing import Any
 import pytest
 
 from exercises.checking import CheckedAnswer, check_answer
+from exercises.course import OWN_QUEUE, PAY_ONCE_FOLLOWS, PAY_ONCE_NAME
 from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.judging import catalogue
-from exercises.grader.judging.answers import FOLDER, AnswerFile
+from exercises.grader.judging.answers import FOLDER, AnswerFile, EncodingError, is_starter, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.lines import Line
+from exercises.grader.progress.outlook import format_pay_once_command
 from exercises.grader.reports.wording import can_debug_failure, describe_failed_requirement
 from webui.cli.terminal import say_lines
 from webui.pytest_parts.debugger import rerun_in_debugger, wants_debugger
@@ -51,6 +53,30 @@ class Answer(pytest.Module):
         return catalogue.find(self.path.stem)
 
     @cached_property
+    def is_unedited(self) -> bool:
+        """Whether the file still has the code that `jobkit start` wrote."""
+        answer = AnswerFile.of(self.exercise, self._get_work_folder())
+        try:
+            source = source_of(answer.read(self.exercise))
+        except (ExerciseError, EncodingError):
+            return False
+        is_as_started = is_starter(source, self.exercise.text("starter.py")) or answer.is_an_untouched_copy(
+            self.exercise
+        )
+        return is_as_started and bool(source.strip())
+
+    @cached_property
+    def reason_to_skip(self) -> str:
+        """The reason for pytest to skip all of this answer's checks, or "".
+
+        An unedited answer is skipped only beside an edited one, so that a run without any work can't pass.
+        """
+        selected = {item.parent for item in self.session.items if isinstance(item, CheckItem)}
+        if self.is_unedited and not all(answer.is_unedited for answer in selected):
+            return "You haven't edited this file yet."
+        return ""
+
+    @cached_property
     def graded_answer(self) -> CheckedAnswer:
         """The answer with its grading result.
 
@@ -66,14 +92,6 @@ class Answer(pytest.Module):
         )
         self.config.stash.setdefault(CHECKED_ANSWERS, []).append(checked)
         return checked
-
-    @cached_property
-    def output_by_check(self) -> dict[str, str]:
-        """The text that the answer printed, by check name.
-
-        The grader fills this dict when it runs.
-        """
-        return {}
 
     @cached_property
     def selected_failing_checks(self) -> set[str]:
@@ -111,10 +129,15 @@ class Answer(pytest.Module):
             raise self.CollectError(str(problem)) from None
         if self.exercise.kind == "tests":
             yield from self._collect_learner_tests()
+        items: list[pytest.Item] = []
         for check in checks:
             item = CheckItem.from_parent(self, name=check.name)
             item.extra_keyword_matches.add(f"task{check.task}")
-            yield item
+            items.append(item)
+        if self.exercise.id == OWN_QUEUE:  # in the course's order, so that -x reaches it before the next task
+            position = sum(check.task <= PAY_ONCE_FOLLOWS for check in checks)
+            items.insert(position, PayOnceItem.from_parent(self, name=PAY_ONCE_NAME))
+        yield from items
 
     def _collect_learner_tests(self) -> list[pytest.Item | pytest.Collector]:
         # A failed `assert` shows its values only in a rewritten module, whose name depends on the import mode.
@@ -166,7 +189,7 @@ class CheckItem(pytest.Item):
         If the learner asked for a debugger, the check first runs again in the debugger.
         """
         result = self.result
-        printed = self.parent.output_by_check.get(self.name)
+        printed = self.parent.graded_answer.printed.get(self.name)
         if printed and (self.config.getoption("capture") == "no" or not result.printed):  # or the report has it
             say_lines(printed)
 
@@ -193,15 +216,58 @@ class CheckItem(pytest.Item):
         failure = super().repr_failure(excinfo, style)
         crash = getattr(failure, "reprcrash", None)  # the one line for that list, and its place
         if crash is not None and excinfo.errisinstance(pytest.fail.Exception):
-            promise = describe_failed_requirement(self.result, self.parent.exercise)
-            crash.message = escape_and_truncate(self.result.reason or self.result.cause or promise)
+            explanation = self.parent.graded_answer.explanation
+            check = self.result
+            if explanation.replay and explanation.replay.check.name == self.name:
+                message = explanation.sentence
+                line = next(iter(explanation.lines), None)
+            else:
+                message = (
+                    check.reason or check.cause or describe_failed_requirement(check, self.parent.exercise)
+                )
+                line = check.blamed_line
+            crash.message = escape_and_truncate(message)
             crash.path = str(self.path)
-            crash.lineno = self.result.line.number if self.result.line else 1
+            crash.lineno = line.number if line else 1
         return failure
 
     def reportinfo(self) -> tuple[Path, int, str]:
         """Return where an editor shows this test, and its title in a failure."""
         return self.path, 0, f"{self.parent.exercise.short}: {self.name.replace('_', ' ')}"
+
+
+class PayOnceItem(pytest.Item):
+    """The ungraded step "Pay once" of the learner's own queue."""
+
+    parent: Answer
+
+    @property
+    def reason_to_skip(self) -> str:
+        """The reason for pytest to skip this step, or "" to run it."""
+        from webui.cli.pay_once import is_queue_ready  # noqa: PLC0415 - the scenes are slow to load
+        from webui.workbench.scenes.pay_once import has_written_pay  # noqa: PLC0415
+
+        try:
+            checked = self.parent.graded_answer
+        except ExerciseError as problem:
+            return str(problem)
+        if not is_queue_ready(checked):
+            return f"Skipped until you pass tasks 1 to {PAY_ONCE_FOLLOWS}."
+        if not has_written_pay(checked.source):
+            return f"Skipped until you write `pay`, outside the class. To begin: {format_pay_once_command()}"
+        return ""
+
+    def runtest(self) -> None:
+        """Fail with the report of `jobkit check pay_once`, unless the step has passed."""
+        from webui.cli.pay_once import check_pay  # noqa: PLC0415 - the scenes are slow to load
+
+        pay = check_pay(self.parent.graded_answer)
+        if not pay.passed:
+            raise _CheckFailedError("\n".join(line.text for line in pay.lines))
+
+    def reportinfo(self) -> tuple[Path, int, str]:
+        """Return where an editor shows this test, and its title in a failure."""
+        return self.path, 0, f"{self.parent.exercise.short}: pay once"
 
 
 def _has_failed_to_load(result: Result) -> bool:

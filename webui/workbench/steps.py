@@ -29,10 +29,9 @@ from webui.workbench.guidance import (
 from webui.workbench.parts import ExercisePart, PartOne, PartTwo
 from webui.workbench.revisions import Revision
 from webui.workbench.scenes import pay_once
-from webui.workbench.scenes.part_one import MANY_ATTEMPTS_POLICY, SCENES, record_scene, record_task_scene
+from webui.workbench.scenes.part_one import SCENES, record_task_scene
 from webui.workbench.scenes.part_two.recording import record_part_two_scene
 from webui.workbench.scenes.part_two.world import PartTwoFrame
-from webui.workbench.scenes.paying import PayingWorld
 from webui.workbench.scenes.race import RaceFrame, record_race
 from webui.workbench.scenes.world import Caption, Frame
 from webui.workbench.status import TaskState, TaskStatus
@@ -160,9 +159,7 @@ class PayOnce(PageStep):
         return StepText(rules=texts.render_pay_once_rules(self.part.exercise), types=[pay_once.LEASE])
 
     def request_frames(self, revision: Revision, answer: Answer) -> list[Frame] | None:
-        exercise = self.part.exercise
-        scene = partial(record_scene, exercise, answer, pay_once.pay_once, PayingWorld, MANY_ATTEMPTS_POLICY)
-        return revision.compute_once("pay", scene)
+        return revision.compute_once("pay", partial(pay_once.record_pay_scene, self.part.exercise, answer))
 
     def is_completed(self, progress: Progress) -> bool:
         return progress.of(self.part.exercise.id).has_paid_once
