@@ -10,8 +10,8 @@ import pytest
 
 from exercises.grader.judging import check_loop
 from exercises.grader.judging.records import Verdict
-from exercises.grader.judging.syntax import parse
 from exercises.grader.process import browser_answer
+from exercises.syntax import parse
 
 
 @pytest.fixture(scope="module")

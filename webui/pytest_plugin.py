@@ -19,8 +19,8 @@ from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, PROJECT
-from exercises.grader.judging.queues_under_test import subjects
-from exercises.grader.reports import tasks
+from exercises.grader.reports import format_task_done_line
+from exercises.grader.running import subjects
 from exercises.migration import describe_change, migrate_answers
 from jobqueue.installation import jobkit
 from webui.pytest_parts.nodes import CHECKED_ANSWERS, Answer, CheckItem, PayOnceItem
@@ -125,7 +125,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
         if result.passed:
             score += f" To see why it works, and what comes next: {jobkit()} check {exercise.as_argument}"
         elif checked.has_finished_a_task:
-            terminalreporter.line(tasks.format_task_done_line(exercise, result.open_task).text, green=True)
+            terminalreporter.line(format_task_done_line(exercise, result.open_task).text, green=True)
             score += f" The next task: {jobkit()} start {exercise.as_argument}"
         for text in filter(None, [score, *checked.notes]):
             terminalreporter.line(escape_and_truncate(text))

@@ -9,10 +9,10 @@ from typing import Any
 
 from exercises.grader.judging.case import Case
 from exercises.grader.judging.check import check
-from exercises.grader.judging.syntax import parse
 from exercises.harness.queues.shop import Shop
 from exercises.harness.random_scripts import drawn, tell_drawn
 from exercises.harness.scripts import checks
+from exercises.syntax import parse
 
 SEAMS = ("", ":", "/", "|", "-", " ", ".", ",", "_", "\n")
 RARE_SEAMS = ("::", "||", "#", ";", "\0", "\x1f")

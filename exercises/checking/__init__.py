@@ -6,7 +6,7 @@
         explanation = explain(attempt)  # the one failure to work on
     checked = record(attempt, explanation)  # saves the progress
 
-`check_answer` makes these calls in one. Nothing here prints.
+`check_answer` makes these calls in one. Nothing here prints. The types of the results are offered here too.
 
 attempts.py       `grade`, and the copies of passing versions
 explaining.py     `explain`
@@ -27,18 +27,59 @@ from exercises.checking.originals import (
 )
 from exercises.checking.recording import CheckedAnswer, check_answer, hash_pay_function, record, save
 from exercises.checking.rehearsals import find_rehearsed_exercise, is_in_no_hints_challenge, read_epoch_seconds
+from exercises.grader.judging.acts import Act, ActKind, Script, ServiceItem, Watch, get_step_fields
+from exercises.grader.judging.check import Check
+from exercises.grader.judging.provenance import COPIED
+from exercises.grader.judging.records import (
+    FAILING_VERDICTS,
+    HANG_LABELS,
+    SEEN_AT_THE_END,
+    TIME_PASSES,
+    CheckResult,
+    How,
+    RaceRow,
+    Result,
+    RowKind,
+    SourceLine,
+    Verdict,
+)
+from exercises.grader.judging.stubs import find_first_method_to_write
+from exercises.replay.comparing import can_replay
+from exercises.replay.hints import Finding
 
 __all__ = [
+    "COPIED",
+    "FAILING_VERDICTS",
+    "HANG_LABELS",
+    "SEEN_AT_THE_END",
+    "TIME_PASSES",
+    "Act",
+    "ActKind",
     "Attempt",
+    "Check",
+    "CheckResult",
     "CheckedAnswer",
     "Explanation",
+    "Finding",
+    "How",
     "Original",
+    "RaceRow",
+    "Result",
+    "RowKind",
+    "Script",
+    "ServiceItem",
+    "SourceLine",
+    "Verdict",
+    "Watch",
     "about_the_copy",
     "build_answer_code",
+    "can_replay",
     "check_answer",
     "describe_kit_queue_offer",
     "explain",
+    "find_first_method_to_write",
     "find_rehearsed_exercise",
+    "get_step_fields",
     "grade",
     "hash_pay_function",
     "is_in_no_hints_challenge",

@@ -17,11 +17,11 @@ from exercises.grader.judging.answers import (
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.judging.runner import Grading, decode_answer, run
-from exercises.grader.judging.syntax import dump_definitions
 from exercises.grader.process.workspace import Host, open_host
 from exercises.grader.progress.progress_file import Progress, hash_answer
 from exercises.replay.comparing import Replay
 from exercises.replay.hints import Finding
+from exercises.syntax import dump_definitions
 
 Replays = dict[str, tuple[Replay, Finding] | None]
 

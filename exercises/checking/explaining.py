@@ -26,12 +26,12 @@ from exercises.grader.judging.records import (
 )
 from exercises.grader.judging.replies import parse_missing_name
 from exercises.grader.judging.shown_lines import get_statement_text
-from exercises.grader.judging.syntax import split_lines
 from exercises.grader.process.workspace import open_host
 from exercises.grader.reports.wording import choose_general_advice, describe_check_failure
 from exercises.replay.comparing import Replay, can_replay, is_part_one, record_replay
 from exercises.replay.findings import find_mistake
 from exercises.replay.hints import Finding
+from exercises.syntax import split_lines
 
 LOG = logging.getLogger(__name__)
 

@@ -8,6 +8,7 @@ Its front door is `exercises/checking/`. Its parts, in the order in which a `job
     reports/    the result in words, and hints; lines.py has a report's lines
     debugging/  runs one check with the answer in this process, under a debugger
     progress/   the learner's progress: progress.json, its export, the challenge clock
+    running.py  offers the answer's process to pages and lessons that run a learner's code by themselves
 
 And for teachers and contributors:
 

@@ -7,7 +7,6 @@ import re
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
-from exercises.grader.judging.syntax import split_lines
 from exercises.harness.oracle import DEAD
 from exercises.replay.comparing import Difference, Moment, Replay
 from exercises.replay.notation import write_time
@@ -20,6 +19,7 @@ from exercises.replay.pointing import (
     is_searched,
     list_attributes,
 )
+from exercises.syntax import split_lines
 
 MAX_POINTED_LINES = 2
 

@@ -4,7 +4,7 @@ import ast
 from collections.abc import Collection, Iterator
 from typing import Literal
 
-from exercises.grader.judging.syntax import FUNCTIONS, contains_line, parse
+from exercises.syntax import FUNCTIONS, contains_line, parse
 
 Use = Literal["tests", "sets"]
 

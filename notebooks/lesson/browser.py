@@ -19,9 +19,8 @@ from urllib.parse import urljoin
 from exercises import grader
 from exercises.course import COURSE, OWN_QUEUE, CourseStep
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.process.browser_answer import PAGE
-from exercises.grader.process.watchdog import TooSlow, watchdog
-from exercises.grader.progress.progress_file import Progress
+from exercises.grader.progress import Progress
+from exercises.grader.running import PAGE, TooSlow, watchdog
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown, card
 from lesson.workplace import folder

@@ -16,9 +16,8 @@ from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.answers import find_exercise_notebook, find_lessons_around
 from exercises.grader.judging.catalogue import Exercise, folders, get_exercise_id
 from exercises.grader.lines import Line
-from exercises.grader.progress.outlook import Outlook, after_pass
-from exercises.grader.progress.progress_file import Progress
-from exercises.grader.reports.feedback import Feedback
+from exercises.grader.progress import Outlook, Progress, after_pass
+from exercises.grader.reports import Feedback
 from jobqueue.installation import with_programs
 from jobqueue.simulation.drawing.svg import tag
 from jobqueue.wording import capitalised

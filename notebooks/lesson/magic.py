@@ -16,16 +16,13 @@ from exercises.cell_starter import for_a_cell
 from exercises.checking import about_the_copy
 from exercises.course import OWN_QUEUE, QUEUE_IDS
 from exercises.grader import ExerciseError
-from exercises.grader.judging.answer_session import needs_the_kit
 from exercises.grader.judging.answers import AnswerFile, EncodingError, declare_utf8, is_starter, source_of
 from exercises.grader.judging.catalogue import Exercise, find
-from exercises.grader.judging.in_browser import missing_feature
-from exercises.grader.judging.syntax import UNREADABLE, parse
-from exercises.grader.progress.outlook import lesson_before_task
-from exercises.grader.progress.progress_file import Progress
-from exercises.grader.reports import tasks
-from exercises.grader.reports.feedback import Feedback
+from exercises.grader.progress import Progress, lesson_before_task
+from exercises.grader.reports import Feedback, as_markdown
+from exercises.grader.running import missing_feature, needs_the_kit
 from exercises.migration import translate_exercise
+from exercises.syntax import UNREADABLE, parse
 from exercises.system.files import read_bytes_with_retry, write_whole
 from jobqueue.installation import NO_COLORS, module_command
 from lesson import browser, kernel
@@ -150,7 +147,7 @@ def _run_check_and_build_report(answer: AnswerFile, chosen: Exercise, cell: str,
 
     progress = Progress.read(folder())
     number = progress.current_task(chosen)
-    task = tasks.as_markdown(chosen, number, shown_before=shown_before) if chosen.task_by_task else ""
+    task = as_markdown(chosen, number, shown_before=shown_before) if chosen.task_by_task else ""
     if chosen.id in PINNED_EXERCISES:
         return build_collapsed_report(notes, feedback, task)
     lesson = None
@@ -274,9 +271,7 @@ def _fill_cell_from_prior_answer(answer: AnswerFile, exercise: Exercise) -> Show
         instructions = f"{message} Put this into the cell:\n\n{text}"
         return Shown(card([render_listing(instructions)]), instructions)
     shell.set_next_input(f"%%exercise {exercise.short}\n{text}", replace=True)
-    message += (
-        f"\n\nWrite the code for this task in the cell, then run it again.\n\n{tasks.as_markdown(exercise, 1)}"
-    )
+    message += f"\n\nWrite the code for this task in the cell, then run it again.\n\n{as_markdown(exercise, 1)}"
     return Shown(card([render_markdown(message)]), message)
 
 
@@ -299,7 +294,7 @@ def _fill_cell_with_code(answer: AnswerFile, exercise: Exercise, *, with_task: b
         return _check_saved_answer(answer, exercise, text, "The cell now has your saved code.\n\n")
     message = "The cell now has the starter. Fill in the missing code, then run the cell again."
     if exercise.task_by_task:
-        message += f"\n\n{tasks.as_markdown(exercise, Progress.read(folder()).current_task(exercise))}"
+        message += f"\n\n{as_markdown(exercise, Progress.read(folder()).current_task(exercise))}"
     elif with_task:
         message += f" This is the task:\n\n{exercise.text('task.md')}"
     return Shown(card([render_markdown(message)]), message)

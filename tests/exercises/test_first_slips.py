@@ -8,7 +8,7 @@ import pytest
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.instance_repairs import find_classes_used_as_objects
-from exercises.grader.judging.syntax import parse
+from exercises.syntax import parse
 from tests.exercises.graded_answers import report_text, up_to
 from tests.exercises.own_queue_stages import STARTER, after_task
 from tests.exercises.sample_answers import changed

@@ -12,7 +12,7 @@ import pytest
 from exercises.grader.judging import runner
 from exercises.grader.judging.provenance import find_borrowed_code
 from exercises.grader.judging.records import Result, Verdict
-from exercises.grader.judging.syntax import parse
+from exercises.syntax import parse
 from tests.exercises.graded_answers import SHOWN_PATH, grade, report_text
 from tests.small_exercise import EXERCISE, OWN_ANSWER, SOLUTION
 

@@ -13,18 +13,31 @@ from typing import TYPE_CHECKING
 
 import click
 
-from exercises.checking import CheckedAnswer, check_answer, describe_kit_queue_offer, hash_pay_function
+from exercises.checking import (
+    COPIED,
+    HANG_LABELS,
+    CheckedAnswer,
+    Result,
+    Verdict,
+    check_answer,
+    describe_kit_queue_offer,
+    hash_pay_function,
+)
 from exercises.course import OWN_QUEUE, PART_TWO, PAY_ONCE_NAME, QUEUE_IDS
 from exercises.grader import IN_BROWSER, shorten_exercise_id
-from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, format_exercises_option
-from exercises.grader.judging.provenance import COPIED
-from exercises.grader.judging.records import HANG_LABELS, Result, Verdict
 from exercises.grader.lines import Line
-from exercises.grader.progress.outlook import after_pass, lesson_before_task
-from exercises.grader.reports import interview, report, tasks
-from exercises.grader.reports.feedback import Feedback
+from exercises.grader.progress import after_pass, lesson_before_task
+from exercises.grader.reports import (
+    Feedback,
+    as_markdown,
+    build_interview_lines,
+    build_replay_report,
+    build_task_done_lines,
+    format_for_terminal,
+)
+from exercises.grader.running import replay as replay_race
 from jobqueue.installation import jobkit
 from webui.cli.common import (
     NO_SANDBOX,
@@ -101,8 +114,8 @@ def check(
         debug_answer(exercise, answer, text)
         return
     if replay is not None:
-        replayed = runner.replay(exercise, text, answer.path, replay)
-        show(report.build_replay_report(replayed))
+        replayed = replay_race(exercise, text, answer.path, replay)
+        show(build_replay_report(replayed))
         context.exit(0 if replayed.passed else 1)
 
     checked = check_answer_and_save_progress(
@@ -186,7 +199,7 @@ def show_report(
         pauses: wait for Enter before each question's model answer.
     """
     if checked.has_finished_a_task and not every:
-        show([*report.build_task_done_lines(checked.result, checked.exercise), Line()])
+        show([*build_task_done_lines(checked.result, checked.exercise), Line()])
     show(_build_report_lines(checked, pay, every=every, commands=commands, pauses=pauses))
 
 
@@ -195,7 +208,7 @@ def _build_feedback(checked: CheckedAnswer, pay: "PayReport | None") -> Feedback
     failed = checked.result.reported_check
     undefined = _NAME_ERROR.search(failed.got + failed.reason) if failed else None
     return Feedback(
-        task_done=report.build_task_done_lines(checked.result, checked.exercise)
+        task_done=build_task_done_lines(checked.result, checked.exercise)
         if checked.has_finished_a_task
         else [],
         report=list(_build_report_lines(checked, pay, every=False, commands=False, pauses=False)),
@@ -251,7 +264,7 @@ def _build_next_task_lines(checked: CheckedAnswer, *, commands: bool) -> Iterato
     has_written_ahead = checked.has_code_for_new_task
     if exercise.task_by_task and commands:
         shown_before = None if has_written_ahead else checked.shown_before
-        yield from tasks.format_for_terminal(tasks.as_markdown(exercise, number, shown_before=shown_before))
+        yield from format_for_terminal(as_markdown(exercise, number, shown_before=shown_before))
         yield Line()
 
     if has_written_ahead or not exercise.task_by_task:
@@ -313,7 +326,7 @@ def _build_interview_lines(checked: CheckedAnswer, *, pauses: bool) -> Iterator[
     wait = _wait_for_enter if pauses else lambda: None
     with suppress(click.Abort):  # Ctrl-C or Ctrl-D skips the remaining questions, and the pass still counts
         helpers = checked.answer.helpers(checked.text)
-        yield from interview.build_interview_lines(
+        yield from build_interview_lines(
             checked.exercise, checked.text, checked.answer.path, helpers, wait=wait
         )
 

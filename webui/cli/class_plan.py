@@ -16,21 +16,25 @@ from pathlib import Path
 from typing import NamedTuple
 
 from exercises.grader import ExerciseError, shorten_exercise_id
-from exercises.grader.classroom.downloads.download import DownloadListing, read_download
-from exercises.grader.classroom.gradebooks.columns import ColumnRequest
-from exercises.grader.classroom.gradebooks.gradebook import Gradebook
-from exercises.grader.classroom.grading.assigned_tasks import format_tasks_label
-from exercises.grader.classroom.owners.layouts import PLAIN
-from exercises.grader.classroom.owners.learners import SortedDownload
-from exercises.grader.classroom.owners.submissions import sort_download_by_learner
-from exercises.grader.classroom.rosters.enrolment import (
+from exercises.grader.classroom.api import (
+    PLAIN,
+    ColumnRequest,
+    DownloadListing,
+    Gradebook,
+    Roster,
+    RosterMatches,
+    SortedDownload,
     apply_roster_matches,
+    build_enrollment_check,
     flag_missing_submissions,
     flag_unmatched_learners,
+    format_tasks_label,
+    match_learners,
+    read_download,
+    read_roster,
+    share_team_submissions,
+    sort_download_by_learner,
 )
-from exercises.grader.classroom.rosters.matching import RosterMatches, build_enrollment_check, match_learners
-from exercises.grader.classroom.rosters.roster import Roster, read_roster
-from exercises.grader.classroom.rosters.teams import share_team_submissions
 from exercises.grader.judging.catalogue import Exercise, find
 from webui.cli import class_report
 from webui.cli.terminal import say, show

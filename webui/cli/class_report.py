@@ -13,15 +13,20 @@ from datetime import datetime
 from pathlib import Path, PurePosixPath
 
 from exercises.grader import shorten_exercise_id
-from exercises.grader.classroom.gradebooks.gradebook import FilledGradebook
-from exercises.grader.classroom.grading.assigned_tasks import format_assignment_name
-from exercises.grader.classroom.grading.class_run import ClassRun
-from exercises.grader.classroom.grading.record import Grade, Record
-from exercises.grader.classroom.grading.similarity import KIT
-from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE
-from exercises.grader.classroom.owners.learners import Learner, SortedDownload, build_name_sort_key
-from exercises.grader.classroom.rosters.matching import RosterMatches
-from exercises.grader.classroom.rosters.roster import Roster
+from exercises.grader.classroom.api import (
+    JOBKITS_FILE,
+    KIT,
+    ClassRun,
+    FilledGradebook,
+    Grade,
+    Learner,
+    Record,
+    Roster,
+    RosterMatches,
+    SortedDownload,
+    build_name_sort_key,
+    format_assignment_name,
+)
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line, Tone
 from jobqueue.wording import plural

@@ -17,21 +17,23 @@ from typing import Any
 import click
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.gradebooks import gradebook as gradebooks
-from exercises.grader.classroom.gradebooks.gradebook import Gradebook
-from exercises.grader.classroom.gradebooks.results import FORMATS, ResultsFolder, assign_file_names
-from exercises.grader.classroom.grading.assigned_tasks import (
+from exercises.grader.classroom.api import FILE as GRADEBOOK_FILE
+from exercises.grader.classroom.api import (
+    FORMATS,
+    ClassRun,
+    Gradebook,
+    ResultsFolder,
+    RosterMatches,
+    SortedDownload,
+    WorkerPool,
+    assign_file_names,
+    build_name_sort_key,
     format_assignment_name,
     narrow_to_tasks,
     parse_task_numbers,
 )
-from exercises.grader.classroom.grading.class_run import ClassRun
-from exercises.grader.classroom.grading.worker_pool import WorkerPool
-from exercises.grader.classroom.owners.learners import SortedDownload, build_name_sort_key
-from exercises.grader.classroom.rosters.matching import RosterMatches
 from exercises.grader.judging.catalogue import Exercise, find, folders, load_valid_exercises
-from exercises.grader.judging.runner import MAX_SEED
-from exercises.grader.process.interpreter import count_usable_processors
+from exercises.grader.running import MAX_SEED, count_usable_processors
 from exercises.system.files import write_whole
 from jobqueue.wording import plural
 from webui.cli import class_report
@@ -254,7 +256,7 @@ def _report_results(run: ClassRun, gradebook: PlannedGradebook | None) -> None:
 
 def _write_gradebook(book: Gradebook, run: ClassRun, matches: RosterMatches) -> None:
     filled = book.fill_in_points(run.records, matches.entries)
-    path = run.results.folder / gradebooks.FILE
+    path = run.results.folder / GRADEBOOK_FILE
     write_whole(path, filled.content)
     run.results.written.add(path)  # or it would count as left over from an earlier run
     show(class_report.describe_gradebook(filled, path, len(book.roster.entries)))

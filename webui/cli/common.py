@@ -16,9 +16,7 @@ from exercises.escaping import escape_and_truncate
 from exercises.grader import IN_BROWSER, ExerciseError
 from exercises.grader.judging.answers import FOLDER, AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find, folders, get_exercise_id, load
-from exercises.grader.progress import challenge
-from exercises.grader.progress.outlook import list_exercise_folders
-from exercises.grader.progress.progress_file import Progress, hash_answer
+from exercises.grader.progress import Progress, describe_timer, hash_answer, list_exercise_folders
 from exercises.migration import describe_change, migrate_answers
 from jobqueue.installation import jobkit
 from webui.cli.terminal import print_to_stderr, say
@@ -191,7 +189,7 @@ def _is_finished(exercise: Exercise, progress: Progress) -> bool:
 
 def print_challenge_clock(progress: Progress, exercise: Exercise) -> None:
     """Print the state of a timed exercise's clock, if the clock was started."""
-    if clock_state := challenge.describe_timer(progress.of(exercise.id), exercise, read_epoch_seconds()):
+    if clock_state := describe_timer(progress.of(exercise.id), exercise, read_epoch_seconds()):
         say(clock_state)
 
 

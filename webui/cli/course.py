@@ -23,21 +23,23 @@ from exercises.course import (
 from exercises.grader.judging.answers import find_relative_work_folder
 from exercises.grader.judging.catalogue import load_valid_exercises
 from exercises.grader.lines import Line
-from exercises.grader.progress import portable
-from exercises.grader.progress.built import built_in_words
-from exercises.grader.progress.ending import find_readme, summarize_course
-from exercises.grader.progress.outlook import (
+from exercises.grader.progress import (
     Outlook,
+    Progress,
+    built_in_words,
     describe_next_step_for_terminal,
+    export_progress,
     find_optional_exercise,
+    find_readme,
     format_pay_once_command,
     group_exercise_folders,
+    import_progress,
     outlook,
+    summarize_course,
     titled,
     work_shown,
 )
-from exercises.grader.progress.progress_file import Progress
-from exercises.grader.reports.progress_table import build_progress_table
+from exercises.grader.reports import build_progress_table
 from jobqueue.installation import jobkit
 from webui.cli.common import warn, with_migrated_answers, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
@@ -75,7 +77,7 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
     """Show your progress and your next step."""
     saved = Progress.read(find_relative_work_folder())
     if source is not None:
-        merged = portable.import_progress(saved, source)
+        merged = import_progress(saved, source)
         saved.write()
         counts = f"{len(merged.new)} new, {len(merged.better)} better, {len(merged.same)} as before"
         say(f"Imported from {source}: {counts}.")
@@ -83,7 +85,7 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
         saved.course.path = path
         saved.write()
     if target is not None:
-        portable.export_progress(saved, target)
+        export_progress(saved, target)
         say(f"Written: {target}")
 
     groups = {}

@@ -1,14 +1,13 @@
 """Runs a check under a debugger for `jobkit check --debug` and `pytest --pdb`, and prints instructions."""
 
-from exercises.grader.debugging.plan import DebugPlan
-from exercises.grader.debugging.session import DebugSession
-from exercises.grader.judging import runner
+from exercises.checking import TIME_PASSES
+from exercises.grader.debugging import DebugPlan, DebugSession
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import TIME_PASSES
 from exercises.grader.lines import Line, wrap_lines
-from exercises.grader.process.interpreter import has_editor_debugger
-from exercises.grader.reports.trace import format_failed_check
+from exercises.grader.reports import format_failed_check
+from exercises.grader.running import has_editor_debugger
+from exercises.grader.running import run as run_all_checks
 from webui.cli.terminal import say, show
 
 _PDB_KEYS = "pdb: n next line, s step in, p NAME print, ll list, c continue, q quit."
@@ -19,7 +18,7 @@ def debug_answer(exercise: Exercise, answer: AnswerFile, text: bytes) -> None:
 
     No progress is saved.
     """
-    result = runner.run(exercise, text, answer.path, helpers=answer.helpers(text))
+    result = run_all_checks(exercise, text, answer.path, helpers=answer.helpers(text))
     session = DebugSession(exercise, answer, text)
     plan = session.choose_plan(result)
     show(wrap_lines(plan.check.promise, "strong"))

@@ -12,8 +12,7 @@ import click
 
 from exercises.grader.judging.answers import find_relative_work_folder
 from exercises.grader.lines import Line, wrap_lines
-from exercises.grader.progress.mission_wins import record_win
-from exercises.grader.progress.progress_file import Progress
+from exercises.grader.progress import Progress, record_win
 from jobqueue.simulation.missions import Mission, Move, find_mission, played
 from jobqueue.simulation.missions.proofs import proofs
 from jobqueue.simulation.missions.search import search

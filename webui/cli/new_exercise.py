@@ -3,7 +3,7 @@
 import click
 
 from exercises import find_teacher_folder
-from exercises.grader.verify.new_exercise import new_exercise
+from exercises.grader.verify import new_exercise
 from jobqueue.installation import argument, is_for_powershell, jobkit
 from webui.cli.common import with_one_line_errors
 from webui.cli.own_exercises import own_exercises

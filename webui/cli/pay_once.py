@@ -5,14 +5,12 @@ The scenes are slow to load, so import this module only for an answer that needs
 
 from typing import NamedTuple
 
-from exercises.checking import CheckedAnswer, save
+from exercises.checking import CheckedAnswer, Verdict, save
 from exercises.course import OWN_QUEUE, PAY_ONCE_FOLLOWS, PAY_ONCE_NAME
-from exercises.grader.judging.answer_session import Answer
-from exercises.grader.judging.records import Verdict
 from exercises.grader.lines import WIDTH, Line, wrap_lines
-from exercises.grader.progress.exercise_progress import ExerciseProgress
-from exercises.grader.reports import tasks
-from exercises.grader.reports.hints import format_hint
+from exercises.grader.progress import ExerciseProgress
+from exercises.grader.reports import format_for_terminal, format_hint, read_last_step_text
+from exercises.grader.running import Answer
 from jobqueue.display.markup import excerpt
 from jobqueue.installation import jobkit
 from webui.cli.common import warn
@@ -85,11 +83,11 @@ def _describe_missing_pay(checked: CheckedAnswer, run_again: str) -> list[Line]:
                 f"Next: define it at the top level of your code, outside the class, and {run_again}", "strong"
             ),
         ]
-    _problem, goal, rules, *_ = tasks.read_last_step_text(checked.exercise).split("\n\n")
+    _problem, goal, rules, *_ = read_last_step_text(checked.exercise).split("\n\n")
     return [
         Line("“Pay once” isn't written yet. This step isn't graded.", "strong"),
         Line(),
-        *tasks.format_for_terminal(f"{goal}\n\n{rules}\n\n```\n{pay_once.STUB}```"),
+        *format_for_terminal(f"{goal}\n\n{rules}\n\n```\n{pay_once.STUB}```"),
         Line(),
         Line(f"Next: add this function to the end of {checked.answer.path}, and {run_again}", "strong"),
     ]

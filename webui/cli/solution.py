@@ -6,8 +6,7 @@ from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line, wrap_lines
-from exercises.grader.progress.exercise_progress import ExerciseProgress
-from exercises.grader.progress.progress_file import Progress
+from exercises.grader.progress import ExerciseProgress, Progress
 from jobqueue.installation import jobkit
 from webui.cli.common import (
     find_named_or_last_exercise,

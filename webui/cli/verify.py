@@ -14,7 +14,7 @@ import click
 from exercises import find_teacher_folder
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.lines import Line
-from exercises.grader.verify.verify import describe_skip_reason, verify
+from exercises.grader.verify import describe_skip_reason, verify
 from jobqueue.installation import with_programs
 from webui.cli.common import with_one_line_errors
 from webui.cli.own_exercises import own_exercises

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from itertools import count
 
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.process.interpreter import count_usable_processors
+from exercises.grader.running import count_usable_processors
 from jobqueue.installation import NO_COLORS, module_command
 
 MAX_PROCESSORS_FOR_PINNING = 2

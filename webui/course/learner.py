@@ -24,10 +24,7 @@ from exercises.course import COURSE, IDEAS, CoursePath, Idea
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS, find_exercise_notebook
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.progress.mission_wins import record_win
-from exercises.grader.progress.outlook import Outlook, outlook
-from exercises.grader.progress.progress_file import Progress
-from exercises.grader.progress.standing import Standing
+from exercises.grader.progress import Outlook, Progress, Standing, outlook, record_win
 from exercises.migration import translate_lesson
 from jobqueue.simulation.missions import MISSIONS
 from webui.failures import render_error_page

@@ -29,11 +29,19 @@ from exercises.course import (
 from exercises.course.pace import format_path_duration
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.progress import ending
-from exercises.grader.progress.built import list_passed_work
-from exercises.grader.progress.outlook import find_optional_exercise, group_exercise_folders, outlook, titled
-from exercises.grader.progress.progress_file import Progress
-from exercises.grader.progress.standing import STORY
+from exercises.grader.progress import (
+    QUEUE_FEATURES,
+    STORY,
+    Progress,
+    describe_passed_work,
+    find_optional_exercise,
+    find_readme,
+    group_exercise_folders,
+    list_finished_queue_features,
+    list_passed_work,
+    outlook,
+    titled,
+)
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.missions import MISSIONS
 from webui.course import learner
@@ -154,9 +162,9 @@ def render_map(progress: Progress) -> str:
         following=build_step_item(ahead.step, progress) if ahead.step else None,
         offer=find_optional_exercise(progress, ahead.step),
         built=list_passed_work(progress) if knows_the_work else [],
-        summary=ending.describe_passed_work(progress) if knows_the_work else [],
-        feats=ending.list_finished_queue_features(progress),
-        all_feats=ending.QUEUE_FEATURES,
+        summary=describe_passed_work(progress) if knows_the_work else [],
+        feats=list_finished_queue_features(progress),
+        all_feats=QUEUE_FEATURES,
         readme=_render_readme(progress) if knows_the_work else "",
         last_lesson=IDEAS[REAL_PROCESSES_LESSON],
         answers=progress.path.parent.resolve(),
@@ -170,7 +178,7 @@ def render_map(progress: Progress) -> str:
 
 def _render_readme(progress: Progress) -> str:
     """Return the README of the learner's project as HTML; empty if they have none."""
-    readme = ending.find_readme(progress)
+    readme = find_readme(progress)
     if readme is None:
         return ""
     try:

@@ -8,8 +8,7 @@ from jinja2 import Environment, FileSystemLoader
 from markupsafe import Markup
 
 from exercises.course import IDEAS, OWN_QUEUE, CourseStep
-from exercises.grader.progress.outlook import outlook
-from exercises.grader.progress.progress_file import Progress
+from exercises.grader.progress import Progress, outlook
 from webui.course.bar import build_lesson_bar
 
 _TEMPLATES = Environment(

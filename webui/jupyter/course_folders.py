@@ -23,7 +23,7 @@ from exercises.grader.judging.answers import (
     work_folder_of_lessons,
 )
 from exercises.grader.judging.catalogue import EXERCISES, TEACHER_FOLDER, folders, get_exercise_id
-from exercises.grader.progress.progress_file import Progress
+from exercises.grader.progress import Progress
 from exercises.migration import translate_exercise
 
 _USUAL_FOLDERS = ("", "lessons/", "answers/lessons/", "notebooks/")

@@ -11,7 +11,7 @@ from flask import Blueprint, Response, abort, redirect, render_template, request
 from markupsafe import Markup
 from werkzeug.wrappers import Response as BaseResponse
 
-from exercises.grader.progress.mission_wins import record_win
+from exercises.grader.progress import record_win
 from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Mission, find_mission
 from jobqueue.simulation.missions.mission import as_test, codes_of, moves_of, short_name
 from jobqueue.simulation.missions.proofs import won_words

@@ -9,12 +9,10 @@ from contextlib import contextmanager
 
 import pytest
 
-from exercises.checking import CheckedAnswer
-from exercises.grader.debugging.plan import CannotDebugError
-from exercises.grader.debugging.session import DebugSession
-from exercises.grader.judging.records import CheckResult
+from exercises.checking import CheckedAnswer, CheckResult
+from exercises.grader.debugging import CannotDebugError, DebugSession
 from exercises.grader.lines import Line, wrap_lines
-from exercises.grader.process.interpreter import has_editor_debugger
+from exercises.grader.running import has_editor_debugger
 from webui.cli.debug import debug_check
 from webui.cli.terminal import say, show
 

@@ -4,10 +4,9 @@
 that one gets the whole report, and each other gets a short one that points to it.
 """
 
-from exercises.checking import CheckedAnswer
-from exercises.grader.judging.records import CheckResult
+from exercises.checking import CheckedAnswer, CheckResult
 from exercises.grader.lines import Line, wrap_lines
-from exercises.grader.reports.wording import describe_check_failure, describe_failed_requirement
+from exercises.grader.reports import describe_check_failure, describe_failed_requirement
 
 
 def build_failure_report(checked: CheckedAnswer, check: CheckResult) -> list[Line]:

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from markupsafe import Markup
 
 import jobqueue
-from exercises.grader.judging.syntax import parse
+from exercises.syntax import parse
 from webui.reading.prose import highlight_python
 
 # The folders below `jobqueue/` whose files are shown; "" is a folder's own top level.

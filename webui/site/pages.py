@@ -30,10 +30,8 @@ from exercises.course import (
 from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS
 from exercises.grader.judging.catalogue import Exercise, catalogue, find, get_exercise_id
-from exercises.grader.judging.in_browser import missing_feature
-from exercises.grader.progress.outlook import group_exercise_folders, titled
-from exercises.grader.progress.progress_file import Progress
-from exercises.grader.progress.standing import Standing
+from exercises.grader.progress import Progress, Standing, group_exercise_folders, titled
+from exercises.grader.running import missing_feature
 from jobqueue.simulation.missions import MISSIONS
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from webui.app import create_app

@@ -6,8 +6,7 @@
 from enum import StrEnum
 from typing import NamedTuple
 
-from exercises.grader.judging.records import Verdict
-from exercises.replay.hints import Finding
+from exercises.checking import Finding, Verdict
 from webui.workbench.guidance import Situation
 from webui.workbench.report import FailureReport
 from webui.workbench.scenes import pay_once

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from exercises.checking import (
     Original,
+    Verdict,
     find_rehearsed_exercise,
     is_in_no_hints_challenge,
     save,
@@ -17,8 +18,7 @@ from exercises.checking import (
 from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import Verdict
-from exercises.grader.progress.progress_file import Progress
+from exercises.grader.progress import Progress
 from webui.cli.pytest_setup import write_conftest
 from webui.workbench.editing import OpenAnswer
 from webui.workbench.guidance import FileState

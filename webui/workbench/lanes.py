@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from itertools import groupby, zip_longest
 from typing import Any, NamedTuple
 
-from exercises.grader.judging.acts import Script
+from exercises.checking import Script
 from jobqueue.wording import plural
 
 MAX_COLUMNS = 14

@@ -8,23 +8,19 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
-from exercises.checking import Explanation
-from exercises.grader.judging.acts import ActKind, get_step_fields
-from exercises.grader.judging.records import (
+from exercises.checking import (
     FAILING_VERDICTS,
     SEEN_AT_THE_END,
+    ActKind,
     CheckResult,
+    Explanation,
     How,
     Result,
     SourceLine,
     Verdict,
+    get_step_fields,
 )
-from exercises.grader.reports.wording import (
-    Wording,
-    choose_general_advice,
-    choose_wording,
-    describe_check_failure,
-)
+from exercises.grader.reports import Wording, choose_general_advice, choose_wording, describe_check_failure
 from jobqueue.installation import with_programs
 from webui.workbench.figures import Figure
 from webui.workbench.status import TaskState, TaskStatus

@@ -5,10 +5,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import cached_property
 
-from exercises.checking import CheckedAnswer
+from exercises.checking import FAILING_VERDICTS, Check, CheckedAnswer, CheckResult, Verdict
 from exercises.grader.judging.catalogue import Exercise, Task
-from exercises.grader.judging.check import Check
-from exercises.grader.judging.records import FAILING_VERDICTS, CheckResult, Verdict
 
 
 class TaskState(StrEnum):

@@ -12,8 +12,7 @@ from enum import IntEnum
 from itertools import groupby
 from typing import Literal, NamedTuple
 
-from exercises.grader.judging.acts import Act, ActKind
-from exercises.grader.judging.records import CheckResult
+from exercises.checking import Act, ActKind, CheckResult
 from jobqueue.wording import truncate
 
 RowMark = Literal["", "ghost", "dead"]  # a CSS class

@@ -6,13 +6,12 @@ from functools import partial
 
 from markupsafe import Markup
 
+from exercises.checking import find_first_method_to_write
 from exercises.course import FINALE, FINALE_STORY, FREE_PLAY, OWN_QUEUE, PAY_ONCE, PAY_ONCE_FOLLOWS
-from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import Task, find
-from exercises.grader.judging.stubs import find_first_method_to_write
-from exercises.grader.progress.outlook import after_pass, list_steps_after_exercise
-from exercises.grader.progress.progress_file import Progress
-from exercises.grader.reports.tasks import read_runnable_example
+from exercises.grader.progress import Progress, after_pass, list_steps_after_exercise
+from exercises.grader.reports import read_runnable_example
+from exercises.grader.running import Answer
 from exercises.system.postgres_server import NEEDS_SERVER
 from webui.reading.prose import highlight_python
 from webui.workbench import texts

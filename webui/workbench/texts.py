@@ -5,10 +5,9 @@ from functools import lru_cache
 
 from markupsafe import Markup, escape
 
-from exercises.checking import CheckedAnswer
+from exercises.checking import CheckedAnswer, Verdict
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import Verdict
-from exercises.grader.reports import tasks
+from exercises.grader.reports import read_last_step_text, read_rules, read_shared_sections
 from jobqueue.display.markup import excerpt
 from jobqueue.installation import with_programs
 from webui.reading.prose import render_markdown
@@ -23,7 +22,7 @@ def render_task_rules(exercise: Exercise, task: int, checked: CheckedAnswer | No
 
     If the reported check has stopped at an unimplemented method, the rule for that method is highlighted.
     """
-    html = _html(with_programs(tasks.read_rules(exercise, task)))
+    html = _html(with_programs(read_rules(exercise, task)))
     check = checked.result.reported_check if checked else None
     if check is None or check.line is None or check.verdict is not Verdict.NOT_ATTEMPTED:
         return html
@@ -36,7 +35,7 @@ def render_pay_once_rules(exercise: Exercise) -> Markup:
 
     Their last paragraph is left out, because it says where to find this page.
     """
-    text, _, _where = tasks.read_last_step_text(exercise).rpartition("\n\n")
+    text, _, _where = read_last_step_text(exercise).rpartition("\n\n")
     return _html(text)
 
 
@@ -45,7 +44,7 @@ def render_shared_rules(exercise: Exercise) -> Markup:
 
     The result is empty if the page shows the exercise's whole text anyway.
     """
-    return _html(with_programs(tasks.read_shared_sections(exercise)) if exercise.task_by_task else "")
+    return _html(with_programs(read_shared_sections(exercise)) if exercise.task_by_task else "")
 
 
 def render_run_instruction(*, in_cell: bool) -> Markup:

@@ -7,5 +7,9 @@ debug_run.py     runs the check again, and stops
 check_run.py     what those two share: runs a check without the grader's runner
 local_answer.py  the answer in this process
 debuggers.py     pdb, or the editor's debugger
-breakpoints.py   finds the breakpoints in an answer's text
 """
+
+from exercises.grader.debugging.plan import CannotDebugError, DebugPlan
+from exercises.grader.debugging.session import DebugSession
+
+__all__ = ["CannotDebugError", "DebugPlan", "DebugSession"]

@@ -10,12 +10,12 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from exercises.checking import build_answer_code
-from exercises.grader.debugging.breakpoints import find_first_breakpoint
 from exercises.grader.debugging.check_run import AnswerCode
 from exercises.grader.debugging.debug_run import run_under_debugger
 from exercises.grader.debugging.dry_run import dry_run, dry_run_in_subprocess
 from exercises.grader.debugging.plan import UNANSWERED, CannotDebugError, CheckStep, DebugPlan
 from exercises.grader.judging.answers import AnswerFile, source_of
+from exercises.grader.judging.breakpoints import find_first_breakpoint
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from jobqueue.installation import argument, program

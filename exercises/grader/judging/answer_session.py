@@ -23,12 +23,12 @@ from exercises.grader.judging.endings import Hole, Stop, Undecided
 from exercises.grader.judging.missing_imports import describe_missing_import
 from exercises.grader.judging.records import UNREADABLE, How, SourceLine, Verdict
 from exercises.grader.judging.replies import Reply, find_check_ending_error, source_line
-from exercises.grader.judging.syntax import split_lines
 from exercises.grader.process.answer_process import NoAnswer, OutOfMemory, Serve, Starved, Stopped
 from exercises.grader.process.browser_answer import CALL_SLOWDOWN, PAGE, start_answer
 from exercises.grader.process.stopwatch import WALL_LIMIT_FACTOR
 from exercises.grader.process.watchdog import awake_seconds
 from exercises.grader.process.workspace import Host
+from exercises.syntax import split_lines
 
 # Further process starts count against the answer's time. An answer that leaves threads behind needs many.
 FREE_STARTS = 30

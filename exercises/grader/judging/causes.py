@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from exercises.grader.judging.endings import Broken
 from exercises.grader.judging.missing_imports import describe_missing_import
 from exercises.grader.judging.records import CHANGED_ARGUMENT_PREFIX, How
-from exercises.grader.judging.syntax import FUNCTIONS, contains_line, get_unqualified_name, parse_statements
+from exercises.syntax import FUNCTIONS, contains_line, get_unqualified_name, parse_statements
 
 # By a part of the database's message: what the function did. The rule that the check tests says nothing here.
 SQL_CAUSES = {

@@ -8,7 +8,7 @@ Two texts with the same shape are copies of each other.
 import ast
 from collections.abc import Iterable, Iterator
 
-from exercises.grader.judging.syntax import UNREADABLE, is_docstring, parse
+from exercises.syntax import UNREADABLE, is_docstring, parse
 
 NAME_FIELDS = ("name", "id", "arg", "attr")  # where the nodes of a syntax tree keep a name
 TYPE_HINT_FIELDS = ("annotation", "returns")

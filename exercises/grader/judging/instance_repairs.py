@@ -8,7 +8,7 @@ import ast
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from exercises.grader.judging.syntax import (
+from exercises.syntax import (
     find_attribute_names,
     get_unqualified_name,
     list_methods,

@@ -23,10 +23,10 @@ from exercises.grader.judging.endings import Stop, Stub, Undecided
 from exercises.grader.judging.queues_under_test import Maker, Subjects
 from exercises.grader.judging.records import SourceLine
 from exercises.grader.judging.replies import find_check_ending_error, source_line
-from exercises.grader.judging.syntax import FUNCTIONS, parse
 from exercises.grader.process.answer_process import Stopped
 from exercises.grader.process.remote_objects import RemoteCallRecord, RemoteObjects
 from exercises.grader.wire import NEVER_RUN, Opaque, unpack
+from exercises.syntax import FUNCTIONS, parse
 
 MAX_TESTS = 60
 # What a test returns if it's a generator or a coroutine, whose body a plain call never runs.

@@ -10,7 +10,7 @@ name that mistake. So a repair that guesses wrong only fails to help. `repairs.p
 import ast
 from collections import Counter
 
-from exercises.grader.judging.syntax import get_unqualified_name, parse_expression
+from exercises.syntax import get_unqualified_name, parse_expression
 
 NOT_LOCKS = {"property", "cached_property", "setter", "staticmethod", "classmethod"}  # among decorators
 

@@ -14,7 +14,7 @@ import ast
 import re
 from collections.abc import Iterator
 
-from exercises.grader.judging.syntax import FUNCTIONS, get_unqualified_name, parse_expression
+from exercises.syntax import FUNCTIONS, get_unqualified_name, parse_expression
 
 INSERT_FUNCTIONS = {"insort", "insort_left", "insort_right", "heappush"}
 HEAP_FUNCTIONS = {"heappush", "heappop", "heapify", "heapreplace", "heappushpop"}

@@ -16,7 +16,7 @@ from exercises.grader.judging.answers import KIT_QUEUE_MARK
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.copies import is_copy
 from exercises.grader.judging.records import SourceLine
-from exercises.grader.judging.syntax import UNREADABLE, get_unqualified_name, parse, split_lines
+from exercises.syntax import UNREADABLE, get_unqualified_name, parse, split_lines
 
 LIBRARY = "jobqueue"
 KIT = "exercises"

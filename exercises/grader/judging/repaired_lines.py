@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from exercises.grader.judging.records import RepairedLine, SourceLine
 from exercises.grader.judging.shown_lines import get_statement_text
-from exercises.grader.judging.syntax import FUNCTIONS, parse, parse_statements, split_lines
+from exercises.syntax import FUNCTIONS, parse, parse_statements, split_lines
 
 MAX_TRIES = 12  # each runs the failed check again
 

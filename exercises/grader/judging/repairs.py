@@ -17,7 +17,8 @@ from exercises.grader.judging.order_repairs import (
     restore_heap_order,
 )
 from exercises.grader.judging.slips import CALLED_WITHOUT_ARGUMENTS
-from exercises.grader.judging.syntax import (
+from exercises.grader.judging.time_repairs import make_millis_division_exact, make_millis_division_float
+from exercises.syntax import (
     FUNCTIONS,
     UNREADABLE,
     fill_expression_template,
@@ -27,7 +28,6 @@ from exercises.grader.judging.syntax import (
     parse,
     parse_expression,
 )
-from exercises.grader.judging.time_repairs import make_millis_division_exact, make_millis_division_float
 
 CONTAINERS = {"dict", "list", "set", "deque", "defaultdict", "OrderedDict", "Counter"}
 BY_VALUE: dict[type[ast.cmpop], ast.cmpop] = {ast.Is: ast.Eq(), ast.IsNot: ast.NotEq()}

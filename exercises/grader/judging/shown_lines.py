@@ -10,7 +10,7 @@ Python says in which line a call ended, but that line often tells the learner no
 import ast
 from collections.abc import Sequence
 
-from exercises.grader.judging.syntax import FUNCTIONS, contains_line, parse_statements
+from exercises.syntax import FUNCTIONS, contains_line, parse_statements
 from jobqueue.wording import truncate
 
 MAX_QUOTED_CODE_CHARS = 2_000  # generous, because the mistake can be at the end of the quoted code

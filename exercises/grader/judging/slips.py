@@ -19,7 +19,7 @@ from exercises.grader.judging.records import (
     SourceLine,
     Verdict,
 )
-from exercises.grader.judging.syntax import (
+from exercises.syntax import (
     UNREADABLE,
     contains_line,
     find_attribute_names,

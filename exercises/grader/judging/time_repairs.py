@@ -11,7 +11,7 @@ Such an answer divides milliseconds by 1,000 and drops the rest. The repair keep
 import ast
 import re
 
-from exercises.grader.judging.syntax import fill_expression_template, get_unqualified_name
+from exercises.syntax import fill_expression_template, get_unqualified_name
 
 MILLIS_PER_SECOND = 1_000
 ROUNDING_FUNCTIONS = {"int", "round", "floor", "ceil", "trunc"}

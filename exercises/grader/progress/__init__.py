@@ -10,3 +10,82 @@ ending.py             that screen's summary
 challenge.py          the clock of a timed challenge
 portable.py           export and import
 """
+
+from exercises.grader.progress.built import (
+    DIGESTS,
+    SOLVED_EIGHT,
+    WORKER,
+    built_in_words,
+    count_puzzle_rounds_won,
+    digest,
+    has_solved_worker,
+    list_passed_work,
+)
+from exercises.grader.progress.challenge import describe_timer, start_timer
+from exercises.grader.progress.ending import (
+    QUEUE_FEATURES,
+    describe_passed_work,
+    find_readme,
+    list_finished_queue_features,
+    summarize_course,
+)
+from exercises.grader.progress.exercise_progress import MAX_MINUTES, ExerciseProgress
+from exercises.grader.progress.mission_wins import record_win
+from exercises.grader.progress.outlook import (
+    Outlook,
+    after_pass,
+    describe_next_step_for_terminal,
+    find_optional_exercise,
+    format_build_command,
+    format_pay_once_command,
+    group_exercise_folders,
+    lesson_before_task,
+    list_exercise_folders,
+    list_steps_after_exercise,
+    outlook,
+    titled,
+    work_shown,
+)
+from exercises.grader.progress.portable import export_progress, import_progress
+from exercises.grader.progress.progress_file import Progress, hash_answer
+from exercises.grader.progress.standing import STORY, Standing
+
+__all__ = [
+    "DIGESTS",
+    "MAX_MINUTES",
+    "QUEUE_FEATURES",
+    "SOLVED_EIGHT",
+    "STORY",
+    "WORKER",
+    "ExerciseProgress",
+    "Outlook",
+    "Progress",
+    "Standing",
+    "after_pass",
+    "built_in_words",
+    "count_puzzle_rounds_won",
+    "describe_next_step_for_terminal",
+    "describe_passed_work",
+    "describe_timer",
+    "digest",
+    "export_progress",
+    "find_optional_exercise",
+    "find_readme",
+    "format_build_command",
+    "format_pay_once_command",
+    "group_exercise_folders",
+    "has_solved_worker",
+    "hash_answer",
+    "import_progress",
+    "lesson_before_task",
+    "list_exercise_folders",
+    "list_finished_queue_features",
+    "list_passed_work",
+    "list_steps_after_exercise",
+    "outlook",
+    "record_win",
+    "start_timer",
+    "summarize_course",
+    "titled",
+    "work_shown",
+]

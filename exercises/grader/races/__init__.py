@@ -1,5 +1,6 @@
 """The race finder: runs unmodified code's threads one at a time, and tries each place to switch between them.
 
+api.py                 the names that lessons import
 race_test.py           `RaceTest`: the calls of several threads, and their results
 service.py             takes the grader's commands in the answer's process
 module_state.py        decides whether the answer's file has to be executed again for each run

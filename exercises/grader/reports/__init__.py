@@ -10,3 +10,55 @@ interview.py       the interviewer's part, after a pass of coding_round
 hints.py           what `jobkit hint` prints
 progress_table.py  what `jobkit progress` prints
 """
+
+from exercises.grader.reports.feedback import Feedback
+from exercises.grader.reports.hints import build_hint_output, format_hint
+from exercises.grader.reports.interview import build_interview_lines
+from exercises.grader.reports.progress_table import build_progress_table
+from exercises.grader.reports.report import build_exercise_intro, build_replay_report, build_task_done_lines
+from exercises.grader.reports.tasks import (
+    as_markdown,
+    format_for_terminal,
+    format_task_done_line,
+    read_example,
+    read_last_step_text,
+    read_rules,
+    read_runnable_example,
+    read_shared_sections,
+)
+from exercises.grader.reports.trace import find_most_relevant_steps, format_failed_check
+from exercises.grader.reports.wording import (
+    Wording,
+    can_debug_failure,
+    choose_general_advice,
+    choose_wording,
+    describe_check_failure,
+    describe_failed_requirement,
+)
+
+__all__ = [
+    "Feedback",
+    "Wording",
+    "as_markdown",
+    "build_exercise_intro",
+    "build_hint_output",
+    "build_interview_lines",
+    "build_progress_table",
+    "build_replay_report",
+    "build_task_done_lines",
+    "can_debug_failure",
+    "choose_general_advice",
+    "choose_wording",
+    "describe_check_failure",
+    "describe_failed_requirement",
+    "find_most_relevant_steps",
+    "format_failed_check",
+    "format_for_terminal",
+    "format_hint",
+    "format_task_done_line",
+    "read_example",
+    "read_last_step_text",
+    "read_rules",
+    "read_runnable_example",
+    "read_shared_sections",
+]

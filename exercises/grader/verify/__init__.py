@@ -8,3 +8,8 @@ mechanical.py       small wrong changes to a right answer, made by rule
 grading_pool.py     grades those answers in parallel; cache.py remembers the results
 new_exercise.py     `jobkit new-exercise` copies template/
 """
+
+from exercises.grader.verify.new_exercise import new_exercise
+from exercises.grader.verify.verify import describe_skip_reason, verify
+
+__all__ = ["describe_skip_reason", "new_exercise", "verify"]

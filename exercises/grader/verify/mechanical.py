@@ -11,7 +11,7 @@ import ast
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from exercises.grader.judging.syntax import parse
+from exercises.syntax import parse
 
 # The comparison that differs from each only at the boundary.
 OFF_BY_ONE_COMPARISONS: dict[type[ast.cmpop], type[ast.cmpop]] = {

@@ -9,12 +9,19 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Literal, NamedTuple, TypeVar
 
-from exercises.grader.judging.answer_session import Answer, AnswerSession
-from exercises.grader.judging.records import SourceLine
-from exercises.grader.judging.replies import find_check_ending_error, source_line
-from exercises.grader.judging.syntax import split_lines
-from exercises.grader.process.answer_process import Serve, Stopped
-from exercises.grader.wire import Opaque, Record, unpack
+from exercises.checking import SourceLine
+from exercises.grader.running import (
+    Answer,
+    AnswerSession,
+    Opaque,
+    Record,
+    Serve,
+    Stopped,
+    find_check_ending_error,
+    source_line,
+    unpack,
+)
+from exercises.syntax import split_lines
 from jobqueue import JobStatus, JobView, Lease, ManualClock, RetryPolicy, StaleTokenError
 from jobqueue.arguments import MAX_INTEGER
 from jobqueue.display.markup import excerpt

@@ -9,10 +9,8 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import TypeVar
 
-from exercises.grader.judging.answer_session import Answer, AnswerSession, OutOfTime, Unloadable
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.process.answer_process import Stopped
-from exercises.grader.process.workspace import open_host
+from exercises.grader.running import Answer, AnswerSession, OutOfTime, Stopped, Unloadable, open_host
 from jobqueue import JobStatus, ManualClock, RetryPolicy
 from jobqueue.simulation.units import seconds
 from jobqueue.wording import plural

@@ -10,10 +10,10 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from exercises.checking import hash_pay_function
-from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.syntax import UNREADABLE, parse, split_lines
-from exercises.grader.progress.exercise_progress import ExerciseProgress
+from exercises.grader.progress import ExerciseProgress
+from exercises.grader.running import Answer
+from exercises.syntax import UNREADABLE, parse, split_lines
 from jobqueue import JobStatus
 from webui.front.workers import PAYS_AFTER, TICK, WORK_MILLIS_BY_TYPE
 from webui.workbench.given_types import GivenType

@@ -13,10 +13,8 @@ from pathlib import Path
 from threading import Lock
 from typing import NamedTuple
 
-from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.process.remove_tree import remove_tree
-from exercises.grader.process.workspace import Host
+from exercises.grader.running import Answer, AnswerSession, Host, remove_tree
 from jobqueue import ManualClock
 from webui.front.workers import TICK
 from webui.workbench.revisions import UNREADABLE_FRAME, Revision

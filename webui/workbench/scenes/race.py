@@ -3,11 +3,9 @@
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from exercises.grader.judging.answer_session import Answer, AnswerSession
+from exercises.checking import HANG_LABELS, CheckResult, How, RaceRow, Result, RowKind, Verdict
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.check_loop import restrict_to_check, run_checks
-from exercises.grader.judging.records import HANG_LABELS, CheckResult, How, RaceRow, Result, RowKind, Verdict
-from exercises.grader.process.workspace import open_host
+from exercises.grader.running import Answer, AnswerSession, open_host, restrict_to_check, run_checks
 from webui.workbench.scenes.world import Caption, Ending, Frame
 from webui.workbench.step_table import (
     DAMAGE_MARK,

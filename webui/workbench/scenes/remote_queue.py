@@ -12,10 +12,8 @@ A command names an object in that process by a *handle*, here "clock" or "queue"
 
 from typing import Any
 
-from exercises.grader.judging.case import Asks, find_check_ending_error, source_line
-from exercises.grader.judging.syntax import split_lines
-from exercises.grader.process.answer_process import Limits
-from exercises.grader.wire import unpack
+from exercises.grader.running import Asks, Limits, find_check_ending_error, source_line, unpack
+from exercises.syntax import split_lines
 from jobqueue import ManualClock, RetryPolicy
 
 Reply = dict[str, Any]

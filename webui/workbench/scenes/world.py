@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from typing import NamedTuple, cast
 
-from exercises.grader.judging.records import SourceLine
+from exercises.checking import SourceLine
 from jobqueue import JobQueue, JobStatus, JobView, ManualClock
 from webui.front.bank import Bank
 from webui.front.options import NewJob

@@ -38,8 +38,8 @@ from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.exercise_names import identify_exercise
 from exercises.grader.judging.answers import EncodingError, source_of
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.syntax import UNREADABLE
 from exercises.migration import translate_text
+from exercises.syntax import UNREADABLE
 
 FUTURE_IMPORT = re.compile(r"(?m)^from __future__ import .*$")
 

@@ -7,7 +7,7 @@ import importlib
 import re
 
 from exercises.grader.classroom.answer_code.cells import BadNotebookError
-from exercises.grader.judging.syntax import UNREADABLE, parse
+from exercises.syntax import UNREADABLE, parse
 from jobqueue.installation import pip_install
 
 TRANSFORMED_MAGIC = re.compile(r"(?m)get_ipython\(\)\.(run_line_magic|run_cell_magic|getoutput|system)\(.*\)$")

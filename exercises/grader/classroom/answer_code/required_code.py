@@ -12,8 +12,8 @@ from exercises.grader.classroom.answer_code.trimming import extends_same_named_c
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.copies import dump_normalized_tree
 from exercises.grader.judging.stubs import list_starter_texts
-from exercises.grader.judging.syntax import FUNCTIONS, UNREADABLE
 from exercises.migration import translate_text
+from exercises.syntax import FUNCTIONS, UNREADABLE
 
 TEST_DEFINITION = re.compile(r"(?m)^def (test_\w*)\( *make_queue\b")  # a learner's own tests can have any name
 STUB = "raise NotImplementedError"

@@ -18,7 +18,7 @@ from exercises.grader.classroom.answer_code.global_names import (
 )
 from exercises.grader.classroom.downloads.exercise_names import ANY_NAME
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.syntax import UNREADABLE, is_docstring, parse, split_lines
+from exercises.syntax import UNREADABLE, is_docstring, parse, split_lines
 
 IMPORTS = (ast.Import, ast.ImportFrom)
 SAVED_ANSWER = re.compile(rf"(?:answers\.)?(?:ex\d\d|(?:{ANY_NAME})$)")  # a module like answers.newest_wins

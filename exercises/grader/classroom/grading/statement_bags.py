@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
-from exercises.grader.judging.syntax import UNREADABLE, parse
+from exercises.syntax import UNREADABLE, parse
 
 # Two bags are similar if this share of one is in the other. The kit's solutions share at most a third.
 SIMILAR_SHARE = 0.8

@@ -12,9 +12,7 @@ from itertools import chain
 from types import FunctionType
 from typing import Any
 
-from exercises.grader.races.play import Outcome, RaceRunner
-from exercises.grader.races.points import Points
-from exercises.grader.races.race_test import Call, Got, RaceTest
+from exercises.grader.races.api import Call, Got, Outcome, Points, RaceRunner, RaceTest
 from lesson.kernel import not_in_browser
 
 

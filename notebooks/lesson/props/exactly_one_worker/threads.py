@@ -7,12 +7,8 @@ interrupted (its *switches*). `calls.py` sets the threads up, and `trace.py` dra
 
 from collections.abc import Sequence
 
-from exercises.grader.races.events import EventKind
-from exercises.grader.races.patched_primitives import patched
-from exercises.grader.races.play import Outcome
-from exercises.grader.races.schedules import Bounds, Schedule
-from exercises.grader.races.schedules import Step as ThreadStep
-from exercises.grader.races.search import Exploration
+from exercises.grader.races.api import Bounds, EventKind, Exploration, Outcome, Schedule, patched
+from exercises.grader.races.api import Step as ThreadStep
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown, build_message_card, card
 from lesson.props.exactly_one_worker.calls import (

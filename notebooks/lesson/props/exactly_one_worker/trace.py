@@ -5,10 +5,7 @@ The HTML table is made from the grader's rows. The output's text form is what th
 
 from collections.abc import Sequence
 
-from exercises.grader.judging.records import RaceRow, RowKind
-from exercises.grader.races.play import Outcome
-from exercises.grader.races.race_test import Seen
-from exercises.grader.races.two_column_trace import printed, race_rows
+from exercises.grader.races.api import Outcome, RaceRow, RowKind, Seen, printed, race_rows
 from jobqueue.simulation.drawing.columns import Step, worker_columns
 from jobqueue.simulation.drawing.svg import tag
 from lesson.display import PRE, Shown, card, coloured

@@ -12,20 +12,13 @@ from pathlib import Path
 from typing import NamedTuple
 
 from exercises import get_kit_folder
-from exercises.checking import Original
+from exercises.checking import Original, Verdict
 from exercises.course import PART_TWO
-from exercises.grader.judging import runner
 from exercises.grader.judging.answers import FOLDER, PROJECT, AnswerFile
 from exercises.grader.judging.catalogue import load
-from exercises.grader.judging.records import Verdict
-from exercises.grader.progress.built import (
-    DIGESTS,
-    SOLVED_EIGHT,
-    WORKER,
-    count_puzzle_rounds_won,
-    digest,
-)
-from exercises.grader.races.play import MADE_CODE
+from exercises.grader.progress import DIGESTS, SOLVED_EIGHT, WORKER, count_puzzle_rounds_won, digest
+from exercises.grader.races.api import MADE_CODE
+from exercises.grader.running import run as run_all_checks
 from exercises.system.files import create_if_missing, write_whole
 from jobqueue.installation import jobkit
 from jobqueue.simulation.drawing.svg import tag
@@ -370,7 +363,7 @@ def _passes_part_two_checks(path: Path, text: bytes, helpers: tuple[tuple[str, s
     """
     with status_line() as say:
         say("Checking your queue from part two ...")
-        result = runner.run(load(get_kit_folder(PART_TWO)), text, path, helpers=dict(helpers))
+        result = run_all_checks(load(get_kit_folder(PART_TWO)), text, path, helpers=dict(helpers))
     # A check is skipped only if it waits for one of the others.
     obstacles = [check for check in result.checks if check.verdict not in {Verdict.PASS, Verdict.SKIPPED}]
     return all(MADE_CODE in check.reason for check in obstacles)

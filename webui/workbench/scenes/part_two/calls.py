@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any
 
-from exercises.grader.judging.answer_session import AnswerSession
+from exercises.grader.running import AnswerSession
 from exercises.harness.queues.grown_queue import DISK, lacking
 from jobqueue import Lease, ManualClock, RetryPolicy, StaleTokenError
 from webui.front.options import NewJob

@@ -3,7 +3,7 @@
 from collections import Counter
 from typing import NamedTuple
 
-from exercises.grader.judging.answer_session import AnswerSession
+from exercises.grader.running import AnswerSession
 from exercises.harness.queues.herd import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, windows
 from jobqueue import ManualClock, RetryPolicy
 from webui.workbench.scenes.answer_calls import CallError, read_record_field

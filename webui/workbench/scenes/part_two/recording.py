@@ -8,9 +8,8 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from exercises.course import FINALE
-from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.process.workspace import open_host
+from exercises.grader.running import Answer, AnswerSession, open_host
 from jobqueue import ManualClock, RetryPolicy
 from webui.workbench.scenes.part_one import CANNOT_RUN_ERRORS, POLICY, build_cannot_run_caption, play_scene
 from webui.workbench.scenes.part_two import herd, scenes

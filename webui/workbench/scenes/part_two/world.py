@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from itertools import cycle
 from typing import NamedTuple
 
-from exercises.grader.judging.answer_session import Answer
+from exercises.grader.running import Answer
 from jobqueue import JobStatus, Lease, ManualClock
 from webui.front.options import NewJob
 from webui.front.workers import FAILS_AFTER, TICK, Fix, Worker

@@ -2,7 +2,7 @@
 
 import ast
 
-from exercises.grader.judging.syntax import parse
+from exercises.syntax import parse
 
 
 def find_first_breakpoint(source: str) -> int | None:
