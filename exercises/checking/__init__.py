@@ -16,7 +16,7 @@ rehearsals.py     whether the learner is in a timed challenge without hints
 originals.py      the answer to part one, or the kit's queue, that part two starts from
 """
 
-from exercises.checking.attempts import Attempt, build_answer_code, grade, open_attempt
+from exercises.checking.attempts import Attempt, grade, open_attempt
 from exercises.checking.explaining import Explanation, explain
 from exercises.checking.originals import (
     Original,
@@ -43,6 +43,7 @@ from exercises.grader.judging.records import (
     SourceLine,
     Verdict,
 )
+from exercises.grader.judging.runner import build_answer_code
 from exercises.grader.judging.stubs import find_first_method_to_write
 from exercises.replay.comparing import can_replay
 from exercises.replay.hints import Finding

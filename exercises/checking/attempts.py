@@ -5,7 +5,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 
 from exercises.checking.rehearsals import is_in_no_hints_challenge
-from exercises.grader.judging.answer_session import Answer, Unloadable
+from exercises.grader.judging.answer_session import Unloadable
 from exercises.grader.judging.answers import (
     MAX_ANSWER_BYTES,
     AnswerFile,
@@ -16,7 +16,7 @@ from exercises.grader.judging.answers import (
 )
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
-from exercises.grader.judging.runner import Grading, decode_answer, run
+from exercises.grader.judging.runner import Grading, build_answer_code, decode_answer, run
 from exercises.grader.process.workspace import Host, open_host
 from exercises.grader.progress.progress_file import Progress, hash_answer
 from exercises.replay.comparing import Replay
@@ -103,18 +103,6 @@ def grade(attempt: Attempt) -> Iterator[CheckResult]:
             attempt.versions.record_check(check)  # first, because the caller can show the pass, or stop here
         yield check
     attempt.result = grading.result
-
-
-def build_answer_code(answer: AnswerFile, text: bytes, *, in_cell: bool = False) -> Answer | None:
-    """Decode a file's bytes into the `Answer` to run, or return None if the file is too large or isn't text.
-
-    With `in_cell`, the lines are numbered as in a notebook's cell, whose first line is the magic.
-    """
-    try:
-        source = decode_answer(text)
-    except Unloadable:
-        return None
-    return Answer(f"\n{source}" if in_cell else source, answer.path, answer.helpers(source))
 
 
 class VersionKeeper:

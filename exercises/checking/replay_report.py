@@ -15,7 +15,7 @@ from itertools import groupby
 
 from exercises.checking.explaining import Explanation
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.judging.records import CheckResult, How, Verdict
 from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS
 from exercises.grader.lines import WIDTH, Line, Tone, wrap_lines
 from exercises.grader.reports.problem import build_problem_lines
@@ -64,12 +64,10 @@ def summarize_replay(explanation: Explanation, check: CheckResult) -> list[str]:
     """Return what `jobkit hint` repeats of an explanation with a replay, and what it adds about the check."""
     path = explanation.result.path
     places = [f"your line {path}:{line.number}: {line.text}" for line in explanation.lines[:MAX_REPAIRED_LINES]]
-    return [
-        explanation.sentence,
-        *places,
-        f"In the check: {check.promise}",
-        f"What the check is about: {check.about}",
-    ]
+    summary = [explanation.sentence, *places, f"In the check: {check.promise}"]
+    if check.how != How.CRASHED:
+        summary.append(f"What the check is about: {check.about}")
+    return summary
 
 
 def _wrap(text: str, tone: Tone = "plain") -> Iterator[Line]:

@@ -209,7 +209,7 @@ def passing_coding_round(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
             wait()
             yield Line(model_answer)
 
-    monkeypatch.setattr(interview, "build_interview_lines", two_answers)
+    monkeypatch.setattr("webui.cli.check.build_interview_lines", two_answers)
     jobkit("start", "coding_round")
     answer(MINE)
 

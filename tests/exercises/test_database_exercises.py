@@ -11,7 +11,7 @@ from click.testing import CliRunner
 
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.records import How, Result, Verdict
-from exercises.grader.verify.verify import describe_skip_reason, verify
+from exercises.grader.verify.verify import describe_skip_reason, verify_exercise
 from exercises.harness.databases import sqlite_database
 from exercises.harness.interleaving import WAITS, Interleaving
 from exercises.system import postgres_server
@@ -207,7 +207,7 @@ def test_verify_leaves_out_what_needs_a_server(monkeypatch: pytest.MonkeyPatch) 
     assert reported.exit_code == 0
     monkeypatch.setenv("CI", "1")
     assert describe_skip_reason(POSTGRES) == ""
-    assert verify(POSTGRES) == [f"skip_locked: {NONE}"]
+    assert verify_exercise(POSTGRES) == [f"skip_locked: {NONE}"]
     assert CliRunner().invoke(verify_, ["skip_locked"]).exit_code == 1
 
 

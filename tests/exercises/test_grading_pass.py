@@ -274,7 +274,7 @@ def test_one_is_told_part_by_part(monkeypatch: pytest.MonkeyPatch) -> None:
         tell("files, to be written" if write else "files, quickly" if quick else "files")
         return [f"{exercise.id}, files: notes.txt does not belong here"]
 
-    monkeypatch.setattr(verify_command, "verify", verify)
+    monkeypatch.setattr(verify_command, "verify_exercise", verify)
     said = CliRunner().invoke(verify_, ["ex60"])
     assert said.exit_code == 1
     assert said.output.splitlines()[1:] == [

@@ -56,7 +56,8 @@ def test_a_finished_queue_is_copied_and_keeps_its_points():
 def test_a_wrong_idea_is_named_even_if_it_comes_with_the_task_before(has_begun):
     wrong = PART_TWO.find_mistake("one_step_when_borrowing").applied_to(after_task(2))
     COPY.path.write_text(wrong if has_begun else after_task(1))
-    assert ("advanced the cycle by only one letter" in said("check", "your_queue_grows")) == has_begun
+    assert ("Task 2 fails." in said("check", "your_queue_grows")) == has_begun
+    assert ("advanced the cycle by only one letter" in said("hint")) == has_begun
     assert Progress.read(Path()).of(PART_TWO.id).verdict == ("fail" if has_begun else "not attempted")
 
 

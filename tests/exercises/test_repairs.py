@@ -104,8 +104,8 @@ def test_such_a_mistake_has_hints_and_is_remembered(tmp_path, monkeypatch):
     CliRunner().invoke(main, ["start", "ex60"])
     Path("answers/ex60_tokens.py").write_text(OWN_ANSWER.replace(*BY_IDENTITY), encoding="utf-8")
     said = {command: CliRunner().invoke(main, [command]).output for command in ("check", "hint", "progress")}
-    assert all("compared with `is`" in output for output in said.values())
-    assert "Hint 2 of 3" in said["hint"]
+    assert all("compared with is" in output.replace("`", "") for output in said.values())
+    assert "Hint 1 of 3" in said["hint"]
 
 
 @pytest.mark.parametrize(

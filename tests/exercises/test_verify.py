@@ -13,7 +13,7 @@ from exercises.grader.judging.catalogue import Exercise, catalogue, load
 from exercises.grader.judging.misconceptions import read_verdicts
 from exercises.grader.verify import verify_files
 from exercises.grader.verify.verdicts_file import format_verdicts_file
-from exercises.grader.verify.verify import PARTS, QUICK_PARTS, verify
+from exercises.grader.verify.verify import PARTS, QUICK_PARTS, verify_exercise
 from tests.exercises.graded_answers import need_server_for
 from tests.small_exercise import EXERCISE
 from webui.cli import main
@@ -65,7 +65,9 @@ def test_verification_runs_every_part_and_tells_it(copy: Path) -> None:
     """Nothing is found in a sound exercise, here with few misconceptions: too few of them is all there is."""
     reported: list[str] = []
     keep_only(copy, "late_by_one", "fail_unchecked")
-    assert verify(load(copy), reported.append) == ["ex60_tokens, files: there are fewer than 8 misconceptions"]
+    assert verify_exercise(load(copy), reported.append) == [
+        "ex60_tokens, files: there are fewer than 8 misconceptions"
+    ]
     assert reported == list(PARTS)
 
 
@@ -84,9 +86,9 @@ def test_what_is_written_is_what_was_found(copy: Path) -> None:
     path.unlink()
     edit(copy / "mutants.toml", "What happens to B's job", "What becomes of B's job")
     assert [one.forms[0].fails for one in load(copy).misconceptions] == [{}, {}]
-    assert verify(load(copy), write=True) == []
+    assert verify_exercise(load(copy), write=True) == []
     assert path.read_text(encoding="utf-8") == agreed
-    assert verify(load(copy)) == []
+    assert verify_exercise(load(copy)) == []
 
 
 @pytest.mark.usefixtures("two_will_do")
@@ -94,7 +96,7 @@ def test_nothing_is_written_as_long_as_something_is_wrong(copy: Path) -> None:
     """A mistake that survives cannot be blessed by carelessness."""
     agreed = (copy / "verdicts.toml").read_text(encoding="utf-8")
     edit(copy / "mutants.toml", "now > job", "now >=  job")
-    assert verify(load(copy), write=True) == [
+    assert verify_exercise(load(copy), write=True) == [
         "ex60_tokens, misconceptions: late_by_one survives ends_at_the_instant",
         "ex60_tokens, misconceptions: late_by_one is diagnosed as nothing",
         "ex60_tokens: verdicts.toml wasn't written, because the other problems must be fixed first",

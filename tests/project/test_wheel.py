@@ -104,7 +104,7 @@ def test_the_installed_command_runs_from_an_empty_folder(installed, tmp_path: Pa
     assert "zombie" in jobkit("mission")[1]
     assert jobkit("start", "tenants_and_cost")[0] == 0
     code, output = jobkit("check", "tenants_and_cost")
-    assert (code, "Task 1" in output) == (1, True)
+    assert (code, "task 1 of" in output) == (1, True)
     board = [installed / "jobkit", "board"]
     with Child(board, stdout=subprocess.PIPE, **more) as process:  # type: ignore[call-overload]
         try:

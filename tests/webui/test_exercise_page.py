@@ -174,18 +174,19 @@ def test_going_back_to_the_starter_reaches_the_progress(work):
 
 
 @pytest.mark.slow
-def test_a_run_shows_the_tabs_failure_first_and_keeps_it_when_an_earlier_task_fails(work, monkeypatch):
+def test_a_run_shows_the_tabs_failure_first_and_then_that_of_an_earlier_task(work, monkeypatch):
     may_go_on = Event()
-    note = revisions.Revision._record_check_result
+    grade = revisions.grade
 
-    def pause_after_a_failure(revision, results, result):
-        note(revision, results, result)
-        if result.verdict == "fail":
-            may_go_on.wait(PATIENCE)
+    def pause_after_a_failure(attempt):
+        for result in grade(attempt):
+            yield result
+            if result.verdict == "fail":
+                may_go_on.wait(PATIENCE)
 
     page = Page(work, "your_own_queue", task=4)
     page.run(after_task(3))
-    monkeypatch.setattr(revisions.Revision, "_record_check_result", pause_after_a_failure)
+    monkeypatch.setattr(revisions, "grade", pause_after_a_failure)
     too_long = after_task(4).replace("(job.attempts - 1)", "job.attempts")
     page.edit("save", text=too_long.replace("= JobStatus.SUCCEEDED", "= JobStatus.DEAD"), replace="yes")
     until(lambda: 'id="replay"' in page.post())
@@ -194,8 +195,10 @@ def test_a_run_shows_the_tabs_failure_first_and_keeps_it_when_an_earlier_task_fa
     sentence = "After fail, J1's run_at is 4,000 ms, but it should be 3,000 ms"
     assert re.search(f"Looking for the cause… .* {sentence}", early)
     assert "✓" not in early.partition("Looking for the cause…")[2]
-    assert re.search(f"{sentence}.* a check in task 4. Task 1 fails too", page.result())
-    assert "fails too" not in page.run(too_long)
+    final = page.result()
+    assert re.search("Task 1 now fails.* After complete, J2's status is DEAD", final)
+    assert sentence not in final
+    assert "A moment ago" not in page.run(too_long)
 
 
 @pytest.mark.slow

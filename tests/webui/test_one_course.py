@@ -11,7 +11,7 @@ import pytest
 from exercises.course import IDEAS, OWN_QUEUE
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.progress.built import DIGESTS, SOLVED_EIGHT, SOLVED_SEVEN, digest
-from exercises.grader.progress.outlook import outlook
+from exercises.grader.progress.outlook import build_outlook
 from exercises.grader.progress.progress_file import Progress
 from tests.stored.samples import KEPT
 from tests.webui.course_steps import build_up_to, continues_with, jobkit, lesson
@@ -68,7 +68,7 @@ def finish_in_a_notebook(name):
 @pytest.mark.sampled(5)
 @pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.path}: {case.done} / {case.after}")
 def test_the_board_chooses_the_next_step_of_the_table(case):
-    ahead = outlook(case.on_a_board(), IDEAS.get(case.after), can_pay=True)
+    ahead = build_outlook(case.on_a_board(), IDEAS.get(case.after), can_pay=True)
     assert (ahead.step.key if ahead.step else "", ahead.is_done) == (case.expected_key, case.is_done)
     assert ahead.ends_part_one == case.ends_part_one
 

@@ -10,7 +10,7 @@ from exercises.course import IDEAS, OWN_QUEUE, PART_TWO, PATHS
 from exercises.course.pace import estimate_exercise_minutes
 from exercises.grader.judging.answers import LESSON_PACKAGE, find_relative_work_folder
 from exercises.grader.judging.catalogue import find, folders
-from exercises.grader.progress.outlook import after_pass, outlook
+from exercises.grader.progress.outlook import after_pass, build_outlook
 from exercises.grader.progress.progress_file import Progress
 from tests.exercises import own_queue_stages
 from tests.exercises.grown_queue_stages import after_task
@@ -73,7 +73,7 @@ def test_pay_once_follows_task_3_and_if_it_is_skipped_task_8(lessons, state, ste
     note_in_own_queue(**state)
     progress = Progress.read(Path())
     progress.course.finished = PART_ONE[:lessons]
-    assert outlook(progress).step.name == step
+    assert build_outlook(progress).step.name == step
     assert progress.is_pay_once_due() is (step == "“Pay once”")
 
 
@@ -189,8 +189,8 @@ def test_a_task_with_an_undecided_race_is_not_done_and_holds_up_no_later_task(tm
     progress.of(PART_TWO).open_task = 2
     progress.of(PART_TWO).undecided_tasks = [1]
     assert not progress.has_built(1, "your_queue_grows")
-    assert outlook(progress).step.name == "the lesson “Priorities and fairness”"
-    assert outlook(progress, after=IDEAS["priorities_and_fairness"]).step.name == "task 2 of part two"
+    assert build_outlook(progress).step.name == "the lesson “Priorities and fairness”"
+    assert build_outlook(progress, after=IDEAS["priorities_and_fairness"]).step.name == "task 2 of part two"
 
 
 def test_a_story_leads_to_a_task_of_part_two_only_after_part_one(own):

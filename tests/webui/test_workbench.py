@@ -346,13 +346,13 @@ def test_a_save_takes_the_old_verdict_away_before_the_new_one_is_there(tmp_path,
     tab.save(after_task(1))
     tab.wait_for("Task 1 passes")
     may_check = Event()
-    check_answer = revisions.check_answer
+    grade = revisions.grade
 
-    def held_check(*args, **options):
+    def grade_later(attempt):
         may_check.wait(PATIENCE)
-        return check_answer(*args, **options)
+        return grade(attempt)
 
-    monkeypatch.setattr(revisions, "check_answer", held_check)
+    monkeypatch.setattr(revisions, "grade", grade_later)
     tab.save("class (")
     meanwhile = tab.post()
     may_check.set()

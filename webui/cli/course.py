@@ -26,6 +26,7 @@ from exercises.grader.lines import Line
 from exercises.grader.progress import (
     Outlook,
     Progress,
+    build_outlook,
     built_in_words,
     describe_next_step_for_terminal,
     export_progress,
@@ -34,7 +35,6 @@ from exercises.grader.progress import (
     format_pay_once_command,
     group_exercise_folders,
     import_progress,
-    outlook,
     summarize_course,
     titled,
     work_shown,
@@ -98,7 +98,7 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
         exercise.id for exercise in chain(*groups.values()) if is_in_no_hints_challenge(saved, exercise)
     ]
     show(build_progress_table(groups, saved, rehearsed))
-    ahead = outlook(saved)
+    ahead = build_outlook(saved)
     show(_list_path_lessons(saved))
     show(_describe_next_step(saved, ahead))
     if saved.is_pay_once_due() and not any(step.task == PAY_ONCE for step in ahead.work):

@@ -3,7 +3,7 @@
 import click
 
 from exercises import find_teacher_folder
-from exercises.grader.verify import new_exercise
+from exercises.grader.verify import create_exercise
 from jobqueue.installation import argument, is_for_powershell, jobkit
 from webui.cli.common import with_one_line_errors
 from webui.cli.own_exercises import own_exercises
@@ -27,7 +27,7 @@ def new_exercise_(name: str) -> None:
         raise click.UsageError(
             "Pass the folder for your exercises with --exercises DIR, or set JOBKIT_EXERCISES."
         )
-    exercise = new_exercise(name, root)
+    exercise = create_exercise(name, root)
     say(f"{exercise.folder} contains a small example. Edit these files:")
     say("  task.md, starter.py        what students get")
     say("  solution.py                a correct solution")

@@ -14,7 +14,7 @@ import click
 from exercises import find_teacher_folder
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.lines import Line
-from exercises.grader.verify import describe_skip_reason, verify
+from exercises.grader.verify import describe_skip_reason, verify_exercise
 from jobqueue.installation import with_programs
 from webui.cli.common import with_one_line_errors
 from webui.cli.own_exercises import own_exercises
@@ -123,7 +123,7 @@ def _verify_exercise(exercise: Exercise, options: _VerifyOptions) -> Verificatio
         result = VerificationResult(skipped=reason, problems=())
     else:
         options.progress(_format_headline(exercise))
-        problems = verify(
+        problems = verify_exercise(
             exercise, lambda part: options.progress(f"  {part}"), write=options.write, quick=options.quick
         )
         result = VerificationResult(skipped="", problems=tuple(problems))

@@ -24,7 +24,7 @@ from exercises.course import COURSE, IDEAS, CoursePath, Idea
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS, find_exercise_notebook
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.progress import Outlook, Progress, Standing, outlook, record_win
+from exercises.grader.progress import Outlook, Progress, Standing, build_outlook, record_win
 from exercises.migration import translate_lesson
 from jobqueue.simulation.missions import MISSIONS
 from webui.failures import render_error_page
@@ -117,7 +117,7 @@ def build_next_steps(after: Idea | None = None) -> Outlook:
 
     `after` is the lesson whose end the learner has reached, or None on the course map.
     """
-    return outlook(load_progress(), after, sees_answers=not is_shared_board(), can_pay=True)
+    return build_outlook(load_progress(), after, sees_answers=not is_shared_board(), can_pay=True)
 
 
 def find_chosen_shortcut() -> CoursePath | None:

@@ -33,13 +33,13 @@ from exercises.grader.progress import (
     QUEUE_FEATURES,
     STORY,
     Progress,
+    build_outlook,
     describe_passed_work,
     find_optional_exercise,
     find_readme,
     group_exercise_folders,
     list_finished_queue_features,
     list_passed_work,
-    outlook,
     titled,
 )
 from jobqueue.simulation import SCENARIOS
@@ -147,7 +147,7 @@ def render_map(progress: Progress) -> str:
     """Render the course's map for a learner's progress, as HTML."""
     standing = progress.course
     rows = build_rows_by_course_part(progress)
-    ahead = outlook(progress, sees_answers=not learner.is_shared_board())
+    ahead = build_outlook(progress, sees_answers=not learner.is_shared_board())
     knows_the_work = ahead.ends_course and not learner.is_shared_board()
     return render_template(
         "course/home.html",
@@ -208,7 +208,7 @@ def lessons() -> str:
     groups = {}
     for title, ideas in COURSE.parts.items():
         groups[title] = [_build_lesson_entry(idea, progress) for idea in ideas]
-    idea = outlook(progress).lesson
+    idea = build_outlook(progress).lesson
     return render_template(
         "course/list.html",
         column="learn",

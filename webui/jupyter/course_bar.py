@@ -8,7 +8,7 @@ from jinja2 import Environment, FileSystemLoader
 from markupsafe import Markup
 
 from exercises.course import IDEAS, OWN_QUEUE, CourseStep
-from exercises.grader.progress import Progress, outlook
+from exercises.grader.progress import Progress, build_outlook
 from webui.course.bar import build_lesson_bar
 
 _TEMPLATES = Environment(
@@ -51,7 +51,7 @@ def render_course_bar(
     if idea := IDEAS.get(lesson):
         bar = build_lesson_bar(progress, idea)
     else:
-        step = outlook(progress).step
+        step = build_outlook(progress).step
         bar = build_lesson_bar(progress, step.idea if step else progress.course.chosen.ideas[-1], is_open=False)
 
     return _TEMPLATES.get_template("course/_bar.html").render(

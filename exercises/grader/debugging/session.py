@@ -9,7 +9,6 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 
-from exercises.checking import build_answer_code
 from exercises.grader.debugging.check_run import AnswerCode
 from exercises.grader.debugging.debug_run import run_under_debugger
 from exercises.grader.debugging.dry_run import dry_run, dry_run_in_subprocess
@@ -18,6 +17,7 @@ from exercises.grader.judging.answers import AnswerFile, source_of
 from exercises.grader.judging.breakpoints import find_first_breakpoint
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
+from exercises.grader.judging.runner import build_answer_code
 from jobqueue.installation import argument, program
 
 

@@ -34,6 +34,7 @@ from exercises.grader.progress.mission_wins import record_win
 from exercises.grader.progress.outlook import (
     Outlook,
     after_pass,
+    build_outlook,
     describe_next_step_for_terminal,
     find_optional_exercise,
     format_build_command,
@@ -42,7 +43,6 @@ from exercises.grader.progress.outlook import (
     lesson_before_task,
     list_exercise_folders,
     list_steps_after_exercise,
-    outlook,
     titled,
     work_shown,
 )
@@ -62,6 +62,7 @@ __all__ = [
     "Progress",
     "Standing",
     "after_pass",
+    "build_outlook",
     "built_in_words",
     "count_puzzle_rounds_won",
     "describe_next_step_for_terminal",
@@ -82,7 +83,6 @@ __all__ = [
     "list_finished_queue_features",
     "list_passed_work",
     "list_steps_after_exercise",
-    "outlook",
     "record_win",
     "start_timer",
     "summarize_course",

@@ -9,7 +9,7 @@ grading_pool.py     grades those answers in parallel; cache.py remembers the res
 new_exercise.py     `jobkit new-exercise` copies template/
 """
 
-from exercises.grader.verify.new_exercise import new_exercise
-from exercises.grader.verify.verify import describe_skip_reason, verify
+from exercises.grader.verify.new_exercise import create_exercise
+from exercises.grader.verify.verify import describe_skip_reason, verify_exercise
 
-__all__ = ["describe_skip_reason", "new_exercise", "verify"]
+__all__ = ["create_exercise", "describe_skip_reason", "verify_exercise"]

@@ -21,7 +21,7 @@ FIRST_TEACHER_NUMBER = 51  # in stored work, lower numbers can mean the kit's ex
 LAST_TEACHER_NUMBER = 99
 
 
-def new_exercise(name: str, root: Path) -> Exercise:
+def create_exercise(name: str, root: Path) -> Exercise:
     """Create a new exercise from the template, in the folder `root`.
 
     Args:

@@ -42,7 +42,7 @@ STARTER_VERDICTS = {
 Tell = Callable[[str], None]
 
 
-def verify(
+def verify_exercise(
     exercise: Exercise, tell: Tell = lambda _: None, *, write: bool = False, quick: bool = False
 ) -> list[str]:
     """Test one exercise, and return a message for each problem that is found.
