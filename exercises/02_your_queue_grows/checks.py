@@ -6,10 +6,12 @@ races wait for its scripts.
 
 from collections import Counter
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import replace
 from itertools import permutations, product
 
 from exercises import get_kit_folder
+from exercises.grader.judging.acts import Mismatch
 from exercises.grader.judging.case import Broken, Case
 from exercises.grader.judging.catalogue import load
 from exercises.grader.judging.check import Check, Story, check
@@ -19,7 +21,7 @@ from exercises.grader.races.play import AFTER, BEFORE, RESTART
 from exercises.grader.races.race_test import Call, Got, Judge, Library, RaceTest, Seen, Take, Wrong
 from exercises.harness.queues import two_threads
 from exercises.harness.queues.grown_queue import DISK, LEASE_MILLIS, GrownQueue, start_over
-from exercises.harness.queues.herd import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, WINDOW_MILLIS, windows
+from exercises.harness.queues.herd import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, SPREAD, WINDOW_MILLIS, windows
 from exercises.harness.queues.long_runs import WORKLOADS, result_of
 from exercises.harness.queues.staged_checks import name_tasks_up_to, random_check, run_script
 from exercises.harness.queues.staged_rules import JITTER_TASK, LOCK_TASK, Policy, Setup
@@ -42,6 +44,7 @@ NO_BACKOFF = Policy(attempts=9, base=0, cap=0)
 ONE_ATTEMPT = Policy(attempts=1)
 DAY = 86_400_000
 FEW_JOBS = 8
+REPLAYED_JOBS = 3
 ROUND_MILLIS = 100_000  # between two attempts of a herd
 WAYS_BACK = ("fail", "expiry", "redrive", "run_at")  # how a job becomes ready without a submit
 
@@ -451,10 +454,34 @@ def _herd(case: Case, policy: Policy, attempts: int, *, expires: bool = False, t
     delays = _fail_together(case, policy, HERD, attempts, expires=expires, tenants=tenants)
 
     jobs = f"{HERD} jobs of {tenants} tenants" if tenants > 1 else f"{HERD} jobs"
-    case.line = None
     for attempt, waits in enumerate(delays, start=1):
-        case.retell((*opening, f"{jobs} {'expire' if expires else 'fail'} together in attempt {attempt}"))
-        _require_spread(case, waits)
+        if crowding := _find_crowding(waits):
+            mismatch = _record_few_retries(case, policy, attempt, expires=expires)
+            case.line = None
+            case.retell((*opening, f"{jobs} {'expire' if expires else 'fail'} together in attempt {attempt}"))
+            case.broken(*crowding, mismatch)
+    case.retell((*opening, f"{jobs} {'expire' if expires else 'fail'} together in attempt {attempts}"))
+
+
+def _record_few_retries(case: Case, policy: Policy, attempts: int, *, expires: bool) -> Mismatch | None:
+    """Let a few jobs fail together, for a replay, and return their last delays. A herd is too long for that."""
+    start_over(case)
+    with suppress(Broken):  # the herd has decided the verdict already
+        queue = GrownQueue(case, policy, jitter=True)
+        queue.add("N" * REPLAYED_JOBS)
+        for now in range(0, attempts * ROUND_MILLIS, ROUND_MILLIS):
+            queue.at(now)
+            leases = [queue.take() for _ in range(REPLAYED_JOBS)]
+            if expires:
+                queue.at(now + LEASE_MILLIS)
+                queue.settle()
+            else:
+                for lease in leases:
+                    queue.fail(lease)
+        delays = [job.run_at - job.ended_at for job in queue.rules.jobs.values()]
+        return Mismatch(SPREAD, "delays that are spread out", delays)
+    case.drop_tape()
+    return None
 
 
 def _fail_together(
@@ -486,30 +513,36 @@ def _fail_together(
     ]
 
 
-def _require_spread(case: Case, waits: list[int]) -> None:
+def _find_crowding(waits: list[int]) -> tuple[str, str, str] | None:
+    """Return what was expected, what happened and a label, if the delays aren't spread out."""
     ((wait, count),) = Counter(waits).most_common(1)
     if count > MOST_ALIKE:
         how = "all alike" if count == HERD else "bunched"
-        case.broken(f"at most {MOST_ALIKE} jobs with the same delay", f"{count} jobs that wait {wait} ms", how)
+        return f"at most {MOST_ALIKE} jobs with the same delay", f"{count} jobs that wait {wait} ms", how
 
     busiest = max(windows(waits), key=len)
     if len(busiest) > MOST_IN_A_WINDOW:
         wanted = f"at most {MOST_IN_A_WINDOW} retries within any {WINDOW_MILLIS} ms"
-        case.broken(wanted, f"{len(busiest)} jobs that wait {busiest[0]} to {busiest[-1]} ms", "too close")
+        return wanted, f"{len(busiest)} jobs that wait {busiest[0]} to {busiest[-1]} ms", "too close"
+    return None
 
 
 @task(4)
 def spread(case: Case) -> None:
     """With jitter on, 200 jobs fail at the same time.
 
-    At most 50 may get the same retry delay, and no 10 ms window may contain more than 100 retries.
+    Each retry delay must be an int from 0 to twice the backoff. At most 50 may be equal, and no 10 ms window
+    may contain more than 100 retries.
     """
     _herd(case, Policy(), attempts=1)
 
 
 @task(4)
 def spread_at_the_cap(case: Case) -> None:
-    """Jitter must spread out the delays of later retries too, even when the backoff has reached its maximum."""
+    """Jitter must spread out the delays of later retries too, even when the backoff has reached its maximum.
+
+    No delay may be longer than twice the capped backoff.
+    """
     _herd(case, Policy(9, base=2_000, cap=4_000), attempts=4)
 
 

@@ -11,6 +11,7 @@ SUBJECTS = subjects(Path(__file__).parent)
 FIRST, *OTHERS = SUBJECTS.rights
 TASKS = {"order": 3, "leases": 3, "tokens": 4, "retries": 5, "dead letters": 5}
 KNOWN_TASK = 2
+MISSED = "Find a sentence there that none of your tests covers, and add a test that asserts what it promises."
 
 
 @check(
@@ -52,13 +53,14 @@ def hidden(family: str, place: int) -> Check:
     """Make the check that the tests catch every variant of one hidden flaw of this family."""
 
     def story(case: Case) -> None:
-        case.hide(family, "queue")
+        case.hide(family)
+        case.hidden = f"your tests run on hidden queues that each break one rule about {family}"
         for variant in SUBJECTS.hidden(family)[place]:
             Trials(case, SUBJECTS).demands_caught(variant, TASKS[family])
 
     name = f"{family} {place + 1}".replace(" ", "_")
     promise = f"One of your tests fails on a queue that is wrong about {family}."
-    about = SUBJECTS.families[family]
+    about = f"{SUBJECTS.families[family]} {MISSED}"
     return Check(name, promise, TASKS[family], 1, (one_sound_test.name,), about, story, hidden=family)
 
 

@@ -1,27 +1,22 @@
 """A finding, and the hints that lead from it to the learner's lines.
 
-A hint says what was seen and then asks a question. It never guesses the cause.
+A hint says what was seen and then asks a question. It never guesses the cause, and it names a line only if
+the run shows that the line matters.
 """
 
-import re
 from dataclasses import dataclass, replace
-from itertools import takewhile
+from itertools import pairwise, takewhile
 
-from exercises.grader.judging.syntax import split_lines
-from exercises.harness.oracle import DEAD
-from exercises.replay.comparing import Difference, Moment, Replay
+from exercises.grader.wire import STATUSES
+from exercises.harness.oracle import DEAD, PENDING, RUNNING
+from exercises.replay.comparing import Difference, Moment, Replay, is_same
 from exercises.replay.notation import write_time
 from exercises.replay.observing import REPORTS
-from exercises.replay.pointing import (
-    Use,
-    find_lines,
-    find_loop,
-    group_by_function,
-    is_searched,
-    list_attributes,
-)
+from exercises.replay.origins import WrongValue, find_field_origin
+from exercises.replay.pointing import Place, find_comparisons, group_by_function, list_attributes, list_ids
+from exercises.replay.tracing import Step
 
-MAX_POINTED_LINES = 2
+NEEDED_STATUSES = {"cancel": PENDING, "retry_dead": DEAD, **dict.fromkeys(REPORTS, RUNNING)}
 
 
 @dataclass(frozen=True)
@@ -48,51 +43,130 @@ class Finding:
     mark: str = ""
     method: str = ""
 
-    def point_to(self, source: str, use: Use, name: str) -> "Finding":
-        """Return this finding, with a hint that names the call's lines that test or set a field, if any do."""
-        lines = [number for number in find_lines(source, use, name) if number in self.moment.sight.ran]
-        if name == "status" and use == "tests":  # the expiry tests it too, for another purpose
-            lines = [number for number in lines if number not in find_lines(source, use, "lease_until")]
-        if not 1 <= len(lines) <= MAX_POINTED_LINES:
-            return self
-        place = f"Line {lines[0]} {use}" if len(lines) == 1 else f"Lines {lines[0]} and {lines[1]} {use[:-1]}"
-        return replace(self, hint=f"{place} `{name}`. {self.hint}", lines=tuple(lines))
+    def point_to(self, place: Place, action: str = "") -> "Finding":
+        """Return this finding at a place. If that has a line, the hint begins with the line's `action`."""
+        hint = f"Line {place.lines[-1]} {action}. {self.hint}" if place.lines and action else self.hint
+        return replace(self, hint=hint, lines=place.lines, method=place.function or self.method)
+
+
+def point_to_value(replay: Replay, finding: Finding, wrong: Difference) -> Finding:
+    """Return the finding at the line where a job's field has got its wrong value, during the finding's call."""
+    sight = finding.moment.sight
+    name = wrong.name
+    value = _add_right_numbers(replay, finding.moment, wrong)
+    writers = [step for step, _ in sight.run.list_changes(wrong.job_id, value.name)]
+    if len(writers) == 1 and is_same(sight.get_earlier(wrong.job_id).get(value.name, ...), wrong.required):
+        hint = f"Should this call do that to {wrong.job_id}?"
+        return replace(finding, hint=hint).point_to(Place.of(*writers), f"changes `{name}`")
+
+    if name == "attempts" and len(writers) > 1:  # each adds to the last, so either can be wrong
+        lines = f"Lines {writers[0].line} and {writers[-1].line}"
+        return replace(finding, hint=f"{lines} both change `attempts` during this call. Which one should?")
+
+    place = find_field_origin(sight.run, wrong.job_id, value)
+    if place.function or value.name not in sight.get_earlier(wrong.job_id):
+        return point_to_origin(
+            replace(finding, hint=f"How does your code work out the job's `{name}`?"), place, name
+        )
+
+    hint = f"This call didn't change {wrong.job_id}'s `{name}`. Where should it do that?"
+    # The field is missing where the job's other fields change. A poll ends an attempt before it starts one.
+    writers = [
+        step for step in sight.run.steps if any(key.startswith(f"{wrong.job_id}.") for key in step.changed)
+    ]
+    if name in {"attempts", "lease_until", "token"}:
+        writers.reverse()
+    return replace(finding, hint=hint, method=writers[0].function if writers else "")
+
+
+def point_to_origin(finding: Finding, place: Place, name: str) -> Finding:
+    """Return the finding at the place that a wrong value comes from. Without a line, it keeps its hint."""
+    if place.lines:
+        hint = f"The wrong `{name}` comes from line {place.lines[-1]}. Which values does that line use?"
+        finding = replace(finding, hint=hint)
+    return finding.point_to(place)
+
+
+def _add_right_numbers(replay: Replay, moment: Moment, difference: Difference) -> WrongValue:
+    """Return a job's wrong field, with the right numbers that the learner's code can have used for it."""
+    job_id, name, actual, required = difference
+    fields = list(moment.sight.get_stored(job_id))
+    is_a_view = f"next_{name}" in fields  # a queue can store its jobs as views
+    wrong = WrongValue(f"next_{name}" if is_a_view else name, actual, fields, required)
+    settings = replay.tape.settings
+    job = moment.required.get_ended(job_id) if job_id in moment.required.jobs else None
+    if name != "run_at" or not job or not job.attempts or "base_backoff_millis" not in settings:
+        return wrong
+    doublings = job.attempts - 1
+    uncapped = settings["base_backoff_millis"] * 2**doublings
+    backoff = min(uncapped, settings["max_backoff_millis"])
+    return wrong._replace(
+        terms=(job.ended_at, backoff),
+        factors=(doublings, 2**doublings),
+        uncapped=uncapped if uncapped != backoff else None,
+    )
+
+
+def find_storing_call(replay: Replay, job_id: str, name: str) -> Moment:
+    """Return the call since which a job's field has had the value that it has in the end."""
+    value = replay.moments[-1].sight.get_stored(job_id).get(name)
+    for moment in reversed(replay.moments):
+        if not is_same(moment.sight.get_earlier(job_id).get(name, ...), value):
+            break
+    return moment
 
 
 def point_to_expiry(replay: Replay, finding: Finding) -> Finding:
     """Return the finding with a hint about the code that should have expired its job's lease."""
     moment = finding.moment
-    expiry = write_time(moment.required.before[finding.job_id].ended_at)
-    tests = find_lines(replay.source, "tests", "lease_until")
-    if tests and moment.sight.ran.isdisjoint(tests):
-        (function,) = group_by_function(replay.source, tests[:1])
-        hint = f"Your test of `lease_until` is in line {tests[0]}, which this call never reached. Why not?"
-        if function in group_by_function(replay.source, moment.sight.ran):
-            return replace(finding, hint=hint, lines=(tests[0],))
-        if function in {"poll", "view", *REPORTS}:  # calling it would be the wrong fix
-            hint = f"`{function}` tests `lease_until` in line {tests[0]}. Where does this call do the same?"
-            return replace(finding, hint=hint)
-        return replace(finding, sentence=f"{finding.sentence[:-1]}, and never called `{function}`.", hint=hint)
-    if overlooked := find_overlooked_job(replay, finding, finding.job_id, "lease_until"):
+    job_id = finding.job_id
+    expiry = write_time(moment.required.before[job_id].ended_at)
+    hint = f"What does your code do at {write_time(moment.call.now)} with a lease that lasts until {expiry}?"
+    if tests := moment.sight.run.list_tests(job_id, "lease_until"):
+        return replace(finding, hint=hint).point_to(Place.of(*tests), "tests `lease_until`")
+    if overlooked := find_overlooked_job(replay, finding, job_id, "lease_until"):
         return overlooked
-    hint = f"What does your code do with a lease that lasts until {expiry}, at {write_time(moment.call.now)}?"
-    return replace(finding, hint=hint).point_to(replay.source, "tests", "lease_until")
+
+    comparisons = find_comparisons(replay.source, "lease_until")
+    if not comparisons:
+        return replace(finding, hint=hint)
+    (function,) = group_by_function(replay.source, comparisons[:1])
+    if function in group_by_function(replay.source, moment.sight.ran):
+        hint = f"This call never tested {job_id}'s `lease_until`. Why doesn't it get to that test?"
+        return replace(finding, hint=hint, method=function)
+    hint = f"`{function}` tests `lease_until` in line {comparisons[0]}. Where does this call do the same?"
+    if function in {"poll", "view", *REPORTS}:  # calling it would be the wrong fix
+        return replace(finding, hint=hint)
+    return replace(finding, sentence=f"{finding.sentence[:-1]}, and never called `{function}`.", hint=hint)
 
 
-def point_to_attempts_test(replay: Replay, finding: Finding) -> Finding:
+def point_to_attempts_test(finding: Finding) -> Finding:
     """Return the finding with a hint about the test that decides whether its job is dead."""
-    overwritten = replace(finding, hint="Which of them runs last?").point_to(replay.source, "sets", "status")
+    run = finding.moment.sight.run
     job = finding.moment.required.get_ended(finding.job_id)
-    if len(overwritten.lines) > 1 and job.status == DEAD and finding.moment.call.method == "fail":
-        return overwritten
-
-    hint = f"What does that test give when `attempts` is {job.attempts}, and what happens next?"
-    for name in "max_attempts", "attempts":
-        pointed = replace(finding, hint=hint).point_to(replay.source, "tests", name)
-        if pointed.lines:
-            return pointed
+    changes = run.list_changes(job.id, "status")
+    statuses = [status for _, status in changes]
+    if job.status == DEAD and DEAD in statuses[:-1]:
+        right, overwriting = (step for step, _ in changes[statuses.index(DEAD) :][:2])
+        hint = f"Line {right.line} makes {job.id} `DEAD`. Why does line {overwriting.line} run after that?"
+        return replace(finding, hint=hint).point_to(Place.of(overwriting))
+    if tests := run.list_tests(job.id, "attempts"):
+        hint = f"What does your test give when `attempts` is {job.attempts}, and what happens next?"
+        return replace(finding, hint=hint).point_to(Place.of(*tests), "tests `attempts`")
     hint = "Where does this call decide whether that was the job's last attempt?"
-    return replace(finding, hint=hint).point_to(replay.source, "sets", "status")
+    return replace(finding, hint=hint, method=changes[0][0].function if changes else "")
+
+
+def find_wrong_status_argument(finding: Finding, test: Step) -> Finding | None:
+    """Return a better finding if a helper's test is about the wrong status, because its caller passed that."""
+    call = finding.moment.call
+    steps = finding.moment.sight.run.steps
+    needed = NEEDED_STATUSES.get(call.method)
+    passed = [value for value in steps[test.start].assigned.values() if value in list(STATUSES)]
+    if needed is None or test.caller < 0 or not passed or needed in passed:
+        return None
+    finding = replace(finding, hint=f"Which status must a job have for `{call.method}`?")
+    return finding.point_to(Place.of(steps[test.caller]), f"passes `{passed[0]}` to `{test.function}`")
 
 
 def point_to_id(replay: Replay, finding: Finding) -> Finding:
@@ -100,22 +174,17 @@ def point_to_id(replay: Replay, finding: Finding) -> Finding:
     between = list(takewhile(lambda moment: not _is_accepted_submit(moment), reversed(replay.moments[:-1])))
     others = [moment for moment in between if moment.call.method not in {"view", "kept"}]
     if not others or len(between) == len(replay.moments) - 1:
-        hint = "The first job's id must be J1, and each new job gets the next number. How do you build the id?"
-        return replace(finding, hint=hint)
+        return replace(finding, hint="Ids must be J1, J2, J3 and so on. How do you build the id?")
 
-    texts = split_lines(replay.source)
-    id_lines = [number for number in finding.moment.sight.ran if re.search("""["']J""", texts[number - 1])]
-    for name in list_attributes(replay.source, id_lines):
+    for name in list_attributes(replay.source, finding.moment.sight.ran):
         for moment in others:
-            lines = [number for number in find_lines(replay.source, "sets", name) if number in moment.sight.ran]
-            if lines and f"self.{name}" in texts[lines[0] - 1]:
-                hint = (
-                    f"Line {lines[0]} changed `self.{name}` during an earlier `{moment.call.method}`, and this "
-                    "call uses it too. Is your id built from it?"
-                )
-                return replace(finding, hint=hint, lines=(lines[0],))
-    hint = "The previous id was right. What is your id built from, and has a call since then changed that?"
-    return replace(finding, hint=hint)
+            for step, value in moment.sight.run.list_changes("self", name):
+                if isinstance(value, int):
+                    hint = f"An earlier `{moment.call.method}` changed `self.{name}`. Is your id built from it?"
+                    return replace(finding, hint=hint).point_to(Place.of(step))
+    return replace(
+        finding, hint="The previous id was right. What is your id built from, and what changed that?"
+    )
 
 
 def _is_accepted_submit(moment: Moment) -> bool:
@@ -124,7 +193,39 @@ def _is_accepted_submit(moment: Moment) -> bool:
 
 def find_overlooked_job(replay: Replay, finding: Finding, job_id: str, name: str) -> Finding | None:
     """Return a better finding if the call has missed a job, and so never tested that job's field `name`."""
-    return _find_unlisted_job(replay, finding.moment, job_id) or _find_unread_job(replay, finding, job_id, name)
+    run = finding.moment.sight.run
+    is_about_expiry = name == "lease_until"
+    has_considered = any(run.has_read(step, job_id, "run_at") for step in run.steps)
+    if has_considered and not is_about_expiry:
+        return None
+    if unlisted := _find_unlisted_job(replay, finding.moment, job_id):
+        return unlisted
+    exit_step = run.find_early_exit(job_id, name)
+    if exit_step and (is_about_expiry or not finding.moment.call.lease):
+        hint = f"Line {exit_step.line} ends the loop before it gets to {job_id}. Should the loop continue?"
+        return replace(finding, hint=hint).point_to(Place.of(exit_step))
+    if disturbed := run.find_disturbed_loop():
+        loop, attribute = disturbed
+        hint = (
+            f"`self.{attribute}` changes while line {loop.line} loops over it. Does the loop get to {job_id}?"
+        )
+        return replace(finding, hint=hint).point_to(Place.of(loop))
+    return None
+
+
+def find_leftover_job(replay: Replay, finding: Finding) -> Finding | None:
+    """Return a better finding if its call has found a job in a list that an earlier call has left it in."""
+    job_id = finding.job_id
+    earlier = replay.moments[: replay.moments.index(finding.moment)]
+    for name in list_attributes(replay.source, finding.moment.sight.ran):
+        for before, moment in reversed(list(pairwise(earlier))):
+            if job_id not in before.sight.get_members(name) or job_id not in moment.sight.get_members(name):
+                break
+            changes = moment.sight.run.list_changes(job_id, "status")
+            if changes:
+                hint = f"`{moment.call.method}` left {job_id} in `self.{name}`. Should the job still be there?"
+                return replace(finding, hint=hint, method=changes[-1][0].function)
+    return None
 
 
 def _find_unlisted_job(replay: Replay, wrong: Moment, job_id: str) -> Finding | None:
@@ -139,16 +240,28 @@ def _find_unlisted_job(replay: Replay, wrong: Moment, job_id: str) -> Finding | 
         first = moments[-unlisted]
         has_held_a_job = any(moment.sight.get_members(name) for moment in moments[:-unlisted])
         if has_held_a_job and not _is_put_elsewhere(job_id, moments[-unlisted - 1], first):
-            searcher = (
-                "that call" if first is wrong else f"`{wrong.call.method}` at {write_time(wrong.call.now)}"
-            )
-            sentence = (
-                f"After `{first.call.method}`, {job_id} is `{status}` but isn't in `self.{name}`, so "
-                f"{searcher} doesn't find it there."
-            )
-            hint = f"Until then, every `{status}` job was in that list. Does this call put {job_id} there?"
-            return Finding(first, sentence, hint, job_id).point_to(replay.source, "sets", "status")
+            return _describe_unlisted_job(first, wrong, job_id, name)
     return None
+
+
+def _describe_unlisted_job(first: Moment, wrong: Moment, job_id: str, name: str) -> Finding:
+    status = wrong.sight.get_job(job_id).get("status")
+    searcher = "that call" if first is wrong else f"`{wrong.call.method}` at {write_time(wrong.call.now)}"
+    sentence = (
+        f"After `{first.call.method}`, {job_id} is `{status}` but isn't in `self.{name}`, so "
+        f"{searcher} doesn't find it there."
+    )
+    run = first.sight.run
+    was_listed = first.sight.get_earlier(job_id).get("status") == status
+    for step, members in run.list_changes("self", name):
+        if was_listed and job_id not in list_ids(members):
+            hint = f"Line {step.line} takes {job_id} out of `self.{name}`. Which job should it take out?"
+            return Finding(first, sentence, hint, job_id).point_to(Place.of(step))
+        was_listed = job_id in list_ids(members)
+
+    hint = f"Until then, every `{status}` job was in `self.{name}`. Where does this call add {job_id}?"
+    writers = [step for step, value in run.list_changes(job_id, "status") if value == status]
+    return Finding(first, sentence, hint, job_id, method=Place.of(*writers).function)
 
 
 def _list_missing_jobs(moment: Moment, status: object, name: str) -> list[str]:
@@ -163,31 +276,3 @@ def _is_put_elsewhere(job_id: str, before: Moment, after: Moment) -> bool:
         job_id in container.ids and job_id not in before.sight.get_members(name)
         for name, container in after.sight.containers.items()
     )
-
-
-def _find_unread_job(replay: Replay, finding: Finding, job_id: str, name: str) -> Finding | None:
-    sight = finding.moment.sight
-    searched = [
-        container
-        for attribute, container in sight.containers.items()
-        if job_id in container.ids and is_searched(replay.source, attribute, sight.ran)
-    ]
-    if any(container.has_more for container in searched):  # the call can have tested the job's entry instead
-        return None
-    if sight.reads.get(job_id) == []:
-        unread = f"This call never looked at {job_id}."
-    elif searched and name == "lease_until" and not sight.may_have_read(job_id, name):
-        unread = f"This call never read {job_id}'s `{name}`."
-    else:
-        return None
-
-    line = replay.check.line
-    if line and finding.moment is replay.moments[-1] and find_loop(replay.source, line.number):
-        hint = f"{unread} Line {line.number} returned from inside a loop. Should the loop have gone on?"
-        return replace(finding, hint=hint, lines=(line.number,))
-
-    tests = [number for number in find_lines(replay.source, "tests", name) if number in sight.ran]
-    if loop := next(filter(None, (find_loop(replay.source, number) for number in tests)), 0):
-        hint = f"{unread} Does the loop in line {loop} end early, or does its list change while it runs?"
-        return replace(finding, hint=hint, lines=(loop,))
-    return replace(finding, hint=f"{unread} Which jobs do the marked lines go through, and why not that one?")

@@ -4,6 +4,7 @@ from typing import Any
 
 from exercises.grader.wire import STATUSES, Record
 from exercises.harness.oracle import DEFAULT_TENANT
+from exercises.harness.queues.herd import SPREAD
 from exercises.harness.queues.turns import TURN, find_band
 from exercises.replay.comparing import Replay
 from exercises.replay.observing import RESTART, Call, get_fields
@@ -67,7 +68,7 @@ def write_call(call: Call, *, has_defaults: bool = True) -> str:
 def write_result(call: Call, replay: Replay) -> str:
     """Write what a call returned or raised, with only the telling fields of a record."""
     if call.error:
-        return f"raises {call.error}"
+        return "deadlocks" if "WaitsForEver" in call.reply.get("ancestors", ()) else f"raises {call.error}"
     if call.method == RESTART:
         return "JobQueue(…, store=store)"
     if call is replay.moments[-1].call and replay.mismatch and replay.mismatch.name in get_fields(call.value):
@@ -94,7 +95,8 @@ def abbreviate(value: Any) -> str:
     """Write a lease as its job and token, a view as its status, and a list by its ids or its last record."""
     fields = get_fields(value)
     if isinstance(value, list) and all("id" in get_fields(item) for item in value):
-        return _write_views([item.fields["id"] for item in value])
+        other_class = next((item.name for item in value if not item.name.endswith("View")), "")
+        return _write_views([item.fields["id"] for item in value], other_class)
     if isinstance(value, list) and len(repr(value)) > MAX_VALUE_CHARS and isinstance(value[-1], Record):
         last = ", ".join(map(write_value, value[-1].fields.values()))  # such as a job's history
         return f"[{'…, ' * (len(value) - 1)}{value[-1].name}({last})]"
@@ -109,7 +111,9 @@ def write_expected(replay: Replay) -> str:
     """Write what the check expected from its last call."""
     last = replay.moments[-1]
     if replay.mismatch and replay.mismatch.name in get_fields(last.call.value):
-        return f"{replay.mismatch.name}={write_value(replay.mismatch.expected)}"
+        name, expected, got = replay.mismatch
+        needs_an_int = isinstance(expected, range) and type(got) is not int
+        return "an int" if needs_an_int else f"{name}={write_value(expected)}"
     if replay.must_reject:
         is_returned = replay.check.expected in str(last.call.value)
         return "it to be raised" if is_returned else replay.check.expected
@@ -125,7 +129,7 @@ def write_expected(replay: Replay) -> str:
 def write_wanted_value(replay: Replay) -> str:
     """Write the value that the check has compared its last result with."""
     name, wanted, _ = replay.mismatch or ("", None, None)
-    if name == TURN:
+    if name in {TURN, SPREAD}:  # no single value is right, so the check has words for it
         return str(wanted)
     lists_views = replay.moments[-1].call.method == "dead_letters" and replay.tape.class_name == "JobQueue"
     if lists_views and isinstance(wanted, list):  # the check has compared their ids
@@ -133,5 +137,6 @@ def write_wanted_value(replay: Replay) -> str:
     return write_value(wanted)
 
 
-def _write_views(job_ids: list[Any]) -> str:
-    return f"[views of {', '.join(map(str, job_ids))}]" if job_ids else "[]"
+def _write_views(job_ids: list[Any], other_class: str = "") -> str:
+    kind = f"{other_class} objects" if other_class else "views of"
+    return f"[{kind} {', '.join(map(str, job_ids))}]" if job_ids else "[]"

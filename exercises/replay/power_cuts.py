@@ -11,7 +11,7 @@ from exercises.replay.comparing import Difference, Moment, Replay, is_same
 from exercises.replay.hints import Finding
 from exercises.replay.notation import shorten, write_field
 from exercises.replay.observing import RESTART, Fields
-from exercises.replay.pointing import list_attributes
+from exercises.replay.pointing import Place, list_attributes
 
 VIEWED_FIELDS = ("status", "attempts", "last_error", "type", "priority")
 # A queue may keep these elsewhere, so they count only if a later call has read them.
@@ -51,12 +51,11 @@ def point_to_lost_attribute(replay: Replay, finding: Finding) -> Finding:
             lost = [name for name in lost if not old[name].isdigit()]
         if lost:
             name = lost[0]
-            number = replay.moments.index(cut) + 1
             hint = (
-                f"This call uses `self.{name}`, which held `{shorten(old[name])}` before the power cut in call "
-                f"{number}, and `{shorten(new[name])}` after it. How does `__init__` rebuild it?"
+                f"`self.{name}` held `{shorten(old[name])}` before the power cut, and `{shorten(new[name])}` "
+                "after it. How does `__init__` rebuild it?"
             )
-            return replace(finding, hint=hint, lines=())
+            return replace(finding, hint=hint, lines=(), method=RESTART)
     return finding
 
 
@@ -87,7 +86,7 @@ def _describe_lost_job(replay: Replay, cut: Moment, job_id: str) -> Finding:
     submit = next(moment for moment in replay.moments if moment.call.job_id == job_id)
     if not submit.sight.store and not cut.sight.store:
         sentence = f"After `submit`, the store is still empty, so the power cut loses {job_id}."
-        hint = "Does a marked line save the job? Is it saved to the same store that `__init__` was given?"
+        hint = "Does `submit` save the job, and to the same store that `__init__` was given?"
         return Finding(submit, sentence, hint, job_id, mark=f"doesn't save {job_id}")
 
     places = [entry.place for entry in cut.sight.store or () if entry.job_id == job_id]
@@ -113,8 +112,9 @@ def _find_unsaved_change(replay: Replay, before: Moment, changes: list[Differenc
                 f"has {write_field(name, new)}, so the power cut undoes the change."
             )
             hint = "The store keeps a copy of the job. Does this call save the job after changing it?"
-            finding = Finding(origin, sentence, hint, job_id, mark=f"doesn't save {name}")
-            return finding.point_to(replay.source, "sets", name)
+            writers = [step for step, _ in origin.sight.run.list_changes(job_id, name)]
+            method = Place.of(*writers).function
+            return Finding(origin, sentence, hint, job_id, mark=f"doesn't save {name}", method=method)
     return None
 
 
@@ -124,7 +124,7 @@ def _describe_change(before: Moment, cut: Moment, change: Difference) -> Finding
         f"After the power cut, {job_id}'s `{name}` is {write_field(name, new)}, but it was "
         f"{write_field(name, old)} before."
     )
-    hint = "Step back to the call that set the earlier value. Is that value saved, and does `__init__` load it?"
+    hint = "Does the call that set the earlier value save it, and does `__init__` load it?"
     saved = _find_only_copy(before, job_id)
     if name in saved and is_same(saved[name], old):
         hint = "The store had the right value. What does `__init__` do with it?"

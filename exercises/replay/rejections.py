@@ -4,10 +4,12 @@ from exercises.harness.oracle import EXPIRED, RUNNING, Job
 from exercises.replay.comparing import Replay
 from exercises.replay.hints import (
     Finding,
+    find_wrong_status_argument,
     point_to_expiry,
 )
 from exercises.replay.notation import abbreviate, write_time, write_value
 from exercises.replay.observing import REPORTS, Call
+from exercises.replay.pointing import Place
 
 
 def describe_missing_rejection(replay: Replay) -> Finding:
@@ -21,13 +23,23 @@ def describe_missing_rejection(replay: Replay) -> Finding:
     if why:
         sentence = f"{why}, so {sentence}"
     if call.error and replay.check.line:
-        number = replay.check.line.number
-        hint = f"Line {number} raised that error. Which test led there, and is it right for this call?"
-        return Finding(moment, sentence, hint, call.job_id, (number,))
+        line = replay.check.line
+        hint = f"Line {line.number} raised `{call.error}`. Where should this call raise `{expected}`?"
+        return Finding(moment, sentence, hint, call.job_id, (line.number,), method=line.function)
     if name == "lease_until":
         return point_to_expiry(replay, Finding(moment, sentence, "", call.job_id))
-    hint = f"Follow the marked lines with this call's values. Which test should lead to `raise {expected}`?"
-    return Finding(moment, sentence, hint, call.job_id).point_to(replay.source, "tests", name)
+
+    run = moment.sight.run
+    tests = run.list_argument_tests(name) or run.list_readiness_tests(call.job_id, name)
+    if tests:
+        hint = f"Why doesn't this call get to `raise {expected}`?"
+        finding = Finding(moment, sentence, hint, call.job_id)
+        return find_wrong_status_argument(finding, tests[-1]) or finding.point_to(
+            Place.of(*tests), f"tests `{name}`"
+        )
+    hint = f"Which test should lead to `raise {expected}` in this call?"
+    others = run.list_readiness_tests(call.job_id, "status", "token")  # the missing test belongs beside these
+    return Finding(moment, sentence, hint, call.job_id, method=Place.of(*others).function)
 
 
 def _explain_rejection(replay: Replay) -> tuple[str, str]:

@@ -4,7 +4,6 @@ This runs in the answer's process. A *job* here is any object or dict that has a
 """
 
 import json
-import sys
 from collections import deque
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
@@ -26,20 +25,19 @@ class JobFinder:
 
     def __init__(self, queue: object) -> None:
         self._queue = queue
-        self._reads: dict[str, list[str]] = {}
 
     def read_jobs(self) -> dict[str, tuple[str, dict[str, Any]]]:
         """Return each job's place, as a Python expression, and its fields, by the job's id."""
-        return {job_id: (place, _read_fields(job)) for job_id, (place, job) in self._find_jobs().items()}
+        return {job_id: (place, read_fields(job)) for job_id, (place, job) in self.find_jobs().items()}
 
     def read_containers(self) -> dict[str, tuple[list[str], bool]]:
         """Return the queue's other lists, sets and dicts in which each item stands for a job, by name.
 
         For each, return the jobs' ids, and whether its items hold more than a job or an id.
         """
-        jobs = self._find_jobs()
+        jobs = self.find_jobs()
         containers = {}
-        for name, value in _read_fields(self._queue).items():
+        for name, value in read_fields(self._queue).items():
             is_store = any(place.startswith(f"self.{name}[") for place, _ in jobs.values())
             if isinstance(value, list | deque | set | dict) and not is_store:
                 items = list(value.items() if isinstance(value, dict) else value)
@@ -52,7 +50,7 @@ class JobFinder:
     def outline_attributes(self) -> dict[str, str]:
         """Describe the queue's numbers and collections, well enough to notice that a restart has lost them."""
         outlines = {}
-        for name, value in _read_fields(self._queue).items():
+        for name, value in read_fields(self._queue).items():
             if isinstance(value, int):
                 outlines[name] = str(value)
             elif isinstance(value, dict):
@@ -61,34 +59,12 @@ class JobFinder:
                 outlines[name] = f"{len(value)} items"
         return outlines
 
-    def watch_reads(self) -> None:
-        """Begin to record which fields of the jobs are read. This patches their class, so it misses a dict."""
-        jobs = {
-            job_id: job for job_id, (_, job) in self._find_jobs().items() if not isinstance(job, dict | tuple)
-        }
-        ids = {id(job): job_id for job_id, job in jobs.items()}
-
-        def record_read(job: object, name: str) -> Any:
-            # `list.remove` and `print` read all of a dataclass's fields, but no decision depends on that.
-            if id(job) in ids and sys._getframe(1).f_code.co_name not in {"__eq__", "__repr__"}:  # noqa: SLF001
-                self._reads[ids[id(job)]].append(name)
-            return object.__getattribute__(job, name)
-
-        for job_id, job in jobs.items():
-            with suppress(TypeError):  # a built-in class, such as SimpleNamespace
-                type(job).__getattribute__ = record_read  # type: ignore[method-assign]
-                self._reads[job_id] = []
-
-    def list_reads(self) -> dict[str, list[str]]:
-        """Return the names that were read from each watched job."""
-        return {job_id: sorted(set(names)) for job_id, names in self._reads.items()}
-
-    def _find_jobs(self) -> dict[str, tuple[str, object]]:
+    def find_jobs(self) -> dict[str, tuple[str, object]]:
         """Return each job's place and object. If it's in several places, the nearest to the queue counts."""
         jobs: dict[str, tuple[str, object]] = {}
         values: list[tuple[str, object, object, int]] = [("self", None, self._queue, 0)]
         for place, key, value, depth in values:  # the list grows meanwhile
-            fields = _read_fields(value)
+            fields = read_fields(value)
             ids = [name for name in (fields.get("id"), key) if isinstance(name, str)]
             if ids and "status" in fields:
                 jobs.setdefault(ids[0], (place, value))
@@ -141,11 +117,11 @@ def _list_parts(value: object) -> Iterator[tuple[str, object, object]]:
         for index, part in enumerate(value):
             yield f"[{index}]", None, part
     else:
-        for name, part in _read_fields(value).items():
+        for name, part in read_fields(value).items():
             yield f".{name}", None, part
 
 
-def _read_fields(value: Any) -> dict[str, Any]:
+def read_fields(value: Any) -> dict[str, Any]:
     """Return an object's attributes or a dict's items, with each enum member replaced by its name."""
     fields = {}
     if isinstance(value, dict):

@@ -6,23 +6,49 @@ from exercises.harness.oracle import DEAD, EXPIRED, PENDING, RUNNING, Job
 from exercises.replay.comparing import Difference, Moment, Replay, is_same
 from exercises.replay.hints import (
     Finding,
+    find_leftover_job,
     point_to_attempts_test,
     point_to_expiry,
+    point_to_value,
 )
 from exercises.replay.notation import write_field, write_time, write_value
 from exercises.replay.observing import REPORTS
+from exercises.replay.origins import WrongValue, find_field_origin, find_result_origin
+from exercises.replay.pointing import Place, list_attributes
+
+# The rule behind a field's right value, by the method that sets the field.
+RULES = {
+    ("submit", "run_at"): "a job is ready at `run_at_millis`, or immediately if that is `None`",
+    ("submit", "attempts"): "a new job has had no attempt",
+    ("poll", "attempts"): "each lease adds one attempt",
+    ("poll", "lease_until"): "a lease expires `lease_millis` after its poll",
+    ("renew", "lease_until"): "a renewed lease lasts `lease_millis` from now, but never gets shorter",
+    ("fail", "last_error"): "a job keeps the error of its latest failed attempt",
+    ("retry_dead", "attempts"): "a redriven job starts again without attempts",
+    ("retry_dead", "run_at"): "a redriven job is ready from the time of the redrive",
+}
 
 
 def find_lost_job(moment: Moment) -> Finding | None:
     """Return a finding if the queue has lost a job during a call, or has never stored it."""
-    job_id = min(moment.sight.unknown - moment.sight.stored.keys(), default="")
-    if job_id in moment.sight.earlier:
+    sight = moment.sight
+    job_id = min(sight.unknown - sight.stored.keys(), default="")
+    if job_id in sight.earlier:
         sentence = f"After `{moment.call.method}`, {job_id} is gone from your queue, so `view` can't find it."
-        return Finding(moment, sentence, "A queue must keep every job. Which marked line removes it?", job_id)
-    if job_id and moment.call.method == "submit":
-        sentence = f"`submit` returned `{write_value(job_id)}`, but your `view` can't find that job afterwards."
+        return Finding(moment, sentence, "A queue must keep every job. Which line removes this one?", job_id)
+
+    job_id = moment.call.job_id
+    if moment.call.method != "submit" or job_id not in sight.unknown:
+        return None
+    sentence = f"`submit` returned `{write_value(job_id)}`, but your `view` can't find that job afterwards."
+    if job_id not in sight.stored:
         return Finding(moment, sentence, "Which line stores the new job in your queue, under its id?", job_id)
-    return None
+    place = sight.stored[job_id].place
+    if not place.startswith("self.jobs[") or place.endswith(f'["{job_id}"]'):  # `view` can be what's wrong
+        return None
+    finding = Finding(moment, sentence, "Under which key does `view` look for it?", job_id)
+    writers = [step for step, _ in sight.run.list_changes(job_id, "status")[:1]]
+    return finding.point_to(Place.of(*writers), f"stores the job in `{place}`")
 
 
 def find_repeated_token(replay: Replay, moment: Moment) -> Finding | None:
@@ -31,12 +57,20 @@ def find_repeated_token(replay: Replay, moment: Moment) -> Finding | None:
     if moment.same_token is None:
         return None
     earlier = f"{moment.same_token.args[0]}'s earlier lease on {moment.same_token.job_id}"
-    token = write_value(call.lease["token"])
-    sentence = f"`poll` gave {call.args[0]} the token `{token}`, but {earlier} already had it."
-    hint = (
-        "Every lease must have a new token. What is yours made of, and what changes from one poll to the next?"
-    )
-    return Finding(moment, sentence, hint, call.job_id).point_to(replay.source, "sets", "token")
+    token = call.lease["token"]
+    sentence = f"`poll` gave {call.args[0]} the token `{write_value(token)}`, but {earlier} already had it."
+    finding = Finding(moment, sentence, "Each lease needs a new token. What changes in yours?", call.job_id)
+
+    sight = moment.sight
+    place = find_field_origin(sight.run, call.job_id, WrongValue("token", token, ()))
+    if not place.lines:
+        place = find_result_origin(sight.run, WrongValue("token", token, list(call.lease)))
+    first = next(other for other in replay.moments if other.call is moment.same_token)
+    for name in list_attributes(replay.source, place.lines):
+        if (count := sight.outlines.get(name, "")).isdigit() and first.sight.outlines.get(name) == count:
+            hint = f"Your token uses `self.{name}`, which was {count} after both polls. Where should it change?"
+            return replace(finding, hint=hint, method=place.function)
+    return finding.point_to(place, "builds the token")
 
 
 def find_unstored_lease(replay: Replay, wrong: Moment) -> Finding | None:
@@ -84,9 +118,8 @@ def find_unstored_lease(replay: Replay, wrong: Moment) -> Finding | None:
     method = origin.call.method
     values = f"{write_field(name, stored[name])} instead of the lease's {write_field(name, given)}"
     sentence = f"After `{method}`, {job_id}'s `{name}` is {values}, and {effect}."
-    hint = f"The job and its `Lease` must have the same `{name}`. What does `{method}` store in the job?"
-    finding = Finding(origin, sentence, hint, job_id, difference=Difference(job_id, name, stored[name], given))
-    return finding.point_to(replay.source, "sets", name)
+    difference = Difference(job_id, name, stored[name], given)
+    return point_to_value(replay, Finding(origin, sentence, "", job_id, difference=difference), difference)
 
 
 def _describe_wrong_renewal(replay: Replay, renewals: list[Moment], job_id: str) -> Finding:
@@ -100,11 +133,8 @@ def _describe_wrong_renewal(replay: Replay, renewals: list[Moment], job_id: str)
         f"After `renew` at {write_time(renewal.call.now)}, {job_id}'s `lease_until` is {write_time(actual)}, "
         f"but it should be {write_time(required)}."
     )
-    hint = "What does `renew` store in the job, and what is that value computed from?"
-    finding = Finding(
-        renewal, sentence, hint, job_id, difference=Difference(job_id, "lease_until", actual, required)
-    )
-    return finding.point_to(replay.source, "sets", "lease_until")
+    difference = Difference(job_id, "lease_until", actual, required)
+    return point_to_value(replay, Finding(renewal, sentence, "", job_id, difference=difference), difference)
 
 
 def _describe_ignored_renewal(renewal: Moment, wrong: Moment, job_id: str) -> Finding:
@@ -148,15 +178,15 @@ def describe_difference(replay: Replay, moment: Moment, difference: Difference) 
         )
     elif name == "status" and DEAD in (actual, required) and _has_ended_attempt(moment, job):
         return _explain_retry_decision(replay, Finding(moment, sentence, "", job_id, difference=difference))
-
-    finding = Finding(moment, f"{sentence}.", "Where does that value come from?", job_id, difference=difference)
-    finding = finding.point_to(replay.source, "sets", name)
-    earlier = moment.sight.get_earlier(job_id)
-    is_for_other_jobs = method == "redrive_many" and name == "status"  # the line can have run for those
-    if (is_for_other_jobs or not finding.lines) and name in earlier and is_same(earlier[name], actual):
-        hint = f"This call didn't change {job_id}'s `{name}`. Where should it do that?"
-        return replace(finding, hint=hint, lines=())
-    return finding
+    elif (method, name, actual) == ("fail", "last_error", None) and moment.call.args[-1] is None:
+        sentence += ": that's what `fail` records if its `error` is `None`"
+    elif rule := RULES.get((method, name)):
+        sentence += f": {rule}"
+    elif name == "last_error" and is_same(moment.sight.get_earlier(job_id).get(name, ...), required):
+        sentence += ": only a failed attempt changes it"
+    return point_to_value(
+        replay, Finding(moment, f"{sentence}.", "", job_id, difference=difference), difference
+    )
 
 
 def _has_ended_attempt(moment: Moment, job: Job) -> bool:
@@ -185,13 +215,12 @@ def _explain_retry_decision(replay: Replay, finding: Finding) -> Finding:
             if "max_attempts" in settings
             else "there is no limit"
         )
-        return point_to_attempts_test(
-            replay, replace(finding, sentence=f"{finding.sentence}: {ended}, and {limit}.")
-        )
+        return point_to_attempts_test(replace(finding, sentence=f"{finding.sentence}: {ended}, and {limit}."))
     hint = "How does this call decide between a retry and a dead letter?"
-    return replace(finding, sentence=f"{finding.sentence}: {why}.", hint=hint).point_to(
-        replay.source, "tests", name
-    )
+    run = finding.moment.sight.run
+    tests = run.list_argument_tests(name) or run.list_tests(job.id, name)
+    finding = replace(finding, sentence=f"{finding.sentence}: {why}.", hint=hint)
+    return finding.point_to(Place.of(*tests), f"tests `{name}`")
 
 
 def has_missed_expiry(moment: Moment, job_id: str) -> bool:
@@ -220,4 +249,8 @@ def find_wrong_expiry(replay: Replay, moment: Moment, job_id: str) -> Finding | 
     else:
         sentence = f"{expired}, but the job was `{job.status}` and had no lease."
         hint = "Which jobs does your code test for an expired lease?"
-    return Finding(moment, sentence, hint, job_id).point_to(replay.source, "tests", "lease_until")
+    tests = moment.sight.run.list_tests(job_id, "lease_until")
+    finding = Finding(moment, sentence, hint, job_id)
+    is_unchecked = job.status != RUNNING and not moment.sight.run.list_tests(job_id, "status")
+    leftover = find_leftover_job(replay, finding) if is_unchecked else None
+    return leftover or finding.point_to(Place.of(*tests), "tests `lease_until`")

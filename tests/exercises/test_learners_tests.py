@@ -240,7 +240,8 @@ def test_a_test_file_that_misses_one_variant_is_told_the_family_for_any_seed() -
     assert missed.list_checks_with_verdict(Verdict.FAIL) == ["leases_2"]
     check = named(missed, "leases_2")
     reported = (check.how, check.trace, check.expected, check.got, check.line, check.printed)
-    assert reported == ("hidden", ("a hidden queue of the family 'leases'",), "", "", None, "")
+    step = "your tests run on hidden queues that each break one rule about leases"
+    assert reported == ("hidden", (step,), "", "", None, "")
     assert (missed.points, missed.possible) == (31, 32)
     grade = from_result.build_grade(missed, EXERCISE)
     for said in (words(missed), str(grade)):

@@ -59,12 +59,6 @@ def replay_mistake(exercise, mistake_id):
 NOT_REPLAYED = {
     "dead_letters_and_redrive": {"its_own_list", "attempts_compared_with_is"},
     "coding_round": {"backoff_overflows"},
-    "your_queue_grows": {
-        "same_jitter_for_all",
-        "jitter_too_narrow",
-        "capped_after_the_draw",
-        "expiry_without_jitter",
-    },
 }
 MISTAKES = [
     (name, mistake.id)
@@ -182,7 +176,7 @@ FINDINGS = {
     "dead_letters_and_redrive clears_history": (
         "history",
         "the number of attempts is `0`, but it should be `2`.",
-        "watch J1",
+        "Follow J1",
     ),
     "dead_letters_and_redrive ids_as_text": (
         "dead_letters",
@@ -197,22 +191,22 @@ FINDINGS = {
     "coding_round poll_looks_away": (
         "poll",
         "its retry is due, but `poll` at 5,000 ms returned `None`",
-        "never reached",
+        "Where does this call do the same?",
     ),
     "dead_letters_and_redrive failed_but_not_dead": (
         "fail",
         "`failed_at` is 1,000 ms, but it should be `None`.",
-        "sets",
+        "changes `failed_at`",
     ),
     "dead_letters_and_redrive retried_at_once": (
         "fail",
         "failed at 1,000 ms, and `rest_millis` is 3,000 ms.",
-        "sets `run_at`",
+        "The wrong `run_at` comes from",
     ),
     "coding_round dead_by_priority": (
         "dead_letters",
         "but the check expected `[views of J1, J2]`.",
-        "returned",
+        "builds that result",
     ),
     "your_queue_grows order_of_the_store": ("poll", "J2 must go first", "and `keys ['J1', 'J10', 'J11', 'J2'"),
     "coding_round empty_lease_accepted": (
@@ -223,12 +217,12 @@ FINDINGS = {
     "your_queue_grows renewals_pile_up": (
         "renew",
         "at 1,000 ms, J1's `lease_until` is 10,000 ms, but",
-        "sets `lease_until`",
+        "The wrong `lease_until` comes from",
     ),
     "your_queue_grows renews_too_late": (
         "renew",
         "A's lease on J1 expired at 5,000 ms, so `renew` should",
-        "reached",
+        "Where does this call do the same?",
     ),
     "your_queue_grows cycle_ignored": (
         "poll",
@@ -246,9 +240,9 @@ FINDINGS = {
         "the tenants' turns",
     ),
     "your_queue_grows jitter_without_a_cap": (
-        "view",
-        "`view` returned `next_run_at=",
-        "the same wrong `run_at`",
+        "fail",
+        "with jitter it must be from 0 to 4,000 ms, which is twice the capped backoff.",
+        "work out the job's `run_at`",
     ),
     "your_queue_grows keys_of_all_tenants": (
         "submit",
@@ -284,7 +278,7 @@ FINDINGS = {
     "your_queue_grows ids_start_over": (
         "submit",
         'but the check expected `"J3"`.',
-        "`self.count`, which held `2` before the power cut in call 5, and `0`",
+        "`self.count` held `2` before the power cut, and `0`",
     ),
 }
 
@@ -297,6 +291,27 @@ def test_a_mistake_gets_its_first_wrong_call_its_sentence_and_its_hint(key):
     assert finding.moment.call.method == method
     assert sentence in finding.sentence
     assert hint in finding.hint
+
+
+@pytest.mark.parametrize(
+    ("delay", "sentence", "names_the_line"),
+    [
+        ("random.uniform(0, wait)", "but a retry delay must be an `int`.", True),
+        ("random.randint(0, 3 * wait)", "but with jitter it must be from 0 to 2,000 ms", True),
+        ("random.randint(-wait, wait)", "but with jitter it must be from 0 to 2,000 ms", True),
+        ("wait", "at most 50 jobs with the same delay, but it got 200 jobs that wait 1000 ms.", False),
+        ("wait + random.randint(0, min(wait, 9))", "at most 100 retries within any 10 ms", False),
+    ],
+)
+def test_a_mistake_in_the_jitter_gets_its_rule_and_a_replay_of_a_few_jobs(delay, sentence, names_the_line):
+    source = edited(GROWN_QUEUE.text("solution.py"), "random.randint(0, wait)", delay)
+    replay = replay_check(GROWN_QUEUE, source, "spread")
+    finding = find_mistake(replay)
+    assert len(replay.moments[-1].sight.stored) <= 3
+    assert sentence in finding.sentence
+    assert finding.method == "_end_attempt"
+    named = [source.splitlines()[number - 1].strip() for number in finding.lines]
+    assert named == ([f"wait = {delay}"] if names_the_line else [])
 
 
 SAVES_RENEWAL = "now + lease_millis)\n            self._save(job)"

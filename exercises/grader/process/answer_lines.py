@@ -4,7 +4,7 @@ This runs in the answer's process, for `loaded_answer.py`. The grader turns a `P
 see `source_line` in judging/replies.py.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from functools import lru_cache
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
@@ -91,19 +91,22 @@ class LineWatcher:
     """Records which of the answer's lines run during one command.
 
     `on_event` is the trace function. It ends a call once that has run `max_steps` lines, so that even an
-    endless loop gets a reply. With 0, there is no limit.
+    endless loop gets a reply. With 0, there is no limit. A `listener` gets each event in the answer's file.
     """
 
-    def __init__(self, path: str, max_steps: int) -> None:
+    def __init__(self, path: str, max_steps: int, listener: Callable[..., None] | None = None) -> None:
+        self._listener = listener
         self.lines: set[int] = set()
         self._path = path
         self._max_steps = max_steps
         self._steps = 0
 
-    def on_event(self, frame: FrameType, event: str, _: object) -> Any:
+    def on_event(self, frame: FrameType, event: str, value: object) -> Any:
         """Record a line that runs in the answer's file, as a `sys.settrace` hook."""
         if frame.f_code.co_filename != self._path:
             return None
+        if self._listener:
+            self._listener(frame, event, value)
         if event == "line":
             self.lines.add(frame.f_lineno)
             self._steps += 1
@@ -119,7 +122,8 @@ def _build_return_location(returned: _Return) -> Place:
         for offset, _, line in returned.code.co_lines()
         if offset < returned.offset and line and line != returned.line
     ]
-    return returned.line, returned.code.co_name, *reversed(earlier_lines[-MAX_LINES_BEFORE:])
+    nearest_first = list(dict.fromkeys(reversed(earlier_lines)))  # before Python 3.12, a line has many entries
+    return returned.line, returned.code.co_name, *nearest_first[:MAX_LINES_BEFORE]
 
 
 def find_error_location(error: BaseException, path: str) -> Place | None:

@@ -7,6 +7,7 @@ HERD = 200
 MOST_ALIKE = HERD // 4  # the maximum number of those jobs with the same delay
 MOST_IN_A_WINDOW = HERD // 2  # the maximum number whose delays are within `WINDOW_MILLIS`
 WINDOW_MILLIS = 10
+SPREAD = "spread"  # the name of a `Mismatch` whose `got` lists the delays of the few jobs on the tape
 
 
 def windows(waits: Iterable[int]) -> list[list[int]]:
