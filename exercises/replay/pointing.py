@@ -209,7 +209,7 @@ def find_first_lines(source: str) -> dict[int, int]:
     >>> find_first_lines("if x:\n    f(\n        1)")
     {3: 2}
     """
-    first_lines = {}
+    first_lines: dict[int, int] = {}
     for number, (statement, *_) in _index_statements(source).items():
         parts = [statement] if not hasattr(statement, "body") else list(_walk_head(statement))[1:]
         end = max((getattr(part, "end_lineno", number) for part in parts), default=number)

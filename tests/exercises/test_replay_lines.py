@@ -4,14 +4,10 @@ import re
 
 import pytest
 
-from exercises.grader.judging import runner
-from exercises.grader.judging.answer_session import Answer
-from exercises.grader.process.workspace import open_host
-from exercises.replay.comparing import record_replay
 from exercises.replay.findings import find_mistake
 from exercises.replay.listing import list_call_rows
 from tests.exercises.own_queue_stages import SOLUTION, STARTER, after_task, with_a_deque
-from tests.exercises.test_replay import OWN_QUEUE, PATH, WITH_LISTS, changed, first_failure, replay_of
+from tests.exercises.test_replay import OWN_QUEUE, WITH_LISTS, changed, first_failure, replay_of
 
 pytestmark = pytest.mark.slow
 
@@ -144,6 +140,12 @@ WITH_DICTS = (
         job["status"] = JobStatus.PENDING
         job["attempts"] = 0
         job["run_at"] = self.time.now()
+
+    def cancel(self, job_id):
+        job = self.get(job_id)
+        if job["status"] != JobStatus.PENDING:
+            raise IllegalStateError("not pending")
+        job["status"] = JobStatus.CANCELLED
 """
 )
 WITH_OBJECTS = re.sub(
