@@ -89,7 +89,7 @@ def _format_place(explanation: Explanation, finding: Finding) -> Iterator[Line]:
     if others := [str(line.number) for line in explanation.lines[MAX_REPAIRED_LINES:]]:
         yield Line(f"Other lines with the same mistake: {', '.join(others)}.")
     if not explanation.lines:
-        yield Line(f"Look at {finding.method or finding.moment.call.method} in {result.path}", "strong")
+        yield Line(f"Look at {finding.suspect} in {result.path}", "strong")
 
 
 def _fit_calls(replay: Replay, finding: Finding, room: int | None) -> list[Line]:

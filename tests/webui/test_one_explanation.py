@@ -5,6 +5,8 @@ import re
 import subprocess
 import sys
 from html import unescape
+from pathlib import Path
+from textwrap import indent
 
 import pytest
 from click.testing import CliRunner
@@ -93,3 +95,16 @@ def test_a_long_script_and_much_output_fit_and_all_shows_them_whole(tmp_path, mo
     whole = jobkit("--all")
     assert "more calls" not in whole
     assert "new J10\n" in whole
+
+
+def test_the_manuals_report_is_a_real_one(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("JOBKIT_BOARD")
+    monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
+    task, right, wrong = MISTAKES["a late expiry"]
+    file = AnswerFile.of(EXERCISE, tmp_path)
+    file.start(EXERCISE)
+    file.path.write_text(after_task(task).replace(right, wrong), encoding="utf-8")
+    jobkit()  # the first check also announces the task
+    manual = (Path(__file__).parents[2] / "docs/reference/course.md").read_text(encoding="utf-8")
+    assert indent(jobkit(), "    ") in manual

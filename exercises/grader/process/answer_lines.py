@@ -4,7 +4,7 @@ This runs in the answer's process, for `loaded_answer.py`. The grader turns a `P
 see `source_line` in judging/replies.py.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from functools import lru_cache
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
@@ -90,25 +90,21 @@ class ReturnWatcher:
 class LineWatcher:
     """Records which of the answer's lines run during one command.
 
-    `on_event` is the trace function. It ends a call once that has run `max_steps` lines, so that even an
-    endless loop gets a reply. With 0, there is no limit.
+    `on_event` is the trace function. It passes each event in the answer's file on to the `listener`.
     """
 
-    def __init__(self, path: str, max_steps: int) -> None:
+    def __init__(self, path: str, listener: Callable[..., None]) -> None:
         self.lines: set[int] = set()
         self._path = path
-        self._max_steps = max_steps
-        self._steps = 0
+        self._listener = listener
 
-    def on_event(self, frame: FrameType, event: str, _: object) -> Any:
+    def on_event(self, frame: FrameType, event: str, value: object) -> Any:
         """Record a line that runs in the answer's file, as a `sys.settrace` hook."""
         if frame.f_code.co_filename != self._path:
             return None
+        self._listener(frame, event, value)
         if event == "line":
             self.lines.add(frame.f_lineno)
-            self._steps += 1
-            if self._steps == self._max_steps:
-                raise SystemExit
         return self.on_event
 
 
@@ -119,7 +115,8 @@ def _build_return_location(returned: _Return) -> Place:
         for offset, _, line in returned.code.co_lines()
         if offset < returned.offset and line and line != returned.line
     ]
-    return returned.line, returned.code.co_name, *reversed(earlier_lines[-MAX_LINES_BEFORE:])
+    nearest_first = list(dict.fromkeys(reversed(earlier_lines)))  # before Python 3.12, a line has many entries
+    return returned.line, returned.code.co_name, *nearest_first[:MAX_LINES_BEFORE]
 
 
 def find_error_location(error: BaseException, path: str) -> Place | None:
