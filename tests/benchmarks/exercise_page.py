@@ -53,7 +53,7 @@ def late_mistake(exercise, task, right):
     for mistake in reversed(mistakes):
         source = mistake.applied_to(right)
         alone = runner.restrict_to_check(exercise, mistake.killed_by)
-        (result,) = runner.run(alone, source.encode(), Path("answer.py"), copies=False).checks
+        (result,) = runner.run(alone, source.encode(), Path("answer.py"), is_learners=False).checks
         if not result.hidden and not result.schedule:
             return source
     return mistakes[0].applied_to(right) if mistakes else None

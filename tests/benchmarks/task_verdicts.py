@@ -18,12 +18,15 @@ GRADE = """
 import json, sys, time
 from pathlib import Path
 from exercises.grader.judging import catalogue, runner
+from exercises.grader.running import Answer, open_host
 
 exercise = catalogue.find(sys.argv[1])
-ends = [(0, time.perf_counter())]
-note_end = lambda check: ends.append((check.task, time.perf_counter()))
-solution = exercise.text("solution.py").encode()
-assert runner.run(exercise, solution, Path("answer.py"), copies=False, on_result=note_end).passed
+solution = Answer(exercise.text("solution.py"), Path("answer.py"))
+with open_host() as host:
+    ends = [(0, time.perf_counter())]
+    grading = runner.Grading(exercise, solution, host, is_learners=False)
+    ends += [(check.task, time.perf_counter()) for check in grading.run()]
+assert grading.result.passed
 print(json.dumps([(task, end - start) for (_, start), (task, end) in zip(ends, ends[1:])]))
 """
 

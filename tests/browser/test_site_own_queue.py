@@ -650,7 +650,7 @@ from exercises.grader.process.browser_answer import PAGE
 from webui.workbench.routes import load_own_queue_exercise
 PAGE.can_race = True
 def grade(source):
-    result = runner.run(load_own_queue_exercise(), source.encode(), Path("/answer.py"), copies=False, seed=1)
+    result = runner.run(load_own_queue_exercise(), source.encode(), Path("/answer.py"), is_learners=False, seed=1)
     verdicts = {check.name: check.verdict for check in result.checks}
     return json.dumps([verdicts, result.passed, result.diagnosis and result.diagnosis.misconception])
 grade`);
@@ -669,7 +669,7 @@ def grade_in_browser(browser, top):  # noqa: F811
 @pytest.mark.long
 @pytest.mark.parametrize(("source", "is_right"), [*wrong_locks(), *right_locks()])
 def test_each_check_gives_a_lock_the_verdict_that_it_gives_natively(grade_in_browser, source, is_right):
-    native = runner.run(PART_ONE, source.encode(), Path("/answer.py"), copies=False, seed=1)
+    native = runner.run(PART_ONE, source.encode(), Path("/answer.py"), is_learners=False, seed=1)
     verdicts, has_passed, mistake = grade_in_browser(source)
     assert has_passed is native.passed is is_right
     assert mistake == (native.diagnosis and native.diagnosis.misconception)

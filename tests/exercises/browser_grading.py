@@ -27,7 +27,12 @@ def timer_ticks(handler):
 
 def graded(exercise, source, **options):
     return runner.run(
-        scale_time_limits(exercise, 10), source.encode(), Path("answer.py"), copies=False, seed=1, **options
+        scale_time_limits(exercise, 10),
+        source.encode(),
+        Path("answer.py"),
+        is_learners=False,
+        seed=1,
+        **options,
     )
 
 

@@ -34,7 +34,7 @@ def need_server_for(exercise: Exercise) -> None:
 @cache
 def grade(text: str) -> Result:
     """Check one text against the small exercise; a text that several tests look at is run once."""
-    return runner.run(EXERCISE, text.encode(), SHOWN_PATH, copies=False)
+    return runner.run(EXERCISE, text.encode(), SHOWN_PATH, is_learners=False)
 
 
 def known(text: str) -> Result:
@@ -73,13 +73,15 @@ def grade_patiently(exercise_id: str, text: str, last: str = "") -> Result:
     exercise = patient(catalogue.find(exercise_id))
     path = PurePosixPath(f"answers/{exercise_id}.py")
     some = up_to(exercise, last) if last else exercise
-    return runner.run(some, text.encode(), path, copies=False, seed=SEED)
+    return runner.run(some, text.encode(), path, is_learners=False, seed=SEED)
 
 
 def run_alone(text: str, name: str) -> CheckResult:
     """Run one check of coding_round, with patience."""
     exercise = runner.restrict_to_check(patient(SHARED), name)
-    return runner.run(exercise, text.encode(), PurePosixPath("answers/coding_round.py"), copies=False).checks[0]
+    return runner.run(
+        exercise, text.encode(), PurePosixPath("answers/coding_round.py"), is_learners=False
+    ).checks[0]
 
 
 MEETING = "one_job_two_workers"

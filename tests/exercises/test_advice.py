@@ -43,7 +43,7 @@ def wrong_id():
     """Return the result of an answer whose `submit` returns 7."""
     exercise = replace(up_to(patient(EXERCISE), EXERCISE.checks[0].name), independent=())
     source = SOLUTION.replace("return job_id", "return 7")
-    return runner.run(exercise, source.encode(), Path("answer.py"), copies=False, seed=1)
+    return runner.run(exercise, source.encode(), Path("answer.py"), is_learners=False, seed=1)
 
 
 def report_on(result, *, every=False):

@@ -36,7 +36,7 @@ def changed(text, *edits):
 
 
 def not_passed(text, last="many_jobs"):
-    result = runner.run(up_to(CODING_ROUND, last), text.encode(), PATH, copies=False, seed=1)
+    result = runner.run(up_to(CODING_ROUND, last), text.encode(), PATH, is_learners=False, seed=1)
     return [check.name for check in result.checks if check.verdict is not Verdict.PASS]
 
 
@@ -84,7 +84,7 @@ def test_a_complete_that_reads_the_clock_before_the_lock_fails_where_nothing_els
 
     def unused("""
     early = changed(HEAPS, ("    def complete(", complete))
-    (result,) = runner.run(alone, early.encode(), PATH, copies=False, seed=1).checks
+    (result,) = runner.run(alone, early.encode(), PATH, is_learners=False, seed=1).checks
     assert (result.verdict, result.got) == (Verdict.FAIL, "A is accepted")
 
 

@@ -23,7 +23,7 @@ WALKS = {"any_story", "many_jobs"}
 
 
 def graded(exercise, text):
-    return runner.run(exercise, text.encode(), Path("answer.py"), copies=False, seed=1)
+    return runner.run(exercise, text.encode(), Path("answer.py"), is_learners=False, seed=1)
 
 
 def changed(short, file, *edits):

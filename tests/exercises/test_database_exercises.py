@@ -33,7 +33,7 @@ def grade(exercise: catalogue.Exercise, *edits: tuple[str, str]) -> Result:
     for old, new in edits:
         assert text.count(old) == 1, old
         text = text.replace(old, new)
-    return runner.run(exercise, text.encode(), PurePosixPath(f"answers/{exercise.id}.py"), copies=False)
+    return runner.run(exercise, text.encode(), PurePosixPath(f"answers/{exercise.id}.py"), is_learners=False)
 
 
 class Caller:
@@ -192,7 +192,7 @@ def test_without_a_server_nothing_is_red(monkeypatch: pytest.MonkeyPatch) -> Non
     """The report says what to install, and no check has failed."""
     monkeypatch.setattr(postgres_server, "describe_server_problem", lambda: NONE)
     text = POSTGRES.text("solution.py").encode()
-    result = runner.run(POSTGRES, text, PurePosixPath("answers/skip_locked.py"), copies=False)
+    result = runner.run(POSTGRES, text, PurePosixPath("answers/skip_locked.py"), is_learners=False)
     assert {check.verdict for check in result.checks} == {Verdict.INCONCLUSIVE}
     assert report_text(result, POSTGRES).splitlines()[2] == NONE
 
@@ -236,7 +236,7 @@ def test_the_server_stops_with_the_program_that_started_it(end: str) -> None:
 def with_added(lines: str) -> Result:
     """Grade the solution of durable_claim with some more lines at its end."""
     return runner.run(
-        SQLITE, f"{SQLITE.text('solution.py')}\n{lines}".encode(), Path("durable_claim.py"), copies=False
+        SQLITE, f"{SQLITE.text('solution.py')}\n{lines}".encode(), Path("durable_claim.py"), is_learners=False
     )
 
 

@@ -156,7 +156,7 @@ def test_nor_with_threads_or_in_a_test_or_a_job(short: str, last_check: str | No
         if isinstance(node, ast.FunctionDef):
             node.body[:0] = ast.parse("breakpoint(); display(1)").body
     some = up_to(exercise, last_check) if last_check else exercise
-    assert runner.run(some, ast.unparse(tree).encode(), PurePath("answer.py"), copies=False).passed
+    assert runner.run(some, ast.unparse(tree).encode(), PurePath("answer.py"), is_learners=False).passed
 
 
 def test_display_prints():

@@ -208,7 +208,7 @@ def test_a_double_payment_is_reported_before_an_earlier_tasks_mistake() -> None:
     """It does harm, so it also costs more than a fifth of the points."""
     shop = catalogue.find("idempotent_submit_and_receiver")
     careless = built(shop, "effect_then_mark").replace("(tenant, request_key)", "(tenant, request_key.strip())")
-    result = runner.run(shop, careless.encode(), Path("idempotent_submit_and_receiver.py"), copies=False)
+    result = runner.run(shop, careless.encode(), Path("idempotent_submit_and_receiver.py"), is_learners=False)
     assert result.list_checks_with_verdict(Verdict.FAIL)[0] == "keys_as_they_are"
     assert result.reported_check is not None
     assert result.reported_check.how == "paid twice"

@@ -22,7 +22,7 @@ JOBS = "self._jobs: dict[str, _Job] = {}"
 def report_on(*edits, exercise=UP_TO_EXPIRY, every=False):
     exercise = replace(patient(exercise), independent=())
     source = apply_replacements(exercise.text("solution.py"), edits, "solution.py")
-    result = runner.run(exercise, source.encode(), Path("answer.py"), copies=False, seed=1)
+    result = runner.run(exercise, source.encode(), Path("answer.py"), is_learners=False, seed=1)
     return " ".join(report_text(result, exercise, every=every).split())
 
 
@@ -89,7 +89,7 @@ def test_a_copy_can_rename_its_own_names_but_not_pythons(old, new, is_same):
 def test_a_cut_script_is_described_by_its_rule_and_not_by_jobs_that_it_has_lost():
     exercise = runner.restrict_to_check(patient(find("coding_round")), "best_first")
     source = exercise.text("solution.py").replace("(-job.priority, job.run_at, job.number)", "job.number")
-    (check,) = runner.run(exercise, source.encode(), Path("answer.py"), copies=False).checks
+    (check,) = runner.run(exercise, source.encode(), Path("answer.py"), is_learners=False).checks
     assert "J7" not in " ".join(check.trace)
     assert check.about == (
         "poll() must pick a ready job by highest priority, then earliest run_at, then first submitted."
@@ -126,5 +126,5 @@ def test_a_with_that_closes_the_connection_is_told_how_to_begin_a_transaction():
     exercise = patient(find("skip_locked"))
     need_server_for(exercise)
     source = exercise.text("solution.py").replace("_connection.transaction():", "_connection:")
-    result = runner.run(exercise, source.encode(), Path("answer.py"), copies=False)
+    result = runner.run(exercise, source.encode(), Path("answer.py"), is_learners=False)
     assert "`with connection.transaction():`" in " ".join(report_text(result, exercise).split())

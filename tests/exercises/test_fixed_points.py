@@ -82,7 +82,7 @@ OBSCURE_SLIPS = {
 def grade(source, exercise=PART_ONE):
     """Grade without a diagnosis, which takes time and changes no points."""
     exercise = replace(patient(exercise), misconceptions=())
-    return runner.run(exercise, source.encode(), PurePosixPath("answer.py"), seed=SEED, copies=False)
+    return runner.run(exercise, source.encode(), PurePosixPath("answer.py"), seed=SEED, is_learners=False)
 
 
 def edited(source, old, new):

@@ -151,7 +151,7 @@ def test_the_obvious_first_try_is_like_nobodys_work():
 )
 def test_a_new_process_has_another_hash_of_text_and_other_ids(name, old, new, passes):
     answer = find(name).text("solution.py").replace(old, new)
-    assert runner.run(find(name), answer.encode(), Path("a.py"), copies=False).passed == passes
+    assert runner.run(find(name), answer.encode(), Path("a.py"), is_learners=False).passed == passes
 
 
 _GIVES_UP = "for _ in range(3):\n        try:\n            return mail.send(order.customer, charge_id)\n"
@@ -196,7 +196,7 @@ _PUT = "return crm.put(change.contact, email, change.version, if_match=record.et
 )
 def test_a_retry_meets_another_process_another_day_an_outage_and_other_writers(name, old, new, broken):
     answer = find(name).text("solution.py").replace(old, new)
-    result = runner.run(find(name), answer.encode(), Path("a.py"), copies=False)
+    result = runner.run(find(name), answer.encode(), Path("a.py"), is_learners=False)
     assert broken in [check.name for check in result.checks if check.verdict == "fail"]
 
 

@@ -23,7 +23,7 @@ def grade(short: str, old: str, new: str, only: str = "") -> Result:
         checks = tuple(replace(check, needs=()) for check in exercise.checks if check.name == only)
         exercise = replace(exercise, checks=checks, misconceptions=())
     answer = apply_replacements(exercise.text("solution.py"), [(old, new.replace("@", old))], short)
-    return runner.run(exercise, answer.encode(), PurePosixPath("answer.py"), copies=False)
+    return runner.run(exercise, answer.encode(), PurePosixPath("answer.py"), is_learners=False)
 
 
 def gives_up(depth: int, tidy: str = "db.rollback()") -> str:

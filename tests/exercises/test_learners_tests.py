@@ -45,7 +45,7 @@ def test_a_zombie(make_queue):
 def graded(text: str, seed: int | None = None) -> Result:
     """Check a text as if a learner had written it."""
     path = PurePosixPath("answers/break_the_queue.py")
-    return runner.run(EXERCISE, text.encode(), path, copies=False, seed=seed)
+    return runner.run(EXERCISE, text.encode(), path, is_learners=False, seed=seed)
 
 
 def words(result: Result) -> str:
@@ -337,7 +337,7 @@ def test_tests_that_take_too_long_leave_time_for_the_flaws() -> None:
     hurried = replace(EXERCISE, limits=replace(EXERCISE.limits, total_seconds=4.0))
     began = time.monotonic()
     result = runner.run(
-        hurried, (ZOMBIE + heavy).encode(), PurePosixPath("answers/break_the_queue.py"), copies=False
+        hurried, (ZOMBIE + heavy).encode(), PurePosixPath("answers/break_the_queue.py"), is_learners=False
     )
     assert time.monotonic() - began < LONGEST_SECONDS
     assert {"one_sound_test", "by_id_and_running"} <= set(result.list_checks_with_verdict(Verdict.PASS))

@@ -95,7 +95,7 @@ def test_without_psutil_wall_time_counts(monkeypatch):
 
 def first_check_of_fail(code, limits=EXERCISE.limits):
     exercise = replace(up_to(EXERCISE, FIRST_CHECK_OF_FAIL), limits=limits)
-    result = runner.run(exercise, with_fail(code).encode(), SHOWN_PATH, copies=False)
+    result = runner.run(exercise, with_fail(code).encode(), SHOWN_PATH, is_learners=False)
     return named(result, FIRST_CHECK_OF_FAIL)
 
 

@@ -34,7 +34,7 @@ WALK = runner.restrict_to_check(DURABLE, "any_story")
 
 def walked(text: str) -> CheckResult:
     """What the walk finds when no other check speaks before it."""
-    return runner.run(WALK, text.encode(), PurePosixPath("answer.py"), copies=False).checks[0]
+    return runner.run(WALK, text.encode(), PurePosixPath("answer.py"), is_learners=False).checks[0]
 
 
 @pytest.mark.parametrize(
@@ -151,7 +151,7 @@ def test_no_right_answer_fails_once_in_many_runs(exercise: Exercise, path: Path)
     """Whatever it is built of."""
     text = path.read_bytes()
     meeting = _only(exercise, list_races(exercise))
-    run = partial(runner.run, meeting, text, PurePosixPath("x.py"), copies=False)
+    run = partial(runner.run, meeting, text, PurePosixPath("x.py"), is_learners=False)
     for result in _many(RUNS, lambda at: run(at=at)):
         assert result.passed, result.finding
 
@@ -166,7 +166,7 @@ def _many(runs: int, once: Callable[[Host], Found]) -> Iterator[Found]:
 
 
 def _finding(exercise: Exercise, text: bytes, at: Host) -> tuple[Verdict, str, tuple[str, ...], str]:
-    check = runner.run(exercise, text, PurePosixPath("answers/x.py"), copies=False, at=at).checks[0]
+    check = runner.run(exercise, text, PurePosixPath("answers/x.py"), is_learners=False, at=at).checks[0]
     return check.verdict, check.how, check.trace, check.schedule
 
 

@@ -31,7 +31,7 @@ def compute(seconds):
 
 def one_check(exercise, name, source, seed=1):
     result = runner.run(
-        runner.restrict_to_check(exercise, name), source.encode(), FILE, copies=False, seed=seed
+        runner.restrict_to_check(exercise, name), source.encode(), FILE, is_learners=False, seed=seed
     )
     return result.checks[0]
 

@@ -264,6 +264,6 @@ def test_a_queue_that_hangs_when_looked_at_is_stopped_after_the_call_that_came_b
         (view, f"{view}        while self.clock.now() == 1_000:\n            pass\n"),
     )
     exercise = runner.restrict_to_check(EXERCISE, "at_the_instant")
-    (check,) = runner.run(exercise, text.encode(), Path("answer.py"), copies=False).checks
+    (check,) = runner.run(exercise, text.encode(), Path("answer.py"), is_learners=False).checks
     assert check.verdict is Verdict.STOPPED
     assert check.trace[-1].endswith("A completes J1 with token t1 -> no error")

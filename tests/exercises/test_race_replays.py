@@ -101,6 +101,6 @@ def test_a_second_run_finds_the_same(name: str) -> None:
     """To the letter, with the id of the run."""
     text = built(SHARED, name).encode()
     path = PurePosixPath(f"answers/{SHARED.id}.py")
-    assert runner.run(patient(SHARED), text, path, copies=False, seed=SEED) == grade_patiently(
+    assert runner.run(patient(SHARED), text, path, is_learners=False, seed=SEED) == grade_patiently(
         SHARED.id, text.decode()
     )

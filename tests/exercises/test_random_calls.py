@@ -21,7 +21,9 @@ MAX_STEPS = 25
 
 
 def grade(source, exercise):
-    return runner.run(patient(exercise), source.encode(), PurePosixPath("answer.py"), seed=SEED, copies=False)
+    return runner.run(
+        patient(exercise), source.encode(), PurePosixPath("answer.py"), seed=SEED, is_learners=False
+    )
 
 
 def random_calls(exercise, *tasks):

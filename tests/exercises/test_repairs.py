@@ -30,7 +30,7 @@ def named(short, *edits, file="solution.py"):
     exercise = patient(find(short))
     need_server_for(exercise)
     text = apply_replacements(exercise.text(file), edits, file)
-    result = runner.run(exercise, text.encode(), Path("answer.py"), copies=False, seed=1)
+    result = runner.run(exercise, text.encode(), Path("answer.py"), is_learners=False, seed=1)
     assert not result.passed
     return result.diagnosis and result.diagnosis.misconception
 

@@ -86,7 +86,7 @@ def test_a_trick_that_only_threads_see_costs_only_their_checks(name: str, starts
     text = text.replace("            job = min(", "            trick()\n            job = min(", 1)
     before = time.monotonic()
     text += TRICK.format(code=code)
-    result = runner.run(TWO_CHECKS, text.encode(), PurePosixPath("answers/coding_round.py"), copies=False)
+    result = runner.run(TWO_CHECKS, text.encode(), PurePosixPath("answers/coding_round.py"), is_learners=False)
     assert time.monotonic() - before - sum(starts) < LONGEST_SECONDS
     reported = result.reported_check
     assert reported is not None
@@ -184,7 +184,7 @@ def test_a_right_answer_with_threads_of_its_own_is_not_failed(name: str) -> None
         f"    def {one}(self, *args):\n        return self._ask('{one}', *args)\n" for one in METHODS
     )
     text = f"{INNER}\n{THREADED[name]}\n{calls}"
-    result = runner.run(patient(TWO_CHECKS), text.encode(), PurePosixPath("coding_round.py"), copies=False)
+    result = runner.run(patient(TWO_CHECKS), text.encode(), PurePosixPath("coding_round.py"), is_learners=False)
     assert {check.verdict for check in result.checks if check.task == 1} == {Verdict.PASS}
     check = named(result, MEETING)
     assert check.verdict is Verdict.INCONCLUSIVE
@@ -275,6 +275,6 @@ def test_no_answer_passes_on_a_python_where_the_race_finder_is_blind(monkeypatch
     answer = SHARED.text(
         "solution.py"
     ).encode()  # graded here: the cache must neither give nor keep this verdict
-    check = named(runner.run(TWO_CHECKS, answer, PurePosixPath("coding_round.py"), copies=False), MEETING)
+    check = named(runner.run(TWO_CHECKS, answer, PurePosixPath("coding_round.py"), is_learners=False), MEETING)
     assert check.verdict is Verdict.INCONCLUSIVE
     assert "the race finder can't see reading an item" in check.reason

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.slow
 
 
 def graded(exercise, source):
-    return runner.run(patient(exercise), source.encode(), Path("answer.py"), copies=False, seed=1)
+    return runner.run(patient(exercise), source.encode(), Path("answer.py"), is_learners=False, seed=1)
 
 
 def with_body(exercise, body, *names):

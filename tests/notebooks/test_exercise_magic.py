@@ -168,10 +168,10 @@ def test_a_report_has_a_hint_button_and_then_the_next_step(lessons, in_the_lab, 
     monkeypatch.setattr("lesson.exercise_report.show_widget", lambda widget, *_: widgets.append(widget))
     in_the_lab.exercise("ex60", WRONG)._ipython_display_()
     report, button, hints = widgets[0].children
-    assert "Hint 1 of 3" in report.value
+    assert "Look at" in report.value
     assert "jobkit check" not in report.value
     button.click()
-    assert "Hint 2 of 3" in hints.value
+    assert "Hint 1 of 3" in hints.value
 
     redrive = find("dead_letters_and_redrive")
     passed = in_the_lab.exercise("dead_letters_and_redrive", redrive.text("solution.py") + "MINE = True\n")

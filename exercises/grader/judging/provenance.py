@@ -43,13 +43,13 @@ class _Import(NamedTuple):
     name: str = WHOLE_MODULE
 
 
-def find_borrowed_code(exercise: Exercise, source: str, *, copies: bool = True) -> Objection | None:
+def find_borrowed_code(exercise: Exercise, source: str, *, is_learners: bool = True) -> Objection | None:
     """Return why an answer isn't the learner's own work, or None.
 
     Args:
         exercise: The exercise that it is an answer to.
         source: The answer's source. If it can't be parsed, there is no objection.
-        copies: Whether to object to copies of the kit's own answers. False when the kit verifies itself.
+        is_learners: Whether to object to copies of the kit's own answers. False when the kit verifies itself.
     """
     try:
         tree = parse(source)
@@ -64,7 +64,7 @@ def find_borrowed_code(exercise: Exercise, source: str, *, copies: bool = True) 
             return Objection(reason, SourceLine(found.line, "", text))
 
     kits_answers = [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]
-    if copies and is_copy(source, (path.read_text(encoding="utf-8") for path in kits_answers)):
+    if is_learners and is_copy(source, (path.read_text(encoding="utf-8") for path in kits_answers)):
         return Objection(COPIED)
     if is_kit_queue_for_part_one(exercise, source):
         return Objection(

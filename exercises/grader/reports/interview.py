@@ -99,8 +99,8 @@ def measure_steps_per_poll(
         threads=False,
         limits=replace(exercise.limits, call_seconds=TIME_LIMIT_SECONDS, total_seconds=TIME_LIMIT_SECONDS),
     )
-    # `copies=False` skips the test for a copied solution, which this answer has passed already.
-    (ended,) = runner.run(counting, answer, path, copies=False, helpers=helpers).checks
+    # `is_learners=False` skips the test for a copied solution, which this answer has passed already.
+    (ended,) = runner.run(counting, answer, path, is_learners=False, helpers=helpers).checks
     if ended.verdict is Verdict.INCONCLUSIVE:  # it ran out of time
         return (
             steps,

@@ -194,7 +194,9 @@ class GradingPool:
         def grade_on_host(text: AnswerSource, answer_host: Host) -> tuple[CheckResult, ...]:
             def run(exercise: Exercise) -> tuple[CheckResult, ...]:
                 source = text.source.encode()
-                return runner.run(exercise, source, self._path, copies=False, at=answer_host, seed=SEED).checks
+                return runner.run(
+                    exercise, source, self._path, is_learners=False, at=answer_host, seed=SEED
+                ).checks
 
             return self._run_with_retries(partial(_run_selected_checks, text.only, run) if text.only else run)
 

@@ -204,7 +204,7 @@ def _run_experiment_on_tests(
     check = Check("tests", "The tests can be run.", task=1, points=1, needs=(), about="", run=run_experiment)
     patient = replace(exercise.limits, total_seconds=TIME_LIMIT_SECONDS)
     alone = replace(exercise, checks=(check,), misconceptions=(), limits=patient)
-    result = runner.run(alone, tests.encode(), get_displayed_path(exercise), copies=False)
+    result = runner.run(alone, tests.encode(), get_displayed_path(exercise), is_learners=False)
     problems = [outcome.reason for outcome in result.checks if outcome.verdict is not Verdict.PASS]
     if not problems:
         cache.put(cache_key, tests, found)
