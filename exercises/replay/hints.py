@@ -75,7 +75,7 @@ def point_to_value(replay: Replay, finding: Finding, wrong: Difference) -> Findi
             replace(finding, hint=f"How does your code work out the job's `{name}`?"), place, name
         )
 
-    hint = f"This call didn't change {wrong.job_id}'s `{name}`. Where should it do that?"
+    hint = f"`{sight.run.entry.function}` didn't change {wrong.job_id}'s `{name}`. Where should it do that?"
     # The field is missing where the job's other fields change. A poll ends an attempt before it starts one.
     writers = [
         step for step in sight.run.steps if any(key.startswith(f"{wrong.job_id}.") for key in step.changed)
@@ -138,7 +138,7 @@ def point_to_expiry(replay: Replay, finding: Finding) -> Finding:
         return replace(finding, hint=hint)
     (function,) = group_by_function(replay.source, comparisons[:1])
     if function in group_by_function(replay.source, moment.sight.ran):
-        hint = f"This call never tested {job_id}'s `lease_until`. Why doesn't it get to that test?"
+        hint = f"This call never tested {job_id}'s `lease_until`. Why doesn't it get to that condition?"
         return replace(finding, hint=hint, method=function)
     hint = f"`{function}` tests `lease_until` in line {comparisons[0]}. Where does this call do the same?"
     if function in {"poll", "view", *REPORTS}:  # calling it would be the wrong fix
@@ -157,7 +157,7 @@ def point_to_attempts_test(finding: Finding) -> Finding:
         hint = f"Line {right.line} makes {job.id} `DEAD`. Why does line {overwriting.line} run after that?"
         return replace(finding, hint=hint).point_to(Place.of(overwriting))
     if tests := run.list_tests(job.id, "attempts"):
-        hint = f"What does your test give when `attempts` is {job.attempts}, and what happens next?"
+        hint = f"What does your condition give when `attempts` is {job.attempts}, and what happens next?"
         return replace(finding, hint=hint).point_to(Place.of(*tests), "tests `attempts`")
     hint = "Where does this call decide whether that was the job's last attempt?"
     return replace(finding, hint=hint, method=changes[0][0].function if changes else "")

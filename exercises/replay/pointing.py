@@ -111,17 +111,41 @@ class Run:
                 return earlier
         return None
 
-    def find_early_exit(self, job_id: str, name: str) -> Step | None:
-        """Return a `break` or an empty `return` that has left a loop before it could test a job's field."""
+    def find_early_exit(self, job_id: str, name: str, *, is_listing: bool = False) -> Step | None:
+        """Return a `break` or a `return` that has left a loop before it could test a job's field.
+
+        A loop may return what it has found, unless the call `is_listing` all such jobs.
+        """
         for step in self.steps:
             match self.get_statement(step):
                 case ast.Break() | ast.Return(None | ast.Constant(None)):
-                    turns = self._list_turns(step)
-                    seen = [list_ids(value) for turn in turns for value in turn.assigned.values()]
-                    loop = self.get_statement(turns[0]) if turns else ast.Pass()
-                    tests_field = name in map(get_field_name, ast.walk(loop))
-                    if any(seen) and [job_id] not in seen and tests_field:
-                        return step
+                    is_exit = True
+                case statement:
+                    is_exit = is_listing and isinstance(statement, ast.Return)
+            turns = self._list_turns(step) if is_exit else []
+            seen = [list_ids(value) for turn in turns for value in turn.assigned.values()]
+            loop = self.get_statement(turns[0]) if turns else ast.Pass()
+            if any(seen) and [job_id] not in seen and name in map(get_field_name, ast.walk(loop)):
+                return step
+        return None
+
+    def find_untested_argument(self, name: str, error: str) -> tuple[Step, str] | None:
+        """Return the start of a helper that can raise an error, but doesn't test the argument `name`.
+
+        Also return the parameter that has received the argument.
+        """
+        value = self.entry.assigned.get(name, ...)
+        for start in self.steps:
+            if start is not self.steps[start.start] or start.caller < 0 or start is self.entry:
+                continue
+            raises = (node for node in ast.walk(self.get_statement(start)) if isinstance(node, ast.Raise))
+            is_passed = name in self._list_variables(self.steps[start.caller])
+            if not is_passed or not any(error in ast.unparse(node) for node in raises):
+                continue
+            tests = [step for step in self.steps if step.start == start.start and self._is_test(step)]
+            for parameter, given in start.assigned.items():
+                if given == value and not any(parameter in self._list_variables(test) for test in tests):
+                    return start, parameter
         return None
 
     def find_disturbed_loop(self) -> tuple[Step, str] | None:

@@ -32,12 +32,18 @@ def describe_missing_rejection(replay: Replay) -> Finding:
     run = moment.sight.run
     tests = run.list_argument_tests(name) or run.list_readiness_tests(call.job_id, name)
     if tests:
-        hint = f"Why doesn't this call get to `raise {expected}`?"
+        hint = f"Why doesn't this call raise `{expected}`?"
         finding = Finding(moment, sentence, hint, call.job_id)
         return find_wrong_status_argument(finding, tests[-1]) or finding.point_to(
             Place.of(*tests), f"tests `{name}`"
         )
-    hint = f"Which test should lead to `raise {expected}` in this call?"
+    if untested := run.find_untested_argument(name, expected):
+        start, parameter = untested
+        hint = (
+            f"`{start.function}` gets `{name}` as `{parameter}`, but tests something else. Is that call right?"
+        )
+        return Finding(moment, sentence, hint, call.job_id).point_to(Place.of(run.steps[start.caller]))
+    hint = f"Which condition in your code should make this call raise `{expected}`?"
     others = run.list_readiness_tests(call.job_id, "status", "token")  # the missing test belongs beside these
     return Finding(moment, sentence, hint, call.job_id, method=Place.of(*others).function)
 

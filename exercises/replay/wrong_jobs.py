@@ -241,15 +241,19 @@ def find_wrong_expiry(replay: Replay, moment: Moment, job_id: str) -> Finding | 
     is_expired = moment.sight.get_job(job_id).get("last_error") == EXPIRED
     if not (job and earlier and is_expired) or EXPIRED in (job.last_error, earlier.get("last_error")):
         return None
+    tests = moment.sight.run.list_tests(job_id, "lease_until")
+    held = moment.sight.get_job(job_id)
+    has_only_error = all(held.get(name) == earlier.get(name) for name in ("status", "attempts"))
+    if has_only_error and (job.status == RUNNING or not tests):  # no test of the lease has led to that error
+        return None
     now = write_time(moment.call.now)
     expired = f"`{moment.call.method}` at {now} expired a lease on {job_id}"
     if job.status == RUNNING:
         sentence = f"{expired}, but that lease lasts until {write_time(job.lease_until)}."
-        hint = f"What does your test give for {write_time(job.lease_until)}, when the time is {now}?"
+        hint = f"What does your condition give for {write_time(job.lease_until)}, when the time is {now}?"
     else:
         sentence = f"{expired}, but the job was `{job.status}` and had no lease."
         hint = "Which jobs does your code test for an expired lease?"
-    tests = moment.sight.run.list_tests(job_id, "lease_until")
     finding = Finding(moment, sentence, hint, job_id)
     is_unchecked = job.status != RUNNING and not moment.sight.run.list_tests(job_id, "status")
     leftover = find_leftover_job(replay, finding) if is_unchecked else None

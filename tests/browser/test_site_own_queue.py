@@ -650,7 +650,8 @@ from exercises.grader.process.browser_answer import PAGE
 from webui.workbench.routes import load_own_queue_exercise
 PAGE.can_race = True
 def grade(source):
-    result = runner.run(load_own_queue_exercise(), source.encode(), Path("/answer.py"), is_learners=False, seed=1)
+    exercise = load_own_queue_exercise()
+    result = runner.run(exercise, source.encode(), Path("/answer.py"), is_learners=False, seed=1)
     verdicts = {check.name: check.verdict for check in result.checks}
     return json.dumps([verdicts, result.passed, result.diagnosis and result.diagnosis.misconception])
 grade`);

@@ -193,6 +193,42 @@ def test_the_line_with_the_mistake_is_named(name):
     assert list(find_mistake(replay_of(source)).lines) == edited
 
 
+EXPIRES = """if job.status == JobStatus.RUNNING and now >= job.lease_until:
+                self._end_attempt(job, job.lease_until, "lease expired")"""
+LISTS_DEAD = "return [self.view(job.id) for job in self.jobs.values() if job.status == JobStatus.DEAD]"
+REJECT = "\n\ndef reject(name, value):\n    if not value.strip():\n        raise ValueError(name)\n"
+CHECKS_WORKER = 'if not worker_id.strip():\n            raise ValueError("a worker needs an id")'
+MARKED_MISTAKES = {
+    "an error outside its condition": changed(
+        2,
+        EXPIRES,
+        """if job.status == JobStatus.RUNNING:
+                if now >= job.lease_until:
+                    job.status = JobStatus.PENDING
+                job.last_error = "lease expired"  # wrong""",
+    ),
+    "a list returned from its loop": changed(
+        5,
+        LISTS_DEAD,
+        """dead = []
+        for job in self.jobs.values():
+            if job.status == JobStatus.DEAD:
+                dead.append(self.view(job.id))
+            return dead  # wrong
+        return dead""",
+    ),
+    "a helper tests the other argument": changed(7, CHECKS_WORKER, 'reject(worker_id, "id")  # wrong') + REJECT,
+    "a helper that gets no such argument": changed(7, CHECKS_WORKER, 'reject("id", "A")') + REJECT,
+}
+
+
+@pytest.mark.parametrize("name", MARKED_MISTAKES)
+def test_only_the_line_that_is_marked_as_wrong_is_named(name):
+    source = MARKED_MISTAKES[name]
+    marked = [number for number, text in enumerate(source.splitlines(), start=1) if text.endswith("# wrong")]
+    assert list(find_mistake(replay_of(source)).lines) == marked
+
+
 # By name: the same three, and the function with the mistake.
 MISSING_LINES = {
     "no limit": (4, "min(backoff, self.policy.max_backoff_millis)", "backoff", "_end_attempt"),
